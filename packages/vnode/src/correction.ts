@@ -14,7 +14,7 @@ import {
   type Vector,
 } from '@tdnode/common';
 import { WrittenRows, findRows } from '@tdnode/tsdb';
-import { checkGroup } from './submit-check.ts';
+import { checkGroup, requireRoomForTombstones } from './submit-check.ts';
 import type { Vnode } from './vnode.ts';
 
 /**
@@ -33,7 +33,7 @@ export function checkCorrection(vnode: Vnode, payload: Uint8Array, mark: SubmitM
     throw new TaosError(ErrorCode.TDB_IVD_TB_SCHEMA_VERSION, undefined, {
       detail: `a column was added to ${name} during the statement`,
     });
-  requireRoomForTombstones(vnode);
+  requireRoomForTombstones(vnode.store, vnode.config.vgId);
   if (countStored(vnode, expected, tids) < expected.rows)
     throw new TaosError(ErrorCode.VND_ACTION_NEED_REPROCESSED, undefined, {
       detail: `other writes change the same rows of ${name}`,
@@ -73,12 +73,4 @@ function isSameValue(left: Vector, leftRow: number, right: Vector, rightRow: num
     return Buffer.compare(a as Uint8Array, b as Uint8Array) === 0;
   // The same integer is a number in one vector and a bigint in another.
   return typeof a === typeof b ? a === b : BigInt(a) === BigInt(b);
-}
-
-/** Throws while replacing or erasing rows has to wait for a compaction. */
-export function requireRoomForTombstones(vnode: Vnode): void {
-  if (vnode.store.hasTooManyTombstones)
-    throw new TaosError(ErrorCode.VND_IS_FLOWCTRL, undefined, {
-      detail: `vgroup ${vnode.config.vgId} must first compact the files with earlier deletes`,
-    });
 }

@@ -99,11 +99,8 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     // This submit may repeat timestamps of the previous one, which is not in the store yet.
     const previous = checked.at(-1);
     previous?.groups.forEach((group, i) => vnode.store.newest.cover(group, previous.tids[i]!));
-    try {
-      checked.push(vnode.duplicates.resolve(sent, applyChecked));
-    } catch (error) {
-      write.error = error;
-    }
+    const resolved = vnode.duplicates.resolve(sent, applyChecked);
+    if (resolved !== undefined) checked.push(resolved);
   }
   applySubmits(vnode, checked);
 }

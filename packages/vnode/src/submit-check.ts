@@ -21,6 +21,7 @@ import {
   type SubmitGroup,
 } from '@tdnode/common';
 import { NO_TAG_HASH } from '@tdnode/contracts';
+import type { Store } from '@tdnode/tsdb';
 import { unknownTable, type Meta, type MetaSchema } from './meta/meta.ts';
 
 /**
@@ -128,3 +129,11 @@ export function checkTimes(group: SubmitGroup, bounds: TimeBounds): void {
 }
 
 const UTC = timeZone('UTC');
+
+/** Throws while replacing or erasing rows has to wait for a compaction. */
+export function requireRoomForTombstones(store: Store, vgId: number): void {
+  if (store.hasTooManyTombstones)
+    throw new TaosError(ErrorCode.VND_IS_FLOWCTRL, undefined, {
+      detail: `vgroup ${vgId} must first compact the files with earlier deletes`,
+    });
+}

@@ -78,6 +78,12 @@ test("times are read in the session's zone, and other data starts afresh", async
   const countAtNewYear = (table: string) =>
     sql(cluster.first, `select count(*) from zoned.${table} where _c0 = '2021-01-01T00:00:00Z'`);
   expect(await countAtNewYear('imported')).toEqual([[2]]);
+  await write.click();
+  await page.getByText('2 rows were discarded').waitFor();
+  await page.getByText('Options', { exact: true }).click();
+  await page.locator('input[name=overwrite]').fill('yes');
+  await write.click();
+  await page.getByText('2 rows written').waitFor();
 
   await data.fill('cpu,host=a v=1 447072\n');
   await page.getByText('Choose their precision').waitFor();

@@ -31,7 +31,7 @@ export class RowSearch {
     this.#times = times;
     this.#wanted = wanted;
     this.#policy = policy;
-    this.found = new Array<undefined>(times.length).fill(undefined);
+    this.found = new Array<undefined>(times.length).fill(undefined); // oxlint-disable-line unicorn/no-new-array
     this.spec = {
       colIds: wanted.columns.map(({ colId }) => colId),
       types: wanted.columns.map(({ type }) => type),

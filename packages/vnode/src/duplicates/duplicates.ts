@@ -1,21 +1,36 @@
-import { CorruptionError, markSubmit, readSubmit, updateOf } from '@tdnode/common';
-import { duplicatePolicyOf, isIoError } from '@tdnode/tsdb';
+import {
+  CorruptionError,
+  markSubmit,
+  readSubmit,
+  updateOf,
+  type Clock,
+  type DbOptions,
+} from '@tdnode/common';
+import { duplicatePolicyOf, isIoError, type Store } from '@tdnode/tsdb';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
-import { tidsOfGroup } from '../submit-check.ts';
+import type { Meta } from '../meta/meta.ts';
+import { requireRoomForTombstones, tidsOfGroup } from '../submit-check.ts';
 import { payloadOf, type CheckedSubmit } from '../vnode-write.ts';
-import type { Vnode } from '../vnode.ts';
 import { CountingBudget } from './counting-budget.ts';
 import { resolveDuplicates, type Outcome, type Resolution } from './resolve.ts';
 import { SentGroup } from './sent-group.ts';
-import { requireRoomForTombstones } from '../correction.ts';
+
+/** The parts of a vnode that are read. */
+interface Host {
+  readonly config: { readonly vgId: number };
+  readonly options: DbOptions;
+  readonly clock: Clock;
+  readonly meta: Meta;
+  readonly store: Store;
+}
 
 /** Decides which submits a leader compares with its store before it logs them, and counts the discarded rows. */
 export class Duplicates {
-  readonly #vnode: Vnode;
+  readonly #vnode: Host;
   #discarded = 0;
   #unchecked = 0;
 
-  constructor(vnode: Vnode) {
+  constructor(vnode: Host) {
     this.#vnode = vnode;
   }
 
@@ -25,9 +40,10 @@ export class Duplicates {
 
   /**
    * Returns the submit to log. `applyEarlier` must put all earlier submits into the store, whose
-   * `newest` must cover them already. Throws if the outcome cannot be worked out.
+   * `newest` must cover them already. If the outcome cannot be worked out, it sets the write's error
+   * and returns undefined.
    */
-  resolve(submit: CheckedSubmit, applyEarlier: () => void): CheckedSubmit {
+  resolve(submit: CheckedSubmit, applyEarlier: () => void): CheckedSubmit | undefined {
     const { store, options, clock } = this.#vnode;
     const { groups, tids, mark } = submit;
     if (mark.mode !== 'insert') return submit;
@@ -39,7 +55,12 @@ export class Duplicates {
     if (lateRows === 0) return submit;
     if (!isStorePolicy) {
       applyEarlier();
-      return this.#rewrite(submit, this.#compare(submit, wanted));
+      try {
+        return this.#rewrite(submit, this.#compare(submit, wanted));
+      } catch (error) {
+        submit.write.error = error;
+        return undefined;
+      }
     }
     const count = (): void => {
       applyEarlier();
@@ -91,7 +112,8 @@ export class Duplicates {
    */
   #rewrite(submit: CheckedSubmit, { rewritten }: Resolution): CheckedSubmit {
     if (rewritten === undefined) return submit;
-    if (rewritten.mode === 'replace') requireRoomForTombstones(this.#vnode);
+    if (rewritten.mode === 'replace')
+      requireRoomForTombstones(this.#vnode.store, this.#vnode.config.vgId);
     const { write } = submit;
     const mark = { ...submit.mark, mode: rewritten.mode, rule: undefined };
     const payload = markSubmit(rewritten.payload, mark);

@@ -32,7 +32,7 @@ export class SentGroup {
   /** For each row, the stored row of its table and timestamp. Throws if the store cannot be read. */
   findIn(store: Store, wanted: WantedValues): FoundRows {
     const { ts, rowFrom, rows } = this.#group;
-    const stored = new Array<FoundRows[number]>(rows).fill(undefined);
+    const stored = new Array<FoundRows[number]>(rows).fill(undefined); // oxlint-disable-line unicorn/no-new-array
     this.#tids.forEach((tid, segment) => {
       const from = rowFrom[segment]!;
       if (ts[from]! > store.newest.of(tid)) return;
