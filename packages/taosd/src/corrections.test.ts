@@ -211,6 +211,16 @@ test('a string may equal the name of a column', async () => {
   expect(await run('select s from a')).toEqual([['v']]);
 });
 
+test('only dialect 3 deletes without a condition, and not if one follows by mistake', async () => {
+  const { run, server } = await open('', 3);
+  await run(`insert into a values ${values(0, 3)}`);
+  await expect(runner(server.coordinator, 2)('delete from m')).rejects.toThrow('Syntax error');
+  for (const text of ['delete from m were v = 1', 'delete from m; where v = 1'])
+    await expect(run(text)).rejects.toThrow(TaosError);
+  expect(await run('delete from m')).toBe(3);
+  expect(await run('select * from m')).toEqual([]);
+});
+
 test('concurrent increments all count', async () => {
   const { run } = await open("precision 'ns' vgroups 2");
   await run('insert into a (ts, v) values (now, 0) (now + 1b, 0) b (ts, v) values (now, 0)');

@@ -1,9 +1,9 @@
-/** The statements that change stored rows; not in 2.1.2. Without `where` they do not parse. */
+/** The statements that change stored rows; not in 2.1.2. */
 import type { TableName } from './name.ts';
 import type { Expression } from './query.ts';
 import type { Span } from './span.ts';
 
-/** `delete from t where …` */
+/** `delete from t where …`. An omitted condition is `true`. */
 export interface Delete extends Span {
   readonly kind: 'delete';
   readonly table: TableName;

@@ -9,14 +9,24 @@ import { parseSubquery } from './select.ts';
 
 const EXPECTED_WHERE = 'where (write "where true" for all rows)';
 
-/** delete ::= 'delete' 'from' tableName 'where' expression */
+/** delete ::= 'delete' 'from' tableName ('where' expression)? — only dialect 3 may omit it */
 export function parseDelete(cursor: Cursor): Delete {
   const start = cursor.start;
   cursor.next();
   cursor.parseSubquery = parseSubquery;
   cursor.expectKeyword('from');
   const table = parseTableName(cursor);
-  cursor.expectKeyword('where');
+  if (cursor.dialect === 3 && !cursor.atKeyword('where')) {
+    const end = cursor.previousEnd;
+    return {
+      kind: 'delete',
+      table,
+      where: { kind: 'bool', value: true, start: end, end },
+      start,
+      end,
+    };
+  }
+  cursor.expect(Keyword.where, EXPECTED_WHERE);
   const where = parseExpression(cursor);
   return { kind: 'delete', table, where, start, end: cursor.previousEnd };
 }

@@ -96,7 +96,7 @@ export class Cursor {
   private readonly lexer: Lexer;
   private readonly maxDepth: number;
   private readonly maxHeight: number;
-  private readonly dialect: SqlDialect;
+  readonly dialect: SqlDialect;
   /** Whether only opening parentheses separate `like` from the current token. */
   private isAfterLike = false;
   private tokensLeft: number;

@@ -29,7 +29,8 @@ interface Target {
 export async function executeDelete(deletion: Correction): Promise<number> {
   const { table, where, planEnvironment } = deletion;
   const { tables, rows } = splitCondition(where, table);
-  const range = rows === undefined ? ALL_TIMES : deletedRange(table, rows, planEnvironment);
+  const takesAll = rows === undefined || (rows.kind === 'bool' && rows.value);
+  const range = takesAll ? ALL_TIMES : deletedRange(table, rows, planEnvironment);
   if (range === undefined) return correctRows(deletion, columnsRead(where, table));
   if (tables === undefined) return deleteRange(range, deletion);
   const targets = await retryAfterSplit(() => findTargets(tables, deletion));
