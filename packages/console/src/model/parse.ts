@@ -1,14 +1,14 @@
 /** What the console needs to know about a statement that the user typed. Pure. */
-import { TaosError } from '@tdnode/common';
+import { TaosError, type SqlDialect } from '@tdnode/common';
 import { parseStatement, printTableName, tablesOf, type Statement } from '@tdnode/sql';
 
 /**
  * Parses a statement with the server's parser. Returns undefined if it is invalid, which the server
- * reports when it runs. The dialects differ only in the values of strings.
+ * reports when it runs. The dialects differ in the values of strings, and in `delete` without `where`.
  */
-export function tryParse(sql: string): Statement | undefined {
+export function tryParse(sql: string, dialect: SqlDialect = 2): Statement | undefined {
   try {
-    return parseStatement(sql);
+    return parseStatement(sql, { dialect });
   } catch (error) {
     if (error instanceof TaosError) return undefined;
     throw error;

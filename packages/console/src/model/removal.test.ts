@@ -33,6 +33,11 @@ test.for([
     { kind: 'delete', object: TABLE, source: 't where (ts < 5)' },
   ],
   ['alter table t drop column `V`', { kind: 'dropColumn', object: TABLE, name: 'V' }],
+  ['delete from t', { kind: 'delete', object: TABLE, source: 't' }],
+  [
+    'update t set v = 1 where (v > 2)',
+    { kind: 'update', object: TABLE, source: 't where (v > 2)', name: 'v' },
+  ],
   ['alter stable d.t drop tag g', { kind: 'dropTag', object: TABLE, name: 'g' }],
   ["alter stable t comment 'x' keep 48h", { kind: 'keep', object: TABLE, days: 2 }],
   ['alter database e keep 90 comp 2 keep 30d', { kind: 'keep', object: { name: 'e' }, days: 30 }],

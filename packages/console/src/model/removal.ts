@@ -36,7 +36,7 @@ const REMOVING_VERBS: ReadonlySet<string> = new Set(['drop', 'purge', 'delete', 
 
 /** Undefined if the statement needs no confirmation. `db` is the database of unqualified names. */
 export function removalOf(sql: string, db?: string): Removal | undefined {
-  const statement = tryParse(sql);
+  const statement = tryParse(sql) ?? tryParse(sql, 3);
   const known = statement && removalOfParsed(statement, sql, db);
   return known ?? (REMOVING_VERBS.has(verbOf(sql)) ? { kind: 'other' } : undefined);
 }
