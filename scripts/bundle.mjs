@@ -62,6 +62,7 @@ const script = {
   supported: { 'dynamic-import': false },
   // V8 keeps the source in memory. Names stay, for stack traces and profiles.
   minifyWhitespace: true,
+  minifySyntax: true,
   lineLimit: 200,
 };
 

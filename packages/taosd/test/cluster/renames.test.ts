@@ -5,7 +5,7 @@ import { until } from '@tdnode/testkit';
 import { Client } from 'pg';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, refusal, sql } from '../cluster-harness.ts';
-import { WITH_POSTGRES, isFull, startTaosd, type Taosd } from '../harness.ts';
+import { WITH_POSTGRES, startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 
 const folder = mkdtempSync(`${tmpdir()}/tdnode-renames-`);
@@ -167,7 +167,7 @@ test('a restored or undropped child table joins its renamed supertable', async (
   expect(await sql(second, 'select tbname from d.n order by tbname')).toEqual([['a'], ['again']]);
 });
 
-test.runIf(isFull)('a dnode that hangs prevents a rename', async () => {
+test('a dnode that hangs prevents a rename', async () => {
   process.kill(second.pid, 'SIGSTOP');
   onTestFinished(() => void process.kill(second.pid, 'SIGCONT'));
   expect(await refusal(first, 'alter table d.b rename to c')).toMatch(
