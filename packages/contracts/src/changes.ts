@@ -61,6 +61,16 @@ function createTables<Name, Tag>(name: Shape<Name>, tag: Shape<Tag>) {
   });
 }
 
+/** What a vnode records about the expired rows of a supertable or normal table. */
+const schemaExpiry = struct({
+  /** A `keep` of at most `days` has hidden its rows since `sinceMs`. Both are Infinity until one has. */
+  days: f64,
+  sinceMs: f64,
+  /** The stored time from which `keep` has removed no row. It never decreases. */
+  removedBefore: f64,
+});
+export type SchemaExpiry = TypeOf<typeof schemaExpiry>;
+
 const SEQUENCE_TAG = 7;
 
 /** One change to a vnode's tables. */
@@ -108,6 +118,10 @@ export const change = withOwnLevel(
     placement: variant(13, { lastSplit: u32 }),
     /** Replaces the set of tables whose writes wait while the mnode decides whether they have expired. */
     seal: variant(21, { uids }, { since: Level.tableExpiry }),
+    /** Only in retention records, like the next. */
+    setExpiry: variant(24, { uid: f64, expiry: schemaExpiry }, { since: Level.retentionCutoff }),
+    /** From here on, each `removedBefore` also covers the removals of lower feature levels. */
+    trackRemovals: variant(25, {}, { since: Level.retentionCutoff }),
     /** First in a payload that a pipe has copied from the database with this id. */
     copy: variant(14, { copiedFrom: f64 }, { since: Level.pipes }),
     /** Last in a payload that may be sent again. The vnode applies each number of a sender once. */

@@ -103,6 +103,8 @@ export const Level = {
   widenedColumns: 37,
   /** The database option `expire_tables`, and the table option `ttl`. */
   tableExpiry: 37,
+  /** Reads hide expired rows, and the mnode orders their removal after a grace period. */
+  retentionCutoff: 37,
   /** The mnode stores the cluster's settings. */
   clusterSettings: 37,
 } as const;

@@ -1,6 +1,8 @@
 /** Shapes of the values that records, changes, fragments and calls share. */
 import {
+  advisory,
   blob,
+  bool,
   count,
   f64,
   leaf,
@@ -174,6 +176,7 @@ export const dbOptions = structOf<DbOptions>({
   future: optional(count),
   vgroups: transient<number>(),
   alteredUpdate: since(Level.duplicateRules, count),
+  tracksRemovals: advisory(Level.retentionCutoff, bool),
 });
 
 /** A column of a result, as `column_meta` prints it. */

@@ -3,6 +3,7 @@ import { AlertStore } from './alerts/alert-store.ts';
 import type { Context } from './context.ts';
 import { Cleanup } from './dropped/cleanup.ts';
 import { drainDropped, purgeDue } from './dropped/purge.ts';
+import { RowExpiry } from './expiry/row-expiry.ts';
 import { TableExpiry } from './expiry/table-expiry.ts';
 import { Feeds } from './feed/feeds.ts';
 import type { JobService, OpenJobs } from './job-service.ts';
@@ -19,6 +20,7 @@ export class Leadership {
   readonly #context: Context;
   readonly #stop = new AbortController();
   readonly #cleanup: Cleanup;
+  readonly #rowExpiry: RowExpiry;
   readonly #expiry: TableExpiry;
   /** Wall time minus monotonic time at the start of this term. */
   readonly #wallClockOffsetMs: number;
@@ -32,6 +34,7 @@ export class Leadership {
     const { clock } = context;
     this.#context = context;
     this.#cleanup = new Cleanup(context);
+    this.#rowExpiry = new RowExpiry(context);
     this.#expiry = new TableExpiry(context, this.#stop.signal);
     this.#wallClockOffsetMs = clock.now() - clock.monotonic();
     this.alerts = new AlertStore(context, this.#stop.signal);
@@ -54,6 +57,7 @@ export class Leadership {
     this.#inBackground('moving dropped databases', () =>
       this.serializeDropWork(() => drainDropped(context)),
     );
+    this.#inBackground('expiring rows', async () => this.#rowExpiry.step());
     this.#inBackground('expiring tables', () => this.#expiry.step(now));
     this.#inBackground('freeing space', () => this.#cleanup.step());
     this.#inBackground('keeping the WAL for subscribers', () => this.feeds.updateHolds());

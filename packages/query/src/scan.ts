@@ -35,6 +35,8 @@ export interface ScanSpec {
    * returned empty. If omitted, all columns are read in full.
    */
   readonly nullsOnly?: readonly boolean[] | undefined;
+  /** Whether the rows before the cut-off are returned too; see `Scan.retention`. */
+  readonly readsExpired?: boolean;
 }
 
 /**
@@ -151,6 +153,11 @@ export interface Scan {
   childTables(supertableUid: number, tests?: readonly TagTest[]): Iterable<ScanTable>;
   /** The number of child tables that a supertable has in this vnode. */
   childTableCount(supertableUid: number): number;
+  /**
+   * Reads hide a schema's rows before `cutoff`, and `keep` has removed none from `removedBefore` on.
+   * Either may be -Infinity, or the later one. Only `removedBefore` may change during a scan.
+   */
+  retention?(schemaUid: number): { readonly cutoff: number; readonly removedBefore: number };
   open(table: ScanTable, spec: ScanSpec): BlockCursor;
   /**
    * Reads child tables of one supertable together and in no particular order; `tids` ascend. It

@@ -4,6 +4,8 @@ export type { StoreOptions } from './store/options.ts';
 export type { BlockCursor, CursorSpec } from './cursor/scan.ts';
 export { RetentionClock } from './retention/retention-clock.ts';
 export type { RetentionClockState } from './retention/retention-clock.ts';
+export type { StoredPart } from './retention/stored-parts.ts';
+export { PartitionSpan } from './partition.ts';
 export { OpenFiles } from './manifest/open-files.ts';
 export { PageCache } from './segment/page-cache.ts';
 export type { SegmentFormat } from './segment/segment-types.ts';

@@ -107,7 +107,7 @@ export interface TimeBounds {
 export function timeBounds(options: DbOptions, earliestMs: number, latestMs: number): TimeBounds {
   const { keep, precision } = options;
   const times = timeArithmetic(precision);
-  const limit = precision === 'ns' ? LAST_NANOSECOND : Number.MAX_SAFE_INTEGER;
+  const limit = lastTimeOf(precision);
   return {
     precision,
     from: Math.max(-limit, times.fromMs(earliestMs - keep[2] * MS_PER_DAY)),
@@ -116,6 +116,11 @@ export function timeBounds(options: DbOptions, earliestMs: number, latestMs: num
 }
 
 const LAST_NANOSECOND = storedNanoseconds(NS_TIME_MAX);
+
+/** The latest stored time of a precision. The earliest is its negative. */
+export function lastTimeOf(precision: Precision): number {
+  return precision === 'ns' ? LAST_NANOSECOND : Number.MAX_SAFE_INTEGER;
+}
 
 /** Throws if a row's timestamp is outside `bounds`. */
 export function checkTimes(group: SubmitGroup, bounds: TimeBounds): void {

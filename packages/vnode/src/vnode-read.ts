@@ -64,14 +64,14 @@ function framesOf(
  */
 function* readRows(
   vnode: Vnode,
-  { fragment, lastSplit = 0 }: PackedQuery,
+  { fragment, lastSplit = 0, readsExpired }: PackedQuery,
   runFragment: RunFragment,
 ): Generator<Uint8Array | undefined> {
   const { marks } = vnode.meta;
   if (marks.lastSplit < lastSplit && vnode.replica.role !== 'master') throw vnode.redirect();
   const unpacked = unpackFragment(fragment);
   requirePlannedTypes(vnode.meta, unpacked);
-  for (const batch of runFragment(unpacked, new VnodeScan(vnode, lastSplit))) {
+  for (const batch of runFragment(unpacked, new VnodeScan(vnode, lastSplit, readsExpired))) {
     if (marks.purgedSplit > lastSplit) break;
     yield batch;
     requirePlannedTypes(vnode.meta, unpacked);
@@ -122,6 +122,12 @@ class VnodeTable implements ScanTable {
 export class VnodeScan implements Scan {
   readonly #vnode: Vnode;
   readonly #lastSplit: number;
+  readonly #readsExpired: boolean;
+  /** By schema uid. They stay fixed, so that all tables and passes of a query agree. */
+  readonly #cutoffs = new Map<number, number>();
+  /** Spares a scan of many tables the look-up in `#cutoffs`. */
+  #lastUid = 0;
+  #lastCutoff = -Infinity;
   #lastTypes:
     | {
         readonly typeOf: Uint8Array;
@@ -131,9 +137,25 @@ export class VnodeScan implements Scan {
     | undefined;
 
   /** Tables moved by the splits up to `lastSplit` are skipped. */
-  constructor(vnode: Vnode, lastSplit = 0) {
+  constructor(vnode: Vnode, lastSplit = 0, readsExpired = false) {
     this.#vnode = vnode;
     this.#lastSplit = lastSplit;
+    this.#readsExpired = readsExpired;
+  }
+
+  retention(schemaUid: number): { readonly cutoff: number; readonly removedBefore: number } {
+    const removedBefore = this.#vnode.retention.removedBefore(schemaUid);
+    return { cutoff: this.#cutoff(schemaUid), removedBefore };
+  }
+
+  #cutoff(schemaUid: number): number {
+    if (this.#readsExpired) return -Infinity;
+    if (schemaUid !== this.#lastUid) {
+      this.#lastUid = schemaUid;
+      this.#lastCutoff = this.#cutoffs.get(schemaUid) ?? this.#vnode.retention.cutoff(schemaUid);
+      this.#cutoffs.set(schemaUid, this.#lastCutoff);
+    }
+    return this.#lastCutoff;
   }
 
   table(uid: number): ScanTable | undefined {
@@ -170,19 +192,24 @@ export class VnodeScan implements Scan {
 
   open(table: ScanTable, spec: ScanSpec): BlockCursor {
     const schema = this.#vnode.meta.schemaOf(table.tid);
-    if (schema === undefined) return { next: () => undefined, close: () => {} };
-    return this.#vnode.store.cursor(table.tid, this.#typed(schema, spec));
+    const typed = schema && this.#typed(schema, spec);
+    if (typed === undefined || typed.from > typed.to)
+      return { next: () => undefined, close: () => {} };
+    return this.#vnode.store.cursor(table.tid, typed);
   }
 
   openBatches(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined {
     const { meta, store } = this.#vnode;
     const schema = meta.schemaOf(tids[0]!);
-    return schema && store.batches(tids, this.#typed(schema, spec));
+    if (schema === undefined) return undefined;
+    const typed = this.#typed(schema, spec);
+    return typed.from > typed.to ? [] : store.batches(tids, typed);
   }
 
   /** Without a spread, whose results would each have a hidden class of their own. */
   #typed(schema: MetaSchema, spec: ScanSpec): CursorSpec {
-    const { colIds, from, to, descending, nullsOnly } = spec;
+    const { colIds, to, descending, nullsOnly, readsExpired = false } = spec;
+    const from = readsExpired ? spec.from : Math.max(spec.from, this.#cutoff(schema.uid));
     return { colIds, types: this.#typesOf(schema, spec), from, to, descending, nullsOnly };
   }
 
@@ -197,13 +224,18 @@ export class VnodeScan implements Scan {
   }
 
   countRows({ tid }: ScanTable, from: number, to: number): number | undefined {
-    return this.#vnode.store.countRows(tid, { from, to });
+    const { meta, store } = this.#vnode;
+    const schema = meta.schemaOf(tid);
+    if (schema === undefined) return 0;
+    const range = { from: Math.max(from, this.#cutoff(schema.uid)), to };
+    return range.from > to ? 0 : store.countRows(tid, range);
   }
 
   lastRow(table: ScanTable, colIds: readonly number[]): ReturnType<Scan['lastRow']> {
     const schema = this.#vnode.meta.schemaOf(table.tid);
     if (schema === undefined) return null;
     for (const colId of colIds) if (!schema.typeOf[colId]) return undefined;
-    return this.#vnode.store.lastRow(table.tid, colIds);
+    const row = this.#vnode.store.lastRow(table.tid, colIds);
+    return row && (row.ts < this.#cutoff(schema.uid) ? null : row);
   }
 }

@@ -34,6 +34,7 @@ import { finishInstall, stagingFolder } from './replication/install.ts';
 import { durabilityOf, openReplica, type ReplicationServices } from './replication/open-replica.ts';
 import { replicationStats } from './replication/stats.ts';
 import { WaitingWrites } from './replication/waiting-writes.ts';
+import { Remover } from './retention/remover.ts';
 import { Retention } from './retention/retention.ts';
 
 /** The dependencies of a vnode. */
@@ -103,6 +104,7 @@ export class Vnode {
   readonly replica: Replica;
   /** Decides which rows have expired and which timestamps may be written. */
   readonly retention: Retention;
+  readonly remover: Remover;
   /** Writes that are in the WAL but not yet acknowledged. */
   readonly waiting = new WaitingWrites();
   /** The fixed views that `check database` reads. */
@@ -158,6 +160,7 @@ export class Vnode {
     this.openError = openError;
     this.appliedVersion = store.flushedVersion;
     this.retention = new Retention(this);
+    this.remover = new Remover(this);
     try {
       this.healer = new VnodeHealer(services.fs, folder, this);
       this.replica = openReplica(services, folder, this);
@@ -198,6 +201,7 @@ export class Vnode {
     this.#config = config;
     this.store.setOptions(config.options);
     this.retention.optionsChanged();
+    this.remover.reset();
     this.replica.setOptions({
       quorum: config.options.quorum,
       durability: durabilityOf(config.options),
@@ -350,6 +354,7 @@ export class Vnode {
   reopenFiles(between: () => void): void {
     this.#services.replication.onRebuilt(this.#config.vgId);
     this.#flusher.cancel();
+    this.remover.reset();
     this.lastWriteVersion = 0;
     this.readViews.clear();
     this.pins.clear();
@@ -410,7 +415,8 @@ export class Vnode {
     }
     const isBusy = this.store.runSlice(deadline, mayCompact) === 'more';
     const isHealing = this.healer.runSlice(deadline);
-    this.hasWork = isBusy || isHealing;
+    const isRemoving = this.remover.runSlice(deadline);
+    this.hasWork = isBusy || isHealing || isRemoving;
     this.#flusher.afterSlice();
     return this.hasWork ? 'more' : 'idle';
   }

@@ -44,6 +44,8 @@ export interface DbOptions {
   readonly future?: number;
   /** New tables are spread evenly over this many vgroups. Only the mnode uses it; 0 is stored as an absent field. */
   readonly vgroups?: number;
+  /** Not an option of SQL: since the database's creation, its vnodes have recorded what `keep` removed. */
+  readonly tracksRemovals?: boolean;
 }
 
 /** How many days ahead of the clock a database accepts rows. */

@@ -46,6 +46,7 @@ const options = mapped(
     fsync: u32,
     vgroups: since(Level.vgroupsOption, u16),
     alteredUpdate: since(Level.duplicateRules, u8),
+    tracksRemovals: since(Level.retentionCutoff, bool),
     future: trailing(u32),
   }),
   ({ precision, ...rest }: DbOptions) => ({

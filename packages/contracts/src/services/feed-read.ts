@@ -92,8 +92,10 @@ const frameContent = union({
     next: f64,
     /** For `times`: all rows lie within these. */
     spans: optional(list(timeRange)),
-    /** For `times`: older rows may have been removed by `keep`. */
+    /** For `times`: older rows have expired. */
     keptFrom: optional(f64),
+    /** For `times`: `keep` has removed no row from this time on. If omitted, `keptFrom` applies. */
+    removedBefore: advisory(Level.retentionCutoff, f64),
     /** To be sent with a read from `next`. */
     history: advisory(Level.feedHistories, feedHistory),
     cause: advisory(Level.feedHistories, missingCause),

@@ -1,7 +1,8 @@
 /** The configuration that a vnode is created with and stores as its config.json. */
 import { crc32 } from 'node:zlib';
-import { count, f64, list, optional, struct, type TypeOf } from '@tdnode/codec';
+import { bool, count, f64, list, optional, since, struct, type TypeOf } from '@tdnode/codec';
 import type { DbOptions } from '@tdnode/common';
+import { Level } from '../levels.ts';
 import { MAX_REPLICAS } from '../limits.ts';
 import { dbOptions, endPoint, feedKeep, name, vgId, type FeedKeep } from '../values.ts';
 
@@ -12,8 +13,18 @@ export const dnodeAddress = struct({ dnodeId: count, endPoint });
 export type DnodeAddress = TypeOf<typeof dnodeAddress>;
 
 /** The number of days for which a supertable's rows are kept. */
-const supertableKeep = struct({ uid: f64, days: f64 });
+const supertableKeep = struct({
+  uid: f64,
+  days: f64,
+  /** Whether `days` also applies if the database's `keep` is shorter. */
+  outlivesDb: since(Level.retentionCutoff, bool),
+});
 export type SupertableKeep = TypeOf<typeof supertableKeep>;
+
+/** The days for which a table's rows are kept, given its supertable's own `keep`, if any. */
+export function keepDaysOf({ keep }: DbOptions, own: SupertableKeep | undefined): number {
+  return own?.outlivesDb === true ? own.days : Math.min(keep[2], own?.days ?? Infinity);
+}
 
 /** The configuration of a vnode. */
 export const vnodeConfig = struct({
@@ -22,7 +33,7 @@ export const vnodeConfig = struct({
   options: dbOptions,
   /** In the order of `show vgroups`. */
   replicas: list(dnodeAddress, MAX_REPLICAS),
-  /** Supertables with a shorter retention than the database's. Omitted if there are none. */
+  /** Supertables with their own `keep`. Omitted if there are none. */
   stableKeeps: optional(list(supertableKeep, MAX_SUPERTABLE_KEEPS)),
   /** Omitted if the database has no topic and no continuous query reads it. */
   feedKeep: optional(feedKeep),

@@ -8,6 +8,7 @@ import {
   list,
   mapped,
   maybe,
+  nothing,
   oneOf,
   optional,
   struct,
@@ -100,6 +101,12 @@ const owner = advisory(Level.accounts, struct({ user: count, id: count }));
  */
 const replicaAt = { vgId, dnodeId: count, version: count };
 
+/**
+ * A continuous query needs the rows of schema `uid` from the stored time `from` on, and has yet to
+ * read the feed from `offset` on.
+ */
+const rowHold = struct({ uid: f64, from: f64, offset: f64 });
+
 /** A request with a `dnodeId` goes to the replica there. Any other goes to the vgroup's leader, and is retried after a failover. */
 export const vnodeCalls = service('vnode', {
   /** Runs one fragment of a query. The frames are encoded batches, unless the fragment says otherwise. */
@@ -114,6 +121,8 @@ export const vnodeCalls = service('vnode', {
       owner,
       /** The sender and number of the `query` frame that may have started this fragment already. */
       started: advisory(Level.forwardedQueries, struct({ dnodeId: count, id: f64 })),
+      /** Whether it also reads the expired rows that have not been removed. */
+      readsExpired: advisory(Level.retentionCutoff, bool),
     }),
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES,
@@ -154,6 +163,20 @@ export const vnodeCalls = service('vnode', {
     since: Level.tableExpiry,
     request: struct({ vgId, nowMs: f64, uids: f64Array, keptFromMs: f64Array, onlySealed: bool }),
     response: f64Array,
+    isIdempotent: true,
+  }),
+  /** Lets the leader remove, in the background, the rows that had been hidden for `graceMs` at `nowMs`. */
+  removeExpired: call({
+    since: Level.retentionCutoff,
+    request: struct({
+      vgId,
+      /** A vnode with other options removes nothing. */
+      optionsHash: count,
+      nowMs: f64,
+      graceMs: f64,
+      holds: list(rowHold, MAX_UIDS),
+    }),
+    response: nothing,
     isIdempotent: true,
   }),
   /** The tid of each table; 0 if the vnode has no such table. */
@@ -200,6 +223,7 @@ export const vnodeCalls = service('vnode', {
 });
 
 export type ExpiryRequest = RequestOf<typeof vnodeCalls.expiredTables>;
+export type RemovalOrder = RequestOf<typeof vnodeCalls.removeExpired>;
 export type QueryRequest = RequestOf<typeof vnodeCalls.query>;
 export type FeedRequest = RequestOf<typeof vnodeCalls.feed>;
 export type DigestRequest = RequestOf<typeof vnodeCalls.digest>;

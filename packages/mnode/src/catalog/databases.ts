@@ -48,8 +48,10 @@ export async function createDatabase(
     throw new TaosError(ErrorCode.MND_DB_ALREADY_EXIST, undefined, { detail: name });
   }
   const { records } = retentionChange(name, emptyFeed(), statement.options);
+  const tracksRemovals = stateOf(context).featureLevel >= Level.retentionCutoff;
+  const stored = tracksRemovals ? { ...options, tracksRemovals } : options;
   await commit(context, [
-    { kind: 'putDb', name, created: context.clock.now(), options },
+    { kind: 'putDb', name, created: context.clock.now(), options: stored },
     ...records,
     ...expiryChange(context, statement, options.keep[2]),
   ]);

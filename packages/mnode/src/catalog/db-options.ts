@@ -16,7 +16,7 @@ import {
 } from '@tdnode/common';
 import type { Option } from '@tdnode/sql';
 
-type NumberOption = Exclude<keyof DbOptions, 'keep' | 'precision'>;
+type NumberOption = Exclude<keyof DbOptions, 'keep' | 'precision' | 'tracksRemovals'>;
 
 interface OptionRule {
   readonly field: NumberOption | 'commitTime';

@@ -149,6 +149,8 @@ export class FakeVnodes implements VnodeService {
     return { kind: 'done' };
   }
 
+  async removeExpired(): Promise<void> {}
+
   async expiredTables(): Promise<Float64Array> {
     return new Float64Array(0);
   }

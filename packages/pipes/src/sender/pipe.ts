@@ -89,7 +89,8 @@ export class Pipe {
     );
     this.db = definition.db;
     this.environment = environment;
-    this.source = new TableReader(definition.db, environment, account);
+    // The target may keep rows for longer, and a longer `keep` here brings them back without an event.
+    this.source = new TableReader(definition.db, { ...environment, readsExpired: true }, account);
     this.#link = new Link({
       target,
       db,

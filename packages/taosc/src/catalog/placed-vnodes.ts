@@ -9,21 +9,28 @@ export type PlacedVnodes = Pick<VnodeService, 'query' | 'write'>;
 
 /**
  * Wraps `vnodes` so that every query and write carries its vgroup's last split, as listed in
- * `databases`. Writes must be of kind `change`, not `submit`.
+ * `databases`, and every query `readsExpired`. Writes must be of kind `change`, not `submit`.
  */
-export function placedVnodes(vnodes: VnodeService, databases: readonly DbMeta[]): PlacedVnodes {
+export function placedVnodes(
+  {
+    vnodes,
+    readsExpired = false,
+  }: { readonly vnodes: VnodeService; readonly readsExpired?: boolean },
+  databases: readonly DbMeta[],
+): PlacedVnodes {
   let splits: Map<number, number> | undefined;
   for (const { vgroups } of databases)
     for (const { vgId, lastSplit } of vgroups)
       if (lastSplit !== undefined) (splits ??= new Map()).set(vgId, lastSplit);
-  if (splits === undefined) return vnodes;
+  if (splits === undefined && !readsExpired) return vnodes;
   return {
     query: (request) => {
-      const lastSplit = splits.get(request.vgId);
-      return vnodes.query(lastSplit === undefined ? request : { ...request, lastSplit });
+      const lastSplit = splits?.get(request.vgId);
+      const placed = lastSplit === undefined ? request : { ...request, lastSplit };
+      return vnodes.query(readsExpired ? { ...placed, readsExpired } : placed);
     },
     write: (vgId, kind, payload) => {
-      const placement = encodeChanges([{ kind: 'placement', lastSplit: splits.get(vgId) ?? 0 }]);
+      const placement = encodeChanges([{ kind: 'placement', lastSplit: splits?.get(vgId) ?? 0 }]);
       return vnodes.write(vgId, kind, joinChanges([placement, payload]));
     },
   };

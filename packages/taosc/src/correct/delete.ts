@@ -41,7 +41,9 @@ export async function executeDelete(deletion: Correction): Promise<number> {
 async function deleteRange({ from, to }: TimeRange, deletion: Correction): Promise<number> {
   if (from > to) return 0;
   const { table, access } = deletion;
-  const rows = await retryAfterSplit(() => readScalarNumber(query(deletion, 'count(*)')));
+  const rows = await retryAfterSplit(() =>
+    readScalarNumber(query(withExpired(deletion), 'count(*)')),
+  );
   if (table.kind === 'stable') await access.deleteFromSupertable(table, { from, to });
   else {
     const { name, uid, schemaUid = uid } = table;
@@ -61,7 +63,7 @@ async function findTargets(condition: Expression, deletion: Correction): Promise
   for await (const batch of query({ ...deletion, where: condition }, 'distinct tbname'))
     for (const meta of await environment.mnode.tables(supertable.db, namesOf(batch)))
       if (meta?.schemaUid === supertable.uid) targets.set(meta.name, { table: meta, rows: 0 });
-  const counts = query(deletion, 'tbname, count(*)', 'partition by tbname');
+  const counts = query(withExpired(deletion), 'tbname, count(*)', 'partition by tbname');
   for await (const batch of counts)
     namesOf(batch).forEach((name, row) => {
       const target = targets.get(name);
@@ -86,6 +88,11 @@ async function deleteFromTables(
     throw afterProgress(error, `${deleted} rows were deleted before the error`);
   }
   return deleted;
+}
+
+/** A range also takes the rows that `keep` hides, so that a longer `keep` cannot bring them back. */
+function withExpired(deletion: Correction): Correction {
+  return { ...deletion, environment: { ...deletion.environment, readsExpired: true } };
 }
 
 /** Runs a select on the statement's table. It reveals no values, so the write right is enough. */

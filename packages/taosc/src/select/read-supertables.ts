@@ -62,11 +62,12 @@ export async function readSupertables(
 export async function* framesOf(
   fragment: RunnableFragment,
   database: DbMeta,
-  { vnodes, mnode }: SelectEnvironment,
+  environment: SelectEnvironment,
   account: Account,
 ): AsyncGenerator<Uint8Array> {
   account.throwIfAborted();
-  const placed = placedVnodes(vnodes, [database]);
+  const { mnode } = environment;
+  const placed = placedVnodes(environment, [database]);
   const lookup = { databases: () => [database.name], mnode };
   const streams = new Map<number, ResponseStream>();
   const cancel = (): void => streams.forEach((stream) => stream.cancel());

@@ -60,6 +60,8 @@ export interface SelectEnvironment extends MetadataSource {
     environment: SelectEnvironment,
     account: Account,
   ) => Promise<readonly ListedView[]>;
+  /** Whether selects also read the expired rows that have not been removed, as continuous queries do. */
+  readonly readsExpired?: boolean;
   /** The plan cache. Without it, every select is planned. */
   readonly plans?: PlanCache;
 }
@@ -263,7 +265,7 @@ function environmentOver(
 ): SelectRun['planEnvironment'] {
   const nowMs = environment.clock.now();
   return {
-    vnodes: placedVnodes(environment.vnodes, databases),
+    vnodes: placedVnodes(environment, databases),
     table,
     listing,
     vgroups,

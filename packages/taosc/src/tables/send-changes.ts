@@ -58,7 +58,7 @@ export async function sendToSupertable(
     const found = await environment.mnode.lookUp(db, [name]);
     if (found?.tables[0]?.uid !== uid) throw tableGone(db, name);
     account.throwIfAborted();
-    const vnodes = placedVnodes(environment.vnodes, [found.database]);
+    const vnodes = placedVnodes(environment, [found.database]);
     const sendTo = async (vgId: VgId): Promise<void> => {
       if (done.has(vgId)) return;
       await vnodes.write(vgId, 'change', payload);

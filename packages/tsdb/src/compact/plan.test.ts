@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import type { SegmentEntry } from '../manifest/manifest.ts';
-import { planRetention } from '../retention/plan.ts';
 import { planCompactions, planFullCompaction } from './plan.ts';
 
 /** Files of one partition by size in KiB, oldest first; `rowsPerBlock` of all. */
@@ -81,11 +80,4 @@ test('a requested compaction takes the existing files, up to its limits per roun
   ]);
   expect(seqs(files([1, 1], 1), 100)).toEqual([]);
   expect(seqs(files([5e6, 3e6, 3e6, 1], 1), 200)).toEqual([[100, 101]]);
-});
-
-test('retention selects partitions that end before the oldest time to keep', () => {
-  const segments = [1, 2, 3].flatMap((partition) => files([1], 1, partition));
-  const end = (partition: number): number => partition * 100 + 99;
-  expect(planRetention(segments, end, 200)).toEqual([1]);
-  expect(planRetention(segments, end, 300)).toEqual([1, 2]);
 });

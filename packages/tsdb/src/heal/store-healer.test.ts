@@ -138,7 +138,7 @@ test('a hole disappears when its rows are deleted or expire', () => {
     Array.from(model.store.healer.scrub());
     replica.work();
     expect(model.store.healer.damagedFiles).toEqual(['18000-1.seg']);
-    expect(model.store.partitionsBefore(BASE + 2 * DAY)).toEqual([18_000]);
+    expect(model.store.partsBefore(BASE + 2 * DAY)).toMatchObject([{ partition: 18_000 }]);
     if (remove === 'delete') model.deleteRows(1, BASE, BASE + 1);
     else model.expire(18_000);
     model.store.flush();

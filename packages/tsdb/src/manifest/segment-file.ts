@@ -113,6 +113,10 @@ export class SegmentFile implements IndexedFile, SegmentBytes, ReopenableFile {
     this.#reader = this.#totals = undefined;
   }
 
+  get isReleased(): boolean {
+    return this.#refCount === 0;
+  }
+
   retain(): void {
     this.#refCount++;
   }

@@ -233,6 +233,18 @@ export class MemTable {
       : { from: this.#tsMin[tid]!, to: this.#tsMax[tid]! };
   }
 
+  /** A lower bound of a table's times; Infinity if it has no rows. */
+  oldestOf(tid: number): number {
+    return this.has(tid) ? this.#tsMin[tid]! : Infinity;
+  }
+
+  /** Like `oldestOf`, for all tables. */
+  oldest(): number {
+    let oldest = Infinity;
+    for (let tid = 1; tid < this.#tidEnd; tid++) oldest = Math.min(oldest, this.oldestOf(tid));
+    return oldest;
+  }
+
   /** Rows of a table, duplicates included. */
   rowsOf(tid: number): number {
     return tid < this.#tidEnd ? this.#rows[tid]! : 0;

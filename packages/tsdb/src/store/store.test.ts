@@ -62,12 +62,15 @@ test('expired partitions are hidden from new readers only, and their files move 
   model.store.flush();
   model.write(rowsAt(1, [BASE - DAY + 5, BASE + DAY]));
   const { store } = model;
-  expect(store.partitionsBefore(BASE)).toEqual([17_999]);
-  expect(store.partitionsBefore(BASE - 1)).toEqual([]);
+  expect(store.partsBefore(BASE).map((part) => part.oldestOf(1))).toEqual([
+    BASE - DAY,
+    BASE - DAY + 5,
+  ]);
+  expect(store.partsBefore(BASE - DAY)).toEqual([]);
   const cursor = everything(model);
   model.expire(17_999);
   expect(timesOf(everything(model))).toEqual([BASE, BASE + DAY]);
-  expect(store.partitionsBefore(BASE)).toEqual([]);
+  expect(store.partsBefore(BASE)).toEqual([]);
   expect(store.wantsFlush()).toBe(true);
   store.flush();
   expect(store.stats().files).toBe(2);

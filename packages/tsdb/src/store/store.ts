@@ -30,7 +30,12 @@ import {
 } from '../manifest/pinned-segments.ts';
 import type { RetentionClockState } from '../retention/retention-clock.ts';
 import { ExpiredPartitions } from '../retention/expired-partitions.ts';
-import { planRetention } from '../retention/plan.ts';
+import {
+  partOfFile,
+  partOfHole,
+  partsOfMemtable,
+  type StoredPart,
+} from '../retention/stored-parts.ts';
 import { removedFiles } from '../retention/removed-files.ts';
 import { MemTable } from '../memtable/memtable.ts';
 import { PartitionSpan } from '../partition.ts';
@@ -318,18 +323,23 @@ export class Store {
     return segments.reduce((latest, { info }) => Math.max(latest, info.tsLast), -Infinity);
   }
 
-  /**
-   * The partitions that end before `oldest` (in milliseconds) and have files or holes (ranges of
-   * rows lost to corruption).
-   */
-  partitionsBefore(oldest: number): number[] {
-    const times = timeArithmetic(this.#db.precision);
-    const entries = this.#files.files.map(({ entry }) => entry);
-    return planRetention(
-      [...entries, ...this.healer.holes],
-      (p) => this.#span.last(p),
-      times.fromMs(oldest),
-    );
+  /** The parts that may have rows before a stored time. */
+  partsBefore(time: number): StoredPart[] {
+    return [
+      ...this.#files.files.filter(({ entry }) => entry.info.tsFirst < time).map(partOfFile),
+      ...this.healer.holes.map(partOfHole),
+      ...this.#memtables().flatMap((memtable) => partsOfMemtable(memtable, this.#span, time)),
+    ].filter(({ from }) => from < time);
+  }
+
+  /** Whether rows may ever have been deleted or expired. */
+  get hasDeleted(): boolean {
+    return this.#deleteVersion > 0;
+  }
+
+  /** Makes `wantsFlush` true if anything is unflushed. Deleted rows free their space only after a flush. */
+  makeFlushDue(): void {
+    if (this.#unflushedSince !== undefined) this.#unflushedSince = -Infinity;
   }
 
   /**
@@ -340,7 +350,7 @@ export class Store {
     if (version <= this.flushedVersion) return;
     this.#recordRemoval(version);
     this.#deleteVersion = version;
-    this.#unflushedSince = -Infinity;
+    this.makeFlushDue();
     this.#background.abandonRewriting(); // a compaction may be rewriting these partitions
     this.#expired.add(version, partitions, this.#nextSeq);
     for (const partition of partitions) {

@@ -238,6 +238,10 @@ export class Engine {
         this.#sentStats.changes(this.#slots.vgIds, (vgId) => this.#wokenVnode(vgId).stats()),
       catalog: ({ vgId, withTables }) => this.#leaderVnode(vgId).meta.catalog(withTables),
       expiredTables: (request) => expiredTables(this.#leaderVnode(request.vgId), request),
+      removeExpired: (order) => {
+        this.#leaderVnode(order.vgId).remover.order(order);
+        this.#slots.markActive(order.vgId);
+      },
       flush: (request) => this.#flush(request),
       create: ({ config, incarnation }) => this.#create(config, incarnation),
       alter: (config) => this.#alter(config),

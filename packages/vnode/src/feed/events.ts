@@ -69,6 +69,8 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
     case 'purgeMoved':
     case 'placement':
     case 'seal':
+    case 'setExpiry':
+    case 'trackRemovals':
     case 'sequence':
     case 'copy':
     case 'once':

@@ -61,7 +61,7 @@ export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFr
 /** Encodes the header of a response that leads to `next`. */
 function advance(
   { vnode, bounds, from, history: given }: Read,
-  members: Pick<FeedHead, 'next' | 'spans' | 'keptFrom' | 'events'>,
+  members: Pick<FeedHead, 'next' | 'spans' | 'keptFrom' | 'removedBefore' | 'events'>,
   skipped: FeedHistory['skipped'] = [],
 ): Uint8Array {
   const { next } = members;

@@ -24,7 +24,7 @@ export interface TimesRead extends Pick<FeedRequest, 'from' | 'restoredAt'> {
   readonly schemaUid: number;
 }
 
-type Times = Required<Pick<FeedHead, 'next' | 'spans' | 'events' | 'keptFrom'>>;
+type Times = Required<Pick<FeedHead, 'next' | 'spans' | 'events' | 'keptFrom' | 'removedBefore'>>;
 
 /** Returns the times of the rows that were written, undropped or restored, and the retractions. Yields where other work may run. */
 export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefined, Times> {
@@ -53,7 +53,8 @@ export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefine
   const tids = returnedTables(vnode, schemaUid, undropped, hasRestore({ from, next }, request));
   spans = joinSpans([...spans, ...(yield* spansOfTables(vnode, tids))], precision);
   const keptFrom = Math.max(Number.MIN_SAFE_INTEGER, vnode.retention.keptFrom(schemaUid));
-  return { next, spans, events, keptFrom };
+  const removedBefore = Math.max(Number.MIN_SAFE_INTEGER, vnode.retention.removedBefore(schemaUid));
+  return { next, spans, events, keptFrom, removedBefore };
 }
 
 function changesResults(event: FeedEvent): boolean {

@@ -25,7 +25,7 @@ import { MetaStore } from '../meta/meta-store.ts';
 import type { Meta } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
 import { replayWrite, type ReplayTarget } from '../replay-record.ts';
-import { decodeRetention } from '../retention/retention-record.ts';
+import { applyRetention, decodeRetention } from '../retention/retention-record.ts';
 import { VNODE_FOLDERS } from '../vnode.ts';
 import { selectTables } from './select-tables.ts';
 
@@ -128,7 +128,7 @@ export class Seed {
     for (const record of recordsIn(inOwnBuffer(bytes), 'the copied WAL')) {
       const { version, type, payload } = record;
       if (version <= files.version) continue;
-      if (type === RecordType.retention) files.expire(version, payload);
+      if (type === RecordType.retention) applyRetention(files, version, decodeRetention(payload));
       else if (type !== RecordType.digest && type < FIRST_INTERNAL_TYPE) replayWrite(files, record);
       files.version = version;
     }
@@ -267,12 +267,5 @@ class OpenSeed implements ReplayTarget {
 
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
     this.store.append(version, group, tids);
-  }
-
-  /** Applies a retention record. */
-  expire(version: number, payload: Uint8Array): void {
-    const { time, partitions } = decodeRetention(payload);
-    this.store.time = time;
-    if (partitions.length > 0) this.store.removePartitions(version, partitions);
   }
 }

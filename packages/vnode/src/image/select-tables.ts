@@ -4,7 +4,7 @@
  */
 import { ErrorCode, TaosError, invalidOperation, typeName } from '@tdnode/common';
 import { decodeChanges, type SeedEnd } from '@tdnode/contracts';
-import { Meta, type MetaSchema } from '../meta/meta.ts';
+import { Meta, NO_EXPIRY, type MetaSchema } from '../meta/meta.ts';
 import { findWidenedColumn } from '../meta/widened-column.ts';
 
 const encoder = new TextEncoder();
@@ -57,7 +57,15 @@ export function selectTables(
       else kept.set(tid, { schema, uid, name });
     }
   }
-  for (const [tid, { schema }] of kept) requireWideEnough(schema, image.schemaOf(tid)!);
+  meta.tracksRemovals = image.tracksRemovals;
+  for (const [tid, { schema }] of kept) {
+    const copied = image.schemaOf(tid)!;
+    requireWideEnough(schema, copied);
+    // Restored rows get a new grace period, in which `keep` can be raised.
+    const { removedBefore } = copied.expiry;
+    if (split !== undefined) schema.expiry = copied.expiry;
+    else if (removedBefore > -Infinity) schema.expiry = { ...NO_EXPIRY, removedBefore };
+  }
   const droppedTids: number[] = [];
   for (let tid = 1; tid < image.tables.end; tid++) {
     const table = kept.get(tid);

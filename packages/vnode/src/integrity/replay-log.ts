@@ -38,7 +38,8 @@ export function replayLog(
 function replay(loader: MetaLoader, { version, type, payload }: LogRecord): void {
   if (type >= FIRST_INTERNAL_TYPE || type === RecordType.digest) return;
   if (type === RecordType.retention) {
-    decodeRetention(payload);
+    const { changes } = decodeRetention(payload);
+    if (changes !== undefined) decodeChanges(changes);
   } else if (type === RecordType.change) {
     const changes = decodeChanges(payload);
     if (version > loader.version) loader.meta.applyAll(changes);

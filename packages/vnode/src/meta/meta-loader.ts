@@ -113,6 +113,7 @@ export class MetaLoader {
     if (reader.remaining > 0) meta.marks.read(reader);
     if (reader.remaining > 0) meta.senders.read(reader);
     if (reader.remaining > 0) meta.marks.apply({ kind: 'seal', uids: uidList.read(reader, 0) });
+    if (reader.remaining > 0) meta.applyAll(decodeChanges(reader.bytes(reader.remaining)));
     this.#check(reader);
     meta.tables.skipTo(end);
     return version;

@@ -5,10 +5,10 @@ import {
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import { decodeChanges, schemaShape, uidList } from '@tdnode/contracts';
+import { decodeChanges, encodeChanges, schemaShape, uidList, type Change } from '@tdnode/contracts';
 import { Log, UNFINISHED_SUFFIX, checkLog, type LogOptions, type NewRecord } from '@tdnode/wal';
 import { MetaLoader, MetaRecord } from './meta-loader.ts';
-import type { Meta } from './meta.ts';
+import { NO_EXPIRY, type Meta } from './meta.ts';
 
 /** Approximate size of one piece (log record) of a checkpoint. */
 const PIECE_BYTES = 1024 * 1024;
@@ -293,7 +293,8 @@ export function versionBeforeMetaLog(fs: FileSystem, folder: string): number {
  * - the `TableMarks`, if used (last piece only): which tables are hidden (dropped but restorable),
  *   and which a split has moved to another vgroup;
  * - the `ChangeSenders`, if there are any (last piece only, and then always after marks);
- * - the sealed tables, if there are any (likewise, after senders).
+ * - the sealed tables, if there are any (likewise, after senders);
+ * - the changes that restore what is recorded about expired rows, if any (likewise, after those).
  */
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const { tables } = meta;
@@ -324,16 +325,25 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
     // With room for the usual end of a piece, which would otherwise double the buffer.
     header.reserve(body.length + Float64Array.BYTES_PER_ELEMENT);
     header.bytes(body.view());
-    const hasSealed = tid >= tables.end && meta.marks.sealed.size > 0;
+    const expiries = tid >= tables.end ? expiryChanges(meta) : [];
+    const hasSealed = expiries.length > 0 || (tid >= tables.end && meta.marks.sealed.size > 0);
     const hasSenders = hasSealed || (tid >= tables.end && !meta.senders.isEmpty);
     const hasMarks = hasSenders || (tid >= tables.end && meta.marks.isUsed);
     if (meta.lastChange > 0 || hasMarks) header.f64(meta.lastChange);
     if (hasMarks) meta.marks.write(header);
     if (hasSenders) meta.senders.write(header);
     if (hasSealed) uidList.write(header, [...meta.marks.sealed], 0);
+    if (expiries.length > 0) header.bytes(encodeChanges(expiries));
     const type = tid >= tables.end ? MetaRecord.lastPiece : MetaRecord.piece;
     yield { type, payload: header.view() };
   } while (tid < tables.end);
+}
+
+function expiryChanges(meta: Meta): Change[] {
+  const changes: Change[] = meta.tracksRemovals ? [{ kind: 'trackRemovals' }] : [];
+  for (const { uid, expiry } of meta.schemas())
+    if (expiry !== NO_EXPIRY) changes.push({ kind: 'setExpiry', uid, expiry });
+  return changes;
 }
 
 function writeTable(writer: ByteWriter, meta: Meta, tid: number): void {

@@ -7,7 +7,13 @@ import {
   type Schema,
   type TagValue,
 } from '@tdnode/common';
-import { keepsTags, type Change, type MarkChange, type VnodeCatalog } from '@tdnode/contracts';
+import {
+  keepsTags,
+  type Change,
+  type MarkChange,
+  type SchemaExpiry,
+  type VnodeCatalog,
+} from '@tdnode/contracts';
 import { TABLE_NAME } from '@tdnode/query';
 import { ChangeSenders } from './change-senders.ts';
 import { SeriesIndex } from './series-index.ts';
@@ -18,6 +24,13 @@ import { TagIndex } from './tag-index.ts';
 import { TidList } from './tid-list.ts';
 
 const encoder = new TextEncoder();
+
+/** The state of a schema none of whose rows have expired. */
+export const NO_EXPIRY: SchemaExpiry = {
+  days: Infinity,
+  sinceMs: Infinity,
+  removedBefore: -Infinity,
+};
 
 /** A supertable or the schema of a normal table, as the vnode keeps it. */
 export interface MetaSchema {
@@ -33,6 +46,7 @@ export interface MetaSchema {
   readonly tids: TidList;
   /** Indexes of the tags that filters have used, by colId. */
   readonly tagIndexes: Map<number, TagIndex>;
+  expiry: SchemaExpiry;
 }
 
 /**
@@ -55,6 +69,8 @@ export class Meta {
   lastChange = 0;
   /** Whether the change `corrected` was applied. A checkpoint keeps it no more than deletes. */
   hasCorrections = false;
+  /** Whether the change `trackRemovals` was applied. */
+  tracksRemovals = false;
   readonly #schemas = new Map<number, MetaSchema>();
   #byNumber: (MetaSchema | undefined)[] = [undefined];
   #servedTables: number | undefined;
@@ -206,6 +222,14 @@ export class Meta {
       case 'corrected':
         this.hasCorrections = true;
         return [];
+      case 'trackRemovals':
+        this.tracksRemovals = true;
+        return [];
+      case 'setExpiry': {
+        const schema = this.#schemas.get(change.uid);
+        if (schema !== undefined) schema.expiry = change.expiry;
+        return [];
+      }
       case 'once':
         this.senders.record(change);
         return [];
@@ -269,7 +293,17 @@ export class Meta {
     }
     const number = this.#byNumber.length;
     const [tids, tagIndexes] = [new TidList(), new Map<number, TagIndex>()];
-    const made = { number, uid, name, isSupertable, schema, typeOf, tids, tagIndexes };
+    const made = {
+      number,
+      uid,
+      name,
+      isSupertable,
+      schema,
+      typeOf,
+      tids,
+      tagIndexes,
+      expiry: NO_EXPIRY,
+    };
     this.#schemas.set(uid, made);
     this.#byNumber.push(made);
   }

@@ -220,9 +220,11 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       rows.complete();
       checkNumbers(rows, 'column');
       if (!this.#write.isPartial) requireNoRefusal(rows, targets, ErrorCode.TSC_INVALID_OPERATION);
+      const options = cache.databaseOptions(database);
+      const { keepDays: days } = this.#write;
       checkTimes(
         rows,
-        cache.databaseOptions(database),
+        days === undefined ? options : { ...options, keep: [days, days, days] },
         nowMs,
         this.#hasMargin ? marginOf : undefined,
       );

@@ -1,0 +1,55 @@
+/** Decides how expired rows leave the disk. Pure. All times are stored times. */
+import type { PartitionSpan } from '@tdnode/tsdb';
+import type { SurveyedPart } from './row-survey.ts';
+
+/** Which rows of one schema may be removed. */
+export interface RemovalLimit {
+  readonly before: number;
+  /** A partition that reaches beyond `before` is rewritten only for a row that is older than this. */
+  readonly overdueBefore: number;
+}
+
+export interface RemovalPlan {
+  /** The partitions that go as a whole, ascending. */
+  readonly partitions: readonly number[];
+  /** By schema uid, the times `[from, before)` to delete from the partitions that stay. */
+  readonly deletes: ReadonlyMap<number, { readonly from: number; readonly before: number }>;
+  /** For each schema that loses rows, the time from which it loses none. */
+  readonly removedBefore: ReadonlyMap<number, number>;
+}
+
+/**
+ * A schema without a limit has been dropped. `parts` must have all rows before `databaseCutoff`,
+ * and no later partition goes as a whole.
+ */
+export function planRemoval(
+  parts: readonly SurveyedPart[],
+  limits: ReadonlyMap<number, RemovalLimit>,
+  span: PartitionSpan,
+  databaseCutoff: number,
+): RemovalPlan {
+  const staying = new Set<number>();
+  for (const { partition, oldest } of parts) {
+    const end = span.from(partition + 1);
+    const isNeeded = [...oldest.keys()].some((uid) => (limits.get(uid)?.before ?? end) < end);
+    if (isNeeded || end > databaseCutoff) staying.add(partition);
+  }
+  const partitions = new Set<number>();
+  const deletes = new Map<number, { from: number; before: number }>();
+  const removedBefore = new Map<number, number>();
+  for (const { partition, oldest } of parts.toSorted((a, b) => a.partition - b.partition)) {
+    const end = span.from(partition + 1);
+    if (!staying.has(partition)) partitions.add(partition);
+    for (const [uid, from] of oldest) {
+      const limit = limits.get(uid);
+      if (limit === undefined || from >= limit.before) continue;
+      if (end > limit.before && from >= limit.overdueBefore) continue;
+      const before = Math.min(end, limit.before);
+      removedBefore.set(uid, before);
+      // A delete rewrites every file in its range, so it begins at the oldest row.
+      if (staying.has(partition))
+        deletes.set(uid, { from: Math.min(from, deletes.get(uid)?.from ?? from), before });
+    }
+  }
+  return { partitions: [...partitions], deletes, removedBefore };
+}

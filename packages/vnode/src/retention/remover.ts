@@ -1,0 +1,211 @@
+import { MS_PER_DAY, errorMessageOf, nextTime } from '@tdnode/common';
+import {
+  encodeChanges,
+  optionsHash,
+  type Change,
+  type RemovalOrder,
+  type SchemaExpiry,
+} from '@tdnode/contracts';
+import { PartitionSpan } from '@tdnode/tsdb';
+import type { MetaSchema } from '../meta/meta.ts';
+import { RecordType } from '../record-type.ts';
+import type { Vnode } from '../vnode.ts';
+import { OwnOrders } from './own-orders.ts';
+import { planRemoval, type RemovalLimit, type RemovalPlan } from './plan-removal.ts';
+import { RowSurvey, forgetRemoved, type SurveyScope, type SurveyedPart } from './row-survey.ts';
+
+/** The holds of an older order may be outdated, and the next one is due. */
+const ORDER_LIFE_MS = 60_000;
+/** The pause before an order that could not be carried out is tried again. */
+const RETRY_MS = 1000;
+/**
+ * A supertable with a shorter `keep` than its database's does not wait for the end of a partition.
+ * Its rows are deleted at intervals of this fraction of that `keep`, which makes deletes few and large.
+ */
+const SUPERTABLE_SLACK = 1 / 24;
+
+/** Carries out the orders to remove expired rows, on the leader (docs/format/retention.md). */
+export class Remover {
+  readonly #vnode: Vnode;
+  readonly #span: PartitionSpan;
+  readonly #ownOrders: OwnOrders;
+  #survey = new RowSurvey();
+  /** The order that has yet to be carried out. Its times are monotonic. */
+  #pending: { readonly order: RemovalOrder; readonly until: number; tryAt: number } | undefined;
+  #pass: Generator<undefined, void> | undefined;
+
+  constructor(vnode: Vnode) {
+    this.#vnode = vnode;
+    this.#span = new PartitionSpan(vnode.options.days, vnode.options.precision);
+    this.#ownOrders = new OwnOrders(vnode);
+  }
+
+  /** Replaces any earlier order. `runSlice` does the work. */
+  order(order: RemovalOrder): void {
+    const now = this.#vnode.clock.monotonic();
+    this.#pending = { order, until: now + ORDER_LIFE_MS, tryAt: now };
+    this.#vnode.hasWork = true;
+  }
+
+  /** Called when the options or the files were replaced. */
+  reset(): void {
+    this.#pass = undefined;
+    this.#survey = new RowSurvey();
+    this.#ownOrders.makeDue();
+  }
+
+  /** Works until the monotonic `deadline`, and returns whether work is left. */
+  runSlice(deadline: number): boolean {
+    const { clock, logger, config } = this.#vnode;
+    const pass = (this.#pass ??= this.#nextPass());
+    if (pass === undefined) return false;
+    try {
+      while (pass.next().done !== true) if (clock.monotonic() >= deadline) return true;
+    } catch (error) {
+      // The order is still pending, so a write that a full disk has refused is soon tried again.
+      const cause = errorMessageOf(error);
+      logger.error('VND', `vgId:${config.vgId}, expired rows were not removed: ${cause}`);
+    }
+    this.#pass = undefined;
+    // The store may have files to remove now.
+    return true;
+  }
+
+  #nextPass(): Generator<undefined, void> | undefined {
+    const { clock, retention } = this.#vnode;
+    const own = retention.hidesRows ? undefined : this.#ownOrders.take();
+    if (own !== undefined) this.order(own);
+    const pending = this.#pending;
+    if (pending === undefined || clock.monotonic() < pending.tryAt) return undefined;
+    pending.tryAt = clock.monotonic() + RETRY_MS;
+    return this.#validOrder() && this.#run();
+  }
+
+  /** The pending order, if this replica may carry it out now. */
+  #validOrder(): RemovalOrder | undefined {
+    const { clock, config, retention } = this.#vnode;
+    if (clock.monotonic() > (this.#pending?.until ?? Infinity)) this.#pending = undefined;
+    const order = this.#pending?.order;
+    if (order === undefined || !retention.mayLog) return undefined;
+    // `keep` may have been raised while this dnode was stopped, paused or partitioned.
+    const hash = optionsHash(config.options, config.stableKeeps, config.feedKeep);
+    return hash === order.optionsHash ? order : undefined;
+  }
+
+  *#run(): Generator<undefined, void> {
+    const { meta, retention } = this.#vnode;
+    const scope = this.#scope();
+    const parts = yield* this.#survey.run(this.#vnode, scope);
+    const order = this.#validOrder();
+    if (order === undefined) return;
+    const expiries = new Map<number, SchemaExpiry>();
+    const limits = new Map<number, RemovalLimit>();
+    for (const [uid, oldest] of oldestBySchema(parts)) {
+      const schema = meta.schema(uid);
+      if (schema === undefined) continue;
+      const expiry = this.#expiryOf(schema, oldest);
+      expiries.set(uid, expiry);
+      limits.set(uid, this.#limitOf(uid, expiry, order, parts));
+    }
+    const plan = planRemoval(parts, limits, this.#span, scope.database);
+    const deletes = this.#deletesOf(plan);
+    if (retention.hidesRows) {
+      retention.log([...this.#expiryChanges(expiries, plan), ...deletes], plan.partitions);
+    } else {
+      // Older releases read no changes in a retention record.
+      if (deletes.length > 0) retention.append(RecordType.change, encodeChanges(deletes));
+      retention.log([], plan.partitions);
+    }
+    forgetRemoved(parts, plan.removedBefore);
+    this.#pending = undefined;
+  }
+
+  #scope(): SurveyScope {
+    const { config, options, retention } = this.#vnode;
+    const shorter = (config.stableKeeps ?? []).filter(({ days }) => days < options.keep[2]);
+    return {
+      database: retention.timeAt(retention.nowMs - options.keep[2] * MS_PER_DAY),
+      shorter: new Map(shorter.map(({ uid }) => [uid, retention.keptFrom(uid)])),
+    };
+  }
+
+  /** Starts a grace period if a `keep` hides rows and is shorter than the one that has had it. */
+  #expiryOf({ uid, expiry }: MetaSchema, oldest: number): SchemaExpiry {
+    const { retention } = this.#vnode;
+    const { latestMs } = retention;
+    const days = retention.keepDays(uid);
+    // A start in the future comes from a wrong clock, and would delay the removal for as long.
+    if (days >= expiry.days && expiry.sinceMs <= latestMs) return expiry;
+    return oldest < retention.keptFrom(uid) ? { ...expiry, days, sinceMs: latestMs } : expiry;
+  }
+
+  #limitOf(
+    uid: number,
+    expiry: SchemaExpiry,
+    order: RemovalOrder,
+    parts: readonly SurveyedPart[],
+  ): RemovalLimit {
+    const { options, replica, retention } = this.#vnode;
+    // A shorter `keep` is a way to free a full disk.
+    const graceMs = replica.spaceRefusal() === undefined ? order.graceMs : 0;
+    const hiddenAtMs = Math.min(retention.nowMs, order.nowMs) - graceMs;
+    if (graceMs > 0 && hiddenAtMs < expiry.sinceMs)
+      return { before: -Infinity, overdueBefore: -Infinity };
+    const days = retention.keepDays(uid);
+    const beforeMs = hiddenAtMs - days * MS_PER_DAY;
+    const slackMs = days < options.keep[2] ? days * MS_PER_DAY * SUPERTABLE_SLACK : Infinity;
+    let before = retention.timeAt(beforeMs);
+    for (const hold of order.holds) {
+      if (hold.uid !== uid) continue;
+      before = Math.min(before, hold.from);
+      // `from` does not cover rows that had expired when they arrived. They wait until they are read.
+      for (const { partition, version, to, oldest } of parts) {
+        const isUnread = version >= hold.offset && (oldest.get(uid) ?? Infinity) < before;
+        if (isUnread && to >= expiry.removedBefore) before = this.#span.from(partition);
+      }
+    }
+    return { before, overdueBefore: retention.timeAt(beforeMs - slackMs) };
+  }
+
+  #deletesOf({ deletes }: RemovalPlan): Change[] {
+    const { meta, options } = this.#vnode;
+    return Array.from(deletes, ([uid, { from, before }]) => ({
+      kind: 'deleteRows',
+      uid,
+      isStable: meta.schema(uid)!.isSupertable,
+      from,
+      to: options.precision === 'ns' ? nextTime(before, -1) : before - 1,
+    }));
+  }
+
+  /** The changes that bring each schema's expiry up to date. */
+  #expiryChanges(expiries: ReadonlyMap<number, SchemaExpiry>, plan: RemovalPlan): Change[] {
+    const { meta, retention } = this.#vnode;
+    const changes: Change[] = [];
+    for (const { uid, expiry: stored } of meta.schemas()) {
+      const { days: noticedDays, sinceMs } = expiries.get(uid) ?? stored;
+      // After a raise, the earlier `keep` needs a new grace period.
+      const days = Math.max(noticedDays, retention.keepDays(uid));
+      const removedBefore = Math.max(
+        retention.removedBefore(uid),
+        plan.removedBefore.get(uid) ?? -Infinity,
+      );
+      if (
+        days !== stored.days ||
+        sinceMs !== stored.sinceMs ||
+        removedBefore !== stored.removedBefore
+      )
+        changes.push({ kind: 'setExpiry', uid, expiry: { days, sinceMs, removedBefore } });
+    }
+    // The changes include the estimates for earlier removals.
+    if (changes.length > 0 && !meta.tracksRemovals) changes.push({ kind: 'trackRemovals' });
+    return changes;
+  }
+}
+
+function oldestBySchema(parts: readonly SurveyedPart[]): Map<number, number> {
+  const all = new Map<number, number>();
+  for (const { oldest } of parts)
+    for (const [uid, time] of oldest) all.set(uid, Math.min(time, all.get(uid) ?? time));
+  return all;
+}
