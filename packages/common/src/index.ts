@@ -233,3 +233,4 @@ export type { DiskState, DiskStatus, SharedDisk } from './disks/disk-health.ts';
 export { filler, largestDraw, openReserve, refillReserve } from './disks/disk-reserve.ts';
 export type { DiskReserve } from './disks/disk-reserve.ts';
 export { MAIN_DISK_THREAD, watchedFileSystem } from './disks/watched-file-system.ts';
+export * from './state-tables.ts';

@@ -3,6 +3,7 @@ import { decodeStored, union, withOwnLevel, type Member, type TypeOf } from '@td
 import { ByteWriter } from '@tdnode/common';
 import { alertRecords } from './alerts.ts';
 import { clusterRecords } from './cluster.ts';
+import { rollupRecords } from './rollups.ts';
 import { settingsRecords } from './settings.ts';
 import { databaseRecords } from './databases.ts';
 import { dropRecords } from './drops.ts';
@@ -31,6 +32,7 @@ export const sdbRecord = withOwnLevel(
     ...alertRecords,
     ...transferRecords,
     ...viewRecords,
+    ...rollupRecords,
   }),
 );
 export type SdbRecord = TypeOf<typeof sdbRecord>;

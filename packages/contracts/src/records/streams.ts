@@ -3,6 +3,7 @@ import { bool, f64, mapped, string, struct, transient, variant, type TypeOf } fr
 import type { SqlDialect } from '@tdnode/common';
 import type { StreamOptions } from '../services/streams.ts';
 import { sqlDialect } from '../values.ts';
+import type { StoredRollup } from './rollups.ts';
 
 const NO_WATERMARK = -1;
 
@@ -27,6 +28,8 @@ const stream = struct({
   created: f64,
   /** The select, as written. */
   sql: string,
+  /** From `setRollup`. */
+  rollup: transient<StoredRollup>(),
   /** Set by `setStreamDialect`. Default: 2. */
   dialect: transient<SqlDialect>(),
   /** From `setStreamOptions`. */

@@ -50,6 +50,7 @@ import {
   tagValues,
   vgId,
 } from '../values.ts';
+import { MAX_ROLLUPS, rollupMeta } from './rollups.ts';
 
 const MAX_NAMES = 100_000;
 const MAX_TAGS = 1024;
@@ -101,6 +102,8 @@ const dbMeta = struct({
   hidden: advisory(Level.hiddenVgroups, list(vgroupMeta, MAX_VGROUPS)),
   /** Ms since 1970. Tells it from an earlier database of its name. */
   created: advisory(Level.pipes, f64),
+  /** Omitted if there are none. */
+  rollups: advisory(Level.rollups, list(rollupMeta, MAX_ROLLUPS)),
 });
 export type DbMeta = TypeOf<typeof dbMeta>;
 

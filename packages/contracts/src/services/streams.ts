@@ -1,16 +1,7 @@
 /** Continuous queries as the mnode assigns them to dnodes, and the progress that these report for `show streams`. */
 import { crc32 } from 'node:zlib';
-import {
-  bool,
-  f64,
-  list,
-  maybe,
-  optional,
-  struct,
-  text,
-  type ObjectOf,
-  type TypeOf,
-} from '@tdnode/codec';
+import { bool, f64, list, maybe, optional, struct, text, since, type ObjectOf, type TypeOf } from '@tdnode/codec';
+import { Level } from '../levels.ts';
 import { name, sqlDialect } from '../values.ts';
 
 const MAX_STREAMS = 65_536;
@@ -31,6 +22,17 @@ const options = struct({
 });
 export type StreamOptions = TypeOf<typeof options>;
 
+/** What a rollup adds to a continuous query, whose target is then its state supertable. */
+const rollup = struct({
+  name,
+  /** For a recursive rollup, the uid of its base's state supertable. */
+  baseUid: optional(f64),
+  /** The retention in force. */
+  keepDays: f64,
+  /** The stored time before which the source lacks rows whose states were restored from a dump. */
+  sourceFrom: optional(f64),
+});
+
 const definition = struct({
   /** `vgId:uid` of its target table, as `kill stream` takes it. */
   id: text(64),
@@ -49,6 +51,7 @@ const definition = struct({
   sql: text(16_384),
   /** Omitted if it was created by `create table … as select`. */
   options: optional(options),
+  rollup: since(Level.rollups, rollup),
 });
 export type StreamDefinition = TypeOf<typeof definition>;
 
@@ -100,5 +103,11 @@ export type StreamsReport = TypeOf<typeof streamsReport>;
  * 0.2.0 leaves out the owner, so between it and a later one they are sent with every status.
  */
 export function streamsHash(streams: readonly StreamDefinition[]): number {
-  return crc32(streams.map(({ uid, created, user }) => `${uid}:${created}:${user}`).join(';'));
+  return crc32(streams.map(hashedText).join(';'));
+}
+
+/** A rollup's `keep` can be altered, and an undrop can change its names. */
+function hashedText({ uid, created, user, rollup, db, table, sql }: StreamDefinition): string {
+  const common = `${uid}:${created}:${user}`;
+  return rollup === undefined ? common : [common, rollup.keepDays, db, table, sql].join(':');
 }

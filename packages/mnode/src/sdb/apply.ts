@@ -155,6 +155,9 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
 
   putStream: inDb((db, { stream }) => void db.streams.set(stream.uid, stream)),
   dropStream: inDb((db, { uid }) => void db.streams.delete(uid)),
+  setRollup: inDb((db, { uid, rollup }) => {
+    db.streams.set(uid, { ...db.streams.get(uid)!, rollup });
+  }),
   setStreamDialect: inDb((db, { uid, dialect }) => {
     const stream = db.streams.get(uid);
     if (stream !== undefined) db.streams.set(uid, { ...stream, dialect });

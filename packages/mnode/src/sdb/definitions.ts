@@ -141,6 +141,8 @@ export function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
 export function streamRecords(db: string, stream: StreamState): SdbRecord[] {
   const { uid, dialect = 2, options } = stream;
   const records: SdbRecord[] = [{ kind: 'putStream', db, stream }];
+  if (stream.rollup !== undefined)
+    records.push({ kind: 'setRollup', db, uid, rollup: stream.rollup });
   if (dialect !== 2) records.push({ kind: 'setStreamDialect', db, uid, dialect });
   if (options !== undefined) records.push({ kind: 'setStreamOptions', db, uid, options });
   return records;

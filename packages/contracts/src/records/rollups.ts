@@ -1,0 +1,30 @@
+/** Records about rollups. */
+import { f64, list, optional, string, struct, variant, type TypeOf } from '@tdnode/codec';
+import { Level } from '../levels.ts';
+
+/** A function of one column of the source, or of `NO_SOURCE_COLUMN`. */
+const call = struct({ name: string, sourceColId: f64 });
+export type RollupCall = TypeOf<typeof call>;
+
+/** What makes a continuous query a rollup. Its name and its `keep` are those of its state supertable. */
+const rollup = struct({
+  /** The uid of the supertable or normal table that it summarizes. */
+  sourceUid: f64,
+  /** For a recursive rollup, the uid of its base's state supertable. */
+  baseUid: optional(f64),
+  /** A literal such as `1h`. */
+  interval: string,
+  /** As the user listed them. */
+  functions: list(call),
+  /** One for each column of the state supertable after the time. */
+  states: list(call),
+  /** The stored time before which the source lacks rows whose states were restored from a dump. */
+  sourceFrom: optional(f64),
+});
+export type StoredRollup = TypeOf<typeof rollup>;
+
+/** The rollup variants of `sdbRecord`. */
+export const rollupRecords = {
+  /** Follows the `putStream` of a rollup. */
+  setRollup: variant(113, { db: string, uid: f64, rollup }, { since: Level.rollups }),
+};

@@ -1,0 +1,39 @@
+/** Rollups, as a select learns of them with its database. */
+import { count, f64, list, optional, struct, type TypeOf } from '@tdnode/codec';
+import { COLUMNS_MAX } from '@tdnode/common';
+import { name, sqlDialect, sqlType } from '../values.ts';
+import { feedProgress } from './feed.ts';
+
+/** The most rollups of one database. Every select receives them all. */
+export const MAX_ROLLUPS = 64;
+
+/** The `sourceColId` of `count(*)`. */
+export const NO_SOURCE_COLUMN = -1;
+
+/** A column of a state supertable, with the function and the source's column that it stores. */
+const state = struct({ name, sourceColId: f64, colId: count, type: sqlType });
+export type RollupStateMeta = TypeOf<typeof state>;
+
+/** The shape of a `RollupMeta`. */
+export const rollupMeta = struct({
+  name,
+  /** The uid and the name of the state supertable. */
+  uid: f64,
+  table: name,
+  /** The uid of the supertable or normal table that it summarizes. */
+  sourceUid: f64,
+  /** The id of the tag `source`. */
+  sourceTagId: count,
+  /** A literal such as `1h`. With the zone and the dialect, it gives the windows. */
+  interval: name,
+  timezone: name,
+  dialect: sqlDialect,
+  /** The retention in force, of the states and of the source's rows. */
+  keepDays: count,
+  sourceKeepDays: count,
+  /** `count(*)` comes first. */
+  states: list(state, COLUMNS_MAX),
+  /** Omitted until its continuous query has run, also after a restore or an undrop. */
+  progress: optional(struct(feedProgress)),
+});
+export type RollupMeta = TypeOf<typeof rollupMeta>;
