@@ -2,6 +2,7 @@
  * The names of state tables. A rollup stores its results, the states, in a hidden supertable with
  * one child table per source table. Their names have a prefix that no other table may have.
  */
+import { invalidOperation } from './errors/taos-error.ts';
 
 /** Begins the name of every state supertable and state child table. */
 export const STATE_TABLE_PREFIX = '$tsma$';
@@ -9,6 +10,15 @@ export const STATE_TABLE_PREFIX = '$tsma$';
 /** Whether it names a state supertable or one of its child tables. */
 export function isStateTableName(name: string): boolean {
   return name.startsWith(STATE_TABLE_PREFIX);
+}
+
+/** Throws TSC_INVALID_OPERATION for the name of a state table, which users may only read. */
+export function refuseStateTable(name: string): void {
+  if (!isStateTableName(name)) return;
+  throw invalidOperation(
+    'invalid table name',
+    `${name}: names that begin with ${STATE_TABLE_PREFIX} belong to rollups, and can only be selected and described`,
+  );
 }
 
 /** The name of a rollup's state supertable. */

@@ -15,6 +15,7 @@ import {
   stateOf,
   text,
   time,
+  userTableCount,
   type BackupAge,
   type Context,
   type JobService,
@@ -85,7 +86,7 @@ class LeaderJobs implements JobService {
   ): Promise<AdminResult> {
     const { name, vgroups: count = 0 } = statement;
     const db = dbByName(context, name);
-    const splits = shownVgroups(db).length < Math.min(count, db.tables.size);
+    const splits = shownVgroups(db).length < Math.min(count, userTableCount(db));
     if (splits) this.#requireReady();
     await alterDatabase(context, statement, session);
     if (!splits) return done;

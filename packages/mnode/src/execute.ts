@@ -16,6 +16,8 @@ import { undropObject } from './dropped/undrop.ts';
 import { createTopic, dropConsumerGroup, dropTopic } from './feed/topics.ts';
 import type { Leadership } from './leadership.ts';
 import { renameDatabase, renameTable } from './rename/rename.ts';
+import { alterRollup, createRollup, dropRollup } from './rollups/rollup-statements.ts';
+import { showCreateRollup } from './rollups/show-rollups.ts';
 import { showCreateUser } from './show/create-user.ts';
 import { showCreateDatabase } from './show/databases.ts';
 import { describe, showCreateTable } from './show/definition.ts';
@@ -163,6 +165,10 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   resetQueryCache: () => cluster.emptyResult,
   kill,
 
+  createRollup,
+  alterRollup,
+  dropRollup,
+  showCreateRollup,
   createView: withSql(createView),
   dropView,
   showCreateView,

@@ -4,6 +4,7 @@
  * grammar applies wherever they come from.
  */
 import { randomUUID } from 'node:crypto';
+import { rollupMetas } from './rollups/rollup-meta.ts';
 import { isHidden, shownVgroups, type VgroupState } from './sdb/db-state.ts';
 import {
   CorruptionError,
@@ -446,12 +447,14 @@ class LocalMnode implements Mnode {
       ...(vgroup.marks.lastSplit === 0 ? {} : { lastSplit: vgroup.marks.lastSplit }),
     });
     const hidden = db.vgroups.filter(isHidden).map(metaOf);
-    const meta = {
+    let meta: DbMeta = {
       name,
       options: db.options,
       created: db.created,
       vgroups: shownVgroups(db).map(metaOf),
     };
+    const rollups = rollupMetas(db);
+    if (rollups.length > 0) meta = { ...meta, rollups };
     return hidden.length === 0 ? meta : { ...meta, hidden };
   }
 

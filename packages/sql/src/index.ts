@@ -7,6 +7,7 @@ export type * from './ast/alert.ts';
 export type * from './ast/correction.ts';
 export type * from './ast/feed.ts';
 export type * from './ast/operations.ts';
+export type * from './ast/rollup.ts';
 export type * from './ast/source.ts';
 export type * from './ast/statement.ts';
 export * from './ast/transfer.ts';
@@ -51,6 +52,7 @@ export { isPreparedInsert, parsePreparedInsert } from './prepared/prepared-inser
 export type { PreparedInsert } from './prepared/prepared-insert.ts';
 export { boundTableName, fillPlaceholders, placeholdersOf } from './prepared/placeholders.ts';
 export { printOrigin } from './printer/origin.ts';
+export { printCreateRollup, printRollupFunction } from './printer/rollup.ts';
 export { printStoredView } from './printer/view.ts';
 export { expandViews, parseView } from './stored/expand-views.ts';
 export { columnUses, expandedStar, type ColumnUse } from './stored/column-uses.ts';

@@ -4,9 +4,9 @@ import { verbOf } from './first-tokens.ts';
 import { tryParse } from './parse.ts';
 import { quoteName } from './quote.ts';
 
-/** A database, supertable or table. */
+/** A database, supertable, table or rollup. */
 export interface DataObject {
-  readonly kind: 'database' | 'stable' | 'table';
+  readonly kind: 'database' | 'stable' | 'table' | 'tsma';
   /** The database of a table; undefined for a database, and if the statement names none. */
   readonly db: string | undefined;
   readonly name: string;
@@ -28,7 +28,7 @@ export type Removal =
     }
   | { readonly kind: 'dropColumn' | 'dropTag'; readonly object: DataObject; readonly name: string }
   | { readonly kind: 'keep'; readonly object: DataObject; readonly days: number }
-  /** `other` removes no rows, or could not be parsed. */
+  /** `other` removes no rows of a table, or could not be parsed. */
   | { readonly kind: 'dropVgroup' | 'dropDnode' | 'split' | 'other' };
 
 /** Any statement with one of these verbs is confirmed, even if this version does not know it. */
@@ -76,6 +76,7 @@ function removalOfParsed(statement: Statement, sql: string, db?: string): Remova
   if (kind === 'alterDatabase') return removalInDatabase(statement);
   if (kind === 'dropVgroup' || kind === 'dropDnode') return { kind };
   if (kind === 'splitVgroup' || kind === 'balanceDatabase') return { kind: 'split' };
+  if (kind === 'alterRollup') return { kind: 'other' };
   if (kind === 'kill' && statement.what === 'stream') return { kind: 'other' };
   const resetsLog =
     (kind === 'alterDnode' || kind === 'alterLocal') && statement.name === 'resetlog';

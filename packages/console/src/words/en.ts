@@ -346,7 +346,7 @@ export const en = {
   },
   /** `name`: a kind and a name, such as "table d.t". */
   recovery: {
-    kinds: { database: 'database', stable: 'supertable', table: 'table' },
+    kinds: { database: 'database', stable: 'supertable', table: 'table', tsma: 'rollup' },
     titles: {
       drop: (name: string) => `Drop ${name}`,
       undrop: (name: string) => `Undrop ${name}`,

@@ -310,7 +310,7 @@ export const zh: Words = {
     killHelp: '任务将停止，已完成的步骤不会撤销。',
   },
   recovery: {
-    kinds: { database: '数据库', stable: '超级表', table: '表' },
+    kinds: { database: '数据库', stable: '超级表', table: '表', tsma: '预聚合' },
     titles: {
       drop: (name) => `删除${name}`,
       undrop: (name) => `恢复${name}`,

@@ -1,6 +1,17 @@
 /** Continuous queries as the mnode assigns them to dnodes, and the progress that these report for `show streams`. */
 import { crc32 } from 'node:zlib';
-import { bool, f64, list, maybe, optional, struct, text, since, type ObjectOf, type TypeOf } from '@tdnode/codec';
+import {
+  bool,
+  f64,
+  list,
+  maybe,
+  optional,
+  struct,
+  text,
+  since,
+  type ObjectOf,
+  type TypeOf,
+} from '@tdnode/codec';
 import { Level } from '../levels.ts';
 import { name, sqlDialect } from '../values.ts';
 

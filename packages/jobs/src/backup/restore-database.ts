@@ -8,9 +8,18 @@ import {
   MS_PER_DAY,
   invalidOperation,
   timeArithmetic,
+  isStateTableName,
+  sourceUidOf,
+  stateTableName,
   type DbOptions,
 } from '@tdnode/common';
-import { Level, type SdbRecord, type SupertableKeep, type VgroupMarks } from '@tdnode/contracts';
+import {
+  Level,
+  type SdbRecord,
+  type SupertableKeep,
+  type VgroupMarks,
+  type StreamState,
+} from '@tdnode/contracts';
 import {
   emptyFeed,
   encodeTableRows,
@@ -32,6 +41,7 @@ import {
   supertableKeepsOf,
   ttlRecords,
   vnodeConfig,
+  rollupsOf,
   type Context,
   type DbState,
   type FeedState,
@@ -105,6 +115,7 @@ export class DatabaseRestore {
     this.#order = order;
     this.#check();
     this.#level = levelInForce(stateOf(context));
+    this.#checkRollups();
     const options = this.#storable((order.target ?? order.point.db).options);
     const dnodes = Math.max(1, placeableDnodes(context).filter(hasDiskSpace).length);
     const members = [...stateOf(context).dnodes.values()].filter(
@@ -126,6 +137,22 @@ export class DatabaseRestore {
       );
   }
 
+  /** States cannot be computed again once their rows have expired, so they are never left out silently. */
+  #checkRollups(): void {
+    const { point, selection, isWhole } = this.#order;
+    for (const { name, source } of rollupsOf(point.db)) {
+      if (isWhole && this.#level < Level.rollups)
+        throw invalidOperation(
+          'restore failed',
+          `rollup ${name} needs feature level ${Level.rollups}; upgrade all dnodes, or restore single supertables and tables`,
+        );
+      if (source.uid === selection.oldSchemaUid)
+        this.remarks.push(
+          `the states of rollup ${name} are left out, because only restore database restores them`,
+        );
+    }
+  }
+
   #storable(options: DbOptions): DbOptions {
     const { vgroups, ...older } = options;
     if (vgroups === undefined || this.#level >= Level.vgroupsOption) return options;
@@ -143,7 +170,9 @@ export class DatabaseRestore {
   /** Says what was restored, after `build`. */
   summary(): string {
     const { selection, name, point } = this.#order;
-    const tables = selection.tables.length - this.#missing.size;
+    const tables = selection.tables.filter(
+      (table) => !isStateTableName(table.name) && !this.#missing.has(this.#uids.get(table.uid)!),
+    ).length;
     const source = `${tables} tables of ${name} as of ${timeText(point.time)}, from backup ${point.backup.id}`;
     if (this.#level < Level.restoreDigests) return source;
     const { rows, expired } = this.#counts;
@@ -303,7 +332,22 @@ export class DatabaseRestore {
   #renumbered(table: RestoredTable): RestoredTable {
     const schema = this.#schemas.get(table.schema) ?? table.schema;
     const { vgId } = this.#vgroups.get(table.vgId)!;
-    return { ...table, uid: this.#uids.get(table.uid)!, vgId, schema };
+    const name = isStateTableName(table.name)
+      ? stateTableName(schema.uid, this.#uids.get(sourceUidOf(table.name))!)
+      : table.name;
+    return { ...table, uid: this.#uids.get(table.uid)!, name, vgId, schema };
+  }
+
+  #renumberedStream(stream: StreamState): StreamState {
+    const uid = this.#uids.get(stream.uid)!;
+    if (stream.rollup === undefined) return { ...stream, uid };
+    const { sourceUid, baseUid } = stream.rollup;
+    const rollup = {
+      ...stream.rollup,
+      sourceUid: this.#uids.get(sourceUid)!,
+      ...(baseUid !== undefined && { baseUid: this.#uids.get(baseUid)! }),
+    };
+    return { ...stream, uid, rollup };
   }
 
   /** All supertables that the database will have. */
@@ -331,6 +375,7 @@ export class DatabaseRestore {
     const needsLevel = (level: number): string | undefined =>
       this.#level < level ? `it needs feature level ${level}` : undefined;
     const obstacleTo = (entry: StoredEntry): string | undefined => {
+      if (entry.kind === 'tsma') return undefined;
       if (entry.kind === 'view') return needsLevel(Level.views);
       if (!this.#replacesOriginal) return 'it may name the old database';
       if (taken.has(describeStored(entry))) return 'its name is taken';
@@ -360,8 +405,8 @@ export class DatabaseRestore {
         const view = point.db.views.get(parseView(entry).table.name)!;
         return [movedViewRecord(view, point.db.name, db)];
       }
-      if (kind === 'stream')
-        return streamRecords(db, { ...point.db.streams.get(uid)!, uid: this.#uids.get(uid)! });
+      if (kind === 'stream' || kind === 'tsma')
+        return streamRecords(db, this.#renumberedStream(point.db.streams.get(uid)!));
       if (isTransferKind(kind)) {
         this.remarks.push(describePaused(entry));
         const transfer = {

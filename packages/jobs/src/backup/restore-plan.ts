@@ -8,6 +8,8 @@ import {
   exactText,
   invalidOperation,
   widensExactly,
+  isStateTableName,
+  sourceUidOf,
   type Column,
 } from '@tdnode/common';
 import {
@@ -36,6 +38,8 @@ export interface Selection {
   readonly schemas: readonly SchemaState[];
   /** The existing supertable that a restored child table joins. */
   readonly liveSupertable?: SchemaState;
+  /** For a single table or supertable, the uid of its schema in the backup. */
+  readonly oldSchemaUid?: number;
   readonly tables: readonly RestoredTable[];
 }
 
@@ -57,9 +61,12 @@ function tablesOf(
 
 /** Selects all schemas and tables of a database. */
 export function selectAll(source: DbState): Selection {
+  const tables = tablesOf(source, (schema) => schema);
+  const uids = new Set(tables.map(({ uid }) => uid));
   return {
     schemas: [...source.schemaByUid.values()],
-    tables: tablesOf(source, (schema) => schema),
+    // Dropped tables are not restored, and so neither are their states.
+    tables: tables.filter(({ name }) => !isStateTableName(name) || uids.has(sourceUidOf(name))),
   };
 }
 
@@ -92,7 +99,7 @@ export function selectOne(
       name: childName(child.name, name, newName),
     }));
     for (const child of tables) checkTableName(child.name);
-    return { schemas: [schema], tables };
+    return { schemas: [schema], oldSchemaUid: supertable.uid, tables };
   }
   const at = isSupertable ? -1 : source.tables.findText(name);
   if (at < 0)
@@ -110,10 +117,15 @@ export function selectOne(
   const liveSupertable = old.isStable ? target && successorOf(old, target) : undefined;
   if (liveSupertable !== undefined) {
     requireCompatible(old, liveSupertable);
-    return { schemas: [], liveSupertable, tables: [{ ...table, schema: liveSupertable }] };
+    return {
+      schemas: [],
+      liveSupertable,
+      oldSchemaUid: old.uid,
+      tables: [{ ...table, schema: liveSupertable }],
+    };
   }
   const schema = old.isStable ? old : { ...old, name: newName };
-  return { schemas: [schema], tables: [{ ...table, schema }] };
+  return { schemas: [schema], oldSchemaUid: old.uid, tables: [{ ...table, schema }] };
 }
 
 /** The same supertable, which may have been renamed, or else the one that has its name. */

@@ -10,7 +10,14 @@ import {
 } from '@tdnode/backup';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { ImageFile } from '@tdnode/contracts';
-import { databaseRecords, dbByName, encodeBatch, stateOf, type Context } from '@tdnode/mnode';
+import {
+  databaseRecords,
+  dbByName,
+  encodeBatch,
+  stateOf,
+  userTableCount,
+  type Context,
+} from '@tdnode/mnode';
 import { forEachLimited, unlessKilled, type Job } from '../jobs.ts';
 import { PinnedSnapshot } from '../vgroups/pinned-snapshot.ts';
 import { catalogProofOf, newArchive } from './archive-step.ts';
@@ -139,7 +146,7 @@ async function takeSnapshots(
     catalogVersion: sdb.version,
     catalogProof: catalogProofOf(context),
   };
-  const tables = db.tables.size;
+  const tables = userTableCount(db);
   await sdb.settled();
   return { ...taken, tables, records };
 }

@@ -9,7 +9,16 @@
  *
  * A split that is interrupted between steps 2 and 3 is rolled back by `abandonSplits`.
  */
-import { ErrorCode, TaosError, exactText, invalidOperation, errorMessageOf } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  exactText,
+  invalidOperation,
+  errorMessageOf,
+  isStateTableName,
+  rollupNameOf,
+  sourceUidOf,
+} from '@tdnode/common';
 import {
   allVgroups,
   changeRecord,
@@ -23,6 +32,7 @@ import {
   type Context,
   type VgroupPlace,
 } from '@tdnode/mnode';
+import { printTableName } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
 import {
   NewVgroups,
@@ -54,9 +64,19 @@ export function requireVgroup(context: Context, vgId: number): VgroupPlace {
   throw new TaosError(ErrorCode.MND_VGROUP_NOT_EXIST, undefined, { detail: `no vgroup ${vgId}` });
 }
 
-/** Like `requireVgroup`, but also throws if the vgroup has fewer than two tables. */
+/** Like `requireVgroup`, but also throws if the vgroup has fewer than two tables, or states that cannot move. */
 export function requireSplittable(context: Context, vgId: number): VgroupPlace {
   const place = requireVgroup(context, vgId);
+  const { db } = place;
+  // Dropped tables do not move, and states must stay with their source tables.
+  for (const { uid, name } of db.droppedRollups.values()) {
+    if (!db.dropped.get(uid)!.vgIds.includes(vgId)) continue;
+    const rollup = printTableName({ db: db.name, name: rollupNameOf(name) });
+    throw invalidOperation(
+      'vgroup cannot be split',
+      `vgroup ${vgId} has the states of a dropped rollup; first run undrop tsma ${rollup}, or purge tsma ${rollup}`,
+    );
+  }
   if (place.vgroup.tables >= 2) return place;
   throw invalidOperation('vgroup cannot be split', `vgroup ${vgId} has fewer than two tables`);
 }
@@ -119,7 +139,8 @@ async function split(work: Split): Promise<string> {
     const tables = await release(work);
     await follow(work, source);
     await adopt(work, tables);
-    return `${tables.length} tables moved from vgroup ${order.vgId} to the new vgroup ${target.vgId}`;
+    const moved = tables.filter(({ name }) => !isStateTableName(name));
+    return `${moved.length} tables moved from vgroup ${order.vgId} to the new vgroup ${target.vgId}`;
   } finally {
     await source.release();
   }
@@ -156,13 +177,20 @@ function tablesOf({ db, vgroup }: VgroupPlace): SeedTable[] {
 
 /**
  * Chooses the tables to move and stops writes to them. They are sampled evenly, because tables of
- * the same age often have the same load.
+ * the same age often have the same load. State tables move with their source tables.
  */
 async function release({ context, job, order, target }: Split): Promise<SeedTable[]> {
   job.signal.throwIfAborted();
   const place = requireSplittable(context, order.vgId);
   const parts = Math.min(order.parts, place.vgroup.tables);
-  const tables = tablesOf(place).filter((_, i) => i % parts === parts - 1);
+  const all = tablesOf(place);
+  const sampled = all
+    .filter(({ name }) => !isStateTableName(name))
+    .filter((_, i) => i % parts === parts - 1);
+  const sources = new Set(sampled.map(({ uid }) => uid));
+  const tables = all.filter(({ uid, name }) =>
+    sources.has(isStateTableName(name) ? sourceUidOf(name) : uid),
+  );
   const uids = tables.map(({ uid }) => uid);
   const after = place.vgroup.marks.lastSplit;
   const [failure] = await commit(context, [

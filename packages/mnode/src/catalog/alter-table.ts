@@ -33,7 +33,9 @@ import type {
 } from '@tdnode/sql';
 import { unavailabilityOf } from '../cluster/view.ts';
 import { commit, requireDb, type Context } from '../context.ts';
+import { widenStates } from '../rollups/follow-source.ts';
 import { vgroupOf, type DbState, type SchemaState } from '../sdb/db-state.ts';
+import { rollupsOf } from '../sdb/rollups.ts';
 import { protectResults, protectStored } from '../stored/protect.ts';
 import {
   checkJsonTag,
@@ -166,9 +168,13 @@ async function replaceSchema(
     nextTagId,
     schema,
   };
+  const states = rollupsOf(db)
+    .filter(({ source }) => source === entry)
+    .flatMap(({ table, definition }) => widenStates(db.name, table, definition, schema.columns));
   try {
-    await commit(context, [record]);
+    await commit(context, [...states, record]);
   } finally {
+    for (const state of states) context.notify({ db: db.name, table: state.name });
     context.notify({ db: db.name, table: name });
   }
 }

@@ -1,4 +1,12 @@
-import { ErrorCode, TaosError, requireAccess, type TagValue } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  requireAccess,
+  isStateTableName,
+  stateTableName,
+  invalidOperation,
+  type TagValue,
+} from '@tdnode/common';
 import type { Session, TableMeta, TaggedSupertable } from '@tdnode/contracts';
 import { noSuchTable, requireDb, requireUser, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
@@ -60,6 +68,8 @@ export class ChildTableBatcher {
   async #createBatch(calls: readonly Call[]): Promise<void> {
     const byDb = new Map<DbState, NewChild[]>();
     for (const { wanted } of calls) {
+      // State tables are placed by another rule, so they cannot share a record with other tables.
+      if (isStateTableName(wanted.supertable.name)) continue;
       try {
         const { db, children } = this.#childrenOf(wanted);
         const all = byDb.get(db);
@@ -107,7 +117,9 @@ export class ChildTableBatcher {
       throw new TaosError(ErrorCode.TDB_INVALID_TABLE_ID, undefined, {
         detail: `supertable ${known.name} was dropped and created again`,
       });
-    for (const { name } of tables) checkTableName(name);
+    for (const table of tables)
+      if (isStateTableName(supertable.name)) checkStateTable(supertable.uid, table);
+      else checkTableName(table.name);
     // The caller may know older tags of the supertable. Values are matched by tag id, as if the
     // table had been created just before the tags changed: a dropped tag's value is gone, an added
     // tag is NULL.
@@ -118,4 +130,16 @@ export class ChildTableBatcher {
     });
     return { db, children };
   }
+}
+
+/** The mnode finds a state table's source by its name, and vnodes by its tag. */
+function checkStateTable(
+  supertableUid: number,
+  { name, tags }: ChildTableRequest['tables'][number],
+): void {
+  if (name === stateTableName(supertableUid, Number(tags[0]))) return;
+  throw invalidOperation(
+    'invalid table name',
+    `the state table ${name} is not named after its tag`,
+  );
 }

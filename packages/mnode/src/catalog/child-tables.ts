@@ -6,6 +6,7 @@ import {
   ErrorCode,
   TaosError,
   invalidOperation,
+  isStateTableName,
   type Column,
   type Schema,
   type TagValue,
@@ -20,9 +21,10 @@ import {
 } from '@tdnode/contracts';
 import type { ChildTableEntry, CreateChildTables, Literal } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
+import { placeStateTables } from '../rollups/state-tables.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
-import { vgroupsFullError, placeTables } from './place.ts';
+import { vgroupsFullError, placeTables, type TableAssignment } from './place.ts';
 import { checkTableOptions, optionRecords, type StoredOptions } from './table-options.ts';
 import {
   tableExistsError,
@@ -122,10 +124,10 @@ export function missingOf(db: DbState, children: readonly NewChild[]): NewChild[
 export async function addChildren(
   context: Context,
   db: DbState,
-  children: readonly NewChild[],
+  missing: readonly NewChild[],
   rowsFollow = false,
 ): Promise<readonly unknown[]> {
-  const places = placeTables(context, db, children.length);
+  const { places, children } = placeChildren(context, db, missing);
   const runs: ChildRun[] = [];
   const firstUid = stateOf(context).nextUid;
   let uid = firstUid;
@@ -151,6 +153,23 @@ export async function addChildren(
   }
   if (places.refused > 0) throw vgroupsFullError(db);
   return reasons;
+}
+
+/** Returns the tables in the order of their places. Either all are state tables, or none is. */
+function placeChildren(
+  context: Context,
+  db: DbState,
+  children: readonly NewChild[],
+): { readonly places: TableAssignment; readonly children: readonly NewChild[] } {
+  if (!isStateTableName(children[0]?.name ?? ''))
+    return { places: placeTables(context, db, children.length), children };
+  const placed = placeStateTables(db, children);
+  const runs = Array.from(placed, ([vgId, tables]) => ({ vgId, count: tables.length }));
+  const fill = { room: db.room, current: db.current };
+  return {
+    places: { runs, fill, records: [], refused: 0, changesVgroups: false },
+    children: [...placed.values()].flat(),
+  };
 }
 
 /**

@@ -50,7 +50,8 @@ const rules: Readonly<Record<string, OptionRule>> = {
   vgroups: { field: 'vgroups', min: 0, max: 1024, alter: true },
 };
 
-const KEEP_MAX = 365_000;
+/** The longest retention, in days. */
+export const KEEP_MAX = 365_000;
 /**
  * The value of `update` with which a row with a duplicate timestamp overwrites only the columns
  * that it names, as in TDengine 3.

@@ -13,6 +13,8 @@ import { commit, noSuchTable, requireDb, stateOf, type Context } from '../contex
 import type { VgroupCommand } from '../delivery/vnode-commands.ts';
 import { removeHiddenVgroups } from '../dropped/hidden-vgroups.ts';
 import { dropRemovalRecords } from '../pipes/removals.ts';
+import { protectRollups } from '../rollups/follow-source.ts';
+import { stateDropRecords } from '../rollups/state-tables.ts';
 import { vgroupOf, type DbState, type VgroupState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { done } from './databases.ts';
@@ -67,6 +69,12 @@ export async function dropAll(
   const records = tables.map(
     (table) => softDropRecord(context, table.db, table) ?? finalDrop(table),
   );
+  for (const name of new Set(tables.map(({ db }) => db))) {
+    const db = stateOf(context).dbs.get(name)!;
+    protectRollups(db, tables);
+    const finalUids = context.config.dropGraceMs === 0 ? tables.map(({ uid }) => uid) : [];
+    records.push(...stateDropRecords(db, finalUids));
+  }
   const commands: VgroupCommand[] = [];
   for (const [vgroup, { name: db }] of emptied) {
     const { vgId } = vgroup;

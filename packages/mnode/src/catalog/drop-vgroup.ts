@@ -7,6 +7,7 @@ import type { AdminResult, Session } from '@tdnode/contracts';
 import type { DropVgroup } from '@tdnode/sql';
 import { findVgroup, holdersOf } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
+import { lostRollupRecords } from '../rollups/follow-source.ts';
 import { notReady } from '../sdb/refusals.ts';
 import { done } from './databases.ts';
 
@@ -45,7 +46,7 @@ export async function dropVgroup(
   context.logger.warn('MND', `vgId:${vgId} of ${db.name} is dropped with ${vgroup.tables} tables`);
   await commit(
     context,
-    [{ kind: 'dropVgroup', db: db.name, vgId }],
+    [...lostRollupRecords(db, vgId), { kind: 'dropVgroup', db: db.name, vgId }],
     [{ kind: 'drop', vgId, dnodeIds: holdersOf(vgroup) }],
   );
   context.notify({ db: db.name, table: undefined });

@@ -9,10 +9,11 @@ import {
   assert,
   requireAccessTo,
   syntaxError,
+  invalidOperation,
   type Column,
 } from '@tdnode/common';
 import type { AdminResult, SdbRecord, Session, StreamDefinition } from '@tdnode/contracts';
-import type { CreateStream, DropStream, Kill } from '@tdnode/sql';
+import { printTableName, type CreateStream, type DropStream, type Kill } from '@tdnode/sql';
 import { streamDefinitions } from '../cluster/stream-assignment.ts';
 import { findVgroup } from '../cluster/view.ts';
 import {
@@ -139,6 +140,10 @@ export async function killStream(
   requireSuperRight(context, session);
   const stream = streamDefinitions(stateOf(context)).find((one) => one.id === id);
   if (stream === undefined) throw noSuchStream(context, id);
+  if (stream.rollup !== undefined) {
+    const name = printTableName({ db: stream.db, name: stream.rollup.name });
+    throw invalidOperation('stream belongs to a rollup', `${id} ends only with drop tsma ${name}`);
+  }
   await commit(context, [{ kind: 'dropStream', db: stream.db, uid: stream.uid }]);
   return emptyResult;
 }

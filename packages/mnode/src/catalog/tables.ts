@@ -6,6 +6,7 @@ import {
   ErrorCode,
   TaosError,
   invalidOperation,
+  refuseStateTable,
   type Column,
   type Schema,
   type VgId,
@@ -41,8 +42,9 @@ export function refuseView(db: DbState, name: string): void {
   if (db.views.has(name)) throw notATableError(db.name, name);
 }
 
-/** Throws TSC_INVALID_OPERATION for a name that is too long. */
+/** Throws TSC_INVALID_OPERATION for a name that is too long, or reserved for rollups. */
 export function checkTableName(name: string): void {
+  refuseStateTable(name);
   if (Buffer.byteLength(name) > NAME_BYTES_MAX)
     throw invalidOperation('name too long', `${name} is longer than ${NAME_BYTES_MAX} bytes`);
 }
@@ -132,7 +134,8 @@ function dbForNewTable(
   throw tableExistsError(name);
 }
 
-function schemaRecord(
+/** The record of a new supertable's or normal table's schema, with the next uid. */
+export function schemaRecord(
   context: Context,
   db: DbState,
   name: string,

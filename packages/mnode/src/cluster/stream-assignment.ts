@@ -8,6 +8,7 @@
 import { assert } from '@tdnode/common';
 import type { StreamDefinition, StreamState } from '@tdnode/contracts';
 import { schemaOfTable, type DbState } from '../sdb/db-state.ts';
+import { rollupOf, type Rollup } from '../sdb/rollups.ts';
 import type { SdbState } from '../sdb/state.ts';
 
 /** Returns the dnode that runs the query with this uid, or undefined if `dnodeIds` is empty. */
@@ -41,6 +42,7 @@ export function streamDefinitions({ dbs }: SdbState): StreamDefinition[] {
 function definitionOf(db: DbState, stream: StreamState): StreamDefinition {
   const schema = db.schemaByUid.get(stream.uid);
   assert(schema !== undefined, `stream ${stream.uid} must have an output table`);
+  const rollup = rollupOf(db, stream.uid);
   return {
     id: `${schema.isStable ? 0 : vgIdOf(db, schema.name)}:${stream.uid}`,
     uid: stream.uid,
@@ -52,7 +54,22 @@ function definitionOf(db: DbState, stream: StreamState): StreamDefinition {
     dialect: stream.dialect ?? 2,
     created: stream.created,
     sql: stream.sql,
+    ...(rollup === undefined ? {} : { rollup: rollupPartOf(rollup) }),
     ...(stream.options === undefined ? {} : { options: stream.options }),
+  };
+}
+
+function rollupPartOf({
+  name,
+  keepDays,
+  definition,
+}: Rollup): NonNullable<StreamDefinition['rollup']> {
+  const { baseUid, sourceFrom } = definition;
+  return {
+    name,
+    keepDays,
+    ...(baseUid !== undefined && { baseUid }),
+    ...(sourceFrom !== undefined && { sourceFrom }),
   };
 }
 

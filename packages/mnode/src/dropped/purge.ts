@@ -5,6 +5,7 @@ import type { Purge } from '@tdnode/sql';
 import { isShortOfSpace } from '../balance/score.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { marksRecord } from '../delivery/marks.ts';
+import { stateDropRecords } from '../rollups/state-tables.ts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import { droppedIn } from '../sdb/dropped.ts';
 import { levelInForce } from '../sdb/state.ts';
@@ -111,9 +112,10 @@ async function purgeWhere(
 async function purge(
   context: Context,
   db: DbState | undefined,
-  entries: readonly Dropped[],
+  chosen: readonly Dropped[],
   reason: Reason,
 ): Promise<void> {
+  const entries = db === undefined ? chosen : withTheirRollups(db, chosen);
   if (db === undefined) for (const entry of entries) await closeCarrier(context, entry);
   const vgIds = new Set(entries.flatMap((entry) => entry.vgIds));
   const tables = entries.reduce((sum, entry) => sum + entry.tables, 0);
@@ -124,7 +126,8 @@ async function purge(
   const closed =
     db === undefined ? [...vgIds] : [...db.dropped.keys()].filter((id) => id < 0).map((id) => -id);
   const ids = entries.map(({ id }) => id);
-  await commit(context, [{ kind: 'purge', db: db?.name ?? '', ids }, ...marks]);
+  const states = db === undefined ? [] : stateDropRecords(db, ids);
+  await commit(context, [{ kind: 'purge', db: db?.name ?? '', ids }, ...states, ...marks]);
   const names = entries.slice(0, NAMED).map(({ name }) => (db ? `${db.name}.${name}` : name));
   const more = entries.length > NAMED ? ` and ${entries.length - NAMED} more` : '';
   context.logger[reason === 'a disk is full' ? 'warn' : 'info'](
@@ -133,4 +136,13 @@ async function purge(
   );
   for (const vgId of closed) if (db?.dropped.has(-vgId) !== true) await removeVnodes(context, vgId);
   if (db !== undefined) await removeHiddenVgroups(context, db);
+}
+
+/** Adds the dropped rollups of these tables, whose states must not outlast a purge of their source. */
+function withTheirRollups(db: DbState, entries: readonly Dropped[]): Dropped[] {
+  const ids = new Set(entries.map(({ id }) => id));
+  const rollups = [...db.droppedRollups.values()].filter(
+    ({ uid, definition }) => ids.has(definition.sourceUid) && !ids.has(uid),
+  );
+  return [...entries, ...rollups.map(({ uid }) => db.dropped.get(uid)!)];
 }

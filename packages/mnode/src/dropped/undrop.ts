@@ -3,13 +3,20 @@
  * catalog with one record. A vgroup is closed when its database is dropped or, below feature level
  * 36, its last table; its vnodes then wait in the folder vnode_bak.
  */
-import { ErrorCode, TaosError, exactText, invalidOperation } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  exactText,
+  invalidOperation,
+  stateSupertableName,
+} from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import type { DataObject, Undrop } from '@tdnode/sql';
 import { done, requireFreeDbName } from '../catalog/databases.ts';
 import { checkTableName, nameTaken } from '../catalog/tables.ts';
 import { commit, requireDb, stateOf, type Context } from '../context.ts';
 import { undropRemovalRecords } from '../pipes/removals.ts';
+import { undropRollupRecords } from '../rollups/undrop-rollup.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { childName, closedVgroups, droppedIn, recordsOf } from '../sdb/dropped.ts';
 import { scratchDatabase } from '../sdb/scratch.ts';
@@ -27,7 +34,8 @@ export function findDropped(
   const db = object.what === 'database' ? undefined : requireDb(context, object.db, session);
   const entries = [...droppedIn(stateOf(context), db).values()].filter(
     // As with `drop`, `table` may name a supertable.
-    ({ name, what }) => name === object.name && (object.what !== 'stable' || what === 'stable'),
+    ({ name, what }) =>
+      name === catalogName(object) && (object.what !== 'stable' || what === 'stable'),
   );
   if (entries.length > 0) return { db, entries };
   const code = db === undefined ? ErrorCode.MND_INVALID_DB : ErrorCode.MND_INVALID_TABLE_NAME;
@@ -37,6 +45,11 @@ export function findDropped(
   });
 }
 
+/** A rollup is dropped as its state supertable. */
+function catalogName({ what, name }: Pick<DataObject, 'what' | 'name'>): string {
+  return what === 'tsma' ? stateSupertableName(name) : name;
+}
+
 /** Undoes the last drop of that name. No other undrop or purge may run meanwhile. */
 export async function undropObject(
   context: Context,
@@ -44,7 +57,7 @@ export async function undropObject(
   session: Session,
 ): Promise<AdminResult> {
   const { cluster, sender } = context;
-  const name = newName ?? object.name;
+  const name = catalogName({ what: object.what, name: newName ?? object.name });
   await context.sdb.settled();
   if (object.what === 'database')
     await closeCarrier(context, findDropped(context, object, session).entries.at(-1)!);
@@ -64,6 +77,7 @@ export async function undropObject(
     requireRestorable(context, db, entry, name);
     await commit(context, [
       { kind: 'undrop', db: db?.name ?? '', id: entry.id, name },
+      ...(object.what === 'tsma' ? undropRollupRecords(db!, entry, name) : []),
       ...(db === undefined
         ? Array.from(closed.views.values(), (view) => movedViewRecord(view, entry.name, name))
         : undropRemovalRecords(context, db, entry, name)),
@@ -98,6 +112,8 @@ function requireRestorable(
   name: string,
 ): void {
   if (db === undefined) return requireFreeDbName(context, name);
+  // `undropRollupRecords` checks a rollup.
+  if (db.droppedRollups.has(entry.id)) return undefined;
   checkTableName(name);
   if (nameTaken(db, name)) throw taken(`${name} exists; choose another name with: as <name>`);
   const { what, stableUid: supertableUid, vgIds } = entry;

@@ -1,4 +1,4 @@
-import { MS_PER_DAY } from '@tdnode/common';
+import { MS_PER_DAY, isStateTableName } from '@tdnode/common';
 import type { DbState } from '../sdb/db-state.ts';
 import type { TableRow } from '../sdb/table-index.ts';
 
@@ -15,8 +15,11 @@ export function keptFromMs(db: DbState, table: TableRow, nowMs: number): number 
     const from = Math.floor(nowMs - ttl.days * MS_PER_DAY);
     return ttl.setAt <= from ? from : undefined;
   }
-  if (db.expirySetAt === undefined || nowMs < db.expirySetAt + DELAY_MS) return undefined;
   const schema = db.schemas[table.schema];
+  // A state table keeps its source table from expiring, so it goes once it is empty.
+  if (isStateTableName(schema?.name ?? ''))
+    return table.created <= nowMs - DELAY_MS ? -Infinity : undefined;
+  if (db.expirySetAt === undefined || nowMs < db.expirySetAt + DELAY_MS) return undefined;
   if (schema?.isStable !== true) return undefined;
   // A younger table may be waiting for its first row.
   const keepDays = Math.min(db.options.keep[2], schema.keep ?? Infinity);

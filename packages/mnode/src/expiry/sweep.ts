@@ -1,10 +1,18 @@
-import { errorMessageOf, exactText, yieldToEventLoop, type VgId } from '@tdnode/common';
+import {
+  errorMessageOf,
+  exactText,
+  yieldToEventLoop,
+  isStateTableName,
+  type VgId,
+} from '@tdnode/common';
 import { NO_STREAM_OWNER, type DroppedTable, type SdbRecord } from '@tdnode/contracts';
 import { isTransferKind } from '@tdnode/sql';
 import { softDropRecord } from '../catalog/soft-drop.ts';
 import { findVgroup, unavailabilityOf, type VgroupPlace } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
-import type { DbState, VgroupState } from '../sdb/db-state.ts';
+import { stateTablesOf } from '../rollups/state-tables.ts';
+import { schemaOfTable, type DbState, type VgroupState } from '../sdb/db-state.ts';
+import { rollupsOf, type Rollup } from '../sdb/rollups.ts';
 import { storedStatements } from '../sdb/stored-statements.ts';
 import type { TableList } from '../sdb/table-index.ts';
 import { Needs } from '../stored/needs.ts';
@@ -138,13 +146,17 @@ export class Sweep {
     const { tables } = this.#db;
     const { vgId } = vgroup;
     const needed = tablesOfStoredStatements(this.#context);
+    const rollups = rollupsOf(this.#db);
     return candidates.flatMap(({ position, uid, keptFromMs: from }) => {
       const name = this.#list.name(position)!;
       const ordinal = tables.find(name);
       const isInPlace =
         ordinal >= 0 && tables.uid(ordinal) === uid && tables.vgId(ordinal) === vgId;
       const hasSameRule = this.#candidateAt(position)?.keptFromMs === from;
-      return isInPlace && hasSameRule && !needed.has(uid)
+      return isInPlace &&
+        hasSameRule &&
+        !needed.has(uid) &&
+        !mayHaveStates(this.#db, rollups, ordinal)
         ? [{ name: exactText(name), uid, vgId }]
         : [];
     });
@@ -156,7 +168,7 @@ export class Sweep {
     const context = this.#context;
     const { name: db, ttls } = this.#db;
     const records: SdbRecord[] = [];
-    if (tables.length === vgroup.tables)
+    if (tables.filter(({ name }) => !isStateTableName(name)).length === vgroup.tables)
       records.push({ kind: 'hideVgroup', db, vgId: vgroup.vgId });
     for (const table of tables) {
       const { uid } = table;
@@ -191,6 +203,14 @@ export async function releaseSeal(context: Context, place: VgroupPlace): Promise
 
 function sealRecord({ db, vgroup }: VgroupPlace, uids: readonly number[]): SdbRecord {
   return { kind: 'setSealed', db: db.name, vgId: vgroup.vgId, uids };
+}
+
+/** States need the name and the tags of their source table, also those of a rollup that can be undropped. */
+function mayHaveStates(db: DbState, rollups: readonly Rollup[], ordinal: number): boolean {
+  const { uid } = schemaOfTable(db, ordinal);
+  for (const { definition } of db.droppedRollups.values())
+    if (definition.sourceUid === uid) return true;
+  return stateTablesOf(db, rollups, db.tables.uid(ordinal)).length > 0;
 }
 
 /** The uids of the tables that stored statements name, which would fail without them. */

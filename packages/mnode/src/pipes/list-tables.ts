@@ -1,5 +1,5 @@
 /** Lists a database's tables in pages, in an order that creating and dropping tables does not disturb. */
-import { exactText } from '@tdnode/common';
+import { exactText, isStateTableName } from '@tdnode/common';
 import type { TableCursor, TableListing } from '@tdnode/contracts';
 import type { DbState } from '../sdb/db-state.ts';
 
@@ -16,6 +16,7 @@ export function listTables(
   const { tables } = db;
   const wanted = [...db.schemaByUid.values()]
     .filter(({ uid, name }) => uid >= after.schemaUid && name === (only ?? name))
+    .filter(({ name }) => !isStateTableName(name))
     .sort((a, b) => a.uid - b.uid);
   const uidsOf = new Map(wanted.map(({ ordinal }) => [ordinal, [] as number[]]));
   tables.forEach((_name, at) => void uidsOf.get(tables.schema(at))?.push(tables.uid(at)));

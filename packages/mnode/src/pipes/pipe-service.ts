@@ -16,7 +16,7 @@ import { dbByName } from '../catalog/databases.ts';
 import { dropAll } from '../catalog/drop-table.ts';
 import { tableMeta } from '../catalog/tables.ts';
 import { commit, stateOf, type Context } from '../context.ts';
-import type { DbState } from '../sdb/db-state.ts';
+import { userSupertables, type DbState } from '../sdb/db-state.ts';
 import { requireTransfer } from '../transfers/transfers.ts';
 import { listTables } from './list-tables.ts';
 import { requireOwnPrefix } from './own-prefix.ts';
@@ -78,7 +78,7 @@ function endOf(context: Context, db: DbState): PipeEnd {
   return {
     id: hash.digest().readUIntBE(0, 6) || 1,
     options: db.options,
-    keeps: [...db.supertables.values()].flatMap(({ name, keep }) =>
+    keeps: userSupertables(db).flatMap(({ name, keep }) =>
       keep === undefined ? [] : [{ name, days: keep }],
     ),
     pipesCreated: pipesOf(db).map(({ created }) => created),
@@ -103,7 +103,7 @@ function outflowOf(context: Context, pipe: string): Outflow {
     upstream: originsOf(db, now),
     removals,
     lastRemoval: context.sdb.version,
-    emptySupertables: [...db.supertables.values()]
+    emptySupertables: userSupertables(db)
       .filter(({ tables }) => tables === 0)
       .map(({ name, uid, schema }) => ({ name, uid, version: schema.version })),
   };

@@ -2,7 +2,7 @@
  * The deletes and drops that pipes have yet to copy. They are kept here because they must outlast
  * the feed: once it has a gap, a missing row may also have expired or been lost.
  */
-import { exactText, invalidOperation } from '@tdnode/common';
+import { exactText, invalidOperation, isStateTableName } from '@tdnode/common';
 import type { Dropped, RecordOf, Removal, TableMeta } from '@tdnode/contracts';
 import { parseStored } from '@tdnode/sql';
 import { stateOf, type Context } from '../context.ts';
@@ -27,6 +27,7 @@ export function removalRecords(
   fields: Pick<Removal, 'part' | 'copiedFrom' | 'notBefore'>,
   tablesOf: () => Removal['tables'],
 ): RecordOf<'putRemoval'>[] {
+  if (isStateTableName(of.name)) return [];
   const pipes = pipesOf(db).filter((pipe) => {
     const statement = parseStored(pipe);
     if (statement.kind !== 'createPipe' || !statement.withDeletes) return false;

@@ -1,8 +1,8 @@
 /** What the records of undrop, split and restore do to the state. */
 import { assert } from '@tdnode/common';
 import type { RecordOf } from '@tdnode/contracts';
-import { vgroupOf, type DbState } from './db-state.ts';
-import { droppedIn, purge, softDrop, undrop, type Apply } from './dropped.ts';
+import { vgroupOf, countTables, schemaOfTable, type DbState } from './db-state.ts';
+import { purge, putDropped, softDrop, undrop, type Apply } from './dropped.ts';
 import type { SdbState } from './state.ts';
 import { visitTableRows } from './table-rows.ts';
 
@@ -34,16 +34,12 @@ export function applyOperation(state: SdbState, record: OperationRecord, apply: 
       return purge(state, db, record.ids);
     case 'putDropped': {
       const { dropped } = record;
-      droppedIn(state, db).set(dropped.id, { ...dropped, records: dropped.records.slice() });
-      return;
+      return putDropped(state, db, { ...dropped, records: dropped.records.slice() });
     }
     case 'putTables':
       return putTables(db!, record.rows);
     case 'moveTables':
-      db!.tables.move(new Set(record.uids), record.to);
-      vgroupOf(db!, record.from).tables -= record.uids.length;
-      vgroupOf(db!, record.to).tables += record.uids.length;
-      return;
+      return moveTables(db!, record);
     case 'setMarks':
       vgroupOf(db!, record.vgId).marks = record.marks;
       return;
@@ -52,6 +48,16 @@ export function applyOperation(state: SdbState, record: OperationRecord, apply: 
     case 'reserveIds':
       state.nextVgId = Math.max(state.nextVgId, record.nextVgId);
       state.nextUid = Math.max(state.nextUid, record.nextUid);
+  }
+}
+
+function moveTables(db: DbState, { from, to, uids }: RecordOf<'moveTables'>): void {
+  const source = vgroupOf(db, from);
+  const target = vgroupOf(db, to);
+  for (const ordinal of db.tables.move(new Set(uids), to)) {
+    const schema = schemaOfTable(db, ordinal);
+    countTables(schema, source, -1);
+    countTables(schema, target, 1);
   }
 }
 
@@ -64,7 +70,6 @@ function putTables(db: DbState, rows: Uint8Array): void {
     const schema = db.schemaByUid.get(schemaUid);
     assert(schema !== undefined, 'a schema must exist before its tables');
     db.tables.add(name, { uid, vgId, schema: schema.ordinal, created });
-    schema.tables++;
-    vgroup.tables++;
+    countTables(schema, vgroup, 1);
   });
 }

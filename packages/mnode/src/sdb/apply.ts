@@ -22,6 +22,7 @@ import {
   emptyDb,
   schemaOfTable,
   vgroupOf,
+  countTables,
   type DbState,
   type SchemaState,
   type VgroupState,
@@ -156,7 +157,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   putStream: inDb((db, { stream }) => void db.streams.set(stream.uid, stream)),
   dropStream: inDb((db, { uid }) => void db.streams.delete(uid)),
   setRollup: inDb((db, { uid, rollup }) => {
-    db.streams.set(uid, { ...db.streams.get(uid)!, rollup });
+    // Its database may have been restored or undropped under another name.
+    db.streams.set(uid, { ...db.streams.get(uid)!, db: db.name, rollup });
   }),
   setStreamDialect: inDb((db, { uid, dialect }) => {
     const stream = db.streams.get(uid);
@@ -211,8 +213,7 @@ function putNormal(db: DbState, { uid, vgId, fill }: RecordOf<'putNormal'>): voi
   const vgroup = vgroupOf(db, vgId);
   const { name, ordinal, created } = schema;
   db.tables.add(encoder.encode(name), { uid, vgId, schema: ordinal, created });
-  schema.tables++;
-  vgroup.tables++;
+  countTables(schema, vgroup, 1);
   setFill(db, fill);
 }
 
@@ -341,8 +342,7 @@ function addChildren(state: SdbState, db: DbState, run: ChildRun, created: numbe
       db.tables.add(name, { uid, vgId: run.vgId, schema: schema.ordinal, created });
       if (uid >= state.nextUid) state.nextUid = uid + 1;
     }
-    schema.tables += change.tables.length;
-    vgroup.tables += change.tables.length;
+    countTables(schema, vgroup, change.tables.length);
   }
 }
 
@@ -351,8 +351,7 @@ function dropTable(db: DbState, name: string): void {
   const ordinal = db.tables.find(bytes);
   if (ordinal < 0) return;
   const schema = schemaOfTable(db, ordinal);
-  schema.tables--;
-  vgroupOf(db, db.tables.vgId(ordinal)).tables--;
+  countTables(schema, vgroupOf(db, db.tables.vgId(ordinal)), -1);
   forgetOptions(db, db.tables.uid(ordinal));
   db.tables.remove(bytes);
   if (!schema.isStable) forgetSchema(db, schema);
@@ -361,7 +360,7 @@ function dropTable(db: DbState, name: string): void {
 function dropVgroup(state: SdbState, db: DbState, vgId: number): void {
   const index = db.vgroups.findIndex((vgroup) => vgroup.vgId === vgId);
   if (index < 0) return;
-  if (db.vgroups[index]!.tables > 0) dropTablesOf(db, vgId);
+  dropTablesOf(db, vgId);
   state.vgroups.drop(db.vgroups[index]!);
   db.vgroups.splice(index, 1);
   if (db.current > index) db.current--;
@@ -386,7 +385,7 @@ function dropSupertable(db: DbState, uid: number): void {
     const vgroups = new Map(db.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
     db.tables.removeWhere((ordinal) => {
       if (db.tables.schema(ordinal) !== supertable.ordinal) return false;
-      vgroups.get(db.tables.vgId(ordinal))!.tables--;
+      countTables(supertable, vgroups.get(db.tables.vgId(ordinal))!, -1);
       forgetOptions(db, db.tables.uid(ordinal));
       return true;
     });

@@ -11,7 +11,7 @@ import { ByteReader, ByteWriter, CorruptionError, type FileSystem } from '@tdnod
 import { decodeRecord, writeRecord, type SdbRecord } from '@tdnode/contracts';
 import { alertStateRecords } from './apply-alerts.ts';
 import { applyRecord, beginWithTables } from './apply.ts';
-import type { DbState } from './db-state.ts';
+import { countTables, type DbState } from './db-state.ts';
 import { databaseDefinitions, userRecords } from './definitions.ts';
 import { MNODE_VGID } from './replication.ts';
 import { emptyState, type SdbState } from './state.ts';
@@ -280,11 +280,10 @@ function readTables(reader: ByteReader, state: SdbState, path: string): void {
     if (schema === undefined)
       throw new CorruptionError(path, HEADER_BYTES + reader.offset, 'a table without a schema');
     db.tables.add(name, { uid, vgId, schema: schema.ordinal, created });
-    schema.tables++;
     const vgroup = vgroups.get(vgId);
     if (vgroup === undefined)
       throw new CorruptionError(path, HEADER_BYTES + reader.offset, 'a table without a vgroup');
-    vgroup.tables++;
+    countTables(schema, vgroup, 1);
   }
   beginWithTables(db);
 }

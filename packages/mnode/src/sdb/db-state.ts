@@ -1,5 +1,11 @@
 /** The part of `SdbState` for one database: its vgroups, tables and continuous queries. */
-import { assert, nextIncarnation, type DbOptions, type Schema } from '@tdnode/common';
+import {
+  assert,
+  nextIncarnation,
+  isStateTableName,
+  type DbOptions,
+  type Schema,
+} from '@tdnode/common';
 import type {
   AlertRule,
   Dropped,
@@ -9,6 +15,7 @@ import type {
   TransferState,
   VgroupMarks,
   ViewDefinition,
+  StoredRollup,
 } from '@tdnode/contracts';
 import { emptyFeed, type FeedState } from './feed-state.ts';
 import { TableIndex } from './table-index.ts';
@@ -63,6 +70,7 @@ export interface VgroupState {
   changes: ChangeQueue;
   /** Encoded records that were undelivered in a checkpoint of release 0.1.0. See old-changes.ts. */
   owed: readonly Uint8Array[];
+  /** Without the state tables of rollups, which take none of its capacity. */
   tables: number;
   /** Set when its last table is dropped; see `isHidden`. */
   hidesWhenEmpty: boolean;
@@ -122,6 +130,13 @@ export interface DbState {
    * vgroup that was closed with its last table, below feature level 36, has its negated vgId.
    */
   readonly dropped: Map<number, Dropped>;
+  /** An index of the state supertables in `dropped`, by uid. */
+  readonly droppedRollups: Map<number, DroppedRollup>;
+}
+
+/** What still matters of a rollup that can be undropped. */
+export interface DroppedRollup extends Pick<SchemaState, 'uid' | 'name' | 'keep'> {
+  readonly definition: StoredRollup;
 }
 
 /** Creates a move whose target, if any, gets the next incarnation. */
@@ -156,6 +171,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     transfers: new Map(),
     views: new Map(),
     dropped: new Map(),
+    droppedRollups: new Map(),
   };
 }
 
@@ -185,6 +201,17 @@ export function supertableKeepsOf({
   return [...supertables.values()].flatMap(({ uid, keep }) =>
     keep === undefined ? [] : [{ uid, days: keep }],
   );
+}
+
+/** Adds to the table counts of a schema and a vgroup. */
+export function countTables(schema: SchemaState, vgroup: VgroupState, added: number): void {
+  schema.tables += added;
+  if (!isStateTableName(schema.name)) vgroup.tables += added;
+}
+
+/** The supertables, without the state supertables of rollups. */
+export function userSupertables({ supertables }: DbState): SchemaState[] {
+  return [...supertables.values()].filter(({ name }) => !isStateTableName(name));
 }
 
 /** The schema of a table by its ordinal in the index. */

@@ -4,7 +4,7 @@
  * table is dropped is closed: it becomes a dropped object under its negated vgId, and its vnodes wait in the folder
  * vnode_bak. See docs/format/mnode.md.
  */
-import { exactText } from '@tdnode/common';
+import { exactText, isStateTableName } from '@tdnode/common';
 import {
   encodeChanges,
   type Change,
@@ -29,6 +29,7 @@ import {
   ttlRecords,
   vgroupRecords,
 } from './definitions.ts';
+import { userTableCount } from './rollups.ts';
 import { findAlert, findTopic, findTransfer, type SdbState } from './state.ts';
 import { encodeTableRows, entryOf, visitTableRows, type TableEntry } from './table-rows.ts';
 
@@ -46,6 +47,17 @@ const encoder = new TextEncoder();
 /** Returns the dropped objects of a database or, without `db`, the dropped databases. */
 export function droppedIn(state: SdbState, db: DbState | undefined): Map<number, Dropped> {
   return (db ?? state).dropped;
+}
+
+/** Adds a dropped object and, for a rollup, its entry in `droppedRollups`. */
+export function putDropped(state: SdbState, db: DbState | undefined, entry: Dropped): void {
+  const { id: uid, name } = entry;
+  droppedIn(state, db).set(uid, entry);
+  if (db === undefined || !isStateTableName(name)) return;
+  const records = decodeBatch(entry.records);
+  const definition = records.find((record) => record.kind === 'setRollup')?.rollup;
+  const keep = records.find((record) => record.kind === 'setStableKeep')?.days;
+  if (definition !== undefined) db.droppedRollups.set(uid, { uid, name, keep, definition });
 }
 
 /** Returns the entries of those of `vgIds` that are closed. */
@@ -72,7 +84,7 @@ function dropDatabase(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply
   const closed = [...db.dropped.values()].filter(({ what }) => what === 'vgroup');
   const vgIds = [...db.vgroups.map(({ vgId }) => vgId), ...closed.flatMap((one) => one.vgIds)];
   const what = { id, what: 'database', name, droppedAt, stableUid: 0 } as const;
-  state.dropped.set(id, { ...what, tables: db.tables.size, vgIds, records });
+  state.dropped.set(id, { ...what, tables: userTableCount(db), vgIds, records });
   apply(state, { kind: 'dropDb', name, vgIds });
 }
 
@@ -100,7 +112,7 @@ function dropSupertable(
     ...ttlRecords('', db, uids),
   ]);
   const what = { id, what: 'stable', name, droppedAt, stableUid: 0 } as const;
-  db.dropped.set(id, { ...what, tables: supertable.tables, vgIds: [...vgIds], records });
+  putDropped(state, db, { ...what, tables: supertable.tables, vgIds: [...vgIds], records });
   apply(state, { kind: 'dropStable', db: db.name, uid: supertable.uid });
   append(db.vgroups, [{ kind: 'hide', uids: [supertable.uid], isComplete: false }]);
 }
@@ -156,6 +168,7 @@ export function undrop(
   const entry = droppedIn(state, db).get(record.id)!;
   droppedIn(state, db).delete(record.id);
   if (db === undefined) return undropDatabase(state, entry, record.name, apply);
+  db.droppedRollups.delete(record.id);
   for (const closed of closedVgroups(db, entry.vgIds)) {
     db.dropped.delete(closed.id);
     for (const one of recordsOf(closed, db.name)) apply(state, one);
@@ -199,18 +212,23 @@ export function undrop(
  * that has replaced the dropped one.
  */
 export function childName(child: string, supertable: string, newSupertable: string): string {
+  if (isStateTableName(child)) return child;
   return newSupertable === supertable ? child : `${newSupertable}_${child}`;
 }
 
 /**
  * Stored statements are restored only under the old name, because their SQL may name the database.
- * Views always are: the records that follow an undrop rewrite them.
+ * Views always are: the records that follow an undrop rewrite them. So are rollups, which name none.
  */
 function undropDatabase(state: SdbState, entry: Dropped, name: string, apply: Apply): void {
-  for (const record of recordsOf(entry, name)) {
+  const records = recordsOf(entry, name);
+  const rollups = new Set(records.flatMap((one) => (one.kind === 'setRollup' ? one.uid : [])));
+  for (const record of records) {
+    const isRollup = record.kind === 'putStream' && rollups.has(record.stream.uid);
     if (
       ['putStream', 'putTopic', 'putAlert', 'putTransfer'].includes(record.kind) &&
-      name !== entry.name
+      name !== entry.name &&
+      !isRollup
     )
       continue;
     if (record.kind === 'putAlert' && findAlert(state, record.rule.name) !== undefined) continue;
@@ -255,6 +273,7 @@ export function purge(state: SdbState, db: DbState | undefined, ids: readonly nu
   for (const id of ids) droppedIn(state, db).delete(id);
   if (db === undefined) return;
   const supertables = new Set(entries.filter(({ what }) => what === 'stable').map(({ id }) => id));
+  for (const uid of supertables) db.droppedRollups.delete(uid);
   for (const uid of supertables) append(db.vgroups, [{ kind: 'dropStable', uid }]);
   for (const vgroup of db.vgroups) {
     const own = entries.filter(({ what, vgIds }) => what === 'table' && vgIds[0] === vgroup.vgId);

@@ -1,5 +1,5 @@
 /**
- * Continuous queries, topics, alert rules, sources, pipes and views in one form, although their
+ * Continuous queries, rollups, topics, alert rules, sources, pipes and views in one form, although their
  * records differ. Listings, schema changes, restores and dumps know only the entries of this file.
  */
 import type { Access } from '@tdnode/common';
@@ -14,12 +14,13 @@ import {
   type StoredKind,
 } from '@tdnode/sql';
 import type { DbState } from './db-state.ts';
+import { createSqlOf, rollupOf } from './rollups.ts';
 import type { SdbState } from './state.ts';
 
 /** A stored statement whose `sql` is the whole `create` statement. */
 export interface StoredEntry extends StoredStatement {
   readonly kind: StoredKind;
-  /** Unique in the cluster for its kind. A continuous query without one has that of its table, and a view's includes its database. */
+  /** Unique in the cluster for its kind. A continuous query without one has that of its table, and a view's or rollup's includes its database. */
   readonly name: string;
   /** The database with which it is dropped and restored. */
   readonly db: string;
@@ -59,6 +60,12 @@ export function storedStatements({ dbs }: SdbState): StoredEntry[] {
 
 function entryOfStream(db: DbState, stream: StreamState): StoredEntry {
   const { options, dialect = 2 } = stream;
+  const rollup = rollupOf(db, stream.uid);
+  if (rollup !== undefined) {
+    const name = printTableName({ db: db.name, name: rollup.name });
+    const sql = createSqlOf(db, rollup);
+    return { ...stream, kind: 'tsma', name, db: db.name, sessionDb: db.name, dialect, sql };
+  }
   const table = { db: db.name, name: db.schemaByUid.get(stream.uid)!.name };
   const head = printStreamHead({ table, ...(options && { options }) });
   const name = options?.name ?? printTableName(table);
@@ -68,10 +75,10 @@ function entryOfStream(db: DbState, stream: StreamState): StoredEntry {
 
 /**
  * The rights that the owner needs at every run. A topic or view runs with those of its readers, and a
- * transfer belongs to a superuser.
+ * transfer or rollup belongs to a superuser.
  */
 export function accessesOfStored(entry: StoredEntry): readonly Access[] {
-  if (entry.kind === 'topic' || entry.kind === 'view' || isTransferKind(entry.kind)) return [];
+  if (['topic', 'view', 'tsma'].includes(entry.kind) || isTransferKind(entry.kind)) return [];
   const statement = parseStored(entry);
   const runs = statement.kind === 'createStream' ? statement : queryOfStored(statement)!;
   return accessesOf(runs, sessionOfStored(entry).db);

@@ -101,7 +101,7 @@ export class TableIndex {
   remove(name: Uint8Array): boolean {
     const ordinal = this.#names.delete(name, 0, name.length);
     if (ordinal < 0) return false;
-    this.#free.push(ordinal);
+    this.#release(ordinal);
     return true;
   }
 
@@ -109,7 +109,7 @@ export class TableIndex {
   removeWhere(shouldRemove: (ordinal: number) => boolean): void {
     this.#names.deleteWhere((ordinal) => {
       if (!shouldRemove(ordinal)) return false;
-      this.#free.push(ordinal);
+      this.#release(ordinal);
       return true;
     });
   }
@@ -123,10 +123,23 @@ export class TableIndex {
     return ordinal;
   }
 
-  /** Puts the tables with these uids into another vgroup. */
-  move(uids: ReadonlySet<number>, vgId: number): void {
+  /** Puts the tables with these uids into another vgroup, and returns their ordinals. */
+  move(uids: ReadonlySet<number>, vgId: number): number[] {
+    const moved: number[] = [];
     for (let ordinal = 0; ordinal < this.#rows; ordinal++)
-      if (uids.has(this.#uids[ordinal]!)) this.#vgIds[ordinal] = vgId;
+      if (uids.has(this.#uids[ordinal]!)) moved.push(ordinal);
+    for (const ordinal of moved) this.#vgIds[ordinal] = vgId;
+    return moved;
+  }
+
+  /** By uid, the vgroups of those tables that exist. It takes a pass over all tables. */
+  vgIdsOf(uids: ReadonlySet<number>): Map<number, number> {
+    const vgIds = new Map<number, number>();
+    for (let ordinal = 0; ordinal < this.#rows; ordinal++) {
+      const uid = this.#uids[ordinal]!;
+      if (uids.has(uid)) vgIds.set(uid, this.#vgIds[ordinal]!);
+    }
+    return vgIds;
   }
 
   uid(ordinal: number): number {
@@ -162,6 +175,12 @@ export class TableIndex {
       schemas: this.#schemas.slice(0, rows),
       created: this.#created.slice(0, rows),
     });
+  }
+
+  /** A free row must match no uid. */
+  #release(ordinal: number): void {
+    this.#uids[ordinal] = -1;
+    this.#free.push(ordinal);
   }
 
   #grow(capacity: number): void {

@@ -3,6 +3,7 @@ import { NO_TAG_HASH, areSameTags } from '@tdnode/contracts';
 import type { NewChild } from '../catalog/child-tables.ts';
 import { checkTableName, nameTaken } from '../catalog/tables.ts';
 import type { DbState } from '../sdb/db-state.ts';
+import { userTableCount } from '../sdb/rollups.ts';
 import type { Sought } from './search.ts';
 
 /** Plans the tables of new series: one for each, however many writers want it. */
@@ -32,7 +33,7 @@ export class NewTables {
         child.supertable === supertable && areSameTags(schema.tags, child.tags, wanted.tags),
     );
     if (same !== undefined) return same.name;
-    if (this.#db.tables.size + this.children.length >= maxTables) return undefined;
+    if (userTableCount(this.#db) + this.children.length >= maxTables) return undefined;
     const name = this.#freeName(wanted.name);
     const child = { name, supertable, schema, tags: forAllTags(wanted.tags, schema) };
     this.children.push(child);

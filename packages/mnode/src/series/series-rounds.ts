@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
+import { ErrorCode, TaosError, requireAccess, refuseStateTable } from '@tdnode/common';
 import { NO_TAG_HASH, keepsTags, type SeriesRequest, type SeriesTable } from '@tdnode/contracts';
 import { addChildren } from '../catalog/child-tables.ts';
 import { awaitDelivery } from '../catalog/tables.ts';
@@ -148,6 +148,7 @@ function supertableOf(
   db: DbState,
   { supertable: name, uid, tags }: SeriesRequest['groups'][number],
 ): SchemaState {
+  refuseStateTable(name);
   const supertable = db.supertables.get(name);
   if (supertable === undefined) throw noSuchTable(name);
   if (supertable.uid !== uid) throw outdated(`supertable ${name} was dropped and created again`);

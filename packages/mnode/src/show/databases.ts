@@ -1,4 +1,5 @@
 /** `show databases`, `show create database`. */
+import { userTableCount } from '../sdb/rollups.ts';
 import { shownDatabases } from '../sdb/stranded.ts';
 import {
   ErrorCode,
@@ -26,7 +27,7 @@ interface DbColumn {
 const columns: readonly DbColumn[] = [
   { column: text('name', 32), rootOnly: false, cell: (db) => db.name },
   { column: time('created_time'), rootOnly: false, cell: (db) => db.created },
-  { column: int('ntables'), rootOnly: false, cell: (db) => db.tables.size },
+  { column: int('ntables'), rootOnly: false, cell: userTableCount },
   { column: int('vgroups'), rootOnly: true, cell: (db) => shownVgroups(db).length },
   { column: smallint('replica'), rootOnly: true, cell: (db) => db.options.replica },
   { column: smallint('quorum'), rootOnly: true, cell: (db) => db.options.quorum },

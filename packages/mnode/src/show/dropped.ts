@@ -2,7 +2,7 @@
  * `show dropped`: the objects that `undrop` can restore, in the databases that the user may access.
  */
 import { shownDatabases } from '../sdb/stranded.ts';
-import { mayAccess } from '@tdnode/common';
+import { mayAccess, isStateTableName, rollupNameOf } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { int, rowsResult, text, time } from './rows.ts';
@@ -32,9 +32,7 @@ export function showDropped(context: Context, session: Session): AdminResult {
     .reverse()
     .sort((a, b) => b.droppedAt - a.droppedAt)
     .map(({ what, db, name, tables, droppedAt: at }) => [
-      what,
-      db,
-      name,
+      ...(isStateTableName(name) ? ['tsma', db, rollupNameOf(name)] : [what, db, name]),
       tables,
       at,
       at + dropGraceMs,

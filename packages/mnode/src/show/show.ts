@@ -6,6 +6,7 @@ import { showAlertStates, showAlerts } from '../alerts/show-alerts.ts';
 import type { Context } from '../context.ts';
 import { showConsumers, showSubscriptions, showTopics } from '../feed/show-feed.ts';
 import type { Leadership } from '../leadership.ts';
+import { showRollups } from '../rollups/show-rollups.ts';
 import { showSettings } from '../settings/show-settings.ts';
 import { showStatements } from '../stored/show-statements.ts';
 import { showTransfers } from '../transfers/show-transfers.ts';
@@ -48,6 +49,7 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   'child tables': showTables,
   stables: showSupertables,
   comments: showComments,
+  tsmas: showRollups,
   ttls: showTtls,
   vgroups: showVgroups,
   dropped: forUser(showDropped),

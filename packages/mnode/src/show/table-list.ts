@@ -9,6 +9,7 @@ import {
   exactText,
   f64Vector,
   yieldToEventLoop,
+  isStateTableName,
   type Batch,
   type F64Vector,
   type VgId,
@@ -76,7 +77,9 @@ async function listTables(
 ): Promise<TablePage[]> {
   const list = db.tables.list();
   const schemas = db.schemas.map((schema): SchemaCells | undefined =>
-    schema === undefined || what === (schema.isStable ? 'normal tables' : 'child tables')
+    schema === undefined ||
+    isStateTableName(schema.name) ||
+    what === (schema.isStable ? 'normal tables' : 'child tables')
       ? undefined
       : {
           supertable: schema.isStable ? encoder.encode(schema.name) : noName,
@@ -90,7 +93,7 @@ async function listTables(
     if (name === undefined || accepts?.(exactText(name)) === false) continue;
     const { uid, vgId, schema, created } = list.row(position);
     const cells = schemas[schema];
-    if (cells === undefined) continue; // the other kind of table
+    if (cells === undefined) continue; // a kind of table that is not listed
     let page = pages.at(-1);
     if (page === undefined || page.names.length === MAX_BATCH_ROWS) pages.push((page = newPage()));
     const { supertable, width } = cells;

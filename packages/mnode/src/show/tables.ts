@@ -6,7 +6,7 @@ import { tableMeta } from '../catalog/tables.ts';
 import { replicasInSync } from '../cluster/health.ts';
 import { noSuchTable, requireShownDb, type Context } from '../context.ts';
 import { shownRoleOf } from '../feed/log-filler.ts';
-import { shownVgroups, type DbState } from '../sdb/db-state.ts';
+import { shownVgroups, userSupertables, type DbState } from '../sdb/db-state.ts';
 import { nameFilter } from './like.ts';
 import { int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
@@ -22,7 +22,7 @@ export function showSupertables(context: Context, statement: Show, session: Sess
   const db = requireShownDb(context, statement.db, session);
   const accepts = nameFilter(statement.like);
   const rows: Cell[][] = [];
-  for (const { name, created, schema, tables } of db.supertables.values()) {
+  for (const { name, created, schema, tables } of userSupertables(db)) {
     if (accepts !== undefined && !accepts(name)) continue;
     rows.push([name, created, schema.columns.length, schema.tags.length, tables]);
   }

@@ -24,6 +24,7 @@ import { mayList } from './show-statements.ts';
 
 const KIND_NAMES: Partial<Record<StoredKind, string>> = {
   stream: 'a continuous query',
+  tsma: 'a rollup',
   alert: 'an alert rule',
 };
 
@@ -117,9 +118,12 @@ export function refuseConflicts(
   // Some clients show no detail, so the message names the first.
   const { entry } = conflicts[0]!.needs;
   const kind = KIND_NAMES[entry.kind] ?? `a ${entry.kind}`;
+  const advice = conflicts.some(({ needs }) => needs.entry.kind === 'tsma')
+    ? '. After a rename, undrop tsma brings a rollup back with its states'
+    : '';
   throw invalidOperation(
     `name is used by ${kind}${mayList(user, entry) ? `: ${entry.name}` : ''}`,
-    `${reasons.join('; ')}. Copy the text from show statements, drop the statement, make the change, and create it again`,
+    `${reasons.join('; ')}. Copy the text from show statements, drop the statement, make the change, and create it again${advice}`,
   );
 }
 
@@ -171,7 +175,7 @@ function idsOf(use: ColumnUse<Need>): string | undefined {
 }
 
 function dropStatementOf({ entry: { kind, name }, target }: Needs): string {
-  if (kind === 'view') return `drop view ${name}`;
+  if (kind === 'view' || kind === 'tsma') return `drop ${kind} ${name}`;
   if (target === undefined || name !== printTableName(target))
     return `drop ${kind} ${printName(name)}`;
   return `kill stream ${target.kind === 'stable' ? 0 : target.vgId}:${target.uid}`;

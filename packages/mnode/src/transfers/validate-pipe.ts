@@ -4,7 +4,7 @@ import { prefixOfPipe, printTableName, type CreatePipe } from '@tdnode/sql';
 import { isColumnName } from '../catalog/column.ts';
 import { NAME_BYTES_MAX, refuseView, tableMeta } from '../catalog/tables.ts';
 import { noSuchTable } from '../context.ts';
-import type { DbState, SchemaState } from '../sdb/db-state.ts';
+import { userSupertables, type DbState, type SchemaState } from '../sdb/db-state.ts';
 
 const TAG_BYTES_MAX = 64;
 
@@ -34,7 +34,7 @@ export function checkPipeOptions(pipe: CreatePipe): void {
 /** Throws if the supertable is missing, or if one that is copied uses the name of the pipe's tag. */
 export function checkCopiedTables({ source, tag }: CreatePipe, db: DbState): void {
   const copied =
-    source.what === 'stable' ? [requireSupertable(db, source.table.name)] : db.supertables.values();
+    source.what === 'stable' ? [requireSupertable(db, source.table.name)] : userSupertables(db);
   // In a circle, the pipe in the other direction has added the tag. The target checks each table.
   if (tag === undefined || db.feed.inflows.size > 0) return;
   for (const { name, schema } of copied)

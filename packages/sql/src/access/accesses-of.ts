@@ -14,6 +14,7 @@ const LISTS_OF_DATABASE: ReadonlySet<ShowWhat> = new Set<ShowWhat>([
   'child tables',
   'stables',
   'comments',
+  'tsmas',
   'ttls',
   'vgroups',
 ]);
@@ -83,6 +84,13 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'createStream':
     case 'createView':
       return [...to('write', statement.table), ...reads(statement.select)];
+    case 'createRollup':
+      return [...to('read', statement.on), ...to('write', statement.on)];
+    case 'alterRollup':
+    case 'dropRollup':
+      return to('write', statement.rollup);
+    case 'showCreateRollup':
+      return to('any', statement.rollup);
     case 'createTopic': {
       const tables = tablesOfTopic(statement.source);
       return [...to('read', ...tables), ...to('write', ...tables)];

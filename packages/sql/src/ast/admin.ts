@@ -107,6 +107,7 @@ export type ShowWhat =
   | 'users full'
   | 'variables'
   | 'vgroups'
+  | 'tsmas'
   | 'views'
   | 'vnodes';
 

@@ -2,10 +2,14 @@
 import type { Literal, TableName } from './name.ts';
 import type { Span } from './span.ts';
 
-/** A database, or a table or supertable in one. */
+/** A database, or a table, supertable or rollup in one. */
 export type DataObject =
   | { readonly what: 'database'; readonly name: string }
-  | { readonly what: 'table' | 'stable'; readonly db: string | undefined; readonly name: string };
+  | {
+      readonly what: 'table' | 'stable' | 'tsma';
+      readonly db: string | undefined;
+      readonly name: string;
+    };
 
 /** `alter table d.t rename to u`, `alter stable …`. */
 export interface RenameTable extends Span {

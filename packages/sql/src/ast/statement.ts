@@ -4,6 +4,7 @@ import type { Delete, Update } from './correction.ts';
 import type { FeedStatement } from './feed.ts';
 import type { OperationStatement } from './operations.ts';
 import type { SelectStatement } from './query.ts';
+import type { RollupStatement } from './rollup.ts';
 import type { Span } from './span.ts';
 import type * as table from './table.ts';
 import type { TransferStatement } from './transfer.ts';
@@ -24,6 +25,7 @@ export type Statement =
   | AlertStatement
   | TransferStatement
   | ViewStatement
+  | RollupStatement
   | admin.Explain
   | admin.InsertSelect
   | Delete
@@ -86,12 +88,13 @@ export interface InsertStatement extends Span {
 /** `kind` of a statement. */
 export type StatementKind = Statement['kind'];
 
-/** Creates a continuous query, a topic, an alert rule, a source, a pipe or a view. */
+/** Creates a continuous query, a rollup, a topic, an alert rule, a source, a pipe or a view. */
 export type CreateStored = Extract<
   Statement,
   {
     kind:
       | 'createStream'
+      | 'createRollup'
       | 'createTopic'
       | 'createAlert'
       | 'createSource'

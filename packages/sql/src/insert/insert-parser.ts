@@ -5,6 +5,7 @@ import {
   exactText,
   invalidOperation,
   syntaxError,
+  refuseStateTable,
   type DuplicateRule,
   type SqlDialect,
   type TagValue,
@@ -24,6 +25,8 @@ import { TagReader } from './tag-reader.ts';
 import { endOfName, isDigit, isNameByte, isWord, skipBlanks } from './token.ts';
 import { readRule } from './insert-select.ts';
 
+/** Begins the names of state tables. */
+const DOLLAR = 36;
 /** The session state under which a statement is parsed. */
 export interface InsertContext {
   /** The session's database, if any. It is looked up only when an unqualified name needs it. */
@@ -465,6 +468,7 @@ export class InsertParser {
     if (next < 0 || to - from > MAX_NAME_BYTES || (isFolded && isDigit(bytes[from]!))) {
       throw operationAt(this.#sql, whole, 'table name invalid');
     }
+    if (bytes[from] === DOLLAR) refuseStateTable(decodeName(this.#name));
     return next;
   }
 

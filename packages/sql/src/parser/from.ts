@@ -8,7 +8,7 @@ import { skipFunctionSchema } from '../postgres/expression.ts';
 import type { CommonTable, Cursor } from './cursor.ts';
 import { parseExpression } from './expression.ts';
 import { atFetch } from './limit.ts';
-import { parseName, parseSigned, parseTableName } from './name.ts';
+import { parseName, parseSigned, parseReadTableName } from './name.ts';
 import { atWindow } from './windows.ts';
 
 /** The most items in one `from` clause, since joins are planned and run recursively. */
@@ -92,7 +92,7 @@ function parseSource(cursor: Cursor): ast.FromItem {
     const names = hasNames ? { columns: cursor.listInParens(parseName) } : {};
     return { kind: 'subquery', select, alias, ...names, start, end: cursor.previousEnd };
   }
-  const { db, name, start } = parseTableName(cursor);
+  const { db, name, start } = parseReadTableName(cursor);
   const alias = parseAlias(cursor);
   const end = cursor.previousEnd;
   const common = db === undefined && cursor.commonTables.findLast((one) => one.name === name);

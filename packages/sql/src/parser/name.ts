@@ -5,6 +5,7 @@ import {
   invalidOperation,
   syntaxError,
   unsupportedType,
+  refuseStateTable,
 } from '@tdnode/common';
 import type { ColumnDefinition, ColumnHints, Literal, TableName, Word } from '../ast/name.ts';
 import { isWord } from '../lexer/identifier.ts';
@@ -77,6 +78,13 @@ export function parseWord(cursor: Cursor, what = 'a word'): Word {
 
 /** tableName ::= name ('.' name)? — one pair of quotes may enclose both: `'db.t'` */
 export function parseTableName(cursor: Cursor): TableName {
+  const table = parseReadTableName(cursor);
+  refuseStateTable(table.name);
+  return table;
+}
+
+/** tableName of a table that is only read, and so may be a rollup's state table. */
+export function parseReadTableName(cursor: Cursor): TableName {
   const { start, kind } = cursor;
   const first = parseName(cursor, 'a table name');
   if (cursor.kind !== TokenKind.DOT) {

@@ -35,19 +35,21 @@ export function parseExplainBalance(cursor: Cursor, start: number): ast.ExplainB
   return { kind: 'explainBalance', name, start, end: cursor.previousEnd };
 }
 
-/** undrop ::= 'undrop' object ('as' name)? */
+/** undrop ::= 'undrop' droppedObject ('as' name)? */
 function parseUndrop(cursor: Cursor, start: number): ast.Undrop {
-  const object = parseObject(cursor, 'database, stable or table');
+  const object = parseDropped(cursor, 'database, stable, table or tsma');
   const from = cursor.start;
   const newName = parseNewName(cursor, object);
   if (newName?.db !== undefined) cursor.failAt(from, 'a new name without a database');
   return { kind: 'undrop', object, newName: newName?.name, start, end: cursor.previousEnd };
 }
 
-/** purge ::= 'purge' ('dropped' | object) */
+/** purge ::= 'purge' ('dropped' | droppedObject) */
 function parsePurge(cursor: Cursor, start: number): ast.Purge {
   const isAll = cursor.optionalWord('dropped');
-  const object = isAll ? undefined : parseObject(cursor, 'dropped, database, stable or table');
+  const object = isAll
+    ? undefined
+    : parseDropped(cursor, 'dropped, database, stable, table or tsma');
   return { kind: 'purge', object, start, end: cursor.previousEnd };
 }
 
@@ -112,6 +114,13 @@ function parseObject(cursor: Cursor, expected: string): ast.DataObject {
   if (what === 'table' && !cursor.optionalKeyword('table')) cursor.fail(expected);
   const { db, name } = parseTableName(cursor);
   return { what, db, name };
+}
+
+/** droppedObject ::= object | 'tsma' tableName */
+function parseDropped(cursor: Cursor, expected: string): ast.DataObject {
+  if (!cursor.optionalWord('tsma')) return parseObject(cursor, expected);
+  const { db, name } = parseTableName(cursor);
+  return { what: 'tsma', db, name };
 }
 
 function parseNewName(cursor: Cursor, { what }: ast.DataObject): ast.Restore['newName'] {

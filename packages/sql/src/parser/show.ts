@@ -1,5 +1,6 @@
 /** Productions for SHOW. */
 import type * as ast from '../ast/admin.ts';
+import type { ShowCreateRollup } from '../ast/rollup.ts';
 import type { ShowTags } from '../ast/table.ts';
 import type { ShowCreateView } from '../ast/view.ts';
 import { Keyword } from '../lexer/keyword.ts';
@@ -44,6 +45,7 @@ const unreserved = [
   'statements',
   'subscriptions',
   'tokens',
+  'tsmas',
 ] as const;
 
 const LISTS = 'tables, stables, databases, dnodes, queries or another list';
@@ -51,12 +53,13 @@ const LISTS = 'tables, stables, databases, dnodes, queries or another list';
 type ShowStatement =
   | ShowTags
   | ShowCreateView
+  | ShowCreateRollup
   | ast.Show
   | ast.ShowCreateDatabase
   | ast.ShowCreateTable
   | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | tags | (name '.')? ('comments' | 'ttls') | 'cluster' ('alive' | 'disks' | 'dnodes' | 'maintenance' word? | 'streams' | 'vnodes' | 'zones')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources' | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | tags | (name '.')? ('comments' | 'tsmas' | 'ttls') | 'cluster' ('alive' | 'disks' | 'dnodes' | 'maintenance' word? | 'streams' | 'vnodes' | 'zones')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources' | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
@@ -88,11 +91,8 @@ export function parseShow(cursor: Cursor): ShowStatement {
     cursor.next();
     return parseViews(cursor, start, db);
   }
-  if (cursor.atWord('comments')) {
-    cursor.next();
-    return { ...plainShow(cursor, start, 'comments'), db };
-  }
-  if (cursor.optionalWord('ttls')) return { ...plainShow(cursor, start, 'ttls'), db };
+  for (const list of ['comments', 'tsmas', 'ttls'] as const)
+    if (cursor.optionalWord(list)) return { ...plainShow(cursor, start, list), db };
   const what = showByKind.get(cursor.kind);
   if (what === undefined) return cursor.fail(LISTS);
   if (db !== undefined && !belongsToDatabase(what)) cursor.fail('tables, stables or vgroups');
@@ -203,7 +203,7 @@ function parseLike(cursor: Cursor, what: ast.ShowWhat): ast.Show['like'] {
   return cursor.optionalKeyword('like') ? parseWord(cursor, 'a pattern') : undefined;
 }
 
-/** create ::= 'create' (('database' | 'user') name | ('table' | 'stable' | 'view') tableName) */
+/** create ::= 'create' (('database' | 'user') name | ('table' | 'stable' | 'tsma' | 'view') tableName) */
 function parseShowCreate(cursor: Cursor, start: number): ShowStatement {
   if (cursor.optionalKeyword('database')) {
     const name = parseName(cursor, 'a database name');
@@ -216,6 +216,10 @@ function parseShowCreate(cursor: Cursor, start: number): ShowStatement {
   if (cursor.optionalKeyword('view')) {
     const table = parseTableName(cursor);
     return { kind: 'showCreateView', table, start, end: cursor.previousEnd };
+  }
+  if (cursor.optionalWord('tsma')) {
+    const rollup = parseTableName(cursor);
+    return { kind: 'showCreateRollup', rollup, start, end: cursor.previousEnd };
   }
   const supertable = cursor.optionalKeyword('stable');
   if (!supertable) cursor.expect(Keyword.table, 'database, user, table, stable or view');

@@ -20,6 +20,7 @@ import { integerOf, parseName, parseTableName } from './name.ts';
 import { parseExplainBalance, parseOperation } from './operations.ts';
 import { expectedStatement } from './other-dialects.ts';
 import { parseGrant, parseRevoke } from './rights.ts';
+import { parseAlterRollup, parseCreateRollup, parseDropRollup } from './rollup.ts';
 import { parseSelectStatement } from './select.ts';
 import { parseShow } from './show.ts';
 import { parseCreateSource } from './source.ts';
@@ -128,7 +129,7 @@ function parseRestoreStatement(cursor: Cursor): CreateStored {
   if (statement === undefined || !isCreateStored(statement))
     return cursor.failAt(
       start,
-      'the create statement of a continuous query, topic, alert, source, pipe or view',
+      'the create statement of a continuous query, rollup, topic, alert, source, pipe or view',
     );
   return { ...statement, origin: { owner, created } };
 }
@@ -137,6 +138,7 @@ function parseRestoreStatement(cursor: Cursor): CreateStored {
 export function isCreateStored(statement: Statement): statement is CreateStored {
   return [
     'createStream',
+    'createRollup',
     'createTopic',
     'createAlert',
     'createSource',
@@ -145,11 +147,12 @@ export function isCreateStored(statement: Statement): statement is CreateStored 
   ].includes(statement.kind);
 }
 
-/** create ::= 'create' (table | stable | view | database | topic | stream | alert | source | pipe | user | account | dnode | token) */
+/** create ::= 'create' (table | stable | rollup | view | database | topic | stream | alert | source | pipe | user | account | dnode | token) */
 function parseCreate(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
   if (cursor.atKeyword('or') || cursor.atKeyword('view')) return parseCreateView(cursor, start);
+  if (cursor.atWord('tsma') || cursor.atWord('recursive')) return parseCreateRollup(cursor, start);
   if (cursor.optionalWord('source')) return parseCreateSource(cursor, start);
   if (cursor.optionalWord('pipe')) return transfer.parseCreatePipe(cursor, start);
   const { kind } = cursor;
@@ -183,10 +186,11 @@ function parseCreate(cursor: Cursor): Statement {
   }
 }
 
-/** alter ::= 'alter' (table | stable | database | topic | user | account | dnode | local | token) */
+/** alter ::= 'alter' (table | stable | rollup | database | topic | user | account | dnode | local | token) */
 function parseAlter(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
+  if (cursor.optionalWord('tsma')) return parseAlterRollup(cursor, start);
   const { kind } = cursor;
   const isToken = cursor.atWord('token');
   cursor.next();
@@ -218,10 +222,11 @@ function parseAlter(cursor: Cursor): Statement {
   }
 }
 
-/** drop ::= 'drop' (table | stable | view | database | topic | consumer | stream | alert | source | pipe | user | account | dnode | vgroup | token) */
+/** drop ::= 'drop' (table | stable | rollup | view | database | topic | consumer | stream | alert | source | pipe | user | account | dnode | vgroup | token) */
 function parseDrop(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
+  if (cursor.optionalWord('tsma')) return parseDropRollup(cursor, start);
   const what = transfer.optionalTransferKind(cursor);
   if (what !== undefined) return transfer.parseDropTransfer(cursor, start, what);
   const { kind } = cursor;

@@ -14,7 +14,7 @@ export function parseTableOptions(cursor: Cursor): TableOptions {
   const options: { -readonly [Name in keyof TableOptions]: TableOptions[Name] } = {};
   for (;;) {
     if (cursor.optionalKeyword('keep')) {
-      options.keep = atDuration(cursor) ? Number(parseKeep(cursor).text) : parseSigned(cursor);
+      options.keep = parseKeepDays(cursor);
     } else if (optionalOption(cursor, 'comment')) {
       options.comment =
         cursor.kind === TokenKind.STRING ? cursor.stringValue() : cursor.fail('a string');
@@ -27,6 +27,11 @@ export function parseTableOptions(cursor: Cursor): TableOptions {
       return options;
     }
   }
+}
+
+/** days ::= signed | DURATION | STRING */
+export function parseKeepDays(cursor: Cursor): number {
+  return atDuration(cursor) ? Number(parseKeep(cursor).text) : parseSigned(cursor);
 }
 
 function optionalOption(cursor: Cursor, word: string): boolean {

@@ -10,6 +10,7 @@ import {
   parseNewTableName,
   parseTableName,
   parseTag,
+  parseReadTableName,
 } from './name.ts';
 import { parseSelectStatement } from './select.ts';
 import { parseTableOptions } from './table-options.ts';
@@ -147,6 +148,6 @@ function parseDropEntry(cursor: Cursor): ast.DropEntry {
 export function parseDescribe(cursor: Cursor): ast.Describe {
   const start = cursor.start;
   cursor.next();
-  const table = parseTableName(cursor);
+  const table = parseReadTableName(cursor);
   return { kind: 'describe', table, start, end: cursor.previousEnd };
 }

@@ -8,6 +8,7 @@ import { printExpression } from './expression.ts';
 import { printFeedStatement } from './feed.ts';
 import { printName, printTableName } from './name.ts';
 import { printOperation } from './operations.ts';
+import { printRollupStatement } from './rollup.ts';
 import { printSelect } from './select.ts';
 import { printTableStatement } from './table.ts';
 import { printTransferStatement } from './transfer.ts';
@@ -75,6 +76,11 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'dropView':
     case 'showCreateView':
       return printViewStatement(statement);
+    case 'createRollup':
+    case 'alterRollup':
+    case 'dropRollup':
+    case 'showCreateRollup':
+      return printRollupStatement(statement);
     case 'createAlert':
     case 'dropAlert':
       return printAlertStatement(statement);

@@ -1,13 +1,15 @@
 /** Reads the `create` statements that the cluster keeps in one way. */
 import { invalidOperation, type SqlDialect } from '@tdnode/common';
 import type { SelectStatement } from '../ast/query.ts';
+import type { CreateRollup } from '../ast/rollup.ts';
 import type { CreateStored } from '../ast/statement.ts';
 import type { TransferKind } from '../ast/transfer.ts';
 import { isCreateStored, parseStatement } from '../parser/statement.ts';
-import { printName } from '../printer/name.ts';
+import { printName, printTableName } from '../printer/name.ts';
+import { printRollupFunction } from '../printer/rollup.ts';
 
 /** The kinds of stored statements, as `drop` names them. */
-export type StoredKind = 'stream' | 'topic' | 'alert' | 'view' | TransferKind;
+export type StoredKind = 'stream' | 'tsma' | 'topic' | 'alert' | 'view' | TransferKind;
 
 /** Whether it is a source or a pipe. */
 export function isTransferKind(kind: StoredKind): kind is TransferKind {
@@ -21,6 +23,7 @@ interface StoredName {
 
 /** Names a stored statement in a message, such as `topic north`. */
 export function describeStored(stored: StoredName): string {
+  if (stored.kind === 'tsma') return `rollup ${stored.name}`;
   return `${stored.kind === 'stream' ? 'continuous query' : stored.kind} ${stored.name}`;
 }
 
@@ -48,6 +51,7 @@ export function parseStored({ sql, dialect }: StoredText): CreateStored {
 export function queryOfStored(statement: CreateStored): SelectStatement | undefined {
   if (statement.kind === 'createStream' || statement.kind === 'createView') return statement.select;
   if (statement.kind === 'createSource') return undefined;
+  if (statement.kind === 'createRollup') return queryOfRollup(statement);
   const { source } = statement;
   if (source.what === 'database') return undefined;
   if (source.what === 'select') return source.select;
@@ -56,4 +60,11 @@ export function queryOfStored(statement: CreateStored): SelectStatement | undefi
   const filter = 'where' in source ? source.where : undefined;
   const where = filter === undefined || 'kind' in filter ? filter : filter.condition;
   return { ...select, branches: [{ ...select.branches[0]!, from, where }] };
+}
+
+/** A recursive rollup has none: it needs only what its base needs. */
+function queryOfRollup({ functions, on }: CreateRollup): SelectStatement | undefined {
+  if (functions === undefined) return undefined;
+  const items = functions.map(printRollupFunction).join(', ');
+  return parseStatement(`select ${items} from ${printTableName(on)}`) as SelectStatement;
 }

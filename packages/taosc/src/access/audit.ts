@@ -88,6 +88,9 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'dropStream':
     case 'createView':
     case 'dropView':
+    case 'createRollup':
+    case 'alterRollup':
+    case 'dropRollup':
     case 'createAlert':
     case 'dropAlert':
     case 'createSource':
@@ -128,6 +131,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'checkDatabase':
     case 'checkPipe':
     case 'show':
+    case 'showCreateRollup':
     case 'showCreateView':
     case 'showCreateDatabase':
     case 'showCreateTable':

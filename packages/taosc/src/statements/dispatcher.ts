@@ -109,6 +109,7 @@ export class Dispatcher {
       case 'alterDatabase':
       case 'alterCluster':
       case 'alterDnode':
+      case 'alterRollup':
       case 'alterTable':
       case 'alterToken':
       case 'alterTransfer':
@@ -122,6 +123,7 @@ export class Dispatcher {
       case 'createStable':
       case 'createTable':
       case 'createPipe':
+      case 'createRollup':
       case 'createSource':
       case 'createToken':
       case 'createUser':
@@ -130,6 +132,7 @@ export class Dispatcher {
       case 'dropConsumerGroup':
       case 'dropDatabase':
       case 'dropDnode':
+      case 'dropRollup':
       case 'dropStream':
       case 'dropTable':
       case 'dropToken':
@@ -149,6 +152,7 @@ export class Dispatcher {
       case 'revoke':
       case 'show':
       case 'showCreateDatabase':
+      case 'showCreateRollup':
       case 'showCreateTable':
       case 'showCreateUser':
       case 'showCreateView':

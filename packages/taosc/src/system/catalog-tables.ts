@@ -104,6 +104,28 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
     ],
     pages: tagPages,
   },
+  ins_tsmas: {
+    columns: [
+      text('tsma_name', TABLE_NAME_BYTES),
+      dbName,
+      tableName,
+      text('target_db', DB_NAME_BYTES),
+      text('target_stb', TABLE_NAME_BYTES),
+      text('stream_name', TABLE_NAME_BYTES),
+      time('create_time'),
+      text('interval', 24),
+      text('create_sql', STORED_SQL_BYTES),
+      text('func_list', STORED_SQL_BYTES),
+      text('base_tsma', TABLE_NAME_BYTES),
+      int('keep'),
+      text('timezone', 256),
+      bigint('uid'),
+    ],
+    async *pages(scan) {
+      // An older mnode has no rollups, and cannot list them.
+      if (scan.featureLevel() >= Level.rollups) yield* shownPerDatabase(scan, 'tsmas');
+    },
+  },
   ins_views: {
     columns: [
       text('view_name', TABLE_NAME_BYTES),

@@ -3,7 +3,13 @@
  * WAL version. See docs/protocol/feed.md.
  */
 import { encode } from '@tdnode/codec';
-import { ErrorCode, TaosError, type SubmitGroup, type SubmitMode } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  isStateTableName,
+  type SubmitGroup,
+  type SubmitMode,
+} from '@tdnode/common';
 import {
   OLDEST_OFFSET,
   feedFrame,
@@ -11,6 +17,7 @@ import {
   type FeedHistory,
   type FeedRequest,
   type FeedSelection,
+  type FeedEvent,
 } from '@tdnode/contracts';
 import { wholeRowsFragment, type RunFragment } from '@tdnode/query';
 import { WrittenRows } from '@tdnode/tsdb';
@@ -107,7 +114,7 @@ function* readRows(read: Read, selection: RowSelection): Frames {
     yield refusal(read, { status: 'missing', cause });
     return;
   }
-  const events = withEvents ? { events: eventsOf(meta, chunk, read) } : {};
+  const events = withEvents ? { events: eventsOf(meta, chunk, read).filter(isOfUserTable) } : {};
   yield advance(read, { next: chunk.next, ...events }, skipped);
   const isVisible: TableTest = (uid, schemaUid) => !excluded.has(uid) && !excluded.has(schemaUid);
   for (const { from: start, uids } of replays) {
@@ -127,6 +134,10 @@ function* readRows(read: Read, selection: RowSelection): Frames {
   // If moved tables were purged during the read, their rows have been skipped. Fail, so that the
   // client retries and gets the status `missing`.
   if (purgedEnd(meta, read) > from) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
+}
+
+function isOfUserTable(event: FeedEvent): boolean {
+  return !('name' in event) || !isStateTableName(event.name);
 }
 
 type TableTest = (uid: number, schemaUid: number) => boolean;
@@ -172,6 +183,8 @@ function* rowsInMode(
       yield* runFragment(selection.fragment, scan);
       continue;
     }
+    // Topics and pipes of a database leave out the states of its rollups.
+    if (isStateTableName(name)) continue;
     const columns = schema.columns.map((one) => ({
       name: one.name,
       type: one.type,

@@ -2,9 +2,17 @@
  * Builds the table metadata of a new vnode for a restore or a split. Schemas, names and uids come
  * from the mnode; tids and tags come from the image, the copy of the source vnode.
  */
-import { ErrorCode, TaosError, invalidOperation, typeName } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  invalidOperation,
+  typeName,
+  isStateTableName,
+  sourceUidOf,
+} from '@tdnode/common';
 import { decodeChanges, type SeedEnd } from '@tdnode/contracts';
 import { Meta, NO_EXPIRY, type MetaSchema } from '../meta/meta.ts';
+import { encodeTags } from '../meta/tag-codec.ts';
 import { findWidenedColumn } from '../meta/widened-column.ts';
 
 const encoder = new TextEncoder();
@@ -70,7 +78,7 @@ export function selectTables(
   for (let tid = 1; tid < image.tables.end; tid++) {
     const table = kept.get(tid);
     if (table === undefined) droppedTids.push(tid);
-    else add(meta, table, image.tables.tags(tid), tid);
+    else add(meta, table, stateTags(table) ?? image.tables.tags(tid), tid);
   }
   meta.tables.skipTo(image.tables.end);
   for (const { schema, uid, name } of absent)
@@ -88,6 +96,12 @@ function requireWideEnough(wanted: MetaSchema, copied: MetaSchema): void {
     'restore failed',
     `${column.name} of ${copied.name} became ${typeName(column.type)} at about that time; choose an earlier or later one`,
   );
+}
+
+/** A state table's tag is the uid of its source table. A restore changes that, and puts the new one in the name. */
+function stateTags({ schema, name }: KeptTable): Uint8Array | undefined {
+  if (!isStateTableName(name)) return undefined;
+  return encodeTags([schema.schema.tags[0]!.colId], [BigInt(sourceUidOf(name))]);
 }
 
 function add(meta: Meta, { schema, uid, name }: KeptTable, tags: Uint8Array, tid: number): void {

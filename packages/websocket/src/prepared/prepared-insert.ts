@@ -3,6 +3,7 @@ import {
   ErrorCode,
   TaosError,
   invalidOperation,
+  refuseStateTable,
   type Precision,
   type SqlDialect,
 } from '@tdnode/common';
@@ -99,6 +100,7 @@ export class PreparedInserter {
     const { table, using, values } = this.#insert;
     const target = boundName === undefined ? table : boundTableName(boundName);
     if (target === undefined) throw invalidOperation('invalid table name', 'no table is bound');
+    refuseStateTable(target.name);
     const db = target.db ?? using?.supertable.db ?? table?.db ?? this.#defaultDb();
     const model = using?.supertable ?? (names.tags === undefined ? undefined : table);
     const expected = names.columns?.length ?? values;

@@ -1,0 +1,80 @@
+/**
+ * The rollups in a database's state. A rollup is a continuous query whose target is a state
+ * supertable. Its source exists for as long as it does.
+ */
+import { assert, rollupNameOf, timeArithmetic, type Column } from '@tdnode/common';
+import type { RollupCall, StoredRollup, StreamState } from '@tdnode/contracts';
+import { durationOfText, printCreateRollup, type RollupFunction } from '@tdnode/sql';
+import type { DbState, SchemaState } from './db-state.ts';
+
+/** A rollup with its parts in the catalog. */
+export interface Rollup {
+  readonly name: string;
+  readonly stream: StreamState;
+  readonly definition: StoredRollup;
+  /** Its state supertable. */
+  readonly table: SchemaState;
+  readonly source: SchemaState;
+  /** The retention in force. */
+  readonly keepDays: number;
+}
+
+/** Each base precedes the rollups that are built on it. */
+export function rollupsOf(db: DbState): Rollup[] {
+  const rollups: Rollup[] = [];
+  for (const stream of db.streams.values())
+    if (stream.rollup !== undefined) rollups.push(rollupOf(db, stream.uid)!);
+  return rollups;
+}
+
+/** The rollup whose state supertable has this uid, if there is one. */
+export function rollupOf(db: DbState, uid: number | undefined): Rollup | undefined {
+  const stream = uid === undefined ? undefined : db.streams.get(uid);
+  if (stream?.rollup === undefined) return undefined;
+  const table = db.schemaByUid.get(stream.uid)!;
+  const source = db.schemaByUid.get(stream.rollup.sourceUid);
+  assert(source !== undefined, 'the source of a rollup must exist');
+  const keepDays = table.keep ?? db.options.keep[2];
+  return {
+    name: rollupNameOf(table.name),
+    stream,
+    definition: stream.rollup,
+    table,
+    source,
+    keepDays,
+  };
+}
+
+/** The column that a call reads. Undefined for `count(*)`. */
+export function argumentOf(columns: readonly Column[], call: RollupCall): Column | undefined {
+  return columns.find(({ colId }) => colId === call.sourceColId);
+}
+
+/** The calls with the current names of their columns. */
+export function namedCalls(
+  { schema }: SchemaState,
+  calls: readonly RollupCall[],
+): RollupFunction[] {
+  return calls.map((call) => ({ name: call.name, column: argumentOf(schema.columns, call)?.name }));
+}
+
+/** The statement that would create the rollup as it is now. */
+export function createSqlOf(db: DbState, { name, definition, table, source }: Rollup): string {
+  const { baseUid, functions, interval, sourceFrom } = definition;
+  const base = rollupOf(db, baseUid);
+  return printCreateRollup({
+    ifNotExists: false,
+    name,
+    on: { db: db.name, name: (base ?? source).name },
+    functions: base === undefined ? namedCalls(source, functions) : undefined,
+    interval: durationOfText(interval)!,
+    keep: table.keep,
+    since:
+      sourceFrom === undefined ? undefined : timeArithmetic(db.options.precision).toMs(sourceFrom),
+  });
+}
+
+/** The number of tables, without the state tables. */
+export function userTableCount({ vgroups }: DbState): number {
+  return vgroups.reduce((sum, { tables }) => sum + tables, 0);
+}
