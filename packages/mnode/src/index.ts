@@ -56,7 +56,7 @@ export {
   shownVgroups,
   newMove,
   schemaOfTable,
-  supertableKeepsOf,
+  ownKeepOf,
   type DbState,
   type SchemaState,
   type VgroupState,

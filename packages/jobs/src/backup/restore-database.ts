@@ -15,6 +15,7 @@ import {
 } from '@tdnode/common';
 import {
   Level,
+  keepDaysOf,
   type SdbRecord,
   type SupertableKeep,
   type VgroupMarks,
@@ -38,7 +39,7 @@ import {
   storedStatements,
   movedViewRecord,
   streamRecords,
-  supertableKeepsOf,
+  ownKeepOf,
   ttlRecords,
   vnodeConfig,
   rollupsOf,
@@ -248,7 +249,13 @@ export class DatabaseRestore {
       counts.rows += digest.rows;
       counts.expired += expiredRows;
     }
-    const db = { name, options, supertables: new Map(), feed: this.#feed };
+    const db = {
+      name,
+      options,
+      supertables: new Map(),
+      droppedRollups: new Map(),
+      feed: this.#feed,
+    };
     const { missing, version } = await vgroup.finish({
       config: vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas, this.#supertableKeeps()),
       ...kept,
@@ -260,15 +267,14 @@ export class DatabaseRestore {
 
   /** By schema uid, the stored timestamp before which rows are older than `keep`. */
   #keptFrom(tables: readonly RestoredTable[]): [uid: number, time: number][] {
-    const { keep, precision } = this.#options;
+    const { precision } = this.#options;
     const now = this.#context.clock.now();
-    return Array.from(
-      new Set(tables.map(({ schema }) => schema)),
-      ({ uid, keep: own = Infinity }) => [
-        uid,
-        timeArithmetic(precision).fromMs(Math.ceil(now - Math.min(keep[2], own) * MS_PER_DAY)),
-      ],
-    );
+    return Array.from(new Set(tables.map(({ schema }) => schema)), (schema) => [
+      schema.uid,
+      timeArithmetic(precision).fromMs(
+        Math.ceil(now - keepDaysOf(this.#options, ownKeepOf(schema)) * MS_PER_DAY),
+      ),
+    ]);
   }
 
   /** A whole database that is restored under its name continues the one that was backed up. */
@@ -363,9 +369,7 @@ export class DatabaseRestore {
   }
 
   #supertableKeeps(): readonly SupertableKeep[] {
-    return supertableKeepsOf({
-      supertables: new Map(this.#supertables().map((one) => [one.name, one])),
-    });
+    return this.#supertables().flatMap((one) => ownKeepOf(one) ?? []);
   }
 
   /** The stored statements of a whole database, each with the reason if it must be left out. */

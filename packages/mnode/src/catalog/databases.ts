@@ -73,7 +73,7 @@ export async function alterDatabase(
   const options = change(db.options, maxReplicas(context.cluster));
   const { records, feed } = retentionChange(name, db.feed, statement.options);
   const expiry = expiryChange(context, statement, options.keep[2]);
-  const after = { name, options, supertables: db.supertables, feed };
+  const after = { ...db, options, feed };
   const commands = db.vgroups.map(({ vgId, replicas }) => ({
     kind: 'alter' as const,
     config: vnodeConfig(context, after, vgId, replicas),

@@ -48,7 +48,7 @@ export interface ClusterContext {
 /** Builds the configuration for a vgroup's vnodes. */
 export function vnodeConfig(
   context: Pick<ClusterContext, 'sdb' | 'config'>,
-  db: Pick<DbState, 'name' | 'options' | 'supertables' | 'feed'>,
+  db: Pick<DbState, 'name' | 'options' | 'supertables' | 'droppedRollups' | 'feed'>,
   vgId: number,
   replicas: readonly number[],
   supertableKeeps = supertableKeepsOf(db),

@@ -1,5 +1,5 @@
-import { offsetsOf, type RollupMeta } from '@tdnode/contracts';
-import type { DbState } from '../sdb/db-state.ts';
+import { offsetsOf, keepDaysOf, type RollupMeta } from '@tdnode/contracts';
+import { ownKeepOf, type DbState } from '../sdb/db-state.ts';
 import { rollupsOf } from '../sdb/rollups.ts';
 import { SOURCE_TAG } from './states.ts';
 
@@ -21,7 +21,7 @@ export function rollupMetas(db: DbState): RollupMeta[] {
       timezone: stream.timezone,
       dialect: stream.dialect ?? 2,
       keepDays,
-      sourceKeepDays: Math.min(db.options.keep[2], source.keep ?? Infinity),
+      sourceKeepDays: keepDaysOf(db.options, ownKeepOf(source)),
       states,
       ...(reader !== undefined && {
         progress: { offsets: offsetsOf(reader.positions), completeBefore: reader.completeBefore },

@@ -138,7 +138,7 @@ function rollupKeep(
       'invalid keep of a rollup',
       `keep ${days}: must be from 1 to ${KEEP_MAX} days`,
     );
-  return supertableKeep(context, db, { uid, days });
+  return supertableKeep(context, db, { uid, days, outlivesDb: true });
 }
 
 /** Sets a rollup's `keep`. */

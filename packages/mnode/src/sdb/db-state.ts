@@ -194,13 +194,24 @@ export function vgroupOf(db: DbState, vgId: number): VgroupState {
   return vgroup;
 }
 
-/** Returns the supertables that have their own retention. */
+/** Returns the supertables that have their own retention. A dropped rollup keeps its own until it is purged. */
 export function supertableKeepsOf({
   supertables,
-}: Pick<DbState, 'supertables'>): readonly SupertableKeep[] {
-  return [...supertables.values()].flatMap(({ uid, keep }) =>
-    keep === undefined ? [] : [{ uid, days: keep }],
+  droppedRollups,
+}: Pick<DbState, 'supertables' | 'droppedRollups'>): readonly SupertableKeep[] {
+  return [...supertables.values(), ...droppedRollups.values()].flatMap(
+    (one) => ownKeepOf(one) ?? [],
   );
+}
+
+/** A supertable's own retention, if it has one. Only a rollup's may exceed the database's. */
+export function ownKeepOf({
+  uid,
+  name,
+  keep: days,
+}: Pick<SchemaState, 'uid' | 'name' | 'keep'>): SupertableKeep | undefined {
+  if (days === undefined) return undefined;
+  return isStateTableName(name) ? { uid, days, outlivesDb: true } : { uid, days };
 }
 
 /** Adds to the table counts of a schema and a vgroup. */

@@ -3,9 +3,14 @@
  * supertable. Its source exists for as long as it does.
  */
 import { assert, rollupNameOf, timeArithmetic, type Column } from '@tdnode/common';
-import type { RollupCall, StoredRollup, StreamState } from '@tdnode/contracts';
+import {
+  keepDaysOf,
+  type RollupCall,
+  type StoredRollup,
+  type StreamState,
+} from '@tdnode/contracts';
 import { durationOfText, printCreateRollup, type RollupFunction } from '@tdnode/sql';
-import type { DbState, SchemaState } from './db-state.ts';
+import { ownKeepOf, type DbState, type SchemaState } from './db-state.ts';
 
 /** A rollup with its parts in the catalog. */
 export interface Rollup {
@@ -34,7 +39,7 @@ export function rollupOf(db: DbState, uid: number | undefined): Rollup | undefin
   const table = db.schemaByUid.get(stream.uid)!;
   const source = db.schemaByUid.get(stream.rollup.sourceUid);
   assert(source !== undefined, 'the source of a rollup must exist');
-  const keepDays = table.keep ?? db.options.keep[2];
+  const keepDays = keepDaysOf(db.options, ownKeepOf(table));
   return {
     name: rollupNameOf(table.name),
     stream,
