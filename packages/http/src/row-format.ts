@@ -36,5 +36,5 @@ export interface RowFormat {
    */
   encode(out: Uint8Array, p: number, rows: number): number;
   /** Written after the rows. */
-  suffix(rows: number, truncated: boolean): string | Uint8Array;
+  suffix(rows: number, truncated: boolean, warning?: string): string | Uint8Array;
 }

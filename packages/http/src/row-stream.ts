@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
 import { createGzip, gzip } from 'node:zlib';
-import { freeBuffers, isTimeSliceOver, systemClock, yieldToEventLoop } from '@tdnode/common';
+import { WARNING_HEADER, freeBuffers, isTimeSliceOver, systemClock, warningHeaderOf, yieldToEventLoop } from '@tdnode/common';
 import { headersOf } from './responses.ts';
 import type { BufferPool } from './buffer-pool.ts';
 import type { RowFormat, RowsResult } from './row-format.ts';
@@ -40,7 +40,8 @@ export class RowStream {
   readonly #pool: BufferPool;
   readonly #options: RowStreamOptions;
   readonly #format: RowFormat;
-  readonly #headers: readonly string[];
+  #headers: readonly string[];
+  #warning: string | undefined;
   #sink: Writable | undefined;
   #buffer: Buffer;
   #used = 0;
@@ -65,7 +66,9 @@ export class RowStream {
   }
 
   /** Consumes all batches and ends the response. Returns no promise if it did not have to wait. */
-  send({ batches }: RowsResult): Promise<void> | undefined {
+  send({ batches, warning }: RowsResult): Promise<void> | undefined {
+    this.#warning = warning;
+    if (warning !== undefined) this.#headers = [...this.#headers, WARNING_HEADER, warningHeaderOf(warning)];
     const format = this.#format;
     this.#put(format.prefix);
     if (Symbol.asyncIterator in batches || batches.length !== 1) return this.#sendAll(batches);
@@ -180,7 +183,7 @@ export class RowStream {
   }
 
   #end(rows: number, truncated: boolean): Promise<void> | undefined {
-    this.#put(this.#format.suffix(rows, truncated));
+    this.#put(this.#format.suffix(rows, truncated, this.#warning));
     const buffer = this.#buffer;
     const bytes = buffer.subarray(0, this.#used);
     if (this.#sink !== undefined) this.#sink.end(bytes, () => this.#pool.give(buffer));

@@ -60,9 +60,9 @@ export class TextRows implements RowFormat {
     return this.#encoder.encode(out, p, rows);
   }
 
-  suffix(rows: number, truncated: boolean): string {
+  suffix(rows: number, truncated: boolean, warning?: string): string {
     this.#encoder.reset();
     lastUsed.set(this.#columns, this);
-    return this.#syntax === 'csv' ? '' : resultSuffix(rows, truncated);
+    return this.#syntax === 'csv' ? '' : resultSuffix(rows, truncated, warning);
   }
 }

@@ -13,7 +13,7 @@ import { isTime } from './time-range.ts';
 export async function* runSelect(
   select: Select,
   session: QuerySession,
-): AsyncGenerator<SeriesPart> {
+): AsyncGenerator<SeriesPart | { readonly warning: string }> {
   const { data, context, nowMs, epoch } = session;
   const zone = select.zone === undefined ? undefined : timeZone(select.zone);
   const resolved = await resolveSelect(select, session);
@@ -24,6 +24,7 @@ export async function* runSelect(
   const tags = resolved.groupTags.map(shownName);
   const { user, password, signal, clientAddress } = context;
   const login = { user, password, signal, clientAddress, pathDb: undefined };
+  let warning: string | undefined;
   for (const name of select.isDescending ? names.reverse() : names) {
     const compiled = compileSelect(resolved, name, { nowMs, zone });
     if (compiled === undefined) continue;
@@ -33,5 +34,7 @@ export async function* runSelect(
       timezone: zone?.name ?? 'UTC',
     });
     yield* seriesParts(result, compiled, { name, tags, columns, epoch, zone });
+    warning ??= result.warning;
   }
+  if (warning !== undefined) yield { warning };
 }

@@ -1,4 +1,5 @@
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
+import type { FeedPosition, TimeRange } from '@tdnode/contracts';
 
 export interface ScanTable {
   readonly uid: number;
@@ -165,6 +166,11 @@ export interface Scan {
    * or is omitted, if reading table by table is as fast.
    */
   openBatches?(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined;
+  /**
+   * Ranges that cover the times of a schema's rows that were written or deleted from a position of
+   * the change feed on. Undefined if they are not known.
+   */
+  changedSince?(schemaUid: number, position: FeedPosition | undefined): readonly TimeRange[] | undefined;
   /** The number of a table's rows in `[from, to]`; undefined if that takes a scan. */
   countRows(table: ScanTable, from: number, to: number): number | undefined;
   /**

@@ -22,7 +22,7 @@ export {
 } from './ast/map-parts.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
-export { tablesOf } from './access/tables-of.ts';
+export { skipsRollups, tablesOf } from './access/tables-of.ts';
 export { sourcePaths, templateParts } from './parser/source.ts';
 export { parseStatement } from './parser/statement.ts';
 export { atSubquery } from './parser/lookahead.ts';

@@ -86,6 +86,8 @@ export type SqlResult =
        * 2.
        */
       readonly dialect?: SqlDialect;
+      /** Why the result may be incomplete. */
+      readonly warning?: string;
       readonly batches: AsyncIterable<Batch> | readonly Batch[];
     };
 

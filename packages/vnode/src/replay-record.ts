@@ -7,6 +7,7 @@ import { decodeChanges, encodeChanges } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { deleteRows } from './delete-rows.ts';
+import type { RecentChanges } from './feed/recent-changes.ts';
 import type { MetaStore } from './meta/meta-store.ts';
 import type { Meta } from './meta/meta.ts';
 import { RecordType, unknownRecord } from './record-type.ts';
@@ -17,6 +18,8 @@ export interface ReplayTarget {
   readonly meta: Meta;
   readonly metaStore: MetaStore;
   readonly store: Store;
+  /** Omitted while no query can read the vnode. */
+  readonly recentChanges?: RecentChanges;
   dropTables(version: number, tids: Iterable<number>): void;
   append(version: number, group: SubmitGroup, tids: Uint32Array): void;
 }
@@ -34,6 +37,7 @@ export function replayWrite(
     const gone = target.metaStore.apply(version, payload, changes);
     if (gone.length > 0) target.dropTables(version, gone);
     deleteRows(target, version, changes);
+    target.recentChanges?.noteChanges(version, changes);
     return;
   }
   if (type !== RecordType.submit) throw unknownRecord(version, type);

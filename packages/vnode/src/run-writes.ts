@@ -156,6 +156,7 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     const droppedTids = vnode.metaStore.apply(write.version, payloadOf(write), changes);
     if (droppedTids.length > 0) vnode.dropTables(write.version, droppedTids);
     deleteRows(vnode, write.version, changes);
+    vnode.recentChanges.noteChanges(write.version, changes);
     vnode.appliedVersion = write.version;
     if (mustBeFinal) awaitFinal(vnode, write);
   }

@@ -3,7 +3,7 @@
  * its tables and store.
  */
 import { ErrorCode, TaosError, typeName, type SqlType, type TagValue } from '@tdnode/common';
-import type { RunnableFragment } from '@tdnode/contracts';
+import type { FeedPosition, RunnableFragment, TimeSpan } from '@tdnode/contracts';
 import {
   storedColumns,
   type BlockCursor,
@@ -196,6 +196,10 @@ export class VnodeScan implements Scan {
     if (typed === undefined || typed.from > typed.to)
       return { next: () => undefined, close: () => {} };
     return this.#vnode.store.cursor(table.tid, typed);
+  }
+
+  changedSince(schemaUid: number, position: FeedPosition | undefined): TimeSpan[] | undefined {
+    return this.#vnode.recentChanges.since(schemaUid, position);
   }
 
   openBatches(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined {

@@ -20,6 +20,7 @@ import type { OpenFiles, PageCache, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { ReadViews } from './digest/read-views.ts';
 import { Duplicates } from './duplicates/duplicates.ts';
+import { RecentChanges } from './feed/recent-changes.ts';
 import { RecordProofs } from './feed/record-proofs.ts';
 import { RetainedLog } from './feed/retained-log.ts';
 import { WrittenTimesCache } from './feed/written-times.ts';
@@ -115,6 +116,7 @@ export class Vnode {
   readonly log: RetainedLog;
   /** Caches the time ranges of WAL records that continuous queries have read recently. */
   readonly writtenTimes = new WrittenTimesCache();
+  readonly recentChanges: RecentChanges = new RecentChanges(this);
   /** Issues and checks the proofs of the feed's positions. */
   readonly proofs: RecordProofs = new RecordProofs(this);
   readonly duplicates: Duplicates = new Duplicates(this);
@@ -233,6 +235,7 @@ export class Vnode {
     if (group.mode !== 'insert' && !this.meta.hasCorrections)
       this.metaStore.apply(version, encodeChanges([{ kind: 'corrected' }]));
     this.store.append(version, group, tids);
+    this.recentChanges.noteRows(version, group);
   }
 
   /** Whether writes have to wait until a flush has freed memory. */
@@ -356,6 +359,7 @@ export class Vnode {
     this.#flusher.cancel();
     this.remover.reset();
     this.lastWriteVersion = 0;
+    this.recentChanges.clear();
     this.readViews.clear();
     this.pins.clear();
     this.healer.stop();

@@ -266,8 +266,9 @@ export class TaosSession implements WebSocketListener {
       return { is_update: true, affected_rows: result.rows, id: 0, ...noFields };
     }
     const id = this.#results.open(result, this.#requireAccount());
-    const { columns, precision } = result;
-    return { is_update: false, affected_rows: 0, id, ...fieldsOf(columns, precision) };
+    const { columns, precision, warning } = result;
+    const members = { is_update: false, affected_rows: 0, id, ...fieldsOf(columns, precision) };
+    return warning === undefined ? members : { ...members, warning };
   }
 
   async #fetch(message: BinaryMessage, begun: number): Promise<void> {

@@ -1,13 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { decode, encode, malformed } from '@tdnode/codec';
-import {
-  DISCARDED_HEADER,
-  ErrorCode,
-  TaosError,
-  decodeBatch,
-  type Batch,
-  type SqlDialect,
-} from '@tdnode/common';
+import { DISCARDED_HEADER, ErrorCode, TaosError, WARNING_HEADER, decodeBatch, type Batch, type SqlDialect } from '@tdnode/common';
 import {
   NetworkError,
   ROW_OVERWRITE_PATH,
@@ -163,13 +156,13 @@ export class SqlClient {
     return this.#withFailover(false, async (endPoint) => {
       const cancellation = new RequestCancellation(endPoint, signal);
       try {
-        const { body, counts } = await this.#post(endPoint, path, {
+        const { body, remarks } = await this.#post(endPoint, path, {
           request,
           signal: cancellation.signal,
         });
         const written = decode(rowsWritten, new Uint8Array(await body.arrayBuffer()));
         cancellation.done();
-        return { ...written, ...counts };
+        return { ...written, ...remarks };
       } catch (error) {
         throw cancellation.failure(error);
       }
@@ -245,7 +238,7 @@ export class SqlClient {
       ...(dialect === undefined ? {} : { dialect }),
     });
     try {
-      const { body, counts } = await this.#post(endPoint, SQL_PATH, {
+      const { body, remarks } = await this.#post(endPoint, SQL_PATH, {
         request,
         signal: cancellation.signal,
       });
@@ -254,10 +247,10 @@ export class SqlClient {
       if (first.done === true || first.value.kind !== FrameKind.head)
         throw malformed('response without a header');
       const head = decode(sqlHead, first.value.payload);
-      if (head.kind === 'rows') return { ...head, batches: batchesOf(frames, cancellation) };
+      if (head.kind === 'rows') return { ...head, ...remarks, batches: batchesOf(frames, cancellation) };
       await frames.next();
       cancellation.done();
-      return { ...head, ...counts };
+      return { ...head, ...remarks };
     } catch (error) {
       throw cancellation.failure(error);
     }
@@ -268,7 +261,7 @@ export class SqlClient {
     endPoint: string,
     path: string,
     { request, signal }: { readonly request: Uint8Array; readonly signal: AbortSignal },
-  ): Promise<{ readonly body: Body; readonly counts: Pick<RowsWritten, 'discarded'> }> {
+  ): Promise<{ readonly body: Body; readonly remarks: Remarks }> {
     const { user, password } = this.#options;
     const token = Buffer.from(`${user}:${password}`).toString('base64');
     const { statusCode, headers, body } = await this.#connections.request(endPoint, 'data', {
@@ -278,10 +271,22 @@ export class SqlClient {
       body: request,
       signal,
     });
-    const discarded = Number(headers[DISCARDED_HEADER] ?? 0);
-    if (statusCode === 200) return { body, counts: discarded > 0 ? { discarded } : {} };
+    if (statusCode === 200) return { body, remarks: remarksIn(headers) };
     throw errorOf(decode(failureShape, new Uint8Array(await body.arrayBuffer())));
   }
+}
+
+/** What the server says about a result in its headers. */
+interface Remarks {
+  readonly discarded?: number;
+  readonly warning?: string;
+}
+
+function remarksIn(headers: Readonly<Record<string, unknown>>): Remarks {
+  const warning = headers[WARNING_HEADER];
+  if (typeof warning === 'string') return { warning: decodeURIComponent(warning) };
+  const discarded = Number(headers[DISCARDED_HEADER] ?? 0);
+  return discarded > 0 ? { discarded } : {};
 }
 
 /** Links one request to the caller's abort signal, and translates its failures. */

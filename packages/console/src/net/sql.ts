@@ -1,5 +1,5 @@
 /** Runs statements over REST. Aborting the request cancels the statement on the server. */
-import { DISCARDED_HEADER, type SqlDialect } from '@tdnode/common';
+import { DISCARDED_HEADER, WARNING_HEADER, type SqlDialect } from '@tdnode/common';
 import { ResultReader } from '../model/result-reader.ts';
 import type { Row, Table } from '../model/table.ts';
 import { serverErrorOf } from './server-error.ts';
@@ -27,6 +27,8 @@ export type StatementResult =
        * `MAX_RESULT_BYTES`.
        */
       readonly truncatedBy: 'server' | 'page' | undefined;
+      /** Why the server thinks that the result may be incomplete; empty if it does not. */
+      readonly warning?: string;
       /** For a subscription, the total rows received; `table` holds only the newest. */
       readonly received?: number;
     };
@@ -90,8 +92,10 @@ export async function runSql(
   const either =
     signal === undefined ? limitAbort.signal : AbortSignal.any([signal, limitAbort.signal]);
   let discarded = 0;
+  let warning = '';
   const onHeaders = (headers: Headers): void => {
     discarded = Number(headers.get(DISCARDED_HEADER));
+    warning = decodeURIComponent(headers.get(WARNING_HEADER) ?? '');
   };
   const body = await postSql(session, sql, {
     db,
@@ -117,7 +121,7 @@ export async function runSql(
   const first = table.columns[0];
   if (first?.name === 'affected_rows' && table.columns.length === 1)
     return { kind: 'affected', rows: first.numbers[0] ?? 0, discarded, elapsedMs };
-  return { kind: 'rows', sql, session, dialect, table, elapsedMs, truncatedBy };
+  return { kind: 'rows', sql, session, dialect, table, elapsedMs, truncatedBy, warning };
 }
 
 /**

@@ -19,11 +19,12 @@ import {
 } from '@tdnode/codec';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
+import { feedHistory } from '../services/feed-position.ts';
 import { batchOf, sqlType, tagValue } from '../values.ts';
 import { condition } from './condition.ts';
 import { aggregateName } from './function-names.ts';
 import { program } from './program.ts';
-import { window } from './window.ts';
+import { intervalWindow, window } from './window.ts';
 
 /** An inclusive range of stored timestamps; empty if `from > to`. */
 const bounds = { from: f64, to: f64 };
@@ -159,6 +160,21 @@ const pieces = struct({
   order: maybe(oneOf('ascending', 'descending')),
 });
 
+/** A rollup whose stored states an aggregate may merge in place of raw rows. */
+const rollupRead = struct({
+  name: string,
+  /** The supertable of the states. Its tag `sourceTagId` is the uid of a table of the source. */
+  uid: f64,
+  sourceUid: f64,
+  sourceTagId: f64,
+  window: intervalWindow,
+  /** For each function of the aggregate, the columns that it is computed from. */
+  states: list(list(struct({ colId: f64, type: sqlType }))),
+  /** The states of the windows before this time reflect all records before this feed position. */
+  computed: maybe(struct({ before: f64, offset: f64, history: maybe(feedHistory) })),
+});
+export type RollupRead = TypeOf<typeof rollupRead>;
+
 const common = {
   tables,
   /**
@@ -236,6 +252,8 @@ const operators = {
     /** Only these windows of each group are needed, though more may be returned. */
     windowLimit: maybe(windowLimit),
     pieces: advisory(Level.aggregatePieces, pieces),
+    /** The coarsest first. */
+    rollups: since(Level.rollups, list(rollupRead)),
   }),
 };
 

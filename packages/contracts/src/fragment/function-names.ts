@@ -36,4 +36,5 @@ export const aggregateName = nameFrom({
   [Level.distinctAndPairAggregates]: names(`
     avg distinct, corr, covar_pop, covar_samp, string_agg, string_agg distinct, sum distinct,
     unique with null`),
+  [Level.rollups]: names(`first_time, last_time`),
 });

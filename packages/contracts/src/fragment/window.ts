@@ -5,8 +5,7 @@
 import { count, f64, string, union, variant, type Member, type TypeOf } from '@tdnode/codec';
 import { precision } from '../values.ts';
 
-/** How rows are grouped into windows. */
-export const window = union({
+const intervals = {
   /** Windows `[start, start + width)` whose starts are `phase` modulo `step`. `step ≤ width`. */
   fixed: variant(0, { width: f64, step: f64, phase: f64, precision }),
   /**
@@ -16,6 +15,14 @@ export const window = union({
   days: variant(1, { width: f64, step: f64, offset: f64, zone: string, precision }),
   /** Windows of whole months in a zone's calendar, shifted by an offset. */
   calendar: variant(2, { months: f64, offsetMonths: f64, offset: f64, zone: string, precision }),
+};
+
+/** Windows whose bounds do not depend on the rows. */
+export const intervalWindow = union(intervals);
+
+/** How rows are grouped into windows. */
+export const window = union({
+  ...intervals,
   /** Consecutive rows that are at most `gap` apart. */
   session: variant(3, { gap: f64, precision }),
   /** Consecutive rows with the same value of a column; rows where it is NULL are skipped. */

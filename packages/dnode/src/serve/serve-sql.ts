@@ -1,13 +1,6 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { decode, encode } from '@tdnode/codec';
-import {
-  DISCARDED_HEADER,
-  ErrorCode,
-  TaosError,
-  encodeBatch,
-  type Batch,
-  type SqlDialect,
-} from '@tdnode/common';
+import { DISCARDED_HEADER, ErrorCode, TaosError, WARNING_HEADER, encodeBatch, warningHeaderOf, type Batch, type SqlDialect } from '@tdnode/common';
 import {
   MAX_ROW_WRITE_BYTES,
   MAX_SQL_REQUEST_BYTES,
@@ -106,7 +99,7 @@ async function serveSql(
     signal: gone.signal,
   });
   if (response.destroyed) return;
-  response.writeHead(200, answer.kind === 'affected' ? headersOf(answer) : BINARY);
+  response.writeHead(200, headersOf(answer));
   await sendResult(
     response,
     answer.kind === 'affected'
@@ -158,7 +151,8 @@ async function serveWrite(
   response.end(body);
 }
 
-function headersOf({ discarded }: { readonly discarded?: number }): OutgoingHttpHeaders {
+function headersOf({ discarded, warning }: { readonly discarded?: number; readonly warning?: string }): OutgoingHttpHeaders {
+  if (warning !== undefined) return { ...BINARY, [WARNING_HEADER]: warningHeaderOf(warning) };
   return discarded === undefined ? BINARY : { ...BINARY, [DISCARDED_HEADER]: discarded };
 }
 

@@ -17,9 +17,11 @@ export function resultPrefix(columns: readonly ResultColumn[]): string {
   return `{"status":"succ","code":0,"head":[${head}],"column_meta":[${meta}],"data":[`;
 }
 
-/** `],"rows":n}`, with `"truncated":true` if the row limit was hit. */
-export function resultSuffix(rows: number, truncated: boolean): string {
-  return truncated ? `],"rows":${rows},"truncated":true}` : `],"rows":${rows}}`;
+/** `],"rows":n}`, with `"truncated":true` if the row limit was hit, and the result's warning. */
+export function resultSuffix(rows: number, truncated: boolean, warning?: string): string {
+  const cut = truncated ? ',"truncated":true' : '';
+  const warned = warning === undefined ? '' : `,"warning":${JSON.stringify(warning)}`;
+  return `],"rows":${rows}${cut}${warned}}`;
 }
 
 const ackPrefix =

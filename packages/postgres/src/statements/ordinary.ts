@@ -166,6 +166,8 @@ class OrdinaryStatement implements PreparedStatement {
       result.columns[0]?.name === 'affected_rows'
     )
       return { kind: 'done', tag: tagOf(statement, 0) };
+    if (result.kind === 'rows' && result.warning !== undefined)
+      this.#host.warn(SqlState.warning, result.warning);
     if (result.kind === 'rows') return { kind: 'rows', result: withArrays(result, written) };
     if (result.db !== undefined) this.#host.database = result.db;
     return { kind: 'done', tag: tagOf(statement, result.rows) };

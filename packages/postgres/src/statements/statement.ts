@@ -2,6 +2,7 @@
 import type { Account, StopSignal } from '@tdnode/common';
 import type { Parameter } from '@tdnode/sql';
 import type { DataService, QueryResult, RequestContext } from '@tdnode/taosc';
+import type { SqlState } from '../wire/errors.ts';
 
 /** The session, as its statements see it. */
 export interface StatementHost {
@@ -14,6 +15,8 @@ export interface StatementHost {
   database: string | undefined;
   /** The coordinator's context for one execution, with the current database and zone. */
   context(signal: StopSignal): RequestContext;
+  /** Sends a notice to the client. */
+  warn(sqlState: SqlState, message: string): void;
   /** What `show all` lists, by lower-case name. It is the same object until a setting changes. */
   settings(): ReadonlyMap<string, string>;
 }

@@ -3,6 +3,7 @@ import { ErrorCode, TaosError, type TaosErrorOptions } from '@tdnode/common';
 
 /** The codes in use, by PostgreSQL's condition names. */
 export const SqlState = {
+  warning: '01000',
   connectionFailure: '08006',
   protocolViolation: '08P01',
   featureNotSupported: '0A000',

@@ -1,20 +1,5 @@
 /** The clauses that cut rows into time windows, in ticks. */
-import {
-  MS_PER_DAY,
-  SqlType,
-  civilDay,
-  civilFromDays,
-  civilMonth,
-  civilYear,
-  durationTicks,
-  invalidOperation,
-  isCalendarUnit,
-  isFloatType,
-  ticksOfStored,
-  ticksPerSecond,
-  timeArithmetic,
-  timeZone,
-} from '@tdnode/common';
+import { MS_PER_DAY, SqlType, civilDay, civilFromDays, civilMonth, civilYear, durationTicks, invalidOperation, isCalendarUnit, isFloatType, ticksOfStored, ticksPerSecond, timeArithmetic, timeZone, type Precision } from '@tdnode/common';
 import type { IntervalWindow, TimeRange } from '@tdnode/contracts';
 import type { DurationLiteral, Expression, SelectBranch, WindowClause } from '@tdnode/sql';
 import type { Expr } from '../logical/expr.ts';
@@ -27,6 +12,7 @@ import { bindConjuncts, bindExpression } from './expression.ts';
 /** The most windows that one row may belong to. */
 const MAX_OVERLAP = 100;
 
+type Duration = Pick<DurationLiteral, 'amount' | 'unit'>;
 type IntervalClause = Extract<WindowClause, { kind: 'interval' }>;
 
 /** The windows of a select; undefined if it has no window clause. */
@@ -124,6 +110,15 @@ function bindInterval(
   return { kind: 'fixed', width, step, phase: offset, precision };
 }
 
+/** The windows of `interval(width)` without further clauses. */
+export function plainInterval(width: Duration, zone: string, precision: Precision): IntervalWindow {
+  if (isCalendarUnit(width.unit))
+    return { kind: 'calendar', months: monthsOf(width), offsetMonths: 0, offset: 0, zone, precision };
+  const step = durationTicks(width.amount, width.unit, precision);
+  if (isOfDays(width)) return { kind: 'days', width: step, step, offset: 0, zone, precision };
+  return { kind: 'fixed', width: step, step, phase: 0, precision };
+}
+
 /** The same windows, with the offset at which one of them starts at `from`. */
 function startingAt(window: IntervalWindow, from: number): IntervalWindow {
   const { precision } = window;
@@ -152,7 +147,7 @@ function modulo(value: bigint, divisor: number): number {
   return Number(((value % by) + by) % by);
 }
 
-function isOfDays(duration: DurationLiteral | undefined): boolean {
+function isOfDays(duration: Duration | undefined): boolean {
   return duration?.unit === 'd' || duration?.unit === 'w';
 }
 
@@ -188,7 +183,7 @@ function bindCalendar(
 }
 
 /** The months of a duration in months or years. */
-export function monthsOf(duration: DurationLiteral): number {
+export function monthsOf(duration: Duration): number {
   return duration.unit === 'y' ? duration.amount * 12 : duration.amount;
 }
 

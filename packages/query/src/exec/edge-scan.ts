@@ -5,8 +5,8 @@
 import type { Vector } from '@tdnode/common';
 import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
 import { isNull } from '../functions/cells.ts';
-import type { Scan, ScanTable } from '../scan.ts';
-import type { AggregateRun } from './aggregate-run.ts';
+import type { Scan, ScanBlock, ScanTable } from '../scan.ts';
+import { inputOf, type AggregateRun } from './aggregate-run.ts';
 
 /** Reused for every table, since aggregators never retain their arguments. */
 const newest = { ts: new Float64Array(1), from: 0, to: 1 };
@@ -24,12 +24,33 @@ export function readNewestRow(run: AggregateRun, table: ScanTable, scan: Scan): 
   if (row.ts < fragment.scan.from) return true;
   if (row.ts > fragment.scan.to) return false;
   newest.ts[0] = row.ts;
-  const inputOf = ({ input }: FunctionCall): Vector =>
+  const valueOf = ({ input }: FunctionCall): Vector =>
     input === TIME_INPUT ? times : row.columns[input]!;
-  for (const call of calls) if (call.name !== 'last_row' && isNull(inputOf(call), 0)) return false;
+  for (const call of calls) if (call.name !== 'last_row' && isNull(valueOf(call), 0)) return false;
   const slot = run.slot(run.groupOf(table), 0);
   const origin = run.originOf(table);
   for (let i = 0; i < calls.length; i++)
-    run.aggregators[i]!.add(slot, inputOf(calls[i]!), newest, origin);
+    run.aggregators[i]!.add(slot, valueOf(calls[i]!), newest, origin);
   return true;
+}
+
+/** Whether every call has found its row of this table in the block just read. */
+export function hasFoundAllRows(run: AggregateRun, block: ScanBlock): boolean {
+  for (const call of run.calls) {
+    if (call.name === 'last_row' || call.input === TIME_INPUT) continue;
+    const stats = block.stats(call.input);
+    if (
+      stats !== undefined
+        ? stats.nullCount >= block.rows
+        : !hasValue(inputOf(call, block), block.rows)
+    ) {
+      return false;
+    }
+  }
+  return true;
+}
+
+function hasValue(vector: Vector, rows: number): boolean {
+  for (let i = 0; i < rows; i++) if (!isNull(vector, i)) return true;
+  return false;
 }

@@ -1,4 +1,5 @@
 /** The base class of scan decorators. It forwards every call to the wrapped scan. */
+import type { FeedPosition, TimeRange } from '@tdnode/contracts';
 import type { BlockCursor, Scan, ScanSpec, ScanTable, TagTest } from '../scan.ts';
 
 export class ForwardingScan implements Scan {
@@ -22,6 +23,10 @@ export class ForwardingScan implements Scan {
 
   open(table: ScanTable, spec: ScanSpec): BlockCursor {
     return this.scan.open(table, spec);
+  }
+
+  changedSince(schemaUid: number, position: FeedPosition | undefined): readonly TimeRange[] | undefined {
+    return this.scan.changedSince?.(schemaUid, position);
   }
 
   countRows(table: ScanTable, from: number, to: number): number | undefined {

@@ -1,12 +1,11 @@
-import { encodeBatch, type Vector } from '@tdnode/common';
-import { TIME_INPUT, type AggregateFragment } from '@tdnode/contracts';
-import { isNull } from '../functions/cells.ts';
+import { encodeBatch } from '@tdnode/common';
+import type { AggregateFragment } from '@tdnode/contracts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
-import type { Scan, ScanBlock } from '../scan.ts';
-import { AggregateRun, inputOf } from './aggregate-run.ts';
+import type { Scan } from '../scan.ts';
+import { AggregateRun } from './aggregate-run.ts';
 import { BatchAggregate, isSameCondition, takesBatches } from './batch-aggregate.ts';
 import { ConsecutiveRows } from './consecutive-rows.ts';
-import { readNewestRow } from './edge-scan.ts';
+import { hasFoundAllRows, readNewestRow } from './edge-scan.ts';
 import { emitPartials } from './partials.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
@@ -202,23 +201,3 @@ function* emitAndRestart(
   return run.next(tableGroup);
 }
 
-/** Whether every call has found its row of this table in the block just read. */
-function hasFoundAllRows(run: AggregateRun, block: ScanBlock): boolean {
-  for (const call of run.calls) {
-    if (call.name === 'last_row' || call.input === TIME_INPUT) continue;
-    const stats = block.stats(call.input);
-    if (
-      stats !== undefined
-        ? stats.nullCount >= block.rows
-        : !hasValue(inputOf(call, block), block.rows)
-    ) {
-      return false;
-    }
-  }
-  return true;
-}
-
-function hasValue(vector: Vector, rows: number): boolean {
-  for (let i = 0; i < rows; i++) if (!isNull(vector, i)) return true;
-  return false;
-}

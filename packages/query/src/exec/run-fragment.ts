@@ -1,5 +1,6 @@
 import { Account, boundedSteps } from '@tdnode/common';
 import type { CountedFragment, RunnableFragment } from '@tdnode/contracts';
+import { runRollups } from '../rollup/run-rollups.ts';
 import type { Scan } from '../scan.ts';
 import { withComputed } from './computing-scan.ts';
 import { CountingScan, encodeCounts } from './counting-scan.ts';
@@ -62,6 +63,7 @@ function run(
     case 'count-tables':
       return runCountTables(work, scan);
     case 'aggregate':
+      if (work.rollups !== undefined) return runRollups(work, scan, memory);
       return work.interp === undefined
         ? runAggregate(work, scan, memory)
         : runInterp(work, work.interp, { scan, memory });

@@ -62,7 +62,7 @@ export class Edge implements Aggregator {
   }
 
   partial(slots: number): Vector[] {
-    return [this.result(slots), { kind: 'f64', data: this.times(slots), nullCount: -1 }];
+    return [this.#values.toVector(slots), { kind: 'f64', data: this.times(slots), nullCount: -1 }];
   }
 
   merge(slot: number, partial: readonly Vector[], row: number, origin: number): boolean {

@@ -40,6 +40,8 @@ const cases: [string, readonly SqlType[]][] = [
   ['max', [...numeric, ...wide, SqlType.NCHAR, SqlType.BOOL]],
   ['first', [...numeric, ...wide, SqlType.BINARY, SqlType.BOOL]],
   ['last', [...numeric, ...wide, SqlType.NCHAR]],
+  ['first_time', [...numeric, SqlType.BINARY]],
+  ['last_time', [...numeric, SqlType.BINARY]],
   ['last_row', [...numeric, ...wide, SqlType.BINARY]],
   ['top', [...numeric, ...wide]],
   ['bottom', [...numeric, ...wide]],

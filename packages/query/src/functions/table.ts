@@ -12,6 +12,7 @@ import { derivative } from './derivative.ts';
 import { diff } from './diff.ts';
 import { avgDistinct, countDistinct, sumDistinct } from './distinct.ts';
 import { firstMax, lastMax } from './edge-max.ts';
+import { firstTime, lastTime } from './edge-time.ts';
 import { elapsed } from './elapsed.ts';
 import { first } from './first.ts';
 import { histogram } from './histogram.ts';
@@ -57,6 +58,7 @@ export const allFunctions: readonly FunctionDefinition[] = [
   elapsed,
   first,
   firstMax,
+  firstTime,
   histogram,
   hyperloglog,
   increase,
@@ -65,6 +67,7 @@ export const allFunctions: readonly FunctionDefinition[] = [
   last,
   lastMax,
   lastRow,
+  lastTime,
   leastsquares,
   mavg,
   max,

@@ -49,6 +49,8 @@ export class FragmentText {
   toString(): string {
     const fragment = this.#fragment;
     const parts = [`${this.work()} from ${this.#table}`];
+    if (fragment.kind === 'aggregate')
+      parts.push(...(fragment.rollups ?? []).map(({ name }) => `rollup ${name}`));
     if ('scan' in fragment) parts.push(timesText(fragment.scan));
     if (fragment.filter !== undefined) parts.push(`filter ${this.#condition(fragment.filter)}`);
     if ('order' in fragment && (fragment.order !== 'none' || fragment.descending))

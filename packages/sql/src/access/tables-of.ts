@@ -1,7 +1,7 @@
 import { tableKey } from '@tdnode/common';
 import { expressionsOf, someExpression } from '../ast/map-parts.ts';
 import type { TableName } from '../ast/name.ts';
-import type { Expression, SelectStatement } from '../ast/query.ts';
+import type { Expression, SelectBranch, SelectStatement } from '../ast/query.ts';
 
 /** An undefined `db` means the session's database. */
 type NamedTable = Pick<TableName, 'db' | 'name'>;
@@ -14,19 +14,27 @@ export function tablesOf(select: SelectStatement): NamedTable[] {
   const only = select.shape && select.branches[0]!.from[0]!;
   if (only?.kind === 'table') return [{ db: only.db, name: only.name }];
   const found = new Map<string, NamedTable>();
-  collect(select, found);
+  walk(select, ({ db, name }) => found.set(tableKey(db ?? '', name), { db, name }));
   return [...found.values()];
 }
 
-function collect(select: SelectStatement, found: Map<string, NamedTable>): void {
+/** Whether the select, or one within it, has the hint `skip_tsma()`. */
+export function skipsRollups(select: SelectStatement): boolean {
+  let skips = false;
+  walk(select, () => {}, (branch) => (skips ||= branch.skipsRollups === true));
+  return skips;
+}
+
+function walk(select: SelectStatement, onTable: (table: NamedTable) => void, onBranch?: (branch: SelectBranch) => void): void {
   const visit = (part: Expression): boolean => {
-    if ('select' in part) collect(part.select, found);
+    if ('select' in part) walk(part.select, onTable, onBranch);
     return false;
   };
   for (const branch of select.branches) {
+    onBranch?.(branch);
     for (const item of branch.from) {
-      if (item.kind === 'subquery') collect(item.select, found);
-      else found.set(tableKey(item.db ?? '', item.name), { db: item.db, name: item.name });
+      if (item.kind === 'subquery') walk(item.select, onTable, onBranch);
+      else onTable(item);
     }
     for (const expression of expressionsOf(branch)) someExpression(expression, visit);
   }

@@ -60,6 +60,8 @@ export interface SelectBranch extends Span {
   readonly distinctOn?: readonly Expression[];
   /** `select tags …`: one row per table. */
   readonly tagsOnly?: true;
+  /** It has the hint `skip_tsma()`. */
+  readonly skipsRollups?: true;
   /** `range(from, to)`: the times at which `interp` is evaluated, `every` apart. */
   readonly range?: readonly Expression[];
   readonly every?: DurationLiteral;

@@ -122,11 +122,12 @@ function isArranged({ orderBy, limit }: Pick<ast.SelectBranch, 'orderBy' | 'limi
 function parseBranch(cursor: Cursor): ast.SelectBranch {
   const start = cursor.start;
   cursor.expectKeyword('select');
+  let modifiers: Pick<ast.SelectBranch, 'distinctOn' | 'tagsOnly' | 'skipsRollups'> | undefined;
+  if (isAfterSkipHint(cursor)) modifiers = { skipsRollups: true };
   let distinct = cursor.optionalKeyword('distinct');
-  let modifiers: Pick<ast.SelectBranch, 'distinctOn' | 'tagsOnly'> | undefined;
   if (distinct && cursor.atClause('on')) {
     cursor.next();
-    modifiers = { distinctOn: cursor.listInParens(parseKey) };
+    modifiers = { ...modifiers, distinctOn: cursor.listInParens(parseKey) };
     distinct = false;
   }
   const isColumn =
@@ -144,6 +145,12 @@ function parseBranch(cursor: Cursor): ast.SelectBranch {
       ? parseTail(cursor, [])
       : { ...NO_CLAUSES, ...parseOrderAndLimit(cursor) };
   return { distinct, items, start, end: cursor.previousEnd, ...tail, ...modifiers };
+}
+
+/** A hint is a comment that begins with a plus sign. As in TDengine 3, unknown ones are ignored. */
+function isAfterSkipHint(cursor: Cursor): boolean {
+  const comment = cursor.slice(cursor.previousEnd, cursor.start);
+  return /^\s*\/\*\+[^*]*\bskip_tsma\b/i.test(comment);
 }
 
 /** tail ::= from where? cut* (order | having | namedWindows | qualify)* slimit? limit? */

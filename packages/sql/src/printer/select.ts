@@ -29,6 +29,7 @@ function joined(clauses: readonly (string | false | undefined)[]): string {
 function printBranch(branch: ast.SelectBranch): string {
   return joined([
     'select',
+    branch.skipsRollups && '/*+ skip_tsma() */',
     branch.distinct && 'distinct',
     branch.distinctOn && `distinct on (${branch.distinctOn.map(printKey).join(', ')})`,
     branch.tagsOnly && 'tags',

@@ -197,6 +197,7 @@ export class Session {
       await screen.write(`${isUse ? 'Database changed.' : message}\n\n`);
       return 'ok';
     }
+    if (result.warning !== undefined) screen.warn(`Warning: ${result.warning}\n`);
     const style = this.#style();
     if (output.kind === 'file')
       return this.#intoFile(result, csvPrinter(result.columns, result.precision, style), {

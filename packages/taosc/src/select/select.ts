@@ -13,7 +13,7 @@ import {
   type ResourcePool,
   type TimeZone,
 } from '@tdnode/common';
-import { notATableError, type Session, type VnodeService } from '@tdnode/contracts';
+import { notATableError, type DbMeta, type Session, type VnodeService } from '@tdnode/contracts';
 import {
   type PlanCache,
   type PlanEnvironment,
@@ -29,6 +29,7 @@ import { runMerge } from '../merge/run-merge.ts';
 import { placedVnodes, type PlacedVnodes } from '../catalog/placed-vnodes.ts';
 import { readForPlanner } from './planner-rows.ts';
 import { QueryFragments } from './query-fragments.ts';
+import { hasRollups, planRollups, rollupWarning } from './select-rollups.ts';
 import {
   lookUpSelect,
   peekMetadata,
@@ -51,6 +52,8 @@ export interface SelectEnvironment extends MetadataSource {
   readonly clock: Clock;
   /** What accounts draw on. Default: no limit. */
   readonly pool?: ResourcePool | undefined;
+  /** The uids of the rollups that may answer in place of raw rows. Default: all. */
+  readonly usableRollups?: readonly number[];
   /** The threads that merge large results. Default: merge on this thread. */
   readonly merges?: MergeThreads;
   /** For system tables, which cannot import it because it plans selects. Default: they list no views. */
@@ -84,7 +87,7 @@ export function executeSelect(
   const start = ({ statement, planEnvironment }: ResolvedSelect): Promise<SelectResult> => {
     const run = { statement, session, planEnvironment, environment, account };
     const plan = cachedPlan(run);
-    return plan ? startPlan(plan, run) : makePlan(run).then((made) => startPlan(made, run));
+    return plan ? startQuery(plan, run) : makePlan(run).then((made) => startQuery(made, run));
   };
   const metadata = peekMetadata(written, session.db, environment.mnode);
   return metadata === undefined
@@ -99,7 +102,7 @@ export function executeSelect(
 export interface ResolvedSelect {
   readonly statement: SelectStatement;
   /** A plan must run on these `vnodes`, which tell each vnode the vgroup splits that the metadata reflects. */
-  readonly planEnvironment: PlanEnvironment & { readonly vnodes: PlacedVnodes };
+  readonly planEnvironment: PlanEnvironment & { readonly vnodes: PlacedVnodes; readonly databases: readonly DbMeta[] };
 }
 
 /** One execution of a SELECT. */
@@ -107,6 +110,20 @@ interface SelectRun extends ResolvedSelect {
   readonly session: Session;
   readonly environment: SelectEnvironment;
   readonly account: Account;
+  /** Set by the first of its plans that has one; subqueries may run while it is planned. */
+  warning?: string | undefined;
+}
+
+function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
+  return hasRollups(run.planEnvironment) ? startWithRollups(plan, run) : startPlan(plan, run);
+}
+
+async function startWithRollups(raw: QueryPlan, run: SelectRun): Promise<SelectResult> {
+  const { statement, planEnvironment, environment, account } = run;
+  const { plan, unused } = planRollups(raw, statement, planEnvironment, environment.usableRollups);
+  run.warning ??= await rollupWarning(unused, planEnvironment, account);
+  const result = await startPlan(plan, run);
+  return run.warning === undefined ? result : { ...result, warning: run.warning };
 }
 
 async function startPlan(
@@ -174,7 +191,8 @@ export async function executeExplain(
   account: Account,
 ): Promise<SelectResult> {
   const { statement, planEnvironment } = await resolveSelect(select, session, environment, account);
-  const plan = await makePlan({ statement, session, planEnvironment, environment, account });
+  const raw = await makePlan({ statement, session, planEnvironment, environment, account });
+  const { plan } = planRollups(raw, statement, planEnvironment, environment.usableRollups);
   const batches = analyze
     ? explainAnalyze(plan, { ...environment, vnodes: planEnvironment.vnodes }, account)
     : explain(plan);
@@ -208,7 +226,7 @@ async function makePlan(selectRun: SelectRun): Promise<QueryPlan> {
       await account.pause(SHORT_STATEMENT_ITERATIONS);
     account.resume();
     const run: RunForPlanner = async (part) =>
-      readForPlanner((await startPlan(part, selectRun)).batches, part, account);
+      readForPlanner((await startQuery(part, selectRun)).batches, part, account);
     plan = await planInSlices(statement, planEnvironment, account, { run, maxStepUnits: maxUnits });
   } catch (error) {
     if (merges === undefined || !isTooComplex(error)) throw error;
@@ -269,6 +287,7 @@ function environmentOver(
     table,
     listing,
     vgroups,
+    databases,
     db: session.db,
     user: session.user,
     dialect: session.dialect,

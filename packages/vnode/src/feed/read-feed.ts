@@ -59,6 +59,7 @@ export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFr
     yield refusal(read, { status: 'outdated' });
   } else if (selection.kind === 'times') {
     const { schemaUid } = selection;
+    vnode.recentChanges.watch(schemaUid); // the reader may be a rollup
     yield advance(read, yield* readTimes(vnode, { ...read, end: bounds.end, schemaUid }));
   } else {
     yield* readRows(read, selection);

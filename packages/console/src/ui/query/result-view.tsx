@@ -45,7 +45,7 @@ interface Props {
 export function ResultView({ result, zone, range }: Props) {
   const words = useWords().query;
   const id = useId();
-  const { truncatedBy, session, sql } = result;
+  const { truncatedBy, warning = '', session, sql } = result;
   const table = useMemo(
     () => ({ ...result.table, columns: result.table.columns.map((column) => column.inZone(zone)) }),
     [result, zone],
@@ -78,6 +78,7 @@ export function ResultView({ result, zone, range }: Props) {
             </label>
           ))}
         </fieldset>
+        {warning !== '' && <p class="cut">{warning}</p>}
         {truncatedBy !== undefined && (
           <p class="cut">{words.cut[truncatedBy](countText(table.rows))}</p>
         )}

@@ -1,0 +1,51 @@
+/** Whether the windows of a query consist of whole windows of a rollup. Pure. */
+import { BoundedCache, MS_PER_DAY, timeArithmetic } from '@tdnode/common';
+import type { IntervalWindow } from '@tdnode/contracts';
+import { windowCutter } from '../operators/window.ts';
+import { MIN_TIME } from '../types/all-time.ts';
+
+/** A zone's offset lasts longer than this, so samples this far apart see each one. */
+const SAMPLE_MS = 28 * MS_PER_DAY;
+/** Consecutive windows per sample. Two that are aligned show that their distance is too. */
+const SAMPLE_WINDOWS = 2;
+
+const known = new BoundedCache<string, number>(1024);
+
+/**
+ * Returns the time from which each bound of the query's windows is a bound of the rollup's, or
+ * `MIN_TIME` if that holds for the last `days`. It depends on the time, because a zone's offset does.
+ */
+export function alignedFrom(
+  query: IntervalWindow,
+  rollup: IntervalWindow,
+  { nowMs, days }: { readonly nowMs: number; readonly days: number },
+): number {
+  const newestMs = Math.ceil(nowMs / SAMPLE_MS) * SAMPLE_MS;
+  const key = JSON.stringify([query, rollup, newestMs, days]);
+  let from = known.get(key);
+  if (from === undefined) {
+    from = search(query, rollup, Math.max(0, nowMs - days * MS_PER_DAY), newestMs);
+    known.set(key, from);
+  }
+  return from;
+}
+
+function search(
+  query: IntervalWindow,
+  rollup: IntervalWindow,
+  oldestMs: number,
+  newestMs: number,
+): number {
+  const times = timeArithmetic(query.precision);
+  const windows = windowCutter(query);
+  const states = windowCutter(rollup);
+  const isBound = (time: number): boolean => states.first(time) === time;
+  for (let ms = newestMs; ms > oldestMs - SAMPLE_MS; ms -= SAMPLE_MS) {
+    let start = windows.first(times.fromMs(ms));
+    for (let count = 0; count < SAMPLE_WINDOWS; count++) {
+      if (!isBound(start) || !isBound(windows.end(start))) return times.fromMs(ms + SAMPLE_MS);
+      start = windows.next(start);
+    }
+  }
+  return MIN_TIME;
+}

@@ -1,0 +1,96 @@
+/** Decides whether a rollup has what a fragment computes. Pure. */
+import { assert } from '@tdnode/common';
+import {
+  NO_INPUT,
+  TIME_INPUT,
+  type AggregateFragment,
+  type Condition,
+  type Fragment,
+  type FunctionCall,
+  type IntervalWindow,
+  type RollupMeta,
+  type RollupRead,
+} from '@tdnode/contracts';
+import { durationOfText } from '@tdnode/sql';
+import { plainInterval } from '../bind/time-window.ts';
+import { findFunction } from '../functions/table.ts';
+import { isIntervalWindow } from '../operators/window.ts';
+import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
+import { STATE_RECIPES } from './stored-states.ts';
+
+/** `sourceColId` of the state `count(*)`. */
+const ALL_ROWS = -1;
+
+/** The windows that a rollup stores. */
+export function windowOfRollup(
+  { interval, timezone }: RollupMeta,
+  precision: PlanEnvironment['precision'],
+): IntervalWindow {
+  const width = durationOfText(interval);
+  assert(width !== undefined, "a rollup's interval is a duration");
+  return plainInterval(width, timezone, precision);
+}
+
+/** Returns the state columns for each call, or the reason why the rollup cannot answer. */
+export function statesFor(
+  fragment: Fragment,
+  table: PlanTable,
+  rollup: RollupMeta,
+): RollupRead['states'] | string {
+  if (fragment.kind !== 'aggregate') return 'it needs single rows';
+  const obstacle = obstacleIn(fragment);
+  if (obstacle !== undefined) return obstacle;
+  const states: RollupRead['states'][number][] = [];
+  for (const call of fragment.functions) {
+    const columns = statesOfCall(call, columnOf(call, fragment, table), rollup);
+    if (columns === undefined) return `the rollup does not store ${call.name}() of that argument`;
+    states.push(columns);
+  }
+  return states;
+}
+
+function obstacleIn(fragment: AggregateFragment): string | undefined {
+  const { filter, groupBy, window, companions, functions, interp, lookBack } = fragment;
+  if (filter !== undefined && readsColumns(filter)) return 'it has a condition on single rows';
+  if (groupBy.some(({ kind }) => kind === 'column')) return 'it groups by the values of rows';
+  if (window !== undefined && !isIntervalWindow(window)) return 'its windows depend on the rows';
+  if ((interp ?? lookBack) !== undefined) return 'it needs consecutive rows';
+  const needsRow =
+    companions.some(({ kind }) => kind === 'column') ||
+    functions.some(({ name, tracksRow }) => tracksRow && (name === 'min' || name === 'max'));
+  return needsRow ? 'it selects other values of the row that a function takes' : undefined;
+}
+
+function readsColumns(condition: Condition): boolean {
+  if (condition.kind === 'and' || condition.kind === 'or') return condition.parts.some(readsColumns);
+  return condition.kind === 'test' && condition.operand.source === 'column';
+}
+
+/** The id of the call's column; undefined for an expression. */
+function columnOf(
+  { name, input }: FunctionCall,
+  { scan }: AggregateFragment,
+  { schema }: PlanTable,
+): number | undefined {
+  if (input === NO_INPUT) return ALL_ROWS;
+  if (input === TIME_INPUT) return name === 'count' ? ALL_ROWS : schema.columns[0]!.colId;
+  const { colId, program } = scan.columns[input]!;
+  return program === undefined ? colId : undefined;
+}
+
+function statesOfCall(
+  call: FunctionCall,
+  sourceColId: number | undefined,
+  { states }: RollupMeta,
+): RollupRead['states'][number] | undefined {
+  const recipe = STATE_RECIPES.get(findFunction(call.name)!.name);
+  if (recipe === undefined) return undefined;
+  const columns: RollupRead['states'][number][number][] = [];
+  for (const name of recipe.needs) {
+    const state = states.find((one) => one.name === name && one.sourceColId === sourceColId);
+    // After a column is widened, its states keep their type until the continuous query follows.
+    if (state?.type !== findFunction(name)!.result(call.type, 0).type) return undefined;
+    columns.push({ colId: state.colId, type: state.type });
+  }
+  return columns;
+}
