@@ -48,6 +48,7 @@ const LONG = [
   'sync/src/core/simulation',
   'taosc/src/merge/run-merge',
   'taosd/src/cookbook',
+  'taosd/src/rollup-model',
   'taosd/src/data-statements',
   'taosd/src/mqtt-sources',
   'taosd/src/postgres-sessions',

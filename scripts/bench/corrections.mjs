@@ -1,4 +1,4 @@
-// Deletes scattered rows by value, beside the select that finds them, and times scans before and after.
+// Deletes scattered rows by value, beside the select that finds them, and times scans beside those of an untouched copy.
 //   node scripts/bench/corrections.mjs [--rows 50000000] [--tables 100] [--port 22000]
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -20,11 +20,12 @@ const TABLES = Number(options.tables);
 const ROWS_PER_TABLE = ROWS / TABLES;
 const ROWS_PER_INSERT = 20_000;
 /** Each round deletes the `WRONG_ROWS` rows that have its own value, from `WRONG_VALUE` on. */
-const ROUNDS = 5;
+const ROUNDS = 4;
 const WRONG_ROWS = 1000;
 const WRONG_VALUE = 9000;
 /** Time for the flush and the compaction that follow a correction. */
 const SETTLE_MS = 15_000;
+const COPY = 'untouched';
 const START = Date.now() - ROWS_PER_TABLE * 1000;
 const SCANS = [
   'select stddev(f) from m',
@@ -51,18 +52,18 @@ function valuesOf(table, row) {
   return `(${START + row * 1000},${v},${((row * 7919) % 10_000) / 100})`;
 }
 
-async function fill() {
-  await own.sql(`create database ${DB}`);
-  await own.server.rows('create table m (ts timestamp, v int, f double) tags (g int)');
+async function fill(db) {
+  await own.sql(`create database ${db}`);
+  await own.server.rows(`create table ${db}.m (ts timestamp, v int, f double) tags (g int)`);
   for (let table = 0; table < TABLES; table++)
     for (let from = 0; from < ROWS_PER_TABLE; from += ROWS_PER_INSERT) {
       const length = Math.min(ROWS_PER_INSERT, ROWS_PER_TABLE - from);
       const rows = Array.from({ length }, (_, i) => valuesOf(table, from + i));
       await own.server.rows(
-        `insert into t${table} using m tags (${table}) values ${rows.join('')}`,
+        `insert into ${db}.t${table} using ${db}.m tags (${table}) values ${rows.join('')}`,
       );
     }
-  await own.sql(`compact database ${DB}`);
+  await own.sql(`compact database ${db}`);
 }
 
 async function timed(sql) {
@@ -77,26 +78,32 @@ async function bestMs(sql, runs) {
   return best;
 }
 
-async function scanTimes(runs) {
-  const times = [];
-  for (const sql of SCANS) times.push(await bestMs(sql, runs));
-  return times;
+/** Each scan's speed as a share of its speed on the copy. They take turns, so that noise hits both. */
+async function scanSpeeds(runs) {
+  const speeds = [];
+  for (const sql of SCANS) {
+    let [corrected, untouched] = [Infinity, Infinity];
+    for (let run = 0; run < runs; run++) {
+      corrected = Math.min(corrected, (await timed(sql)).ms);
+      untouched = Math.min(untouched, (await timed(sql.replace('from m', `from ${COPY}.m`))).ms);
+    }
+    speeds.push((untouched / corrected).toFixed(2));
+  }
+  return speeds.join(' ');
 }
 
 try {
   await own.connect();
-  await fill();
-  const before = await scanTimes(10);
-  const speeds = (times) => times.map((ms, i) => (before[i] / ms).toFixed(2)).join(' ');
-  SCANS.forEach((sql, i) => console.log(`${sql}: ${before[i].toFixed(0)} ms`));
+  await Promise.all([DB, COPY].map(fill));
+  console.log(`${SCANS.join('\n')}\n  speed of these scans before: ${await scanSpeeds(10)}`);
   for (let round = 0; round < ROUNDS; round++) {
     const source = `from m where v = ${WRONG_VALUE + round}`;
     const selectMs = await bestMs(`select tbname, ts, v ${source}`, 3);
     const { ms, rows } = await timed(`delete ${source}`);
     assert.deepEqual(rows, [[WRONG_ROWS]]);
-    const atOnce = speeds(await scanTimes(2));
+    const atOnce = await scanSpeeds(2);
     await pause(SETTLE_MS);
-    const settled = speeds(await scanTimes(10));
+    const settled = await scanSpeeds(8);
     console.log(
       `select ${selectMs.toFixed(0)} ms, delete ${ms.toFixed(0)} ms: ${(ms / selectMs).toFixed(1)} times`,
     );

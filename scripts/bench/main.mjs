@@ -28,7 +28,7 @@ const suites = {
   'fleet-dense': ofFleet('dense'),
 };
 /** The parts that start their own servers. */
-const standalone = ['short', 'costs'];
+const standalone = ['short', 'costs', 'rollups'];
 const names = [...Object.keys(workloads), ...Object.keys(suites), ...standalone];
 
 const HELP = `Measures servers that speak TDengine's REST (taos=) or InfluxDB's (influx=, victoria= for writes).
@@ -39,7 +39,7 @@ const HELP = `Measures servers that speak TDengine's REST (taos=) or InfluxDB's 
   --scale 0.1          fewer rows, to try it out
   --turns 30           how often a question is asked
 
-The parts \`short\` and \`costs\` start a server of this build themselves, and need no address.
+The parts \`short\`, \`costs\` and \`rollups\` start a server of this build themselves, and need no address.
 
   --baseline ../old    short: also a server of the build in this folder
   --rows 50000000      costs: its rows before --scale; by default 5000000
@@ -145,6 +145,12 @@ for (const name of values.only.split(',')) {
     const { run } = await import('./short.mjs');
     const { scale, port, baseline } = values;
     await run({ scale: Number(scale), port: Number(port), baseline, showProgress });
+    continue;
+  }
+  if (name === 'rollups') {
+    const { run } = await import('./rollups.mjs');
+    const { scale, turns, port } = values;
+    await run({ scale: Number(scale), turns: Number(turns), port: Number(port), showProgress });
     continue;
   }
   if (name === 'costs') {

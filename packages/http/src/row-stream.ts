@@ -2,7 +2,14 @@ import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
 import { createGzip, gzip } from 'node:zlib';
-import { WARNING_HEADER, freeBuffers, isTimeSliceOver, systemClock, warningHeaderOf, yieldToEventLoop } from '@tdnode/common';
+import {
+  WARNING_HEADER,
+  freeBuffers,
+  isTimeSliceOver,
+  systemClock,
+  warningHeaderOf,
+  yieldToEventLoop,
+} from '@tdnode/common';
 import { headersOf } from './responses.ts';
 import type { BufferPool } from './buffer-pool.ts';
 import type { RowFormat, RowsResult } from './row-format.ts';
@@ -68,7 +75,8 @@ export class RowStream {
   /** Consumes all batches and ends the response. Returns no promise if it did not have to wait. */
   send({ batches, warning }: RowsResult): Promise<void> | undefined {
     this.#warning = warning;
-    if (warning !== undefined) this.#headers = [...this.#headers, WARNING_HEADER, warningHeaderOf(warning)];
+    if (warning !== undefined)
+      this.#headers = [...this.#headers, WARNING_HEADER, warningHeaderOf(warning)];
     const format = this.#format;
     this.#put(format.prefix);
     if (Symbol.asyncIterator in batches || batches.length !== 1) return this.#sendAll(batches);

@@ -170,7 +170,10 @@ export interface Scan {
    * Ranges that cover the times of a schema's rows that were written or deleted from a position of
    * the change feed on. Undefined if they are not known.
    */
-  changedSince?(schemaUid: number, position: FeedPosition | undefined): readonly TimeRange[] | undefined;
+  changedSince?(
+    schemaUid: number,
+    position: FeedPosition | undefined,
+  ): readonly TimeRange[] | undefined;
   /** The number of a table's rows in `[from, to]`; undefined if that takes a scan. */
   countRows(table: ScanTable, from: number, to: number): number | undefined;
   /**

@@ -1,4 +1,4 @@
-/** docs/sql/cookbook.md from top to bottom, on an empty server of each dialect. Rows must come in the order of the page. */
+/** The guides in docs/sql from top to bottom, on an empty server of each dialect. Rows must come in the order of the page. */
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { InProcessRest } from '../test/in-process-rest.ts';
@@ -14,14 +14,17 @@ describe.each([2, 3])('dialect %i', (sqlDialect) => {
   });
   afterAll(() => server.close());
 
-  test.each(readExamples('cookbook.md'))('$sql', async ({ sql, url, answer, isDelayed }) => {
-    const check = async (): Promise<void> => {
-      if (isDelayed) await server.advance(1000);
-      const got = await server.sql(sql, url);
-      expect(got.status, JSON.stringify(got)).toBe('succ');
-      const rows = got.data!.map((row) => JSON.stringify(row).replaceAll(RFC_3339, '$1 $2'));
-      if (answer.length > 0 || /^(select|with) /.test(sql)) expect(rows).toEqual(answer);
-    };
-    await (isDelayed ? until(check) : check());
-  });
+  test.each(['cookbook.md', 'rollups.md'].flatMap(readExamples))(
+    '$sql',
+    async ({ sql, url, answer, isDelayed }) => {
+      const check = async (): Promise<void> => {
+        if (isDelayed) await server.advance(1000);
+        const got = await server.sql(sql, url);
+        expect(got.status, JSON.stringify(got)).toBe('succ');
+        const rows = got.data!.map((row) => JSON.stringify(row).replaceAll(RFC_3339, '$1 $2'));
+        if (answer.length > 0 || /^(select|with) /.test(sql)) expect(rows).toEqual(answer);
+      };
+      await (isDelayed ? until(check) : check());
+    },
+  );
 });

@@ -142,6 +142,25 @@ export class Server {
     return rows;
   }
 
+  /** Runs a query in dialect 3. */
+  async query(
+    text: string,
+    timezone = 'UTC',
+  ): Promise<{ rows: unknown[][]; warning: string | undefined }> {
+    const { batches, warning } = await this.coordinator.query(text, {
+      user: 'root',
+      password: '',
+      pathDb: 'd',
+      dialect: 3,
+      timezone,
+      signal: undefined,
+      clientAddress: '127.0.0.1',
+    });
+    const rows: unknown[][] = [];
+    for await (const batch of batches) rows.push(...rowsOf(batch));
+    return { rows, warning };
+  }
+
   /** Writes line protocol, with times in ms. */
   async writeLines(lines: string): Promise<void> {
     const { refusals } = await this.coordinator.writePoints(

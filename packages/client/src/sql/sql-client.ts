@@ -1,6 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { decode, encode, malformed } from '@tdnode/codec';
-import { DISCARDED_HEADER, ErrorCode, TaosError, WARNING_HEADER, decodeBatch, type Batch, type SqlDialect } from '@tdnode/common';
+import {
+  DISCARDED_HEADER,
+  ErrorCode,
+  TaosError,
+  WARNING_HEADER,
+  decodeBatch,
+  type Batch,
+  type SqlDialect,
+} from '@tdnode/common';
 import {
   NetworkError,
   ROW_OVERWRITE_PATH,
@@ -247,7 +255,8 @@ export class SqlClient {
       if (first.done === true || first.value.kind !== FrameKind.head)
         throw malformed('response without a header');
       const head = decode(sqlHead, first.value.payload);
-      if (head.kind === 'rows') return { ...head, ...remarks, batches: batchesOf(frames, cancellation) };
+      if (head.kind === 'rows')
+        return { ...head, ...remarks, batches: batchesOf(frames, cancellation) };
       await frames.next();
       cancellation.done();
       return { ...head, ...remarks };

@@ -81,7 +81,10 @@ export type SqlHead = TypeOf<typeof sqlHead>;
 /** A statement's result. */
 export type SqlCallResult =
   | (Member<SqlHead, 'affected'> & { readonly discarded?: number })
-  | (Member<SqlHead, 'rows'> & { readonly batches: AsyncIterable<Batch> | Iterable<Batch>; readonly warning?: string });
+  | (Member<SqlHead, 'rows'> & {
+      readonly batches: AsyncIterable<Batch> | Iterable<Batch>;
+      readonly warning?: string;
+    });
 
 /** The client of a statement. */
 export interface SqlCaller {

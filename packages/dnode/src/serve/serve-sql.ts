@@ -1,6 +1,15 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { decode, encode } from '@tdnode/codec';
-import { DISCARDED_HEADER, ErrorCode, TaosError, WARNING_HEADER, encodeBatch, warningHeaderOf, type Batch, type SqlDialect } from '@tdnode/common';
+import {
+  DISCARDED_HEADER,
+  ErrorCode,
+  TaosError,
+  WARNING_HEADER,
+  encodeBatch,
+  warningHeaderOf,
+  type Batch,
+  type SqlDialect,
+} from '@tdnode/common';
 import {
   MAX_ROW_WRITE_BYTES,
   MAX_SQL_REQUEST_BYTES,
@@ -151,7 +160,13 @@ async function serveWrite(
   response.end(body);
 }
 
-function headersOf({ discarded, warning }: { readonly discarded?: number; readonly warning?: string }): OutgoingHttpHeaders {
+function headersOf({
+  discarded,
+  warning,
+}: {
+  readonly discarded?: number;
+  readonly warning?: string;
+}): OutgoingHttpHeaders {
   if (warning !== undefined) return { ...BINARY, [WARNING_HEADER]: warningHeaderOf(warning) };
   return discarded === undefined ? BINARY : { ...BINARY, [DISCARDED_HEADER]: discarded };
 }

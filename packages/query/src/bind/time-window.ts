@@ -1,5 +1,21 @@
 /** The clauses that cut rows into time windows, in ticks. */
-import { MS_PER_DAY, SqlType, civilDay, civilFromDays, civilMonth, civilYear, durationTicks, invalidOperation, isCalendarUnit, isFloatType, ticksOfStored, ticksPerSecond, timeArithmetic, timeZone, type Precision } from '@tdnode/common';
+import {
+  MS_PER_DAY,
+  SqlType,
+  civilDay,
+  civilFromDays,
+  civilMonth,
+  civilYear,
+  durationTicks,
+  invalidOperation,
+  isCalendarUnit,
+  isFloatType,
+  ticksOfStored,
+  ticksPerSecond,
+  timeArithmetic,
+  timeZone,
+  type Precision,
+} from '@tdnode/common';
 import type { IntervalWindow, TimeRange } from '@tdnode/contracts';
 import type { DurationLiteral, Expression, SelectBranch, WindowClause } from '@tdnode/sql';
 import type { Expr } from '../logical/expr.ts';
@@ -113,7 +129,14 @@ function bindInterval(
 /** The windows of `interval(width)` without further clauses. */
 export function plainInterval(width: Duration, zone: string, precision: Precision): IntervalWindow {
   if (isCalendarUnit(width.unit))
-    return { kind: 'calendar', months: monthsOf(width), offsetMonths: 0, offset: 0, zone, precision };
+    return {
+      kind: 'calendar',
+      months: monthsOf(width),
+      offsetMonths: 0,
+      offset: 0,
+      zone,
+      precision,
+    };
   const step = durationTicks(width.amount, width.unit, precision);
   if (isOfDays(width)) return { kind: 'days', width: step, step, offset: 0, zone, precision };
   return { kind: 'fixed', width: step, step, phase: 0, precision };

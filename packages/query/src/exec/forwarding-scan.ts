@@ -25,7 +25,10 @@ export class ForwardingScan implements Scan {
     return this.scan.open(table, spec);
   }
 
-  changedSince(schemaUid: number, position: FeedPosition | undefined): readonly TimeRange[] | undefined {
+  changedSince(
+    schemaUid: number,
+    position: FeedPosition | undefined,
+  ): readonly TimeRange[] | undefined {
     return this.scan.changedSince?.(schemaUid, position);
   }
 

@@ -200,4 +200,3 @@ function* emitAndRestart(
   yield* emitPartials(run, true);
   return run.next(tableGroup);
 }
-

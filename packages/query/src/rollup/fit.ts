@@ -62,7 +62,8 @@ function obstacleIn(fragment: AggregateFragment): string | undefined {
 }
 
 function readsColumns(condition: Condition): boolean {
-  if (condition.kind === 'and' || condition.kind === 'or') return condition.parts.some(readsColumns);
+  if (condition.kind === 'and' || condition.kind === 'or')
+    return condition.parts.some(readsColumns);
   return condition.kind === 'test' && condition.operand.source === 'column';
 }
 

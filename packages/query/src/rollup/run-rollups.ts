@@ -112,7 +112,11 @@ class RollupReader {
   /** Passes each block of a table to `add`, once for each of the ascending ranges that it overlaps. */
   *#read(
     table: ScanTable,
-    { colIds, columns, readsExpired = false }: Pick<ScanSpec, 'colIds' | 'columns' | 'readsExpired'>,
+    {
+      colIds,
+      columns,
+      readsExpired = false,
+    }: Pick<ScanSpec, 'colIds' | 'columns' | 'readsExpired'>,
     all: readonly TimeRange[],
     add: AddBlock,
   ): Steps {

@@ -102,7 +102,9 @@ export class StateSource {
     if (start < this.#removedBefore) return true;
     const { computed } = this.#rollup;
     if (computed === undefined || this.#changed === undefined) return false;
-    return start < computed.before && !this.#changed.some(({ from, to }) => from < end && to >= start);
+    return (
+      start < computed.before && !this.#changed.some(({ from, to }) => from < end && to >= start)
+    );
   }
 
   #targetsOf(start: number, end: number): readonly number[] {

@@ -132,14 +132,24 @@ function unusedStates(
     const to = Math.min(scan.to, nextTime(answeredFrom, -1));
     if (from > to) continue;
     const starts = { from: windowCutter(window).first(from), to };
-    unused.push({ table, rollup, starts, reason: typeof states === 'string' ? states : NOT_ALIGNED });
+    unused.push({
+      table,
+      rollup,
+      starts,
+      reason: typeof states === 'string' ? states : NOT_ALIGNED,
+    });
   }
   for (const bound of [scan.from, nextTime(scan.to, 1)]) {
     const finest = candidates.findLast((one) => answersFrom(one) <= bound);
     if (finest === undefined || bound > now || scan.from > scan.to) continue;
     const start = windowCutter(finest.window).first(bound);
     if (start < bound && Math.max(start, scan.from) < expiredBefore)
-      unused.push({ table, rollup: finest.rollup, starts: { from: start, to: start }, reason: CUT_WINDOW });
+      unused.push({
+        table,
+        rollup: finest.rollup,
+        starts: { from: start, to: start },
+        reason: CUT_WINDOW,
+      });
   }
   return unused;
 }

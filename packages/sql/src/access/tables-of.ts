@@ -21,11 +21,19 @@ export function tablesOf(select: SelectStatement): NamedTable[] {
 /** Whether the select, or one within it, has the hint `skip_tsma()`. */
 export function skipsRollups(select: SelectStatement): boolean {
   let skips = false;
-  walk(select, () => {}, (branch) => (skips ||= branch.skipsRollups === true));
+  walk(
+    select,
+    () => {},
+    (branch) => (skips ||= branch.skipsRollups === true),
+  );
   return skips;
 }
 
-function walk(select: SelectStatement, onTable: (table: NamedTable) => void, onBranch?: (branch: SelectBranch) => void): void {
+function walk(
+  select: SelectStatement,
+  onTable: (table: NamedTable) => void,
+  onBranch?: (branch: SelectBranch) => void,
+): void {
   const visit = (part: Expression): boolean => {
     if ('select' in part) walk(part.select, onTable, onBranch);
     return false;

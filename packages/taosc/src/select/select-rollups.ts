@@ -6,7 +6,10 @@ import { skipsRollups, type SelectStatement } from '@tdnode/sql';
 import type { PlacedVnodes } from '../catalog/placed-vnodes.ts';
 import { QueryFragments } from './query-fragments.ts';
 
-type Environment = PlanEnvironment & { readonly vnodes: PlacedVnodes; readonly databases: readonly DbMeta[] };
+type Environment = PlanEnvironment & {
+  readonly vnodes: PlacedVnodes;
+  readonly databases: readonly DbMeta[];
+};
 
 /** Whether any database of the select has a rollup. */
 export function hasRollups({ databases }: Environment): boolean {
@@ -14,7 +17,12 @@ export function hasRollups({ databases }: Environment): boolean {
 }
 
 /** Applies the rollups that neither a hint nor `usable`, a list of uids, rules out. */
-export function planRollups(plan: QueryPlan, select: SelectStatement, environment: Environment, usable: readonly number[] | undefined): ReturnType<typeof useRollups> {
+export function planRollups(
+  plan: QueryPlan,
+  select: SelectStatement,
+  environment: Environment,
+  usable: readonly number[] | undefined,
+): ReturnType<typeof useRollups> {
   if (!hasRollups(environment) || skipsRollups(select)) return { plan, unused: [] };
   const { databases, now, precision } = environment;
   const rollups = (db: string): RollupMeta[] => {

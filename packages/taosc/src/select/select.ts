@@ -102,7 +102,10 @@ export function executeSelect(
 export interface ResolvedSelect {
   readonly statement: SelectStatement;
   /** A plan must run on these `vnodes`, which tell each vnode the vgroup splits that the metadata reflects. */
-  readonly planEnvironment: PlanEnvironment & { readonly vnodes: PlacedVnodes; readonly databases: readonly DbMeta[] };
+  readonly planEnvironment: PlanEnvironment & {
+    readonly vnodes: PlacedVnodes;
+    readonly databases: readonly DbMeta[];
+  };
 }
 
 /** One execution of a SELECT. */

@@ -63,12 +63,16 @@ export class RecentChanges {
     if (offset < knownFrom || offset > appliedVersion + 1) return undefined;
     if (history !== undefined && proofs.contradicts(offset, history)) return undefined;
     const later = periods.filter(({ lastVersion }) => lastVersion >= offset);
-    return joinSpans(later.flatMap(({ spans }) => spans), options.precision);
+    return joinSpans(
+      later.flatMap(({ spans }) => spans),
+      options.precision,
+    );
   }
 
   noteRows(version: number, group: SubmitGroup): void {
     const watched = this.#watched.get(group.schemaUid);
-    if (watched !== undefined) this.#note(watched, version, spansOf(group, this.#host.options.precision));
+    if (watched !== undefined)
+      this.#note(watched, version, spansOf(group, this.#host.options.precision));
   }
 
   noteChanges(version: number, changes: readonly Change[]): void {

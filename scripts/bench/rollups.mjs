@@ -1,0 +1,104 @@
+// Loads the same rows with and without an hourly rollup, and times an hourly chart of all devices.
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { median } from './checked-query.mjs';
+import { DB, OwnServer } from './own-server.mjs';
+import { concurrently } from './writes.mjs';
+
+const ROWS = 100_000_000;
+const DEVICES = 100;
+/** Seconds of one device per insert. */
+const INSERT_ROWS = 5000;
+const SETTINGS = 'maxSQLLength 1048576\nmaxFirstStreamCompDelay 1000\n';
+const ROLLUP = 'create tsma hourly on m function(avg(v), max(v)) interval(1h)';
+const CHART = 'avg(v), max(v) from m interval(1h)';
+const CATCH_UP_SECONDS = 300;
+
+/** Returns the rows per second. The devices advance together, as a live fleet does. */
+async function load({ server }, seconds, showProgress) {
+  const start = Date.now() - seconds * 1000;
+  const began = performance.now();
+  for (let from = 0; from < seconds; from += INSERT_ROWS) {
+    showProgress(`rollups: ${from * DEVICES} rows`);
+    const rows = Array.from({ length: Math.min(INSERT_ROWS, seconds - from) }, (_, i) => {
+      const value = 220 + 10 * Math.sin((from + i) / 5000) + Math.sin((from + i) ** 2);
+      return `(${start + (from + i) * 1000},${value.toFixed(2)})`;
+    }).join('');
+    await concurrently(
+      Array.from({ length: DEVICES }, (_, device) => `d${device} using m tags (${device})`),
+      (table) => server.rows(`insert into ${table} values ${rows}`),
+    );
+  }
+  return (seconds * DEVICES * 1000) / (performance.now() - began);
+}
+
+/** Waits until the chart reads no more than the states and the raw rows of two hours. */
+async function catchUp({ server }, seconds) {
+  const most = DEVICES * (seconds / 3600 + 2 * 3600);
+  for (let waited = 0; waited < CATCH_UP_SECONDS; waited++) {
+    const plan = (await server.rows(`explain analyze select ${CHART}`)).join('\n');
+    const counts = plan.match(/\d+(?= rows decoded)/g);
+    if (counts.reduce((sum, count) => sum + Number(count), 0) <= most) return waited;
+    await pause(1000);
+  }
+  throw new Error(`the rollup has not caught up after ${CATCH_UP_SECONDS} s`);
+}
+
+async function chart({ server }, hint, turns) {
+  const took = [];
+  let rows;
+  for (let turn = 0; turn < turns; turn++) {
+    const began = performance.now();
+    rows = await server.rows(`select ${hint} ${CHART}`);
+    took.push(performance.now() - began);
+  }
+  return { ms: median(took), rows };
+}
+
+async function compareCharts(own, turns) {
+  const raw = await chart(own, '/*+ skip_tsma() */', turns);
+  const rolled = await chart(own, '', turns);
+  assert.equal(rolled.rows.length, raw.rows.length);
+  for (const [i, [time, avg, max]] of raw.rows.entries()) {
+    assert.deepEqual([rolled.rows[i][0], rolled.rows[i][2]], [time, max]);
+    assert.ok(Math.abs(rolled.rows[i][1] - avg) < 1e-6, `the average at ${time}`);
+  }
+  const ratio = (raw.ms / rolled.ms).toFixed(1);
+  console.log(
+    `  chart: ${raw.ms.toFixed(1)} ms raw, ${rolled.ms.toFixed(1)} ms rolled up: ${ratio}`,
+  );
+}
+
+async function withServer(port, work) {
+  const home = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
+  const root = path.resolve(import.meta.dirname, '../..');
+  const own = new OwnServer(root, path.join(home, 'own'), port, SETTINGS);
+  try {
+    await own.connect();
+    await own.sql(`create database ${DB}`);
+    await own.server.rows('create table m (ts timestamp, v double) tags (g int)');
+    return await work(own);
+  } finally {
+    await own.server.close();
+    await own.stop();
+    rmSync(home, { recursive: true });
+  }
+}
+
+export async function run({ scale, turns, port, showProgress }) {
+  const seconds = Math.ceil((ROWS * scale) / DEVICES);
+  console.log(`rollups: ${DEVICES} devices with ${seconds} rows each, a second apart`);
+  const plain = await withServer(port, (own) => load(own, seconds, showProgress));
+  await withServer(port, async (own) => {
+    await own.server.rows(ROLLUP);
+    const rate = await load(own, seconds, showProgress);
+    showProgress('');
+    const ratio = (rate / plain).toFixed(2);
+    console.log(`  rows a second: ${plain.toFixed(0)} alone, ${rate.toFixed(0)} with it: ${ratio}`);
+    console.log(`  caught up after about ${await catchUp(own, seconds)} s`);
+    await compareCharts(own, turns);
+  });
+}
