@@ -167,6 +167,8 @@ const rollupRead = struct({
   uid: f64,
   sourceUid: f64,
   sourceTagId: f64,
+  /** Earlier states came from a dump, without their raw rows. */
+  sourceFrom: maybe(f64),
   window: intervalWindow,
   /** For each function of the aggregate, the columns that it is computed from. */
   states: list(list(struct({ colId: f64, type: sqlType }))),

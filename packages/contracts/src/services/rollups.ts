@@ -31,6 +31,8 @@ export const rollupMeta = struct({
   /** The retention in force, of the states and of the source's rows. */
   keepDays: count,
   sourceKeepDays: count,
+  /** The stored time before which its states came from a dump, without their raw rows. */
+  sourceFrom: optional(f64),
   /** `count(*)` comes first. */
   states: list(state, COLUMNS_MAX),
   /** Omitted until its continuous query has run, also after a restore or an undrop. */

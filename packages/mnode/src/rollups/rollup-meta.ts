@@ -22,6 +22,7 @@ export function rollupMetas(db: DbState): RollupMeta[] {
       dialect: stream.dialect ?? 2,
       keepDays,
       sourceKeepDays: keepDaysOf(db.options, ownKeepOf(source)),
+      ...(definition.sourceFrom !== undefined && { sourceFrom: definition.sourceFrom }),
       states,
       ...(reader !== undefined && {
         progress: { offsets: offsetsOf(reader.positions), completeBefore: reader.completeBefore },

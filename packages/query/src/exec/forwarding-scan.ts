@@ -25,6 +25,10 @@ export class ForwardingScan implements Scan {
     return this.scan.open(table, spec);
   }
 
+  retention(schemaUid: number): ReturnType<NonNullable<Scan['retention']>> {
+    return this.scan.retention?.(schemaUid) ?? { cutoff: -Infinity, removedBefore: -Infinity };
+  }
+
   changedSince(
     schemaUid: number,
     position: FeedPosition | undefined,

@@ -2,6 +2,7 @@
 import { assert } from '@tdnode/common';
 import {
   NO_INPUT,
+  NO_SOURCE_COLUMN,
   TIME_INPUT,
   type AggregateFragment,
   type Condition,
@@ -17,9 +18,6 @@ import { findFunction } from '../functions/table.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import { STATE_RECIPES } from './stored-states.ts';
-
-/** `sourceColId` of the state `count(*)`. */
-const ALL_ROWS = -1;
 
 /** The windows that a rollup stores. */
 export function windowOfRollup(
@@ -73,8 +71,8 @@ function columnOf(
   { scan }: AggregateFragment,
   { schema }: PlanTable,
 ): number | undefined {
-  if (input === NO_INPUT) return ALL_ROWS;
-  if (input === TIME_INPUT) return name === 'count' ? ALL_ROWS : schema.columns[0]!.colId;
+  if (input === NO_INPUT) return NO_SOURCE_COLUMN;
+  if (input === TIME_INPUT) return name === 'count' ? NO_SOURCE_COLUMN : schema.columns[0]!.colId;
   const { colId, program } = scan.columns[input]!;
   return program === undefined ? colId : undefined;
 }

@@ -40,7 +40,7 @@ export class StateSource {
   #previous: StateWindow | undefined;
 
   constructor(fragment: AggregateFragment, rollup: RollupRead, scan: Scan) {
-    const { sourceUid, window, states, computed } = rollup;
+    const { sourceUid, sourceFrom = -Infinity, window, states, computed } = rollup;
     this.#fragment = fragment;
     this.#rollup = rollup;
     this.#scan = scan;
@@ -49,7 +49,10 @@ export class StateSource {
     this.#columns = [...new Map(states.flat().map((column) => [column.colId, column])).values()];
     this.#colIds = this.#columns.map(({ colId }) => colId);
     this.#changed = scan.changedSince?.(sourceUid, computed);
-    this.#removedBefore = scan.retention?.(sourceUid).removedBefore ?? -Infinity;
+    this.#removedBefore = Math.max(
+      sourceFrom,
+      scan.retention?.(sourceUid).removedBefore ?? -Infinity,
+    );
   }
 
   /** Finds the tables that hold the states of these tables, by the uid of the latter. */

@@ -97,11 +97,11 @@ function withRollups(target: PlanTarget, candidates: readonly Candidate[]): Plan
   if (fragment.kind !== 'aggregate') return target;
   const rollups = candidates.flatMap(({ rollup, window, states }): RollupRead[] => {
     if (typeof states === 'string') return [];
-    const { name, uid, sourceUid, sourceTagId, progress } = rollup;
+    const { name, uid, sourceUid, sourceTagId, sourceFrom, progress } = rollup;
     const [, offset, history] = progress?.offsets.find(([id]) => id === vgId) ?? [];
     const computed =
       offset === undefined ? undefined : { before: progress!.completeBefore, offset, history };
-    return [{ name, uid, sourceUid, sourceTagId, window, states, computed }];
+    return [{ name, uid, sourceUid, sourceTagId, sourceFrom, window, states, computed }];
   });
   if (rollups.length === 0) return target;
   // It no longer equals the other fragments of its cached plan.

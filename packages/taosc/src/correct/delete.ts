@@ -99,8 +99,7 @@ function withExpired(deletion: Correction): Correction {
 async function* query(deletion: Correction, items: string, rest = ''): AsyncGenerator<Batch> {
   const { session, environment, account } = deletion;
   const select = selectFrom(deletion, items, rest);
-  const raw = { ...environment, usableRollups: [] }; // a rollup would count expired rows too
-  yield* (await executeSelect(select, session, raw, account)).batches;
+  yield* (await executeSelect(select, session, environment, account)).batches;
   account.throwIfAborted(); // a cancelled query ends like a complete one
 }
 
