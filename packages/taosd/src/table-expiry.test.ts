@@ -29,7 +29,14 @@ async function open(options = 'keep 10 days 1 expire_tables 1') {
   };
   const sweepTo = (left: readonly string[]): Promise<unknown> =>
     sweepUntil(async () => expect(await tables()).toEqual(left));
-  return { server, fs, clock, tables, passDays, sweepUntil, sweepTo };
+  /** Sweeps until the expired rows have had their grace period, and their tables have gone. */
+  const sweepHourlyTo = (left: readonly string[]): Promise<unknown> =>
+    until(async () => {
+      await server.advance(HOUR_MS);
+      await server.tickMnode();
+      expect(await tables()).toEqual(left);
+    });
+  return { server, fs, clock, tables, passDays, sweepHourlyTo, sweepUntil, sweepTo };
 }
 
 /** Runs `step` once, after the vnode has answered and before the mnode has that answer. */
@@ -50,7 +57,7 @@ function afterAnswer(
 }
 
 test.each(['ms', 'ns'])('only old child tables without rows go, in %s', async (precision) => {
-  const { server, passDays, sweepTo } = await open(
+  const { server, passDays, sweepTo, sweepHourlyTo } = await open(
     `keep 10 days 1 precision '${precision}' expire_tables 1`,
   );
   await server.sql('create table normal (ts timestamp, v int)');
@@ -65,24 +72,25 @@ test.each(['ms', 'ns'])('only old child tables without rows go, in %s', async (p
   await passDays(7);
   await server.sql('delete from deleted where ts < now');
   await until(async () => expect(await server.sql('select ts from a')).toEqual([]));
-  await sweepTo(['b', 'normal', 'own', 'viewed', 'young']);
+  await sweepTo(['a', 'b', 'normal', 'own', 'viewed', 'young']);
+  await sweepHourlyTo(['b', 'normal', 'own', 'viewed', 'young']);
   expect(await server.sql('show dropped')).toEqual([]);
 });
 
 test('a series returns after all tables have gone by the keep of their supertable', async () => {
-  const { server, passDays, sweepTo, tables } = await open('expire_tables 1');
+  const { server, passDays, sweepHourlyTo, tables } = await open('expire_tables 1');
   await server.sql('alter stable m keep 2');
   await server.writeLines(Array.from({ length: 1200 }, (_, g) => `m,g=${g} v=1i`).join('\n'));
   await passDays(3);
   await until(async () => expect(await server.sql('select ts from m')).toHaveLength(0));
-  await sweepTo([]);
+  await sweepHourlyTo([]);
   await server.writeLines('m,g=7 v=2i');
   expect(await server.sql('select g, v from m')).toEqual([[7, 2]]);
   expect(await tables()).toHaveLength(1);
 });
 
 test('a continuous query follows a series whose source and result tables have gone', async () => {
-  const { server, passDays, sweepTo } = await open('keep 2 days 1 expire_tables 1');
+  const { server, passDays, sweepHourlyTo } = await open('keep 2 days 1 expire_tables 1');
   await server.sql('create table r as select max(v) as v from m partition by tbname interval(1h)');
   const writeAndExpect = async (v: number): Promise<void> => {
     await server.sql(`insert into a using m tags (1) (ts, v) values (now, ${v})`);
@@ -95,7 +103,7 @@ test('a continuous query follows a series whose source and result tables have go
   await writeAndExpect(1);
   await passDays(4);
   await until(async () => expect(await server.sql('select ts, v from r')).toEqual([]));
-  await sweepTo([]);
+  await sweepHourlyTo([]);
   await writeAndExpect(2);
 });
 

@@ -387,6 +387,8 @@ export const en = {
     dropColumn: (name: string, table: string) => `Drop column ${name} of ${table}`,
     dropTag: (name: string, table: string) => `Drop tag ${name} of ${table}`,
     keep: (name: string) => `Change the retention of ${name}`,
+    keepHelp:
+      'A longer retention brings the rows back within dropGrace (a day by default), unless a disk is full. After that, only a backup can.',
     final: 'This cannot be undone.',
     onlyBackup: 'This cannot be undone. Only a backup can bring the data back.',
     split: 'Split vgroups cannot be merged again.',

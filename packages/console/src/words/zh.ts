@@ -347,6 +347,8 @@ export const zh: Words = {
     dropColumn: (name, table) => `删除 ${table} 的列 ${name}`,
     dropTag: (name, table) => `删除 ${table} 的标签 ${name}`,
     keep: (name) => `更改 ${name} 的保留期`,
+    keepHelp:
+      '在 dropGrace（默认一天）内延长保留期即可找回这些行，磁盘已满时除外。此后只能从备份恢复。',
     final: '此操作无法撤销。',
     onlyBackup: '此操作无法撤销，数据只能从备份还原。',
     split: '拆分后的 vgroup 无法再合并。',

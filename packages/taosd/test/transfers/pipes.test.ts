@@ -281,7 +281,7 @@ describe.concurrent('a pipe', () => {
     );
     await has(plant, 'select count(*) from del.old', []);
     await run(plant, 'del', 'alter stable m keep 100', 'resume pipe del');
-    expect(await verdicts('del')).toEqual({ m: 'superset old: the target has more rows' });
+    expect(await verdicts('del')).toEqual({ m: 'equal' });
     await same("select tbname, * from del.m where tbname not in ('own', 'old')", 6);
     expect(await sql(centre, 'select count(*) from del.m')).toEqual([[8]]);
     expect(await sql(centre, 'show del.stables')).toHaveLength(1);

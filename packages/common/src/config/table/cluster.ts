@@ -288,7 +288,7 @@ export const clusterParameters = {
     1,
     365000,
     'server show clusterWide strict',
-    'Retention in days. Older rows are rejected on insert and removed from disk. Default for `create database`.',
+    'Retention in days. Older rows are rejected on insert, hidden from queries, and removed after dropGrace. Default for `create database`.',
     'days',
   ),
   minRows: int32(

@@ -46,8 +46,9 @@ function explanationOf(
         : { title: recovery.titles.purge(nameOf(removal.object)), help: recovery.purgeHelp };
     case 'delete':
     case 'update':
-    case 'keep':
       return { title: words[removal.kind](fullName(removal.object)), help: words.onlyBackup };
+    case 'keep':
+      return { title: words.keep(fullName(removal.object)), help: words.keepHelp };
     case 'dropColumn':
     case 'dropTag':
       return {
