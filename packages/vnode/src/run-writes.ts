@@ -26,6 +26,7 @@ import { Level, changeList, decodeChanges, encodeChanges, type Change } from '@t
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
 import { checkCorrection } from './correction.ts';
 import { deleteRows } from './delete-rows.ts';
+import type { Meta } from './meta/meta.ts';
 import { RecordType } from './record-type.ts';
 import { replayWrite } from './replay-record.ts';
 import { checkGroup, checkTags, checkTimes, type TimeBounds } from './submit-check.ts';
@@ -93,7 +94,7 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   const checked: CheckedSubmit[] = [];
   const applyChecked = (): void => applySubmits(vnode, checked.splice(0));
   for (const write of writes) {
-    const sent = checkSubmit(vnode, write, bounds);
+    const sent = checkSubmit(vnode.meta, write, bounds);
     if (sent === undefined) continue;
     // This submit may repeat timestamps of the previous one, which is not in the store yet.
     const previous = checked.at(-1);
@@ -206,11 +207,7 @@ function logAll(vnode: Vnode, writes: readonly VnodeWrite[], type: number): bool
   }
 }
 
-function checkSubmit(
-  { meta, retention }: Vnode,
-  write: VnodeWrite,
-  bounds: TimeBounds,
-): CheckedSubmit | undefined {
+function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): CheckedSubmit | undefined {
   try {
     const trailer = trailerOf(payloadOf(write));
     if (trailer !== undefined) write.length = trailer.payloadBytes;
@@ -219,8 +216,7 @@ function checkSubmit(
     const tids: Uint32Array[] = [];
     for (const group of groups) {
       tids.push(checkGroup(meta, group));
-      // Its supertable may keep rows for longer than the database does.
-      checkTimes(group, group.tsMin < bounds.from ? retention.bounds(group.schemaUid) : bounds);
+      checkTimes(meta, group, bounds);
     }
     if (trailer !== undefined) checkTags(meta, tids, trailer.tagHashes);
     return { write, groups, tids, mark: readMark(payload) };

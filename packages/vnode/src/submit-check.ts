@@ -15,6 +15,7 @@ import {
   timeArithmetic,
   timeZone,
   isSqlType,
+  isStateTableName,
   widensExactly,
   type DbOptions,
   type Precision,
@@ -123,8 +124,10 @@ export function lastTimeOf(precision: Precision): number {
 }
 
 /** Throws if a row's timestamp is outside `bounds`. */
-export function checkTimes(group: SubmitGroup, bounds: TimeBounds): void {
+export function checkTimes(meta: Meta, group: SubmitGroup, bounds: TimeBounds): void {
   if (group.tsMin >= bounds.from && group.tsMax <= bounds.to) return;
+  // A rollup has its own `keep`, and its expired states are updated until they are removed.
+  if (group.tsMax <= bounds.to && isStateTableName(meta.schema(group.schemaUid)!.name)) return;
   const textOf = (time: number): string =>
     formatTimestamp(ticksOfStored(time), bounds.precision, UTC, 'rfc3339');
   const outside = group.tsMin < bounds.from ? group.tsMin : group.tsMax;

@@ -104,8 +104,6 @@ export interface RowWrite<Tag = TagValue>
   readonly sets: readonly RowSet<Tag>[];
   /** For a pipe, the id of the database that the rows come from. The write ends once they are final. */
   readonly copiedFrom?: number;
-  /** For a supertable whose rows outlive the database's `keep`: its own, which then limits their age. */
-  readonly keepDays?: number;
   /** Default: `insert`. For any other, the caller must have checked `Level.corrections`. */
   readonly mode?: SubmitMode;
 }

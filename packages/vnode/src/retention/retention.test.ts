@@ -332,6 +332,7 @@ test('a removal is no event of the feed, and leaves schemas without old rows com
   host.setKeep('supertable', 10);
   host.run(1000);
   vnode.sync();
+  vnode.replica.persist();
   const chunk = readChunk(vnode, from);
   expect(chunk.next).toBeGreaterThan(from);
   expect([host.rows, eventsOf(vnode.meta, chunk)]).toEqual([1, []]);

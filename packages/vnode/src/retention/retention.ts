@@ -70,13 +70,11 @@ export class Retention {
     return Math.max(clock.now(), this.#time.now(clock.monotonic()));
   }
 
-  /** Returns the range of timestamps that may be written now. A schema's own `keep` can only extend it. */
-  bounds(schemaUid = 0): TimeBounds {
+  /** Returns the range of timestamps that may be written now. */
+  bounds(): TimeBounds {
     const { clock, options } = this.#vnode;
     const [wall, retentionTime] = [clock.now(), this.#time.now(clock.monotonic())];
-    const extraMs = Math.max(0, this.keepDays(schemaUid) - options.keep[2]) * MS_PER_DAY;
-    const earliestMs = Math.min(wall, retentionTime) - extraMs;
-    return timeBounds(options, earliestMs, Math.max(wall, retentionTime));
+    return timeBounds(options, Math.min(wall, retentionTime), Math.max(wall, retentionTime));
   }
 
   /** Converts ms to a stored time, or to -Infinity if no row can be that old. */

@@ -5,6 +5,7 @@
 import {
   ErrorCode,
   TaosError,
+  isStateTableName,
   duplicateRuleOf,
   freeBuffers,
   invalidOperation,
@@ -221,10 +222,11 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       checkNumbers(rows, 'column');
       if (!this.#write.isPartial) requireNoRefusal(rows, targets, ErrorCode.TSC_INVALID_OPERATION);
       const options = cache.databaseOptions(database);
-      const { keepDays: days } = this.#write;
+      // A rollup has its own `keep`, and its expired states are updated until they are removed.
+      const isState = rows.rows > 0 && isStateTableName(targets.names[rows.series[0]!]!);
       checkTimes(
         rows,
-        days === undefined ? options : { ...options, keep: [days, days, days] },
+        isState ? { ...options, keep: [Infinity, Infinity, Infinity] } : options,
         nowMs,
         this.#hasMargin ? marginOf : undefined,
       );
