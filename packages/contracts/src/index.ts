@@ -16,6 +16,7 @@ export type * from './records/drops.ts';
 export * from './records/record.ts';
 export type * from './records/rollups.ts';
 export type { StreamState } from './records/streams.ts';
+export * from './records/stream-sources.ts';
 export type * from './records/transfers.ts';
 export { MAX_VIEWS, type ViewDefinition } from './records/views.ts';
 export type * from './records/users.ts';

@@ -97,6 +97,8 @@ export const Level = {
   rollups: 37,
   /** Zones, drained dnodes, chosen leaders, and the time that counts towards a repair. */
   dnodeMarks: 37,
+  /** The mnode stores what the sources of continuous queries have lost, and what they must keep. */
+  streamSources: 37,
   /** The database option `vgroups`. */
   vgroupsOption: 37,
   /** Rules for duplicate timestamps in a write, counts of discarded rows, and an altered `update`. */

@@ -23,6 +23,7 @@ import { showCreateDatabase } from './show/databases.ts';
 import { describe, showCreateTable } from './show/definition.ts';
 import { alterCluster } from './settings/alter-cluster.ts';
 import { show } from './show/show.ts';
+import { recalculate } from './streams/recalculate.ts';
 import * as cluster from './catalog/cluster.ts';
 import * as databases from './catalog/databases.ts';
 import * as dnodes from './catalog/dnodes.ts';
@@ -172,6 +173,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   createView: withSql(createView),
   dropView,
   showCreateView,
+  recalculate,
   createStream: withSql(streams.createStream),
   dropStream: streams.dropStream,
   createAlert: withSql(createAlert),

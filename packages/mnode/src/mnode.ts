@@ -82,6 +82,7 @@ import { loneCluster, type LoneCluster } from './sdb/lone-cluster.ts';
 import { UndecidedError, notReady } from './sdb/refusals.ts';
 import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
 import { Sdb, hasMnodeFiles } from './sdb/sdb.ts';
+import { levelInForce } from './sdb/state.ts';
 import { idsToSkip } from './sdb/skipped-ids.ts';
 
 export type { Mnode, MnodeOptions } from './mnode-api.ts';
@@ -219,6 +220,10 @@ class LocalMnode implements Mnode {
     this.#leadership = new Leadership(this.#context, this.#openJobs);
     this.#childTables = new ChildTableBatcher(this.#context);
     this.#series = new SeriesRounds(this.#context);
+  }
+
+  get featureLevel(): number {
+    return levelInForce(this.#context.sdb.state);
   }
 
   get clusterId(): string {

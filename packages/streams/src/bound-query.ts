@@ -5,18 +5,23 @@ import { planStream, type PlanEnvironment, type StreamPlan } from '@tdnode/query
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import { planEnvironmentOf, requireStreamRights, type SelectEnvironment } from '@tdnode/taosc';
 import { partitionsOf, windowOf, type WindowRange } from './result-batch.ts';
-import { fitResultTable, resultMeta } from './result-layout.ts';
+import { fitResultTable, resultMeta, stateLayout } from './result-layout.ts';
 import type { TableFailures } from './result-child-tables.ts';
 import { ResultTable, type ResultWriter, type Results } from './result-table.ts';
+import { RollupSources, SourceChangedError } from './rollup-sources.ts';
 import { windowAt, type Piece } from './schedule.ts';
 import type { Retraction } from './stream-feed.ts';
 import {
   GENERATED_DIALECT,
   firstTime,
+  firstTimeBetween,
   readBatches,
   readTags,
   type Reader,
 } from './stream-reads.ts';
+
+/** How often windows are computed in one go while source tables are being renamed or dropped. */
+const ATTEMPTS_MAX = 3;
 
 /** The cluster services that a continuous query uses. */
 export interface StreamHost {
@@ -36,16 +41,31 @@ export interface Outcome {
   /** No window has a result, or had one before. */
   readonly isEmpty: boolean;
   readonly failures: TableFailures;
+  /** The windows that keep a result which their incomplete source no longer gives. */
+  readonly skipped: readonly number[];
+}
+
+/** Tests the window of a source table by its start. */
+export type WindowTest = (table: string, start: number) => boolean;
+
+/** Where the source is complete. Asked after rows were read, so that no removal can come in between. */
+export interface Coverage {
+  /** The first window from which expiry has removed no row. */
+  confirmWholeFrom(piece: Piece): Promise<number>;
+  /** Tests for windows whose stored results may include rows that the source has lost. */
+  findIncomplete(piece: Piece, signal: AbortSignal): Promise<WindowTest>;
 }
 
 /** What `rewrite` needs to know besides the windows. */
 export interface RewriteScope {
+  readonly coverage: Coverage;
   /** Restricts it to these source tables. */
   readonly only?: ReadonlySet<string>;
   readonly retractions?: readonly Retraction[];
 }
 
-interface Parts {
+/** What a `BoundQuery` consists of. */
+export interface QueryParts {
   readonly definition: StreamDefinition;
   readonly host: StreamHost;
   readonly select: SelectStatement;
@@ -55,22 +75,29 @@ interface Parts {
   readonly planEnvironment: PlanEnvironment;
   readonly plan: StreamPlan;
   readonly table: ResultTable;
+  /** Only for a rollup. */
+  readonly sources: RollupSources | undefined;
 }
 
 /** Valid for one version of each schema; `refreshed` returns its successor. */
 export class BoundQuery {
-  readonly parts: Parts;
+  readonly parts: QueryParts;
 
   /** Plans the query and alters its result table to fit. Throws TaosError if either is impossible. */
   static async open(
     definition: StreamDefinition,
     host: StreamHost,
     signal: AbortSignal,
-    previous?: Parts,
+    previous?: QueryParts,
   ): Promise<BoundQuery> {
-    const { environment } = host;
+    const { timezone, dialect, created, sql, rollup } = definition;
+    const usableRollups = rollup?.baseUid === undefined ? [] : [rollup.baseUid];
+    const environment: SelectEnvironment = {
+      ...host.environment,
+      readsExpired: true,
+      usableRollups,
+    };
     const { mnode } = environment;
-    const { timezone, dialect, created, sql } = definition;
     const select = parseStatement(sql, { dialect });
     assert(select.kind === 'select', 'a continuous query is a select');
     await requireStreamRights(definition, select, mnode);
@@ -79,18 +106,36 @@ export class BoundQuery {
     const clock: Clock = { now: () => created, monotonic: () => environment.clock.monotonic() };
     const reader = { session, environment: { ...environment, clock } };
     const planEnvironment = await planEnvironmentOf(select, session, reader.environment);
-    const plan = planStream(select, planEnvironment);
+    const plan = planStream(select, planEnvironment, { copiesTags: rollup === undefined });
     // The owner's right to write there has been checked above.
     const root = { ...session, user: 'root', dialect: GENERATED_DIALECT };
     const links = previous?.source.uid === source.uid ? previous.table.layout.links : undefined;
     const tables = await host.writer.openTables(definition.db, root);
-    const layout = await fitResultTable(definition, plan, links, { mnode, tables });
-    const table = await ResultTable.open(layout, { ...host, tables, session: root }, signal);
-    const parts = { definition, host, select, reader, source, planEnvironment, plan, table };
+    const layout =
+      rollup === undefined
+        ? await fitResultTable(definition, plan, links, { mnode, tables })
+        : stateLayout(await resultMeta(definition, mnode), plan);
+    const table = await ResultTable.open(
+      layout,
+      { ...host, environment, tables, session: root },
+      signal,
+    );
+    const sources = rollup && new RollupSources(source, reader);
+    const parts = {
+      definition,
+      host,
+      select,
+      reader,
+      source,
+      planEnvironment,
+      plan,
+      table,
+      sources,
+    };
     return new BoundQuery(parts);
   }
 
-  private constructor(parts: Parts) {
+  private constructor(parts: QueryParts) {
     this.parts = parts;
   }
 
@@ -106,7 +151,7 @@ export class BoundQuery {
   }
 
   /** Computes windows for the first time, and writes them. */
-  async write(piece: Piece, slice: TimeSlice): Promise<Outcome> {
+  async write(piece: Piece, slice: TimeSlice, coverage: Coverage): Promise<Outcome> {
     const { plan, table } = this.parts;
     const failures: TableFailures = new Map();
     let isEmpty = !plan.fillsNull;
@@ -118,7 +163,7 @@ export class BoundQuery {
         if (!known.has(start)) empty.push(start);
       return empty;
     };
-    for await (const results of this.#compute(piece, slice)) {
+    for await (const results of this.#compute(piece, slice, coverage)) {
       isEmpty = false;
       const { batch, partitions } = results;
       const filled = plan.fillsNull ? partitions[0]!.rows.map((row) => windowOf(batch, row)) : [];
@@ -126,67 +171,100 @@ export class BoundQuery {
       merge(failures, await table.write(results, empty));
     }
     if (plan.fillsNull) await table.write(undefined, emptyBefore(piece.end, []));
-    return { isEmpty, failures };
+    return { isEmpty, failures, skipped: [] };
   }
 
-  /**
-   * Recomputes windows and corrects the stored ones. A stored window without a result is removed
-   * only if the source still has rows in it, or has retracted one. Otherwise its rows were deleted
-   * or dropped, and results are meant to outlast that.
-   */
+  /** Recomputes windows and corrects the stored ones, except where the source is incomplete. */
   async rewrite(piece: Piece, slice: TimeSlice, scope: RewriteScope): Promise<Outcome> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#rewriteOnce(piece, slice, scope);
+      } catch (error) {
+        // The next select finds the table under its new name, or not at all.
+        if (!(error instanceof SourceChangedError) || attempt === ATTEMPTS_MAX) throw error;
+      }
+    }
+  }
+
+  async #rewriteOnce(piece: Piece, slice: TimeSlice, scope: RewriteScope): Promise<Outcome> {
     const { plan, table } = this.parts;
+    const { coverage, only } = scope;
     const failures: TableFailures = new Map();
-    const isWanted = (name: string): boolean => scope.only?.has(name) ?? true;
+    const isWanted = (name: string): boolean => only?.has(name) ?? true;
     const stored = await table.read(piece, slice.signal);
-    let isEmpty = stored.size === 0;
-    for await (const { batch, partitions: all } of this.#compute(piece, slice)) {
+    let isEmpty = stored.tables.size === 0;
+    for await (const { batch, partitions: all } of this.#compute(piece, slice, coverage)) {
       isEmpty = false;
+      if (stored.tables.size > 0)
+        stored.isIncomplete = await coverage.findIncomplete(piece, slice.signal);
       const partitions = all.filter(({ name }) => isWanted(name));
       merge(failures, await table.replace({ batch, partitions }, stored));
     }
-    if (stored.size === 0) return { isEmpty, failures };
-    for await (const [name, windows] of this.#clearable(piece, slice, scope))
-      if (isWanted(name)) await table.clear(name, windows, stored, plan.fillsNull);
-    return { isEmpty, failures };
+    if (stored.tables.size > 0) {
+      await coverage.confirmWholeFrom(piece);
+      stored.isIncomplete = await coverage.findIncomplete(piece, slice.signal);
+      for await (const [name, isEmptied] of this.#emptied(piece, slice, scope))
+        if (isWanted(name)) await table.clear(name, isEmptied, stored, plan.fillsNull);
+    }
+    return { isEmpty, failures, skipped: [...stored.skipped] };
   }
 
-  /** Yields, by source table, the windows that have rows of any value or have had one retracted. */
-  async *#clearable(
+  /**
+   * Yields, by source table, a test for the windows that lose their stored result if they have no
+   * new one: those that have rows of any value or have had one retracted. The rows of the others
+   * were deleted or dropped, and results are meant to outlast that. A rollup keeps only the states
+   * of dropped tables, for `undrop`.
+   */
+  async *#emptied(
     piece: Piece,
     { signal, onProgress }: TimeSlice,
     { retractions = [] }: RewriteScope,
-  ): AsyncGenerator<[table: string, windows: number[]]> {
-    const { plan, reader } = this.parts;
-    for await (const batch of readBatches(
-      plan.occupiedOf(piece.from, piece.rowsEnd),
-      reader,
-      signal,
-    )) {
+  ): AsyncGenerator<[table: string, isEmptied: (start: number) => boolean]> {
+    const { plan, reader, sources } = this.parts;
+    if (sources !== undefined) {
+      for (const table of await sources.list(signal)) yield [table, () => true];
+      return;
+    }
+    const occupied = plan.occupiedOf(piece.from, piece.rowsEnd);
+    for await (const batch of readBatches(occupied, reader, signal)) {
       onProgress();
-      for (const { name, rows } of partitionsOf(batch, 2, piece))
-        yield [name, rows.map((row) => windowOf(batch, row))];
+      for (const { name, rows } of partitionsOf(batch, 2, piece)) {
+        const starts = new Set(rows.map((row) => windowOf(batch, row)));
+        yield [name, (start) => starts.has(start)];
+      }
     }
-    for (const { table, time } of retractions) {
-      if (time < piece.from || time >= piece.rowsEnd) continue;
-      const windows: number[] = [];
-      for (let start = plan.windows.first(time); start <= time; start = plan.windows.next(start))
-        windows.push(start);
-      yield [table, windows];
-    }
+    for (const { table, from, to } of retractions)
+      if (to >= piece.from && from < piece.rowsEnd)
+        yield [table, (start) => start <= to && plan.windows.end(start) > from];
   }
 
   /** The first window of a range that `rewrite` may change, or the end of the range. */
-  async firstToRewrite(range: WindowRange, slice: TimeSlice): Promise<number> {
-    const { plan, table } = this.parts;
-    const end = await this.firstWithRows(range, slice);
-    if (end === range.from) return end;
-    const stored = await table.firstStored({ from: range.from, end }, slice.signal);
-    return stored === end ? end : windowAt(plan.windows, stored);
+  async firstToRewrite(range: WindowRange, signal: AbortSignal): Promise<number> {
+    const { plan, table, reader } = this.parts;
+    let end = await this.firstWithRows(range, signal);
+    for (const meta of [table.layout.meta, ...(await this.#baseTables())]) {
+      if (end === range.from) break;
+      const time = await firstTimeBetween(meta, { from: range.from, end }, reader, signal);
+      if (time !== undefined) end = windowAt(plan.windows, time);
+    }
+    return end;
+  }
+
+  /** For a recursive rollup, the state supertable of its base, which may outlast the raw rows. */
+  async #baseTables(): Promise<TableMeta[]> {
+    const {
+      definition: { db, rollup },
+      host,
+    } = this.parts;
+    if (rollup?.baseUid === undefined) return [];
+    const { mnode } = host.environment;
+    const bases = (await mnode.database(db))?.rollups?.filter(({ uid }) => uid === rollup.baseUid);
+    const metas = await mnode.tables(db, bases?.map(({ table }) => table) ?? []);
+    return metas.filter((meta) => meta !== undefined);
   }
 
   /** The first window of a range that has rows in the source, or the end of the range. */
-  async firstWithRows({ from, end }: WindowRange, { signal }: TimeSlice): Promise<number> {
+  async firstWithRows({ from, end }: WindowRange, signal: AbortSignal): Promise<number> {
     if (from >= end) return from;
     const { plan, reader } = this.parts;
     const time = await firstTime(plan.selectOf(from, plan.windows.end(end)), reader, signal);
@@ -198,9 +276,10 @@ export class BoundQuery {
    * tables, and the error if a copy failed.
    */
   async copyTags(slice: TimeSlice): Promise<{ tables: number; problem: string | undefined }> {
-    const { source, plan, reader, table } = this.parts;
+    const { source, plan, reader, table, definition } = this.parts;
     let tables = 0;
     let problem: string | undefined;
+    if (definition.rollup !== undefined) return { tables, problem };
     if (plan.tags === undefined || table.childTables === undefined) return { tables, problem };
     for await (const sources of readTags(source, plan.tags, reader, slice.signal)) {
       slice.onProgress();
@@ -210,19 +289,28 @@ export class BoundQuery {
     return { tables, problem };
   }
 
-  async *#compute(piece: Piece, { signal, onProgress }: TimeSlice): AsyncGenerator<Results> {
-    const { plan, reader } = this.parts;
+  async *#compute(
+    piece: Piece,
+    { signal, onProgress }: TimeSlice,
+    coverage: Coverage,
+  ): AsyncGenerator<Results> {
+    const { definition, plan, reader, sources } = this.parts;
     const width = plan.columns.length;
     const expected = width + (plan.tags === undefined ? 0 : plan.tags.length + 1);
     const select = plan.selectOf(piece.from, piece.rowsEnd);
+    await sources?.prepare(signal);
     for await (const batch of readBatches(select, reader, signal)) {
       onProgress();
       if (batch.columns.length !== expected || (await this.#hasNewTypes()))
         throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
           detail: 'the columns of the source changed during the run',
         });
-      const partitions = partitionsOf(batch, width, piece);
-      if (partitions.length > 0) yield { batch, partitions };
+      const wholeFrom = await coverage.confirmWholeFrom(piece);
+      // A recursive rollup gets the earlier windows from the states of its base.
+      const from =
+        definition.rollup?.baseUid === undefined ? Math.max(piece.from, wholeFrom) : piece.from;
+      const named = partitionsOf(batch, width, { from, end: piece.end });
+      if (named.length > 0) yield { batch, partitions: (await sources?.byUid(named)) ?? named };
     }
   }
 

@@ -3,6 +3,7 @@
  * which follow the source's.
  */
 import { createHash } from 'node:crypto';
+import { isStateTableName, stateTableName } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
 import { convertTag, type TableAccess } from '@tdnode/taosc';
 import { fingerprint, type TaggedTable } from './result-batch.ts';
@@ -54,9 +55,11 @@ export class ResultChildTables {
     return this.#tags.size;
   }
 
-  /** `hourly_d1` for the source table `d1`, or a hash if that is too long. */
+  /** `hourly_d1` for the source table `d1`, or a hash if that is too long. A rollup passes a uid. */
   nameOf(source: string): string {
-    const name = `${this.#layout.meta.name}_${source}`;
+    const { meta } = this.#layout;
+    if (isStateTableName(meta.name)) return stateTableName(meta.uid, Number(source));
+    const name = `${meta.name}_${source}`;
     if (Buffer.byteLength(name) <= NAME_BYTES_MAX) return name;
     return `t_${createHash('sha256').update(name).digest('hex')}`;
   }

@@ -40,6 +40,14 @@ export async function resultMeta(
   });
 }
 
+/** The layout of a rollup's state supertable, which the mnode fits to the source. Its one tag is the source table's uid. */
+export function stateLayout(meta: TableMeta, plan: StreamPlan): ResultLayout {
+  const { columns: stored, tags } = meta.schema;
+  const columns = plan.columns.map(({ type }, at) => ({ name: stored[at]!.name, type }));
+  const links = tags.map((tag) => ({ source: tag, result: tag }));
+  return { meta, columns, links, tagPositions: [0], problem: undefined };
+}
+
 /**
  * Alters the result table to fit the plan and returns the layout. `known` is the previous layout's
  * links. Throws 512 if a result has no column that holds its type.

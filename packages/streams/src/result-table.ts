@@ -3,7 +3,13 @@
  * table. Rows are keyed by their window, so writes are idempotent.
  */
 import { TaosError, updateOf, type Batch } from '@tdnode/common';
-import type { RowSet, TableMeta } from '@tdnode/contracts';
+import {
+  Level,
+  type RowSet,
+  type RowWrite,
+  type TableMeta,
+  type TimeRange,
+} from '@tdnode/contracts';
 import { isPermanent, pickRows, type DataService } from '@tdnode/taosc';
 import {
   nullsIn,
@@ -44,8 +50,15 @@ interface StoredRow {
   readonly isBlank: boolean;
 }
 
-/** Stored results by window and table. */
-export type StoredRows = Map<string, StoredRow>;
+/** The stored results of some windows that have not been compared with new ones yet. */
+export interface StoredRows {
+  /** By child table ('' if there are none) and window. No inner map is empty. */
+  readonly tables: Map<string, Map<number, StoredRow>>;
+  /** Whether the source lacks rows that the result for this source table and window may include. */
+  isIncomplete: (source: string, window: number) => boolean;
+  /** The windows whose results stay for that reason, although the source gives others. */
+  readonly skipped: Set<number>;
+}
 
 /**
  * Reads and writes the results of a continuous query. An error that concerns one source table is
@@ -86,22 +99,40 @@ export class ResultTable {
     const tables = [{ name: meta.name, rows: empty.length, tags: [] }];
     const nulls = { db: meta.db, columns: columns.slice(0, 1), tables, batch: timeBatch(empty) };
     const targets = await this.#targetsOf(results?.partitions ?? [], failures);
-    await this.#store(results?.batch, targets, failures, empty.length === 0 ? [] : [nulls]);
+    await this.#store(results?.batch, targets, failures, {
+      nulls: empty.length === 0 ? [] : [nulls],
+    });
     return failures;
   }
 
   /** The stored rows of these windows. */
   async read(range: WindowRange, signal: AbortSignal): Promise<StoredRows> {
     const { meta, columns } = this.layout;
-    const stored: StoredRows = new Map();
+    const tables: StoredRows['tables'] = new Map();
     for await (const batch of readGenerated(rowsBetween(meta, columns, range), this.#host, signal))
-      for (const { name, rows } of partitionsOf(batch, columns.length, range))
+      for (const { name, rows } of partitionsOf(batch, columns.length, range)) {
+        const windows = tables.get(name) ?? new Map<number, StoredRow>();
+        tables.set(name, windows);
         for (const row of rows)
-          stored.set(keyOf(windowOf(batch, row), name), {
+          windows.set(windowOf(batch, row), {
             fingerprint: rowFingerprint(batch, columns.length, row),
-            isBlank: nullsIn(batch, columns.length, row) === columns.length - 1,
+            isBlank: this.#isBlank(batch, row),
           });
-    return stored;
+      }
+    return { tables, isIncomplete: () => true, skipped: new Set() };
+  }
+
+  /** Whether one of these windows has a result other than the NULLs of `fill`. */
+  async hasValues(range: WindowRange, signal: AbortSignal): Promise<boolean> {
+    const { meta, columns } = this.layout;
+    for await (const batch of readGenerated(rowsBetween(meta, columns, range), this.#host, signal))
+      for (let row = 0; row < batch.rows; row++) if (!this.#isBlank(batch, row)) return true;
+    return false;
+  }
+
+  #isBlank(batch: Batch, row: number): boolean {
+    const width = this.layout.columns.length;
+    return nullsIn(batch, width, row) === width - 1;
   }
 
   /** The first of these windows that has a stored row, or the end of the range. */
@@ -109,62 +140,90 @@ export class ResultTable {
     return (await firstTimeBetween(this.layout.meta, range, this.#host, signal)) ?? range.end;
   }
 
-  /**
-   * Writes the rows that differ from the stored ones, and takes their windows out of `stored`. If
-   * the database's `update` would keep some of a stored row, that is deleted first, and is missing
-   * for a moment.
-   */
+  /** Writes the rows that differ from the stored ones, and takes their windows out of `stored`. */
   async replace({ batch, partitions }: Results, stored: StoredRows): Promise<TableFailures> {
-    const { meta, columns } = this.layout;
-    const database = await this.#host.environment.mnode.database(meta.db);
-    const update = database && updateOf(database.options);
-    const blocked = new Set<number>();
+    const width = this.layout.columns.length;
+    const replacing = new Set<number>();
     const changed = partitions.flatMap((partition) => {
+      const child = this.childTables?.nameOf(partition.name) ?? '';
       const rows = partition.rows.filter((row) => {
-        const key = keyOf(windowOf(batch, row), this.childTables?.nameOf(partition.name));
-        const before = stored.get(key);
-        stored.delete(key);
-        if (before?.fingerprint === rowFingerprint(batch, columns.length, row)) return false;
-        const wouldStay = update === 0 || (update === 2 && nullsIn(batch, columns.length, row) > 0);
-        if (before !== undefined && wouldStay) blocked.add(row);
+        const window = windowOf(batch, row);
+        const before = takeRow(stored, child, window);
+        if (before === undefined) return true;
+        if (before.fingerprint === rowFingerprint(batch, width, row)) return false;
+        if (!before.isBlank && mustStay(stored, partition.name, window)) return false;
+        replacing.add(row);
         return true;
       });
       return rows.length === 0 ? [] : [{ ...partition, rows }];
     });
     const failures: TableFailures = new Map();
     const targets = await this.#targetsOf(changed, failures);
+    const canOverwrite = this.#host.environment.featureLevel() >= Level.duplicateRules;
+    if (!canOverwrite) await this.#deleteReplaced(batch, targets, replacing);
+    await this.#store(batch, targets, failures, canOverwrite ? { rule: 'overwrite' } : {});
+    return failures;
+  }
+
+  /** During an upgrade: deletes the rows of which the database's `update` would keep a part. They are missing for a moment. */
+  async #deleteReplaced(
+    batch: Batch,
+    targets: readonly Target<Partition>[],
+    replacing: ReadonlySet<number>,
+  ): Promise<void> {
+    const { meta, columns } = this.layout;
+    const database = await this.#host.environment.mnode.database(meta.db);
+    const update = database && updateOf(database.options);
+    const wouldStay = (row: number): boolean =>
+      update === 0 || (update === 2 && nullsIn(batch, columns.length, row) > 0);
     for (const { meta: table, source } of targets) {
-      const rows = source.rows.filter((row) => blocked.has(row));
+      const rows = source.rows.filter((row) => replacing.has(row) && wouldStay(row));
       await this.#delete(
         table,
         rows.map((row) => windowOf(batch, row)),
       );
     }
-    await this.#store(batch, targets, failures, []);
-    return failures;
   }
 
   /**
-   * Retracts a source table's results for those of `windows` that are in `stored`, and takes them
-   * out of it. With `leavesNulls`, a row of NULLs takes the place of each.
+   * Retracts a source table's results in `stored` for the windows that pass `isEmptied`, and takes
+   * them out of it. With `leavesNulls`, a row of NULLs takes the place of each.
    */
   async clear(
     source: string,
-    windows: readonly number[],
+    isEmptied: (window: number) => boolean,
     stored: StoredRows,
     leavesNulls: boolean,
   ): Promise<void> {
-    const { meta } = this.layout;
-    const { mnode } = this.#host.environment;
-    const child = this.childTables?.nameOf(source);
-    const stale = windows.filter((window) => {
-      const key = keyOf(window, child);
-      return !(leavesNulls && stored.get(key)?.isBlank === true) && stored.delete(key);
-    });
+    const child = this.childTables?.nameOf(source) ?? '';
+    const stale: number[] = [];
+    for (const [window, { isBlank }] of stored.tables.get(child) ?? []) {
+      if (!isEmptied(window)) continue;
+      takeRow(stored, child, window);
+      if (!(leavesNulls && isBlank) && !mustStay(stored, source, window)) stale.push(window);
+    }
     if (stale.length === 0) return;
-    const [table] = await mnode.tables(meta.db, [child ?? meta.name]);
-    await this.#delete(table, stale, { isRetraction: true });
+    await this.#delete(await this.#tableOf(source), stale, { isRetraction: true });
     if (leavesNulls) await this.write(undefined, stale);
+  }
+
+  /** Deletes the results of one source table for the windows that start in a range. */
+  async removeOf(source: string, starts: TimeRange): Promise<void> {
+    const table = await this.#tableOf(source);
+    if (table !== undefined) await this.#host.tables.deleteRanges([{ table, ranges: [starts] }]);
+  }
+
+  /** Like `removeOf`, for all child tables. */
+  removeAll(starts: TimeRange): Promise<void> {
+    return this.#host.tables.deleteFromSupertable(this.layout.meta, starts);
+  }
+
+  async #tableOf(source: string): Promise<TableMeta | undefined> {
+    const { db, name } = this.layout.meta;
+    const [table] = await this.#host.environment.mnode.tables(db, [
+      this.childTables?.nameOf(source) ?? name,
+    ]);
+    return table;
   }
 
   async #delete(
@@ -194,15 +253,15 @@ export class ResultTable {
     batch: Batch | undefined,
     targets: readonly Target<Partition>[],
     failures: TableFailures,
-    nulls: readonly RowSet[],
+    { nulls = [], ...rule }: Pick<RowWrite, 'rule'> & { readonly nulls?: readonly RowSet[] },
   ): Promise<void> {
     const setsOf = (some: readonly Target<Partition>[]): RowSet[] =>
       batch === undefined || some.length === 0 ? [] : [this.#rowSet(batch, some)];
     const existing = targets.filter(({ meta }) => meta !== undefined);
     const missing = targets.filter(({ meta }) => meta === undefined);
-    await this.#send([...setsOf(existing), ...nulls], existing, failures);
+    await this.#send({ sets: [...setsOf(existing), ...nulls], ...rule }, existing, failures);
     try {
-      await this.#send(setsOf(missing), missing, failures);
+      await this.#send({ sets: setsOf(missing) }, missing, failures);
       this.childTables?.remember(missing);
     } catch (error) {
       if (!(error instanceof TaosError) || !isPermanent(error)) throw error;
@@ -227,13 +286,13 @@ export class ResultTable {
 
   /** Windows older than the database's `keep` are left out without a failure. */
   async #send(
-    sets: readonly RowSet[],
+    write: Pick<RowWrite, 'sets' | 'rule'>,
     targets: readonly Target<Partition>[],
     failures: TableFailures,
   ): Promise<void> {
-    if (sets.length === 0) return;
+    if (write.sets.length === 0) return;
     const { writer, session } = this.#host;
-    const { refused, refusals } = await writer.writeRows({ sets, isPartial: true }, session);
+    const { refused, refusals } = await writer.writeRows({ ...write, isPartial: true }, session);
     // The list of refusals is limited. If it is incomplete, any table may be affected.
     const unlisted = refused > refusals.length ? refusals[0] : undefined;
     for (const { name, source } of refused === 0 ? [] : targets) {
@@ -244,6 +303,17 @@ export class ResultTable {
   }
 }
 
-function keyOf(window: number, childTable = ''): string {
-  return `${window} ${childTable}`;
+function takeRow({ tables }: StoredRows, child: string, window: number): StoredRow | undefined {
+  const windows = tables.get(child);
+  const row = windows?.get(window);
+  windows?.delete(window);
+  if (windows?.size === 0) tables.delete(child);
+  return row;
+}
+
+/** Whether a result must not be changed. If so, its window is noted as skipped. */
+function mustStay(stored: StoredRows, source: string, window: number): boolean {
+  const isIncomplete = stored.isIncomplete(source, window);
+  if (isIncomplete) stored.skipped.add(window);
+  return isIncomplete;
 }

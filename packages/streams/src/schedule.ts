@@ -6,6 +6,7 @@
  * run, no run includes an open window, and a failed run leaves `next` unchanged.
  */
 import { ticksPerSecond, timeArithmetic, type Precision } from '@tdnode/common';
+import type { TimeSpan } from '@tdnode/contracts';
 import type { WindowCutter } from '@tdnode/query';
 import type { WindowRange } from './result-batch.ts';
 
@@ -117,4 +118,27 @@ export function windowAt(windows: WindowCutter, ts: number): number {
 /** Returns the start of the first window that begins after `ts`. */
 export function windowAfter(windows: WindowCutter, ts: number): number {
   return windows.next(windowAt(windows, ts));
+}
+
+/** Returns the start of the first window that begins at or after `ts`. */
+export function windowFrom(windows: WindowCutter, ts: number): number {
+  const start = windowAt(windows, ts);
+  return start === ts ? start : windows.next(start);
+}
+
+/** Returns those windows of `within` that overlap one of the spans. Spans may be unbounded. */
+export function windowsOver(
+  windows: WindowCutter,
+  spans: readonly TimeSpan[],
+  within: WindowRange,
+): WindowRange[] {
+  if (within.from >= within.end) return [];
+  const rowsEnd = windows.end(within.end);
+  const ranges = spans
+    .filter(({ from, to }) => from <= to && to >= within.from && from < rowsEnd)
+    .map(({ from, to }) => ({
+      from: from <= within.from ? within.from : Math.max(within.from, windows.first(from)),
+      end: to >= within.end ? within.end : windowAfter(windows, to),
+    }));
+  return mergeRanges(ranges);
 }

@@ -1,14 +1,18 @@
 /** A continuous query as a reader of the change feed: the times of the rows that its source has received, and its durable progress. */
+import type { Precision } from '@tdnode/common';
 import {
   OLDEST_OFFSET,
   offsetsOf,
   positionsOf,
+  type FeedEvent,
+  type FeedHead,
   type FeedOffsets,
   type FeedPosition,
   type FeedVgroup,
   type TableMeta,
   type TimeSpan,
 } from '@tdnode/contracts';
+import { MIN_TIME } from '@tdnode/query';
 import {
   NOT_READ,
   boundsOf,
@@ -30,20 +34,55 @@ const RECOVERIES_MAX = 64;
  */
 export type Gap = 'removed' | 'abandoned';
 
-/** A row of the source that was itself a result, and that its continuous query has taken back. */
-export interface Retraction {
+/**
+ * Encloses rows of a source table that were deleted by value, or that were themselves results and
+ * were taken back. A window that this leaves without rows loses its result.
+ */
+export interface Retraction extends TimeSpan {
   readonly table: string;
-  readonly time: number;
 }
 
-/** The rows that were written, undropped or restored since the last accepted offsets. Times are as stored. */
+/** A deleted time range of the table or supertable `uid`. */
+export interface DeletedRows extends TimeSpan {
+  readonly uid: number;
+}
+
+/** How far the source has expired, in the vgroup where it has most. */
+export interface Expiry {
+  /** Older rows are hidden from clients. */
+  readonly cutoff: number;
+  /** Older rows may have been removed. */
+  readonly removedBefore: number;
+}
+
+/** The changes to the source's rows since the last accepted offsets. Times are as stored. */
 export interface WrittenRows {
+  /** Written, erased, undropped and restored rows. */
   readonly spans: readonly TimeSpan[];
   readonly retractions: readonly Retraction[];
+  /** Only for a rollup. */
+  readonly deletes: readonly DeletedRows[];
+  /** Only for a rollup: a table is back, whose states may have missed any delete. */
+  readonly hasUndrop: boolean;
   /** If set, rows with any timestamp may have been written. */
   readonly gap: Gap | undefined;
-  /** Older rows may have been removed by `keep`. */
-  readonly keptFrom: number;
+  readonly expiry: Expiry;
+  readonly offsets: FeedOffsets;
+}
+
+/** The continuous query that reads the feed. */
+export interface FeedReader {
+  /** That of its result table. */
+  readonly uid: number;
+  readonly source: TableMeta;
+  readonly precision: Precision;
+  readonly isRollup: boolean;
+}
+
+/** The responses of one vgroup, and the position after them. */
+interface VgroupRead {
+  readonly heads: readonly FeedHead[];
+  readonly gap: Gap | undefined;
   readonly offsets: FeedOffsets;
 }
 
@@ -53,15 +92,16 @@ type Environment = Pick<SelectEnvironment, 'mnode' | 'vnodes'>;
 export class StreamFeed {
   /** The stored end of the complete windows when the feed was opened; undefined if unknown. */
   readonly completeBefore: number | undefined;
-  readonly #uid: number;
+  readonly #reader: FeedReader;
   readonly #source: TableMeta;
   readonly #environment: Environment;
   readonly #positions: Map<number, FeedPosition>;
   #saved = '';
 
-  /** A query without stored progress begins at the end of the feed. `uid` is that of its result table. */
-  static async open(uid: number, source: TableMeta, environment: Environment): Promise<StreamFeed> {
+  /** A query without stored progress begins at the end of the feed. */
+  static async open(reader: FeedReader, environment: Environment): Promise<StreamFeed> {
     const { mnode } = environment;
+    const { uid, source } = reader;
     const { db } = source;
     let progress = await mnode.feed.streamProgress({ db, uid });
     if (progress === undefined) {
@@ -69,17 +109,16 @@ export class StreamFeed {
       await mnode.feed.saveStream({ db, uid, isFirst: true, ...progress });
       progress = (await mnode.feed.streamProgress({ db, uid })) ?? progress;
     }
-    return new StreamFeed(uid, source, environment, progress);
+    return new StreamFeed(reader, environment, progress);
   }
 
   private constructor(
-    uid: number,
-    source: TableMeta,
+    reader: FeedReader,
     environment: Environment,
     { offsets, completeBefore }: { readonly offsets: FeedOffsets; readonly completeBefore: number },
   ) {
-    this.#uid = uid;
-    this.#source = source;
+    this.#reader = reader;
+    this.#source = reader.source;
     this.#environment = environment;
     this.#positions = positionsOf(offsets);
     this.completeBefore = Number.isNaN(completeBefore) ? undefined : completeBefore;
@@ -94,31 +133,48 @@ export class StreamFeed {
   async read(onProgress: () => void): Promise<WrittenRows> {
     const { layout, wanted } = await vgroupsOf(this.#source, this.#environment);
     const parts = await Promise.all(
-      layout.vgroups.map(async (vgroup): Promise<WrittenRows> => {
+      layout.vgroups.map(async (vgroup): Promise<VgroupRead> => {
         const { vgId, origin } = vgroup;
         const position = this.#positions.get(vgId) ?? { offset: origin };
-        if (!wanted.has(vgId))
-          return {
-            spans: [],
-            retractions: [],
-            gap: undefined,
-            keptFrom: 0,
-            offsets: [[vgId, NOT_READ]],
-          };
+        if (!wanted.has(vgId)) return { heads: [], gap: undefined, offsets: [[vgId, NOT_READ]] };
         const start = position.offset === NOT_READ ? { offset: OLDEST_OFFSET } : position;
         return this.#readVgroup(vgroup, start, onProgress);
       }),
     );
+    const heads = parts.flatMap((part) => part.heads);
+    const events = heads
+      .flatMap((head) => head.events ?? [])
+      .filter((event) => this.#concerns(event));
+    const deleted = events.filter((event) => event.kind === 'deleted');
     return {
-      spans: parts.flatMap(({ spans }) => spans),
-      retractions: parts.flatMap(({ retractions }) => retractions),
+      spans: heads.flatMap(({ spans }) => spans!),
+      retractions: deleted
+        .filter(({ isRetraction }) => isRetraction)
+        .map(({ name, from, to }) => ({ table: name, from, to })),
+      deletes: deleted
+        .filter(({ isRetraction }) => !isRetraction)
+        .map((event) => this.#inTicks(event)),
+      hasUndrop: events.some(({ kind }) => kind === 'undropped'),
       gap: parts.find(({ gap }) => gap !== undefined)?.gap,
-      keptFrom: Math.max(0, ...parts.map(({ keptFrom }) => keptFrom)),
+      expiry: expiryOf(heads),
       offsets: parts.flatMap(({ offsets }) => offsets),
     };
   }
 
-  /** Advances the offsets past these rows, once their windows have been computed. */
+  /** Asks for the current expiry alone. */
+  async expiry(): Promise<Expiry> {
+    const { layout, wanted } = await vgroupsOf(this.#source, this.#environment);
+    const vgroups = layout.vgroups.filter(({ vgId }) => wanted.has(vgId));
+    const parts = await Promise.all(
+      vgroups.map(async (vgroup) => {
+        const { end } = await boundsOf(this.#environment.vnodes, vgroup.vgId);
+        return this.#readVgroup(vgroup, { offset: end });
+      }),
+    );
+    return expiryOf(parts.flatMap(({ heads }) => heads));
+  }
+
+  /** Advances the offsets past these rows. They may be saved once their windows have been computed. */
   accept({ offsets }: WrittenRows): void {
     for (const [vgId, position] of positionsOf(offsets)) this.#positions.set(vgId, position);
   }
@@ -136,51 +192,54 @@ export class StreamFeed {
     await Promise.all(Array.from(wanted, (vgId) => boundsOf(vnodes, vgId)));
     await mnode.feed.saveStream({
       db: this.#source.db,
-      uid: this.#uid,
+      uid: this.#reader.uid,
       isFirst: false,
       ...progress,
     });
     this.#saved = text;
   }
 
-  /** Whether the source includes this table of its schema. */
-  #reads(uid: number): boolean {
-    return this.#source.kind === 'stable' || this.#source.uid === uid;
+  /** Whether the source includes the table of this event of its schema. */
+  #concerns(event: FeedEvent): boolean {
+    return this.#source.kind === 'stable' || ('uid' in event && event.uid === this.#source.uid);
+  }
+
+  /** In ms and us, a bound that came from `<` or `>` lies between two ticks. */
+  #inTicks({ uid, from, to }: DeletedRows): DeletedRows {
+    if (this.#reader.precision === 'ns') return { uid, from, to };
+    return { uid, from: Math.ceil(from), to: Math.floor(to) };
   }
 
   async #readVgroup(
     { vgId, origin, parent }: FeedVgroup,
     start: FeedPosition,
-    onProgress: () => void,
-  ): Promise<WrittenRows> {
+    onProgress?: () => void,
+  ): Promise<VgroupRead> {
     const { mnode, vnodes } = this.#environment;
     const selection = { kind: 'times', schemaUid: this.#source.schemaUid } as const;
     // Only a split and a restore make a vgroup that begins with rows.
     const restore = parent === 0 && origin > 1 ? { restoredAt: origin } : {};
-    const spans: TimeSpan[] = [];
-    const retractions: Retraction[] = [];
+    const events = this.#reader.isRollup ? { withEvents: true } : {};
+    const heads: FeedHead[] = [];
     let gap: Gap | undefined;
     let [position, end, recoveries] = [start, Infinity, 0];
     for (;;) {
       const { offset: from, history } = position;
-      const request = { selection, from, splits: [], ...restore, ...(history && { history }) };
+      const request = {
+        selection,
+        from,
+        splits: [],
+        ...restore,
+        ...events,
+        ...(history && { history }),
+      };
       const head = await fetchFeedHeader(vnodes, vgId, request);
-      onProgress();
+      onProgress?.();
       end = Math.min(end, head.end);
       if (head.status === 'ok') {
-        spans.push(...head.spans!);
-        for (const event of head.events ?? [])
-          if (event.kind === 'deleted' && this.#reads(event.uid))
-            retractions.push({ table: event.name, time: event.from });
+        heads.push(head);
         position = positionIn(head);
-        if (head.next >= end)
-          return {
-            spans,
-            retractions,
-            gap,
-            keptFrom: head.keptFrom!,
-            offsets: offsetsOf([[vgId, position]]),
-          };
+        if (head.next >= end) return { heads, gap, offsets: offsetsOf([[vgId, position]]) };
         continue;
       }
       const mayRecover = from < head.begin && recoveries++ < RECOVERIES_MAX;
@@ -189,4 +248,14 @@ export class StreamFeed {
       gap = head.cause?.kind === 'abandoned' ? 'abandoned' : 'removed';
     }
   }
+}
+
+/** A dnode of an earlier release reports only the cut-off, before which it may have removed any row. */
+function expiryOf(heads: readonly FeedHead[]): Expiry {
+  let [cutoff, removedBefore] = [0, MIN_TIME];
+  for (const head of heads) {
+    cutoff = Math.max(cutoff, head.keptFrom!);
+    removedBefore = Math.max(removedBefore, head.removedBefore ?? head.keptFrom!);
+  }
+  return { cutoff, removedBefore };
 }

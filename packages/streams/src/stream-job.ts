@@ -3,26 +3,33 @@
  * Each call does a bounded piece of work, and a call that throws can be repeated.
  *
  * After a restart, or on another dnode, the query resumes after the last row of its result table. It then recomputes the windows that
- * were not known to be complete, and those of the rows in the change feed after its stored offsets.
+ * were not known to be complete, and those of the rows in the change feed after its stored offsets. A rollup resumes at its stored
+ * progress, which promises that every state before `completeBefore` reflects every record before the offsets.
  */
-import { ticksPerSecond, timeArithmetic } from '@tdnode/common';
+import { formatTimestamp, ticksOfStored, timeArithmetic } from '@tdnode/common';
 import type { StreamDefinition, TimeSpan } from '@tdnode/contracts';
-import { BoundQuery, type RewriteScope, type StreamHost, type TimeSlice } from './bound-query.ts';
+import {
+  BoundQuery,
+  type Outcome,
+  type RewriteScope,
+  type StreamHost,
+  type TimeSlice,
+} from './bound-query.ts';
 import { FailedTables } from './failed-tables.ts';
 import type { WindowRange } from './result-batch.ts';
-import type { TableFailures } from './result-child-tables.ts';
+import { removeStates } from './rollup-removals.ts';
 import {
   dueAt,
   firstPiece,
   mergeRanges,
-  windowAfter,
-  windowAt,
+  windowsOver,
   type DelayRules,
   type StreamCursor,
   type StreamStep,
 } from './schedule.ts';
-import { StreamFeed, type Gap, type WrittenRows } from './stream-feed.ts';
-import { firstTime, lastTime } from './stream-reads.ts';
+import { SourceCoverage } from './source-coverage.ts';
+import { StreamFeed, type Gap, type Retraction, type WrittenRows } from './stream-feed.ts';
+import { oldestKept, rollupStart, streamStart, type StreamStart } from './stream-start.ts';
 
 /** Maximum windows per run. With `partition by`, each has a row per table. */
 const WINDOWS_MAX = 4096;
@@ -45,7 +52,18 @@ const SAVE_MS = 10_000;
  */
 const TAG_PAUSE_FACTOR = 50;
 const TAG_PAUSE_MAX_MS = 300_000;
-const MS_PER_DAY = 86_400_000;
+/**
+ * While late rows keep arriving, a rollup waits this multiple of the time that it last spent on
+ * them, up to a limit. Queries read the raw rows of those windows meanwhile.
+ */
+const ROLLUP_PAUSE_FACTOR = 50;
+const ROLLUP_PAUSE_MAX_MS = 120_000;
+
+const GAP_CAUSES: Readonly<Record<Gap, string>> = {
+  removed: 'it fell behind the retained WAL (feedKeep, feedMaxSize)',
+  abandoned:
+    'its position is from a history that was abandoned by a repair, a takeover or a restored data folder',
+};
 
 type RunStep = Extract<StreamStep, { kind: 'run' }>;
 
@@ -53,29 +71,35 @@ type RunStep = Extract<StreamStep, { kind: 'run' }>;
 export interface JobHost extends StreamHost {
   /** The delay before a failed table is retried. */
   readonly retryMs: number;
-  /** Called when all windows must be recomputed because some of the feed was not read. */
-  readonly onGap: (gap: Gap) => void;
+  /** Tells the user of something that does not stop the query. */
+  readonly onNotice: (text: string) => void;
 }
 
-/** Windows that late rows have made stale. */
+/** Windows that are outdated, or that `recalculate` has named. */
 interface Backlog {
+  /** While it is `collecting`, polls add to it. None is made while it is `computing`. */
+  readonly state: 'collecting' | 'computing';
   readonly ranges: WindowRange[];
-  readonly written: WrittenRows;
-  /** When they were found, in epoch ms. */
+  readonly retractions: readonly Retraction[];
+  /** The ids of the recalculations that end with it. */
+  readonly recalculations: readonly number[];
+  /** When the first were found, in epoch ms. */
   readonly since: number;
+  spentMs: number;
 }
 
-interface Opened {
+interface Opened extends StreamStart {
   readonly query: BoundQuery;
   readonly feed: StreamFeed;
-  readonly cursor: StreamCursor;
-  readonly hasResults: boolean;
+  readonly coverage: SourceCoverage;
 }
 
 /** One continuous query on this dnode. */
 export class StreamJob {
   readonly #host: JobHost;
   readonly #feed: StreamFeed;
+  readonly #coverage: SourceCoverage;
+  readonly #isRollup: boolean;
   readonly #failed = new FailedTables();
   #query: BoundQuery;
   #cursor: StreamCursor;
@@ -86,6 +110,7 @@ export class StreamJob {
   #lateAt = -Infinity;
   #tagsAt = -Infinity;
   #saveAt = -Infinity;
+  #collectsUntil = -Infinity;
   /** Windows that an earlier run may have left incomplete; undefined once they are in a backlog. */
   #unsure: TimeSpan | undefined;
 
@@ -96,24 +121,55 @@ export class StreamJob {
     signal: AbortSignal,
   ): Promise<StreamJob> {
     const query = await BoundQuery.open(definition, host, signal);
-    const feed = await StreamFeed.open(definition.uid, query.parts.source, host.environment);
-    return new StreamJob({ query, feed, ...(await cursorOf(query, signal)) }, host);
+    const { uid, rollup } = definition;
+    const {
+      source,
+      planEnvironment: { precision },
+    } = query.parts;
+    const isRollup = rollup !== undefined;
+    const feed = await StreamFeed.open({ uid, source, precision, isRollup }, host.environment);
+    const coverage = await SourceCoverage.open(query.parts, feed);
+    const start = isRollup
+      ? await rollupStart(query, feed.completeBefore, coverage.wholeFrom, signal)
+      : await streamStart(query, signal);
+    const job = new StreamJob({ query, feed, coverage, ...start }, host);
+    // The base of a recursive rollup still has the windows whose rows are gone.
+    if (rollup?.baseUid === undefined) await job.#skipRemoved(signal);
+    return job;
   }
 
-  private constructor({ query, feed, cursor, hasResults }: Opened, host: JobHost) {
+  private constructor({ query, feed, coverage, next, hasResults }: Opened, host: JobHost) {
+    const {
+      definition,
+      plan,
+      planEnvironment: { precision },
+    } = query.parts;
+    const { windows, to, tags, looksAround } = plan;
     this.#host = host;
     this.#feed = feed;
+    this.#coverage = coverage;
+    this.#isRollup = definition.rollup !== undefined;
     this.#query = query;
-    this.#cursor = cursor;
-    const { windows, next, precision } = cursor;
+    const most = tags === undefined ? WINDOWS_MAX : PARTITIONED_WINDOWS_MAX;
+    this.#cursor = { windows, next, to, precision, windowsMax: looksAround ? 1 : most };
     const times = timeArithmetic(precision);
-    const count = query.parts.plan.tags === undefined ? UNSURE_WINDOWS : UNSURE_PARTITIONED_WINDOWS;
-    const from =
-      feed.completeBefore ?? times.add(next, -count * times.between(next, windows.next(next)));
-    this.#unsure =
-      (hasResults || feed.completeBefore !== undefined) && from < next
-        ? { from, to: next }
-        : undefined;
+    const count = tags === undefined ? UNSURE_WINDOWS : UNSURE_PARTITIONED_WINDOWS;
+    const guessed = hasResults
+      ? times.add(next, -count * times.between(next, windows.next(next)))
+      : next;
+    // A restored rollup may have outdated states that its `keep` hides.
+    const from = feed.completeBefore ?? (this.#isRollup ? -Infinity : guessed);
+    this.#unsure = from < next ? { from, to: next } : undefined;
+  }
+
+  /** Moves the cursor past the windows that have lost rows to expiry. */
+  async #skipRemoved(signal: AbortSignal): Promise<void> {
+    const end = this.#coverage.wholeFrom;
+    const { next } = this.#cursor;
+    if (next >= end) return;
+    const from = await this.#query.firstWithRows({ from: next, end }, signal);
+    if (from < end) this.#noteExpired(from);
+    this.#cursor = { ...this.#cursor, next: end };
   }
 
   get cursor(): StreamCursor {
@@ -150,14 +206,25 @@ export class StreamJob {
 
   /** Computes and writes the windows of a step. If they are empty, it skips the empty ones that follow. */
   async run(step: RunStep, slice: TimeSlice): Promise<void> {
-    const { isEmpty, failures } = await this.#query.write(step, slice);
-    this.#noteFailures(failures, step);
-    const rest = { from: step.end, end: step.openFrom };
-    const next = isEmpty ? await this.#query.firstWithRows(rest, slice) : step.end;
+    const next = await (this.#isRollup ? this.#writeStates(step, slice) : this.#write(step, slice));
     this.#cursor = { ...this.#cursor, next };
   }
 
-  /** Checks for changed tag values and late rows, if that is due. */
+  async #write(step: RunStep, slice: TimeSlice): Promise<number> {
+    const outcome = await this.#query.write(step, slice, this.#coverage);
+    this.#noteOutcome(outcome, step);
+    const rest = { from: step.end, end: step.openFrom };
+    return outcome.isEmpty ? this.#query.firstWithRows(rest, slice.signal) : step.end;
+  }
+
+  /** An interrupted run or a restore may have left states after the stored progress, so these are compared too. */
+  async #writeStates({ from, openFrom }: RunStep, slice: TimeSlice): Promise<number> {
+    const outcome = await this.#rewrite({ from, end: openFrom }, slice, {});
+    this.#noteOutcome({ ...outcome, skipped: [] }, { from, end: outcome.next });
+    return outcome.next;
+  }
+
+  /** Checks for changed tag values, late rows and recalculations, if that is due. */
   async poll(slice: TimeSlice): Promise<void> {
     const { clock } = this.#host.environment;
     const began = clock.monotonic();
@@ -166,49 +233,122 @@ export class StreamJob {
       const pause = Math.min(TAG_PAUSE_FACTOR * (clock.monotonic() - began), TAG_PAUSE_MAX_MS);
       this.#tagsAt = began + Math.max(POLL_MS, pause);
     }
-    if (began < this.#lateAt || this.#backlog !== undefined) return;
+    if (began < this.#lateAt || this.#backlog?.state === 'computing') return;
     const written = await this.#feed.read(slice.onProgress);
-    const ranges = this.#outdatedBy(written, await oldestKept(this.#query));
-    if (written.gap !== undefined) this.#host.onGap(written.gap);
+    await this.#coverage.refresh(written.expiry);
+    if (this.#coverage.isNew)
+      await this.#coverage.adoptResults(await this.#computed(), slice.signal);
+    await this.#collect(written, slice.signal);
+    this.#feed.accept(written);
+    if (written.gap !== undefined)
+      this.#host.onNotice(`${GAP_CAUSES[written.gap]}, so all its windows are computed again`);
     this.#unsure = undefined;
     this.#lateAt = began + POLL_MS;
-    if (ranges.length === 0) await this.#accept(written);
-    else this.#backlog = { ranges, written, since: clock.now() };
+    await this.#save({ isUrgent: false });
   }
 
-  /**
-   * Called once all windows that these rows made stale have been recomputed or recorded as failed.
-   */
-  async #accept(written: WrittenRows): Promise<void> {
+  /** Adds the windows of these changes and of pending recalculations to the backlog. */
+  async #collect(written: WrittenRows, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#host.environment;
+    const { windows } = this.#cursor;
+    const { recalculations, recomputableFrom, wholeFrom } = this.#coverage;
+    const { from: oldest, end } = await this.#computed();
+    const spans = [...this.#outdatedBy(written), ...recalculations];
+    const ranges = windowsOver(windows, spans, { from: Math.max(oldest, recomputableFrom), end });
+    const removed = { from: oldest, end: Math.min(recomputableFrom, end) };
+    const [expired] = windowsOver(windows, [...written.spans, ...recalculations], removed);
+    if (expired !== undefined) this.#noteExpired(expired.from);
+    if (this.#isRollup) {
+      const hidden = windowsOver(windows, spans, { from: Math.max(0, wholeFrom), end: oldest });
+      await removeStates(
+        this.#query.parts,
+        { deletes: written.deletes, wholeFrom, hidden },
+        signal,
+      );
+    }
+    const earlier = this.#backlog;
+    if (earlier === undefined && ranges.length + recalculations.length === 0) return;
+    const waits =
+      this.#isRollup &&
+      ranges.length > 0 &&
+      recalculations.length === 0 &&
+      clock.monotonic() < this.#collectsUntil;
+    // Only a rollup has an earlier backlog, and it needs no retractions.
+    const recalculated = await this.#coverage.retractionsOf(recalculations, signal);
+    this.#backlog = {
+      state: waits ? 'collecting' : 'computing',
+      ranges: mergeRanges([...(earlier?.ranges ?? []), ...ranges]),
+      retractions: [...written.retractions, ...recalculated],
+      recalculations: recalculations.map(({ id }) => id),
+      since: earlier?.since ?? clock.now(),
+      spentMs: 0,
+    };
+  }
+
+  /** The times whose windows these changes, or an earlier run, may have left outdated. */
+  #outdatedBy({ spans, retractions, deletes, hasUndrop, gap }: WrittenRows): TimeSpan[] {
+    const { definition, plan, planEnvironment } = this.#query.parts;
+    const all = [...spans, ...retractions, ...deletes];
+    if (this.#unsure !== undefined) all.push(this.#unsure);
+    const history = definition.options?.fillsHistory === false ? planEnvironment.now : -Infinity;
+    if (gap !== undefined || hasUndrop) all.push({ from: history, to: Infinity });
+    return plan.looksBack ? all.map(({ from }) => ({ from, to: Infinity })) : all;
+  }
+
+  /** The windows that have been computed, and whose results are kept. */
+  async #computed(): Promise<WindowRange> {
+    return { from: await oldestKept(this.#query), end: this.#cursor.next };
+  }
+
+  /** Called when nothing is due. Queries use only the stored progress of a rollup, so that is saved at once. */
+  async rest(): Promise<void> {
+    if (this.#isRollup) await this.#save({ isUrgent: true });
+  }
+
+  /** Stores the progress and the hold, if all outdated windows have been recomputed or recorded as failed. */
+  async #save({ isUrgent }: { readonly isUrgent: boolean }): Promise<void> {
     const now = this.#host.environment.clock.monotonic();
-    this.#feed.accept(written);
-    if (now < this.#saveAt) return;
+    if (this.#backlog !== undefined || (now < this.#saveAt && !isUrgent)) return;
     this.#saveAt = now + SAVE_MS;
-    const { meta } = this.#query.parts.table.layout;
-    await this.#feed.save(meta, this.#failed.oldest ?? this.#cursor.next);
+    const pending = this.#failed.oldest ?? this.#cursor.next;
+    await this.#feed.save(this.#query.parts.table.layout.meta, pending);
+    // Rows are released only after their results are durable.
+    await this.#coverage.hold(pending, await oldestKept(this.#query));
   }
 
   /** Recomputes some of the windows that are outdated or were not stored. Returns false if there was nothing to do. */
   async catchUp(slice: TimeSlice): Promise<boolean> {
     const { clock } = this.#host.environment;
     const backlog = this.#backlog;
-    if (backlog !== undefined) {
-      const { retractions } = backlog.written;
-      const { from, end } = backlog.ranges.at(-1)!;
-      const { next, failures } = await this.#rewrite({ from, end }, slice, { retractions });
-      this.#noteFailures(failures, { from, end: next });
-      backlog.ranges.splice(-1, 1, ...(next < end ? [{ from: next, end }] : []));
-      if (backlog.ranges.length === 0) {
-        this.#backlog = undefined;
-        await this.#accept(backlog.written);
-      }
-    }
+    const isComputing = backlog?.state === 'computing';
+    if (isComputing) await this.#reduce(backlog, slice);
     const retry = this.#failed.due(clock.monotonic());
     if (retry !== undefined) {
       const { next, failures } = await this.#rewrite(retry, slice, { only: retry.tables });
       this.#failed.retried(retry, next, failures, clock.monotonic() + this.#host.retryMs);
     }
-    return backlog !== undefined || retry !== undefined;
+    return isComputing || retry !== undefined;
+  }
+
+  /** Recomputes a piece of the backlog, and ends it after the last. */
+  async #reduce(backlog: Backlog, slice: TimeSlice): Promise<void> {
+    const { clock } = this.#host.environment;
+    const { ranges, retractions, recalculations } = backlog;
+    const range = ranges.at(-1);
+    if (range !== undefined) {
+      const began = clock.monotonic();
+      const { next, ...outcome } = await this.#rewrite(range, slice, { retractions });
+      this.#noteOutcome(outcome, { from: range.from, end: next });
+      ranges.pop();
+      if (next < range.end) ranges.push({ from: next, end: range.end });
+      backlog.spentMs += clock.monotonic() - began;
+    }
+    if (ranges.length > 0) return;
+    await this.#coverage.endRecalculations(recalculations, await this.#computed(), slice.signal);
+    this.#backlog = undefined;
+    const pauseMs = Math.min(ROLLUP_PAUSE_FACTOR * backlog.spentMs, ROLLUP_PAUSE_MAX_MS);
+    this.#collectsUntil = clock.monotonic() + pauseMs;
+    await this.#save({ isUrgent: this.#isRollup });
   }
 
   /**
@@ -218,74 +358,39 @@ export class StreamJob {
   async #rewrite(
     range: WindowRange,
     slice: TimeSlice,
-    scope: RewriteScope,
-  ): Promise<{ next: number; failures: TableFailures }> {
-    const { plan, table } = this.#query.parts;
-    const tables = Math.max(1, this.#tags.tables, table.childTables?.count ?? 0);
+    scope: Omit<RewriteScope, 'coverage'>,
+  ): Promise<Outcome & { readonly next: number }> {
+    const { plan, table, sources } = this.#query.parts;
+    await sources?.prepare(slice.signal);
+    const tables = Math.max(1, sources?.count ?? this.#tags.tables, table.childTables?.count ?? 0);
     const fitting = Math.min(WINDOWS_MAX, Math.ceil(COMPARED_ROWS_MAX / tables));
     const piece = firstPiece(plan.windows, range, plan.looksAround ? 1 : fitting);
-    const { isEmpty, failures } = await this.#query.rewrite(piece, slice, scope);
+    const outcome = await this.#query.rewrite(piece, slice, { ...scope, coverage: this.#coverage });
     const rest = { from: piece.end, end: range.end };
-    return { next: isEmpty ? await this.#query.firstToRewrite(rest, slice) : piece.end, failures };
+    const next = outcome.isEmpty ? await this.#query.firstToRewrite(rest, slice.signal) : piece.end;
+    return { ...outcome, next };
   }
 
-  #noteFailures(failures: TableFailures, range: WindowRange): void {
-    const { environment, retryMs } = this.#host;
+  #noteOutcome({ failures, skipped }: Outcome, range: WindowRange): void {
+    const { environment, retryMs, onNotice } = this.#host;
     this.#failed.add(failures, range, environment.clock.monotonic() + retryMs);
-  }
-
-  /** The computed windows that these rows may belong to. A window that has lost rows to `keep` stays as it is. */
-  #outdatedBy(written: WrittenRows, oldest: number): WindowRange[] {
-    const { spans, retractions, gap, keptFrom } = written;
-    const { windows, next } = this.#cursor;
-    const { definition, plan, planEnvironment } = this.#query.parts;
-    const { looksBack } = plan;
-    const all = [...spans, ...retractions.map(({ time }) => ({ from: time, to: time }))];
-    if (this.#unsure !== undefined) all.push(this.#unsure);
-    const history = definition.options?.fillsHistory === false ? planEnvironment.now : keptFrom;
-    if (gap !== undefined) all.push({ from: history, to: next });
-    const begin = Math.max(oldest, windowAfter(windows, keptFrom));
-    return mergeRanges(
-      all.map(({ from, to }) => ({
-        from: Math.max(begin, windows.first(from)),
-        end: looksBack ? next : Math.min(next, windowAfter(windows, to)),
-      })),
+    if (skipped.length === 0) return;
+    const from = this.#printTime(Math.min(...skipped));
+    const to = this.#printTime(this.#cursor.windows.end(Math.max(...skipped)));
+    onNotice(
+      `late rows and corrections from ${from} to ${to} are skipped, because the stored results may include rows that were deleted, dropped or have expired; recalculate stream computes them from the rows that are left`,
     );
   }
-}
 
-/** The start of the oldest window that the database of the results keeps. */
-async function oldestKept({ parts }: BoundQuery): Promise<number> {
-  const { definition, host, plan, planEnvironment } = parts;
-  const { mnode, clock } = host.environment;
-  const { precision } = planEnvironment;
-  const times = timeArithmetic(precision);
-  const keepDays = (await mnode.database(definition.db))?.options.keep[2] ?? 0;
-  const kept = (keepDays * MS_PER_DAY * ticksPerSecond(precision)) / 1000;
-  return windowAfter(plan.windows, times.add(times.fromMs(clock.now()), -kept));
-}
+  #noteExpired(from: number): void {
+    const to = this.#coverage.recomputableFrom;
+    this.#host.onNotice(
+      `rows from ${this.#printTime(from)} to ${this.#printTime(to)} are skipped, because other rows of their windows have expired`,
+    );
+  }
 
-/** Where the windows resume: after the last row of the result table, or at the beginning. */
-async function cursorOf(
-  query: BoundQuery,
-  signal: AbortSignal,
-): Promise<Pick<Opened, 'cursor' | 'hasResults'>> {
-  const { definition, host, select, reader, plan, planEnvironment, table } = query.parts;
-  const { windows, from, to, looksAround, tags } = plan;
-  const { precision } = planEnvironment;
-  const now = timeArithmetic(precision).fromMs(host.environment.clock.now());
-  const fillsHistory = definition.options?.fillsHistory ?? true;
-  const since = fillsHistory
-    ? (from ?? planEnvironment.now)
-    : Math.max(from ?? -Infinity, planEnvironment.now);
-  const created = windowAt(windows, since);
-  const first =
-    from === undefined && fillsHistory ? await firstTime(select, reader, signal) : undefined;
-  const begin = first === undefined ? created : Math.min(created, windows.first(first));
-  const last = await lastTime(table.layout.meta, now, reader, signal);
-  const resumed = last === undefined ? -Infinity : windowAfter(windows, last);
-  const next = Math.max(begin, await oldestKept(query), resumed);
-  const most = tags === undefined ? WINDOWS_MAX : PARTITIONED_WINDOWS_MAX;
-  const cursor = { windows, next, to, precision, windowsMax: looksAround ? 1 : most };
-  return { cursor, hasResults: last !== undefined };
+  #printTime(time: number): string {
+    const { zone } = this.#query.parts.reader.session;
+    return `'${formatTimestamp(ticksOfStored(time), this.#cursor.precision, zone)}'`;
+  }
 }

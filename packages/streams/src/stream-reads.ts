@@ -9,12 +9,27 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import type { Session, TableMeta } from '@tdnode/contracts';
-import { parseStatement, printName, printTableName, type SelectStatement } from '@tdnode/sql';
-import { executeSelect, scalarSelect, readScalarTime, type SelectEnvironment } from '@tdnode/taosc';
+import {
+  parseStatement,
+  printName,
+  printTableName,
+  type Expression,
+  type SelectStatement,
+} from '@tdnode/sql';
+import {
+  executeSelect,
+  scalarSelect,
+  readScalarTime,
+  storedTime,
+  type SelectEnvironment,
+} from '@tdnode/taosc';
 import { tableAt, type TaggedTable, type WindowRange } from './result-batch.ts';
 
 /** The dialect of the statements that are generated for a continuous query, whatever its own is. */
 export const GENERATED_DIALECT: SqlDialect = 2;
+
+const NO_SPAN = { start: 0, end: 0 } as const;
+const TBNAME: Expression = { kind: 'column', table: undefined, name: 'tbname', ...NO_SPAN };
 
 /** The session and cluster that a query reads with. */
 export interface Reader {
@@ -56,14 +71,51 @@ export function readGenerated(
 
 /** The time of the first row that the select of a continuous query reads. Its condition is the user's, and so is the dialect. */
 export function firstTime(
-  { branches: [branch] }: SelectStatement,
+  select: SelectStatement,
   reader: Reader,
   signal: AbortSignal,
 ): Promise<number | undefined> {
+  return readScalarTime(readBatches(firstTimeSelect(select), reader, signal));
+}
+
+/** Like `firstTime`, for each child table of a supertable, or `only` one. Any other source has the name ''. */
+export async function firstTimesByTable(
+  select: SelectStatement,
+  { kind, only }: { readonly kind: TableMeta['kind']; readonly only?: string },
+  reader: Reader,
+  signal: AbortSignal,
+): Promise<Map<string, number>> {
+  if (kind !== 'stable' || only !== undefined) {
+    const time = await readScalarTime(readBatches(firstTimeSelect(select, only), reader, signal));
+    return new Map(time === undefined ? [] : [[only ?? '', time]]);
+  }
+  const first = firstTimeSelect(select);
+  const branch = first.branches[0]!;
+  const items = [
+    ...branch.items,
+    { expression: TBNAME, alias: undefined, text: 'tbname', ...NO_SPAN },
+  ];
+  const each = { ...first, branches: [{ ...branch, items, partitionBy: [TBNAME] }] };
+  const times = new Map<string, number>();
+  for await (const batch of readBatches(each, reader, signal))
+    for (let row = 0; row < batch.rows; row++) {
+      const time = storedTime(batch.columns[0]!, row);
+      if (time !== undefined) times.set(tableAt(batch, 1, row).name, time);
+    }
+  return times;
+}
+
+function firstTimeSelect({ branches: [branch] }: SelectStatement, only?: string): SelectStatement {
   const [source] = branch?.from ?? [];
   assert(branch !== undefined && source?.kind === 'table', 'a continuous query reads one table');
-  const select = scalarSelect({ name: 'first', column: '_c0' }, source, branch.where, branch);
-  return readScalarTime(readBatches(select, reader, signal));
+  let { where } = branch;
+  if (only !== undefined) {
+    const name: Expression = { kind: 'string', value: only, isValue: true, ...NO_SPAN };
+    const left: Expression = { kind: 'binary', op: '=', left: TBNAME, right: name, ...NO_SPAN };
+    where =
+      where === undefined ? left : { kind: 'binary', op: 'and', left, right: where, ...NO_SPAN };
+  }
+  return scalarSelect({ name: 'first', column: '_c0' }, source, where, branch);
 }
 
 /** The time of a table's last row up to `now`. Later rows are not results. */

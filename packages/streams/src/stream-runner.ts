@@ -17,7 +17,6 @@ import {
 import { StatementQuarantine, type SelectEnvironment } from '@tdnode/taosc';
 import type { ResultWriter } from './result-table.ts';
 import { planStreamStep, type DelayRules } from './schedule.ts';
-import type { Gap } from './stream-feed.ts';
 import { StreamJob } from './stream-job.ts';
 
 /**
@@ -189,12 +188,12 @@ export class StreamRunner {
     await this.idle();
   }
 
-  /** Adds newly assigned queries, cancels those that are gone, and restarts those with a new owner. */
+  /** Adds newly assigned queries, cancels those that are gone, and restarts those that have changed. */
   #reconcile(definitions: readonly StreamDefinition[]): void {
     const { clock, delays, progress } = this.#options;
-    const owners = new Map(definitions.map(({ uid, user }) => [uid, user]));
+    const assigned = new Map(definitions.map((definition) => [definition.uid, definition]));
     for (const [uid, entry] of this.#entries) {
-      if (owners.get(uid) === entry.definition.user) continue;
+      if (isUnchanged(entry.definition, assigned.get(uid))) continue;
       if (entry.run !== undefined)
         this.#cancel(entry.run, new Error('it no longer runs on this dnode'));
       this.#entries.delete(uid);
@@ -248,7 +247,7 @@ export class StreamRunner {
       environment,
       writer,
       retryMs: delays.retryMs,
-      onGap: (gap: Gap) => this.#reportGap(entry, gap),
+      onNotice: (text: string) => this.#reportNotice(entry, text),
     };
     const job = await (entry.job?.refreshed(signal) ?? StreamJob.open(definition, host, signal));
     entry.job = job;
@@ -267,8 +266,10 @@ export class StreamRunner {
         this.#report(entry, { ranAt: now, elapsedUs, cycles: entry.progress.cycles + 1 });
       }
       await job.poll(slice);
-      if (!(await job.catchUp(slice)) && step.kind !== 'run')
+      if (!(await job.catchUp(slice)) && step.kind !== 'run') {
+        await job.rest();
         return Math.min(step.kind === 'wait' ? step.untilMs - clock.now() : Infinity, WAIT_MAX_MS);
+      }
       if (clock.monotonic() >= endAt) break;
     }
     return 0;
@@ -285,15 +286,11 @@ export class StreamRunner {
     if (lagMs !== entry.progress.lagMs) this.#report(entry, { lagMs });
   }
 
-  /** Shows the gap as the last error, although the query continues. */
-  #reportGap(entry: Entry, gap: Gap): void {
+  /** Shows a notice as the last error, although the query continues. A repeated one is logged once. */
+  #reportNotice(entry: Entry, error: string): void {
     const { id, db, table } = entry.definition;
-    const cause =
-      gap === 'removed'
-        ? 'it fell behind the retained WAL (feedKeep, feedMaxSize)'
-        : 'its position is from a history that was abandoned by a repair, a takeover or a restored data folder';
-    const error = `${cause}, so all its windows are computed again`;
-    this.#options.logger.warn('QRY', `stream ${id} into ${db}.${table}: ${error}`);
+    if (error !== entry.progress.error)
+      this.#options.logger.warn('QRY', `stream ${id} into ${db}.${table}: ${error}`);
     this.#report(entry, { error, errorAt: this.#options.clock.now() });
   }
 
@@ -316,6 +313,12 @@ export class StreamRunner {
       logger.warn('QRY', `${stream} failed and is retried every ${retryMs} ms: ${reason}`);
     this.#report(entry, { isFailing: true, error, errorAt: clock.now() });
   }
+}
+
+/** A query can get a new owner, and a rollup a new `keep` or new names. */
+function isUnchanged(before: StreamDefinition, now: StreamDefinition | undefined): boolean {
+  if (before.user !== now?.user || before.rollup?.keepDays !== now.rollup?.keepDays) return false;
+  return before.db === now.db && before.table === now.table && before.sql === now.sql;
 }
 
 /** A watermark replaces the delays of taos.cfg. */

@@ -44,7 +44,7 @@ test.each([1, 2, 3, 4, 5, 6])(
     const random = seededRandom(seed);
     const below = (n: number): number => Math.floor(random.next() * n);
     const clock = new ManualClock();
-    const opened = await openServer(clock, `update ${seed % 3}`);
+    const opened = await (seed > 3 ? openServer : openCurrentServer)(clock, `update ${seed % 3}`);
     let { server } = opened;
     await server.writeLines('p,host=a v=1,s="x"');
     const calls = 'sum(v) as v, last(s) as s';

@@ -2,7 +2,7 @@
 import { seededRandom } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { openServer } from '../test/stream-server.ts';
+import { openCurrentServer, openServer } from '../test/stream-server.ts';
 
 const WINDOW_MS = 1000;
 
@@ -30,7 +30,7 @@ test.each([2, 3].flatMap((dialect) => [1, 2].map((seed) => ({ dialect, seed })))
     const random = seededRandom(seed);
     const below = (n: number): number => Math.floor(random.next() * n);
     const clock = new ManualClock();
-    const { server } = await openServer(clock);
+    const { server } = await (seed === 1 ? openServer : openCurrentServer)(clock);
     await server.sql(`alter user root dialect ${dialect}`);
     await server.sql('create table total as select increase(v) as used from m interval(1s)');
     await server.sql(

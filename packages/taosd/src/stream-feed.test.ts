@@ -21,7 +21,10 @@ test.each([1, 2, 3, 4, 5, 6])(
   async (seed) => {
     const random = seededRandom(seed);
     const clock = new ManualClock();
-    let { server, fs } = await openServer(clock, `update ${seed % 2}`);
+    let { server, fs } = await (seed > 3 ? openServer : openCurrentServer)(
+      clock,
+      `update ${seed % 2}`,
+    );
     const begin = clock.now();
     await server.sql(
       'create table r as select count(*) as n from m partition by tbname interval(1s)',
@@ -119,7 +122,7 @@ test('a watermark is how long a window waits, and drop stream leaves the table',
   expect(await again.sql('select n from r')).toEqual([]);
   await settle(again);
   expect(await again.sql('select n from r')).toEqual([[1]]);
-  expect((await again.sql('show cluster streams'))[0]!.slice(8)).toEqual([
+  expect((await again.sql('show cluster streams'))[0]!.slice(8, 10)).toEqual([
     's',
     'fill_history 0 watermark 60000a',
   ]);

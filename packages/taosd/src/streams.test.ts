@@ -5,7 +5,7 @@
 import { seededRandom, type Random } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { Server, openServer } from '../test/stream-server.ts';
+import { Server, openCurrentServer, openServer } from '../test/stream-server.ts';
 
 const below = (random: Random, n: number): number => Math.floor(random.next() * n);
 
@@ -25,7 +25,7 @@ test.each(Array.from({ length: 12 }, (_, seed) => seed + 1))(
   async (seed) => {
     const random = seededRandom(seed);
     const clock = new ManualClock();
-    const opened = await openServer(clock);
+    const opened = await (seed % 3 === 0 ? openServer : openCurrentServer)(clock);
     const { fs } = opened;
     let { server } = opened;
     const shape = SHAPES[seed % SHAPES.length]!;

@@ -91,7 +91,7 @@ export class Server {
       clock,
     };
     this.#runner = new StreamRunner({
-      environment: this.environment,
+      environment: { ...this.environment, featureLevel: () => mnode.featureLevel },
       writer: this.coordinator,
       clock,
       logger: silentLogger,

@@ -10,6 +10,7 @@ import { dropRecords } from './drops.ts';
 import { jobRecords } from './jobs.ts';
 import { feedRecords } from './feed.ts';
 import { pipeRecords } from './pipes.ts';
+import { streamSourceRecords } from './stream-sources.ts';
 import { streamRecords } from './streams.ts';
 import { transferRecords } from './transfers.ts';
 import { userRecords } from './users.ts';
@@ -27,6 +28,7 @@ export const sdbRecord = withOwnLevel(
     ...dropRecords,
     ...jobRecords,
     ...streamRecords,
+    ...streamSourceRecords,
     ...feedRecords,
     ...pipeRecords,
     ...alertRecords,

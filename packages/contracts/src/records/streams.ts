@@ -4,6 +4,7 @@ import type { SqlDialect } from '@tdnode/common';
 import type { StreamOptions } from '../services/streams.ts';
 import { sqlDialect } from '../values.ts';
 import type { StoredRollup } from './rollups.ts';
+import type { StreamSource } from './stream-sources.ts';
 
 const NO_WATERMARK = -1;
 
@@ -34,6 +35,8 @@ const stream = struct({
   dialect: transient<SqlDialect>(),
   /** From `setStreamOptions`. */
   options: transient<StreamOptions>(),
+  /** From `setStreamSource` and `addSourceLosses`. */
+  source: transient<StreamSource>(),
 });
 export type StreamState = TypeOf<typeof stream>;
 

@@ -32,7 +32,7 @@ const selection = union({
    * offset, or the end if that is not retained.
    */
   bounds: variant(0, {}),
-  /** The times of the written, undropped and restored rows of one supertable or normal table. */
+  /** The times of the written, erased, undropped and restored rows of one supertable or normal table. */
   times: variant(1, { schemaUid: f64 }),
   /** A rows fragment over the table or supertable `uid`, planned under this version of its schema. */
   rows: variant(2, { uid: f64, schemaUid: f64, schemaVersion: count, fragment }),
@@ -57,7 +57,7 @@ export const feedRead = {
   history: advisory(Level.feedHistories, feedHistory),
   /** The offset of the vgroup's first record, if a restore made the vgroup. */
   restoredAt: advisory(Level.feedHistories, f64),
-  /** For `rows` and `database`: whether the header lists the events. */
+  /** Whether the header lists the events; for `times`, the deletes and undrops. */
   withEvents: advisory(Level.feedEvents, bool),
   /** For `database`: leaves out the records that a pipe has copied from the database with this id. */
   exceptFrom: advisory(Level.pipes, f64),
@@ -101,7 +101,7 @@ const frameContent = union({
     cause: advisory(Level.feedHistories, missingCause),
     /**
      * For `withEvents`, those of the response's records, in order; they all precede the rows of
-     * those records. For `times`, the retractions.
+     * those records. For `times`, always the retractions, among them one for each table's erased rows.
      */
     events: advisory(Level.feedEvents, list(feedEvent)),
   }),

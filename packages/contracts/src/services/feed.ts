@@ -18,6 +18,7 @@ import {
 import { call, service, type Call } from '../call.ts';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
+import { sourceLoss, streamKey, streamSource } from '../records/stream-sources.ts';
 import type { Service } from '../service.ts';
 import { sqlDialect } from '../values.ts';
 import { feedOffsets } from './feed-position.ts';
@@ -136,7 +137,24 @@ export const readerCalls = service('feed', {
   recover: feedCall(struct({ vgId: count, offset: f64 }), bool),
 });
 
+const sourceCall = { since: Level.streamSources, isIdempotent: true, response: streamSource };
+
+/** The calls by which a continuous query reads and changes its `StreamSource`. */
+export const sourceCalls = service('feed', {
+  streamSource: call({ ...sourceCall, request: struct(streamKey) }),
+  /** Sets the hold, ends the recalculations with these ids, and adds losses. */
+  updateSource: call({
+    ...sourceCall,
+    request: struct({
+      ...streamKey,
+      heldFrom: maybe(f64),
+      recalculated: list(f64),
+      losses: list(sourceLoss),
+    }),
+  }),
+});
+
 /** Served by the mnode leader. The caller has already checked the user's rights. */
-export const feedCalls = { ...readerCalls, ...pipeCalls };
+export const feedCalls = { ...readerCalls, ...sourceCalls, ...pipeCalls };
 
 export type FeedService = Service<typeof feedCalls>;

@@ -1,5 +1,6 @@
 /** The mnode calls of both ends of a pipe. The caller has checked the user's rights. */
 import {
+  advisory,
   bool,
   count,
   f64,
@@ -71,6 +72,8 @@ const deletion = struct({
   to: f64,
   /** The id of the database whose pipe has asked for it, or 0. */
   copiedFrom: f64,
+  /** A continuous query takes back results. */
+  isRetraction: advisory(Level.streamSources, bool),
 });
 export type Deletion = TypeOf<typeof deletion>;
 

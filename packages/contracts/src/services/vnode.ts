@@ -186,6 +186,16 @@ export const vnodeCalls = service('vnode', {
     isIdempotent: true,
     maxBytes: MAX_UIDS * 8 + 64,
   }),
+  /**
+   * The stored times of each table's first and last row; `from` exceeds `to` if it has none. Tables
+   * that the vnode does not own are left out.
+   */
+  rowRanges: call({
+    since: Level.streamSources,
+    request: struct({ vgId, uids: f64Array }),
+    response: list(struct({ uid: f64, from: f64, to: f64 })),
+    isIdempotent: true,
+  }),
   /** The tag values of a child table in its schema's order; undefined if the vnode has no such table. */
   tags: call({
     request: struct({ vgId, uid: f64 }),

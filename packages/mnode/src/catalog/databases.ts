@@ -17,6 +17,7 @@ import { expiryChange, withoutExpiry } from '../expiry/expiry-option.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { emptyFeed } from '../sdb/feed-state.ts';
 import { notReady } from '../sdb/refusals.ts';
+import { databaseLossRecords } from '../streams/loss-records.ts';
 import { changeOptions, newOptions } from './db-options.ts';
 import { retentionChange, withoutRetention } from './feed-retention.ts';
 import { softDropRecord } from './soft-drop.ts';
@@ -129,12 +130,9 @@ export async function dropDatabase(
     vgId: vgroup.vgId,
     dnodeIds: holdersOf(vgroup),
   }));
+  const drop = softDropRecord(context, name) ?? { kind: 'dropDb', name, vgIds };
   try {
-    await commit(
-      context,
-      [softDropRecord(context, name) ?? { kind: 'dropDb', name, vgIds }],
-      commands,
-    );
+    await commit(context, [drop, ...databaseLossRecords(context, name, drop)], commands);
   } finally {
     context.notify({ db: name, table: undefined });
     // The drop also removed these users' grants, so their cached rights are invalidated.

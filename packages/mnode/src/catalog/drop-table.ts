@@ -17,6 +17,7 @@ import { protectRollups } from '../rollups/follow-source.ts';
 import { stateDropRecords } from '../rollups/state-tables.ts';
 import { vgroupOf, type DbState, type VgroupState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
+import { dropLossRecords, measureSources, type RowRanges } from '../streams/loss-records.ts';
 import { done } from './databases.ts';
 import { softDropRecord } from './soft-drop.ts';
 import { refuseView, tableMeta } from './tables.ts';
@@ -26,9 +27,18 @@ const TABLES_MAX = 10_000;
 
 export async function dropTable(
   context: Context,
-  { entries, isSupertable }: DropTable,
+  statement: DropTable,
   session: Session,
 ): Promise<AdminResult> {
+  await dropFound(context, () => namedTables(context, statement, session));
+  return done;
+}
+
+function namedTables(
+  context: Context,
+  { entries, isSupertable }: DropTable,
+  session: Session,
+): TableMeta[] {
   if (entries.length > TABLES_MAX)
     throw invalidOperation(
       'too many tables',
@@ -51,8 +61,20 @@ export async function dropTable(
       });
     tables.set(meta.uid, meta);
   }
-  if (tables.size > 0) await dropAll(context, [...tables.values()]);
-  return done;
+  return [...tables.values()];
+}
+
+/** Measures the tables that `find` returns for the continuous queries that read them, drops them, and returns them. */
+export async function dropFound(
+  context: Context,
+  find: () => readonly TableMeta[],
+  copiedFrom = 0,
+): Promise<readonly TableMeta[]> {
+  const ranges = await measureSources(context, find());
+  // The catalog may have changed meanwhile.
+  const tables = find();
+  if (tables.length > 0) await dropAll(context, tables, copiedFrom, ranges);
+  return tables;
 }
 
 /**
@@ -63,6 +85,7 @@ export async function dropAll(
   context: Context,
   tables: readonly TableMeta[],
   copiedFrom = 0,
+  ranges: RowRanges = new Map(),
 ): Promise<void> {
   const emptied = emptiedVgroups(context, tables);
   const hides = levelInForce(stateOf(context)) >= Level.hiddenVgroups;
@@ -89,7 +112,11 @@ export async function dropAll(
   try {
     await commit(
       context,
-      [...records, ...dropRemovalRecords(context, tables, copiedFrom)],
+      [
+        ...dropLossRecords(context, tables, ranges),
+        ...records,
+        ...dropRemovalRecords(context, tables, copiedFrom),
+      ],
       commands,
     );
     if (hides) for (const db of dbs) await removeHiddenVgroups(context, db);

@@ -20,6 +20,7 @@ const LEFT_OUT: ReadonlySet<SdbRecord['kind']> = new Set([
   'putStream',
   'setStreamDialect',
   'setStreamOptions',
+  'setStreamSource',
   'putRemoval',
   'putTopic',
   'putOffsets',

@@ -23,6 +23,7 @@ import { scratchDatabase } from '../sdb/scratch.ts';
 import { visitTableRows } from '../sdb/table-rows.ts';
 import { closeCarrier } from './carriers.ts';
 import { movedViewRecord } from '../views/moved-view.ts';
+import { undropLossRecords } from '../streams/loss-records.ts';
 import { withReopened } from './reopen.ts';
 
 /** The drops of an object, oldest first, and the database that they are in. Throws if there is none. */
@@ -81,6 +82,7 @@ export async function undropObject(
       ...(db === undefined
         ? Array.from(closed.views.values(), (view) => movedViewRecord(view, entry.name, name))
         : undropRemovalRecords(context, db, entry, name)),
+      ...undropLossRecords(context, entry, name),
     ]);
   };
   try {

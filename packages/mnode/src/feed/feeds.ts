@@ -19,6 +19,7 @@ import { pipeService } from '../pipes/pipe-service.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { ReaderState } from '../sdb/feed-state.ts';
 import { levelInForce } from '../sdb/state.ts';
+import { sourceService } from '../streams/source-service.ts';
 import { assignmentOf, familiesOf } from './assignment.ts';
 import { commitReaders, requireTopic } from './commit-feed.ts';
 import { layoutOf } from './layout.ts';
@@ -71,7 +72,7 @@ export class Feeds {
 
   constructor(context: Context) {
     this.#context = context;
-    this.service = { ...this.#readerService, ...pipeService(context) };
+    this.service = { ...this.#readerService, ...sourceService(context), ...pipeService(context) };
     this.filler = new LogFiller(context);
     this.members = new Members(context.clock);
     this.#holds = new LogHolds(context, 'feed');

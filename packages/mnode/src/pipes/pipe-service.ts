@@ -10,14 +10,16 @@ import type {
   PipeOrigin,
   Removal,
   Service,
+  TableMeta,
   pipeCalls,
 } from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
-import { dropAll } from '../catalog/drop-table.ts';
+import { dropFound } from '../catalog/drop-table.ts';
 import { tableMeta } from '../catalog/tables.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { userSupertables, type DbState } from '../sdb/db-state.ts';
 import { requireTransfer } from '../transfers/transfers.ts';
+import { deleteLossRecords } from '../streams/loss-records.ts';
 import { listTables } from './list-tables.ts';
 import { requireOwnPrefix } from './own-prefix.ts';
 import { pipesOf, removalRecords } from './removals.ts';
@@ -60,11 +62,12 @@ export function pipeService(context: Context): Service<typeof pipeCalls> {
       return putInflow(context, named(db), key, { ...inflow, savedAt });
     },
     dropCopies: async ({ db, names, copiedFrom }) => {
-      const tables = [...new Set(names)]
-        .filter((name) => (named(db).supertables.get(name)?.tables ?? 0) === 0)
-        .flatMap((name) => tableMeta(named(db), name) ?? []);
+      const find = (): TableMeta[] =>
+        [...new Set(names)]
+          .filter((name) => (named(db).supertables.get(name)?.tables ?? 0) === 0)
+          .flatMap((name) => tableMeta(named(db), name) ?? []);
+      const tables = await dropFound(context, find, copiedFrom);
       if (tables.length === 0) return;
-      await dropAll(context, tables, copiedFrom);
       context.logger.info(
         'MND',
         `a pipe has dropped from ${db}: ${tables.map(({ name }) => name).join(', ')}`,
@@ -127,8 +130,13 @@ async function recordDelete(
   const notBefore = ended.length > 0 ? 0 : context.clock.now() + DELETE_TIMEOUT_MS;
   const fields = { part: { kind: 'rows', from, to }, copiedFrom, notBefore } as const;
   const records = removalRecords(context, { db, of }, fields, () => tables);
-  if (records.length > 0)
-    await commit(context, [{ kind: 'dropRemovals', db: db.name, ids: ended }, ...records]);
+  const losses = ended.length > 0 ? [] : deleteLossRecords(context, deletion);
+  if (records.length + losses.length > 0)
+    await commit(context, [
+      { kind: 'dropRemovals', db: db.name, ids: ended },
+      ...records,
+      ...losses,
+    ]);
   return records.map(({ removal }) => removal.id);
 }
 

@@ -29,6 +29,7 @@ import {
 } from './db-state.ts';
 import { MNODE_VGID } from './replication.ts';
 import type { SdbState } from './state.ts';
+import { applySourceRecord } from './stream-sources.ts';
 
 const FINISHED_JOBS_KEPT = 100;
 
@@ -165,6 +166,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     if (stream !== undefined) db.streams.set(uid, { ...stream, dialect });
   }),
   setStreamOptions: inDb(applyFeedRecord),
+  setStreamSource: inDb(applySourceRecord),
+  addSourceLosses: inDb(applySourceRecord),
 
   putTopic: inDb(applyFeedRecord),
   dropTopic: inDb(applyFeedRecord),

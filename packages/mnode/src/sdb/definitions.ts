@@ -139,11 +139,12 @@ export function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
 
 /** Returns the records that recreate a continuous query. */
 export function streamRecords(db: string, stream: StreamState): SdbRecord[] {
-  const { uid, dialect = 2, options } = stream;
+  const { uid, dialect = 2, options, source } = stream;
   const records: SdbRecord[] = [{ kind: 'putStream', db, stream }];
   if (stream.rollup !== undefined)
     records.push({ kind: 'setRollup', db, uid, rollup: stream.rollup });
   if (dialect !== 2) records.push({ kind: 'setStreamDialect', db, uid, dialect });
   if (options !== undefined) records.push({ kind: 'setStreamOptions', db, uid, options });
+  if (source !== undefined) records.push({ kind: 'setStreamSource', db, uid, source });
   return records;
 }

@@ -2,6 +2,7 @@
  * `show streams` with the columns of TDengine 2.1.2, and `show cluster streams` with each query's
  * lag, last error, dialect and options.
  */
+import { MS_PER_DAY, timeArithmetic } from '@tdnode/common';
 import {
   NO_STREAM_PROGRESS,
   STREAM_ERROR_CHARACTERS,
@@ -14,6 +15,8 @@ import {
 import { printTableName } from '@tdnode/sql';
 import { streamDefinitions } from '../cluster/stream-assignment.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
+import { heldFromOf, sourceReaders } from '../sdb/stream-sources.ts';
+import { storedSource } from '../streams/source-service.ts';
 import { bigint, int, rowsResult, text, time } from './rows.ts';
 
 const columns = [
@@ -28,6 +31,8 @@ const columns = [
   int('cycles'),
 ];
 
+const holdColumn = time('holds_expiry_from');
+
 const clusterColumns = [
   text('stream_id', 20),
   text('table_name', 193),
@@ -39,18 +44,22 @@ const clusterColumns = [
   int('dialect'),
   text('stream_name', 193),
   text('options', 64),
+  holdColumn,
+  int('recalculations'),
 ];
 
 /**
  * One row per continuous query. `ip:port` is the dnode that runs it; the counters are 0 if it has
- * never run.
+ * never run. Dialect 2 has exactly TDengine's columns.
  */
 export function showStreams(context: Context, session: Session): AdminResult {
+  const showsHold = session.dialect !== 2;
   const rows = listStreams(context, session).map((stream) => {
     const { id, user, table, endPoint, created, ranAt, elapsedUs, sql, cycles } = stream;
-    return [id, user, table, endPoint, created, ranAt, elapsedUs, sql, cycles];
+    const row = [id, user, table, endPoint, created, ranAt, elapsedUs, sql, cycles];
+    return showsHold ? [...row, stream.heldFromMs] : row;
   });
-  return rowsResult(columns, rows);
+  return rowsResult(showsHold ? [...columns, holdColumn] : columns, rows);
 }
 
 /**
@@ -74,6 +83,8 @@ export function showClusterStreams(context: Context, session: Session): AdminRes
       dialect,
       stream.options?.name ?? '',
       optionsText(stream.options),
+      stream.heldFromMs,
+      stream.recalculations,
     ];
   });
   return rowsResult(clusterColumns, rows);
@@ -87,12 +98,33 @@ function optionsText(options: StreamOptions | undefined): string {
 }
 
 /** `table` includes the database. */
-type ListedStream = StreamDefinition & StreamProgress & { readonly endPoint: string };
+interface ListedStream extends StreamDefinition, StreamProgress {
+  readonly endPoint: string;
+  /** NaN unless it holds back expiry. */
+  readonly heldFromMs: number;
+  readonly recalculations: number;
+}
+
+/** By query, the start of a hold on times that are due for removal, in ms since 1970. */
+function overdueHolds(context: Context): Map<number, number> {
+  const holds = new Map<number, number>();
+  for (const { stream, db, schema } of sourceReaders(stateOf(context))) {
+    const from = heldFromOf(stream);
+    if (from === undefined) continue;
+    const { keep, precision } = db.options;
+    const keepMs = Math.min(keep[2], schema.keep ?? Infinity) * MS_PER_DAY;
+    const fromMs = timeArithmetic(precision).toMs(Math.max(0, from));
+    if (fromMs < context.clock.now() - keepMs - context.config.dropGraceMs)
+      holds.set(stream.uid, fromMs);
+  }
+  return holds;
+}
 
 function listStreams(context: Context, session: Session): ListedStream[] {
   requireSuperRight(context, session);
   const { streamRuns, dnode, cluster } = context;
   const state = stateOf(context);
+  const holds = overdueHolds(context);
   return streamDefinitions(state).map((definition) => {
     const { uid, db, table } = definition;
     const { dnodeId, progress } = cluster.streams.locate(uid, streamRuns);
@@ -101,6 +133,8 @@ function listStreams(context: Context, session: Session): ListedStream[] {
       ...(progress ?? NO_STREAM_PROGRESS),
       table: printTableName({ db, name: table }),
       endPoint: state.dnodes.get(dnodeId)?.endPoint ?? dnode.endPoint,
+      heldFromMs: holds.get(uid) ?? NaN,
+      recalculations: storedSource(context, db, uid).recalculations.length,
     };
   });
 }

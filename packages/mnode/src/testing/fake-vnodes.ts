@@ -155,6 +155,10 @@ export class FakeVnodes implements VnodeService {
     return new Float64Array(0);
   }
 
+  async rowRanges(): Promise<never[]> {
+    return [];
+  }
+
   async catalog({ vgId }: { readonly vgId: VgId }): Promise<VnodeCatalog> {
     this.#mayServe();
     const { lastChange, tables, schemas } = this.#vnode(vgId);

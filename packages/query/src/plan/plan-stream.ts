@@ -77,16 +77,21 @@ const NOT_IN_STREAMS: ReadonlySet<string> = new Set(['entries', 'series', 'inter
 
 /**
  * Plans a continuous query. Throws TaosError if the select is not allowed in one. `environment.now`
- * is its creation time.
+ * is its creation time. Without `copiesTags`, the results have none of the source's tags.
  */
-export function planStream(select: SelectStatement, environment: PlanEnvironment): StreamPlan {
+export function planStream(
+  select: SelectStatement,
+  environment: PlanEnvironment,
+  { copiesTags = true } = {},
+): StreamPlan {
   const branch = onlyBranch(select);
   const source = bindTable(onlyTable(branch), environment);
   const { scope } = source;
   if (branch.window?.kind === 'interval' && branch.window.isAuto)
     throw invalidOperation('invalid time window', 'a continuous query takes an offset, not auto');
   const fillsNull = isFilledWithNull(branch);
-  const tags = branch.partitionBy.length > 0 ? partitionTags(branch, scope) : undefined;
+  const sourceTags = branch.partitionBy.length > 0 ? partitionTags(branch, scope) : undefined;
+  const tags = sourceTags && (copiesTags ? sourceTags : []);
   const bare =
     tags === undefined
       ? withStart({ ...branch, fill: undefined }, environment)

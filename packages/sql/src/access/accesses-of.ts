@@ -156,6 +156,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'dropVgroup':
     case 'grant':
     case 'kill':
+    case 'recalculate':
     case 'restore':
     case 'revoke':
     case 'showCreateUser':

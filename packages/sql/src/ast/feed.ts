@@ -44,6 +44,15 @@ export interface DropStream extends Span {
   readonly name: string;
 }
 
+/** `recalculate stream s from t [to t]`, also for a result table or a tsma. */
+export interface Recalculate extends Span {
+  readonly kind: 'recalculate';
+  readonly what: 'stream' | 'tsma';
+  readonly target: TableName;
+  readonly from: Expression;
+  readonly to: Expression | undefined;
+}
+
 /** `subscribe topic t [from earliest]`, `subscribe select …`: a result that does not end. */
 export interface Subscribe extends Span {
   readonly kind: 'subscribe';
@@ -52,4 +61,10 @@ export interface Subscribe extends Span {
 }
 
 /** Any of these statements. */
-export type FeedStatement = CreateTopic | DropTopic | DropConsumerGroup | DropStream | Subscribe;
+export type FeedStatement =
+  | CreateTopic
+  | DropTopic
+  | DropConsumerGroup
+  | DropStream
+  | Recalculate
+  | Subscribe;

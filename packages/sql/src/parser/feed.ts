@@ -154,6 +154,18 @@ export function parseDropStream(cursor: Cursor, start: number): ast.DropStream {
   return { kind: 'dropStream', ifExists, name, start, end: cursor.previousEnd };
 }
 
+/** recalculate ::= 'recalculate' ('stream' | 'tsma') tableName 'from' expression ('to' expression)? */
+export function parseRecalculate(cursor: Cursor): ast.Recalculate {
+  const { start } = cursor;
+  cursor.expectWord('recalculate');
+  const what = parseChoice(cursor, ['stream', 'tsma']);
+  const target = parseTableName(cursor);
+  cursor.expectKeyword('from');
+  const from = parseExpression(cursor);
+  const to = cursor.optionalWord('to') ? parseExpression(cursor) : undefined;
+  return { kind: 'recalculate', what, target, from, to, start, end: cursor.previousEnd };
+}
+
 function parseChoice<const Word extends string>(cursor: Cursor, words: readonly Word[]): Word {
   const text = cursor.text().toLowerCase();
   const word = words.find((one) => one === text);

@@ -68,7 +68,7 @@ function parseWhole(cursor: Cursor, sql: string): Statement {
   return statement;
 }
 
-/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke | subscribe | alterTransfer | restoreStatement | operation */
+/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke | subscribe | recalculate | alterTransfer | restoreStatement | operation */
 function parseOne(cursor: Cursor): Statement {
   switch (cursor.kind) {
     case Keyword.select:
@@ -109,6 +109,7 @@ function parseOne(cursor: Cursor): Statement {
       if (cursor.atKeyword('update')) return parseUpdate(cursor);
       if (cursor.atWord('grant')) return parseGrant(cursor);
       if (cursor.atWord('revoke')) return parseRevoke(cursor);
+      if (cursor.atWord('recalculate')) return feed.parseRecalculate(cursor);
       if (cursor.atWord('subscribe')) return feed.parseSubscribe(cursor);
       if (cursor.atWord('restore') && cursor.peek().word === 'statement')
         return parseRestoreStatement(cursor);

@@ -1,4 +1,4 @@
-/** Topics, consumer groups, `drop stream` and `subscribe` as SQL. */
+/** Topics, consumer groups, `drop stream`, `recalculate` and `subscribe` as SQL. */
 import type * as ast from '../ast/feed.ts';
 import { printExpression } from './expression.ts';
 import { printLiteral, printName, printTableName } from './name.ts';
@@ -20,6 +20,11 @@ export function printFeedStatement(statement: ast.FeedStatement): string {
     }
     case 'dropStream':
       return `drop stream ${printConditions(statement)}${printName(statement.name)}`;
+    case 'recalculate': {
+      const { what, target, from, to } = statement;
+      const end = to === undefined ? '' : ` to ${printExpression(to)}`;
+      return `recalculate ${what} ${printTableName(target)} from ${printExpression(from)}${end}`;
+    }
     case 'subscribe': {
       const { source, from } = statement;
       if ('select' in source) return `subscribe ${printSelect(source.select)}`;

@@ -55,6 +55,8 @@ test.each([
   'restore statement as create topic t as database d',
   'restore statement owner `Eve` created 5 as create table r as select sum(v) from t interval(1m)',
   'restore statement owner created as create stream s into r as select sum(v) from t interval(1m)',
+  "recalculate stream d.s from '2024-01-01' to now - 1d",
+  'recalculate tsma hourly from 0',
   'restore statement created 0 as create alert a every 1m as no data from t for 5m',
   'describe d.t',
   "show d.tables like 'a\\_%'",

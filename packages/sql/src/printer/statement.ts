@@ -70,6 +70,7 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'dropTopic':
     case 'dropConsumerGroup':
     case 'dropStream':
+    case 'recalculate':
     case 'subscribe':
       return printFeedStatement(statement);
     case 'createView':

@@ -101,6 +101,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'renameTable':
     case 'undrop':
     case 'purge':
+    case 'recalculate':
     case 'backup':
     case 'restore':
     case 'splitVgroup':

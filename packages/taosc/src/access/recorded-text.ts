@@ -31,6 +31,7 @@ const HARMLESS_WORDS: ReadonlySet<string> = new Set([
   'flush',
   'pause',
   'purge',
+  'recalculate',
   'restore',
   'resume',
   'split',

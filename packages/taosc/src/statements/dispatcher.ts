@@ -145,6 +145,7 @@ export class Dispatcher {
       case 'grant':
       case 'kill':
       case 'purge':
+      case 'recalculate':
       case 'renameDatabase':
       case 'renameTable':
       case 'resetQueryCache':

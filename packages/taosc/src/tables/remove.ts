@@ -52,8 +52,11 @@ export async function deleteRanges<Edit extends TableRanges>(
   };
   const { schemaUid } = edits[0]!.table;
   const tables = [...new Set(edits.map(({ table }) => table.name))];
-  await announceDelete(scope, { schemaUid, tables, ...enclosingRange(edits) }, () =>
-    sendToTables(scope, edits, changesOf, record),
+  const retracts = edits.every((edit) => edit.isRetraction === true);
+  await announceDelete(
+    scope,
+    { schemaUid, tables, isRetraction: retracts, ...enclosingRange(edits) },
+    () => sendToTables(scope, edits, changesOf, record),
   );
 }
 
@@ -88,7 +91,7 @@ export async function dropTables(
 /**
  * Runs `work`, which deletes rows within a range. The pipes that copy deletes then delete the whole
  * range at their targets, and send again what is left of it. The mnode is told first, so a delete
- * cannot escape them through a crash.
+ * cannot escape them, or the continuous queries, through a crash.
  */
 async function announceDelete(
   { environment: { mnode, featureLevel }, db, copiedFrom = 0 }: TableScope,

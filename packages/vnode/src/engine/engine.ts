@@ -26,6 +26,7 @@ import { advanceFlush } from '../flush-request.ts';
 import { shareScrubBytes } from '../heal/scrub.ts';
 import { expiredTables } from '../retention/expired-tables.ts';
 import { runWrites } from '../run-writes.ts';
+import { rowRanges } from '../row-ranges.ts';
 import { readVnode } from '../vnode-read.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import { Vnode } from '../vnode.ts';
@@ -243,6 +244,7 @@ export class Engine {
         this.#slots.markActive(order.vgId);
       },
       flush: (request) => this.#flush(request),
+      rowRanges: ({ vgId, uids }) => rowRanges(this.#leaderVnode(vgId), uids),
       create: ({ config, incarnation }) => this.#create(config, incarnation),
       alter: (config) => this.#alter(config),
       drop: ({ vgId }) => this.#drop(vgId),

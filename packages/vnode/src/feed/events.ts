@@ -17,6 +17,30 @@ export function eventsOf(
     : logged;
 }
 
+/** Returns a retraction for each table from which a chunk erases rows. It encloses those rows. */
+export function erasuresOf(meta: Meta, { from: offset, groups }: Chunk): FeedEvent[] {
+  const ranges = new Map<number, { from: number; to: number }>();
+  for (const { mode, segments, uids, rowFrom, ts } of groups) {
+    if (mode !== 'erase') continue;
+    for (let at = 0; at < segments; at++) {
+      const range = ranges.get(uids[at]!) ?? { from: Infinity, to: -Infinity };
+      ranges.set(uids[at]!, range);
+      for (const time of ts.subarray(rowFrom[at], rowFrom[at + 1])) {
+        range.from = Math.min(range.from, time);
+        range.to = Math.max(range.to, time);
+      }
+    }
+  }
+  return Array.from(ranges, ([uid, range]) => ({
+    kind: 'deleted',
+    offset,
+    uid,
+    name: nameOf(meta, uid),
+    ...range,
+    isRetraction: true,
+  }));
+}
+
 /** Whether these records have the event `restored`, which belongs to a restored vgroup's first record. */
 export function hasRestore(
   { from, next }: Pick<Chunk, 'from' | 'next'>,

@@ -1,7 +1,8 @@
-/** Serves the selection `times`: when the rows lie that have become visible in some records. */
+/** Serves the selection `times`: when the rows lie that have changed in some records. */
 import type { FeedEvent, FeedHead, FeedRequest, TimeSpan } from '@tdnode/contracts';
+import { rowRangeOf } from '../row-ranges.ts';
 import type { Vnode } from '../vnode.ts';
-import { eventsOf, hasRestore, schemaUidOf } from './events.ts';
+import { erasuresOf, eventsOf, hasRestore, schemaUidOf } from './events.ts';
 import { readChunk } from './read-chunk.ts';
 import { joinSpans } from './time-spans.ts';
 import type { ReadChunk } from './written-times.ts';
@@ -10,42 +11,39 @@ import type { ReadChunk } from './written-times.ts';
 const CHUNKS_MAX = 64;
 /** If more tables than this have come back, their rows count as being of any time. */
 const INSPECTED_TABLES_MAX = 10_000;
-
-const ALL_ROWS = {
-  colIds: [],
-  types: [],
-  from: Number.MIN_SAFE_INTEGER,
-  to: Number.MAX_SAFE_INTEGER,
-} as const;
+/** A response ends with the chunk that brings it to this many events. */
+const EVENTS_MAX = 10_000;
 
 /** The records in `[from, end)`, and the supertable or normal table whose rows count. */
-export interface TimesRead extends Pick<FeedRequest, 'from' | 'restoredAt'> {
+export interface TimesRead extends Pick<FeedRequest, 'from' | 'restoredAt' | 'withEvents'> {
   readonly end: number;
   readonly schemaUid: number;
 }
 
 type Times = Required<Pick<FeedHead, 'next' | 'spans' | 'events' | 'keptFrom' | 'removedBefore'>>;
 
-/** Returns the times of the rows that were written, undropped or restored, and the retractions. Yields where other work may run. */
+/** Returns the times of the rows that were written, erased, undropped or restored, and the events. Yields where other work may run. */
 export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefined, Times> {
   const { from, end, schemaUid } = request;
   const { precision } = vnode.options;
   const { meta } = vnode;
   const read: ReadChunk = (offset, limit) => {
     const chunk = readChunk(vnode, offset, { end: limit });
-    return { ...chunk, events: eventsOf(meta, chunk).filter(changesResults) };
+    const logged = eventsOf(meta, chunk).filter(
+      ({ kind }) => kind === 'undropped' || kind === 'deleted',
+    );
+    return { ...chunk, events: [...logged, ...erasuresOf(meta, chunk)] };
   };
   const events: FeedEvent[] = [];
   const undropped = new Set<number>();
   let spans: TimeSpan[] = [];
   let next = from;
-  for (let chunks = 0; chunks < CHUNKS_MAX && next < end; chunks++) {
+  for (let chunks = 0; chunks < CHUNKS_MAX && next < end && events.length < EVENTS_MAX; chunks++) {
     const times = vnode.writtenTimes.from(next, read, precision);
     spans = joinSpans([...spans, ...(times.spans.get(schemaUid) ?? [])], precision);
     for (const event of times.events) {
       if (event.kind === 'undropped') undropped.add(event.uid);
-      if (event.kind === 'deleted' && schemaUidOf(meta, event.uid) === schemaUid)
-        events.push(event);
+      if (isWanted(vnode, event, request)) events.push(event);
     }
     ({ next } = times);
     yield undefined;
@@ -57,8 +55,16 @@ export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefine
   return { next, spans, events, keptFrom, removedBefore };
 }
 
-function changesResults(event: FeedEvent): boolean {
-  return event.kind === 'undropped' || (event.kind === 'deleted' && event.isRetraction);
+function isWanted(
+  { meta }: Vnode,
+  event: FeedEvent,
+  { schemaUid, withEvents }: TimesRead,
+): boolean {
+  if (event.kind === 'restored') return false;
+  const own = schemaUidOf(meta, event.uid);
+  // A table that the vnode no longer has may be one of this schema that a split has moved.
+  if (withEvents === true) return own === schemaUid || own === undefined;
+  return own === schemaUid && event.kind === 'deleted' && event.isRetraction;
 }
 
 /**
@@ -85,29 +91,14 @@ function* spansOfTables(
   tids: readonly number[] | undefined,
 ): Generator<undefined, TimeSpan[]> {
   if (tids === undefined || tids.length > INSPECTED_TABLES_MAX) {
-    const { from, to } = vnode.retention.bounds();
-    return [{ from, to }];
+    // Hidden rows count too, and they are older than any that may be written.
+    return [{ from: 0, to: vnode.retention.bounds().to }];
   }
   const spans: TimeSpan[] = [];
   for (const tid of tids) {
-    const from = outermostTime(vnode, tid, false);
-    if (from !== undefined) spans.push({ from, to: outermostTime(vnode, tid, true) ?? from });
+    const range = rowRangeOf(vnode, tid);
+    if (range !== undefined) spans.push(range);
     yield undefined;
   }
   return spans;
-}
-
-function outermostTime(
-  { meta, store }: Vnode,
-  tid: number,
-  descending: boolean,
-): number | undefined {
-  if (!meta.tables.has(tid)) return undefined;
-  const cursor = store.cursor(tid, { ...ALL_ROWS, descending });
-  try {
-    const block = cursor.next();
-    return descending ? block?.tsLast : block?.tsFirst;
-  } finally {
-    cursor.close();
-  }
 }

@@ -46,7 +46,6 @@ export class WrittenTimesCache {
     const { groups, events, next } = read(offset, end);
     const spans = new Map<number, TimeSpan[]>();
     for (const group of groups) {
-      if (group.mode === 'erase') continue; // like any delete, it leaves computed results alone
       if (!spans.has(group.schemaUid)) spans.set(group.schemaUid, []);
       spans.get(group.schemaUid)!.push(...spansOf(group, precision));
     }

@@ -1,0 +1,46 @@
+/** What the mnode stores about the source of a continuous query. Times are as the source stores them. */
+import { f64, list, optional, string, struct, variant, type TypeOf } from '@tdnode/codec';
+import { Level } from '../levels.ts';
+
+/** The `table` of a loss that concerns the whole source. */
+export const WHOLE_SOURCE = '';
+/** The `dropId` of a loss that no undrop ends. */
+export const NOT_DROPPED = 0;
+
+/** Rows in `[from, to]` that were deleted or dropped, and that stored results may include. */
+export const sourceLoss = struct({
+  /** A child table's name at that time, or `WHOLE_SOURCE`. */
+  table: string,
+  from: f64,
+  to: f64,
+  /** When they were lost. A window that ends later never included them. */
+  at: f64,
+  /** The id under which their table or database can be undropped, or `NOT_DROPPED`. */
+  dropId: f64,
+});
+export type SourceLoss = TypeOf<typeof sourceLoss>;
+
+/** The shape of a `StreamSource`. */
+export const streamSource = struct({
+  /** Expiry removes no row from this window start on. Omitted until the query has run: it holds all. */
+  heldFrom: optional(f64),
+  /** Oldest first. A rollup has none, because it follows deletes. */
+  losses: list(sourceLoss),
+  /** The ranges of `recalculate` that are still to be computed. */
+  recalculations: list(struct({ id: f64, from: f64, to: f64 })),
+});
+export type StreamSource = TypeOf<typeof streamSource>;
+
+/** The source of a new continuous query. */
+export const NEW_STREAM_SOURCE: StreamSource = { losses: [], recalculations: [] };
+
+/** The database and the uid of a query's result table. */
+export const streamKey = { db: string, uid: f64 };
+
+const options = { since: Level.streamSources };
+
+/** The variants of `sdbRecord` that change a `StreamSource`. */
+export const streamSourceRecords = {
+  setStreamSource: variant(109, { ...streamKey, source: streamSource }, options),
+  addSourceLosses: variant(110, { ...streamKey, losses: list(sourceLoss) }, options),
+};

@@ -1,0 +1,99 @@
+/** The tables that continuous queries read, and the rows that they keep from being removed. */
+import {
+  NEW_STREAM_SOURCE,
+  NO_STREAM_OWNER,
+  type RecordOf,
+  type StreamState,
+} from '@tdnode/contracts';
+import { assert } from '@tdnode/common';
+import { parseStatement, tablesOf } from '@tdnode/sql';
+import { schemaOfTable, type DbState, type SchemaState } from './db-state.ts';
+import { withLosses } from './source-losses.ts';
+import type { SdbState } from './state.ts';
+
+/** A continuous query whose source exists. */
+export interface SourceReader {
+  /** The database and the uid of its result table. */
+  readonly key: { readonly db: string; readonly uid: number };
+  readonly stream: StreamState;
+  /** The database, the name and the schema of its source. */
+  readonly db: DbState;
+  readonly name: string;
+  readonly schema: SchemaState;
+}
+
+/** The continuous query `reader` needs the rows of the schema `uid` from the stored time `from` on. */
+export interface StreamHold {
+  readonly reader: number;
+  readonly uid: number;
+  readonly from: number;
+}
+
+interface SourceName {
+  readonly db: string;
+  readonly name: string;
+}
+
+/** Saves every delete and drop from parsing all queries. A changed query is a new object. */
+const sourceNames = new WeakMap<StreamState, SourceName>();
+
+/** All continuous queries whose source exists. */
+export function sourceReaders({ dbs }: SdbState): SourceReader[] {
+  const readers: SourceReader[] = [];
+  for (const { name: resultDb, streams } of dbs.values())
+    for (const stream of streams.values()) {
+      const { db: dbName, name } = sourceNameOf(dbs.get(resultDb)!, stream);
+      const db = dbs.get(dbName);
+      const schema = db && schemaNamed(db, name);
+      if (db === undefined || schema === undefined) continue;
+      readers.push({ key: { db: resultDb, uid: stream.uid }, stream, db, name, schema });
+    }
+  return readers;
+}
+
+/** The holds on the rows of a database. */
+export function streamHolds(state: SdbState, dbName: string): StreamHold[] {
+  return sourceReaders(state).flatMap(({ db, stream, schema }) => {
+    const from = heldFromOf(stream);
+    if (db.name !== dbName || from === undefined) return [];
+    return [{ reader: stream.uid, uid: schema.uid, from }];
+  });
+}
+
+/** The stored time from which a query holds rows. One that may never run again holds none. */
+export function heldFromOf({ user, source }: StreamState): number | undefined {
+  return user === NO_STREAM_OWNER ? undefined : (source?.heldFrom ?? Number.MIN_SAFE_INTEGER);
+}
+
+/** Applies a record. One for a dropped query is ignored. */
+export function applySourceRecord(
+  { streams }: DbState,
+  record: RecordOf<'setStreamSource' | 'addSourceLosses'>,
+): void {
+  const stream = streams.get(record.uid);
+  if (stream === undefined) return;
+  const before = stream.source ?? NEW_STREAM_SOURCE;
+  const source =
+    record.kind === 'setStreamSource'
+      ? record.source
+      : { ...before, losses: withLosses(before.losses, record.losses) };
+  streams.set(record.uid, { ...stream, source });
+}
+
+function sourceNameOf(resultDb: DbState, stream: StreamState): SourceName {
+  const { rollup, sql, dialect = 2 } = stream;
+  if (rollup !== undefined)
+    return { db: resultDb.name, name: resultDb.schemaByUid.get(rollup.sourceUid)?.name ?? '' };
+  const known = sourceNames.get(stream);
+  if (known !== undefined) return known;
+  const select = parseStatement(sql, { dialect });
+  assert(select.kind === 'select', 'a continuous query is a select');
+  const { db = stream.db, name } = tablesOf(select)[0]!;
+  sourceNames.set(stream, { db, name });
+  return { db, name };
+}
+
+function schemaNamed(db: DbState, name: string): SchemaState | undefined {
+  const ordinal = db.tables.findText(name);
+  return ordinal < 0 ? db.supertables.get(name) : schemaOfTable(db, ordinal);
+}

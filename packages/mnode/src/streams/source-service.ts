@@ -1,0 +1,37 @@
+import { ErrorCode, TaosError } from '@tdnode/common';
+import {
+  NEW_STREAM_SOURCE,
+  type Service,
+  type StreamSource,
+  type sourceCalls,
+} from '@tdnode/contracts';
+import { dbByName } from '../catalog/databases.ts';
+import { commit, type Context } from '../context.ts';
+import { withLosses } from '../sdb/source-losses.ts';
+
+/** The handlers of `sourceCalls`. */
+export function sourceService(context: Context): Service<typeof sourceCalls> {
+  return {
+    streamSource: async ({ db, uid }) => storedSource(context, db, uid),
+    updateSource: async ({ db, uid, heldFrom, recalculated, losses }) => {
+      const before = storedSource(context, db, uid);
+      const source = {
+        ...before,
+        ...(heldFrom === undefined ? {} : { heldFrom }),
+        losses: withLosses(before.losses, losses),
+        recalculations: before.recalculations.filter(({ id }) => !recalculated.includes(id)),
+      };
+      await commit(context, [{ kind: 'setStreamSource', db, uid, source }]);
+      return source;
+    },
+  };
+}
+
+/** Throws if the query has ended, so that a last run does not take its source for complete. */
+export function storedSource(context: Context, db: string, uid: number): StreamSource {
+  const stream = dbByName(context, db).streams.get(uid);
+  if (stream !== undefined) return stream.source ?? NEW_STREAM_SOURCE;
+  throw new TaosError(ErrorCode.MND_INVALID_STREAM_ID, undefined, {
+    detail: 'the continuous query has ended',
+  });
+}

@@ -1,0 +1,70 @@
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { TableMeta } from '@tdnode/contracts';
+import type { Partition } from './result-batch.ts';
+import { readTags, type Reader } from './stream-reads.ts';
+
+/** A source table was renamed or dropped after a select had read it. The step must be repeated. */
+export class SourceChangedError extends TaosError {
+  constructor(table: string) {
+    super(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
+      detail: `table ${table} was renamed or dropped during the run`,
+    });
+  }
+}
+
+/**
+ * The tables that a rollup summarizes. Its select returns their names, but its states belong to
+ * their uids, so the rest of this package knows each table by its uid in digits.
+ */
+export class RollupSources {
+  readonly #source: TableMeta;
+  readonly #reader: Reader;
+  /** The uid that each name had before the running select. It only detects a reused name. */
+  #uids: Map<string, number> | undefined;
+
+  constructor(source: TableMeta, reader: Reader) {
+    this.#source = source;
+    this.#reader = reader;
+  }
+
+  /** The number of tables that have been seen. */
+  get count(): number {
+    return this.#uids?.size ?? 0;
+  }
+
+  /** Must precede a select whose results are passed to `byUid`. */
+  async prepare(signal: AbortSignal): Promise<void> {
+    if (this.#uids === undefined) await this.list(signal);
+  }
+
+  /** The tables that exist now. Throws SourceChangedError. */
+  async list(signal: AbortSignal): Promise<string[]> {
+    this.#uids = new Map();
+    if (this.#source.kind !== 'stable') return [String(this.#source.uid)];
+    for await (const tables of readTags(this.#source, [], this.#reader, signal))
+      await this.#resolve(tables);
+    return Array.from(this.#uids.values(), String);
+  }
+
+  /** Names and tags each partition by its table's uid. Throws SourceChangedError. */
+  async byUid(partitions: readonly Partition[]): Promise<Partition[]> {
+    const uids =
+      this.#source.kind === 'stable' ? await this.#resolve(partitions) : [this.#source.uid];
+    return partitions.map(({ rows }, at) => ({ name: String(uids[at]), tags: [uids[at]!], rows }));
+  }
+
+  async #resolve(tables: readonly { readonly name: string }[]): Promise<number[]> {
+    const known = this.#uids!;
+    const names = tables.map(({ name }) => name);
+    const metas = await this.#reader.environment.mnode.tables(this.#source.db, names);
+    return names.map((name, at) => {
+      const meta = metas[at];
+      if (meta?.schemaUid !== this.#source.uid || meta.uid !== (known.get(name) ?? meta.uid)) {
+        this.#uids = undefined;
+        throw new SourceChangedError(name);
+      }
+      known.set(name, meta.uid);
+      return meta.uid;
+    });
+  }
+}

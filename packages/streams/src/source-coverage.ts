@@ -1,0 +1,241 @@
+import { timeArithmetic } from '@tdnode/common';
+import {
+  Level,
+  NEW_STREAM_SOURCE,
+  NOT_DROPPED,
+  WHOLE_SOURCE,
+  type SourceLoss,
+  type StreamSource,
+  type TimeRange,
+} from '@tdnode/contracts';
+import { MIN_TIME } from '@tdnode/query';
+import type { Coverage, QueryParts, WindowTest } from './bound-query.ts';
+import type { WindowRange } from './result-batch.ts';
+import { windowAfter, windowFrom, type Piece } from './schedule.ts';
+import type { Expiry, Retraction, StreamFeed } from './stream-feed.ts';
+import { firstTime, firstTimesByTable } from './stream-reads.ts';
+
+/** The hold follows the cut-off in steps of this length, since each is an mnode record. */
+const HOLD_STEP_MS = 3_600_000;
+
+/**
+ * Knows the windows for which the source of a continuous query still has all rows. The vnodes say
+ * what expiry has removed, and the mnode what deletes and drops have.
+ */
+export class SourceCoverage implements Coverage {
+  readonly #parts: QueryParts;
+  readonly #feed: StreamFeed;
+  #expiry: Expiry;
+  #source = NEW_STREAM_SOURCE;
+  /** The first rows after each loss, by its table and end. Valid until the next `refresh`. */
+  readonly #nextRows = new Map<string, Map<string, number>>();
+
+  static async open(parts: QueryParts, feed: StreamFeed): Promise<SourceCoverage> {
+    return new SourceCoverage(parts, feed, await feed.expiry());
+  }
+
+  private constructor(parts: QueryParts, feed: StreamFeed, expiry: Expiry) {
+    this.#parts = parts;
+    this.#feed = feed;
+    this.#expiry = expiry;
+  }
+
+  /** The first window from which expiry is known to have removed no row, or -Infinity. */
+  get wholeFrom(): number {
+    const { definition, plan } = this.#parts;
+    const time = Math.max(this.#expiry.removedBefore, definition.rollup?.sourceFrom ?? MIN_TIME);
+    // The query does not read the rows before its lower bound.
+    if (!this.#isStored || time <= (plan.from ?? MIN_TIME)) return -Infinity;
+    return windowFrom(plan.windows, time);
+  }
+
+  /** The first window that may be recomputed. During an upgrade, any expired row may be gone. */
+  get recomputableFrom(): number {
+    if (this.#isStored) return this.wholeFrom;
+    return windowAfter(this.#parts.plan.windows, this.#expiry.cutoff);
+  }
+
+  /** The pending ones, as last read. */
+  get recalculations(): StreamSource['recalculations'] {
+    return this.#source.recalculations;
+  }
+
+  /** Whether the query has yet to store its first hold. Losses before that were not recorded. */
+  get isNew(): boolean {
+    return this.#isStored && this.#source.heldFrom === undefined;
+  }
+
+  /** Takes the expiry of a read of the feed, and reads the rest from the mnode. */
+  async refresh(expiry: Expiry): Promise<void> {
+    this.#expiry = expiry;
+    this.#nextRows.clear();
+    await this.#readSource();
+  }
+
+  async confirmWholeFrom(piece: Piece): Promise<number> {
+    // Only hidden rows can have been removed since the last read.
+    if (piece.from < this.#expiry.cutoff) this.#expiry = await this.#feed.expiry();
+    return this.wholeFrom;
+  }
+
+  async findIncomplete(piece: Piece, signal: AbortSignal): Promise<WindowTest> {
+    const { windows, tags, looksBack } = this.#parts.plan;
+    await this.#readSource();
+    const { wholeFrom } = this;
+    const all = [
+      ...this.#source.losses,
+      ...(looksBack ? await this.#lostSteps(piece, signal) : []),
+    ];
+    const byTable = new Map<string, SourceLoss[]>();
+    for (const loss of all) {
+      if (loss.to < piece.from || loss.from >= piece.rowsEnd) continue;
+      // Without `partition by`, one result has the rows of all tables.
+      const table = tags === undefined ? WHOLE_SOURCE : loss.table;
+      if (!byTable.has(table)) byTable.set(table, []);
+      byTable.get(table)!.push(loss);
+    }
+    const hasLoss: WindowTest = (table, start) => {
+      const end = windows.end(start);
+      const losses = byTable.get(table) ?? [];
+      return losses.some(({ from, to, at }) => from < end && to >= start && end <= at);
+    };
+    return (table, start) =>
+      start < wholeFrom || hasLoss(WHOLE_SOURCE, start) || hasLoss(table, start);
+  }
+
+  /**
+   * Keeps the rows of the windows from `pending` on, and of those that can still receive late rows,
+   * unless their results would be older than `oldestKept`.
+   */
+  async hold(pending: number, oldestKept: number): Promise<void> {
+    const { plan, planEnvironment } = this.#parts;
+    const times = timeArithmetic(planEnvironment.precision);
+    const cutoffMs = times.toMs(this.#expiry.cutoff);
+    const stepped = (ms: number): number =>
+      plan.windows.first(times.fromMs(ms - (ms % HOLD_STEP_MS)));
+    const writable = stepped(Math.max(cutoffMs, times.toMs(oldestKept)));
+    const first = Math.min(stepped(times.toMs(pending)), writable);
+    // `increase` starts from the reading before its window.
+    const heldFrom = plan.looksBack ? plan.windows.first(times.add(first, -1)) : first;
+    if (heldFrom !== this.#source.heldFrom) await this.#update({ heldFrom });
+  }
+
+  /**
+   * Where a recalculation removes the results that have no rows: from each table's oldest row on.
+   * Older results are what the raw rows were given up for.
+   */
+  async retractionsOf(ranges: readonly TimeRange[], signal: AbortSignal): Promise<Retraction[]> {
+    const { definition, source, plan, reader } = this.#parts;
+    // A rollup needs no reason to remove a state.
+    if (ranges.length === 0 || definition.rollup !== undefined) return [];
+    const firsts = await firstTimesByTable(plan.occupiedOf(0, this.#now), source, reader, signal);
+    return [...firsts].flatMap(([table, first]) =>
+      ranges.map(({ from, to }) => ({ table, from: Math.max(from, first), to })),
+    );
+  }
+
+  /** Records a loss if there are results from before the source's oldest row. */
+  async adoptResults(computed: WindowRange, signal: AbortSignal): Promise<void> {
+    const first = await this.#rowAfterResults(computed, signal);
+    if (first !== undefined) await this.#update({ losses: [this.#lossBefore(first)] });
+  }
+
+  /** Ends recalculations. The results from before the source's oldest row are protected again. */
+  async endRecalculations(
+    ids: readonly number[],
+    computed: WindowRange,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (ids.length === 0) return;
+    const { windows } = this.#parts.plan;
+    const first = await this.#rowAfterResults(computed, signal);
+    const losses = first === undefined ? [] : [this.#lossBefore(windows.first(first))];
+    await this.#update({ recalculated: ids, losses });
+  }
+
+  /** The time of the source's oldest row, if an earlier window has a result. */
+  async #rowAfterResults(
+    { from, end }: WindowRange,
+    signal: AbortSignal,
+  ): Promise<number | undefined> {
+    const { definition, plan, reader, table } = this.#parts;
+    if (definition.rollup !== undefined) return undefined;
+    const first = (await firstTime(plan.occupiedOf(from, end), reader, signal)) ?? end;
+    const earlier = { from, end: plan.windows.first(first) };
+    if (earlier.from >= earlier.end) return undefined;
+    return (await table.hasValues(earlier, signal)) ? first : undefined;
+  }
+
+  #lossBefore(time: number): SourceLoss {
+    const to = timeArithmetic(this.#parts.planEnvironment.precision).add(time, -1);
+    return { table: WHOLE_SOURCE, from: MIN_TIME, to, at: this.#now, dropId: NOT_DROPPED };
+  }
+
+  /** A table's first row after a loss has lost the reading from which `increase` took its step. */
+  async #lostSteps(piece: Piece, signal: AbortSignal): Promise<SourceLoss[]> {
+    const steps: SourceLoss[] = [];
+    for (const loss of [...this.#source.losses, ...this.#expiredRows(piece)]) {
+      // A dropped table has no next row.
+      if (loss.dropId !== NOT_DROPPED || loss.to >= piece.rowsEnd || loss.at < piece.from) continue;
+      for (const [table, time] of await this.#rowsAfter(loss, signal))
+        steps.push({ ...loss, table, from: time, to: time });
+    }
+    return steps;
+  }
+
+  /** What expiry has removed, as a loss. Nothing says which tables had rows, so `recalculate` overrules it. */
+  #expiredRows({ from, rowsEnd }: Piece): SourceLoss[] {
+    const { wholeFrom, recalculations } = this;
+    if (wholeFrom === -Infinity) return [];
+    const loss = this.#lossBefore(this.#expiry.removedBefore);
+    const isOverruled = recalculations.some((range) => range.from < rowsEnd && range.to >= from);
+    // Every table that writes steadily has its first row by the end of the first whole window.
+    return [isOverruled ? { ...loss, at: this.#parts.plan.windows.end(wholeFrom) } : loss];
+  }
+
+  async #rowsAfter({ table, to }: SourceLoss, signal: AbortSignal): Promise<Map<string, number>> {
+    const { source, plan, planEnvironment, reader } = this.#parts;
+    const key = `${to} ${table}`;
+    let rows = this.#nextRows.get(key);
+    if (rows !== undefined) return rows;
+    const select = plan.selectOf(timeArithmetic(planEnvironment.precision).add(to, 1), this.#now);
+    const tables = table === WHOLE_SOURCE ? source : { kind: source.kind, only: table };
+    rows = await firstTimesByTable(select, tables, reader, signal);
+    this.#nextRows.set(key, rows);
+    return rows;
+  }
+
+  async #readSource(): Promise<void> {
+    if (!this.#isStored) return;
+    const {
+      definition: { db, uid },
+      host,
+    } = this.#parts;
+    this.#source = await host.environment.mnode.feed.streamSource({ db, uid });
+  }
+
+  async #update(change: SourceChange): Promise<void> {
+    if (!this.#isStored) return;
+    const {
+      definition: { db, uid },
+      host,
+    } = this.#parts;
+    const request = { db, uid, heldFrom: undefined, recalculated: [], losses: [], ...change };
+    this.#source = await host.environment.mnode.feed.updateSource(request);
+  }
+
+  get #isStored(): boolean {
+    return this.#parts.host.environment.featureLevel() >= Level.streamSources;
+  }
+
+  get #now(): number {
+    const { planEnvironment, host } = this.#parts;
+    return timeArithmetic(planEnvironment.precision).fromMs(host.environment.clock.now());
+  }
+}
+
+interface SourceChange {
+  readonly heldFrom?: number;
+  readonly recalculated?: readonly number[];
+  readonly losses?: readonly SourceLoss[];
+}
