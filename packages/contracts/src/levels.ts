@@ -99,6 +99,10 @@ export const Level = {
   dnodeMarks: 37,
   /** The mnode stores what the sources of continuous queries have lost, and what they must keep. */
   streamSources: 37,
+  /** `increase` takes a tolerance and a limit. */
+  counterTolerance: 37,
+  /** Vnodes report the disk use of each supertable. */
+  diskUsage: 37,
   /** The database option `vgroups`. */
   vgroupsOption: 37,
   /** Rules for duplicate timestamps in a write, counts of discarded rows, and an altered `update`. */

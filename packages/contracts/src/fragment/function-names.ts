@@ -36,5 +36,6 @@ export const aggregateName = nameFrom({
   [Level.distinctAndPairAggregates]: names(`
     avg distinct, corr, covar_pop, covar_samp, string_agg, string_agg distinct, sum distinct,
     unique with null`),
-  [Level.rollups]: names(`first_time, last_time`),
+  // A level has one entry, so this is also that of `counterTolerance`.
+  [Level.rollups]: names(`first_time, increase with tolerance, last_time`),
 });

@@ -5,6 +5,7 @@
 import { invalidOperation, syntaxError } from '@tdnode/common';
 import type { Call, Expression } from '@tdnode/sql';
 import type { FunctionDefinition } from '../functions/aggregator.ts';
+import { tolerantIncrease } from '../functions/consecutive.ts';
 import { findFunction } from '../functions/table.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
@@ -54,7 +55,8 @@ export function bindAggregateCall(written: Call, site: Site): BoundCall {
   return { definition, input, parameters, result: definition.result(type, bytes), keepsFrom };
 }
 
-function formOf({ name, distinct }: Call, keepsNullRows: boolean): FunctionDefinition {
+function formOf({ name, distinct, args }: Call, keepsNullRows: boolean): FunctionDefinition {
+  if (name === 'increase' && !distinct && args.length > 1) return tolerantIncrease;
   if (!distinct || name === 'min' || name === 'max')
     return findFunction(name === 'unique' && keepsNullRows ? 'unique with null' : name)!;
   const form = findFunction(`${name} distinct`);
@@ -129,7 +131,7 @@ function bindArgument(
     if (member === undefined)
       throw invalidOperation('illegal column name', `${argument.table} is not in the from clause`);
     // In an outer join, count only the rows in which this table matched.
-    return scope.members.length > 1 ? member.names.get('_c0')?.expr : undefined;
+    return member.presence;
   }
   const quoted = scope.quotedName(argument);
   if (quoted !== undefined)

@@ -2,9 +2,11 @@
 import { ErrorCode, invalidOperation, SqlType, TaosError, ticksPerSecond } from '@tdnode/common';
 import type { FromItem, FromSelect, FromTable } from '@tdnode/sql';
 import { newField } from '../logical/expr.ts';
-import type { Expr } from '../logical/expr.ts';
+import type { Expr, Exprs } from '../logical/expr.ts';
 import type { LogicalNode, ScanNode, Source } from '../logical/nodes.ts';
+import { fieldsOf, isNeverNull } from '../logical/properties.ts';
 import { firstTimeOf } from '../logical/time-axes.ts';
+import { BOOL } from '../scalar/value-types.ts';
 import type { Listing, PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { BindContext, ResultField } from './context.ts';
 import { Scope } from './scope.ts';
@@ -27,6 +29,17 @@ export function bindSource(item: FromItem, context: BindContext, isJoined: boole
   return listing === undefined
     ? bindTable(item, environment)
     : bindListing(listing, item.alias ?? item.name, environment);
+}
+
+/** Sets `presence` for the one member of a source: its time if every row has one, or else a new field. */
+export function withPresence({ node, scope }: Relation, exprs: Exprs): Relation {
+  const scopeWith = (presence: Expr): Scope =>
+    new Scope([{ ...scope.members[0]!, presence }], scope.table);
+  const time = scope.times[0]?.expr;
+  if (time !== undefined && isNeverNull(node, time)) return { node, scope: scopeWith(time) };
+  const marker = { field: newField('matched', BOOL), expr: exprs.boolean(true) };
+  const outputs = [...fieldsOf(node).map((field) => ({ field, expr: field })), marker];
+  return { node: { kind: 'project', input: node, outputs }, scope: scopeWith(marker.field) };
 }
 
 /** The scan of a stored table. Throws TaosError 866 if the table does not exist. */

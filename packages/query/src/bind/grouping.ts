@@ -2,10 +2,12 @@
 import { invalidOperation, isCalendarUnit } from '@tdnode/common';
 import { findFunction } from '../functions/table.ts';
 import { fieldsIn } from '../logical/expr.ts';
-import type { Expr, Field } from '../logical/expr.ts';
+import type { Expr, Exprs, Field } from '../logical/expr.ts';
 import { filtered } from '../logical/nodes.ts';
-import type { AggregateNode, LogicalNode } from '../logical/nodes.ts';
+import type { AggregateNode, LogicalNode, LookBack } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
+import { storedRowsOf, withSeries } from '../logical/series.ts';
+import { isTag } from '../logical/time-axes.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { AggregateOrder } from '../types/metadata.ts';
 import { BIGINT } from '../scalar/value-types.ts';
@@ -22,6 +24,8 @@ import {
   bindPoints,
   carrying,
   checkJoinedSeries,
+  holdsValues,
+  looksBack,
   windowOfPoints,
 } from './look-around.ts';
 import { isTagOrName } from './scope.ts';
@@ -96,34 +100,35 @@ export function tagsOf({ members, table }: Scope): ReadonlySet<Field> | undefine
 }
 
 /**
- * Groups are sorted by key, unless a key is a data column of a single table, a join or a subquery.
+ * The groups of a supertable are sorted by key, and so are groups by tags, unless a subquery orders,
+ * joins or aggregates the rows.
  */
-export function groupOrderOf(keys: readonly Expr[], scope: Scope): AggregateOrder {
-  const tags = scope.isSupertable ? undefined : tagsOf(scope);
-  const isSorted =
-    scope.isSupertable || keys.every((key) => key.kind === 'field' && tags?.has(key));
+export function groupOrderOf(keys: readonly Expr[], { node, scope }: Relation): AggregateOrder {
+  const isSorted = scope.isSupertable || keys.every((key) => isStoredTag(node, key));
   return { groups: isSorted ? 'ascending' : 'appearance', windowsDescending: false, entries: [] };
+}
+
+/** Whether the node has the rows of a table as they are stored, and the expression is one of its tags or its name. */
+function isStoredTag(node: LogicalNode, expr: Expr): boolean {
+  return storedRowsOf(node)?.isSorted === false && isTag(node, expr);
 }
 
 /** The aggregate node. `rowsWhere` gives the input under some conditions; `where` is split into its time range and the rest. */
 export function finishAggregation(
-  { select, from: { scope, node: source }, context }: SelectParts,
+  { select, from, context }: SelectParts,
   aggregation: Aggregation,
   where: SelectRange & { readonly all: readonly Expr[]; readonly isOptional: boolean },
   rowsWhere: (conditions: readonly Expr[]) => LogicalNode,
 ): AggregateNode {
   const { exprs, environment } = context;
+  const { scope, node: source } = from;
   const tags = tagsOf(scope);
   const isPerLeftRow =
     source.kind === 'join' && source.rowNumber !== undefined && aggregation.isKey(source.rowNumber);
   // The rows in the window of a window join follow the time of the right side.
   const rowTime = isPerLeftRow ? source.near?.right : scope.time?.expr;
   const time = select.tagsOnly ? undefined : rowTime;
-  const built = aggregation.build(
-    rowsWhere([]),
-    time,
-    (expr) => expr.kind === 'field' && tags?.has(expr) === true,
-  );
+  const built = aggregation.build(rowsWhere([]), time, (expr) => isStoredTag(source, expr));
   const fill = fillOptionsOf(select.fill);
   const isInterp = built.calls.some(({ name }) => name === 'interp');
   if (select.range !== undefined && !isInterp)
@@ -153,12 +158,12 @@ export function finishAggregation(
     );
   const order = groupOrderOf(
     node.keys.map(({ expr }) => expr),
-    scope,
+    from,
   );
   const isNewestFirst =
     context.dialect.hasTailNewestFirst && calls.some(({ name }) => name === 'tail');
   const input = rowsWhere([...(ownsRange ? where.rest : where.all), ...conditions]);
-  return {
+  const aggregate: AggregateNode = {
     ...node,
     input:
       needsTime && time !== undefined && tags === undefined
@@ -166,10 +171,31 @@ export function finishAggregation(
         : input,
     dropsEmptyRows: (select.dropsEmptyRows && !isPerLeftRow) || isInterp,
     order: isNewestFirst ? { ...order, entries: [{ by: 'time', descending: true }] } : order,
-    followsTables: tags !== undefined && interp?.extends !== true,
+    followsTables:
+      interp === undefined ? followsTables(node, source) : tags !== undefined && !interp.extends,
     interp,
-    lookBack,
   };
+  return lookBack === undefined ? aggregate : withLookBack(aggregate, lookBack, exprs);
+}
+
+/** See `AggregateNode.followsTables`. */
+function followsTables({ calls, keys }: AggregateNode, source: LogicalNode): boolean {
+  const rows = storedRowsOf(source);
+  if (rows === undefined) return false;
+  // A value holds within its group, so that must be the same for all rows of its table.
+  if (calls.some(holdsValues)) return keys.every(({ expr }) => isTag(source, expr));
+  // A subquery's order decides between rows of equal times, but changes no step.
+  return !rows.isSorted || calls.some(looksBack);
+}
+
+function withLookBack(
+  node: AggregateNode,
+  range: Omit<LookBack, 'series'>,
+  exprs: Exprs,
+): AggregateNode {
+  const values = node.calls.filter(looksBack).flatMap(({ input }) => input ?? []);
+  const { node: input, series } = withSeries(node.input, values, exprs);
+  return { ...node, input, lookBack: { ...range, series } };
 }
 
 function checkFill({ window, calls }: AggregateNode, fills: boolean): void {

@@ -1,10 +1,17 @@
 /** The `from` clause as a tree of joins, in the order in which they are written. */
 import { invalidOperation } from '@tdnode/common';
-import { someExpression, type Expression, type FromItem, type JoinClause } from '@tdnode/sql';
+import {
+  expressionsOf,
+  someExpression,
+  type Expression,
+  type FromItem,
+  type JoinClause,
+  type SelectBranch,
+} from '@tdnode/sql';
 import { joined } from '../logical/nodes.ts';
 import { plainSite, type BindContext, type Site } from './context.ts';
 import { bindConjuncts } from './expression.ts';
-import { bindSource, type Relation } from './from.ts';
+import { bindSource, withPresence, type Relation } from './from.ts';
 import { Scope, type ScopeColumn } from './scope.ts';
 import { constantOfSubquery } from './subquery.ts';
 import { both, columnNamed } from './syntax.ts';
@@ -16,14 +23,19 @@ export interface BoundFrom extends Relation {
   readonly on: Expression | undefined;
 }
 
-export function bindFrom(from: readonly FromItem[], context: BindContext): BoundFrom {
+export function bindFrom(select: SelectBranch, context: BindContext): BoundFrom {
+  const { from } = select;
   if (from.length === 0)
     return {
       node: { kind: 'values', fields: [], rows: [[]] },
       scope: new Scope([]),
       on: undefined,
     };
-  const sources = from.map((item) => bindSource(item, context, from.length > 1));
+  const isJoined = from.length > 1;
+  const sources = from.map((item) => {
+    const source = bindSource(item, context, isJoined);
+    return isJoined && isCounted(source, select) ? withPresence(source, context.exprs) : source;
+  });
   const areInner = from.every(
     ({ join }) =>
       join === undefined ||
@@ -46,6 +58,17 @@ export function bindFrom(from: readonly FromItem[], context: BindContext): Bound
     }
   }
   return { node: relation.node, scope: relation.scope, on };
+}
+
+/** Whether the select has `count(source.*)`. */
+function isCounted({ scope }: Relation, select: SelectBranch): boolean {
+  const { qualifier } = scope.members[0]!;
+  const isOwnStar = (part: Expression): boolean => part.kind === 'star' && part.table === qualifier;
+  const isCount = (part: Expression): boolean =>
+    part.kind === 'call' && part.name === 'count' && part.args.some(isOwnStar);
+  return (
+    qualifier !== undefined && expressionsOf(select).some((one) => someExpression(one, isCount))
+  );
 }
 
 /**

@@ -177,21 +177,25 @@ export function carrying(calls: readonly AggregateCall[]): AggregateCall[] {
   return calls.map((call) => (CARRYING.has(call.name) ? { ...call, carries: true } : call));
 }
 
+/** Whether the call continues from the previous row of a series. */
+export function looksBack({ name, carries }: AggregateCall): boolean {
+  return carries || findFunction(name)!.consecutive !== undefined;
+}
+
+/** Whether the call takes a row's value to hold until the next row. */
+export function holdsValues({ name, carries }: AggregateCall): boolean {
+  return carries || findFunction(name)!.consecutive === 'spans';
+}
+
 /** Undefined if no call looks before the range. `tags`: the fields that are constant in each series of rows. */
 export function bindLookBack(
   { calls, window, keys }: AggregateNode,
   range: TimeRange,
   now: number,
   tags: ReadonlySet<Field> | undefined,
-): LookBack | undefined {
-  const holding = calls.find(
-    ({ name, carries }) => carries || findFunction(name)!.consecutive === 'spans',
-  );
-  if (
-    holding === undefined &&
-    !calls.some(({ name }) => findFunction(name)!.consecutive !== undefined)
-  )
-    return undefined;
+): Omit<LookBack, 'series'> | undefined {
+  if (!calls.some(looksBack)) return undefined;
+  const holding = calls.find(holdsValues);
   const { from, to } = range;
   if (holding === undefined) return { from, to, heldTo: undefined };
   const what = holding.carries ? 'fill(locf)' : holding.name;
@@ -204,7 +208,7 @@ export function bindLookBack(
 }
 
 /**
- * Over a join each group is one series. Where a call follows a stored table from row to row, its groups must therefore be whole
+ * Over a join no step leads from one group to another. Where a call follows a stored table from row to row, its groups must therefore be whole
  * tables: other groups would lose the steps between them, or mix the values of several tables.
  */
 export function checkJoinedSeries({ calls, keys }: AggregateNode, join: LogicalNode): void {

@@ -28,6 +28,8 @@ export interface ScopeMember {
   readonly names: ReadonlyMap<string, ScopeColumn>;
   /** What `*` stands for, in order. */
   readonly star: readonly ScopeColumn[];
+  /** In a join, for `count(member.*)`: NULL exactly where an outer join has found no row of it. */
+  readonly presence?: Expr;
 }
 
 /**

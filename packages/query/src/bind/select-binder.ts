@@ -27,6 +27,13 @@ import { WindowCalls } from './window-call.ts';
  */
 type Aliases = 'none' | 'last' | 'first';
 
+/** The pseudo columns of `range`. */
+const POINT_COLUMNS: ReadonlySet<string | undefined> = new Set([
+  '_irowts',
+  '_irowts_origin',
+  '_isfilled',
+]);
+
 /**
  * Binds the expressions of one select, over its input rows or its result rows, and collects the
  * aggregates, window functions and subqueries in them.
@@ -156,7 +163,7 @@ export class SelectBinder {
   }
 
   #ofName(reference: ColumnReference, aliases: Aliases): Expr | undefined {
-    const isColumn = this.#scope.has(reference);
+    const isColumn = this.#scope.has(reference) && !this.#isOwnPseudoColumn(reference);
     const column = aliases === 'first' && isColumn ? this.#scope.find(reference) : undefined;
     const isKey = column !== undefined && this.aggregation?.isKey(column.expr) === true;
     const aliased =
@@ -165,6 +172,13 @@ export class SelectBinder {
         : undefined;
     if (aliased !== undefined) return this.item(aliased);
     return isColumn ? undefined : this.#pseudoColumn(reference);
+  }
+
+  /** Whether the select's window clause or `range` defines the name. It then hides a column of the input. */
+  #isOwnPseudoColumn(reference: ColumnReference): boolean {
+    const { window, range } = this.#select;
+    if (POINT_COLUMNS.has(bareName(reference))) return range !== undefined;
+    return window !== undefined && windowPartOf(reference) !== undefined;
   }
 
   #pseudoColumn(reference: ColumnReference): Expr | undefined {

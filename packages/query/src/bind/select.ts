@@ -48,7 +48,7 @@ interface Results {
 /** Binds a select; its `where` may use the names of `outer`. Throws TaosError. */
 export function bindSelect(branch: SelectBranch, context: BindContext, outer?: Scope): BoundQuery {
   const { environment, exprs, dialect } = context;
-  const from = bindFrom(branch.from, context);
+  const from = bindFrom(branch, context);
   const { scope, on } = from;
   const written =
     on === undefined
@@ -289,7 +289,7 @@ function finish(
     rowLimitOf(select.slimit),
   );
   const distinct = select.distinct
-    ? distinctOf(cut, [...correlation.kept, ...results.items], from.scope, exprs)
+    ? distinctOf(cut, [...correlation.kept, ...results.items], from, exprs)
     : undefined;
   const lift = distinct?.lift ?? ((expr: Expr): Expr => expr);
   let node = sorted(
@@ -320,14 +320,14 @@ function finish(
 function distinctOf(
   input: LogicalNode,
   values: readonly Expr[],
-  scope: Scope,
+  from: Relation,
   exprs: Exprs,
 ): { readonly node: LogicalNode; readonly lift: (expr: Expr) => Expr } {
   const fields = new Map<Expr, Field>(
     values.map((expr) => [expr, newField(expr.kind === 'field' ? expr.name : 'value', expr)]),
   );
   const keys = Array.from(fields, ([expr, field]) => ({ field, expr }));
-  const node = { ...aggregated(input, keys, []), order: groupOrderOf([...fields.keys()], scope) };
+  const node = { ...aggregated(input, keys, []), order: groupOrderOf([...fields.keys()], from) };
   const map = exprs.mapper((part) => fields.get(part));
   const own = new Set(fields.values());
   const lift = (expr: Expr): Expr => {

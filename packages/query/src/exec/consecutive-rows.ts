@@ -12,6 +12,7 @@ import {
 } from '@tdnode/common';
 import type { AggregateFragment, FunctionCall, LookBackRange } from '@tdnode/contracts';
 import { isNull, valueOf } from '../functions/cells.ts';
+import { Counter } from '../functions/counter.ts';
 import { findFunction } from '../functions/table.ts';
 import { BlockRowsFinder, type SelectedRows } from '../operators/block-rows.ts';
 import { ColumnBuilder } from '../column-builder.ts';
@@ -243,24 +244,16 @@ function takeLast(state: CallState, block: ScanBlock, rows: SelectedRows): void 
   }
 }
 
-/**
- * The increase of a counter at each selected row. After a reset, it is assumed to have restarted
- * from 0.
- */
+/** The increase of a counter at each selected row. */
 function stepsOf(state: CallState, input: Vector, length: number, rows: SelectedRows): Vector {
   const data = new Float64Array(length).fill(NaN);
+  const counter = new Counter(state.call);
   let before = state.value as number | bigint | null;
   for (let i = 0; i < rows.count; i++) {
     const row = rowAt(rows, i);
     const value = valueOf(input, row) as number | bigint | null;
     if (value === null) continue;
-    if (before === null) data[row] = 0;
-    else if (value < before) data[row] = Number(value);
-    else
-      data[row] =
-        typeof value === 'number' && typeof before === 'number'
-          ? value - before
-          : Number(BigInt(value) - BigInt(before));
+    data[row] = before === null ? 0 : counter.step(before, value);
     before = value;
   }
   state.value = before;

@@ -3,6 +3,8 @@
  * the same merge applies.
  */
 import { batchBytes, type Batch, type Precision } from '@tdnode/common';
+import { needsWholeSeries } from '../functions/consecutive.ts';
+import { isSameRow } from '../operators/vectors.ts';
 import type { Aggregate } from '../physical/nodes.ts';
 import { PartitionScan } from './partition-scan.ts';
 import { arrange, partitionsOf, PIECE_ROWS } from './partitions.ts';
@@ -28,6 +30,7 @@ export async function* localPartials(
       ? piecesOf(node, input, host)
       : partitionsOf(input, node.input.columns, partitioning, host);
   for await (const { rows, bounds } of pieces) {
+    if (node.series.length > 0) requireOneSeries(rows, bounds, node.series);
     const times =
       time === undefined
         ? numbering.next(rows.rows)
@@ -41,6 +44,13 @@ export async function* localPartials(
       else yield bytes;
     }
   }
+}
+
+function requireOneSeries(rows: Batch, bounds: Uint32Array, series: readonly number[]): void {
+  const vectors = series.map((at) => rows.columns[at]!);
+  for (let partition = 1; partition < bounds.length; partition++)
+    for (let row = bounds[partition - 1]! + 1; row < bounds[partition]!; row++)
+      if (!isSameRow(vectors, row - 1, row)) throw needsWholeSeries();
 }
 
 /** Row numbers that substitute for timestamps if the input has none. */

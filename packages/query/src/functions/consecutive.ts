@@ -3,12 +3,21 @@
  * the queried range, and passes them steps or spans. Their state is a sum, so they merge across
  * tables and vnodes like any other.
  */
-import { SqlType } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
+import { SqlType, invalidOperation } from '@tdnode/common';
+import type { TaosError, Vector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition } from './aggregator.ts';
+import { parseCounter } from './counter.ts';
 import { sum } from './sum.ts';
 import { isNumeric } from './types.ts';
+
+/** The error for a group that a window or another function needs as one series, and that is not one. */
+export function needsWholeSeries(): TaosError {
+  return invalidOperation(
+    'function not support for super table query',
+    'here, functions that continue from the previous row need partition by tbname, and no other keys than tags',
+  );
+}
 
 /** The sum of each held value times its duration, and the sum of the durations. */
 class Spans implements Aggregator {
@@ -84,16 +93,25 @@ export const increase: FunctionDefinition = {
   ...shared,
   name: 'increase',
   consecutive: 'steps',
+  parameters: ['number', 'number'],
+  optional: 2,
+  parse: parseCounter,
   doc: {
-    usage: 'increase(counter)',
+    usage: 'increase(counter), increase(counter, tolerance), increase(counter, tolerance, limit)',
     description:
-      "How much a counter has grown, as DOUBLE. Each row adds its difference from the table's previous value, even if that lies in an earlier window or before the range. A smaller value is a reset, and adds itself. Tables of a group are added up.",
+      "How much a counter has grown, as DOUBLE. Each row adds its difference from the table's previous value, even if that lies in an earlier window or before the range. A smaller value is a reset, and adds itself. A step back of at most `tolerance` is subtracted instead, so one window's result can be slightly negative. `limit` is the value at which the counter shows 0 again, such as 65536: a fall by more than half of it is a wrap, and a step larger than it is an error. Tables of a group are added up.",
     statistics: 'none',
     example: 'select increase(a) from t1 interval(10s)',
   },
   partialColumns: sum.partialColumns,
   accepts: isNumeric,
   create: (call) => sum.create({ ...call, type: SqlType.DOUBLE }),
+};
+
+/** Calls with parameters have a name of their own, because an older vnode would ignore those. */
+export const tolerantIncrease: FunctionDefinition = {
+  ...increase,
+  name: 'increase with tolerance',
 };
 
 export const timeInState: FunctionDefinition = {

@@ -4,7 +4,7 @@ import { apercentile } from './apercentile.ts';
 import { avg } from './avg.ts';
 import { bitAnd, bitOr, boolAnd, boolOr } from './bits.ts';
 import { bottom } from './bottom.ts';
-import { increase, timeInState, twaStep } from './consecutive.ts';
+import { increase, timeInState, tolerantIncrease, twaStep } from './consecutive.ts';
 import { count } from './count.ts';
 import { corr, covarPop, covarSamp } from './covariance.ts';
 import { csum } from './csum.ts';
@@ -100,6 +100,7 @@ export const functionForms: readonly FunctionDefinition[] = [
   avgDistinct,
   stringAggDistinct,
   sumDistinct,
+  tolerantIncrease,
   uniqueWithNull,
 ];
 

@@ -95,8 +95,8 @@ export interface AggregateNode {
   readonly order: AggregateOrder;
   readonly windowLimit: WindowLimit | undefined;
   /**
-   * Functions of consecutive rows follow each table of a group separately, not the group's rows
-   * merged by time.
+   * The rows are those of stored tables: functions of consecutive rows follow each table from group
+   * to group, and rows of equal times have no order.
    */
   readonly followsTables: boolean;
   readonly interp: Interpolation | undefined;
@@ -105,6 +105,8 @@ export interface AggregateNode {
 }
 
 export interface LookBack extends TimeRange {
+  /** A row follows only rows with equal values of these; see `series.ts`. */
+  readonly series: readonly Expr[];
   /** The time up to which the last value is held; undefined: it ends with the last row. */
   readonly heldTo: number | undefined;
 }

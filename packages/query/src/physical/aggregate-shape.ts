@@ -39,11 +39,11 @@ export function neededCalls(
 
 /** Whether the aggregate must see all rows of a group in the order of time, as one table has them. */
 export function needsWholeGroups(
-  { window, interp, lookBack, followsTables }: AggregateNode,
+  { window, interp, followsTables }: AggregateNode,
   calls: readonly Call[],
 ): boolean {
   if (window !== undefined && !isIntervalWindow(window.shape)) return true;
-  if ((interp ?? lookBack) !== undefined && !followsTables) return true;
+  if (interp !== undefined && !followsTables) return true;
   return calls.some(({ name }) => findFunction(name)!.onSupertables !== 'yes');
 }
 

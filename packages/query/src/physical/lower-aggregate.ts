@@ -1,10 +1,11 @@
 /** An aggregate that the vnodes cannot run: its fragment runs at the coordinator, over the rows of its input. */
-import { invalidOperation } from '@tdnode/common';
 import type { AggregateFragment, GroupKey } from '@tdnode/contracts';
-import type { Expr } from '../logical/expr.ts';
+import { needsWholeSeries } from '../functions/consecutive.ts';
+import { fieldsIn, type Expr } from '../logical/expr.ts';
 import { filtered, type AggregateNode, type Source } from '../logical/nodes.ts';
-import { isNeverNull, separatesTables } from '../logical/properties.ts';
+import { isNeverNull } from '../logical/properties.ts';
 import { ALL_TIME, withinRange } from '../logical/ranges.ts';
+import { isTag } from '../logical/time-axes.ts';
 import { MIN_TIME } from '../types/all-time.ts';
 import { aggregateMergeOf, neededCalls, needsWholeGroups } from './aggregate-shape.ts';
 import { FragmentColumns } from './fragment-columns.ts';
@@ -22,8 +23,9 @@ export function lowerAggregate(
   const { exprs, environment } = lowering;
   const calls = neededCalls(node, fields);
   const keys = node.keys.map(({ expr }) => expr);
-  checkSeries(node, keys);
-  const isPartitioned = needsWholeGroups(node, calls) || (interp ?? lookBack) !== undefined;
+  const isWhole = needsWholeGroups(node, calls) || interp !== undefined;
+  const isPartitioned = isWhole || lookBack !== undefined;
+  const partitionBy = isPartitioned ? partitionKeysOf(node, isWhole) : [];
   const time =
     isPartitioned || window !== undefined || usesTime(node, calls) ? node.time : undefined;
   const shape = window?.shape;
@@ -49,9 +51,11 @@ export function lowerAggregate(
   if (time !== undefined && isNeverNull(node.input, time)) sources.set(time, { kind: 'time' });
   const columns = new FragmentColumns(sources, exprs);
   const groupBy = keys.map((key): GroupKey =>
-    isPartitioned ? { kind: 'tag', colId: layout.add(key), type: key.type } : columns.groupKey(key),
+    partitionBy.includes(key)
+      ? { kind: 'tag', colId: layout.add(key), type: key.type }
+      : columns.groupKey(key),
   );
-  const merge = aggregateMergeOf(node, fields, columns, groupBy, isPartitioned);
+  const merge = aggregateMergeOf(node, fields, columns, groupBy, isWhole);
   const { from, to } = lookBack ?? ALL_TIME;
   const fragment: AggregateFragment = {
     kind: 'aggregate',
@@ -66,7 +70,12 @@ export function lowerAggregate(
     ...merge.shape,
   };
   const order = time === undefined ? [] : [{ expr: time, descending: false }];
-  const partitioning = isPartitioned ? partitioningOf(node.input, keys, order, layout) : undefined;
+  const partitioning = isPartitioned
+    ? partitioningOf(node.input, partitionBy, order, layout)
+    : undefined;
+  const series = (lookBack?.series ?? [])
+    .filter((expr) => !partitionBy.includes(expr))
+    .map((expr) => layout.add(expr));
   const input = lowerInput(node, layout.exprs, lowering);
   return {
     kind: 'aggregate',
@@ -75,28 +84,22 @@ export function lowerAggregate(
     merge,
     time: timeAt,
     partitioning,
+    series,
     columns: columnsOf(fields),
   };
 }
 
-/**
- * At the coordinator each group is one series, which is wrong for functions that follow each table.
- */
-function checkSeries(
-  { input, lookBack, followsTables }: AggregateNode,
-  keys: readonly Expr[],
-): void {
-  if (lookBack === undefined || !followsTables) return;
-  let rows = input;
-  while (rows.kind === 'filter' || rows.kind === 'join')
-    rows = rows.kind === 'join' ? rows.left : rows.input;
-  const isTag = (key: Expr): boolean =>
-    rows.kind === 'scan' && ['tag', 'tbname'].includes(rows.sources.get(key)?.kind ?? '');
-  if (rows.kind !== 'scan' || !separatesTables(rows, keys) || !keys.every(isTag))
-    throw invalidOperation(
-      'function not support for super table query',
-      'here, functions that continue from the previous row need partition by tbname, and no other keys than tags',
-    );
+/** The keys of the partitions that the fragment takes for tables. `isWhole`: it must see each group as one. */
+function partitionKeysOf(node: AggregateNode, isWhole: boolean): Expr[] {
+  const { input, lookBack, followsTables } = node;
+  const keys = node.keys.map(({ expr }) => expr);
+  if (lookBack === undefined) return keys;
+  const isOfTable = (key: Expr): boolean => fieldsIn([key]).every((field) => isTag(input, field));
+  // Other keys would cut a table, and lose the steps between its groups.
+  const dividing = followsTables ? keys.filter(isOfTable) : keys;
+  if (!isWhole) return [...new Set([...dividing, ...lookBack.series])];
+  if (dividing.length < keys.length) throw needsWholeSeries();
+  return keys;
 }
 
 function lowerInput(

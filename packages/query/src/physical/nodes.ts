@@ -165,6 +165,8 @@ export interface Aggregate extends UnaryOperator {
   readonly time: number | undefined;
   /** Each partition is presented as one table. Undefined: the functions can take their rows in pieces. */
   readonly partitioning: Partitioning | undefined;
+  /** Columns that tell series apart. The query fails if a partition has more than one. */
+  readonly series: readonly number[];
 }
 
 /** Appends the result of each call to the input columns. */

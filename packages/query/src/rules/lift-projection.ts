@@ -69,7 +69,7 @@ function inlineKeys(keys: readonly SortKey[], inline: Inline): SortKey[] {
 }
 
 function inlineAggregate(node: AggregateNode, input: LogicalNode, inline: Inline): AggregateNode {
-  const { keys, calls, companions, time, window } = node;
+  const { keys, calls, companions, time, window, lookBack } = node;
   return {
     ...node,
     input,
@@ -77,6 +77,7 @@ function inlineAggregate(node: AggregateNode, input: LogicalNode, inline: Inline
     calls: calls.map((call) => ({ ...call, input: call.input && inline(call.input) })),
     companions: inlineNamed(companions, inline),
     time: time && inline(time),
+    lookBack: lookBack && { ...lookBack, series: lookBack.series.map(inline) },
     window: window && { ...window, shape: inlineShape(window.shape, inline) },
   };
 }

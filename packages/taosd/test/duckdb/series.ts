@@ -14,7 +14,7 @@ export function seriesSelect(maker: Maker): Omit<Query, 'duck'> {
   const axis = axisOf(from);
   const name = dice.pick(['diff', 'csum', 'twa', 'increase']);
   const value = expression(plainSite(maker, axis.columns), dice.pick(['int', 'float']), 0);
-  // `increase` treats each table of a supertable as a series, but a subquery as one.
+  // Over a join, `increase` needs one table in each group.
   const partitionBy =
     name === 'increase'
       ? [...new Set(from.columns)].filter(({ td }) => td.endsWith('.tbname'))

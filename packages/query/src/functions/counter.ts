@@ -1,0 +1,81 @@
+/** The rules by which `increase` reads a counter. */
+import { SqlType, invalidOperation } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
+
+type Reading = number | bigint;
+
+/** The relative distance between adjacent FLOAT values. */
+const FLOAT_EPSILON = 2 ** -23;
+
+/** Checks the tolerance and the limit of a call. Throws TaosError. */
+export function parseCounter(constants: readonly (string | number)[]): readonly number[] {
+  const [tolerance = 0, limit] = constants;
+  if (typeof tolerance !== 'number' || !Number.isFinite(tolerance) || tolerance < 0)
+    throw invalidOperation(
+      'invalid parameters',
+      `the tolerance of increase is a number from 0 up, not '${tolerance}'`,
+    );
+  if (limit === undefined) return constants.map(Number);
+  if (typeof limit !== 'number' || !Number.isFinite(limit) || limit <= 2 * tolerance)
+    throw invalidOperation(
+      'invalid parameters',
+      `in increase(counter, tolerance, limit), the limit is a number above twice the tolerance of ${tolerance}, not '${limit}'`,
+    );
+  return [tolerance, limit];
+}
+
+/**
+ * A step depends on two readings only, so windows add up to the same total however they are cut.
+ * That is why a tolerated step back is negative: the next step makes up for it.
+ */
+export class Counter {
+  readonly #tolerance: number;
+  /** The value at which the counter shows 0 again; Infinity if it never wraps. */
+  readonly #limit: number;
+  /** The relative rounding error of a reading. With it, a step back of exactly the tolerance passes. */
+  readonly #epsilon: number;
+
+  constructor({ type, parameters: [tolerance = 0, limit = Infinity] }: FunctionCall) {
+    this.#tolerance = tolerance;
+    this.#limit = limit;
+    this.#epsilon = tolerance === 0 ? 0 : epsilonOf(type);
+  }
+
+  /** The growth from one reading to the next. Throws TaosError if they contradict the limit. */
+  step(before: Reading, value: Reading): number {
+    const change = difference(value, before);
+    if (Math.abs(change) > this.#limit / 2) return this.#longStep(before, value, change);
+    if (change >= 0 || this.#isTolerated(-change, before)) return change;
+    // A reset: the counter has restarted from 0.
+    return Number(value);
+  }
+
+  /** Between these readings, the way across the limit is the shorter one. */
+  #longStep(before: Reading, value: Reading, change: number): number {
+    const limit = this.#limit;
+    const [low, high] = change < 0 ? [value, before] : [before, value];
+    const across = difference(limit, high) + Number(low);
+    if (across < 0)
+      throw invalidOperation(
+        'invalid parameters',
+        `increase: a counter that wraps at ${limit} cannot go from ${before} to ${value}; raise the limit, or exclude the reading with where`,
+      );
+    if (change < 0) return across;
+    return this.#isTolerated(across, high) ? -across : change;
+  }
+
+  #isTolerated(distance: number, reading: Reading): boolean {
+    return distance <= this.#tolerance + Math.abs(Number(reading)) * this.#epsilon;
+  }
+}
+
+function epsilonOf(type: SqlType): number {
+  if (type === SqlType.FLOAT) return FLOAT_EPSILON;
+  return type === SqlType.DOUBLE ? Number.EPSILON : 0;
+}
+
+/** `a - b`, which 64-bit integers need not be rounded for. */
+function difference(a: Reading, b: Reading): number {
+  if (typeof a === 'number' && typeof b === 'number') return a - b;
+  return Number.isInteger(Number(a)) ? Number(BigInt(a) - BigInt(b)) : Number(a) - Number(b);
+}
