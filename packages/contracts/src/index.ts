@@ -24,6 +24,7 @@ export type * from './records/vgroups.ts';
 export { serveFallbacks, withFallbacks } from './release-0.2/fallbacks.ts';
 export * from './service.ts';
 export * from './services/catalog.ts';
+export { UsageOwner, type DiskUsage } from './services/disk-usage.ts';
 export * from './services/dnode-commands.ts';
 export * from './services/dnode-operations.ts';
 export * from './services/feed-events.ts';

@@ -313,6 +313,25 @@ export const en = {
     noLog:
       'Slow queries and events are kept while monitor is 1 in taos.cfg, and are shown to users who see the database log.',
   },
+  diskUsage: {
+    title: 'Disk use',
+    help: (most: number) =>
+      `Up to ${most}, largest first, without the WAL. Shares of blocks with several supertables are estimated.`,
+    owner: 'Supertable or rollup',
+    rows: 'Rows in files',
+    unflushedRows: 'Rows in memory',
+    bytes: 'One copy',
+    sharedBytes: 'Of that, estimated',
+    replicatedBytes: 'Times replicas',
+    share: 'Share',
+    rollup: (name: string, source: string) =>
+      source === '' ? `${name} (rollup)` : `${name} (rollup of ${source})`,
+    normalTables: 'All normal tables',
+    droppedTables: 'Dropped or moved tables',
+    missing: (vgroups: number, why: string) =>
+      `Incomplete: ${counted(String(vgroups), 'vgroup')} did not answer (${why}).`,
+    none: 'This database has no rows yet.',
+  },
   balance: {
     noDatabases: 'There is no database that this user can access.',
     noVgroups: 'This database has no tables yet.',

@@ -279,6 +279,23 @@ export const zh: Words = {
     event: '事件',
     noLog: 'taos.cfg 中 monitor 为 1 时会记录慢查询和事件，并显示给能看到 log 数据库的用户。',
   },
+  diskUsage: {
+    title: '磁盘占用',
+    help: (most) => `按大小列出前 ${most} 项，不含 WAL。多个超级表共用的数据块按行数估算。`,
+    owner: '超级表或预聚合',
+    rows: '文件中的行数',
+    unflushedRows: '内存中的行数',
+    bytes: '单个副本',
+    sharedBytes: '其中估算',
+    replicatedBytes: '乘以副本数',
+    share: '占比',
+    rollup: (name, source) =>
+      source === '' ? `${name}（预聚合）` : `${name}（${source} 的预聚合）`,
+    normalTables: '所有普通表',
+    droppedTables: '已删除或已迁出的表',
+    missing: (vgroups, why) => `结果不完整：${vgroups} 个 vgroup 没有响应（${why}）。`,
+    none: '此数据库还没有数据。',
+  },
   balance: {
     noDatabases: '没有此用户可访问的数据库。',
     noVgroups: '此数据库还没有表。',

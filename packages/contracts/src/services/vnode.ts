@@ -31,6 +31,7 @@ import {
   type Service,
 } from '../service.ts';
 import { tagValue, vgId } from '../values.ts';
+import { diskUsage } from './disk-usage.ts';
 import { feedFrame, feedRead } from './feed-read.ts';
 import { vnodeStats } from './vnode-state.ts';
 
@@ -220,6 +221,14 @@ export const vnodeCalls = service('vnode', {
     response: f64Array,
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES * 4,
+  }),
+  /** An entry for each owner that has rows. `lastSplit` is as for `query`. */
+  diskUsage: call({
+    since: Level.diskUsage,
+    request: struct({ vgId, lastSplit: count }),
+    response: list(diskUsage, MAX_UIDS),
+    isIdempotent: true,
+    maxBytes: MAX_LARGE_BYTES,
   }),
   /** Any replica responds. */
   stats: call({ request: struct({ vgId }), response: vnodeStats, isIdempotent: true }),

@@ -145,6 +145,10 @@ export class FakeVnodes implements VnodeService {
     this.#vnode(config.vgId).config = config;
   }
 
+  async diskUsage(): Promise<[]> {
+    return [];
+  }
+
   async flush(): Promise<FlushProgress> {
     return { kind: 'done' };
   }

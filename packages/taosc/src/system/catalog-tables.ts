@@ -12,6 +12,7 @@ import {
 } from '@tdnode/common';
 import { Level, STORED_SQL_BYTES, type TableMeta } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
+import { diskUsageTable } from './disk-usage.ts';
 import {
   DB_NAME_BYTES,
   TABLE_NAME_BYTES,
@@ -62,6 +63,7 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
     ],
     pages: (scan) => withComments(shownPerDatabase(scan, 'stables'), scan),
   },
+  ins_stable_disk_usage: diskUsageTable,
   ins_tables: {
     columns: [
       tableName,

@@ -29,7 +29,7 @@ export interface ListedView {
 /** One read of a table. */
 export interface Scan {
   readonly mnode: MnodeService;
-  readonly vnodes: Pick<VnodeService, 'tags'>;
+  readonly vnodes: Pick<VnodeService, 'tags' | 'diskUsage'>;
   readonly featureLevel: () => number;
   readonly session: Session;
   readonly statement: SelectStatement;

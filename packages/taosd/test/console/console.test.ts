@@ -441,6 +441,10 @@ test('a skewed database is balanced by a job, its backup is listed, and its outa
   await logIn(page);
   await page.getByRole('link', { name: 'Balance' }).click();
   await page.getByRole('group', { name: 'Dnodes' }).getByText('2.00 ×').waitFor();
+  await page
+    .getByRole('group', { name: 'Disk use' })
+    .getByRole('cell', { name: String(TABLES), exact: true })
+    .waitFor();
   await page.getByText('Split into 2 vgroups, new on dnode 2').waitFor();
   await page.getByRole('button', { name: 'Balance …' }).click();
   await confirm(page, 'Balance database d');

@@ -42,6 +42,8 @@ import { PartitionSpan } from '../partition.ts';
 import { PageCache } from '../segment/page-cache.ts';
 import type { SegmentFormat } from '../segment/segment-types.ts';
 import { blockSizes } from '../segment/segment-writer.ts';
+import type { UsageByOwner } from '../usage/file-usage.ts';
+import { UsageMeter } from '../usage/usage-meter.ts';
 import { Background, type JobKind } from './background.ts';
 import { countRows } from './count-rows.ts';
 import { coveringRanges } from './covering-ranges.ts';
@@ -105,6 +107,7 @@ export class Store {
   readonly #span: PartitionSpan;
   readonly #background: Background;
   readonly #planner: JobPlanner;
+  readonly #usage = new UsageMeter();
   readonly #dropped: DroppedTables;
   readonly #expired = new ExpiredPartitions();
   readonly #trash: Trash;
@@ -623,6 +626,17 @@ export class Store {
   rowCount(tid: number): number {
     const rows = this.#memtables().reduce((sum, memtable) => sum + memtable.rowsOf(tid), 0);
     return this.#dropped.has(tid) ? rows : rows + this.#files.rowsOf(tid);
+  }
+
+  /** See `UsageMeter.measure`. The files are pinned until the generator ends. */
+  *usage(ownerOf: (tid: number) => number): Generator<void, UsageByOwner> {
+    const files = this.#files;
+    files.retain();
+    try {
+      return yield* this.#usage.measure(files.allFiles, this.#memtables(), ownerOf);
+    } finally {
+      this.#releaseFiles(files);
+    }
   }
 
   stats(): StoreStats {

@@ -21,6 +21,7 @@ import {
 } from '@tdnode/contracts';
 import type { RunFragment } from '@tdnode/query';
 import { OpenFiles, PageCache } from '@tdnode/tsdb';
+import { measureDiskUsage } from '../disk-usage.ts';
 import { findSeries } from '../find-series.ts';
 import { advanceFlush } from '../flush-request.ts';
 import { shareScrubBytes } from '../heal/scrub.ts';
@@ -234,6 +235,8 @@ export class Engine {
         Uint32Array.from(uids, (uid) => this.#leaderVnode(vgId).meta.tables.find(uid)),
       tags: ({ vgId, uid }) => this.#readTags(vgId, uid),
       findSeries: (search) => this.#findSeries(search),
+      diskUsage: ({ vgId, lastSplit }) =>
+        measureDiskUsage(() => this.#leaderVnode(vgId), lastSplit),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),
       statsChanges: () =>
         this.#sentStats.changes(this.#slots.vgIds, (vgId) => this.#wokenVnode(vgId).stats()),

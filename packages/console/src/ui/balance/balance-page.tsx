@@ -4,6 +4,7 @@ import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Live } from '../use-cluster.ts';
 import { DatabaseBalance } from './database-balance.tsx';
+import { DiskUsage } from './disk-usage.tsx';
 import { JobList } from './job-list.tsx';
 
 interface Props {
@@ -48,6 +49,7 @@ export function BalancePage({ live, session }: Props) {
         </>
       )}
       {isRoot && <JobList session={session} started={started} />}
+      {db !== undefined && <DiskUsage key={db} db={db} session={session} />}
     </div>
   );
 }
