@@ -6,6 +6,9 @@ import { ManualClock, until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { openCurrentServer } from '../test/stream-server.ts';
 
+/** Long enough for a continuous query to look for late rows and to store its progress. */
+const RUN_MS = 60_000;
+
 async function open(options = '') {
   const clock = new ManualClock();
   const { server } = await openCurrentServer(clock, `days 1 ${options}`);
@@ -29,6 +32,7 @@ async function open(options = '') {
   };
   const passDaysUntil = (condition: () => Promise<boolean>): Promise<unknown> =>
     until(async () => {
+      await server.advance(RUN_MS);
       await passDay();
       return condition();
     });
@@ -101,4 +105,38 @@ test('both halves of a split know what was removed', async () => {
   await server.sql('split vgroup 2');
   expect([await removedBefore('a'), await removedBefore('b')]).toEqual([before, before]);
   expect(await server.sql('select v from m')).toEqual([[0]]);
+});
+
+test.each(['has never run', 'has stopped'])(
+  'rows wait for a continuous query that %s',
+  async (state) => {
+    const { server, insert, removedBefore, passDay, passDaysUntil } = await open();
+    await server.sql('create database results');
+    await server.sql('create table unread (ts timestamp, v int)');
+    await insert('unread', [60]);
+    await insert('a', [62, 61, 60]);
+    await server.sql('create table results.r as select sum(v) as s from m interval(30d)');
+    if (state === 'has stopped') for (let i = 0; i < 4; i++) await server.advance(RUN_MS);
+    await insert('b', [61]);
+    await server.sql('alter database d keep 7');
+    await until(async () => {
+      await passDay();
+      return (await removedBefore('unread')) > 0;
+    });
+    expect(await removedBefore('a')).toBeLessThan(0);
+    expect(await server.sql('select v from m')).toEqual([]);
+    await passDaysUntil(async () => (await removedBefore('a')) > 0);
+    expect(await server.sql('select sum(s) from results.r')).toEqual([[244]]);
+  },
+);
+
+test("a rollup's states outlive the database's keep, and the raw rows leave the files", async () => {
+  const { server, insert, passDaysUntil } = await open();
+  await insert('a', [3000, 100]);
+  await server.sql('insert into a (ts, v) values (now - 2401h, 1)');
+  await server.sql('create tsma daily on m function(sum(v)) interval(1d) keep 3650');
+  await server.sql('alter database d keep 30');
+  const [meta] = await server.environment.mnode.tables('d', ['a']);
+  await passDaysUntil(async () => (await server.vnodes.stats({ vgId: meta!.vgId })).rows === 2);
+  expect(await server.sql('select sum(v) from m')).toEqual([[3101]]);
 });

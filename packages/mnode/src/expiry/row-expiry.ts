@@ -1,10 +1,11 @@
 import { errorMessageOf, type VgId } from '@tdnode/common';
-import { Level, optionsHash } from '@tdnode/contracts';
+import { Level, OLDEST_OFFSET, optionsHash } from '@tdnode/contracts';
 import { isShortOfSpace } from '../balance/score.ts';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
+import { streamHolds } from '../sdb/stream-sources.ts';
 
 const INTERVAL_MS = 60_000;
 
@@ -45,11 +46,16 @@ export class RowExpiry {
 
   #order(db: DbState, hash: number): void {
     const { clock, logger, vnodes } = this.#context;
+    const needs = streamHolds(stateOf(this.#context), db.name);
     for (const vgroup of db.vgroups) {
       const vgId = vgroup.vgId as VgId;
       const graceMs = this.#graceMsOf(vgroup);
+      const holds = needs.map(({ reader, uid, from }) => {
+        const offset = db.feed.streams.get(reader)?.positions.get(vgId)?.offset ?? OLDEST_OFFSET;
+        return { uid, from, offset };
+      });
       vnodes
-        .removeExpired({ vgId, optionsHash: hash, nowMs: clock.now(), graceMs, holds: [] })
+        .removeExpired({ vgId, optionsHash: hash, nowMs: clock.now(), graceMs, holds })
         .catch((error: unknown) => {
           // The next round repeats the order, and an unavailable vgroup is reported elsewhere.
           logger.debug('MND', () => `vgId:${vgId}, expired rows stay: ${errorMessageOf(error)}`);
