@@ -1,5 +1,6 @@
 /** Which databases and tables of a dump are restored or compared, and under which names. */
 import * as fs from 'node:fs';
+import { isStateTableName } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import type { Choice, Rename } from './arguments.ts';
 import { DumpError } from './dump-error.ts';
@@ -28,6 +29,8 @@ export interface SelectedDatabase {
   /** Its name in the cluster. */
   readonly db: string;
   readonly schemas: readonly SelectedSchema[];
+  /** The state supertables of its rollups. They are not among `schemas`. */
+  readonly states: readonly SelectedSchema[];
 }
 
 /** What a command line chooses from a dump. */
@@ -54,6 +57,11 @@ export function select(dump: Dump, choice: Choice): Selection {
   );
   const schemas = databases.flatMap((database) => database.schemas);
   return { dump, databases, schemas, hasTableList: tables !== undefined, renames };
+}
+
+/** Everything that has files: the schemas and the state supertables. */
+export function schemasAndStates({ databases }: Selection): SelectedSchema[] {
+  return databases.flatMap(({ schemas, states }) => [...schemas, ...states]);
 }
 
 /** The name in the cluster of a database, or of one of its tables. */
@@ -109,7 +117,7 @@ function selectDatabase(
     );
   }
   const nameOf = (table: string): string => renamed(renames, database.name, table);
-  const schemas = database.tables.flatMap((def): SelectedSchema[] => {
+  const chosen = database.tables.flatMap((def): SelectedSchema[] => {
     const records = files.get(def.name)!;
     const tagsFile = records.find(({ kind }) => kind === 'tags');
     const all = def.kind === 'normal' ? [def.name] : tagsFile?.tables.map(({ name }) => name);
@@ -123,8 +131,11 @@ function selectDatabase(
     );
     return [{ database, def, db, name: nameOf(def.name), tables, tagsFile, rowFiles }];
   });
-  checkNames({ def: database, db, schemas }, wanted, renames);
-  return { def: database, db, schemas };
+  const schemas = chosen.filter(({ def }) => !isStateTableName(def.name));
+  const states = chosen.filter(({ def }) => isStateTableName(def.name));
+  const selected = { def: database, db, schemas, states };
+  checkNames(selected, wanted, renames);
+  return selected;
 }
 
 /** A progress.jsonl that lost lines would hide files of a dump that does not record their number. */

@@ -7,7 +7,13 @@ import { Dump } from './format/dump.ts';
 import type { FileRecord } from './format/manifest.ts';
 import type { Outcome, Output } from './report/output.ts';
 import { Progress } from './report/progress.ts';
-import { select, selectedTotals, type SelectedSchema, type Selection } from './selection.ts';
+import {
+  select,
+  selectedTotals,
+  schemasAndStates,
+  type SelectedSchema,
+  type Selection,
+} from './selection.ts';
 import { compareFile, prepareComparison, type Comparison } from './target/compare.ts';
 import { readTarget } from './target/read-target.ts';
 import { SchemaScript } from './target/schema-script.ts';
@@ -23,7 +29,7 @@ export async function verify(
   const selection = select(dump, command);
   const problems: string[] = [];
   const comparisons = client && (await prepareComparisons(client, selection, problems));
-  const files = selection.schemas.flatMap((schema) =>
+  const files = schemasAndStates(selection).flatMap((schema) =>
     [schema.tagsFile ?? [], schema.rowFiles].flat().map((record) => ({ schema, record })),
   );
   const progress = new Progress(command.kind, files.length);

@@ -2,7 +2,7 @@
 import { count, f64, list, optional, struct, type TypeOf } from '@tdnode/codec';
 import { COLUMNS_MAX } from '@tdnode/common';
 import { name, sqlDialect, sqlType } from '../values.ts';
-import { feedProgress } from './feed.ts';
+import { feedOffsets } from './feed-position.ts';
 
 /** The most rollups of one database. Every select receives them all. */
 export const MAX_ROLLUPS = 64;
@@ -36,6 +36,6 @@ export const rollupMeta = struct({
   /** `count(*)` comes first. */
   states: list(state, COLUMNS_MAX),
   /** Omitted until its continuous query has run, also after a restore or an undrop. */
-  progress: optional(struct(feedProgress)),
+  progress: optional(struct({ offsets: feedOffsets, completeBefore: f64 })),
 });
 export type RollupMeta = TypeOf<typeof rollupMeta>;

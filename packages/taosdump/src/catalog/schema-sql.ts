@@ -2,6 +2,7 @@
  * Generates `dbs.sql`: the DDL for databases, supertables and normal tables, one statement per
  * line, which the shell can also run.
  */
+import { isStateTableName } from '@tdnode/common';
 import { printName, printNewTable, printTableName } from '@tdnode/sql';
 import type { DatabaseDef, TableSchemaDef } from '../format/manifest.ts';
 
@@ -9,7 +10,9 @@ import type { DatabaseDef, TableSchemaDef } from '../format/manifest.ts';
 export function schemaSql(databases: readonly DatabaseDef[], withoutProperties: boolean): string {
   const lines = databases.flatMap((database) => [
     `${createDatabase(database, withoutProperties)};`,
-    ...database.tables.map((table) => `${createTable(database.name, table)};`),
+    ...database.tables
+      .filter(({ name }) => !isStateTableName(name))
+      .map((table) => `${createTable(database.name, table)};`),
   ]);
   return lines.map((line) => `${line}\n`).join('');
 }

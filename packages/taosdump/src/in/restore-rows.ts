@@ -8,7 +8,7 @@ import { checkedGroups } from '../format/checked-groups.ts';
 import type { FileRecord } from '../format/manifest.ts';
 import type { Output } from '../report/output.ts';
 import { Progress } from '../report/progress.ts';
-import { selectedRows, type Selection } from '../selection.ts';
+import { selectedRows, schemasAndStates, type Selection } from '../selection.ts';
 import { readTarget, type TargetDatabase } from '../target/read-target.ts';
 import { runWorkers } from '../workers.ts';
 import type { SchemaPlan } from './plan-restore.ts';
@@ -84,9 +84,9 @@ export async function restoreRows(
 }
 
 /** Throws DumpError if a file of the selection is missing or truncated. */
-export function requireFiles({ dump, schemas }: Selection): void {
-  for (const record of schemas.flatMap(({ rowFiles }) => rowFiles)) {
-    const file = dump.pathOf(record);
+export function requireFiles(selection: Selection): void {
+  for (const record of schemasAndStates(selection).flatMap(({ rowFiles }) => rowFiles)) {
+    const file = selection.dump.pathOf(record);
     const size = fs.statSync(file, { throwIfNoEntry: false })?.size;
     if (size === undefined) throw new DumpError(`${file} is missing`);
     if (size < record.bytes)

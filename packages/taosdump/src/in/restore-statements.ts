@@ -12,6 +12,7 @@ import {
   printTableName,
   renameStored,
   tablesOf,
+  printCreateRollup,
 } from '@tdnode/sql';
 import type { Rename } from '../arguments.ts';
 import { clusterCatalog } from '../catalog/catalog-reader.ts';
@@ -19,7 +20,9 @@ import { listStatements, statementOfStream, type StatementListing } from '../cat
 import { DumpError } from '../dump-error.ts';
 import type { StatementDef } from '../format/manifest.ts';
 import type { Output } from '../report/output.ts';
-import { renamed, type Selection } from '../selection.ts';
+import { renamed } from '../selection.ts';
+import type { RowsRestore } from './restore-rows.ts';
+import { RollupRestore } from './rollup-restore.ts';
 
 interface Target extends StatementListing {
   readonly client: ClusterClient;
@@ -29,11 +32,9 @@ interface Target extends StatementListing {
  * Statements that the cluster already has are kept. Warns of each that differs from the dump
  * afterwards, and returns those that could not be created.
  */
-export async function restoreStatements(
-  client: ClusterClient,
-  { dump, databases, hasTableList, renames }: Selection,
-  output: Output,
-): Promise<readonly string[]> {
+export async function restoreStatements(restore: RowsRestore): Promise<readonly string[]> {
+  const { client, output } = restore;
+  const { dump, databases, hasTableList, renames } = restore.selection;
   const { streams = [], statements = streams.map(statementOfStream), scope } = dump.manifest;
   // Alert rules may read views. Views need no order, since a restored one is not planned.
   const chosen = statements
@@ -42,7 +43,7 @@ export async function restoreStatements(
   if (chosen.length === 0) return [];
   if (hasTableList) {
     output.print(
-      'continuous queries, topics, alerts, sources, pipes and views are restored only with their whole database',
+      'continuous queries, rollups, topics, alerts, sources, pipes and views are restored only with their whole database',
     );
     return [];
   }
@@ -51,8 +52,11 @@ export async function restoreStatements(
   const restored: StatementDef[] = [];
   for (const dumped of chosen) {
     try {
-      const wanted = renameStatement(dumped, renames);
+      const moved = renameStatement(dumped, renames);
+      const rollup = RollupRestore.of(moved, restore);
+      const wanted = (await rollup?.plan()) ?? moved;
       const obstacle = await restoreOne(wanted, dumped, target);
+      await rollup?.writeStates();
       if (obstacle === undefined) restored.push(wanted);
       else output.warn(`${describeStored(dumped)} is left out, because ${obstacle}`);
     } catch (error) {
@@ -180,6 +184,12 @@ function renameStatement(dumped: StatementDef, renames: readonly Rename[]): Stat
   const moved = { ...dumped, sql, sessionDb, db: renamed(renames, dumped.db) };
   const [before, after] = [parseStored(dumped), parseStored(moved)];
   if (after.kind === 'createView') return { ...moved, name: printTableName(after.table) };
+  if (before.kind === 'createRollup' && after.kind === 'createRollup') {
+    // A base is no table, and keeps its name. `since` belongs to the states, and is set with them.
+    const on = { db: moved.db, name: (after.functions === undefined ? before : after).on.name };
+    const name = printTableName({ db: moved.db, name: after.name });
+    return { ...moved, name, sql: printCreateRollup({ ...after, on, since: undefined }) };
+  }
   if (before.kind !== 'createStream' || after.kind !== 'createStream') return moved;
   const table = printTableName(after.table);
   if (table === printTableName(before.table)) return moved;

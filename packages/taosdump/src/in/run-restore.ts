@@ -54,7 +54,7 @@ export async function runRestore(
       problems.push(...(await restoreTableOption(client, database, option)));
   if (command.databases === undefined && !selection.hasTableList && command.renames.length === 0)
     problems.push(...(await restoreUsers(client, dump.folder)));
-  problems.push(...(await restoreStatements(client, selection, output)));
+  problems.push(...(await restoreStatements(restore)));
   return { totals: { ...selectedTotals(selection), rows, expired, refused }, problems };
 }
 

@@ -1,5 +1,8 @@
 import * as fs from 'node:fs';
+import { isStateTableName } from '@tdnode/common';
+import { describeStored } from '@tdnode/sql';
 import type { DumpCommand } from '../arguments.ts';
+import { stateSupertableOf, withStates } from '../catalog/rollups.ts';
 import type { UnreachableTables } from '../catalog/unreachable-tables.ts';
 import { readCatalog, hiddenOptions } from '../catalog/read-catalog.ts';
 import { schemaSql } from '../catalog/schema-sql.ts';
@@ -11,6 +14,7 @@ import {
   type DumpScope,
   type FileRecord,
   type Manifest,
+  type StatementDef,
 } from '../format/manifest.ts';
 import type { Outcome } from '../report/output.ts';
 import { Progress } from '../report/progress.ts';
@@ -62,6 +66,7 @@ export async function runDump(
   );
   if (listing.isOldServer)
     print('topics and alerts are not in this dump, because the server is older than 0.3.0');
+  for (const line of missingStates(manifest, statements, lost)) print(line);
   const records = folder.readProgress();
   const ended = new Date().toISOString();
   folder.writeManifest({ ...manifest, ended, statements, files: records.length });
@@ -108,7 +113,7 @@ async function beginOrResume(
     print(`resuming the dump of ${old.begun}`);
     return old;
   }
-  const databases = await readCatalog(source.catalog, scope, command.withSystem);
+  const databases = await readSchemas(source, scope, command.withSystem);
   const hidden = hiddenOptions(databases);
   if (hidden.length > 0)
     print(`only root can read these database options, so dbs.sql omits them: ${hidden.join(', ')}`);
@@ -123,6 +128,33 @@ async function beginOrResume(
   fs.writeFileSync(folder.filePath('dbs.sql'), schemaSql(databases, command.withoutProperties));
   folder.writeManifest(manifest);
   return manifest;
+}
+
+/** Rollups are restored only with their whole database, so only that has their states. */
+async function readSchemas(
+  source: DumpSource,
+  scope: DumpScope,
+  withSystem: boolean,
+): Promise<readonly DatabaseDef[]> {
+  const databases = await readCatalog(source.catalog, scope, withSystem);
+  if (scope.tables !== undefined) return databases;
+  const { statements } = await source.listStatements();
+  return Promise.all(databases.map((database) => withStates(source.catalog, database, statements)));
+}
+
+/** One message for each rollup whose states the dump lacks. */
+function* missingStates(
+  { databases }: Manifest,
+  statements: readonly StatementDef[],
+  lost: UnreachableTables,
+): Generator<string> {
+  for (const statement of statements) {
+    const table = stateSupertableOf(statement);
+    if (table === undefined) continue;
+    const { tables } = databases.find(({ name }) => name === statement.db)!;
+    if (lost.hasAny(statement.db) || !tables.some(({ name }) => name === table))
+      yield `the states of ${describeStored(statement)} are left out, because this dump lacks a part of its database`;
+  }
 }
 
 async function serverVersion({ catalog }: DumpSource): Promise<string> {
@@ -146,11 +178,15 @@ function scopeOf(command: DumpCommand): DumpScope {
   };
 }
 
-/** Counts the contents of the written files. */
+/** Counts the contents of the written files, without the states of rollups. */
 function totalsOf(databases: readonly DatabaseDef[], records: readonly FileRecord[]): Totals {
-  const schemas = databases.flatMap(({ tables }) => tables);
+  const schemas = databases
+    .flatMap(({ tables }) => tables)
+    .filter(({ name }) => !isStateTableName(name));
   const count = (kind: 'rows' | 'tags', of: (record: FileRecord) => number): number =>
-    records.filter((record) => record.kind === kind).reduce((sum, record) => sum + of(record), 0);
+    records
+      .filter((record) => record.kind === kind && !isStateTableName(record.schema))
+      .reduce((sum, record) => sum + of(record), 0);
   return {
     databases: databases.length,
     supertables: schemas.filter(({ kind }) => kind === 'stable').length,

@@ -1,6 +1,8 @@
 /** Where a dump reads from: a TDnode cluster over RPC, or a server's REST API. */
 import type { ClusterClient } from '@tdnode/client';
+import { isStateTableName } from '@tdnode/common';
 import { clusterCatalog, type CatalogReader } from '../catalog/catalog-reader.ts';
+import { stateTables } from '../catalog/rollups.ts';
 import { findUnreachable, type UnreachableTables } from '../catalog/unreachable-tables.ts';
 import { listStatements, type StatementListing } from '../catalog/statements.ts';
 import { dumpUsers } from '../catalog/users.ts';
@@ -29,7 +31,10 @@ export function clusterSource(client: ClusterClient): DumpSource {
     catalog: clusterCatalog(client),
     notes: [],
     findUnreachable: (databases) => findUnreachable(client, databases),
-    childTables: (db, schema, lost) => childTables(client, db, schema, lost),
+    childTables: (db, schema, lost) =>
+      isStateTableName(schema.name)
+        ? stateTables(client, db, schema.name, lost)
+        : childTables(client, db, schema, lost),
     unitRows: (query, reading) => unitRows(client, query, reading),
     listStatements: () => listStatements(clusterCatalog(client)),
     dumpUsers: (folder, scope) => dumpUsers(client, folder, scope),

@@ -36,7 +36,7 @@ const PAGE_BYTES = 16 << 20;
 
 const NOTES = [
   'over REST, TDengine turns infinities and NaN into NULL, ends strings at a zero byte, and rounds FLOAT tags to 5 decimals and DOUBLE tags to 9; values that may be rounded are counted',
-  'users and continuous queries are not dumped over REST',
+  'users, continuous queries and rollups are not dumped over REST',
 ];
 
 /** Reads schemas, tags and rows through a REST client. */

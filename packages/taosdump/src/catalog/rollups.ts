@@ -1,0 +1,60 @@
+/**
+ * The states of rollups in a dump. A state supertable is dumped like any other, except that its tag
+ * holds the name of the source table, because a uid means nothing in another cluster.
+ */
+import type { ClusterClient } from '@tdnode/client';
+import { SqlType, stateSupertableName } from '@tdnode/common';
+import { parseStored, printName } from '@tdnode/sql';
+import type { ColumnDef } from '../format/cell.ts';
+import type { DatabaseDef, StatementDef } from '../format/manifest.ts';
+import { childTables, type Children } from '../out/table-rows.ts';
+import { clusterCatalog, type CatalogReader } from './catalog-reader.ts';
+import { describe } from './read-catalog.ts';
+import type { UnreachableTables } from './unreachable-tables.ts';
+
+const SOURCE_UID: ColumnDef = { name: 'source', type: SqlType.BIGINT, bytes: 8 };
+const SOURCE_NAME: ColumnDef = { name: 'source', type: SqlType.NCHAR, bytes: 192 };
+
+/** The name of the state supertable, if the statement creates a rollup. */
+export function stateSupertableOf(stored: StatementDef): string | undefined {
+  const statement = stored.kind === 'tsma' ? parseStored(stored) : undefined;
+  return statement?.kind === 'createRollup' ? stateSupertableName(statement.name) : undefined;
+}
+
+/** Adds the state supertables of its rollups to a database. */
+export async function withStates(
+  catalog: CatalogReader,
+  database: DatabaseDef,
+  statements: readonly StatementDef[],
+): Promise<DatabaseDef> {
+  const tables = [...database.tables];
+  for (const statement of statements) {
+    const name = stateSupertableOf(statement);
+    if (name === undefined || statement.db !== database.name) continue;
+    const { columns } = await describe(catalog, database.name, name);
+    tables.push({ name, kind: 'stable', columns, tags: [SOURCE_NAME] });
+  }
+  return { ...database, tables };
+}
+
+/** Yields a state supertable's child tables, except those whose source table is dropped. */
+export async function* stateTables(
+  client: ClusterClient,
+  db: string,
+  name: string,
+  lost: UnreachableTables,
+): AsyncGenerator<Children> {
+  const listed = await clusterCatalog(client).rows(`show ${printName(db)}.tables`);
+  const nameByUid = new Map(listed.map((row) => [Number(row['uid']), String(row['table_name'])]));
+  for await (const children of childTables(client, db, { name, tags: [SOURCE_UID] }, lost)) {
+    const names: string[] = [];
+    const sources: Uint8Array[] = [];
+    for (const [i, child] of children.names.entries()) {
+      const source = nameByUid.get(Number(children.tags[0]![i]));
+      if (source === undefined) continue;
+      names.push(child);
+      sources.push(Buffer.from(source));
+    }
+    yield { names, tags: [sources] };
+  }
+}
