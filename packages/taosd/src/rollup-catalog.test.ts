@@ -125,3 +125,23 @@ test('changing a rollup needs the right to write, and its query cannot be killed
   const [id] = await column(server, 'show streams');
   await expect(run(`kill stream ${String(id)}`)).rejects.toMatchObject(refusal('drop tsma d.h'));
 });
+
+test.each(['tinyint', 'bigint', 'int unsigned', 'float', 'double'])(
+  'the states of a %s have the types that the planner gives them',
+  async (type) => {
+    const { server } = await openCurrentServer(new ManualClock());
+    onTestFinished(() => server.close());
+    const typesOf = async (table: string): Promise<unknown[]> =>
+      (await server.sql(`describe ${table}`)).map((row) => row.slice(0, 3));
+    await server.sql(`create table t (ts timestamp, v ${type}, s nchar(3))`);
+    await server.sql(
+      'create tsma h on t function(sum(v), spread(v), stddev(v), first(v), last(s), last(ts)) interval(1h)',
+    );
+    const [select] = await column(server, 'show streams', 7);
+    await server.sql(`create table planned as ${String(select)}`);
+    expect(await typesOf('`$tsma$h`')).toEqual([
+      ...(await typesOf('planned')),
+      ['source', 'BIGINT', 8],
+    ]);
+  },
+);

@@ -48,11 +48,13 @@ const HARMLESS_OBJECTS: ReadonlySet<string> = new Set([
   'dnode',
   'local',
   'pipe',
+  'recursive',
   'source',
   'stable',
   'stream',
   'table',
   'topic',
+  'tsma',
   'view',
 ]);
 

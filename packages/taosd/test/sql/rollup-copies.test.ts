@@ -5,6 +5,7 @@ import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { clusterOf, sql } from '../cluster-harness.ts';
+import { waitForLog } from '../logs.ts';
 import { runTool } from '../run-tool.ts';
 
 const DELAYS = { maxFirstStreamCompDelay: 1000, retryStreamCompDelay: 200 };
@@ -43,7 +44,7 @@ test('a copy of a database has the states of its expired rows', async () => {
     'daily b 4',
     `hourly a ${a}`,
     'hourly b 4',
-    'plain n 8',
+    'plain n 308',
   ];
   await run(
     "create database d vgroups 2 days 1 precision 'ns'",
@@ -51,12 +52,15 @@ test('a copy of a database has the states of its expired rows', async () => {
     'create table m (ts timestamp, v int) tags (g int)',
     'create table n (ts timestamp, v int)',
     'insert into a using m tags (1) values (now - 50d, 1) (now - 3d, 2) b using m tags (2) values (now - 40d, 4) n values (now - 30d, 8)',
+    // Only the first of these two will expire.
+    'insert into n values (now - 241h, 100) (now - 239h, 200)',
     'create tsma hourly on m function(sum(v)) interval(1h) keep 365',
     'create recursive tsma daily on hourly interval(1d) keep 3650',
     'create tsma plain on n function(sum(v)) interval(1d) keep 365',
   );
   await until(async () => expect(await stored('d')).toEqual(expected(3)));
-  await run('alter database d keep 10', 'backup database d');
+  await run('alter database d keep 10', 'alter tsma hourly keep 300', 'backup database d');
+  await waitForLog(dnode, 'alter tsma hourly keep 300');
   await dump('-o dump d');
   expect(String(await sql(dnode, 'restore stable m as part.m'))).toContain(
     'the states of rollup hourly are left out',
@@ -69,4 +73,8 @@ test('a copy of a database has the states of its expired rows', async () => {
   for (const db of copies) await run(`insert into ${db}.a values (now - 5d, 16)`);
   for (const db of copies)
     await until(async () => expect(await stored(db), db).toEqual(expected(19)));
+  for (const db of copies) {
+    expect(await sql(dnode, `select sum(v) from ${db}.m where g = 1`), db).toEqual([[19]]);
+    expect(await sql(dnode, `select sum(v) from ${db}.n`), db).toEqual([[308]]);
+  }
 });

@@ -34,6 +34,7 @@ beforeAll(async () => {
   plant = await startTaosd({
     ...shared,
     ...backups(),
+    maxFirstStreamCompDelay: 1000,
     httpWorkers: 2,
     ...targets(
       `centre ${secure} token=${token} ca=${certificate.tlsCa}`,
@@ -633,6 +634,26 @@ test('a table that is too wide for memoryLimit is stopped alone, until there is 
   await small.stop();
   await small.start();
   await has(centre, 'select count(*) from wide.filler', [[4200]]);
+});
+
+test('a pipe copies neither the states of a rollup nor their removal', async () => {
+  await databases('rolled');
+  await run(
+    plant,
+    'rolled',
+    rows('a', range(3)),
+    'create pipe rolled from database rolled to centre with deletes',
+  );
+  await same('select ts, v from rolled.m', 3);
+  await run(plant, 'rolled', 'create tsma h on m function(sum(v)) interval(1s)');
+  await has(plant, 'select count(*) from rolled.`$tsma$h`', [[3]]);
+  await run(plant, 'rolled', rows('a', [3]));
+  await same('select ts, v from rolled.m', 4);
+  expect(Object.keys(await verdicts('rolled'))).toEqual(['m']);
+  await run(plant, 'rolled', 'drop tsma h', 'purge tsma h', rows('a', [4]));
+  await same('select ts, v from rolled.m', 5);
+  expect(JSON.stringify(await untilPipe(plant, 'rolled'))).not.toContain('tsma');
+  await run(plant, 'rolled', 'drop pipe rolled');
 });
 
 test('a pipe keeps to its rate', async () => {
