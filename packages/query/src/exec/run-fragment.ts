@@ -1,6 +1,6 @@
 import { Account, boundedSteps } from '@tdnode/common';
 import type { CountedFragment, RunnableFragment } from '@tdnode/contracts';
-import { runRollups } from '../rollup/run-rollups.ts';
+import { runRollups } from './run-rollups.ts';
 import type { Scan } from '../scan.ts';
 import { withComputed } from './computing-scan.ts';
 import { CountingScan, encodeCounts } from './counting-scan.ts';

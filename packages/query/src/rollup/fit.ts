@@ -17,7 +17,7 @@ import { plainInterval } from '../bind/time-window.ts';
 import { findFunction } from '../functions/table.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
-import { STATE_RECIPES } from './stored-states.ts';
+import { STATE_RECIPES } from '../functions/stored-states.ts';
 
 /** The windows that a rollup stores. */
 export function windowOfRollup(

@@ -3,7 +3,7 @@
  * It runs on the finished plan, because a rollup's progress changes while a cached plan does not.
  * The vnode decides for each window whether its state is current.
  */
-import { MS_PER_DAY, nextTime, timeArithmetic } from '@tdnode/common';
+import { MS_PER_DAY, timeArithmetic } from '@tdnode/common';
 import type { Fragment, RollupMeta, RollupRead, TimeRange } from '@tdnode/contracts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { Gather, PhysicalNode, PlanTarget, QueryPlan } from '../physical/nodes.ts';
@@ -118,7 +118,7 @@ function unusedStates(
   candidates: readonly Candidate[],
   { now, precision }: RollupEnvironment,
 ): UnusedStates[] {
-  if (readsNewestRows(fragment, now)) return [];
+  if (fragment.scan.from > fragment.scan.to || readsNewestRows(fragment, now)) return [];
   const times = timeArithmetic(precision);
   const ago = (days: number): number => times.fromMs(times.toMs(now) - days * MS_PER_DAY);
   const { scan } = fragment;
@@ -129,7 +129,7 @@ function unusedStates(
   const unused: UnusedStates[] = [];
   for (const { rollup, window, states } of candidates) {
     const from = Math.max(scan.from, ago(rollup.keepDays));
-    const to = Math.min(scan.to, nextTime(answeredFrom, -1));
+    const to = Math.min(scan.to, times.add(answeredFrom, -1));
     if (from > to) continue;
     const starts = { from: windowCutter(window).first(from), to };
     unused.push({
@@ -139,9 +139,9 @@ function unusedStates(
       reason: typeof states === 'string' ? states : NOT_ALIGNED,
     });
   }
-  for (const bound of [scan.from, nextTime(scan.to, 1)]) {
+  for (const bound of [scan.from, times.add(Math.min(scan.to, now), 1)]) {
     const finest = candidates.findLast((one) => answersFrom(one) <= bound);
-    if (finest === undefined || bound > now || scan.from > scan.to) continue;
+    if (finest === undefined || bound > now) continue;
     const start = windowCutter(finest.window).first(bound);
     if (start < bound && Math.max(start, scan.from) < expiredBefore)
       unused.push({

@@ -101,7 +101,7 @@ function requireWideEnough(wanted: MetaSchema, copied: MetaSchema): void {
 /** A state table's tag is the uid of its source table. A restore changes that, and puts the new one in the name. */
 function stateTags({ schema, name }: KeptTable): Uint8Array | undefined {
   if (!isStateTableName(name)) return undefined;
-  return encodeTags([schema.schema.tags[0]!.colId], [BigInt(sourceUidOf(name))]);
+  return encodeTags([schema.schema.tags[0]!.colId], [sourceUidOf(name)]);
 }
 
 function add(meta: Meta, { schema, uid, name }: KeptTable, tags: Uint8Array, tid: number): void {

@@ -3,17 +3,17 @@
  * it can, each finer one gets the times that remain, and raw rows are read for the rest. So a state
  * that is missing or outdated costs time, and does not change the result.
  */
-import { nextTime } from '@tdnode/common';
+import type { TimeArithmetic } from '@tdnode/common';
 import type { AggregateFragment, TimeRange } from '@tdnode/contracts';
-import { AggregateRun } from '../exec/aggregate-run.ts';
-import { hasFoundAllRows, readNewestRow } from '../exec/edge-scan.ts';
-import { emitPartials } from '../exec/partials.ts';
-import type { QueryMemory } from '../exec/query-memory.ts';
-import { BLOCK_UNITS, Slice } from '../exec/slice.ts';
-import { tablesOfFragment } from '../exec/table-list.ts';
+import { AggregateRun } from './aggregate-run.ts';
+import { hasFoundAllRows, readNewestRow } from './edge-scan.ts';
+import { emitPartials } from './partials.ts';
+import type { QueryMemory } from './query-memory.ts';
+import { BLOCK_UNITS, Slice } from './slice.ts';
+import { tablesOfFragment } from './table-list.ts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
 import type { Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
-import { StateSource } from './state-source.ts';
+import { RollupStates } from './rollup-states.ts';
 
 /** The tables whose state tables are looked up together. */
 const CHUNK_TABLES = 1024;
@@ -42,7 +42,7 @@ export function* runRollups(fragment: AggregateFragment, scan: Scan, memory: Que
 class RollupReader {
   readonly slice = new Slice();
   readonly #scan: Scan;
-  readonly #sources: readonly StateSource[];
+  readonly #sources: readonly RollupStates[];
   readonly #finder: BlockRowsFinder;
   readonly #range: TimeRange;
   readonly #rawSpec: Pick<ScanSpec, 'colIds' | 'columns' | 'readsExpired'>;
@@ -54,7 +54,7 @@ class RollupReader {
     const cutoffOf = (uid: number): number => scan.retention?.(uid).cutoff ?? -Infinity;
     const keptFrom = Math.min(...rollups.flatMap((one) => [one.sourceUid, one.uid]).map(cutoffOf));
     this.#scan = scan;
-    this.#sources = rollups.map((rollup) => new StateSource(fragment, rollup, scan));
+    this.#sources = rollups.map((rollup) => new RollupStates(fragment, rollup, scan));
     this.#finder = new BlockRowsFinder(part);
     this.#run = new AggregateRun(fragment, memory.claim());
     // Expired rows stay until a rollup has their windows. Until then, they stand in for its states.
@@ -102,7 +102,7 @@ class RollupReader {
       yield* this.#read(states, source.spec, ranges, (block, range) =>
         this.#addStates({ table, source, covered }, block, range),
       );
-      ranges = uncovered(ranges, covered);
+      ranges = uncovered(ranges, covered, source.times);
     }
     yield* this.#read(table, this.#rawSpec, ranges, (block, range) =>
       this.#addRows(table, block, range),
@@ -149,7 +149,7 @@ class RollupReader {
 
   /** Merges the usable states whose windows lie within a range, and adds their times to `covered`. */
   #addStates(
-    { table, source, covered }: { table: ScanTable; source: StateSource; covered: Covered[] },
+    { table, source, covered }: { table: ScanTable; source: RollupStates; covered: Covered[] },
     block: ScanBlock,
     { from, to }: TimeRange,
   ): number {
@@ -195,14 +195,18 @@ interface Covered {
 }
 
 /** The rest of the ranges. Both lists ascend, and each stretch lies within one range. */
-function uncovered(ranges: readonly TimeRange[], covered: readonly Covered[]): TimeRange[] {
+function uncovered(
+  ranges: readonly TimeRange[],
+  covered: readonly Covered[],
+  times: TimeArithmetic,
+): TimeRange[] {
   const rest: TimeRange[] = [];
   let at = 0;
   for (const range of ranges) {
     let { from } = range;
     for (; at < covered.length && covered[at]!.start <= range.to; at++) {
       const { start, end } = covered[at]!;
-      if (from < start) rest.push({ from, to: nextTime(start, -1) });
+      if (from < start) rest.push({ from, to: times.add(start, -1) });
       from = end;
     }
     if (from <= range.to) rest.push({ from, to: range.to });

@@ -4,7 +4,7 @@
  */
 import { NULL_BIGINT, SqlType, storedNanoseconds, type Vector } from '@tdnode/common';
 import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
-import { asNumbers } from '../functions/ranges.ts';
+import { asNumbers } from './ranges.ts';
 
 /** How a function is computed from stored results. */
 export interface StateRecipe {

@@ -1,10 +1,10 @@
-import { nextTime, type Vector } from '@tdnode/common';
+import { timeArithmetic, type TimeArithmetic, type Vector } from '@tdnode/common';
 import type { AggregateFragment, RollupRead, TimeRange } from '@tdnode/contracts';
 import { findFunction } from '../functions/table.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
-import { STATE_RECIPES } from './stored-states.ts';
+import { STATE_RECIPES } from '../functions/stored-states.ts';
 
 /** The most windows that are remembered from one table for the next. */
 const KNOWN_WINDOWS_MAX = 100_000;
@@ -25,7 +25,8 @@ export interface StateWindow {
 }
 
 /** The stored states of one rollup in one vnode, for one fragment. */
-export class StateSource {
+export class RollupStates {
+  readonly times: TimeArithmetic;
   readonly #fragment: AggregateFragment;
   readonly #rollup: RollupRead;
   readonly #scan: Scan;
@@ -41,6 +42,7 @@ export class StateSource {
 
   constructor(fragment: AggregateFragment, rollup: RollupRead, scan: Scan) {
     const { sourceUid, sourceFrom = -Infinity, window, states, computed } = rollup;
+    this.times = timeArithmetic(window.precision);
     this.#fragment = fragment;
     this.#rollup = rollup;
     this.#scan = scan;
@@ -94,7 +96,7 @@ export class StateSource {
   #newWindow(start: number): StateWindow {
     const end = this.#windows.end(start);
     const targets = this.#isUsable(start, end) ? this.#targetsOf(start, end) : UNUSABLE;
-    const window = { start, last: nextTime(end, -1), end, targets, successor: undefined };
+    const window = { start, last: this.times.add(end, -1), end, targets, successor: undefined };
     if (this.#known.size === KNOWN_WINDOWS_MAX) this.#known.clear();
     this.#known.set(start, window);
     return window;
