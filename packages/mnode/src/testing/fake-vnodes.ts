@@ -263,6 +263,8 @@ function apply(vnode: FakeVnode, change: Change): void {
     case 'seal':
     case 'once':
     case 'corrected':
+    case 'setExpiry':
+    case 'trackRemovals':
       throw new Error(`the mnode sends no ${change.kind}`);
   }
 }

@@ -1,5 +1,5 @@
 import { optionsHash, type RemovalOrder } from '@tdnode/contracts';
-import type { Vnode } from '../vnode.ts';
+import type { RetentionHost } from './retention.ts';
 
 const INTERVAL_MS = 60_000;
 
@@ -8,12 +8,12 @@ const INTERVAL_MS = 60_000;
  * without a grace period or holds.
  */
 export class OwnOrders {
-  readonly #vnode: Vnode;
+  readonly #vnode: RetentionHost;
   #dueAt = -Infinity;
   /** The value of `optionConfirmations` when the order became due. */
   #dueAtCount: number | undefined;
 
-  constructor(vnode: Vnode) {
+  constructor(vnode: RetentionHost) {
     this.#vnode = vnode;
   }
 

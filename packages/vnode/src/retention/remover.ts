@@ -9,9 +9,9 @@ import {
 import { PartitionSpan } from '@tdnode/tsdb';
 import type { MetaSchema } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
-import type { Vnode } from '../vnode.ts';
 import { OwnOrders } from './own-orders.ts';
 import { planRemoval, type RemovalLimit, type RemovalPlan } from './plan-removal.ts';
+import type { Retention, RetentionHost } from './retention.ts';
 import { RowSurvey, forgetRemoved, type SurveyScope, type SurveyedPart } from './row-survey.ts';
 
 /** The holds of an older order may be outdated, and the next one is due. */
@@ -24,9 +24,14 @@ const RETRY_MS = 1000;
  */
 const SUPERTABLE_SLACK = 1 / 24;
 
+interface RemoverHost extends RetentionHost {
+  readonly retention: Retention;
+  hasWork: boolean;
+}
+
 /** Carries out the orders to remove expired rows, on the leader (docs/format/retention.md). */
 export class Remover {
-  readonly #vnode: Vnode;
+  readonly #vnode: RemoverHost;
   readonly #span: PartitionSpan;
   readonly #ownOrders: OwnOrders;
   #survey = new RowSurvey();
@@ -34,7 +39,7 @@ export class Remover {
   #pending: { readonly order: RemovalOrder; readonly until: number; tryAt: number } | undefined;
   #pass: Generator<undefined, void> | undefined;
 
-  constructor(vnode: Vnode) {
+  constructor(vnode: RemoverHost) {
     this.#vnode = vnode;
     this.#span = new PartitionSpan(vnode.options.days, vnode.options.precision);
     this.#ownOrders = new OwnOrders(vnode);
@@ -113,7 +118,7 @@ export class Remover {
       retention.log([...this.#expiryChanges(expiries, plan), ...deletes], plan.partitions);
     } else {
       // Older releases read no changes in a retention record.
-      if (deletes.length > 0) retention.append(RecordType.change, encodeChanges(deletes));
+      if (deletes.length > 0) retention.logRecord(RecordType.change, encodeChanges(deletes));
       retention.log([], plan.partitions);
     }
     forgetRemoved(parts, plan.removedBefore);

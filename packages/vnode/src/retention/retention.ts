@@ -1,10 +1,17 @@
-import { MS_PER_DAY, timeArithmetic } from '@tdnode/common';
-import { Level, encodeChanges, keepDaysOf, type Change } from '@tdnode/contracts';
+import {
+  MS_PER_DAY,
+  timeArithmetic,
+  type Clock,
+  type DbOptions,
+  type Logger,
+} from '@tdnode/common';
+import { Level, encodeChanges, keepDaysOf, type Change, type VnodeConfig } from '@tdnode/contracts';
+import type { Replica } from '@tdnode/sync';
 import { RetentionClock } from '@tdnode/tsdb';
-import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
+import { RECORD_HEADER_BYTES, recordBytes, type LogRecord } from '@tdnode/wal';
 import { RecordType } from '../record-type.ts';
+import type { ReplayTarget } from '../replay-record.ts';
 import { lastTimeOf, timeBounds, type TimeBounds } from '../submit-check.ts';
-import type { Vnode } from '../vnode.ts';
 import {
   applyRetention,
   decodeRetention,
@@ -20,6 +27,29 @@ const CLOCK_CHECK_MS = 1000;
 /** Bounds the size of a record, since each normal table has its own changes. */
 const CHANGES_PER_RECORD = 10_000;
 
+/** The parts of a vnode that retention uses. */
+export interface RetentionHost extends ReplayTarget {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly config: VnodeConfig;
+  readonly options: DbOptions;
+  readonly replica: Replica;
+  readonly openError: Error | undefined;
+  readonly featureLevel: number;
+  appliedVersion: number;
+  /** Whether the clocks of the online dnodes agree with this one's. */
+  readonly clocksAgree: boolean;
+  /**
+   * Counts, modulo 256, the mnode's confirmations that this dnode's vnodes have the current
+   * options. Undefined if there is no mnode.
+   */
+  readonly optionConfirmations: number | undefined;
+  /** Schedules a WAL sync within the database's `fsync` time. */
+  syncSoon(): void;
+  /** Applies a WAL record to memory. */
+  replay(record: Omit<LogRecord, 'term'>): void;
+}
+
 /**
  * Decides, by the vgroup's retention clock, which timestamps may be written and which rows have
  * expired. Each schema has two stored times: reads hide the rows before `cutoff`, and no row from
@@ -29,14 +59,14 @@ const CHANGES_PER_RECORD = 10_000;
  * decides on removals, and every replica applies them from the WAL.
  */
 export class Retention {
-  readonly #vnode: Vnode;
+  readonly #vnode: RetentionHost;
   readonly #time: RetentionClock;
   #clockCheckAt = -Infinity;
   /** The days of the supertables with their own `keep`, by uid. */
   #ownDays = new Map<number, number>();
 
   /** Called after the store is opened and before the WAL is replayed. */
-  constructor(vnode: Vnode) {
+  constructor(vnode: RetentionHost) {
     const { clock, store } = vnode;
     const now = clock.monotonic();
     this.#vnode = vnode;
@@ -156,11 +186,11 @@ export class Retention {
 
   #write(record: Omit<RetentionRecord, 'time'>): void {
     const time = this.#time.state(this.#vnode.clock.monotonic());
-    this.append(RecordType.retention, encodeRetention({ ...record, time }));
+    this.logRecord(RecordType.retention, encodeRetention({ ...record, time }));
   }
 
   /** Appends a record that originates in this vnode, and applies it. */
-  append(type: number, payload: Uint8Array): void {
+  logRecord(type: number, payload: Uint8Array): void {
     const vnode = this.#vnode;
     const { replica } = vnode;
     const bytes = new Uint8Array(recordBytes(payload.length));
