@@ -7,7 +7,7 @@ import { Server, openServer } from '../test/stream-server.ts';
 
 const DAILY = 'create table r as select sum(v) as v from m interval(1d)';
 const EACH = 'create table e as select sum(v) as v from m partition by tbname interval(1d)';
-const ROLLUP = 'create tsma daily on m function(sum(v)) interval(1d) keep 1000';
+const ROLLUP = 'create tsma daily on m function(sum(v)) interval(1d)';
 
 let clock: ManualClock;
 let server: Server;
@@ -75,7 +75,7 @@ async function expire(keepDays: number, oldestDays: number): Promise<void> {
 test.each(['ms', 'ns'])(
   'a range delete keeps results from late rows until recalculate, in %s',
   async (precision) => {
-    await open(`precision '${precision}'`);
+    await open(`precision '${precision}' keep 36500`);
     await run(
       put('a', [40.75, 10], [40.5, 20], [35.5, 5], [2.5, 1]),
       put('b', [40.5, 100]),
@@ -240,7 +240,7 @@ test('recalculate refuses what it cannot do', async () => {
 test.each(['ms', 'ns'])(
   'a rollup follows every delete, rename and undrop, in %s',
   async (precision) => {
-    await open(`precision '${precision}'`, DAY);
+    await open(`precision '${precision}' keep 36500`, DAY);
     await run(put('a', [9.5, 1], [5.75, 2], [5.25, 3]), put('b', [9.5, 10], [5.5, 20]), ROLLUP);
     expect(await states()).toEqual([1, 10, 5, 20]);
     await run(`delete from a where ts < ${ago(5.5)}`, 'delete from b where v = 10', 'drop table b');
@@ -280,6 +280,38 @@ test('without raw rows, a delete removes only the states that it covers wholly',
   expect(await states()).toEqual([1, 20, 3, 4, 5]);
   await run(`delete from m where ts < ${ago(39.25)}`);
   expect(await states()).toEqual([4, 5]);
+});
+
+test('a recursive rollup begins with the states of its base, where the raw rows are gone', async () => {
+  await open();
+  await run(
+    put('a', [40.75, 1], [40.25, 2], [2.5, 5]),
+    'create tsma hourly on m function(sum(v)) interval(1h) keep 1000',
+  );
+  await expire(10, 10);
+  await run('create recursive tsma daily on hourly interval(1d)');
+  expect(await states()).toEqual([3, 5]);
+  await run(put('a', [2.25, 1]));
+  expect(await states()).toEqual([3, 6]);
+});
+
+test('after a costly recomputation, a rollup waits until late rows stop arriving', async () => {
+  await open();
+  await run(ROLLUP);
+  const { coordinator } = server;
+  const writeRows = coordinator.writeRows.bind(coordinator);
+  let writes = 0;
+  coordinator.writeRows = (...parts) => {
+    writes++;
+    clock.advance(3000);
+    return writeRows(...parts);
+  };
+  for (let row = 1; row <= 6; row++) {
+    await server.sql(put('a', [5 + row / 8, 1]));
+    await server.advance(11_000);
+  }
+  await run();
+  expect([writes, await states()]).toEqual([2, [6]]);
 });
 
 test('a longer keep brings back no outdated state', async () => {

@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { MS_PER_DAY } from '@tdnode/common';
 import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { until } from '@tdnode/testkit';
 import { Client } from 'pg';
@@ -83,6 +84,36 @@ async function startCentre(program: string): Promise<Taosd> {
   return centre;
 }
 
+/** Leaves a result whose rows are deleted, and returns a check that a late row does not replace it. */
+async function outliveRows(dnode: Taosd): Promise<() => Promise<void>> {
+  const [old, recent] = [40, 2].map(
+    (days) => (Math.floor(Date.now() / MS_PER_DAY) - days) * MS_PER_DAY,
+  ) as [number, number];
+  const expectTotals = (...totals: number[]): Promise<unknown> =>
+    until(async () =>
+      expect((await sql(dnode, 'select total from kept.hourly')).flat()).toEqual(totals),
+    );
+  await sql(dnode, 'create database kept replica 3');
+  await sql(dnode, 'create table kept.raw (ts timestamp, v int)');
+  await sql(
+    dnode,
+    `insert into kept.raw values (${old}, 30) (${recent - MS_PER_DAY}, 5) (${recent}, 1)`,
+  );
+  await sql(dnode, 'create table kept.hourly as select sum(v) as total from kept.raw interval(1h)');
+  await expectTotals(30, 5, 1);
+  await sql(dnode, `delete from kept.raw where ts <= ${old}`);
+  return async () => {
+    // The first row shows that the query has run at the new level.
+    await sql(dnode, `insert into kept.raw values (${recent + 1}, 1)`);
+    await expectTotals(30, 5, 2);
+    await sql(dnode, `insert into kept.raw values (${old + 1}, 1)`);
+    await until(async () =>
+      expect(String(await sql(dnode, 'show cluster streams'))).toContain('are skipped'),
+    );
+    await expectTotals(30, 5, 2);
+  };
+}
+
 test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
   'three dnodes of $version are upgraded under load, one is rolled back, and no acknowledged row is lost',
   { timeout: 900_000 },
@@ -118,6 +149,7 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
       first,
       'create table power.counts as select count(*) as n from power.meters interval(10s)',
     );
+    const expectKeptResults = await outliveRows(first);
     await sql(first, 'backup database power');
     if (centre) await sql(first, 'create pipe up from stable power.meters to centre');
 
@@ -187,6 +219,7 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
       expect(await sql(first, 'select sum(n) from power.counts')).toEqual([[rows]]);
       if (centre) expect(await sql(centre, 'select count(*) from power.meters')).toEqual([[rows]]);
     });
+    await expectKeptResults();
     expect(consumer.gaps).toEqual([]);
     await expectEqualReplicas(first, 'power');
 
