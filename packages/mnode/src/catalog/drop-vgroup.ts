@@ -9,6 +9,7 @@ import { findVgroup, holdersOf } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
 import { lostRollupRecords } from '../rollups/follow-source.ts';
 import { notReady } from '../sdb/refusals.ts';
+import { vgroupLossRecords } from '../streams/loss-records.ts';
 import { done } from './databases.ts';
 
 /**
@@ -46,7 +47,11 @@ export async function dropVgroup(
   context.logger.warn('MND', `vgId:${vgId} of ${db.name} is dropped with ${vgroup.tables} tables`);
   await commit(
     context,
-    [...lostRollupRecords(db, vgId), { kind: 'dropVgroup', db: db.name, vgId }],
+    [
+      ...vgroupLossRecords(context, db, vgId),
+      ...lostRollupRecords(db, vgId),
+      { kind: 'dropVgroup', db: db.name, vgId },
+    ],
     [{ kind: 'drop', vgId, dnodeIds: holdersOf(vgroup) }],
   );
   context.notify({ db: db.name, table: undefined });

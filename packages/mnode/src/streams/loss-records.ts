@@ -16,6 +16,7 @@ import {
 } from '@tdnode/contracts';
 import { findVgroup, unavailabilityOf } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
+import type { DbState } from '../sdb/db-state.ts';
 import { boundedLosses } from '../sdb/source-losses.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { sourceReaders, type SourceReader } from '../sdb/stream-sources.ts';
@@ -95,6 +96,20 @@ export function databaseLossRecords(context: Context, name: string, drop: SdbRec
     .flatMap((reader) =>
       lossRecords(context, reader, [{ table: WHOLE_SOURCE, ...ALL_TIMES, dropId }]),
     );
+}
+
+/** The records for a vgroup that is given up with its tables. */
+export function vgroupLossRecords(context: Context, db: DbState, vgId: number): SdbRecord[] {
+  const { tables } = db;
+  const readers = readersOf(context).filter((reader) => reader.db === db);
+  return readers.flatMap((reader) => {
+    const losses: Omit<SourceLoss, 'at'>[] = [];
+    tables.forEach((name, ordinal) => {
+      if (tables.vgId(ordinal) !== vgId || tables.schema(ordinal) !== reader.schema.ordinal) return;
+      losses.push({ table: Buffer.from(name).toString(), ...ALL_TIMES, dropId: NOT_DROPPED });
+    });
+    return lossRecords(context, reader, losses);
+  });
 }
 
 /** The records that end the losses of an object that is undropped as `newName`. */

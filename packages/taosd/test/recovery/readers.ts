@@ -68,6 +68,8 @@ export class Subscriber {
 export class MinuteCounts {
   /** The minutes that were written or undropped last. A drop or a delete leaves results as they are. */
   readonly #due = new Set<number>();
+  /** After a delete or a drop, the query may skip late rows until it is told to recalculate. */
+  #hasLostRows = false;
 
   shown(rows: readonly number[]): void {
     for (const row of rows) this.#due.add(minuteOf(row));
@@ -75,6 +77,7 @@ export class MinuteCounts {
 
   hidden(rows: readonly number[]): void {
     for (const row of rows) this.#due.delete(minuteOf(row));
+    this.#hasLostRows = true;
   }
 
   forget(): void {
@@ -85,6 +88,8 @@ export class MinuteCounts {
     const minutes = live.flatMap(({ rows }) => rows.map(minuteOf));
     const wanted = [...this.#due].map((due) => [due, minutes.filter((one) => one === due).length]);
     await until(async () => {
+      const pending = (await sql(server, 'show cluster streams'))[0]!.at(-1);
+      if (this.#hasLostRows && pending === 0) await sql(server, 'recalculate stream counts from 0');
       const rows = await sql(server, 'select cast(ts as bigint), n from results.minutes');
       const counts = new Map(rows.map(([ts, n]) => [(Number(ts) - firstMs) / 60_000, n]));
       expect([...this.#due].map((due) => [due, counts.get(due)])).toEqual(wanted);
