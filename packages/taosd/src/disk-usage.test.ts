@@ -1,7 +1,7 @@
 /** `ins_stable_disk_usage`, against the sizes of the files. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/contracts';
-import { ManualClock } from '@tdnode/testkit';
+import { ManualClock, until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { openCurrentServer } from '../test/stream-server.ts';
 
@@ -78,6 +78,20 @@ test.each([1, 3])('drops, undrops and renames show at once, in %i vgroups', asyn
     await server.sql(statement);
     expect(await usage('disk_rows'), statement).toEqual(rows);
   }
+});
+
+test('a rollup is listed under its own name and that of its source', async () => {
+  const { server, insert, usage } = await open();
+  await insert('a', 1);
+  await insert('b', 1);
+  await server.sql('create tsma minutes on m function(sum(v)) interval(1m)');
+  await until(async () => {
+    await server.advance(60_000);
+    expect(await usage('unflushed_rows')).toEqual({ m: 2, minutes: 2 });
+  });
+  expect(await server.sql(`select stable_name from ${TABLE} where type = 'TSMA'`)).toEqual([['m']]);
+  await server.sql('drop tsma minutes');
+  expect(await usage('unflushed_rows')).toEqual({ m: 2, DROPPED_TABLES: 2 });
 });
 
 test('every row names a vgroup that does not answer, and none claims to be empty', async () => {

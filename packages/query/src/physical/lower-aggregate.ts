@@ -2,7 +2,7 @@
 import type { AggregateFragment, GroupKey } from '@tdnode/contracts';
 import { needsWholeSeries } from '../functions/consecutive.ts';
 import { fieldsIn, type Expr } from '../logical/expr.ts';
-import { filtered, type AggregateNode, type Source } from '../logical/nodes.ts';
+import { filtered, type AggregateNode, type Source, type WindowShape } from '../logical/nodes.ts';
 import { isNeverNull } from '../logical/properties.ts';
 import { ALL_TIME, withinRange } from '../logical/ranges.ts';
 import { isTag } from '../logical/time-axes.ts';
@@ -28,13 +28,6 @@ export function lowerAggregate(
   const partitionBy = isPartitioned ? partitionKeysOf(node, isWhole) : [];
   const time =
     isPartitioned || window !== undefined || usesTime(node, calls) ? node.time : undefined;
-  const shape = window?.shape;
-  const cutBy =
-    shape?.kind === 'state'
-      ? [shape.state]
-      : shape?.kind === 'event'
-        ? [shape.opens, shape.closes]
-        : [];
   const companions = node.companions.flatMap(({ field, expr }) =>
     fields.includes(field) ? [expr] : [],
   );
@@ -42,7 +35,7 @@ export function lowerAggregate(
     ...keys,
     ...calls.flatMap(({ input }) => input ?? []),
     ...companions,
-    ...cutBy,
+    ...valuesThatCut(window?.shape),
   ]);
   const timeAt = time && layout.add(time);
   const sources = new Map<Expr, Source>(
@@ -87,6 +80,11 @@ export function lowerAggregate(
     series,
     columns: columnsOf(fields),
   };
+}
+
+function valuesThatCut(shape: WindowShape | undefined): Expr[] {
+  if (shape?.kind === 'state') return [shape.state];
+  return shape?.kind === 'event' ? [shape.opens, shape.closes] : [];
 }
 
 /** The keys of the partitions that the fragment takes for tables. `isWhole`: it must see each group as one. */

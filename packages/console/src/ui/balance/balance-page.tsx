@@ -48,8 +48,8 @@ export function BalancePage({ live, session }: Props) {
           />
         </>
       )}
-      {isRoot && <JobList session={session} started={started} />}
       {db !== undefined && <DiskUsage key={db} db={db} session={session} />}
+      {isRoot && <JobList session={session} started={started} />}
     </div>
   );
 }

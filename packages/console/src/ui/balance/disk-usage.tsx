@@ -50,7 +50,8 @@ export function DiskUsage({ db, session }: { readonly db: string; readonly sessi
     amount(diskUsage.replicatedBytes, 'replicated_bytes'),
     {
       header: diskUsage.share,
-      cell: ({ share }) =>
+      cell: ({ share, missing_vgroups: missing }) =>
+ missing === 0 &&
         typeof share === 'number' && (
           <div class="share">
             <progress value={share} aria-hidden="true" />
