@@ -73,7 +73,8 @@ test('a copy of a database has the states of its expired rows', async () => {
   for (const db of copies) await run(`insert into ${db}.a values (now - 5d, 16)`);
   for (const db of copies)
     await until(async () => expect(await stored(db), db).toEqual(expected(19)));
-  for (const db of copies) {
+  // The second round finds the state tables through the tag index.
+  for (const db of [...copies, ...copies]) {
     expect(await sql(dnode, `select sum(v) from ${db}.m where g = 1`), db).toEqual([[19]]);
     expect(await sql(dnode, `select sum(v) from ${db}.n`), db).toEqual([[308]]);
   }

@@ -159,7 +159,7 @@ export class RollupRestore {
         if (uid === undefined) return [];
         const name = stateTableName(supertableUid, uid);
         names.set(run.name, name);
-        return { name, rows: 0, tags: [BigInt(uid)] };
+        return { name, rows: 0, tags: [uid] };
       });
       while (wanted.length > 0) {
         const tables = wanted.splice(0, TABLES_PER_WRITE);
