@@ -235,6 +235,8 @@ export class StreamJob {
     }
     if (began < this.#lateAt || this.#backlog?.state === 'computing') return;
     const written = await this.#feed.read(slice.onProgress);
+    // A long read means a heavy load, which may begin a backlog.
+    if (this.#backlog === undefined) this.#pauseAfter(clock.monotonic() - began);
     await this.#coverage.refresh(written.expiry);
     if (this.#coverage.isNew)
       await this.#coverage.adoptResults(await this.#computed(), slice.signal);
@@ -330,6 +332,15 @@ export class StreamJob {
     return isComputing || retry !== undefined;
   }
 
+  /** Lets a rollup collect late rows for a multiple of the time that it has just spent on them. */
+  #pauseAfter(spentMs: number): void {
+    const pauseMs = Math.min(ROLLUP_PAUSE_FACTOR * spentMs, ROLLUP_PAUSE_MAX_MS);
+    // A pause lasts until a poll, which is too long for cheap work.
+    if (pauseMs < POLL_MS) return;
+    const until = this.#host.environment.clock.monotonic() + pauseMs;
+    this.#collectsUntil = Math.max(this.#collectsUntil, until);
+  }
+
   /** Recomputes a piece of the backlog, and ends it after the last. */
   async #reduce(backlog: Backlog, slice: TimeSlice): Promise<void> {
     const { clock } = this.#host.environment;
@@ -346,8 +357,7 @@ export class StreamJob {
     if (ranges.length > 0) return;
     await this.#coverage.endRecalculations(recalculations, await this.#computed(), slice.signal);
     this.#backlog = undefined;
-    const pauseMs = Math.min(ROLLUP_PAUSE_FACTOR * backlog.spentMs, ROLLUP_PAUSE_MAX_MS);
-    this.#collectsUntil = clock.monotonic() + pauseMs;
+    this.#pauseAfter(backlog.spentMs);
     await this.#save({ isUrgent: this.#isRollup });
   }
 

@@ -23,14 +23,18 @@ export function spansOf(
   const whole = [{ from: tsMin, to: tsMax }];
   if (times.between(tsMin, tsMax) <= near) return whole;
   const spans: TimeSpan[] = [];
-  let [from, to] = [ts[0]!, ts[0]!];
+  let from = ts[0]!;
+  let to = from;
+  // Rows up to this time are known to be near `to`, which spares most of them the arithmetic.
+  let reach = to;
   for (let row = 1; row < ts.length; row++) {
     const time = ts[row]!;
-    if (time > to && times.between(to, time) <= near) to = time;
+    if (time > reach) reach = times.add(to, near);
+    if (time > to && time <= reach) to = time;
     else if (time < from && times.between(time, from) <= near) from = time;
     else if (time < from || time > to) {
       if (spans.push({ from, to }) > SPANS_MAX) return whole;
-      from = to = time;
+      from = to = reach = time;
     }
   }
   return [...spans, { from, to }];
