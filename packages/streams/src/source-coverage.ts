@@ -1,4 +1,4 @@
-import { timeArithmetic } from '@tdnode/common';
+import { nextTime, timeArithmetic } from '@tdnode/common';
 import {
   Level,
   NEW_STREAM_SOURCE,
@@ -13,7 +13,7 @@ import type { Coverage, QueryParts, WindowTest } from './bound-query.ts';
 import type { WindowRange } from './result-batch.ts';
 import { windowAfter, windowFrom, type Piece } from './schedule.ts';
 import type { Expiry, Retraction, StreamFeed } from './stream-feed.ts';
-import { firstTime, firstTimesByTable } from './stream-reads.ts';
+import { countBetween, firstTime, firstTimesByTable } from './stream-reads.ts';
 
 /** The hold follows the cut-off in steps of this length, since each is an mnode record. */
 const HOLD_STEP_MS = 3_600_000;
@@ -70,6 +70,35 @@ export class SourceCoverage implements Coverage {
     this.#expiry = expiry;
     this.#nextRows.clear();
     await this.#readSource();
+  }
+
+  /** Ends the losses whose ranges these writes have filled again, and has their windows recomputed. */
+  async endRefilled(written: readonly TimeRange[], signal: AbortSignal): Promise<void> {
+    const refilled: SourceLoss[] = [];
+    for (const loss of this.#source.losses) {
+      const isTouched = written.some(({ from, to }) => from <= loss.to && to >= loss.from);
+      if (isTouched && (await this.#isRefilled(loss, signal))) refilled.push(loss);
+    }
+    if (refilled.length > 0) await this.#update({ refilled });
+  }
+
+  async #isRefilled({ table, from, to, rows }: SourceLoss, signal: AbortSignal): Promise<boolean> {
+    if (rows === undefined) return false;
+    const {
+      source,
+      reader,
+      host,
+      planEnvironment: { precision },
+    } = this.#parts;
+    const [meta] =
+      table === WHOLE_SOURCE ? [source] : await host.environment.mnode.tables(source.db, [table]);
+    if (meta?.schemaUid !== source.schemaUid) return false;
+    // In ms and us, a bound may lie between two ticks.
+    const range =
+      precision === 'ns'
+        ? { from, end: nextTime(to, 1) }
+        : { from: Math.ceil(from), end: Math.floor(to) + 1 };
+    return (await countBetween(meta, range, reader, signal)) >= rows;
   }
 
   async confirmWholeFrom(piece: Piece): Promise<number> {
@@ -220,7 +249,15 @@ export class SourceCoverage implements Coverage {
       definition: { db, uid },
       host,
     } = this.#parts;
-    const request = { db, uid, heldFrom: undefined, recalculated: [], losses: [], ...change };
+    const request = {
+      db,
+      uid,
+      heldFrom: undefined,
+      recalculated: [],
+      losses: [],
+      refilled: [],
+      ...change,
+    };
     this.#source = await host.environment.mnode.feed.updateSource(request);
   }
 
@@ -237,5 +274,6 @@ export class SourceCoverage implements Coverage {
 interface SourceChange {
   readonly heldFrom?: number;
   readonly recalculated?: readonly number[];
+  readonly refilled?: readonly SourceLoss[];
   readonly losses?: readonly SourceLoss[];
 }

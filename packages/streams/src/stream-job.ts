@@ -238,6 +238,7 @@ export class StreamJob {
     // A long read means a heavy load, which may begin a backlog.
     if (this.#backlog === undefined) this.#pauseAfter(clock.monotonic() - began);
     await this.#coverage.refresh(written.expiry);
+    await this.#coverage.endRefilled(written.spans, slice.signal);
     if (this.#coverage.isNew)
       await this.#coverage.adoptResults(await this.#computed(), slice.signal);
     await this.#collect(written, slice.signal);

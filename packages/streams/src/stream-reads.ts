@@ -18,8 +18,9 @@ import {
 } from '@tdnode/sql';
 import {
   executeSelect,
-  scalarSelect,
+  readScalarNumber,
   readScalarTime,
+  scalarSelect,
   storedTime,
   type SelectEnvironment,
 } from '@tdnode/taosc';
@@ -139,6 +140,17 @@ export function firstTimeBetween(
 ): Promise<number | undefined> {
   const select = selectFrom(table, `first(${timeOf(table)})`, whereBetween(table, range));
   return readScalarTime(readGenerated(select, reader, signal));
+}
+
+/** The number of a table's rows in a range. */
+export async function countBetween(
+  table: TableMeta,
+  range: WindowRange,
+  reader: Reader,
+  signal: AbortSignal,
+): Promise<number> {
+  const select = selectFrom(table, 'count(*)', whereBetween(table, range));
+  return (await readScalarNumber(readGenerated(select, reader, signal))) ?? 0;
 }
 
 /** Builds a select of these columns in a time range. For a supertable it also returns `tbname`. */

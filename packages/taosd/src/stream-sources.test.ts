@@ -108,6 +108,27 @@ test.each(['ms', 'ns'])(
   },
 );
 
+test.each([
+  ['a where', 'ms'],
+  ['m where', 'ns'],
+  ['m where g = 1 and', 'us'],
+])('a range is recomputed once it has been loaded again: %s, in %s', async (source, precision) => {
+  await open(`precision '${precision}'`);
+  await run(put('a', [9.5, 1], [5.75, 10], [5.5, 9999], [5.25, 10]), DAILY, EACH);
+  const deletion = `delete from ${source} ts > ${ago(6)} and ts < ${ago(5)}`;
+  await run(deletion, deletion, put('a', [5.75, 10]));
+  expect([await values('r'), await values('e_a')]).toEqual([
+    [1, 10_019],
+    [1, 10_019],
+  ]);
+  await restart();
+  await run(put('a', [5.5, 10], [5.25, 10]));
+  expect([await values('r'), await values('e_a')]).toEqual([
+    [1, 30],
+    [1, 30],
+  ]);
+});
+
 test('results outlast a recalculation of all times, and a delete that overtakes one', async () => {
   await open();
   await run(put('a', [40.5, 30], [20.75, 3], [20.25, 4], [2.5, 1]), DAILY);

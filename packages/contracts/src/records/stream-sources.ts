@@ -17,6 +17,8 @@ export const sourceLoss = struct({
   at: f64,
   /** The id under which their table or database can be undropped, or `NOT_DROPPED`. */
   dropId: f64,
+  /** If set, the loss ends when the range has this many rows again. */
+  rows: optional(f64),
 });
 export type SourceLoss = TypeOf<typeof sourceLoss>;
 

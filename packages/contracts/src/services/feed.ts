@@ -150,6 +150,8 @@ export const sourceCalls = service('feed', {
       heldFrom: maybe(f64),
       recalculated: list(f64),
       losses: list(sourceLoss),
+      /** Losses whose rows were loaded again. Each becomes a recalculation. */
+      refilled: list(sourceLoss),
     }),
   }),
 });

@@ -74,6 +74,8 @@ const deletion = struct({
   copiedFrom: f64,
   /** A continuous query takes back results. */
   isRetraction: advisory(Level.streamSources, bool),
+  /** How many rows it deletes from each of `tables`, or from the schema, if they were counted. */
+  rows: advisory(Level.streamSources, list(maybe(f64))),
 });
 export type Deletion = TypeOf<typeof deletion>;
 

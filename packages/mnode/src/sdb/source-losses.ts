@@ -41,8 +41,8 @@ function enclosing(one: SourceLoss, other: SourceLoss): SourceLoss {
 }
 
 function includes(outer: SourceLoss, inner: SourceLoss): boolean {
-  // An undrop would end both.
-  if (outer.dropId !== NOT_DROPPED) return false;
+  // An undrop, or loading the rows again, would end both.
+  if (outer.dropId !== NOT_DROPPED || outer.rows !== undefined) return false;
   if (outer.table !== WHOLE_SOURCE && outer.table !== inner.table) return false;
   return outer.from <= inner.from && outer.to >= inner.to && outer.at >= inner.at;
 }

@@ -33,12 +33,15 @@ export function deleteLossRecords(context: Context, deletion: Deletion): SdbReco
   const { schemaUid, tables = [WHOLE_SOURCE], from, to, isRetraction = false } = deletion;
   // These name single rows, which are wrong rather than old. Results may do without them.
   if (isRetraction || from === to) return [];
+  // A delete of all older rows gives them up. Any other may make room for corrected ones.
+  const counts = from > 0 ? deletion.rows : undefined;
+  const losses = tables.map((table, at) => {
+    const rows = counts?.[at];
+    return { table, from, to, dropId: NOT_DROPPED, ...(rows !== undefined && { rows }) };
+  });
   return readersOf(context)
     .filter(({ schema }) => schema.uid === schemaUid)
-    .flatMap((reader) => {
-      const losses = tables.map((table) => ({ table, from, to, dropId: NOT_DROPPED }));
-      return lossRecords(context, reader, losses);
-    });
+    .flatMap((reader) => lossRecords(context, reader, losses));
 }
 
 /** Asks the vnodes for the ranges of those tables that a continuous query may read. */

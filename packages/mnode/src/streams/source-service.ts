@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import {
   NEW_STREAM_SOURCE,
@@ -13,13 +14,18 @@ import { withLosses } from '../sdb/source-losses.ts';
 export function sourceService(context: Context): Service<typeof sourceCalls> {
   return {
     streamSource: async ({ db, uid }) => storedSource(context, db, uid),
-    updateSource: async ({ db, uid, heldFrom, recalculated, losses }) => {
+    updateSource: async ({ db, uid, heldFrom, recalculated, losses, refilled }) => {
       const before = storedSource(context, db, uid);
+      const remaining = before.losses.filter(
+        (loss) => !refilled.some((one) => isDeepStrictEqual(one, loss)),
+      );
+      const pending = before.recalculations.filter(({ id }) => !recalculated.includes(id));
+      const added = refilled.map(({ from, to }) => ({ id: context.sdb.version + 1, from, to }));
       const source = {
         ...before,
         ...(heldFrom === undefined ? {} : { heldFrom }),
-        losses: withLosses(before.losses, losses),
-        recalculations: before.recalculations.filter(({ id }) => !recalculated.includes(id)),
+        losses: withLosses(remaining, losses),
+        recalculations: [...pending, ...added],
       };
       await commit(context, [{ kind: 'setStreamSource', db, uid, source }]);
       return source;

@@ -172,18 +172,32 @@ export function finishAggregation(
     dropsEmptyRows: (select.dropsEmptyRows && !isPerLeftRow) || isInterp,
     order: isNewestFirst ? { ...order, entries: [{ by: 'time', descending: true }] } : order,
     followsTables:
-      interp === undefined ? followsTables(node, source) : tags !== undefined && !interp.extends,
+      interp === undefined
+        ? followsTables(node, source, select.partitionBy.length > 0 && tags === undefined)
+        : tags !== undefined && !interp.extends,
     interp,
   };
   return lookBack === undefined ? aggregate : withLookBack(aggregate, lookBack, exprs);
 }
 
 /** See `AggregateNode.followsTables`. */
-function followsTables({ calls, keys }: AggregateNode, source: LogicalNode): boolean {
+function followsTables(
+  { calls, keys, time }: AggregateNode,
+  source: LogicalNode,
+  partitionsSubquery: boolean,
+): boolean {
   const rows = storedRowsOf(source);
   if (rows === undefined) return false;
   // A value holds within its group, so that must be the same for all rows of its table.
   if (calls.some(holdsValues)) return keys.every(({ expr }) => isTag(source, expr));
+  // This is how a column tells several counters in one table apart.
+  const isValue = (field: Expr): boolean => field !== time && !isTag(source, field);
+  if (
+    partitionsSubquery &&
+    calls.some(looksBack) &&
+    fieldsIn(keys.map(({ expr }) => expr)).some(isValue)
+  )
+    return false;
   // A subquery's order decides between rows of equal times, but changes no step.
   return !rows.isSorted || calls.some(looksBack);
 }

@@ -41,16 +41,19 @@ export async function executeDelete(deletion: Correction): Promise<number> {
 async function deleteRange({ from, to }: TimeRange, deletion: Correction): Promise<number> {
   if (from > to) return 0;
   const { table, access } = deletion;
-  const rows = await retryAfterSplit(() =>
+  const counted = await retryAfterSplit(() =>
     readScalarNumber(query(withExpired(deletion), 'count(*)')),
   );
-  if (table.kind === 'stable') await access.deleteFromSupertable(table, { from, to });
+  const rows = counted ?? 0;
+  if (table.kind === 'stable') await access.deleteFromSupertable(table, { from, to }, rows);
   else {
     const { name, uid, schemaUid = uid } = table;
     const vgId = table.vgId as VgId;
-    await access.deleteRanges([{ table: { name, uid, schemaUid, vgId }, ranges: [{ from, to }] }]);
+    await access.deleteRanges([
+      { table: { name, uid, schemaUid, vgId }, ranges: [{ from, to }], rows },
+    ]);
   }
-  return rows ?? 0;
+  return rows;
 }
 
 /**

@@ -24,6 +24,8 @@ export interface TableRanges extends TableEdit {
   readonly ranges: readonly TimeRange[];
   /** A continuous query takes back its results, so those that read them must follow. */
   readonly isRetraction?: boolean;
+  /** The number of rows in the ranges, if they were counted. */
+  readonly rows?: number;
 }
 
 /** Deletes from a normal table, or from child tables of one supertable. */
@@ -51,11 +53,12 @@ export async function deleteRanges<Edit extends TableRanges>(
     onApplied?.(applied);
   };
   const { schemaUid } = edits[0]!.table;
-  const tables = [...new Set(edits.map(({ table }) => table.name))];
+  const counts = new Map(edits.map(({ table, rows }) => [table.name, rows]));
+  const [tables, rows] = [[...counts.keys()], [...counts.values()]];
   const retracts = edits.every((edit) => edit.isRetraction === true);
   await announceDelete(
     scope,
-    { schemaUid, tables, isRetraction: retracts, ...enclosingRange(edits) },
+    { schemaUid, tables, rows, isRetraction: retracts, ...enclosingRange(edits) },
     () => sendToTables(scope, edits, changesOf, record),
   );
 }
@@ -65,8 +68,9 @@ export async function deleteFromSupertable(
   scope: TableScope,
   { name, uid }: Pick<TableRef, 'name' | 'uid'>,
   { from, to }: TimeRange,
+  rows?: number,
 ): Promise<void> {
-  await announceDelete(scope, { schemaUid: uid, tables: undefined, from, to }, () =>
+  await announceDelete(scope, { schemaUid: uid, tables: undefined, rows: [rows], from, to }, () =>
     sendToSupertable(scope, { name, uid }, { kind: 'deleteRows', uid, isStable: true, from, to }),
   );
   auditDelete(scope, name, [{ from, to }]);

@@ -158,8 +158,9 @@ export class TableAccess {
   deleteFromSupertable(
     supertable: Pick<TableRef, 'name' | 'uid'>,
     range: TimeRange,
+    rows?: number,
   ): Promise<void> {
-    return deleteFromSupertable(this.#scope, supertable, range);
+    return deleteFromSupertable(this.#scope, supertable, range, rows);
   }
 
   drop(tables: readonly TableMeta[]): Promise<void> {
