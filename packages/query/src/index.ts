@@ -8,6 +8,8 @@ export type { ResultRows } from './plan/plan-steps.ts';
 export type { Listing, PlanColumn, PlanEnvironment, PlanTable } from './types/metadata.ts';
 export { isPassedThrough, partsOfPlan, targetsOfPlan } from './physical/nodes.ts';
 export type { PlanTarget, QueryPlan } from './physical/nodes.ts';
+export { windowCutter } from './operators/window.ts';
+export { windowOfRollup } from './rollup/fit.ts';
 export { useRollups, type UnusedStates } from './rollup/use-rollups.ts';
 export { runFragment, type RunFragment } from './exec/run-fragment.ts';
 export { canMergeSynchronously, mergeSynchronously } from './exec/merge-synchronously.ts';

@@ -195,18 +195,20 @@ export class BoundQuery {
     let isEmpty = stored.tables.size === 0;
     for await (const { batch, partitions: all } of this.#compute(piece, slice, coverage)) {
       isEmpty = false;
-      if (stored.tables.size > 0)
+      if (stored.tables.size > 0 || this.parts.sources !== undefined)
         stored.isIncomplete = await coverage.findIncomplete(piece, slice.signal);
       const partitions = all.filter(({ name }) => isWanted(name));
       merge(failures, await table.replace({ batch, partitions }, stored));
     }
+    // Other states without raw rows are as expected, and need no notice.
+    const skippedStates = this.parts.sources && [...stored.skipped];
     if (stored.tables.size > 0) {
       await coverage.confirmWholeFrom(piece);
       stored.isIncomplete = await coverage.findIncomplete(piece, slice.signal);
       for await (const [name, isEmptied] of this.#emptied(piece, slice, scope))
         if (isWanted(name)) await table.clear(name, isEmptied, stored, plan.fillsNull);
     }
-    return { isEmpty, failures, skipped: [...stored.skipped] };
+    return { isEmpty, failures, skipped: skippedStates ?? [...stored.skipped] };
   }
 
   /**
@@ -306,9 +308,8 @@ export class BoundQuery {
           detail: 'the columns of the source changed during the run',
         });
       const wholeFrom = await coverage.confirmWholeFrom(piece);
-      // A recursive rollup gets the earlier windows from the states of its base.
-      const from =
-        definition.rollup?.baseUid === undefined ? Math.max(piece.from, wholeFrom) : piece.from;
+      // A rollup's first state of a window keeps what queries find there, which would otherwise expire.
+      const from = definition.rollup === undefined ? Math.max(piece.from, wholeFrom) : piece.from;
       const named = partitionsOf(batch, width, { from, end: piece.end });
       if (named.length > 0) yield { batch, partitions: (await sources?.byUid(named)) ?? named };
     }

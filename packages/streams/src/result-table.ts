@@ -2,7 +2,14 @@
  * The table that a continuous query writes, or the supertable with one child table per source
  * table. Rows are keyed by their window, so writes are idempotent.
  */
-import { TaosError, updateOf, type Batch } from '@tdnode/common';
+import {
+  BoundedCache,
+  TaosError,
+  isStateTableName,
+  updateOf,
+  vectorValue,
+  type Batch,
+} from '@tdnode/common';
 import {
   Level,
   type RowSet,
@@ -29,6 +36,8 @@ import {
 } from './result-child-tables.ts';
 import { firstTimeBetween, readGenerated, rowsBetween } from './stream-reads.ts';
 
+const BACKFILLED_MAX = 200_000;
+
 /** The coordinator's calls that store results. */
 export type ResultWriter = Pick<DataService, 'writeRows' | 'openTables'>;
 
@@ -48,6 +57,8 @@ interface StoredRow {
   readonly fingerprint: string;
   /** All its values are NULL. */
   readonly isBlank: boolean;
+  /** For a rollup's state, the number of rows in it. */
+  readonly rows: number;
 }
 
 /** The stored results of some windows that have not been compared with new ones yet. */
@@ -69,6 +80,11 @@ export class ResultTable {
   /** Undefined if it is a normal table. */
   readonly childTables: ResultChildTables | undefined;
   readonly #host: ResultHost;
+  /**
+   * By table and window, the states that were added for times from which expiry had
+   * removed rows. Their rows may have been still loading, so a state of more rows replaces them.
+   */
+  readonly #backfilled = new BoundedCache<string, true>(BACKFILLED_MAX);
 
   static async open(
     layout: ResultLayout,
@@ -116,6 +132,7 @@ export class ResultTable {
         for (const row of rows)
           windows.set(windowOf(batch, row), {
             fingerprint: rowFingerprint(batch, columns.length, row),
+            rows: isStateTableName(meta.name) ? rowsOfState(batch, row) : 0,
             isBlank: this.#isBlank(batch, row),
           });
       }
@@ -142,6 +159,7 @@ export class ResultTable {
 
   /** Writes the rows that differ from the stored ones, and takes their windows out of `stored`. */
   async replace({ batch, partitions }: Results, stored: StoredRows): Promise<TableFailures> {
+    const isRollup = isStateTableName(this.layout.meta.name);
     const width = this.layout.columns.length;
     const replacing = new Set<number>();
     const changed = partitions.flatMap((partition) => {
@@ -149,6 +167,12 @@ export class ResultTable {
       const rows = partition.rows.filter((row) => {
         const window = windowOf(batch, row);
         const before = takeRow(stored, child, window);
+        const isBackfill = isRollup && stored.isIncomplete(partition.name, window);
+        if (
+          isBackfill &&
+          this.#takesBackfill(`${child} ${window}`, before, rowsOfState(batch, row))
+        )
+          return true;
         if (before === undefined) return true;
         if (before.fingerprint === rowFingerprint(batch, width, row)) return false;
         if (!before.isBlank && mustStay(stored, partition.name, window)) return false;
@@ -163,6 +187,12 @@ export class ResultTable {
     if (!canOverwrite) await this.#deleteReplaced(batch, targets, replacing);
     await this.#store(batch, targets, failures, canOverwrite ? { rule: 'overwrite' } : {});
     return failures;
+  }
+
+  #takesBackfill(key: string, before: StoredRow | undefined, rows: number): boolean {
+    if (before !== undefined) return this.#backfilled.get(key) === true && rows > before.rows;
+    this.#backfilled.set(key, true);
+    return true;
   }
 
   /** During an upgrade: deletes the rows of which the database's `update` would keep a part. They are missing for a moment. */
@@ -316,4 +346,9 @@ function mustStay(stored: StoredRows, source: string, window: number): boolean {
   const isIncomplete = stored.isIncomplete(source, window);
   if (isIncomplete) stored.skipped.add(window);
   return isIncomplete;
+}
+
+/** The first result of a rollup is `count(*)`. */
+function rowsOfState({ columns }: Batch, row: number): number {
+  return Number(vectorValue(columns[1]!, row));
 }

@@ -259,8 +259,11 @@ export class StreamJob {
     const spans = [...this.#outdatedBy(written), ...recalculations];
     const ranges = windowsOver(windows, spans, { from: Math.max(oldest, recomputableFrom), end });
     const removed = { from: oldest, end: Math.min(recomputableFrom, end) };
-    const [expired] = windowsOver(windows, [...written.spans, ...recalculations], removed);
-    if (expired !== undefined) this.#noteExpired(expired.from);
+    const expired = windowsOver(windows, [...written.spans, ...recalculations], removed);
+    // History that is loaded later gets states where it has none. A recursive rollup leaves that to its base.
+    if (this.#isRollup && this.#query.parts.definition.rollup?.baseUid === undefined)
+      ranges.push(...expired);
+    else if (expired.length > 0) this.#noteExpired(expired[0]!.from);
     if (this.#isRollup) {
       const hidden = windowsOver(windows, spans, { from: Math.max(0, wholeFrom), end: oldest });
       await removeStates(
@@ -386,6 +389,7 @@ export class StreamJob {
     const { environment, retryMs, onNotice } = this.#host;
     this.#failed.add(failures, range, environment.clock.monotonic() + retryMs);
     if (skipped.length === 0) return;
+    if (this.#isRollup) return this.#noteExpired(Math.min(...skipped));
     const from = this.#printTime(Math.min(...skipped));
     const to = this.#printTime(this.#cursor.windows.end(Math.max(...skipped)));
     onNotice(

@@ -146,6 +146,9 @@ class History {
     return [
       `select ${[...keys, ...calls].join()} from $.${source} where ${range}`,
       this.#pick(['', '', 'and g = 1', 'and g <> 2']),
+      calls.length === 1 && /\([vfs]\)/.test(calls[0]!)
+        ? `and ${calls[0]!.at(-2)} is not null`
+        : '',
       key && `partition by ${key}`,
       window,
       window !== '' && isBounded ? this.#pick(['', 'fill(null)', 'fill(prev)']) : '',

@@ -38,6 +38,8 @@ test.each([
   ['select count(*) from a interval(1d)', 'Asia/Kolkata', '', undefined],
   ['select avg(v) from a interval(90m)', 'UTC', '', undefined],
   ['select avg(v + 1) from a', 'UTC', '', undefined],
+  ['select max(v) from a where v is not null', 'UTC', 'daily hourly', 2],
+  ['select count(*), max(v) from a where v is not null', 'UTC', '', undefined],
   ['select min(v) from a', 'UTC', '', undefined],
   ['select /*+ SKIP_TSMA() */ avg(v) from a', 'UTC', '', undefined],
   ['select * from (select /*+ skip_tsma() */ avg(v) from a)', 'UTC', '', undefined],

@@ -289,7 +289,7 @@ test('a rollup of a normal table catches up on what changed while it was dropped
   expect(await states()).toEqual([3]);
 });
 
-test('without raw rows, a delete removes only the states that it covers wholly', async () => {
+test('without raw rows, a delete must cover whole windows', async () => {
   await open();
   await run(
     put('a', [42.5, 1], [41.5, 2], [40.5, 3], [39.5, 4], [2.5, 5]),
@@ -297,10 +297,30 @@ test('without raw rows, a delete removes only the states that it covers wholly',
     ROLLUP,
   );
   await expire(10, 10);
-  await run(put('a', [42.25, 100]), `delete from a where ts >= ${ago(42.5)} and ts < ${ago(41)}`);
+  await run(put('a', [42.25, 100]), `delete from a where ts >= ${ago(42)} and ts < ${ago(41)}`);
   expect(await states()).toEqual([1, 20, 3, 4, 5]);
-  await run(`delete from m where ts < ${ago(39.25)}`);
+  await expect(server.sql(`delete from m where ts < ${ago(39.25)}`)).rejects.toMatchObject({
+    detail: expect.stringContaining('one window of rollup daily'),
+  });
+  await run(`delete from m where ts < ${ago(40)}`);
   expect(await states()).toEqual([4, 5]);
+});
+
+test('history that is loaded after a removal gets states, also in parts and while the rollup is stopped', async () => {
+  await open();
+  await run(put('a', [40.5, 30], [2.5, 5]), ROLLUP);
+  await expire(10, 10);
+  await run('alter stable m keep 10', put('b', [60.5, 100], [40.5, 200]));
+  await server.sql(put('b', [60.25, 1]));
+  await server.sql(put('a', [70.5, 7], [40.25, 1], [40.125, 1]));
+  await server.sql('flush database d');
+  clock.advance(61_000);
+  await server.tickMnode();
+  await server.sql('flush database d');
+  await expire(10, 10);
+  expect(await states()).toEqual([7, 101, 30, 200, 5]);
+  expect(await server.sql('select sum(v) from m')).toEqual([[343]]);
+  expect(await health()).toMatchObject({ error: expect.stringContaining('are skipped') });
 });
 
 test('a recursive rollup begins with the states of its base, where the raw rows are gone', async () => {

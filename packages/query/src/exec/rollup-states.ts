@@ -1,5 +1,7 @@
 import { timeArithmetic, type TimeArithmetic, type Vector } from '@tdnode/common';
 import type { AggregateFragment, RollupRead, TimeRange } from '@tdnode/contracts';
+import { isNull } from '../functions/cells.ts';
+import { asNumbers } from '../functions/ranges.ts';
 import { findFunction } from '../functions/table.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
@@ -81,6 +83,19 @@ export class RollupStates {
       );
       return recipe.partialOf(stored, block.rows, call);
     });
+  }
+
+  /** For each state of a block, 1 if its window has a value for some call. */
+  withValues(block: ScanBlock): Uint8Array {
+    const marks = new Uint8Array(block.rows);
+    for (const [i, { name }] of this.#fragment.functions.entries()) {
+      const isCount = STATE_RECIPES.get(findFunction(name)!.name)!.needs[0] === 'count';
+      const first = block.column(this.#colIds.indexOf(this.#rollup.states[i]![0]!.colId));
+      const counts = isCount ? asNumbers(first, 0, block.rows) : undefined;
+      for (let row = 0; row < block.rows; row++)
+        if (counts === undefined ? !isNull(first, row) : counts[row]! > 0) marks[row] = 1;
+    }
+    return marks;
   }
 
   /** The window that begins at `start`. Most tables have the same windows, in the same order. */

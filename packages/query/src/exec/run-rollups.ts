@@ -10,7 +10,7 @@ import { hasFoundAllRows, readNewestRow } from './edge-scan.ts';
 import { emitPartials } from './partials.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
-import { tablesOfFragment } from './table-list.ts';
+import { tablesOfFragment, type FilteredTable } from './table-list.ts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
 import type { Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
 import { RollupStates } from './rollup-states.ts';
@@ -27,13 +27,13 @@ type Steps<Result = void> = Generator<Uint8Array | undefined, Result>;
 /** Takes a block that overlaps a range, and returns the work done. */
 type AddBlock = (block: ScanBlock, range: TimeRange) => number;
 
-/** Like `runAggregate`. The fragment's filter is on tags and names only. */
+/** Like `runAggregate`. A condition on rows can only ask that some call has a value. */
 export function* runRollups(fragment: AggregateFragment, scan: Scan, memory: QueryMemory): Steps {
   const reader = new RollupReader(fragment, scan, memory);
-  const chunk: ScanTable[] = [];
+  const chunk: FilteredTable[] = [];
   for (const filtered of tablesOfFragment(fragment, scan, reader.slice)) {
     if (filtered === undefined) yield undefined;
-    else if (chunk.push(filtered.table) === CHUNK_TABLES) yield* reader.add(chunk.splice(0));
+    else if (chunk.push(filtered) === CHUNK_TABLES) yield* reader.add(chunk.splice(0));
   }
   yield* reader.add(chunk);
   yield* reader.finish();
@@ -47,6 +47,8 @@ class RollupReader {
   readonly #range: TimeRange;
   readonly #rawSpec: Pick<ScanSpec, 'colIds' | 'columns' | 'readsExpired'>;
   #run: AggregateRun;
+  /** What is left of the filter for the current table. */
+  #condition: FilteredTable['condition'];
   #hasSentPieces = false;
 
   constructor(fragment: AggregateFragment, scan: Scan, memory: QueryMemory) {
@@ -62,10 +64,12 @@ class RollupReader {
     this.#rawSpec = { colIds: this.#run.colIds, columns: part.columns, readsExpired: true };
   }
 
-  *add(all: readonly ScanTable[]): Steps {
+  *add(chunk: readonly FilteredTable[]): Steps {
     if (this.#range.from > this.#range.to) return;
     let stateTables: ReadonlyMap<number, ScanTable>[] | undefined;
-    for (const table of all) {
+    const all = chunk.map(({ table }) => table);
+    for (const { table, condition } of chunk) {
+      this.#condition = condition;
       if (this.#run.edge !== 'newest' || !this.#addNewestRows(table)) {
         stateTables ??= this.#sources.map((source) => source.tablesOf(all));
         yield* this.#addTable(table, stateTables);
@@ -141,7 +145,7 @@ class RollupReader {
 
   #addRows(table: ScanTable, block: ScanBlock, { from, to }: TimeRange): number {
     const run = this.#run;
-    this.#finder.switchTable({ from, to, columns: run.fragment.scan.columns }, undefined);
+    this.#finder.switchTable({ from, to, columns: run.fragment.scan.columns }, this.#condition);
     const rows = this.#finder.find(block);
     if (rows.count === 0) return 0;
     return run.addBlock(block, rows, run.groupOf(table), run.originOf(table));
@@ -158,6 +162,7 @@ class RollupReader {
     const starts = block.ts();
     const partials = source.partialsOf(block);
     const origin = run.originOf(table);
+    const wanted = this.#condition && source.withValues(block);
     let group: number | undefined;
     let stretch = covered.at(-1);
     for (let row = 0; row < block.rows; row++) {
@@ -165,14 +170,15 @@ class RollupReader {
       const window = source.windowAt(starts[row]!);
       if (window.last > to) break;
       if (window.targets.length === 0) continue;
+      if (stretch?.end === window.start) stretch.end = window.end;
+      else covered.push((stretch = { start: window.start, end: window.end }));
+      if (wanted?.[row] === 0) continue;
       group ??= run.groupOf(table);
       for (const target of window.targets) {
         const slot = run.slot(group, target);
         for (let i = 0; i < aggregators.length; i++)
           aggregators[i]!.merge(slot, partials[i]!, row, origin);
       }
-      if (stretch?.end === window.start) stretch.end = window.end;
-      else covered.push((stretch = { start: window.start, end: window.end }));
     }
     return block.rows * aggregators.length * STATE_UNITS;
   }

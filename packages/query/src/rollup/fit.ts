@@ -49,7 +49,8 @@ export function statesFor(
 
 function obstacleIn(fragment: AggregateFragment): string | undefined {
   const { filter, groupBy, window, companions, functions, interp, lookBack } = fragment;
-  if (filter !== undefined && readsColumns(filter)) return 'it has a condition on single rows';
+  if (filter !== undefined && needsRows(filter, functions))
+    return 'it has a condition on single rows';
   if (groupBy.some(({ kind }) => kind === 'column')) return 'it groups by the values of rows';
   if (window !== undefined && !isIntervalWindow(window)) return 'its windows depend on the rows';
   if ((interp ?? lookBack) !== undefined) return 'it needs consecutive rows';
@@ -57,6 +58,25 @@ function obstacleIn(fragment: AggregateFragment): string | undefined {
     companions.some(({ kind }) => kind === 'column') ||
     functions.some(({ name, tracksRow }) => tracksRow && (name === 'min' || name === 'max'));
   return needsRow ? 'it selects other values of the row that a function takes' : undefined;
+}
+
+/** A rollup can apply conditions on tables, and the one that some function's argument is not NULL. */
+function needsRows(condition: Condition, functions: readonly FunctionCall[]): boolean {
+  if (condition.kind === 'and') return condition.parts.some((part) => needsRows(part, functions));
+  if (!readsColumns(condition)) return false;
+  const tested = new Set(nonNullColumns(condition));
+  const inputs = new Set(functions.map(({ input }) => input));
+  return tested.size !== inputs.size || [...inputs].some((input) => !tested.has(input));
+}
+
+/** The column of each `is not null` in a chain of `or`, and undefined for any other part. */
+function nonNullColumns(condition: Condition): (number | undefined)[] {
+  if (condition.kind === 'or') return condition.parts.flatMap(nonNullColumns);
+  if (condition.kind !== 'test') return [undefined];
+  const { operand, test } = condition;
+  return [
+    operand.source === 'column' && test.kind === 'null' && test.negated ? operand.index : undefined,
+  ];
 }
 
 function readsColumns(condition: Condition): boolean {

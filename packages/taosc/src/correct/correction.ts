@@ -1,6 +1,6 @@
 /** What `update` and `delete` share: their table, one value of `now`, and the selects that they run. */
 import type { Account } from '@tdnode/common';
-import { storedTable, type PlanEnvironment, type PlanTable } from '@tdnode/query';
+import { storedTable, type PlanTable } from '@tdnode/query';
 import {
   printExpression,
   printTableName,
@@ -10,7 +10,11 @@ import {
   type Update,
 } from '@tdnode/sql';
 import { parseSelect } from '../select/parse-select.ts';
-import { planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
+import {
+  planEnvironmentOf,
+  type ResolvedSelect,
+  type SelectEnvironment,
+} from '../select/select.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import { TableAccess } from '../tables/table-access.ts';
 import { narrowedForStrings } from './conditions.ts';
@@ -22,7 +26,7 @@ export interface Correction {
   readonly session: ZonedSession;
   /** Its clock stands still, so that all selects of the statement agree on `now`. */
   readonly environment: SelectEnvironment;
-  readonly planEnvironment: PlanEnvironment;
+  readonly planEnvironment: ResolvedSelect['planEnvironment'];
   readonly account: Account;
   readonly access: TableAccess;
 }

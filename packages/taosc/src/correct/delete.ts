@@ -16,6 +16,7 @@ import type { TableRef } from '../tables/send-changes.ts';
 import { columnsRead, splitCondition } from './conditions.ts';
 import { correctRows } from './correct-rows.ts';
 import { selectFrom, type Correction } from './correction.ts';
+import { requireWholeWindows } from './rollup-windows.ts';
 
 const ALL_TIMES: TimeRange = { from: Number.MIN_SAFE_INTEGER, to: Number.MAX_SAFE_INTEGER };
 
@@ -32,6 +33,7 @@ export async function executeDelete(deletion: Correction): Promise<number> {
   const takesAll = rows === undefined || (rows.kind === 'bool' && rows.value);
   const range = takesAll ? ALL_TIMES : deletedRange(table, rows, planEnvironment);
   if (range === undefined) return correctRows(deletion, columnsRead(where, table));
+  await requireWholeWindows(range, deletion);
   if (tables === undefined) return deleteRange(range, deletion);
   const targets = await retryAfterSplit(() => findTargets(tables, deletion));
   return range.from > range.to ? 0 : deleteFromTables(targets, range, deletion);

@@ -46,8 +46,9 @@ export async function rollupWarning(
   return undefined;
 }
 
-async function hasStates(
-  { table, rollup, starts }: UnusedStates,
+/** Whether the rollup has a state of the table, or of any child table, for one of these windows. */
+export async function hasStates(
+  { table, rollup, starts }: Omit<UnusedStates, 'reason'>,
   environment: Environment,
   account: Account,
 ): Promise<boolean> {

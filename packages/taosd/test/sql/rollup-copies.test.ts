@@ -61,7 +61,7 @@ test('a copy of a database has the states of its expired rows', async () => {
   await until(async () => expect(await stored('d')).toEqual(expected(3)));
   await run('alter database d keep 10', 'alter tsma hourly keep 300', 'backup database d');
   await waitForLog(dnode, 'alter tsma hourly keep 300');
-  await dump('-o dump d');
+  expect((await dump('-o dump d')).out).not.toContain('lacks');
   expect(String(await sql(dnode, 'restore stable m as part.m'))).toContain(
     'the states of rollup hourly are left out',
   );
@@ -78,4 +78,6 @@ test('a copy of a database has the states of its expired rows', async () => {
     expect(await sql(dnode, `select sum(v) from ${db}.m where g = 1`), db).toEqual([[19]]);
     expect(await sql(dnode, `select sum(v) from ${db}.n`), db).toEqual([[308]]);
   }
+  await run('create tsma century on restored.m function(min(v)) interval(100y) keep 40000');
+  expect((await dump('-o open restored')).out).toContain('rollup restored.century has not stored');
 });

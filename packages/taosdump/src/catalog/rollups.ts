@@ -2,9 +2,9 @@
  * The states of rollups in a dump. A state supertable is dumped like any other, except that its tag
  * holds the name of the source table, because a uid means nothing in another cluster.
  */
-import type { ClusterClient } from '@tdnode/client';
+import { collectRows, type ClusterClient } from '@tdnode/client';
 import { SqlType, stateSupertableName } from '@tdnode/common';
-import { parseStored, printName } from '@tdnode/sql';
+import { parseStored, printName, printTableName } from '@tdnode/sql';
 import type { ColumnDef } from '../format/cell.ts';
 import type { DatabaseDef, StatementDef } from '../format/manifest.ts';
 import { childTables, type Children } from '../out/table-rows.ts';
@@ -57,4 +57,27 @@ export async function* stateTables(
     }
     yield { names, tags: [sources] };
   }
+}
+
+/** Whether a rollup answers for expired rows that it has no state of yet. A dump has neither. */
+export async function hasUnstoredRows(
+  client: ClusterClient,
+  stored: StatementDef,
+): Promise<boolean> {
+  const rollup = stored.kind === 'tsma' ? parseStored(stored) : undefined;
+  if (rollup?.kind !== 'createRollup' || rollup.functions === undefined) return false;
+  const { db, timezone = 'UTC' } = stored;
+  const timeOf = async (sql: string): Promise<bigint | undefined> => {
+    const { rows } = await collectRows(await client.execute(sql, { dialect: 3, timezone }));
+    const time = rows[0]?.[0];
+    return typeof time === 'number' || typeof time === 'bigint' ? BigInt(time) : undefined;
+  };
+  const source = printTableName({ db, name: rollup.on.name });
+  const states = printTableName({ db, name: stateSupertableName(rollup.name) });
+  const firstRow = await timeOf(`select /*+ skip_tsma() */ first(_c0) from ${source}`);
+  const lastState = (await timeOf(`select last(_c0) from ${states}`)) ?? -1n;
+  const range = `_c0 >= ${lastState} and _c0 < ${firstRow ?? 'now'}`;
+  const { amount, unit } = rollup.interval;
+  const windows = `select _wstart as w, count(*) as n from ${source} where ${range} interval(${amount}${unit})`;
+  return ((await timeOf(`select max(w) from (${windows})`)) ?? lastState) > lastState;
 }

@@ -66,7 +66,7 @@ export async function runDump(
   );
   if (listing.isOldServer)
     print('topics and alerts are not in this dump, because the server is older than 0.3.0');
-  for (const line of missingStates(manifest, statements, lost)) print(line);
+  for await (const line of missingStates(source, manifest, statements, lost)) print(line);
   const records = folder.readProgress();
   const ended = new Date().toISOString();
   folder.writeManifest({ ...manifest, ended, statements, files: records.length });
@@ -143,17 +143,20 @@ async function readSchemas(
 }
 
 /** One message for each rollup whose states the dump lacks. */
-function* missingStates(
+async function* missingStates(
+  source: DumpSource,
   { databases }: Manifest,
   statements: readonly StatementDef[],
   lost: UnreachableTables,
-): Generator<string> {
+): AsyncGenerator<string> {
   for (const statement of statements) {
     const table = stateSupertableOf(statement);
     if (table === undefined) continue;
     const { tables } = databases.find(({ name }) => name === statement.db)!;
     if (lost.hasAny(statement.db) || !tables.some(({ name }) => name === table))
       yield `the states of ${describeStored(statement)} are left out, because this dump lacks a part of its database`;
+    else if ((await source.hasUnstoredRows?.(statement)) === true)
+      yield `this dump lacks expired rows whose window ${describeStored(statement)} has not stored yet; raise keep and dump again, or use backup database`;
   }
 }
 

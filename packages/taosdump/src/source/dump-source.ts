@@ -2,11 +2,17 @@
 import type { ClusterClient } from '@tdnode/client';
 import { isStateTableName } from '@tdnode/common';
 import { clusterCatalog, type CatalogReader } from '../catalog/catalog-reader.ts';
-import { stateTables } from '../catalog/rollups.ts';
+import { hasUnstoredRows, stateTables } from '../catalog/rollups.ts';
 import { findUnreachable, type UnreachableTables } from '../catalog/unreachable-tables.ts';
 import { listStatements, type StatementListing } from '../catalog/statements.ts';
 import { dumpUsers } from '../catalog/users.ts';
-import type { DatabaseDef, DumpFolder, DumpScope, TableSchemaDef } from '../format/manifest.ts';
+import type {
+  DatabaseDef,
+  DumpFolder,
+  DumpScope,
+  StatementDef,
+  TableSchemaDef,
+} from '../format/manifest.ts';
 import { childTables, type Children } from '../out/table-rows.ts';
 import { unitRows, type TableRows, type UnitQuery, type UnitReading } from '../out/unit-rows.ts';
 
@@ -20,6 +26,8 @@ export interface DumpSource {
   /** The rows of a file's tables, table after table and in time order. */
   unitRows(query: UnitQuery, reading: UnitReading): AsyncIterable<TableRows>;
   listStatements(): Promise<StatementListing>;
+  /** Omitted by a source without rollups. */
+  hasUnstoredRows?(rollup: StatementDef): Promise<boolean>;
   /** Returns a message if users are left out. */
   dumpUsers(folder: DumpFolder, scope: DumpScope): Promise<string | undefined>;
   close(): Promise<void>;
@@ -37,6 +45,7 @@ export function clusterSource(client: ClusterClient): DumpSource {
         : childTables(client, db, schema, lost),
     unitRows: (query, reading) => unitRows(client, query, reading),
     listStatements: () => listStatements(clusterCatalog(client)),
+    hasUnstoredRows: (rollup) => hasUnstoredRows(client, rollup),
     dumpUsers: (folder, scope) => dumpUsers(client, folder, scope),
     close: () => client.close(),
   };

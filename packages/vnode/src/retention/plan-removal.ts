@@ -5,6 +5,8 @@ import type { SurveyedPart } from './row-survey.ts';
 /** Which rows of one schema may be removed. */
 export interface RemovalLimit {
   readonly before: number;
+  /** This partition and earlier ones stay, because rows that were loaded into them are unread. */
+  readonly lastUnread?: number;
   /** A partition that reaches beyond `before` is rewritten only for a row that is older than this. */
   readonly overdueBefore: number;
 }
@@ -31,7 +33,9 @@ export function planRemoval(
   const staying = new Set<number>();
   for (const { partition, oldest } of parts) {
     const end = span.from(partition + 1);
-    const isNeeded = [...oldest.keys()].some((uid) => (limits.get(uid)?.before ?? end) < end);
+    const isNeeded = [...oldest.keys()].some(
+      (uid) => (limits.get(uid)?.before ?? end) < end || isUnread(partition, limits.get(uid)),
+    );
     if (isNeeded || end > databaseCutoff) staying.add(partition);
   }
   const partitions = new Set<number>();
@@ -42,7 +46,7 @@ export function planRemoval(
     if (!staying.has(partition)) partitions.add(partition);
     for (const [uid, from] of oldest) {
       const limit = limits.get(uid);
-      if (limit === undefined || from >= limit.before) continue;
+      if (limit === undefined || from >= limit.before || isUnread(partition, limit)) continue;
       if (end > limit.before && from >= limit.overdueBefore) continue;
       const before = Math.min(end, limit.before);
       removedBefore.set(uid, before);
@@ -52,4 +56,24 @@ export function planRemoval(
     }
   }
   return { partitions: [...partitions], deletes, removedBefore };
+}
+
+function isUnread(partition: number, limit: RemovalLimit | undefined): boolean {
+  return partition <= (limit?.lastUnread ?? -Infinity);
+}
+
+/** Takes removed rows out of a survey's result, since their files stay until they are compacted. */
+export function forgetRemoved(
+  parts: readonly SurveyedPart[],
+  removedBefore: ReadonlyMap<number, number>,
+  limits: ReadonlyMap<number, RemovalLimit>,
+): void {
+  for (const { partition, oldest, to } of parts) {
+    for (const [uid, time] of oldest) {
+      if (isUnread(partition, limits.get(uid))) continue;
+      const left = Math.max(time, removedBefore.get(uid) ?? time);
+      if (left > to) oldest.delete(uid);
+      else oldest.set(uid, left);
+    }
+  }
 }

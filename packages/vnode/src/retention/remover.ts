@@ -10,9 +10,9 @@ import { PartitionSpan } from '@tdnode/tsdb';
 import type { MetaSchema } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
 import { OwnOrders } from './own-orders.ts';
-import { planRemoval, type RemovalLimit, type RemovalPlan } from './plan-removal.ts';
+import { forgetRemoved, planRemoval, type RemovalLimit, type RemovalPlan } from './plan-removal.ts';
 import type { Retention, RetentionHost } from './retention.ts';
-import { RowSurvey, forgetRemoved, type SurveyScope, type SurveyedPart } from './row-survey.ts';
+import { RowSurvey, type SurveyScope, type SurveyedPart } from './row-survey.ts';
 
 /** The holds of an older order may be outdated, and the next one is due. */
 const ORDER_LIFE_MS = 60_000;
@@ -121,7 +121,7 @@ export class Remover {
       if (deletes.length > 0) retention.logRecord(RecordType.change, encodeChanges(deletes));
       retention.log([], plan.partitions);
     }
-    forgetRemoved(parts, plan.removedBefore);
+    forgetRemoved(parts, plan.removedBefore, limits);
     this.#pending = undefined;
   }
 
@@ -160,16 +160,20 @@ export class Remover {
     const beforeMs = hiddenAtMs - days * MS_PER_DAY;
     const slackMs = days < options.keep[2] ? days * MS_PER_DAY * SUPERTABLE_SLACK : Infinity;
     let before = retention.timeAt(beforeMs);
+    let lastUnread = -Infinity;
     for (const hold of order.holds) {
       if (hold.uid !== uid) continue;
       before = Math.min(before, hold.from);
       // `from` does not cover rows that had expired when they arrived. They wait until they are read.
       for (const { partition, version, to, oldest } of parts) {
         const isUnread = version >= hold.offset && (oldest.get(uid) ?? Infinity) < before;
-        if (isUnread && to >= expiry.removedBefore) before = this.#span.from(partition);
+        if (!isUnread) continue;
+        // Where rows were removed before, newer ones need not wait.
+        if (to < expiry.removedBefore) lastUnread = Math.max(lastUnread, partition);
+        else before = this.#span.from(partition);
       }
     }
-    return { before, overdueBefore: retention.timeAt(beforeMs - slackMs) };
+    return { before, lastUnread, overdueBefore: retention.timeAt(beforeMs - slackMs) };
   }
 
   #deletesOf({ deletes }: RemovalPlan): Change[] {

@@ -64,20 +64,6 @@ export class RowSurvey {
   }
 }
 
-/** Takes removed rows out of a survey's result, since their files stay until they are compacted. */
-export function forgetRemoved(
-  parts: readonly SurveyedPart[],
-  removedBefore: ReadonlyMap<number, number>,
-): void {
-  for (const { oldest, to } of parts) {
-    for (const [uid, time] of oldest) {
-      const left = Math.max(time, removedBefore.get(uid) ?? time);
-      if (left > to) oldest.delete(uid);
-      else oldest.set(uid, left);
-    }
-  }
-}
-
 function finish<T>(steps: Generator<undefined, T>): T {
   for (;;) {
     const step = steps.next();

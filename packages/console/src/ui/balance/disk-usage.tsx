@@ -51,7 +51,7 @@ export function DiskUsage({ db, session }: { readonly db: string; readonly sessi
     {
       header: diskUsage.share,
       cell: ({ share, missing_vgroups: missing }) =>
- missing === 0 &&
+        missing === 0 &&
         typeof share === 'number' && (
           <div class="share">
             <progress value={share} aria-hidden="true" />
@@ -61,7 +61,8 @@ export function DiskUsage({ db, session }: { readonly db: string; readonly sessi
     },
   ];
   const partial = listing.rows?.find((row) => row['missing_vgroups'] !== 0);
-  const warning = partial && diskUsage.missing(Number(partial['missing_vgroups']), String(partial['note']));
+  const warning =
+    partial && diskUsage.missing(Number(partial['missing_vgroups']), String(partial['note']));
   const { rows, errorMessage } = mapRows(listing, (all) => all.filter((row) => !isEmpty(row)));
   return (
     <List
