@@ -8,11 +8,13 @@
  */
 import {
   MS_PER_DAY,
+  NS_TIME_MAX,
   civilFromDays,
   civilMonth,
   civilYear,
   daysFromCivil,
   localToUtcMs,
+  storedNanoseconds,
   ticksPerSecond,
   timeArithmetic,
   timeZone,
@@ -48,9 +50,12 @@ export function clockCutter(window: DayWindow | CalendarWindow): WindowCutter {
     times.fromMs(localToUtcMs(zone, windows.beginOf(number)), beginRest);
   const endOf = (number: number): number =>
     times.fromMs(localToUtcMs(zone, windows.endOf(number)), endRest);
+  // Nanosecond times end in 2115. No window ends after that time, so a search for one would not end.
+  const latest = window.precision === 'ns' ? storedNanoseconds(NS_TIME_MAX - 1n) : Infinity;
   return {
     overlaps: windows.overlaps,
-    first(ts) {
+    first(time) {
+      const ts = Math.min(time, latest);
       // Near a DST transition, the wall-clock time alone can be off by one window.
       let number = windows.first(clockAt(ts));
       while (endOf(number) <= ts) number++;

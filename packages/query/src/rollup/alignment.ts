@@ -39,7 +39,11 @@ function search(
   const times = timeArithmetic(query.precision);
   const windows = windowCutter(query);
   const states = windowCutter(rollup);
-  const isBound = (time: number): boolean => states.first(time) === time;
+  const isBound = (time: number): boolean => {
+    const start = states.first(time);
+    // The last nanosecond time ends a window, and starts none.
+    return start === time || states.end(start) === time;
+  };
   for (let ms = newestMs; ms > oldestMs - SAMPLE_MS; ms -= SAMPLE_MS) {
     let start = windows.first(times.fromMs(ms));
     for (let count = 0; count < SAMPLE_WINDOWS; count++) {
