@@ -5,7 +5,7 @@
 //   dist/<program>.cjs             one bundle per program
 //   dist/taosd-offline.cjs         taosd's commands for a stopped dnode, so that a server does not hold their code
 //   dist/threads/<thread>.cjs.gz   one per kind of worker thread
-//   dist/lib/<library>.cjs.gz      one per library, the console, and PostgreSQL's protocol; each is loaded when it is first needed
+//   dist/lib/<library>.cjs.gz      one per library, the console, and each optional package; each is loaded when it is first needed
 //   dist/**/<name>.code            V8's code cache of a program or thread
 //   dist/THIRD-PARTY-NOTICES.txt
 //
@@ -113,9 +113,13 @@ const ownModules = {
 };
 
 const consoleInputs = await buildConsole(root);
-const postgres = await optionalPackage(
-  { name: 'postgres', entry: compiled('postgres/dist/index.js'), exported: 'createPostgresServer' },
-  script,
+const optional = await Promise.all(
+  ['postgres', 'mqtt', 'pipes'].map((name) =>
+    optionalPackage(
+      { name, entry: compiled(`${name}/dist/index.js`) },
+      { ...script, plugins: [separateLibraries] },
+    ),
+  ),
 );
 const own = await build({
   ...script,
@@ -131,7 +135,7 @@ const own = await build({
   banner: {
     js: "'use strict';const importMetaUrl = require('node:url').pathToFileURL(__filename).href;",
   },
-  plugins: [postgres.plugin, separateLibraries, ownModules],
+  plugins: [...optional.map(({ plugin }) => plugin), separateLibraries, ownModules],
 });
 const foreign = await build({
   ...script,
@@ -147,7 +151,7 @@ const launcher = await build({
 
 rmSync(folder, { recursive: true, force: true });
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-const results = [own, postgres.library, foreign, launcher];
+const results = [own, ...optional.map(({ library }) => library), foreign, launcher];
 for (const { path: file, text } of results.flatMap((one) => one.outputFiles)) {
   mkdirSync(path.dirname(file), { recursive: true });
   const ascii = text.replaceAll(/[\u0080-\uffff]/g, escaped);

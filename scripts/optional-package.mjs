@@ -1,4 +1,5 @@
-// Bundles a package that few servers use as a library, which is loaded at the first call of its one exported function.
+// Bundles a package that few servers use as a library, which is loaded at the first call of an export. It may export
+// only functions.
 //
 // The program passes in what the package imports from the other packages, so both have the same classes and state. With
 // `import()`, the code would stay in the program's bundle, and esbuild would wrap every shared module in a lazy initializer.
@@ -8,8 +9,12 @@ import { build } from 'esbuild';
  * Returns the library's build result, and the plugin that gives the program a stand-in for the package. `options` are esbuild's,
  * for a CommonJS script.
  */
-export async function optionalPackage({ name, entry, exported }, options) {
-  const alone = { ...options, entryPoints: { [`lib/${name}`]: entry }, external: ['@tdnode/*'] };
+export async function optionalPackage({ name, entry }, options) {
+  const alone = {
+    ...options,
+    entryPoints: { [`lib/tdnode-${name}`]: entry },
+    external: ['@tdnode/*'],
+  };
   const library = await build({
     ...alone,
     banner: {
@@ -22,8 +27,11 @@ export async function optionalPackage({ name, entry, exported }, options) {
   const shared = imports.map(
     ([id, names], i) => `'${id}': {${[...names].map((one) => `${one}: p${i}.${one}`).join()}}`,
   );
+  const [{ exports }] = Object.values(asModule.metafile.outputs);
   const contents = `${imports.map(([id], i) => `import * as p${i} from '${id}';`).join('')}
-    export const ${exported} = (...args) => require('bundle:lib/${name}')({${shared.join()}}).${exported}(...args);`;
+    let loaded;
+    const load = () => (loaded ??= require('bundle:lib/tdnode-${name}')({${shared.join()}}));
+    ${exports.map((one) => `export const ${one} = (...args) => load().${one}(...args);`).join('')}`;
   const plugin = {
     name: `@tdnode/${name} is a library`,
     setup(bundler) {

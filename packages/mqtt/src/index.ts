@@ -1,2 +1,2 @@
-export { previewRoute } from './preview.ts';
+export { servePreview, type PreviewServices } from './preview.ts';
 export { sourceRunner } from './run-source.ts';

@@ -9,7 +9,7 @@ import {
   type Precision,
 } from '@tdnode/common';
 import { STORED_SQL_BYTES, type MnodeService } from '@tdnode/contracts';
-import { sqlParametersOf, type WebRequest, type WebResponse, type WebRoute } from '@tdnode/http';
+import { sqlParametersOf, type WebRequest, type WebResponse } from '@tdnode/http';
 import { parseStatement, type CreateSource } from '@tdnode/sql';
 import { Connection } from './broker/connection.ts';
 import { brokerError, brokerNamed } from './broker/endpoint.ts';
@@ -24,29 +24,26 @@ import { writeMessages } from './store/write-messages.ts';
 /** The rows that are shown of one message. */
 const SHOWN_ROWS = 20;
 
-interface PreviewServices extends SourceServices {
+/** What a preview needs. None of it is of the main thread. */
+export interface PreviewServices extends SourceServices {
   readonly mnode: Pick<MnodeService, 'user'>;
 }
 
-/** The route of the preview. It needs nothing of the main thread. */
-export function previewRoute(services: PreviewServices): WebRoute {
-  return {
-    methods: ['POST'],
-    paths: ['/mqtt/preview'],
-    auth: 'rest',
-    handle: async (request) => {
-      if ((await services.mnode.user(request.user)).privilege !== 'super')
-        throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
-          detail: 'only a superuser may preview a source',
-        });
-      const account = services.data.openAccount(request.user);
-      try {
-        return await preview(request, services, account);
-      } finally {
-        account.close();
-      }
-    },
-  };
+/** Serves the request of a superuser. */
+export async function servePreview(
+  request: WebRequest,
+  services: PreviewServices,
+): Promise<WebResponse> {
+  if ((await services.mnode.user(request.user)).privilege !== 'super')
+    throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
+      detail: 'only a superuser may preview a source',
+    });
+  const account = services.data.openAccount(request.user);
+  try {
+    return await preview(request, services, account);
+  } finally {
+    account.close();
+  }
 }
 
 async function preview(

@@ -1,3 +1,3 @@
 export { checkPipe } from './sender/check-pipe.ts';
 export { runPipe } from './sender/run-pipe.ts';
-export { pipeRoutes } from './target/routes.ts';
+export { pipeFailure, servePipeCall } from './target/routes.ts';

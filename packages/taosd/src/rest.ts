@@ -2,8 +2,6 @@
 import { systemClock } from '@tdnode/common';
 import type { StreamProgress, TransferProgress } from '@tdnode/contracts';
 import { RestServer, type MetricsSource } from '@tdnode/http';
-import { previewRoute } from '@tdnode/mqtt';
-import { pipeRoutes } from '@tdnode/pipes';
 import type { Protocols } from '@tdnode/protocols';
 import type { Audit, Coordinator } from '@tdnode/taosc';
 import { webSocketRoutes } from '@tdnode/websocket';
@@ -13,6 +11,7 @@ import { metricsSource } from './monitoring.ts';
 import { waitUntilIdle } from './wait-until-idle.ts';
 import { restSettings, subscribeSettings } from './serving.ts';
 import { portError, reasonOf } from './startup-error.ts';
+import { transferRoutes } from './transfer-routes.ts';
 
 /** The services that the REST port depends on. */
 export interface RestParts extends Omit<HttpWorkersOptions, 'metrics' | 'follow'> {
@@ -58,9 +57,8 @@ export async function startRest(parts: RestParts): Promise<RestPort | undefined>
     checkStatusLogin: (login, client) => parts.logins.check(login, client),
     routes: [
       ...protocols.routes,
-      ...pipeRoutes(service),
       ...console.routes,
-      previewRoute({
+      ...transferRoutes({
         data: service,
         mnode: parts.dnode.mnode,
         clock: systemClock,

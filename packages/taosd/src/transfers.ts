@@ -10,7 +10,7 @@ import type { Dnode } from '@tdnode/dnode';
 import { sourceRunner } from '@tdnode/mqtt';
 import { runPipe } from '@tdnode/pipes';
 import { parseStored } from '@tdnode/sql';
-import { TransferRunner } from '@tdnode/streams';
+import { TransferRunner, type RunTransfer } from '@tdnode/streams';
 import type { Coordinator, SelectEnvironment } from '@tdnode/taosc';
 
 /** The services that sources and pipes use. */
@@ -26,17 +26,22 @@ export interface TransferParts {
 
 /** Creates the runner. A transfer starts again when its broker or target changes. */
 export function newTransfers(parts: TransferParts): TransferRunner {
+  let runSource: RunTransfer | undefined;
   const runner = new TransferRunner({
     clock: systemClock,
     logger: parts.logger,
     definitions: () => parts.dnode.transfers,
     progress: parts.transferRuns,
     run: {
-      source: sourceRunner({
-        data: parts.service,
-        clock: systemClock,
-        brokers: () => parts.remotes.of('mqttBroker'),
-      }),
+      source: (run) => {
+        // Not before a source runs, since this loads the package.
+        runSource ??= sourceRunner({
+          data: parts.service,
+          clock: systemClock,
+          brokers: () => parts.remotes.of('mqttBroker'),
+        });
+        return runSource(run);
+      },
       pipe: (run) =>
         runPipe(run, {
           environment: parts.environment,

@@ -4,7 +4,7 @@ import { gzip, gzipSync } from 'node:zlib';
 import { decode, encode, levelNotReached } from '@tdnode/codec';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { Level, failureOf, failureShape, type Call } from '@tdnode/contracts';
-import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
+import type { WebRequest, WebResponse } from '@tdnode/http';
 import { isTransient, type DataService } from '@tdnode/taosc';
 import { CONTENT_TYPE, PATH_PREFIX, requestShape, targetCalls } from '../protocol/calls.ts';
 import { Copies } from './copies.ts';
@@ -17,29 +17,20 @@ const HEADERS = { 'content-type': CONTENT_TYPE, 'content-encoding': 'gzip' };
 
 type CallName = keyof typeof targetCalls;
 
-/** A route per call. The database is the URL's `db`, so that rights are checked before the body is read. */
-export function pipeRoutes(coordinator: DataService): WebRoute[] {
-  return (Object.keys(targetCalls) as CallName[]).map((name) => ({
-    methods: ['POST'],
-    paths: [PATH_PREFIX + name],
-    auth: 'protocol',
-    handle: (request) => serve(name, request, coordinator),
-    failure: (error) =>
-      error instanceof TaosError
-        ? {
-            status: statusOf(error),
-            headers: HEADERS,
-            body: gzipSync(encode(failureShape, failureOf(error))),
-          }
-        : undefined,
-  }));
+/** The response to a call that has failed, also in its authentication. */
+export function pipeFailure(error: unknown): WebResponse | undefined {
+  if (!(error instanceof TaosError)) return undefined;
+  const body = gzipSync(encode(failureShape, failureOf(error)));
+  return { status: statusOf(error), headers: HEADERS, body };
 }
 
-async function serve(
-  name: CallName,
+/** Serves the call that the path names. The database is the URL's `db`, so that rights are checked before the body is read. */
+export async function servePipeCall(
   web: WebRequest,
   coordinator: DataService,
 ): Promise<WebResponse> {
+  const name = web.path.slice(PATH_PREFIX.length) as CallName;
+  if (!Object.hasOwn(targetCalls, name)) return { status: 404 };
   const { user, clientAddress, signal } = web;
   const db = web.query.get('db') ?? '';
   const account = coordinator.openAccount(user, signal);

@@ -20,8 +20,6 @@ import {
 import { clientOf, operationCalls, serve, sharedLevel } from '@tdnode/contracts';
 import { RestServer } from '@tdnode/http';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
-import { previewRoute } from '@tdnode/mqtt';
-import { pipeRoutes } from '@tdnode/pipes';
 import { Protocols } from '@tdnode/protocols';
 import { ReloadableTls, ThreadCalls } from '@tdnode/rpc';
 import { Audit, Coordinator, RunningWork, CurrentDatabases } from '@tdnode/taosc';
@@ -31,6 +29,7 @@ import { consoleRoutes } from '../console.ts';
 import { capsOf, createMerges } from '../memory-limit.ts';
 import { watchThreads } from '../monitoring.ts';
 import { coordinatorSettings, restSettings, subscribeSettings } from '../serving.ts';
+import { transferRoutes } from '../transfer-routes.ts';
 import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
 import type { HttpWorkerData, WorkerMessage } from './http-workers.ts';
@@ -133,9 +132,8 @@ const rest = new RestServer({
   checkStatusLogin: (login, { address }) => main.checkStatusLogin({ login, address }),
   routes: [
     ...protocols.routes,
-    ...pipeRoutes(sql),
     ...consoleRoutes({ isFull: false, follow }),
-    previewRoute({ data: sql, mnode, clock, brokers: () => remotes.of('mqttBroker') }),
+    ...transferRoutes({ data: sql, mnode, clock, brokers: () => remotes.of('mqttBroker') }),
   ],
   sockets: webSocketRoutes(sql, clock),
 });
