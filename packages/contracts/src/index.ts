@@ -31,6 +31,8 @@ export * from './services/feed-events.ts';
 export * from './services/feed-position.ts';
 export * from './services/feed-read.ts';
 export * from './services/feed.ts';
+export * from './services/inflows.ts';
+export * from './records/inflows.ts';
 export * from './services/pipes.ts';
 export * from './records/pipes.ts';
 export * from './services/images.ts';

@@ -93,6 +93,8 @@ export const Level = {
   seriesByTags: 37,
   /** Tables, supertables and databases can be renamed. */
   renames: 37,
+  /** What a target knows of its inflows, pausing and dropping them, and tokens limited to one. */
+  inflows: 37,
   /** Rollups and their state tables. */
   rollups: 37,
   /** Zones, drained dnodes, chosen leaders, and the time that counts towards a repair. */

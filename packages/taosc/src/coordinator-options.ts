@@ -1,5 +1,6 @@
 import type { Account, Clock, Logger, ResourcePool, SqlDialect, TimeZone } from '@tdnode/common';
 import type { MnodeService, VnodeService } from '@tdnode/contracts';
+import type { CheckPipe } from '@tdnode/sql';
 import type { Audit } from './access/audit.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
 import type { SelectEnvironment } from './select/select.ts';
@@ -9,9 +10,9 @@ import type { CurrentDatabases } from './sessions/current-databases.ts';
 import type { SqlResult } from './sql-service.ts';
 import type { PointSettings } from './write/points/point-writer.ts';
 
-/** Compares the two ends of the named pipe. */
+/** Compares the two ends of a pipe, after repairing it if the statement says so. */
 export type PipeCheck = (
-  name: string,
+  statement: CheckPipe,
   environment: SelectEnvironment,
   account: Account,
 ) => Promise<SqlResult>;

@@ -40,7 +40,7 @@ export function coordinatorSettings(
     queryMemoryBytes: queryMemoryBytes(config),
     queryTimeout: config.queryTimeout,
     catalogBytes: capsOf(config).catalogs / httpThreads,
-    checkPipe: (name, environment, account) =>
+    checkPipe: ({ name }, environment, account) =>
       checkPipe(name, { environment, targets: remotes.of('pipeTarget') }, account),
     points: {
       createsDatabases: config.smlAutoCreateDB === 1,

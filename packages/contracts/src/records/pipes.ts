@@ -1,52 +1,7 @@
 /** What the two ends of a pipe store besides its definition. See docs/protocol/pipes.md. */
-import {
-  bool,
-  copiedBytes,
-  f64,
-  list,
-  maybe,
-  string,
-  struct,
-  text,
-  union,
-  variant,
-  type TypeOf,
-} from '@tdnode/codec';
+import { f64, list, maybe, string, struct, union, variant, type TypeOf } from '@tdnode/codec';
 import { Level } from '../levels.ts';
-import { name, schema } from '../values.ts';
-
-/** Tables that pipes have brought to a database. */
-const origin = struct({
-  /** The ids of the databases that they came through, their home first. */
-  path: list(f64, 16),
-  /** When the pipe at their home was created, which identifies it there. */
-  pipeCreated: f64,
-  /** Whether that pipe copies deletes. */
-  withDeletes: bool,
-  /** What their names begin with here. */
-  prefix: text(1024),
-  /** Undefined if they are a whole database. */
-  supertable: maybe(name),
-  /** Whether all pipes on the path have run lately. */
-  isLive: bool,
-});
-export type PipeOrigin = TypeOf<typeof origin>;
-
-/** The origins of what one pipe sends. */
-export const pipeOrigins = list(origin, 10_000);
-
-/** What a sender stores at its target. The target does not read `progress`. */
-export const inflowContent = { origins: pipeOrigins, progress: copiedBytes };
-
-/** A pipe as its target knows it. */
-const inflow = struct({
-  /** Counts the sender's connections. Requests of earlier ones are refused. */
-  run: f64,
-  /** Ms since 1970. */
-  savedAt: f64,
-  ...inflowContent,
-});
-export type Inflow = TypeOf<typeof inflow>;
+import { schema } from '../values.ts';
 
 /** What is removed of some tables. */
 export const removedPart = union({
@@ -83,7 +38,6 @@ const level = { since: Level.pipes };
 
 /** The pipe variants of `sdbRecord`. */
 export const pipeRecords = {
-  putInflow: variant(72, { db: string, key: string, inflow }, level),
   putRemoval: variant(73, { db: string, removal }, level),
   dropRemovals: variant(74, { db: string, ids: list(string) }, level),
 };

@@ -9,6 +9,7 @@ import { databaseRecords } from './databases.ts';
 import { dropRecords } from './drops.ts';
 import { jobRecords } from './jobs.ts';
 import { feedRecords } from './feed.ts';
+import { inflowRecords } from './inflows.ts';
 import { pipeRecords } from './pipes.ts';
 import { streamSourceRecords } from './stream-sources.ts';
 import { streamRecords } from './streams.ts';
@@ -30,6 +31,7 @@ export const sdbRecord = withOwnLevel(
     ...streamRecords,
     ...streamSourceRecords,
     ...feedRecords,
+    ...inflowRecords,
     ...pipeRecords,
     ...alertRecords,
     ...transferRecords,

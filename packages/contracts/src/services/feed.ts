@@ -22,6 +22,7 @@ import { sourceLoss, streamKey, streamSource } from '../records/stream-sources.t
 import type { Service } from '../service.ts';
 import { sqlDialect } from '../values.ts';
 import { feedOffsets } from './feed-position.ts';
+import { inflowCalls } from './inflows.ts';
 import { pipeCalls } from './pipes.ts';
 
 /** A topic as it was created, without its database. */
@@ -157,6 +158,6 @@ export const sourceCalls = service('feed', {
 });
 
 /** Served by the mnode leader. The caller has already checked the user's rights. */
-export const feedCalls = { ...readerCalls, ...sourceCalls, ...pipeCalls };
+export const feedCalls = { ...readerCalls, ...sourceCalls, ...pipeCalls, ...inflowCalls };
 
 export type FeedService = Service<typeof feedCalls>;

@@ -15,12 +15,13 @@ import {
 import { call, service, type Call } from '../call.ts';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
-import { inflowContent, pipeOrigins, removal } from '../records/pipes.ts';
+import { pipeOrigins } from '../records/inflows.ts';
+import { removal } from '../records/pipes.ts';
 import { dbOptions } from '../values.ts';
 import { transferDefinition } from './transfers.ts';
 
 /** A database at either end of a pipe. */
-const end = struct({
+export const pipeEnd = struct({
   /** A hash of its name and its cluster's id, above 0 and below 2⁴⁸. */
   id: f64,
   options: dbOptions,
@@ -29,12 +30,12 @@ const end = struct({
   /** When each pipe that copies from it was created. */
   pipesCreated: list(f64),
 });
-export type PipeEnd = TypeOf<typeof end>;
+export type PipeEnd = TypeOf<typeof pipeEnd>;
 
 /** What a pipe needs of its own cluster besides the feed. */
 const outflow = struct({
   definition: transferDefinition,
-  source: end,
+  source: pipeEnd,
   /** What other pipes bring to the database. */
   upstream: pipeOrigins,
   /** Its oldest removals that are due. */
@@ -59,10 +60,6 @@ const listing = struct({
 });
 export type TableListing = TypeOf<typeof listing>;
 
-const inflowKey = { db: string, key: string };
-const inflowStatus = struct({ target: end, run: f64, progress: inflowContent.progress });
-export type InflowStatus = TypeOf<typeof inflowStatus>;
-
 const deletion = struct({
   db: string,
   schemaUid: f64,
@@ -79,7 +76,8 @@ const deletion = struct({
 });
 export type Deletion = TypeOf<typeof deletion>;
 
-function pipeCall<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
+/** Declares a repeatable call of release 0.3.0's pipes. */
+export function pipeCall<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
   const options = { since: Level.pipes, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
   return call({ ...options, request, response });
 }
@@ -96,12 +94,6 @@ export const pipeCalls = service('feed', {
   recordDelete: pipeCall(struct({ deletion, ended: list(string) }), list(string)),
   dropRemovals: pipeCall(struct({ db: string, ids: list(string) }), nothing),
 
-  /** A pipe that has never connected has run 0 and an empty progress. */
-  inflow: pipeCall(struct(inflowKey), inflowStatus),
-  /** Begins a new run; with `resets`, without the stored progress. */
-  openInflow: pipeCall(struct({ ...inflowKey, resets: bool }), inflowStatus),
-  /** Has no effect unless `run` is the current one. Refuses table names that another sender may use. */
-  saveInflow: pipeCall(struct({ ...inflowKey, run: f64, ...inflowContent }), inflowStatus),
   /** Drops those of the tables that exist. A supertable is dropped only if it is empty. */
   dropCopies: pipeCall(struct({ db: string, names: list(string), copiedFrom: f64 }), nothing),
 });

@@ -15,6 +15,7 @@ import {
 import { dbByName } from '../catalog/databases.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { LogHolds } from '../delivery/log-holds.ts';
+import { inflowService } from '../inflows/inflow-service.ts';
 import { pipeService } from '../pipes/pipe-service.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { ReaderState } from '../sdb/feed-state.ts';
@@ -72,7 +73,12 @@ export class Feeds {
 
   constructor(context: Context) {
     this.#context = context;
-    this.service = { ...this.#readerService, ...sourceService(context), ...pipeService(context) };
+    this.service = {
+      ...this.#readerService,
+      ...sourceService(context),
+      ...pipeService(context),
+      ...inflowService(context),
+    };
     this.filler = new LogFiller(context);
     this.members = new Members(context.clock);
     this.#holds = new LogHolds(context, 'feed');

@@ -1,40 +1,21 @@
 /** The handlers of `pipeCalls`. */
-import { createHash } from 'node:crypto';
-import { invalidOperation } from '@tdnode/common';
-import type {
-  Deletion,
-  Inflow,
-  InflowStatus,
-  Outflow,
-  PipeEnd,
-  PipeOrigin,
-  Removal,
-  Service,
-  TableMeta,
-  pipeCalls,
-} from '@tdnode/contracts';
+import type { Deletion, Outflow, Removal, Service, TableMeta, pipeCalls } from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
 import { dropFound } from '../catalog/drop-table.ts';
 import { tableMeta } from '../catalog/tables.ts';
-import { commit, stateOf, type Context } from '../context.ts';
+import { commit, type Context } from '../context.ts';
+import { originsOf } from '../inflows/inflow-service.ts';
 import { userSupertables, type DbState } from '../sdb/db-state.ts';
 import { requireTransfer } from '../transfers/transfers.ts';
 import { deleteLossRecords } from '../streams/loss-records.ts';
 import { listTables } from './list-tables.ts';
-import { requireOwnPrefix } from './own-prefix.ts';
-import { pipesOf, removalRecords } from './removals.ts';
+import { endOf } from './pipe-end.ts';
+import { removalRecords } from './removals.ts';
 
 /** A delete whose coordinator has not reported its end is copied after this long. */
 const DELETE_TIMEOUT_MS = 30_000;
-/** A running pipe saves its progress far more often. */
-const LIVE_MS = 60_000;
 /** Bounds a response: the names of tables and columns in its removals. */
 const REMOVAL_NAMES_MAX = 4096;
-/** The limit of what senders store in one database, counting `ENTRY_BYTES` per pipe and origin. */
-const INFLOW_BYTES_MAX = 16 * 1024 * 1024;
-const ENTRY_BYTES = 2048;
-
-const NO_INFLOW: Inflow = { run: 0, savedAt: 0, origins: [], progress: new Uint8Array(0) };
 
 /** Like all handlers of the feed, these may read uncommitted state. */
 export function pipeService(context: Context): Service<typeof pipeCalls> {
@@ -46,21 +27,6 @@ export function pipeService(context: Context): Service<typeof pipeCalls> {
     dropRemovals: async ({ db, ids }) =>
       void (await commit(context, [{ kind: 'dropRemovals', db: named(db).name, ids }])),
 
-    inflow: async ({ db, key }) => statusOf(context, named(db), key),
-    openInflow: async ({ db, key, resets }) => {
-      const old = named(db).feed.inflows.get(key) ?? NO_INFLOW;
-      // The time keeps the runs distinct when the database is dropped or restored.
-      const run = Math.max(old.run + 1, context.clock.now());
-      const { progress } = resets ? NO_INFLOW : old;
-      return putInflow(context, named(db), key, { ...old, run, progress });
-    },
-    saveInflow: async ({ db, key, ...inflow }) => {
-      if (named(db).feed.inflows.get(key)?.run !== inflow.run)
-        return statusOf(context, named(db), key);
-      const savedAt = context.clock.now();
-      requireOwnPrefix(inflow.origins, originsOf(named(db), savedAt));
-      return putInflow(context, named(db), key, { ...inflow, savedAt });
-    },
     dropCopies: async ({ db, names, copiedFrom }) => {
       const find = (): TableMeta[] =>
         [...new Set(names)]
@@ -73,18 +39,6 @@ export function pipeService(context: Context): Service<typeof pipeCalls> {
         `a pipe has dropped from ${db}: ${tables.map(({ name }) => name).join(', ')}`,
       );
     },
-  };
-}
-
-function endOf(context: Context, db: DbState): PipeEnd {
-  const hash = createHash('sha256').update(`${stateOf(context).clusterId} ${db.name}`);
-  return {
-    id: hash.digest().readUIntBE(0, 6) || 1,
-    options: db.options,
-    keeps: userSupertables(db).flatMap(({ name, keep }) =>
-      keep === undefined ? [] : [{ name, days: keep }],
-    ),
-    pipesCreated: pipesOf(db).map(({ created }) => created),
   };
 }
 
@@ -112,12 +66,6 @@ function outflowOf(context: Context, pipe: string): Outflow {
   };
 }
 
-function originsOf(db: DbState, now: number): PipeOrigin[] {
-  return [...db.feed.inflows.values()].flatMap(({ origins, savedAt }) =>
-    origins.map((one) => ({ ...one, isLive: one.isLive && now - savedAt < LIVE_MS })),
-  );
-}
-
 async function recordDelete(
   context: Context,
   deletion: Deletion,
@@ -138,30 +86,4 @@ async function recordDelete(
       ...losses,
     ]);
   return records.map(({ removal }) => removal.id);
-}
-
-function statusOf(context: Context, db: DbState, key: string): InflowStatus {
-  const { run, progress } = db.feed.inflows.get(key) ?? NO_INFLOW;
-  return { target: endOf(context, db), run, progress };
-}
-
-async function putInflow(
-  context: Context,
-  db: DbState,
-  key: string,
-  inflow: Inflow,
-): Promise<InflowStatus> {
-  let bytes = sizeOf(inflow);
-  for (const [otherKey, other] of db.feed.inflows) if (otherKey !== key) bytes += sizeOf(other);
-  if (bytes > INFLOW_BYTES_MAX)
-    throw invalidOperation(
-      'too many pipes',
-      `the positions of the ${db.feed.inflows.size} pipes into ${db.name} would exceed ${INFLOW_BYTES_MAX} bytes`,
-    );
-  await commit(context, [{ kind: 'putInflow', db: db.name, key, inflow }]);
-  return { target: endOf(context, db), run: inflow.run, progress: inflow.progress };
-}
-
-function sizeOf({ origins, progress }: Inflow): number {
-  return (1 + origins.length) * ENTRY_BYTES + progress.length;
 }

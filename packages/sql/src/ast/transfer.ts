@@ -28,10 +28,12 @@ export interface CreatePipe extends Storable {
   readonly rateKiB: number | undefined;
 }
 
-/** `check pipe p`. */
+/** `check pipe p`, or `repair pipe p [with deletes | from target]`. */
 export interface CheckPipe extends Span {
   readonly kind: 'checkPipe';
   readonly name: string;
+  /** Undefined for a check. `mirror` is `with deletes`, and `refill` is `from target`. */
+  readonly repair: 'overwrite' | 'mirror' | 'refill' | undefined;
 }
 
 /** `{pause | resume} {source | pipe} name`. */

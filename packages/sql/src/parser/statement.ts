@@ -100,7 +100,7 @@ function parseOne(cursor: Cursor): Statement {
         return parseSelectStatement(cursor);
       if (cursor.atWord('pause') || cursor.atWord('resume'))
         return transfer.parseAlterTransfer(cursor);
-      if (cursor.atWord('check') && cursor.peek().word === 'pipe')
+      if (cursor.atWord('repair') || (cursor.atWord('check') && cursor.peek().word === 'pipe'))
         return transfer.parseCheckPipe(cursor);
       if (cursor.atWord('check')) return database.parseCheckDatabase(cursor);
       if (cursor.atWord('flush')) return database.parseFlushDatabase(cursor);

@@ -12,6 +12,9 @@ test.each([
   'drop source if exists s',
   'drop pipe p',
   'check pipe p',
+  'repair pipe repair',
+  'repair pipe p with deletes',
+  'repair pipe target from target',
   'show sources',
   'show pipes',
   'show pipes.tables',
@@ -35,6 +38,8 @@ test.each([
   ['create pipe p from database d to c tag plant north', 'the value of plant as a string'],
   ['create pipe p from database d to c rate 5 with deletes', 'in this order'],
   ['create pipe p from database d to c rate 0.5', 'an integer'],
+  ['repair pipe p with deletes from target', 'the end of the statement'],
+  ['check pipe p with deletes', 'the end of the statement'],
   ['pause stream s', 'source or pipe'],
 ])('%s is refused', (sql, expected) => {
   expect(() => parseStatement(sql)).toThrow(

@@ -56,13 +56,28 @@ function parseString(cursor: Cursor, what: string): string {
   return value;
 }
 
-/** checkPipe ::= 'check' 'pipe' name */
+/** checkPipe ::= 'check' 'pipe' name | 'repair' 'pipe' name repair */
 export function parseCheckPipe(cursor: Cursor): ast.CheckPipe {
   const { start } = cursor;
-  cursor.expectWord('check');
+  const repairs = cursor.atWord('repair');
+  cursor.next();
   cursor.expectWord('pipe');
   const name = parseName(cursor, 'a pipe name');
-  return { kind: 'checkPipe', name, start, end: cursor.previousEnd };
+  const repair = repairs ? parseRepair(cursor) : undefined;
+  return { kind: 'checkPipe', name, repair, start, end: cursor.previousEnd };
+}
+
+/** repair ::= ('with' 'deletes' | 'from' 'target')? */
+function parseRepair(cursor: Cursor): ast.CheckPipe['repair'] {
+  if (cursor.optionalWord('with')) {
+    cursor.expectWord('deletes');
+    return 'mirror';
+  }
+  if (cursor.optionalKeyword('from')) {
+    cursor.expectWord('target');
+    return 'refill';
+  }
+  return 'overwrite';
 }
 
 /** alterTransfer ::= ('pause' | 'resume') ('source' | 'pipe') name */

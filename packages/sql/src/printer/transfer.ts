@@ -4,6 +4,8 @@ import { printName, printTableName } from './name.ts';
 import { printOrigin } from './origin.ts';
 import { printCreateSource } from './source.ts';
 
+const REPAIR_CLAUSES = { overwrite: '', mirror: ' with deletes', refill: ' from target' };
+
 /** SQL of a statement on a source or a pipe. */
 export function printTransferStatement(statement: ast.TransferStatement): string {
   const name = printName(statement.name);
@@ -13,7 +15,8 @@ export function printTransferStatement(statement: ast.TransferStatement): string
     case 'createPipe':
       return printCreatePipe(statement);
     case 'checkPipe':
-      return `check pipe ${name}`;
+      if (statement.repair === undefined) return `check pipe ${name}`;
+      return `repair pipe ${name}${REPAIR_CLAUSES[statement.repair]}`;
     case 'alterTransfer':
       return `${statement.isPaused ? 'pause' : 'resume'} ${statement.what} ${name}`;
     case 'dropTransfer':

@@ -111,6 +111,8 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'alterLocal':
     case 'kill':
       return recordedText(Buffer.from(text), TEXT_BYTES);
+    case 'checkPipe':
+      return statement.repair === undefined ? undefined : printStatement(statement);
     case 'alterTable': {
       // A shorter `keep` or `ttl` deletes rows.
       const { action } = statement;
@@ -130,7 +132,6 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'syncDatabase':
     case 'flushDatabase':
     case 'checkDatabase':
-    case 'checkPipe':
     case 'show':
     case 'showCreateRollup':
     case 'showCreateView':

@@ -32,6 +32,7 @@ const HARMLESS_WORDS: ReadonlySet<string> = new Set([
   'pause',
   'purge',
   'recalculate',
+  'repair',
   'restore',
   'resume',
   'split',

@@ -71,9 +71,9 @@ export async function executeLongStatement(
     case 'checkPipe':
       if ((await mnode.user(session.user)).privilege !== 'super')
         throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
-          detail: 'only a superuser may check a pipe',
+          detail: `only a superuser may ${statement.repair === undefined ? 'check' : 'repair'} a pipe`,
         });
       if (environment.checkPipe === undefined) throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT);
-      return environment.checkPipe(statement.name, select, account);
+      return environment.checkPipe(statement, select, account);
   }
 }

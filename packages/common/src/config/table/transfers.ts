@@ -1,5 +1,5 @@
 /** Parameters of sources and pipes. Any dnode may run one, so they should be equal on all dnodes. */
-import { text } from './row.ts';
+import { int32, text } from './row.ts';
 
 /** The rows of the parameter table for sources and pipes. */
 export const transferParameters = {
@@ -14,5 +14,13 @@ export const transferParameters = {
     4096,
     'server secret',
     'The clusters of `create pipe`, one per line: `pipeTarget <name> http[s]://host:6041[,<more URLs of that cluster>] token=<token> [ca=<file>]`. Set it on every dnode.',
+  ),
+  pipeCheckInterval: int32(
+    60,
+    0,
+    31_536_000,
+    'server strict',
+    'The pause between two background checks of a pipe that this dnode runs. 0 turns them off.',
+    's',
   ),
 } as const;
