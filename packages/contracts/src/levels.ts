@@ -105,6 +105,10 @@ export const Level = {
   counterTolerance: 37,
   /** Vnodes report the disk use of each supertable. */
   diskUsage: 37,
+  /** An alert rule can be paused. */
+  pausedAlerts: 37,
+  /** A WAL archive has an end for each vgroup, and a restored vgroup can replace a lost one. */
+  vgroupRestores: 37,
   /** The database option `vgroups`. */
   vgroupsOption: 37,
   /** Rules for duplicate timestamps in a write, counts of discarded rows, and an altered `update`. */

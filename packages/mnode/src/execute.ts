@@ -2,7 +2,7 @@
 import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import { accessesOf, type JobStatement, type Kill, type Statement } from '@tdnode/sql';
-import { createAlert, dropAlert } from './alerts/alert-rules.ts';
+import { alterAlert, createAlert, dropAlert } from './alerts/alert-rules.ts';
 import { alterTable } from './catalog/alter-table.ts';
 import { createChildTables } from './catalog/child-tables.ts';
 import { dropDnode } from './catalog/drop-dnode.ts';
@@ -177,6 +177,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   createStream: withSql(streams.createStream),
   dropStream: streams.dropStream,
   createAlert: withSql(createAlert),
+  alterAlert,
   dropAlert,
   createSource: withSql(createTransfer),
   createPipe: withSql(createTransfer),

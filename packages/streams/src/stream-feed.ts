@@ -29,10 +29,10 @@ import {
 const RECOVERIES_MAX = 64;
 
 /**
- * Why records were not read: they were `removed` by the feed's limits, or the stored position is
- * from a history that was `abandoned`.
+ * Why records were not read: they were `removed` by the feed's limits, the stored position is
+ * from a history that was `abandoned`, or their vgroup was lost and `replaced`.
  */
-export type Gap = 'removed' | 'abandoned';
+export type Gap = 'replaced' | 'removed' | 'abandoned';
 
 /**
  * Encloses rows of a source table that were deleted by value, or that were themselves results and
@@ -211,7 +211,7 @@ export class StreamFeed {
   }
 
   async #readVgroup(
-    { vgId, origin, parent }: FeedVgroup,
+    { vgId, origin, parent, replaces }: FeedVgroup,
     start: FeedPosition,
     onProgress?: () => void,
   ): Promise<VgroupRead> {
@@ -221,7 +221,9 @@ export class StreamFeed {
     const restore = parent === 0 && origin > 1 ? { restoredAt: origin } : {};
     const events = this.#reader.isRollup ? { withEvents: true } : {};
     const heads: FeedHead[] = [];
-    let gap: Gap | undefined;
+    // The unread deletes of a lost vgroup are in no feed, and its last rows may be gone.
+    const isReplacement = replaces !== undefined && !this.#positions.has(vgId);
+    let gap: Gap | undefined = isReplacement ? 'replaced' : undefined;
     let [position, end, recoveries] = [start, Infinity, 0];
     for (;;) {
       const { offset: from, history } = position;

@@ -63,6 +63,7 @@ const GAP_CAUSES: Readonly<Record<Gap, string>> = {
   removed: 'it fell behind the retained WAL (feedKeep, feedMaxSize)',
   abandoned:
     'its position is from a history that was abandoned by a repair, a takeover or a restored data folder',
+  replaced: 'a lost vgroup of its source was restored',
 };
 
 type RunStep = Extract<StreamStep, { kind: 'run' }>;

@@ -2,7 +2,7 @@
 import type { Row } from './table.ts';
 
 /** What needs attention comes first. */
-const URGENCY: readonly unknown[] = ['firing', 'failing', 'pending', 'waiting', 'ok'];
+const URGENCY: readonly unknown[] = ['firing', 'failing', 'pending', 'paused', 'waiting', 'ok'];
 
 /** Sorts by the status in `column`, then by the alert's name. */
 export function byUrgency(rows: readonly Row[], column: string): Row[] {

@@ -19,6 +19,7 @@ export const operationsEn = {
     schedule: (everyMs: number, forMs: number) =>
       `every ${durationEn(everyMs)}${forMs === 0 ? '' : `, fires after ${durationEn(forMs)}`}`,
     statuses: {
+      paused: 'Paused',
       waiting: 'Waiting',
       ok: 'OK',
       pending: 'Pending',
@@ -157,6 +158,7 @@ export const operationsZh: typeof operationsEn = {
     schedule: (everyMs, forMs) =>
       `每 ${durationZh(everyMs)}${forMs === 0 ? '' : `，持续 ${durationZh(forMs)}后触发`}`,
     statuses: {
+      paused: '已暂停',
       waiting: '等待评估',
       ok: '正常',
       pending: '待触发',

@@ -2,7 +2,19 @@
  * Records about alert rules, their series and their notifications. Only rule records name a
  * database, so only they are part of its backups.
  */
-import { f64, list, mapped, string, struct, u32, variant, type TypeOf } from '@tdnode/codec';
+import {
+  bool,
+  f64,
+  list,
+  mapped,
+  since,
+  string,
+  struct,
+  u32,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
+import { Level } from '../levels.ts';
 import { sqlDialect } from '../values.ts';
 
 /** Ms since 1970, or undefined. */
@@ -31,6 +43,8 @@ const rule = struct({
   dialect: sqlDialect,
   /** Empty means all targets. */
   targets: list(string),
+  /** Omitted while it runs. */
+  isPaused: since(Level.pausedAlerts, bool),
 });
 export type AlertRule = TypeOf<typeof rule>;
 

@@ -5,6 +5,7 @@ import {
   f64,
   list,
   mapped,
+  since,
   string,
   struct,
   u32,
@@ -13,6 +14,7 @@ import {
 } from '@tdnode/codec';
 import { dnodeOf, incarnationOf, replicaIdOf } from '@tdnode/common';
 import { changePayload } from '../changes.ts';
+import { Level } from '../levels.ts';
 import { uids } from '../values.ts';
 
 /**
@@ -65,6 +67,8 @@ const marks = struct({
    * `nextDnodeId` has this value.
    */
   pinnedAt: u32,
+  /** The lost vgroup that it was restored in place of. */
+  replaces: since(Level.vgroupRestores, u32),
 });
 export type VgroupMarks = TypeOf<typeof marks>;
 

@@ -3,6 +3,7 @@
  * docs/protocol/feed.md.
  */
 import {
+  advisory,
   bool,
   count,
   f64,
@@ -53,6 +54,8 @@ const vgroup = struct({
    */
   parent: count,
   parentOffset: f64,
+  /** The lost vgroup whose rows up to `parentOffset` it was restored from. */
+  replaces: advisory(Level.vgroupRestores, count),
 });
 export type FeedVgroup = TypeOf<typeof vgroup>;
 

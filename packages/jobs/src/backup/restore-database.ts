@@ -16,6 +16,7 @@ import {
 import {
   Level,
   keepDaysOf,
+  type AlertRule,
   type SdbRecord,
   type SupertableKeep,
   type VgroupMarks,
@@ -384,6 +385,8 @@ export class DatabaseRestore {
       if (!this.#replacesOriginal) return 'it may name the old database';
       if (taken.has(describeStored(entry))) return 'its name is taken';
       if (isTransferKind(entry.kind)) return needsLevel(Level.transfers);
+      if (entry.kind === 'alert' && point.db.alerts.get(entry.name)!.isPaused === true)
+        return needsLevel(Level.pausedAlerts);
       return entry.sourceUid && !this.#uids.has(entry.sourceUid)
         ? 'its table was dropped'
         : undefined;
@@ -401,7 +404,7 @@ export class DatabaseRestore {
   #statementRecords(): SdbRecord[] {
     const { point, name: db } = this.#order;
     return this.#statements().flatMap((entry): SdbRecord[] => {
-      const { kind, name, uid, obstacle } = entry;
+      const { kind, uid, obstacle } = entry;
       if (obstacle !== undefined)
         this.remarks.push(`${describeStored(entry)} is left out, because ${obstacle}`);
       if (obstacle !== undefined || kind === 'topic') return [];
@@ -420,9 +423,24 @@ export class DatabaseRestore {
         };
         return [{ kind: 'putTransfer', db, transfer }];
       }
-      const rule = { ...point.db.alerts.get(name)!, uid: this.#context.sdb.version + 1 };
-      return [{ kind: 'putAlert', db, rule }];
+      return [{ kind: 'putAlert', db, rule: this.#alertRule(entry) }];
     });
+  }
+
+  /** In another cluster a rule is paused, so that a rehearsal notifies nobody. */
+  #alertRule(entry: StoredEntry): AlertRule {
+    const { db, backup } = this.#order.point;
+    const { sdb } = this.#context;
+    const rule = { ...db.alerts.get(entry.name)!, uid: sdb.version + 1 };
+    if (backup.clusterId === sdb.state.clusterId && rule.isPaused !== true) return rule;
+    if (this.#level < Level.pausedAlerts) {
+      this.remarks.push(
+        `${describeStored(entry)} runs and notifies, because a pause needs feature level ${Level.pausedAlerts}`,
+      );
+      return rule;
+    }
+    this.remarks.push(describePaused(entry));
+    return { ...rule, isPaused: true };
   }
 
   /**

@@ -1,21 +1,22 @@
 /**
- * `create alert` and `drop alert`. The coordinator has already planned the rule's query and checked
- * the user's read rights.
+ * Creates, pauses, resumes and drops alert rules. The coordinator has already planned a new rule's
+ * query and checked the user's read rights.
  */
 import { invalidOperation, requireAccess, requireAccessTo } from '@tdnode/common';
-import type { AdminResult, AlertRule, Session } from '@tdnode/contracts';
+import { Level, type AdminResult, type AlertRule, type Session } from '@tdnode/contracts';
 import {
   millisecondsOf,
   printExpression,
   queryOfStored,
   tablesOf,
+  type AlterAlert,
   type CreateAlert,
   type DropAlert,
   type DurationLiteral,
 } from '@tdnode/sql';
 import { done } from '../catalog/databases.ts';
 import { checkTableName } from '../catalog/tables.ts';
-import { commit, requireDb, requireUser, stateOf, type Context } from '../context.ts';
+import { commit, requireDb, requireLevel, requireUser, stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { findAlert } from '../sdb/state.ts';
 import { newStored } from '../stored/new-stored.ts';
@@ -69,18 +70,38 @@ export async function dropAlert(
   { name, ifExists }: DropAlert,
   session: Session,
 ): Promise<AdminResult> {
+  if (ifExists && findAlert(stateOf(context), name) === undefined) return done;
+  const db = requireChangeable(context, name, session);
+  await commit(context, [{ kind: 'dropAlert', db: db.name, name }]);
+  return done;
+}
+
+/** Pauses or resumes a rule. Repeating either is no error. */
+export async function alterAlert(
+  context: Context,
+  { name, isPaused }: AlterAlert,
+  session: Session,
+): Promise<AdminResult> {
+  const db = requireChangeable(context, name, session);
+  const { isPaused: wasPaused = false, ...running } = db.alerts.get(name)!;
+  if (isPaused === wasPaused) return done;
+  if (isPaused) requireLevel(context, Level.pausedAlerts, 'pause alert');
+  else for (const target of running.targets) requireRemote(context, 'alertTarget', target);
+  const rule = isPaused ? { ...running, isPaused } : running;
+  await commit(context, [{ kind: 'putAlert', db: db.name, rule }]);
+  return done;
+}
+
+/** Returns the database of a rule. Throws if there is no such rule, or the user may not change it. */
+function requireChangeable(context: Context, name: string, session: Session): DbState {
   const db = findAlert(stateOf(context), name)?.db;
-  if (db === undefined) {
-    if (ifExists) return done;
-    throw invalidOperation('alert does not exist', `there is no alert ${name}`);
-  }
+  if (db === undefined) throw invalidOperation('alert does not exist', `there is no alert ${name}`);
   requireAccessTo(`alert ${name}`, requireUser(context, session.user), {
     db: db.name,
     right: 'any',
   });
   requireReadAndWrite(context, db, session);
-  await commit(context, [{ kind: 'dropAlert', db: db.name, name }]);
-  return done;
+  return db;
 }
 
 /**

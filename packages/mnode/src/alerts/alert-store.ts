@@ -92,9 +92,11 @@ export class AlertStore {
     this.signal = signal;
   }
 
-  /** The rules of all databases. */
+  /** The rules to evaluate. The series of a paused one are resolved like those of a dropped one. */
   rules(): AlertRule[] {
-    return [...this.#context.sdb.state.dbs.values()].flatMap(({ alerts }) => [...alerts.values()]);
+    return [...this.#context.sdb.state.dbs.values()]
+      .flatMap(({ alerts }) => [...alerts.values()])
+      .filter(({ isPaused }) => isPaused !== true);
   }
 
   /** The active series by `alertKey`, including those of dropped rules. */

@@ -69,7 +69,8 @@ function readable(context: Context, session: Session, store: AlertStore): AlertS
   return store.summaries().filter(({ db }) => mayAccess(user, { db, right: 'read' }));
 }
 
-function statusOf({ run, firing, pending }: AlertSummary): string {
+function statusOf({ rule, run, firing, pending }: AlertSummary): string {
+  if (rule.isPaused === true) return 'paused';
   if (run !== undefined && run.error !== '') return 'failing';
   if (firing > 0) return 'firing';
   if (pending > 0) return 'pending';

@@ -25,6 +25,7 @@ export function layoutOf({ created, vgroups, dropped }: DbState): FeedLayout {
         origin: originOf(vgroup),
         parent: vgroup.marks.parent,
         parentOffset: vgroup.marks.parentVersion,
+        ...(vgroup.marks.replaces !== undefined && { replaces: vgroup.marks.replaces }),
       })),
     closed: [...dropped.keys()].filter((id) => id < 0).map((id) => -id),
   };

@@ -145,6 +145,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'createToken':
     case 'createUser':
     case 'dropAccount':
+    case 'alterAlert':
     case 'dropAlert':
     case 'dropConsumerGroup':
     case 'dropDnode':

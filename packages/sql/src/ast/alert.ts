@@ -47,5 +47,12 @@ export interface DropAlert extends Span {
   readonly name: string;
 }
 
+/** `{pause | resume} alert a`. */
+export interface AlterAlert extends Span {
+  readonly kind: 'alterAlert';
+  readonly name: string;
+  readonly isPaused: boolean;
+}
+
 /** A statement that changes the alert rules. */
-export type AlertStatement = CreateAlert | DropAlert;
+export type AlertStatement = CreateAlert | AlterAlert | DropAlert;

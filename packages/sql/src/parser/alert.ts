@@ -60,6 +60,16 @@ function parsePairs(cursor: Cursor): ast.AlertPair[] {
   });
 }
 
+/** alterAlert ::= ('pause' | 'resume') 'alert' name */
+export function parseAlterAlert(cursor: Cursor): ast.AlterAlert {
+  const { start } = cursor;
+  const isPaused = cursor.atWord('pause');
+  cursor.next();
+  cursor.expectWord('alert');
+  const name = parseName(cursor, 'an alert name');
+  return { kind: 'alterAlert', name, isPaused, start, end: cursor.previousEnd };
+}
+
 /** dropAlert ::= ifExists name */
 export function parseDropAlert(cursor: Cursor, start: number): ast.DropAlert {
   const ifExists = parseIfExists(cursor);

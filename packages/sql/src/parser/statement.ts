@@ -7,7 +7,7 @@ import { mayBeginStatement } from '../lexer/characters.ts';
 import { invisibleCharacterError } from '../lexer/invisible.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
-import { parseCreateAlert, parseDropAlert } from './alert.ts';
+import { parseAlterAlert, parseCreateAlert, parseDropAlert } from './alert.ts';
 import { parseAlterTable } from './alter-table.ts';
 import * as cluster from './cluster.ts';
 import { parseDelete, parseUpdate } from './correction.ts';
@@ -99,7 +99,9 @@ function parseOne(cursor: Cursor): Statement {
       if (cursor.atWord('with') || (cursor.postgres && cursor.atKeyword('values')))
         return parseSelectStatement(cursor);
       if (cursor.atWord('pause') || cursor.atWord('resume'))
-        return transfer.parseAlterTransfer(cursor);
+        return cursor.peek().word === 'alert'
+          ? parseAlterAlert(cursor)
+          : transfer.parseAlterTransfer(cursor);
       if (cursor.atWord('repair') || (cursor.atWord('check') && cursor.peek().word === 'pipe'))
         return transfer.parseCheckPipe(cursor);
       if (cursor.atWord('check')) return database.parseCheckDatabase(cursor);

@@ -5,9 +5,11 @@ import { printLiteral, printName, printTableName } from './name.ts';
 import { printOrigin } from './origin.ts';
 import { printSelect } from './select.ts';
 
-/** SQL of `create alert` or `drop alert`. */
+/** SQL of a statement about an alert rule. */
 export function printAlertStatement(statement: ast.AlertStatement): string {
   const name = printName(statement.name);
+  if (statement.kind === 'alterAlert')
+    return `${statement.isPaused ? 'pause' : 'resume'} alert ${name}`;
   if (statement.kind === 'dropAlert')
     return `drop alert ${statement.ifExists ? 'if exists ' : ''}${name}`;
   const { ifNotExists, every, pendingFor, labels, annotations, targets, source } = statement;

@@ -98,6 +98,8 @@ test.each([
   "create dnode 'host:6030'",
   'drop dnode 2',
   'drop vgroup 4',
+  'pause alert hot',
+  'resume alert hot',
   'alter dnode 1 debugflag 131',
   "alter dnode 1 balance 'vnode:2-dnode:2'",
   'alter local resetlog',

@@ -83,6 +83,7 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'showCreateRollup':
       return printRollupStatement(statement);
     case 'createAlert':
+    case 'alterAlert':
     case 'dropAlert':
       return printAlertStatement(statement);
     case 'createSource':

@@ -92,6 +92,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'alterRollup':
     case 'dropRollup':
     case 'createAlert':
+    case 'alterAlert':
     case 'dropAlert':
     case 'createSource':
     case 'createPipe':

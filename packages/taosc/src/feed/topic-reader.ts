@@ -88,7 +88,8 @@ export class TopicReader implements VgroupHost {
     }
     for (const [vgId, position] of positionsOf(stored)) this.#unassignedOffsets.set(vgId, position);
     for (const vgId of vgIds.filter((id) => !this.#readers.has(id))) {
-      const { origin, parent } = this.#vgroups.get(vgId)!;
+      const { origin } = this.#vgroups.get(vgId)!;
+      const parent = this.#parentOf(vgId);
       const known = this.#unassignedOffsets;
       // A reader that knows neither vgroup is older than both, so all of the parent is unread.
       if (parent !== 0 && !this.#vgroups.has(parent) && !known.has(parent) && !known.has(vgId))
@@ -170,13 +171,20 @@ export class TopicReader implements VgroupHost {
     for (const reader of this.#readers.values()) reader.close();
   }
 
+  /** The vgroup that this one was split from or restored in place of, or 0. */
+  #parentOf(vgId: number): number {
+    const { parent, replaces } = this.#vgroups.get(vgId)!;
+    return replaces ?? parent;
+  }
+
   /**
-   * Whether this vgroup must wait because its parent, the vgroup that it was split from, still has
-   * earlier rows of the moved tables to return. Only a parent that this reader also reads is waited
-   * for. Throws if the parent was dropped with such rows unread.
+   * Whether this vgroup must wait because its parent still has earlier rows of the moved tables to
+   * return. Only a parent that this reader also reads is waited for. Throws if the parent was
+   * dropped with such rows unread.
    */
   #waitsForParent(vgId: number): boolean {
-    const { parent, parentOffset } = this.#vgroups.get(vgId)!;
+    const { parentOffset } = this.#vgroups.get(vgId)!;
+    const parent = this.#parentOf(vgId);
     if (parent === 0) return false;
     const reader = this.#readers.get(parent);
     if (reader !== undefined)

@@ -128,6 +128,7 @@ export class Dispatcher {
       case 'createToken':
       case 'createUser':
       case 'dropAccount':
+      case 'alterAlert':
       case 'dropAlert':
       case 'dropConsumerGroup':
       case 'dropDatabase':
