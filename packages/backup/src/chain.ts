@@ -3,7 +3,7 @@
  * indexes, because keys name their content. `verify backup` also reads every object.
  */
 import { errorMessageOf } from '@tdnode/common';
-import type { DatabaseBackup, ObjectRef, WalIndex } from './manifest.ts';
+import type { ArchiveReach, DatabaseBackup, ObjectRef, WalIndex } from './manifest.ts';
 import { isDamage, type StoredObject } from './object-store.ts';
 import type { Repository } from './repository.ts';
 
@@ -23,10 +23,17 @@ export interface Gap {
 export interface Chain {
   /** The keys of the archive's indexes, in order. */
   readonly indexKeys: readonly string[];
-  /** The last time that the backup and its archive reach, apart from gaps. */
+  /** The last time that the backup and its archive reach in all vgroups, apart from gaps. */
   readonly end: number;
+  /** Undefined if there is none, or it is damaged. */
+  readonly lastIndex: WalIndex | undefined;
   /** Earliest first. */
   readonly gaps: readonly Gap[];
+}
+
+/** How far an archive reaches with this step. */
+export function reachOf({ reach, through }: WalIndex): ArchiveReach {
+  return reach ?? { time: through, behind: {} };
 }
 
 /** The objects of one step of an archive. */
@@ -56,11 +63,11 @@ export class ChainChecker {
       await this.#list(repository.filesPrefix(db, clusterId)),
       damaged,
     );
-    if (wal === undefined) return { indexKeys: [], end: takenAt, gaps };
+    if (wal === undefined) return { indexKeys: [], end: takenAt, lastIndex: undefined, gaps };
     const objects = await this.#list(`${repository.walPrefix(db)}${wal.archive}/`);
     const archive = new ArchiveCheck(repository, backup, stepsOf(objects, wal.seq));
-    const { indexKeys, end, gaps: later } = await archive.run(damaged);
-    return { indexKeys, end, gaps: [...gaps, ...later] };
+    const chain = await archive.run(damaged);
+    return { ...chain, gaps: [...gaps, ...chain.gaps] };
   }
 
   #list(prefix: string): Promise<StoredObject[]> {
@@ -144,7 +151,7 @@ class ArchiveCheck {
     for (const [vgId, { at, message }] of this.#gaps)
       gaps.push({ vgId, message, after: await this.#timeBefore(at) });
     const indexKeys = steps.flatMap(([, step]) => step.indexKeys);
-    return { indexKeys, end, gaps: gaps.sort((a, b) => a.after - b.after) };
+    return { indexKeys, end, lastIndex: last, gaps: gaps.sort((a, b) => a.after - b.after) };
   }
 
   /** Returns the version up to which each vgroup's records are all there. */

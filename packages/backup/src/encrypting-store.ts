@@ -46,6 +46,7 @@ export class EncryptingStore implements ObjectStore {
     key: string,
     signal: AbortSignal,
     range?: ByteRange,
+    onUnencrypted?: () => void,
   ): Promise<Uint8Array<ArrayBuffer> | undefined> {
     const cipher = this.#cipher;
     if (cipher !== undefined) {
@@ -60,6 +61,7 @@ export class EncryptingStore implements ObjectStore {
     // The listing throws if the object may exist under another key.
     if (bytes === undefined)
       await this.#listEncrypted(key.slice(0, key.lastIndexOf('/') + 1), signal);
+    else if (cipher !== undefined) onUnencrypted?.();
     return bytes;
   }
 

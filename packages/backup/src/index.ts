@@ -4,5 +4,5 @@ export { Repository, backupId, databaseId } from './repository.ts';
 export type * from './manifest.ts';
 export { objectsOf, pruneBackups } from './prune.ts';
 export { verifyBackup } from './verify.ts';
-export { ChainChecker, type Chain, type Gap } from './chain.ts';
+export { ChainChecker, reachOf, type Chain, type Gap } from './chain.ts';
 export { isDamage } from './object-store.ts';

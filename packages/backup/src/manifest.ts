@@ -10,6 +10,12 @@ export interface ObjectRef {
   readonly crc: number;
 }
 
+/** What a listing adds to a manifest or a timeline. It is not stored. */
+export interface Listed {
+  /** The object's key, if it was read without encryption although a backup key is set. */
+  readonly unencryptedKey?: string | undefined;
+}
+
 /** The snapshot of one vgroup. */
 export interface VgroupBackup {
   readonly vgId: number;
@@ -27,7 +33,7 @@ export interface StoredFile extends ImageFile {
 }
 
 /** One backup of one database. It is written last, so a backup exists only when it is complete. */
-export interface DatabaseBackup {
+export interface DatabaseBackup extends Listed {
   readonly id: string;
   readonly db: string;
   readonly clusterId: string;
@@ -35,6 +41,10 @@ export interface DatabaseBackup {
   readonly dbId?: string;
   /** When the snapshots and the catalog had been taken: the earliest time to which this backup can be restored. */
   readonly takenAt: number;
+  /** The snapshots have all that was acknowledged before this time. Omitted below feature level 37. */
+  readonly beganAt?: number;
+  /** Set if the previous archive has records that the database had lost, as in a takeover. */
+  readonly followsRewind?: boolean;
   readonly tables: number;
   /**
    * Set if the backup was taken automatically to begin a new archive. A restore uses it only by id
@@ -53,7 +63,7 @@ export interface DatabaseBackup {
 }
 
 /** A backup of the whole cluster. Each of its databases has a backup with the same id. */
-export interface ClusterBackup {
+export interface ClusterBackup extends Listed {
   readonly id: string;
   readonly clusterId: string;
   readonly takenAt: number;
@@ -71,11 +81,23 @@ export interface WalChunk extends ObjectRef {
   readonly to: number;
 }
 
+/** How far an archive reaches. Each log has all records that were written before its time. */
+export interface ArchiveReach {
+  /** The time of the catalog, and of the vgroups that are not `behind`. */
+  readonly time: number;
+  /** The times of the vgroups that could not be read to their end. */
+  readonly behind: Readonly<Record<number, number>>;
+}
+
 /** One step of a database's WAL archive. It is written after its chunks. */
 export interface WalIndex {
   readonly seq: number;
   /** With this step, the archive has every record that was written before this time. */
   readonly through: number;
+  /** Set if only some vgroups end at `through`. Omitted below feature level 37. */
+  readonly reach?: ArchiveReach;
+  /** Set if a drop or a rename of the database was waiting for this step. */
+  readonly isLast?: boolean;
   readonly chunks: readonly WalChunk[];
   /** The last archived version of each vgroup, and of the mnode as vgroup 1. */
   readonly positions: Readonly<Record<number, number>>;
@@ -97,7 +119,7 @@ export interface Lifetime {
 }
 
 /** Which databases a cluster had at any time since it began to archive its WAL. */
-export interface Timeline {
+export interface Timeline extends Listed {
   readonly clusterId: string;
   /** It is rewritten at each change, and with each cluster backup. */
   readonly writtenAt: number;

@@ -28,12 +28,14 @@ export interface ObjectStore {
   /**
    * Reads an object, or a range of it, which is truncated at the object's end. Returns undefined if
    * there is no such object. An encrypted object that was changed, or that ends long before the
-   * range, rejects with `damagedObject`.
+   * range, rejects with `damagedObject`. A store with a key calls `onUnencrypted` if the object has
+   * no encryption, and so may be anyone's.
    */
   get(
     key: string,
     signal: AbortSignal,
     range?: ByteRange,
+    onUnencrypted?: () => void,
   ): Promise<Uint8Array<ArrayBuffer> | undefined>;
   /** All objects below a prefix that ends with `/`, sorted by key. */
   list(prefix: string, signal: AbortSignal): Promise<StoredObject[]>;

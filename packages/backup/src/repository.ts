@@ -1,8 +1,15 @@
 /** The layout of backups in an object store: docs/format/backup.md. Everything that is read is checked against its checksum. */
 import { crc32 } from 'node:zlib';
 import type { ImageFile } from '@tdnode/contracts';
-import type { ClusterBackup, DatabaseBackup, ObjectRef, Timeline, WalIndex } from './manifest.ts';
-import { damagedObject, isDamage, type ObjectStore } from './object-store.ts';
+import type {
+  ClusterBackup,
+  DatabaseBackup,
+  Listed,
+  ObjectRef,
+  Timeline,
+  WalIndex,
+} from './manifest.ts';
+import { damagedObject, isDamage, type ByteRange, type ObjectStore } from './object-store.ts';
 
 const FORMAT = 1;
 /** Files are read in pieces of this size. */
@@ -45,6 +52,8 @@ function keyPart(db: string): string {
 export class Repository {
   readonly store: ObjectStore;
   readonly signal: AbortSignal;
+  /** See `unencryptedKeys`. Manifests carry their own mark. */
+  readonly #unencrypted = new Set<string>();
 
   constructor(store: ObjectStore, signal: AbortSignal) {
     this.store = store;
@@ -71,8 +80,17 @@ export class Repository {
     for (const { key } of await this.store.list(prefix, this.signal)) {
       if (!key.endsWith('.json')) continue;
       try {
-        const bytes = await this.store.get(key, this.signal);
-        if (bytes !== undefined) found.push(decodeJson(key, bytes) as T); // Otherwise it has just been pruned.
+        let isUnencrypted = false;
+        const bytes = await this.store.get(
+          key,
+          this.signal,
+          undefined,
+          () => (isUnencrypted = true),
+        );
+        if (bytes === undefined) continue; // It has just been pruned.
+        // The mark replaces whatever the object says of itself.
+        const unencryptedKey = isUnencrypted ? key : undefined;
+        found.push({ ...(decodeJson(key, bytes) as T), unencryptedKey });
       } catch (error) {
         if (onDamaged === undefined || !isDamage(error)) throw error;
         onDamaged(error);
@@ -162,7 +180,7 @@ export class Repository {
     for (let offset = 0; offset < size; offset += READ_BYTES) {
       this.signal.throwIfAborted();
       const length = Math.min(READ_BYTES, size - offset);
-      const bytes = await this.store.get(key, this.signal, { offset, length });
+      const bytes = await this.#get(key, { offset, length });
       if (bytes === undefined) throw damagedObject(key, 'is missing');
       if (bytes.length !== length) throw damagedObject(key, `is not ${size} bytes long`);
       found = crc32(bytes, found);
@@ -208,7 +226,7 @@ export class Repository {
 
   /** Throws if the index is missing or damaged. */
   async index(key: string): Promise<WalIndex> {
-    const bytes = await this.store.get(key, this.signal);
+    const bytes = await this.#get(key);
     if (bytes === undefined) throw damagedObject(key, 'is missing');
     return decodeJson(key, bytes) as WalIndex;
   }
@@ -217,6 +235,19 @@ export class Repository {
   async lastIndex(backup: DatabaseBackup): Promise<WalIndex | undefined> {
     const key = (await this.indexKeys(backup)).at(-1);
     return key === undefined ? undefined : this.index(key);
+  }
+
+  /**
+   * The objects that this view has read without encryption, although a key is set. A listing reads
+   * all manifests, so only those of `used` count.
+   */
+  unencryptedKeys(used: readonly Listed[]): string[] {
+    const manifests = used.flatMap(({ unencryptedKey }) => unencryptedKey ?? []);
+    return [...manifests, ...this.#unencrypted];
+  }
+
+  #get(key: string, range?: ByteRange): Promise<Uint8Array<ArrayBuffer> | undefined> {
+    return this.store.get(key, this.signal, range, () => this.#unencrypted.add(key));
   }
 
   async #putJson(key: string, content: object): Promise<void> {

@@ -130,8 +130,8 @@ class LeaderJobs implements JobService {
     return this.#backups.ages();
   }
 
-  archiveNow(db: string): Promise<void> {
-    return this.#backups.archiveNow(db);
+  archiveNow(db: string, kind: 'forced' | 'last'): Promise<void> {
+    return this.#backups.archiveNow(db, kind);
   }
 
   requireIdle(databases: readonly string[]): void {

@@ -10,7 +10,8 @@ import type { Job, ListedJob } from './jobs.ts';
 
 /** A job that itself stops its dnode must not do so for ever. */
 const MAX_ATTEMPTS = 3;
-const MESSAGE_CHARACTERS = 4096;
+/** A job's result is cut to this length. */
+export const MESSAGE_CHARACTERS = 4096;
 
 /** What is needed to start a job again. */
 export type JobOrigin = Pick<StoredJob, 'statement' | 'user' | 'db' | 'timezone' | 'attempts'>;

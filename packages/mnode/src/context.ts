@@ -37,8 +37,11 @@ export interface Context extends ClusterContext {
   readonly images: (dnodeId: number) => ImageService;
   /** Pays for the memory of jobs. */
   readonly pool?: ResourcePool | undefined;
-  /** Archives a database's newest WAL, if it has an archive, before its vnodes close. Never rejects, and waits only briefly. */
-  readonly archiveNow: (db: string) => Promise<void>;
+  /**
+   * Archives a database's newest WAL, if it has an archive. A `last` step precedes a drop or a
+   * rename. Never rejects, and waits only briefly.
+   */
+  readonly archiveNow: (db: string, kind: 'forced' | 'last') => Promise<void>;
   /** Whether a job or the WAL archive has yet to read a hidden vgroup. */
   readonly jobsNeed: (place: VgroupPlace) => boolean;
   /**

@@ -25,6 +25,7 @@ export { hasDiskSpace, placementScore } from './balance/score.ts';
 export { pickSpread, spreadGain, type ZoneOf } from './balance/zones.ts';
 export { zonesOf } from './sdb/dnode-marks.ts';
 export { alterDatabase, dbByName, done, requireFreeDbName } from './catalog/databases.ts';
+export { requireNoCopy } from './catalog/drop-vgroup.ts';
 export { placeableDnodes } from './catalog/place.ts';
 export { checkTableName, nameTaken } from './catalog/tables.ts';
 export { vnodeConfig } from './cluster/cluster-context.ts';
@@ -33,9 +34,17 @@ export {
   replicasLeaderFirst,
   findVgroup,
   leaderOf,
+  unavailabilityOf,
   type ClusterView,
 } from './cluster/view.ts';
-export { commit, requireSuperRight, requireUser, stateOf, type Context } from './context.ts';
+export {
+  commit,
+  requireLevel,
+  requireSuperRight,
+  requireUser,
+  stateOf,
+  type Context,
+} from './context.ts';
 export { LogHolds } from './delivery/log-holds.ts';
 export { changeRecord, marksRecord } from './delivery/marks.ts';
 export type { ClusterHealth } from './cluster/health.ts';

@@ -30,7 +30,7 @@ export interface JobService {
   showBackups(session: Session): Promise<AdminResult>;
   backupAges(): readonly BackupAge[];
   /** See `Context.archiveNow`. */
-  archiveNow(db: string): Promise<void>;
+  archiveNow(db: string, kind: 'forced' | 'last'): Promise<void>;
   /** Throws, naming the job, if one is waiting or running on any of these databases. */
   requireIdle(databases: readonly string[]): void;
   /** Continues a database's WAL archive, if it has one, under its new name. Never rejects, and waits only briefly. */

@@ -214,7 +214,7 @@ class LocalMnode implements Mnode {
       transferRuns: options.transferRuns ?? new Map(),
       images,
       pool: options.pool,
-      archiveNow: (db) => this.#leadership.jobs.archiveNow(db),
+      archiveNow: (db, kind) => this.#leadership.jobs.archiveNow(db, kind),
       jobsNeed: (place) => this.#leadership.jobs.needs(place),
     };
     this.#leadership = new Leadership(this.#context, this.#openJobs);

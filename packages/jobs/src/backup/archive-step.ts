@@ -4,14 +4,23 @@
  * retain unarchived records up to a limit. If records are gone nevertheless, the archive ends, and
  * a new backup starts another.
  */
-import type { DatabaseBackup, Repository, VgroupBackup, WalChunk, WalIndex } from '@tdnode/backup';
+import {
+  reachOf,
+  type ArchiveReach,
+  type DatabaseBackup,
+  type Repository,
+  type VgroupBackup,
+  type WalChunk,
+  type WalIndex,
+} from '@tdnode/backup';
 import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
-import type { LogCopy, RecordProof } from '@tdnode/contracts';
+import { Level, type LogCopy, type RecordProof } from '@tdnode/contracts';
 import {
   MNODE_VGID,
   decodeBatch,
   isHidden,
   lastChangeOf,
+  levelInForce,
   replicasLeaderFirst,
   type Context,
   type DbState,
@@ -28,6 +37,12 @@ const CATALOG_READ_BYTES = 4 * 1024 * 1024;
 const IDLE_INDEX_MS = 60_000;
 const VGROUPS_AT_ONCE = 4;
 
+/**
+ * A `regular` step writes an idle database's index only every `IDLE_INDEX_MS`; the others always
+ * write one. A `last` step precedes a drop or a rename.
+ */
+export type StepKind = 'regular' | 'forced' | 'last';
+
 /** The open end of a database's archive. */
 export interface Archive {
   readonly id: string;
@@ -39,7 +54,11 @@ export interface Archive {
   proofs: Map<number, RecordProof>;
   /** See `WalIndex.drained`. */
   drained: ReadonlyMap<number, number>;
+  /** As of the last step, which may have written no index. */
+  reach: ArchiveReach;
+  /** The `through` of the last index. */
   through: number;
+  indexedAt: number;
 }
 
 /**
@@ -77,7 +96,9 @@ export async function resumeArchive(
     positions: byVgroup(last.positions),
     proofs: byVgroup(last.proofs ?? {}),
     drained: byVgroup(last.drained ?? {}),
+    reach: reachOf(last),
     through: last.through,
+    indexedAt: reachOf(last).time,
   };
 }
 
@@ -104,11 +125,11 @@ export function catalogProofOf({ sdb }: Context): RecordProof {
 
 /** Creates an archive that begins where a backup's snapshots end. */
 export function newArchive(
-  backup: Pick<DatabaseBackup, 'id' | 'takenAt' | 'catalogVersion' | 'catalogProof'> & {
+  backup: Pick<DatabaseBackup, 'id' | 'takenAt' | 'beganAt' | 'catalogVersion' | 'catalogProof'> & {
     readonly vgroups: readonly Pick<VgroupBackup, 'vgId' | 'version' | 'proof'>[];
   },
 ): Archive {
-  const { id, takenAt, catalogVersion, catalogProof } = backup;
+  const { id, takenAt, beganAt = takenAt, catalogVersion, catalogProof } = backup;
   const logs = [
     ...backup.vgroups,
     { vgId: MNODE_VGID, version: catalogVersion, proof: catalogProof },
@@ -119,7 +140,9 @@ export function newArchive(
     positions: new Map(logs.map(({ vgId, version }) => [vgId, version])),
     proofs: new Map(logs.flatMap(({ vgId, proof }) => (proof ? [[vgId, proof]] : []))),
     drained: new Map(),
-    through: takenAt,
+    reach: { time: beganAt, behind: {} },
+    through: beganAt,
+    indexedAt: takenAt,
   };
 }
 
@@ -135,7 +158,8 @@ export class ArchiveStep {
   readonly #chunks: WalChunk[] = [];
   readonly #positions: Map<number, number>;
   readonly #proofs: Map<number, RecordProof>;
-  #isComplete = true;
+  /** The logs that this step has not read to their end, by vgroup. */
+  readonly #unfinished = new Set<number>();
   /** Whether the mnode's records of this step have an undrop, and which vgroups they begin. */
   #hasUndrop = false;
   readonly #begun = new Set<number>();
@@ -159,11 +183,10 @@ export class ArchiveStep {
   }
 
   /**
-   * Returns whether the archive has caught up. An unreadable vgroup does not block the others, but
-   * its error is thrown afterwards. Throws ArchiveEnded. Unless `isForced`, an idle database gets
-   * an index only every `IDLE_INDEX_MS`.
+   * Returns false if another step should follow at once. An unreadable vgroup does not block the
+   * others, but its error is thrown afterwards. Throws ArchiveEnded.
    */
-  async run(isForced: boolean): Promise<boolean> {
+  async run(kind: StepKind): Promise<boolean> {
     const { sdb, clock, sender } = this.#context;
     const archive = this.#archive;
     const now = Math.floor(clock.now());
@@ -177,31 +200,57 @@ export class ArchiveStep {
     for (const vgId of [...archive.positions.keys(), ...this.#begun])
       if (!existing.has(vgId)) this.#forget(vgId);
     await forEachLimited(vgroups, VGROUPS_AT_ONCE, (vgroup) => this.#copyVgroup(vgroup));
-    const drained = this.#isComplete
+    const isComplete = this.#unfinished.size === 0;
+    const drained = isComplete
       ? ends
       : new Map([...archive.drained].filter(([vgId, change]) => ends.get(vgId) === change));
+    const reach = this.#reachAt(now);
     const isDue =
-      isForced ||
-      now - archive.through >= IDLE_INDEX_MS ||
+      kind !== 'regular' ||
+      now - archive.indexedAt >= IDLE_INDEX_MS ||
+      Object.keys(reach.behind).length !== Object.keys(archive.reach.behind).length ||
       [...drained].some(([vgId, change]) => archive.drained.get(vgId) !== change);
-    if (this.#chunks.length > 0 || (isDue && this.#isComplete)) {
-      const index: WalIndex = {
-        seq: archive.seq,
-        through: this.#isComplete ? Math.max(now, archive.through) : archive.through,
-        chunks: this.#chunks,
-        positions: Object.fromEntries(this.#positions),
-        proofs: Object.fromEntries(this.#proofs),
-        drained: Object.fromEntries(drained),
-      };
-      await this.#repository.putIndex(this.#name, archive.id, sdb.replica.term, index);
-      archive.seq++;
-      archive.through = index.through;
-      archive.drained = drained;
+    if (this.#chunks.length > 0 || isDue) {
+      await this.#putIndex(kind, reach, drained);
+      archive.indexedAt = now;
     }
+    archive.reach = reach;
     archive.positions = this.#positions;
     archive.proofs = this.#proofs;
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#isComplete;
+    // A step that got nothing would get nothing again.
+    return isComplete || this.#chunks.length === 0;
+  }
+
+  /** The archive's reach after this step, which began at `now`. */
+  #reachAt(now: number): ArchiveReach {
+    const before = this.#archive.reach;
+    // Rows cannot be restored without the catalog of their time.
+    if (this.#unfinished.has(MNODE_VGID)) return before;
+    const behind: Record<number, number> = {};
+    for (const vgId of this.#unfinished) behind[vgId] = before.behind[vgId] ?? before.time;
+    return { time: Math.max(now, before.time), behind };
+  }
+
+  async #putIndex(kind: StepKind, reach: ArchiveReach, drained: Archive['drained']): Promise<void> {
+    const { sdb } = this.#context;
+    const archive = this.#archive;
+    const ends = Object.values(reach.behind);
+    const isLast = kind === 'last' && !this.#unfinished.has(MNODE_VGID);
+    const details = { ...(ends.length > 0 && { reach }), ...(isLast && { isLast }) };
+    const index: WalIndex = {
+      seq: archive.seq,
+      through: Math.min(reach.time, ...ends),
+      ...(levelInForce(sdb.state) >= Level.vgroupRestores && details),
+      chunks: this.#chunks,
+      positions: Object.fromEntries(this.#positions),
+      proofs: Object.fromEntries(this.#proofs),
+      drained: Object.fromEntries(drained),
+    };
+    await this.#repository.putIndex(this.#name, archive.id, sdb.replica.term, index);
+    archive.seq++;
+    archive.through = index.through;
+    archive.drained = drained;
   }
 
   /** Handles a vgroup that has been removed. Throws unless it was archived to its end. */
@@ -217,8 +266,10 @@ export class ArchiveStep {
     for (let from = this.#positions.get(MNODE_VGID)! + 1; from <= end;) {
       const copy = this.#context.sdb.replica.copyFinal(from, CATALOG_READ_BYTES);
       if (copy === undefined) throw new ArchiveEnded('the mnode no longer has its records');
-      this.#isComplete &&= copy.last >= from;
-      if (copy.last < from) return;
+      if (copy.last < from) {
+        this.#unfinished.add(MNODE_VGID);
+        return;
+      }
       const own: Uint8Array[] = [];
       for (const { version, type, payload, offset } of recordsIn(copy.bytes, "the mnode's WAL")) {
         if (version > end) break;
@@ -243,15 +294,19 @@ export class ArchiveStep {
     // Below feature level 36, an undrop can reopen a vgroup that the backup has left out.
     if (this.#hasUndrop && !this.#positions.has(vgId) && !this.#begun.has(vgId))
       throw new ArchiveEnded(`vgroup ${vgId} was reopened by an undrop`);
+    if (marks.parent === 0 && marks.parentVersion > 0 && !this.#positions.has(vgId))
+      throw new ArchiveEnded(`vgroup ${vgId} was made by a restore, so no WAL has its rows`);
     const first = marks.parent === 0 ? 0 : marks.parentVersion + 1;
     let from = (this.#positions.get(vgId) ?? first) + 1;
     for (let end: number | undefined, bytes = 0; end === undefined || from <= end;) {
       const copy = bytes < STEP_BYTES ? await this.#readLeader(vgroup, from) : undefined;
       end ??= copy?.end;
       if (copy === undefined || (copy.last < from && from <= copy.end)) {
-        this.#isComplete = false;
+        this.#unfinished.add(vgId);
         return;
       }
+      // A follower's records are valid, but only the leader can confirm that there are no more.
+      if (!copy.isLeader) this.#unfinished.add(vgId);
       await this.#store(vgId, from, copy.last, copy.bytes);
       if (copy.proof !== undefined) this.#proofs.set(vgId, copy.proof);
       else this.#proofs.delete(vgId);
@@ -279,7 +334,7 @@ export class ArchiveStep {
         });
         if (copy === undefined) lacking++;
         else if (copy.isRewound === true) isRewound = true;
-        else if (copy.isLeader || copy.last >= from) return this.#counted(copy);
+        else if (copy.isLeader || copy.last >= from) return copy;
       } catch (error) {
         problem = errorMessageOf(error);
       }
@@ -287,18 +342,12 @@ export class ArchiveStep {
     if (isRewound) throw new LogRewound(vgId, from - 1);
     if (lacking * 2 > replicas.length)
       throw new ArchiveEnded(
-        `vgroup ${vgId} lacks its WAL from version ${from} on, as after a restore or a long outage of the target`,
+        `vgroup ${vgId} lacks its WAL from version ${from} on, as after a long outage of the target`,
       );
     this.#failure ??= new TaosError(ErrorCode.MND_VGROUP_NOT_READY, undefined, {
       detail: `vgroup ${vgId} cannot be read: ${problem}`,
     });
     return undefined;
-  }
-
-  /** A follower's records are valid, but only the leader can confirm that there are no more. */
-  #counted(copy: LogCopy): LogCopy {
-    this.#isComplete &&= copy.isLeader;
-    return copy;
   }
 
   async #store(vgId: number, from: number, to: number, bytes: Uint8Array): Promise<void> {

@@ -18,6 +18,7 @@ import {
   requireSameCatalog,
   resumeArchive,
   type Archive,
+  type StepKind,
 } from './archive-step.ts';
 import { TimelineWriter } from './timeline.ts';
 
@@ -102,16 +103,16 @@ export class Archives {
   async stepAll(): Promise<void> {
     const { dbs } = stateOf(this.#context);
     for (const name of this.#entries.keys()) if (!dbs.has(name)) this.#entries.delete(name);
-    for (const name of dbs.keys()) await this.step(name, false);
+    for (const name of dbs.keys()) await this.step(name, 'regular');
     // Without a database, no step has recorded the last drop.
     if (dbs.size === 0 && this.timeline.isInUse) await this.timeline.update();
   }
 
   /** Archives what a database has logged so far. Errors are logged. */
-  step(db: string, isForced: boolean): Promise<void> {
+  step(db: string, kind: StepKind): Promise<void> {
     return this.#serialized(db, async (entry) => {
       try {
-        await this.#catchUp(db, entry, isForced);
+        await this.#catchUp(db, entry, kind);
         entry.problem = '';
       } catch (error) {
         const problem = errorMessageOf(error);
@@ -132,7 +133,7 @@ export class Archives {
     return this.#serialized(db, async (entry) => {
       signal.throwIfAborted();
       entry.isStarting = true;
-      await this.#catchUp(db, entry, false);
+      await this.#catchUp(db, entry, 'regular');
       await this.#hold(db, entry);
       const { archive } = entry;
       return archive ? { archive: archive.id, seq: archive.seq } : undefined;
@@ -151,7 +152,7 @@ export class Archives {
     if (archive !== undefined) entry.archive = archive;
   }
 
-  async #catchUp(name: string, entry: Entry, isForced: boolean): Promise<void> {
+  async #catchUp(name: string, entry: Entry, kind: StepKind): Promise<void> {
     const context = this.#context;
     const { repository, newest, send } = this.#services;
     try {
@@ -165,9 +166,7 @@ export class Archives {
       for (let isDone = false; !isDone;) {
         const [db, { archive }] = [stateOf(context).dbs.get(name), entry];
         if (db === undefined || !archive) return;
-        const { seq } = archive;
-        isDone = await new ArchiveStep(context, repository, { db, archive }, send).run(isForced);
-        isDone ||= archive.seq === seq;
+        isDone = await new ArchiveStep(context, repository, { db, archive }, send).run(kind);
         await this.#hold(name, entry);
       }
     } catch (error) {

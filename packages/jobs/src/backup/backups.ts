@@ -19,13 +19,14 @@ import {
   type VgroupPlace,
 } from '@tdnode/mnode';
 import { unlessKilled, type Job, type Jobs, type ListedJob } from '../jobs.ts';
+import type { StepKind } from './archive-step.ts';
 import { Archives } from './archives.ts';
 import { takeBackup } from './take-backup.ts';
 
 /** Delay before failed background work is retried. */
 const RETRY_MS = 30_000;
 /** How long a drop or a rename waits for the archive. */
-const ARCHIVE_WAIT_MS = 10_000;
+export const ARCHIVE_WAIT_MS = 10_000;
 
 /** What the target contains for this cluster. */
 interface TargetContents {
@@ -105,11 +106,11 @@ export class Backups {
   }
 
   /** Implements `Context.archiveNow`. */
-  async archiveNow(db: string): Promise<void> {
+  async archiveNow(db: string, kind: StepKind): Promise<void> {
     if (this.#context.config.backup.walIntervalMs === 0 || !stateOf(this.#context).dbs.has(db))
       return;
     // If the target cannot be listed, `tick` logs that.
-    const archived = this.#load().then(({ archives }) => archives?.step(db, true));
+    const archived = this.#load().then(({ archives }) => archives?.step(db, kind));
     await waitBriefly(archived);
   }
 
@@ -125,9 +126,13 @@ export class Backups {
     await waitBriefly(this.#runAutomatic(newName));
   }
 
-  async #runAutomatic(db: string): Promise<void> {
-    // An earlier failure under this name is no reason to wait.
+  /** Lets the next automatic backup of a database start at once, even if the last one has just failed. */
+  forgetFailure(db: string): void {
     if (!this.#isRunningAutomatic(db)) this.#automatic.delete(db);
+  }
+
+  async #runAutomatic(db: string): Promise<void> {
+    this.forgetFailure(db);
     this.#startAutomatic(db);
     await this.#jobs.ended(this.#automatic.get(db)?.job.id ?? 0);
   }

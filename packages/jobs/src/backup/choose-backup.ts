@@ -1,9 +1,10 @@
 /** Chooses the backup that a restore starts from, or refuses if there are several candidates. */
 import {
+  ChainChecker,
+  Repository,
   databaseId,
   type ClusterBackup,
   type DatabaseBackup,
-  type Repository,
 } from '@tdnode/backup';
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import { MONITOR_DATABASE, decodeBatch } from '@tdnode/mnode';
@@ -92,6 +93,37 @@ export async function chooseClusterBackup(
   );
 }
 
+/**
+ * Chooses the newest backup of the cluster `ownId` that has one of these vgroups, as a snapshot or
+ * in its archive. Its database may have had another name. Throws if there is none.
+ */
+export async function chooseVgroupBackup(
+  { store, signal }: Repository,
+  vgIds: readonly number[],
+  { backupId, until }: Wanted,
+  ownId: string,
+): Promise<DatabaseBackup> {
+  // The indexes of other backups must not count among the unencrypted objects of the restore.
+  const repository = new Repository(store, signal);
+  // The result names the damaged manifests of the database. Those of others do not matter.
+  const all = await repository.databaseBackups(undefined, () => undefined);
+  const own = all.filter(({ id, clusterId }) => clusterId === ownId && (backupId ?? id) === id);
+  const searched = new Set<string>();
+  for (const backup of fittingTime(own, until).toReversed()) {
+    if (backup.vgroups.some(({ vgId }) => vgIds.includes(vgId))) return backup;
+    const archive = `${backup.db} ${backup.wal?.archive}`;
+    if (searched.has(archive)) continue;
+    const { lastIndex } = await new ChainChecker(repository).check(backup);
+    if (vgIds.some((vgId) => lastIndex?.positions[vgId] !== undefined)) return backup;
+    if (lastIndex !== undefined) searched.add(archive);
+  }
+  const which = backupId === undefined ? '' : ` ${backupId}`;
+  const when = typeof until === 'number' ? ` by ${timeText(until)}` : '';
+  throw new TaosError(ErrorCode.MND_VGROUP_NOT_EXIST, undefined, {
+    detail: `this cluster has taken no backup${which} with vgroup ${vgIds[0]}${when}; see show backups`,
+  });
+}
+
 function fittingTime(backups: readonly DatabaseBackup[], until: Until): readonly DatabaseBackup[] {
   if (until !== undefined)
     return backups.filter(({ takenAt }) => until === 'latest' || takenAt <= until);
@@ -113,7 +145,10 @@ function newestBy<T extends { readonly takenAt: number }>(
 }
 
 /** A manifest of release 0.2.0 has no database id, but its catalog gives it. */
-async function withId(repository: Repository, backup: DatabaseBackup): Promise<DatabaseBackup> {
+export async function withId(
+  repository: Repository,
+  backup: DatabaseBackup,
+): Promise<DatabaseBackup> {
   if (backup.dbId !== undefined) return backup;
   const definition = decodeBatch(await repository.readAll(backup.catalog)).find(
     (record) => record.kind === 'putDb',

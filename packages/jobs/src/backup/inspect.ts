@@ -6,12 +6,14 @@ import {
   verifyBackup,
   type DatabaseBackup,
   type Repository,
+  type WalIndex,
 } from '@tdnode/backup';
 import { ErrorCode, TaosError, invalidOperation, errorMessageOf } from '@tdnode/common';
 import type { AdminResult } from '@tdnode/contracts';
 import { bigint, int, rowsResult, text, time, type Cell } from '@tdnode/mnode';
 import type { Job } from '../jobs.ts';
-import { RestorePoint } from './restore-point.ts';
+import { RestorePoint, timeText } from './restore-point.ts';
+import { unencryptedWarning } from './unencrypted.ts';
 
 /** Maximum number of damaged objects that an error names. */
 const NAMED = 10;
@@ -34,6 +36,13 @@ function sizeOf(backup: DatabaseBackup): number {
   return objectsOf(backup).reduce((sum, { size }) => sum + size, 0);
 }
 
+/** The status of a backup without gaps. */
+function statusOf(lastIndex: WalIndex | undefined): string {
+  if (lastIndex?.reach === undefined) return 'complete';
+  const { time: reached, behind } = lastIndex.reach;
+  return `the archive of vgroup ${Object.keys(behind).join(', ')} ends early; any others reach ${timeText(reached - 1)}`;
+}
+
 /** One row per database backup, oldest first, and one per unreadable manifest. */
 export async function showBackups(repository: Repository): Promise<AdminResult> {
   const damaged: Cell[][] = [];
@@ -46,6 +55,7 @@ export async function showBackups(repository: Repository): Promise<AdminResult> 
     const { id, db, dbId = '', takenAt, tables, vgroups, sentBytes } = backup;
     const {
       end,
+      lastIndex,
       gaps: [gap],
     } = await checker.check(backup);
     const scope = ofClusters.has(id)
@@ -64,7 +74,7 @@ export async function showBackups(repository: Repository): Promise<AdminResult> 
       vgroups.length,
       sizeOf(backup),
       sentBytes,
-      gap?.message ?? 'complete',
+      gap?.message ?? statusOf(lastIndex),
       dbId,
     ]);
   }
@@ -98,12 +108,16 @@ export async function verifyBackups(
     job.message = `verifying backup ${backup.id} of ${backup.db}`;
     problems.push(...(await problemsOf(repository, backup, onRead)));
   }
-  for (const cluster of clusters.filter((one) => chosen.some((backup) => backup.id === one.id)))
+  const ofChosen = clusters.filter((one) => chosen.some((backup) => backup.id === one.id));
+  for (const cluster of ofChosen)
     await repository
       .readAll(cluster.users)
       .catch((error: unknown) => problems.push(errorMessageOf(error)));
   if (problems.length === 0)
-    return `${chosen.length} backups are sound; ${job.doneBytes} bytes read`;
+    return [
+      `${chosen.length} backups are sound; ${job.doneBytes} bytes read`,
+      ...unencryptedWarning(repository, [...chosen, ...ofChosen]),
+    ].join('; ');
   const more = problems.length > NAMED ? `; and ${problems.length - NAMED} more` : '';
   throw new TaosError(ErrorCode.COM_FILE_CORRUPTED, undefined, {
     detail: `${problems.slice(0, NAMED).join('; ')}${more}`,
@@ -132,7 +146,7 @@ async function problemsOf(
   try {
     const chain = await new ChainChecker(repository).check(backup);
     if (chain.gaps.length > 0) return chain.gaps.map(({ message }) => message);
-    const point = await RestorePoint.read(repository, { backup, chain }, 'latest');
+    const point = await RestorePoint.read(repository, { backup, chain }, chain.end);
     for (const { vgId, tables } of point.db.vgroups) if (tables > 0) point.sourceOf(vgId);
     return [];
   } catch (error) {

@@ -58,6 +58,7 @@ import {
   type NewVgroup,
   type NewVgroups,
 } from '../vgroups/new-vgroups.ts';
+import { sendImage, type RestorePart } from './restore-part.ts';
 import {
   requireFreeNames,
   uidPositions,
@@ -87,7 +88,7 @@ export interface RestoreRequest {
 }
 
 /** Restored tables get new uids, because their originals may exist in this cluster. */
-export class DatabaseRestore {
+export class DatabaseRestore implements RestorePart {
   /** Differences from the backup, for the job's result. */
   readonly remarks: string[] = [];
   readonly #context: Context;
@@ -164,6 +165,14 @@ export class DatabaseRestore {
     return older;
   }
 
+  get point(): RestorePoint {
+    return this.#order.point;
+  }
+
+  get sourceIds(): number[] {
+    return [...new Set(this.#order.selection.tables.map(({ vgId }) => vgId))];
+  }
+
   get #replacesOriginal(): boolean {
     const { isWhole, name, point } = this.#order;
     return isWhole && name === point.db.name;
@@ -224,14 +233,8 @@ export class DatabaseRestore {
   async #seed(oldId: number, tables: readonly RestoredTable[]): Promise<void> {
     const { point, name } = this.#order;
     const vgroup = this.#vgroups.get(oldId)!;
-    const source = point.sourceOf(oldId);
     const options = this.#options;
-    await vgroup.begin(options);
-    for (const file of source.files) await vgroup.write(file, point.read(file));
-    for await (const bytes of point.records(source)) {
-      await vgroup.replay(bytes);
-      this.#job.doneBytes += bytes.length;
-    }
+    await sendImage(this.#job, { point, oldId }, vgroup, options);
     const renumbered = tables.map((table) => this.#renumbered(table));
     const pairs = Float64Array.from(tables.flatMap(({ uid }, i) => [renumbered[i]!.uid, uid]));
     const kept = {

@@ -44,7 +44,7 @@ export interface Selection {
 }
 
 /** The tables for which `choose` returns a schema. */
-function tablesOf(
+export function tablesOf(
   source: DbState,
   choose: (schema: SchemaState) => SchemaState | undefined,
 ): RestoredTable[] {

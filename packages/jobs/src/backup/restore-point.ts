@@ -1,5 +1,13 @@
 /** A database as it was at some time, read from a backup and the archived WAL after it. */
-import type { Chain, DatabaseBackup, Gap, Repository, StoredFile, WalChunk } from '@tdnode/backup';
+import {
+  reachOf,
+  type Chain,
+  type DatabaseBackup,
+  type Gap,
+  type Repository,
+  type StoredFile,
+  type WalChunk,
+} from '@tdnode/backup';
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { VgroupMarks } from '@tdnode/contracts';
 import { MNODE_VGID, applyRecord, decodeBatch, scratchState, type DbState } from '@tdnode/mnode';
@@ -45,10 +53,22 @@ function requireNoGap({ db }: DatabaseBackup, gaps: readonly Gap[], vgId: number
   throw new TaosError(ErrorCode.COM_FILE_CORRUPTED, undefined, { detail: gap.message + reach });
 }
 
+/** The last time that a backup and its archive reach in any vgroup. */
+function latestOf({ end, lastIndex }: Chain): number {
+  return lastIndex === undefined ? end : Math.max(end, reachOf(lastIndex).time - 1);
+}
+
+/** Whether the archive has what was written while the backup's snapshots were taken. */
+function coversSnapshots({ takenAt }: DatabaseBackup, { lastIndex, gaps }: Chain): boolean {
+  return (lastIndex?.through ?? 0) > takenAt && !gaps.some(({ after }) => after === takenAt);
+}
+
 /** A database's catalog at one point in time, with access to its rows. */
 export class RestorePoint {
   readonly backup: DatabaseBackup;
-  /** Records written up to this time are included. */
+  readonly chain: Chain;
+  readonly until: Until;
+  /** Records written up to this time are included, except in a vgroup with an `earlyEndOf`. */
   readonly time: number;
   readonly db: DbState;
   readonly #repository: Repository;
@@ -65,19 +85,22 @@ export class RestorePoint {
     { backup, chain }: { readonly backup: DatabaseBackup; readonly chain: Chain },
     until: Until,
   ): Promise<RestorePoint> {
-    if (typeof until === 'number' && chain.end < until) {
+    const latest = latestOf(chain);
+    if (typeof until === 'number' && latest < until) {
       const what =
         backup.wal === undefined
           ? 'has no WAL archive (backupWal 0), and holds the state of'
           : 'and its WAL archive reach';
-      throw outOfReach(backup.db, `backup ${backup.id} ${what} ${timeText(chain.end)}`);
+      throw outOfReach(backup.db, `backup ${backup.id} ${what} ${timeText(latest)}`);
     }
-    const time = until === 'latest' ? chain.end : (until ?? backup.takenAt);
+    const time = until === 'latest' ? latest : (until ?? backup.takenAt);
     // A damaged last index moves the end back, and 'latest' must not hide that.
     const gaps = chain.gaps.filter(({ after }) => after < time || until === 'latest');
     requireNoGap(backup, gaps, MNODE_VGID);
     const chunks: WalChunk[] = [];
-    for (const key of time > backup.takenAt ? chain.indexKeys : []) {
+    const usesWal =
+      until !== undefined && (time > backup.takenAt || coversSnapshots(backup, chain));
+    for (const key of usesWal ? chain.indexKeys : []) {
       const index = await repository.index(key);
       chunks.push(...index.chunks);
       if (index.through > time) break;
@@ -86,7 +109,7 @@ export class RestorePoint {
     const point = new RestorePoint(
       repository,
       backup,
-      { time, chunks, gaps },
+      { chain, until, time: usesWal ? time : (backup.beganAt ?? time), chunks, gaps },
       state.dbs.get(backup.db)!,
     );
     await point.#replayCatalog(state);
@@ -97,10 +120,14 @@ export class RestorePoint {
     repository: Repository,
     backup: DatabaseBackup,
     {
+      chain,
+      until,
       time,
       chunks,
       gaps,
     }: {
+      readonly chain: Chain;
+      readonly until: Until;
       readonly time: number;
       readonly chunks: readonly WalChunk[];
       readonly gaps: readonly Gap[];
@@ -109,6 +136,8 @@ export class RestorePoint {
   ) {
     this.#repository = repository;
     this.backup = backup;
+    this.chain = chain;
+    this.until = until;
     this.time = time;
     this.#chunks = chunks;
     this.#gaps = gaps;
@@ -139,12 +168,27 @@ export class RestorePoint {
     }
   }
 
+  /** The time at which a vgroup's archive ends, if that is before the restore point. */
+  earlyEndOf(vgId: number): number | undefined {
+    const { backup, chain, time } = this;
+    const archived = chain.lastIndex?.reach?.behind[vgId] ?? Infinity;
+    const end = Math.max(archived - 1, backup.beganAt ?? backup.takenAt);
+    return end < time ? end : undefined;
+  }
+
   /**
    * A vgroup without a snapshot began after the backup: empty, or by a split. Throws unless the
    * target has every version from there to the restore point.
    */
   sourceOf(vgId: number, to = Infinity): VgroupSource {
     requireNoGap(this.backup, this.#gaps, vgId);
+    const end = this.earlyEndOf(vgId);
+    // A time asks for exactly that state, and 'latest' for as much as there is.
+    if (end !== undefined && to === Infinity && this.until !== 'latest')
+      throw outOfReach(
+        this.backup.db,
+        `the archive of vgroup ${vgId} reaches only ${timeText(end)}; use until ${this.chain.end}, or until 'latest' for all that each vgroup has`,
+      );
     const { parent = 0, parentVersion = 0 } = this.#marks.get(vgId) ?? {};
     const snapshot = this.backup.vgroups.find((vgroup) => vgroup.vgId === vgId);
     const inherited =
@@ -202,6 +246,10 @@ export class RestorePoint {
   }
 
   #gap(vgId: number, version: number): TaosError {
-    return outOfReach(this.backup.db, `the archive lacks version ${version} of vgroup ${vgId}`);
+    const advice = this.earlyEndOf(vgId) === undefined ? '' : `; use until ${this.chain.end}`;
+    return outOfReach(
+      this.backup.db,
+      `the archive lacks version ${version} of vgroup ${vgId}${advice}`,
+    );
   }
 }

@@ -1,5 +1,12 @@
 /** `restore`: finds the restore points, builds all vgroups, and makes everything visible with one batch of records. */
-import { ChainChecker, databaseId, type ClusterBackup, type Repository } from '@tdnode/backup';
+import {
+  ChainChecker,
+  isDamage,
+  type ClusterBackup,
+  type DatabaseBackup,
+  type Listed,
+  type Repository,
+} from '@tdnode/backup';
 import {
   ErrorCode,
   SqlType,
@@ -8,31 +15,46 @@ import {
   timeZone,
   type Grant,
 } from '@tdnode/common';
-import type { SdbRecord, Session } from '@tdnode/contracts';
+import { Level, type SdbRecord, type Session } from '@tdnode/contracts';
 import {
   MONITOR_DATABASE,
   checkKeep,
   decodeBatch,
   encodeBatch,
+  findVgroup,
+  nameTaken,
   requireFreeDbName,
+  requireLevel,
+  requireNoCopy,
   stateOf,
   type Context,
   type DbState,
 } from '@tdnode/mnode';
 import { convertInserted, type Literal, type Restore } from '@tdnode/sql';
 import type { Job, NewJob } from '../jobs.ts';
-import { doneRecords } from '../stored-jobs.ts';
+import { MESSAGE_CHARACTERS, doneRecords } from '../stored-jobs.ts';
 import { NewVgroups } from '../vgroups/new-vgroups.ts';
 import type { Backups } from './backups.ts';
-import { chooseBackup, chooseClusterBackup, type Wanted } from './choose-backup.ts';
-import { DatabaseRestore, type RestoreRequest } from './restore-database.ts';
+import {
+  chooseBackup,
+  chooseClusterBackup,
+  chooseVgroupBackup,
+  type Wanted,
+} from './choose-backup.ts';
+import { clauseFor, newerData } from './newer-data.ts';
+import { DatabaseRestore } from './restore-database.ts';
+import type { RestorePart } from './restore-part.ts';
 import { selectAll, selectOne } from './restore-plan.ts';
 import { RestorePoint, outOfReach } from './restore-point.ts';
 import { databasesAt, laterName } from './timeline.ts';
 import { restoredSettings } from './restore-settings.ts';
+import { VgroupRestore, lineageOf } from './restore-vgroup.ts';
+import { unencryptedWarning } from './unencrypted.ts';
 
 /** The batch must fit into one replication frame. */
 const BATCH_BYTES_MAX = 40 * 1024 * 1024;
+/** How many earlier catalogs are read to say where a table is. */
+const SEARCHED_BACKUPS = 4;
 
 interface Restoring {
   readonly context: Context;
@@ -40,6 +62,9 @@ interface Restoring {
   readonly job: Job;
   readonly repository: Repository;
   readonly wanted: Wanted;
+  readonly beganAt: number;
+  /** The cluster backup and the timeline, if the restore relies on them. */
+  readonly manifests: Listed[];
   /** The least retention, in days. */
   readonly keep: number | undefined;
   /** What the result must say besides what was restored. */
@@ -48,10 +73,12 @@ interface Restoring {
 
 /** What one statement restores. */
 interface RestoreWork {
-  readonly orders: readonly RestoreRequest[];
+  readonly parts: readonly RestorePart[];
   /** The records of users. Existing users are left unchanged. */
   readonly users?: readonly SdbRecord[];
   readonly settings?: ClusterBackup['settings'];
+  /** Called once the result is visible. */
+  readonly onRestored?: () => void;
 }
 
 /**
@@ -79,17 +106,27 @@ export function restoreJob(
         wanted,
         keep,
         remarks: [],
+        beganAt: Math.floor(context.clock.now()),
+        manifests: [],
         repository: await backups.repository(job.signal),
       };
       return restore(restoring, await find(restoring));
     },
   });
   if (object === undefined) return jobOf(undefined, findCluster);
+  if (object.what === 'users') return jobOf(undefined, findUsers);
+  if (object.what === 'vgroup') {
+    requireLevel(context, Level.vgroupRestores, 'restore vgroup');
+    const place = findVgroup(stateOf(context), object.vgId);
+    if (place !== undefined) requireNoCopy(context, place, 'restore');
+    // Only the target knows the database of a dropped vgroup.
+    return jobOf(place && [place.db.name], (r) => findLostVgroup(r, object.vgId));
+  }
   if (object.what === 'database') {
     const name = newName?.name ?? object.name;
     requireFreeDbName(context, name);
     return jobOf([object.name, name], async (r) => ({
-      orders: [await findDatabase(r, object.name, name)],
+      parts: [await findDatabase(r, object.name, name)],
     }));
   }
   const from = object.db ?? session.db;
@@ -111,12 +148,60 @@ export function restoreJob(
         'restore failed',
         `${name} has keep ${target.options.keep[2]}; run alter database ${name} keep ${keep} first, or restore into a new database`,
       );
-    return {
-      orders: [
-        { point, name, target, isWhole: false, selection: selectOne(point.db, table, target) },
-      ],
-    };
+    if (!nameTaken(point.db, table.name))
+      await refuseWithEarlierBackup(restoring, point, table.name);
+    const selection = selectOne(point.db, table, target);
+    const order = { point, name, target, isWhole: false, selection };
+    return { parts: [new DatabaseRestore(context, restoring.job, order)] };
   });
+}
+
+/** Throws an error that names the backup, if an earlier archive ends with a table that the point lacks. */
+async function refuseWithEarlierBackup(
+  { repository }: Restoring,
+  { backup }: RestorePoint,
+  table: string,
+): Promise<void> {
+  const earlier = (await repository.databaseBackups(backup.db, () => undefined)).filter(
+    ({ clusterId, takenAt }) => clusterId === backup.clusterId && takenAt < backup.takenAt,
+  );
+  const lastOfEach = new Map(earlier.map((one) => [one.wal?.archive ?? one.id, one]));
+  for (const one of [...lastOfEach.values()].slice(-SEARCHED_BACKUPS).reverse())
+    if (await endsWithTable(repository, one, table))
+      throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
+        detail: `${backup.db} had no table ${table} at that time, but an earlier backup has it: ${clauseFor(one)}; after drop vgroup, restore vgroup brings back all its tables`,
+      });
+}
+
+async function endsWithTable(
+  repository: Repository,
+  backup: DatabaseBackup,
+  table: string,
+): Promise<boolean> {
+  try {
+    const chain = await new ChainChecker(repository).check(backup);
+    return nameTaken((await RestorePoint.read(repository, { backup, chain }, 'latest')).db, table);
+  } catch (error) {
+    // A damaged backup is no remedy.
+    if (isDamage(error)) return false;
+    throw error;
+  }
+}
+
+/** Without a time, a vgroup gets all that the target has, because the others are current too. */
+async function findLostVgroup(restoring: Restoring, vgId: number): Promise<RestoreWork> {
+  const { context, backups, job, repository } = restoring;
+  const wanted = { ...restoring.wanted, until: restoring.wanted.until ?? 'latest' };
+  const place = findVgroup(stateOf(context), vgId);
+  if (place !== undefined) await backups.archiveNow(place.db.name, 'forced');
+  const { clusterId } = stateOf(context);
+  const backup = await chooseVgroupBackup(repository, lineageOf(context, vgId), wanted, clusterId);
+  const chain = await new ChainChecker(repository).check(backup);
+  const point = await RestorePoint.read(repository, { backup, chain }, wanted.until);
+  return {
+    parts: [new VgroupRestore(context, job, point, vgId)],
+    onRestored: () => backups.forgetFailure(backup.db),
+  };
 }
 
 function timeOf({ clock }: Context, literal: Literal, session: Session): number | 'latest' {
@@ -133,9 +218,8 @@ function timeOf({ clock }: Context, literal: Literal, session: Session): number 
 
 async function readPoint(restoring: Restoring, db: string): Promise<RestorePoint> {
   const { context, backups, job, repository, wanted, keep } = restoring;
-  const began = Math.floor(context.clock.now());
   job.message = `reading the catalog of ${db}`;
-  if (wanted.until !== undefined) await backups.archiveNow(db);
+  if (wanted.until !== undefined) await backups.archiveNow(db, 'forced');
   const { clusterId, dbs } = stateOf(context);
   const backup = await chooseBackup(repository, db, wanted, clusterId);
   const chain = await new ChainChecker(repository).check(backup);
@@ -146,8 +230,6 @@ async function readPoint(restoring: Restoring, db: string): Promise<RestorePoint
         db,
         `${rewound.message}; run backup database ${db}, or restore the abandoned rows with: until ${chain.end}`,
       );
-    if (chain.end < began - 1)
-      restoring.remarks.push(`later writes to ${db} are not in that backup or its archive`);
   }
   const point = await RestorePoint.read(repository, { backup, chain }, wanted.until);
   if (keep !== undefined) raiseKeep(point.db, keep);
@@ -165,17 +247,14 @@ function raiseKeep(db: DbState, days: number): void {
     if (supertable.keep !== undefined) supertable.keep = Math.max(supertable.keep, days);
 }
 
-async function findDatabase(
-  restoring: Restoring,
-  db: string,
-  name: string,
-): Promise<RestoreRequest> {
+async function findDatabase(restoring: Restoring, db: string, name: string): Promise<RestorePart> {
   const point = await readPoint(restoring, db);
-  return { point, name, target: undefined, isWhole: true, selection: selectAll(point.db) };
+  const order = { point, name, target: undefined, isWhole: true, selection: selectAll(point.db) };
+  return new DatabaseRestore(restoring.context, restoring.job, order);
 }
 
 async function findCluster(restoring: Restoring): Promise<RestoreWork> {
-  const { context, repository, wanted, remarks } = restoring;
+  const { context, backups, repository, wanted, remarks } = restoring;
   const { until } = wanted;
   const backup = await chooseClusterBackup(repository, wanted, stateOf(context).clusterId);
   const { databases: all, nameThen } = await databasesOf(restoring, backup);
@@ -184,32 +263,51 @@ async function findCluster(restoring: Restoring): Promise<RestoreWork> {
   for (const db of names) requireFreeDbName(context, db);
   if (names.length < all.length) remarks.push(`the existing database ${MONITOR_DATABASE} is kept`);
   if (names.length === 0) remarks.push(`backup ${backup.id} has no database to restore`);
-  const orders: RestoreRequest[] = [];
+  const parts: RestorePart[] = [];
   // With a time, a later backup of a single database may be nearer to it, or the only one.
   const own = {
     until,
     backupId: until === undefined ? backup.id : undefined,
     sourceId: backup.clusterId,
   };
-  for (const db of names) orders.push(await findDatabase({ ...restoring, wanted: own }, db, db));
-  for (const { name, point } of orders) {
-    const id = databaseId(backup.clusterId, point.db);
-    const later = (await repository.databaseBackups(name, () => undefined)).findLast(
-      ({ clusterId, dbId, takenAt }) =>
-        clusterId !== backup.clusterId && dbId === id && takenAt > point.time,
-    );
-    if (later !== undefined && typeof until !== 'number')
-      remarks.push(`another cluster has a later backup of ${name}: '${later.id}'`);
-  }
+  for (const db of names) parts.push(await findDatabase({ ...restoring, wanted: own }, db, db));
+  const users = await usersOf(restoring, backup, nameThen);
+  const work = { parts, settings: backup.settings, onRestored: () => backups.clusterRestored() };
+  const isAuthentic =
+    backup.unencryptedKey === undefined &&
+    !repository.unencryptedKeys([]).includes(backup.users.key);
+  if (isAuthentic) return { ...work, users };
+  remarks.push(
+    `the users are left out, because they are not encrypted; if you trust that backup, run: restore users from '${backup.id}'`,
+  );
+  return work;
+}
+
+async function findUsers(restoring: Restoring): Promise<RestoreWork> {
+  const { context, repository, wanted, remarks } = restoring;
+  const backup = await chooseClusterBackup(repository, wanted, stateOf(context).clusterId);
+  // Its remarks are about databases.
+  const { nameThen } = await databasesOf({ ...restoring, remarks: [] }, backup);
+  const users = newUsers(context, await usersOf(restoring, backup, nameThen));
+  const names = users.flatMap((record) => (record.kind === 'putUser' ? record.user.name : []));
+  remarks.push(`new users from backup ${backup.id}: ${names.join(', ') || 'none'}`);
+  return { parts: [], users };
+}
+
+async function usersOf(
+  { repository, manifests }: Restoring,
+  backup: ClusterBackup,
+  nameThen: (db: string) => string | undefined,
+): Promise<SdbRecord[]> {
+  manifests.push(backup);
   // Grants follow a rename. A drop takes them away, also for a later database of its name.
   const follow = (grant: Grant): Grant[] => {
     const db = nameThen(grant.db);
     return db === undefined ? [] : [{ ...grant, db }];
   };
-  const users = decodeBatch(await repository.readAll(backup.users)).map((record) =>
+  return decodeBatch(await repository.readAll(backup.users)).map((record) =>
     record.kind === 'setGrants' ? { ...record, grants: record.grants?.flatMap(follow) } : record,
   );
-  return { orders, users, settings: backup.settings };
 }
 
 /**
@@ -217,7 +315,7 @@ async function findCluster(restoring: Restoring): Promise<RestoreWork> {
  * the name that each database of the cluster backup had then, unless it was dropped.
  */
 async function databasesOf(
-  { repository, wanted: { until }, remarks }: Restoring,
+  { repository, wanted: { until }, remarks, manifests }: Restoring,
   backup: ClusterBackup,
 ): Promise<{
   readonly databases: readonly string[];
@@ -230,6 +328,7 @@ async function databasesOf(
     remarks.push(`the databases are those of backup ${backup.id}; later ones are not known`);
     return unchanged;
   }
+  manifests.push(timeline);
   const names: string[] = [];
   for (const { db, created, from } of databasesAt(timeline, until)) {
     // Before a rename, the backups of this name were those of another database.
@@ -253,15 +352,17 @@ async function databasesOf(
 }
 
 async function restore(
-  { context, backups, job, remarks }: Restoring,
+  { context, job, repository, remarks, manifests, beganAt }: Restoring,
   work: RestoreWork,
 ): Promise<string> {
-  const restores = work.orders.map((order) => new DatabaseRestore(context, job, order));
+  const { parts } = work;
+  const newer: string[] = [];
+  for (const part of parts) newer.push(...(await newerData(context, repository, part, beganAt)));
   const building = new NewVgroups(context, job);
   try {
-    for (const one of restores) await one.build(building);
+    for (const one of parts) await one.build(building);
     const users = newUsers(context, work.users ?? []);
-    const records = [...restores.flatMap((one) => one.records()), ...users];
+    const records = [...parts.flatMap((one) => one.records()), ...users];
     const settings = restoredSettings(
       work.settings ?? [],
       stateOf(context).settings?.values,
@@ -273,20 +374,31 @@ async function restore(
         'restore failed',
         'too many tables for one statement; restore the databases or supertables one by one',
       );
-    const summaries = restores.map((one) => one.summary());
-    const message = [...summaries, ...restores.flatMap((one) => one.remarks), ...remarks].join(
-      '; ',
-    );
+    const message = resultOf(parts, [
+      ...unencryptedWarning(repository, [...manifests, ...parts.map(({ point }) => point.backup)]),
+      ...newer,
+      ...remarks,
+      ...parts.flatMap((one) => one.remarks),
+    ]);
     if (records.length > 0)
       await building.commit([...records, ...doneRecords(context, job, message)]);
     if (settings.length > 0) await context.cluster.settings.publish();
     if (users.length > 0) context.notify({ db: '', table: undefined });
-    if (work.users !== undefined) backups.clusterRestored();
+    work.onRestored?.();
     job.doneBytes = job.totalBytes;
     return message;
   } finally {
     await building.close();
   }
+}
+
+/** A long result is cut, so its remarks then come before the summaries. */
+function resultOf(parts: readonly RestorePart[], remarks: readonly string[]): string {
+  const summaries = parts.map((part) => part.summary());
+  const message = [...summaries, ...remarks].join('; ');
+  return Buffer.byteLength(message) <= MESSAGE_CHARACTERS
+    ? message
+    : [...remarks, ...summaries].join('; ');
 }
 
 function newUsers(context: Context, records: readonly SdbRecord[]): SdbRecord[] {

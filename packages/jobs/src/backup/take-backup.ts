@@ -9,12 +9,14 @@ import {
   type StoredFile,
 } from '@tdnode/backup';
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { ImageFile } from '@tdnode/contracts';
+import { Level, type ImageFile } from '@tdnode/contracts';
 import {
   databaseRecords,
   dbByName,
   encodeBatch,
+  levelInForce,
   stateOf,
+  unavailabilityOf,
   userTableCount,
   type Context,
 } from '@tdnode/mnode';
@@ -62,6 +64,7 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
   let beginsArchive = false;
   try {
     job.message = `flushing ${name}`;
+    requireReachable(context, name);
     const continued = archives && (await unlessKilled(job, archives.prepare(name, job.signal)));
     const { records, ...taken } = await takeSnapshots(context, order, snapshots);
     beginsArchive = archives !== undefined && continued === undefined;
@@ -108,21 +111,37 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
   }
 }
 
+/** A backup without one of its vgroups would take the place of the last one that has it. */
+function requireReachable(context: Context, name: string): void {
+  const db = dbByName(context, name);
+  for (const vgroup of db.vgroups.filter(({ hasBegun }) => hasBegun)) {
+    const error = unavailabilityOf(context.cluster, { db, vgroup });
+    if (error !== undefined)
+      throw new TaosError(error.code, undefined, {
+        detail: `${error.detail}; a backup needs every vgroup, so bring it back or, if no copy is left, run: restore vgroup ${vgroup.vgId}`,
+      });
+  }
+}
+
 /**
  * The catalog is taken after the snapshots, so that it includes every column and table that they
  * have.
  */
 async function takeSnapshots(
   context: Context,
-  { db: name, previous }: BackupRequest,
+  { db: name, previous, archives }: BackupRequest,
   snapshots: PinnedSnapshot[],
 ): Promise<
-  Pick<DatabaseBackup, 'dbId' | 'takenAt' | 'tables' | 'catalogVersion' | 'catalogProof'> & {
+  Pick<
+    DatabaseBackup,
+    'dbId' | 'takenAt' | 'beganAt' | 'followsRewind' | 'tables' | 'catalogVersion' | 'catalogProof'
+  > & {
     readonly records: Uint8Array;
   }
 > {
   const { sdb, sender, clock } = context;
   const db = dbByName(context, name);
+  const beganAt = Math.floor(clock.now());
   const [failure] = await sender.catchUp(db.vgroups);
   if (failure !== undefined) throw failure;
   await forEachLimited(
@@ -140,9 +159,11 @@ async function takeSnapshots(
   // Only this cluster's vnodes need the change queues. Without them, an unchanged catalog has
   // identical bytes.
   const records = encodeBatch(databaseRecords(db).filter(({ kind }) => kind !== 'setChanges'));
+  const followsRewind = archives?.rewound(name) !== undefined;
   const taken = {
     dbId: databaseId(sdb.state.clusterId, db),
     takenAt: Math.ceil(clock.now()),
+    ...(levelInForce(sdb.state) >= Level.vgroupRestores && { beganAt, followsRewind }),
     catalogVersion: sdb.version,
     catalogProof: catalogProofOf(context),
   };

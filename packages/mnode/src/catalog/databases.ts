@@ -115,7 +115,7 @@ export async function dropDatabase(
 ): Promise<AdminResult> {
   const { name } = statement;
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('invalid name', name);
-  await context.archiveNow(name);
+  await context.archiveNow(name, 'last');
   const db = stateOf(context).dbs.get(name);
   if (db === undefined) {
     if (statement.ifExists) return done;

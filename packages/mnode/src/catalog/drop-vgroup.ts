@@ -9,6 +9,7 @@ import { findVgroup, holdersOf } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
 import { lostRollupRecords } from '../rollups/follow-source.ts';
 import { notReady } from '../sdb/refusals.ts';
+import type { VgroupPlace } from '../sdb/vgroup-index.ts';
 import { vgroupLossRecords } from '../streams/loss-records.ts';
 import { done } from './databases.ts';
 
@@ -23,27 +24,14 @@ export async function dropVgroup(
   session: Session,
 ): Promise<AdminResult> {
   requireSuperRight(context, session);
-  const { cluster } = context;
+  // The archive ends here. It needs the last catalog with these tables, for `restore vgroup`.
+  const owner = findVgroup(stateOf(context), vgId)?.db;
+  if (owner !== undefined) await context.archiveNow(owner.name, 'forced');
   const place = findVgroup(stateOf(context), vgId);
   if (place === undefined)
     throw new TaosError(ErrorCode.MND_VGROUP_NOT_EXIST, undefined, { detail: `no vgroup ${vgId}` });
-  if (cluster.isAwaitingReports)
-    throw notReady('the new mnode master has not received status from all dnodes yet');
+  requireNoCopy(context, place, 'drop');
   const { db, vgroup } = place;
-  for (const dnodeId of holdersOf(vgroup)) {
-    const { isOnline, hasReported, vnodes } = cluster.liveness.of(dnodeId);
-    const copy = vnodes.get(vgId);
-    if (!isOnline || (hasReported && copy === undefined)) continue;
-    const endPoint = cluster.state.dnodes.get(dnodeId)?.endPoint ?? '';
-    const what = copy?.damage === undefined ? 'a copy' : 'a damaged copy';
-    const way =
-      copy?.damage === undefined
-        ? 'only a vgroup with no remaining copy can be dropped'
-        : 'taosd --repair may recover it; to drop it anyway, stop that taosd first';
-    throw new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
-      detail: `vgroup ${vgId} of ${db.name} has ${what} on dnode ${dnodeId} (${endPoint}), which is online: ${way}`,
-    });
-  }
   context.logger.warn('MND', `vgId:${vgId} of ${db.name} is dropped with ${vgroup.tables} tables`);
   await commit(
     context,
@@ -57,4 +45,29 @@ export async function dropVgroup(
   context.notify({ db: db.name, table: undefined });
   context.cluster.wake();
   return done;
+}
+
+/** Throws MND_ACTION_IN_PROGRESS while an online dnode may have a replica of the vgroup. */
+export function requireNoCopy(
+  { cluster }: Context,
+  { db, vgroup }: VgroupPlace,
+  action: 'drop' | 'restore',
+): void {
+  if (cluster.isAwaitingReports)
+    throw notReady('the new mnode master has not received status from all dnodes yet');
+  const { vgId } = vgroup;
+  for (const dnodeId of holdersOf(vgroup)) {
+    const { isOnline, hasReported, vnodes } = cluster.liveness.of(dnodeId);
+    const copy = vnodes.get(vgId);
+    if (!isOnline || (hasReported && copy === undefined)) continue;
+    const endPoint = cluster.state.dnodes.get(dnodeId)?.endPoint ?? '';
+    const what = copy?.damage === undefined ? 'a copy' : 'a damaged copy';
+    const way =
+      copy?.damage === undefined
+        ? `only a vgroup with no remaining copy can be ${action === 'drop' ? 'dropped' : 'restored'}`
+        : `taosd --repair may recover it; to ${action} it anyway, stop that taosd first`;
+    throw new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
+      detail: `vgroup ${vgId} of ${db.name} has ${what} on dnode ${dnodeId} (${endPoint}), which is online: ${way}`,
+    });
+  }
 }

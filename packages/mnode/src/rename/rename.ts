@@ -53,7 +53,7 @@ export async function renameDatabase(
   requireLevel(context, Level.renames, 'a rename');
   await requireReachableCaches(context);
   // The archive of the old name ends here, as with a drop.
-  await context.archiveNow(name);
+  await context.archiveNow(name, 'last');
   const plan = planDatabaseRename(context, statement, session);
   // A job finds its database by name.
   jobs.requireIdle([name, newName]);

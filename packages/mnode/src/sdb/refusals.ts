@@ -27,7 +27,7 @@ export function notReady(detail: string): TaosError {
 export function lostVgroup(vgId: number, hosts: readonly string[]): TaosError {
   const where = hosts.join(', ');
   return new TaosError(ErrorCode.VND_INVALID_VGROUP_ID, undefined, {
-    detail: `the data of vgroup ${vgId} is not on ${where}: restore the folder vnode/vnode${vgId} in its dataDir (is its disk mounted?) and restart taosd there, or discard its data: drop vgroup ${vgId}`,
+    detail: `the data of vgroup ${vgId} is not on ${where}: restore the folder vnode/vnode${vgId} in its dataDir (is its disk mounted?) and restart taosd there, run restore vgroup ${vgId} if it has a backup, or discard its data: drop vgroup ${vgId}`,
   });
 }
 

@@ -156,7 +156,7 @@ function absenceText(
   const isAbsent = hasBegun && replicas.includes(dnodeId) && cluster.liveness.lacks(dnodeId, vgId);
   if (!isAbsent || leaderOf(cluster, vgroup) !== undefined) return undefined;
   const remedy = isLost(cluster, vgroup)
-    ? `give up its tables with drop vgroup ${vgId}`
+    ? `run restore vgroup ${vgId}, or give up its tables with drop vgroup ${vgId}`
     : 'get the other replicas a master';
   return `lost: dataDir has no vnode/vnode${vgId}; put it back, or ${remedy}`;
 }

@@ -61,7 +61,11 @@ export interface VerifyBackup extends Job {
 /** `restore database d [as e] [from 'id'] [until 'time'] [keep n]`, `restore table …`; without an object, `restore cluster`. */
 export interface Restore extends Job {
   readonly kind: 'restore';
-  readonly object: DataObject | undefined;
+  readonly object:
+    | DataObject
+    | { readonly what: 'vgroup'; readonly vgId: number }
+    | { readonly what: 'users' }
+    | undefined;
   /** `db` only for a table that is restored into another database. */
   readonly newName: { readonly db: string | undefined; readonly name: string } | undefined;
   readonly backupId: string | undefined;

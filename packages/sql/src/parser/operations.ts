@@ -68,17 +68,17 @@ function parseVerify(cursor: Cursor, start: number): ast.VerifyBackup {
   return { kind: 'verifyBackup', backupId, ...parseJobEnd(cursor, start) };
 }
 
-/** restore ::= 'restore' ('cluster' | object ('as' tableName)?) ('from' STRING)? ('until' (STRING | INTEGER))? ('keep' days)? 'async'? */
+/** restore ::= 'restore' restored ('from' STRING)? ('until' (STRING | INTEGER))? ('keep' days)? 'async'? */
 function parseRestore(cursor: Cursor, start: number): ast.Restore {
-  const isCluster = cursor.optionalKeyword('cluster');
-  const object = isCluster ? undefined : parseObject(cursor, 'cluster, database, stable or table');
-  const newName = object === undefined ? undefined : parseNewName(cursor, object);
+  const { object, newName } = parseRestored(cursor);
   const backupId = cursor.optionalKeyword('from') ? parseBackupId(cursor) : undefined;
   const hasTime = cursor.optionalWord('until');
   if (hasTime && cursor.kind !== TokenKind.STRING && cursor.kind !== TokenKind.INTEGER)
     cursor.fail('a time in quotes');
   const until = hasTime ? parseLiteral(cursor) : undefined;
-  const keep = cursor.optionalKeyword('keep') ? { keep: parseRestoredKeep(cursor) } : {};
+  const takesKeep = object?.what !== 'vgroup' && object?.what !== 'users';
+  const keep =
+    takesKeep && cursor.optionalKeyword('keep') ? { keep: parseRestoredKeep(cursor) } : {};
   return {
     kind: 'restore',
     object,
@@ -88,6 +88,16 @@ function parseRestore(cursor: Cursor, start: number): ast.Restore {
     ...keep,
     ...parseJobEnd(cursor, start),
   };
+}
+
+/** restored ::= 'cluster' | 'users' | 'vgroup' INTEGER | object ('as' tableName)? */
+function parseRestored(cursor: Cursor): Pick<ast.Restore, 'object' | 'newName'> {
+  if (cursor.optionalKeyword('cluster')) return { object: undefined, newName: undefined };
+  if (cursor.optionalKeyword('users')) return { object: { what: 'users' }, newName: undefined };
+  if (cursor.optionalWord('vgroup'))
+    return { object: { what: 'vgroup', vgId: Number(parseId(cursor)) }, newName: undefined };
+  const object = parseObject(cursor, 'cluster, users, vgroup, database, stable or table');
+  return { object, newName: parseNewName(cursor, object) };
 }
 
 /** split ::= 'split' 'vgroup' INTEGER 'async'? */

@@ -38,13 +38,19 @@ function printJob(statement: ast.JobStatement): string {
       const { object, newName, until, keep } = statement;
       const renamed = newName === undefined ? '' : ` as ${printTableName(newName)}`;
       const time = until === undefined ? '' : ` until ${printLiteral(until)}`;
-      return `restore ${object === undefined ? 'cluster' : printObject(object)}${renamed}${printBackupId(' from', statement)}${time}${keep === undefined ? '' : ` keep ${keep}`}`;
+      return `restore ${printRestored(object)}${renamed}${printBackupId(' from', statement)}${time}${keep === undefined ? '' : ` keep ${keep}`}`;
     }
     case 'splitVgroup':
       return `split vgroup ${statement.vgId}`;
     case 'balanceDatabase':
       return `balance database ${printName(statement.name)}`;
   }
+}
+
+function printRestored(object: ast.Restore['object']): string {
+  if (object === undefined) return 'cluster';
+  if (object.what === 'users') return 'users';
+  return object.what === 'vgroup' ? `vgroup ${object.vgId}` : printObject(object);
 }
 
 function printObject(object: ast.DataObject): string {

@@ -98,6 +98,8 @@ test.each([
   "create dnode 'host:6030'",
   'drop dnode 2',
   'drop vgroup 4',
+  'restore vgroup 4',
+  "restore users from 'x'",
   'pause alert hot',
   'resume alert hot',
   'alter dnode 1 debugflag 131',
