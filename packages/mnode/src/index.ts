@@ -91,5 +91,6 @@ export { encodeTableRows } from './sdb/table-rows.ts';
 export { type VgroupPlace } from './sdb/vgroup-index.ts';
 export { bigint, float, int, rowsResult, text, time, type Cell } from './show/rows.ts';
 export { shownDatabases } from './sdb/stranded.ts';
+export { restoredTableRecords } from './streams/restored-tables.ts';
 export { movedViewRecord } from './views/moved-view.ts';
 export type { SettingsHost } from './settings/settings-host.ts';

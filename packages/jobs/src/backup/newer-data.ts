@@ -20,10 +20,12 @@ import { timeText, type RestorePoint } from './restore-point.ts';
 export async function newerData(
   context: Context,
   { store, signal }: Repository,
-  { point, sourceIds }: RestorePart,
+  { point, sourceIds, isOfVgroup }: RestorePart,
   beganAt: number,
 ): Promise<string[]> {
-  const remarks = [...earlyEnds(point, sourceIds), ...afterThePoint(context, point, beganAt)];
+  const remarks = earlyEnds(point, sourceIds);
+  // What the other vgroups went on to write does not concern a lost one.
+  if (!isOfVgroup || remarks.length === 0) remarks.push(...afterThePoint(context, point, beganAt));
   // What is only compared must not count among the unencrypted objects of the restore.
   const repository = new Repository(store, signal);
   const noteDamage = (error: unknown): void => {
@@ -34,7 +36,9 @@ export async function newerData(
     const all = await repository.databaseBackups(point.db.name, noteDamage);
     const own = all.filter(({ clusterId }) => clusterId === point.backup.clusterId);
     const others = all.filter(({ clusterId }) => clusterId !== point.backup.clusterId);
-    remarks.push(...laterBackup(point, own));
+    const hasSource = ({ vgroups }: DatabaseBackup): boolean =>
+      vgroups.some(({ vgId }) => sourceIds.includes(vgId));
+    remarks.push(...laterBackup(point, isOfVgroup ? own.filter(hasSource) : own));
     remarks.push(...(await otherClusters(repository, point, others)));
     remarks.push(...(await abandonedWrites(repository, point, own)));
   } catch (error) {

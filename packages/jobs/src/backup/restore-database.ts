@@ -89,6 +89,7 @@ export interface RestoreRequest {
 
 /** Restored tables get new uids, because their originals may exist in this cluster. */
 export class DatabaseRestore implements RestorePart {
+  readonly isOfVgroup = false;
   /** Differences from the backup, for the job's result. */
   readonly remarks: string[] = [];
   readonly #context: Context;

@@ -10,6 +10,8 @@ export interface RestorePart {
   readonly point: RestorePoint;
   /** The vgroups of the point whose rows it needs. */
   readonly sourceIds: readonly number[];
+  /** Whether it restores a vgroup, and not tables wherever they are. */
+  readonly isOfVgroup: boolean;
   /** Differences from the backup. They are complete after `records`. */
   readonly remarks: readonly string[];
   /** Seeds and opens the vnodes. */

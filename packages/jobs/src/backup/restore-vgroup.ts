@@ -14,6 +14,7 @@ import {
   nameTaken,
   placeableDnodes,
   requireNoCopy,
+  restoredTableRecords,
   schemaChange,
   schemaRecords,
   stateOf,
@@ -64,6 +65,7 @@ interface Built {
 export class VgroupRestore implements RestorePart {
   readonly point: RestorePoint;
   readonly sourceIds: readonly [number];
+  readonly isOfVgroup = true;
   readonly remarks: string[] = [];
   readonly #context: Context;
   readonly #job: Job;
@@ -187,7 +189,18 @@ export class VgroupRestore implements RestorePart {
     return [
       ...vgroup.records(db.name, marks, [...db.supertables.values(), ...normals].map(schemaChange)),
       ...(isDropped ? this.#creationRecords(tables) : this.#moveRecords(tables)),
+      ...restoredTableRecords(this.#context, this.#tables),
+      ...this.#inflowRecords(),
     ];
+  }
+
+  /** The pipes into the database must connect again and, without their progress, compare all rows. */
+  #inflowRecords(): SdbRecord[] {
+    const { name: db, feed } = this.#db;
+    return Array.from(feed.inflows, ([key, old]) => {
+      const inflow = { ...old, run: old.run + 1, progress: new Uint8Array(0) };
+      return { kind: 'putInflow', db, key, inflow };
+    });
   }
 
   #moveRecords(tables: readonly RestoredTable[]): SdbRecord[] {

@@ -322,10 +322,19 @@ async function databasesOf(
   readonly nameThen: (db: string) => string | undefined;
 }> {
   const unchanged = { databases: backup.databases, nameThen: (db: string) => db };
-  if (until === undefined) return unchanged;
-  const timeline = await repository.timeline(backup.clusterId);
-  if (timeline === undefined || timeline.writtenAt < backup.takenAt) {
-    remarks.push(`the databases are those of backup ${backup.id}; later ones are not known`);
+  const timeline = until === undefined ? undefined : await repository.timeline(backup.clusterId);
+  if (until === undefined || timeline === undefined || timeline.writtenAt < backup.takenAt) {
+    if (until !== undefined)
+      remarks.push(`the databases are those of backup ${backup.id}; later ones are not known`);
+    // The damaged manifests of databases that are not restored do not matter.
+    const later = (await repository.databaseBackups(undefined, () => undefined)).filter(
+      ({ db, clusterId, takenAt }) =>
+        clusterId === backup.clusterId &&
+        takenAt > backup.takenAt &&
+        !backup.databases.includes(db),
+    );
+    for (const db of new Set(later.map((one) => one.db)))
+      remarks.push(`${db} is not restored, because it has only later backups`);
     return unchanged;
   }
   manifests.push(timeline);

@@ -64,7 +64,6 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
   let beginsArchive = false;
   try {
     job.message = `flushing ${name}`;
-    requireReachable(context, name);
     const continued = archives && (await unlessKilled(job, archives.prepare(name, job.signal)));
     const { records, ...taken } = await takeSnapshots(context, order, snapshots);
     beginsArchive = archives !== undefined && continued === undefined;
@@ -105,22 +104,20 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
     return backup;
   } catch (error) {
     archives?.started(name, beginsArchive ? null : undefined);
-    throw error;
+    throw withRemedy(context, name, error);
   } finally {
     await Promise.all(snapshots.map((snapshot) => snapshot.release()));
   }
 }
 
-/** A backup without one of its vgroups would take the place of the last one that has it. */
-function requireReachable(context: Context, name: string): void {
-  const db = dbByName(context, name);
-  for (const vgroup of db.vgroups.filter(({ hasBegun }) => hasBegun)) {
-    const error = unavailabilityOf(context.cluster, { db, vgroup });
-    if (error !== undefined)
-      throw new TaosError(error.code, undefined, {
-        detail: `${error.detail}; a backup needs every vgroup, so bring it back or, if no copy is left, run: restore vgroup ${vgroup.vgId}`,
-      });
-  }
+/** A backup cannot leave out a lost vgroup: it would take the place of the last one that has it. */
+function withRemedy(context: Context, name: string, error: unknown): unknown {
+  const db = stateOf(context).dbs.get(name);
+  const lost = db?.vgroups.find((vgroup) => unavailabilityOf(context.cluster, { db, vgroup }));
+  if (lost === undefined || !(error instanceof TaosError)) return error;
+  return new TaosError(error.code, error.message, {
+    detail: `${error.detail ?? error.message}; a backup needs every vgroup, so bring back or restore vgroup ${lost.vgId} first`,
+  });
 }
 
 /**

@@ -101,7 +101,7 @@ export function databaseLossRecords(context: Context, name: string, drop: SdbRec
     );
 }
 
-/** The records for a vgroup that is given up with its tables. */
+/** The records for a vgroup that is given up with its tables. `restore vgroup` ends these losses. */
 export function vgroupLossRecords(context: Context, db: DbState, vgId: number): SdbRecord[] {
   const { tables } = db;
   const readers = readersOf(context).filter((reader) => reader.db === db);
@@ -109,7 +109,11 @@ export function vgroupLossRecords(context: Context, db: DbState, vgId: number): 
     const losses: Omit<SourceLoss, 'at'>[] = [];
     tables.forEach((name, ordinal) => {
       if (tables.vgId(ordinal) !== vgId || tables.schema(ordinal) !== reader.schema.ordinal) return;
-      losses.push({ table: Buffer.from(name).toString(), ...ALL_TIMES, dropId: NOT_DROPPED });
+      losses.push({
+        table: Buffer.from(name).toString(),
+        ...ALL_TIMES,
+        dropId: tables.uid(ordinal),
+      });
     });
     return lossRecords(context, reader, losses);
   });

@@ -28,7 +28,8 @@ test('backups and WAL are encrypted, and restore only with their key', async () 
   await sql(dnode, 'create database d');
   await sql(dnode, 'create table d.visible (ts timestamp, v int)');
   await sql(dnode, 'insert into d.visible values (now - 1m, 1)');
-  await sql(dnode, 'backup database d');
+  await sql(dnode, "create user ann pass 'secret'");
+  await sql(dnode, 'backup cluster');
   const plainId = String((await sql(dnode, 'show backups'))[0]![0]);
   await dnode.stop();
   const plain = files();
@@ -37,7 +38,21 @@ test('backups and WAL are encrypted, and restore only with their key', async () 
   await sql(dnode, 'backup cluster');
   await sql(dnode, 'insert into d.visible values (now, 2)');
   await sql(dnode, 'drop database d');
-  await sql(dnode, `restore database d as old from '${plainId}'`);
+  const result = async (text: string): Promise<string> => String(await sql(dnode, text));
+  for (const text of ['verify backup', "restore database d as recent until 'latest'"])
+    expect(await result(text)).not.toContain('encrypted');
+  await sql(dnode, 'drop user ann');
+  await sql(dnode, 'alter cluster backupWal 0');
+  for (const text of [
+    'verify backup',
+    'restore database d as old from',
+    'restore table d.visible as part.t from',
+    'restore cluster from',
+  ])
+    expect(await result(`${text} '${plainId}'`)).toMatch(/warning: \d+ objects are not encrypted/u);
+  expect(await result('show users')).not.toContain('ann');
+  expect(await result(`restore users from '${plainId}'`)).toMatch(/not encrypted.*: ann$/u);
+  expect(await result('show users')).toContain('ann');
   expect(await sql(dnode, 'select v from old.visible')).toEqual([[1]]);
   const variables = JSON.stringify(await sql(dnode, 'show variables'));
   expect(variables + (await dnode.finalLog())).not.toContain(key);

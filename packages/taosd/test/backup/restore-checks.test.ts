@@ -70,12 +70,14 @@ test('among backups of one name, a cluster takes its own or asks', async () => {
     'backup cluster',
   );
   expect(await run(production, 'drop database power', 'restore database power')).toMatch(
-    /with 1 rows$/u,
+    /with 1 rows; another cluster has continued power .* from '/u,
   );
   expect(await run(production, 'backup database power', 'restore database power as a')).toMatch(
     /with 1 rows$/u,
   );
-  expect(await run(rehearsal, 'restore database power as a')).toMatch(/with 2 rows$/u);
+  expect(await run(rehearsal, 'restore database power as a')).toMatch(
+    /with 2 rows; another cluster/u,
+  );
   expect(await refusal(rehearsal, 'restore cluster')).toMatch(
     /from 2 sources.* from '.* or from '/u,
   );
@@ -88,6 +90,64 @@ test('among backups of one name, a cluster takes its own or asks', async () => {
   expect(
     await run(production, `restore database power as b ${choices[0]}`, 'select v from b.t'),
   ).toBe(1);
+});
+
+test('every kind of restore names newer data, and only if there may be any', async () => {
+  const { backupTarget } = newTarget();
+  const [dnode, other] = await Promise.all([server(backupTarget, ARCHIVING), server(backupTarget)]);
+  const latest = "restore database power as copy until 'latest'";
+  await run(
+    dnode,
+    ...withRow('power', 1),
+    'create alert hot every 1s as select v from power.t',
+    'backup cluster',
+  );
+  expect(await run(dnode, 'insert into power.t values (now + 1s, 2)', latest)).toMatch(
+    /2 rows; alert[^;]*$/u,
+  );
+  expect(await run(dnode, 'restore table power.t as part.t')).toContain('has later changes');
+  await run(dnode, 'backup database power');
+  expect(await run(other, 'restore cluster')).toMatch(
+    /later changes.*later backup.*resume alert hot$/u,
+  );
+  const alert = async () => (await sql(other, 'show alerts'))[0];
+  expect(await alert()).toContain('paused');
+  await run(other, 'resume alert hot', 'resume alert hot');
+  await until(async () => expect(await alert()).toContain('firing'));
+  await run(other, 'pause alert hot');
+  await until(async () => expect(await sql(other, 'show alert states')).toEqual([]));
+
+  await run(dnode, ...withRow('water', 1), 'backup database water', 'drop database water');
+  expect(await run(dnode, "restore database water until 'latest'")).toMatch(/with 1 rows$/u);
+  await run(dnode, 'alter cluster backupWal 0', 'drop database power', 'purge database power');
+  expect(await run(dnode, 'drop database copy', latest)).toContain('later writes to power are not');
+});
+
+test('a restore as of taken_time has the rows that were written during the snapshots', async () => {
+  const dnode = await server(newTarget().backupTarget, ARCHIVING);
+  await run(dnode, ...withRow('power', 0));
+  const acknowledgedAt = [Date.now()];
+  const backups = async () => (await dnode.sql('show backups', '/rest/sqlt')).data!;
+  const done = new AbortController();
+  const backingUp = run(dnode, 'backup database power', 'backup database power').finally(() =>
+    done.abort(),
+  );
+  while (!done.signal.aborted) {
+    await run(dnode, `insert into power.t values (now + ${acknowledgedAt.length}s, 1)`);
+    acknowledgedAt.push(Date.now());
+  }
+  await backingUp;
+  await moment();
+  for (const [i, [, , , takenAt]] of (await backups()).entries()) {
+    const rows = await run(
+      dnode,
+      `restore database power as r${i} until ${Number(takenAt)}`,
+      `select count(*) from r${i}.t`,
+    );
+    expect(rows).toBeGreaterThanOrEqual(
+      acknowledgedAt.filter((at) => at <= Number(takenAt)).length,
+    );
+  }
 });
 
 test('restore cluster until gives the databases of that time', async () => {
@@ -129,7 +189,7 @@ test('show backups, verify backup and restore agree on a gap', async () => {
   );
   expect(
     await run(dnode, `restore database power as a until ${Number(cell('restorable_until'))}`),
-  ).toMatch(/with [12] rows$/u);
+  ).toMatch(/with [12] rows; the archive of power has later changes/u);
   expect(await refusal(dnode, 'verify backup')).toMatch(/\.wal is missing/u);
 });
 

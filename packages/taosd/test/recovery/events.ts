@@ -35,7 +35,7 @@ const WIDER: Readonly<Record<string, { readonly type: string; readonly value: nu
 };
 
 /** Writes rows with one statement each, so that each is a WAL record. */
-async function write(
+export async function write(
   world: World,
   table: Table,
   count: number,
@@ -215,7 +215,7 @@ const backUpOther: Run = async ({ site }) => {
   return true;
 };
 
-async function restart({ site }: World, whileStopped: () => unknown): Promise<void> {
+export async function restart({ site }: World, whileStopped: () => unknown): Promise<void> {
   await site.main.stop('SIGKILL');
   await whileStopped();
   await site.main.start();

@@ -4,6 +4,7 @@
  * repaired or put back from a copy (`events.ts`). A restore of a past moment, into either cluster,
  * must give exactly that moment's rows, and may be refused only where the archive can have a gap. A
  * subscriber must get all rows or an error, and a continuous query must agree with the model.
+ * Two more runs lose a second host for good (`lost-hosts.ts`).
  *
  * TDNODE_MODEL_SEED chooses one seed, which fixes the events, and TDNODE_MODEL_SECONDS a duration.
  */
@@ -13,6 +14,7 @@ import { isFull } from '../harness.ts';
 import { Dice } from '../model/dice.ts';
 import { EVENTS, OPENING, type World } from './events.ts';
 import { History } from './history.ts';
+import { loseHost, takeOver } from './lost-hosts.ts';
 import { MinuteCounts, Subscriber } from './readers.ts';
 import { Site } from './site.ts';
 
@@ -64,3 +66,16 @@ test.each(SEED === undefined ? [1, 2, 3] : [Number(SEED)])(
     expect(done).toContain('restore');
   },
 );
+
+test.each([
+  ['a dead host', loseHost],
+  ['a takeover', takeOver],
+])('after %s, a restore has all archived rows or says where they are', async (_, fault) => {
+  const world = await setUp(Number(SEED ?? 1));
+  const play = async (...names: string[]): Promise<void> => {
+    for (const name of names)
+      if (await EVENTS.find((one) => one.name === name)!.run(world)) await world.history.mark();
+  };
+  await fault(world, play);
+  await play('backup', 'insert', 'update', 'split', 'restore', 'readers');
+});

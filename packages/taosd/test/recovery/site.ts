@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
-import { sql } from '../cluster-harness.ts';
+import { clusterOf, sql, type TestCluster } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import type { Moment } from './history.ts';
 
@@ -16,6 +16,8 @@ const GAP = /cannot be restored to that time: .*(?:reach|earliest backup|lacks)/
 /** The servers and folders of one run. */
 export class Site {
   readonly folder = mkdtempSync(`${tmpdir()}/tdnode-recovery-`);
+  /** The cluster of `main`. */
+  cluster!: TestCluster;
   main!: Taosd;
   other!: Taosd;
   isTargetAway = false;
@@ -32,14 +34,16 @@ export class Site {
       retryStreamCompDelay: 500,
     };
     const vgroups = { minTablesPerVnode: 4, maxVgroupsPerDb: 2, splitGrace: 2 };
-    this.main = await startTaosd({
+    this.cluster = await clusterOf(1, {
+      numOfMnodes: 1,
+      balance: 0,
       backupTarget,
       backupWal: 1,
       backupWalInterval: 1,
       ...streams,
       ...vgroups,
     });
-    onTestFinished(() => this.main.dispose());
+    this.main = this.cluster.first;
     this.other = await startTaosd({ backupTarget });
     onTestFinished(() => this.other.dispose());
   }
