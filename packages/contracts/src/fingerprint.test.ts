@@ -9,7 +9,7 @@ import { Level } from './levels.ts';
 const FINGERPRINTS: Record<(typeof Level)[keyof typeof Level], string> = {
   35: 'a72fca4a3b555904', // released in 0.2.0
   36: '4bb417e69e8e6eda', // released in 0.3.0
-  37: '366836029cffedc1',
+  37: '9b53b2160c35fb05',
 };
 
 test.each([...new Set(Object.values(Level))])('level %i is unchanged', (level) => {

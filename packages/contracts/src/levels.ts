@@ -115,6 +115,8 @@ export const Level = {
   duplicateRules: 37,
   /** A column's stored rows may have a narrower number type than its schema. */
   widenedColumns: 37,
+  /** Pipes know their copies by id, keep the differences that checks find, and can be repaired. */
+  pipeIds: 37,
   /** The database option `expire_tables`, and the table option `ttl`. */
   tableExpiry: 37,
   /** Reads hide expired rows, and the mnode orders their removal after a grace period. */

@@ -38,7 +38,7 @@ export class Leadership {
     this.#expiry = new TableExpiry(context, this.#stop.signal);
     this.#wallClockOffsetMs = clock.now() - clock.monotonic();
     this.alerts = new AlertStore(context, this.#stop.signal);
-    this.feeds = new Feeds(context);
+    this.feeds = new Feeds(context, (work) => this.serializeDropWork(work));
     this.jobs = openJobs(context, this.#stop.signal);
   }
 

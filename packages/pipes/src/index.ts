@@ -1,3 +1,3 @@
-export { checkPipe } from './sender/check-pipe.ts';
-export { runPipe } from './sender/run-pipe.ts';
+export { checkPipe } from './check/check-pipe.ts';
+export { runPipe } from './run/run-pipe.ts';
 export { pipeFailure, servePipeCall } from './target/routes.ts';

@@ -40,8 +40,8 @@ export function coordinatorSettings(
     queryMemoryBytes: queryMemoryBytes(config),
     queryTimeout: config.queryTimeout,
     catalogBytes: capsOf(config).catalogs / httpThreads,
-    checkPipe: ({ name }, environment, account) =>
-      checkPipe(name, { environment, targets: remotes.of('pipeTarget') }, account),
+    checkPipe: (statement, environment, account) =>
+      checkPipe(statement, { environment, targets: remotes.of('pipeTarget') }, account),
     points: {
       createsDatabases: config.smlAutoCreateDB === 1,
       maxSeries: config.smlMaxSeries,

@@ -7,7 +7,7 @@ export function transferRoutes(services: PreviewServices): WebRoute[] {
   return [
     {
       methods: ['POST'],
-      paths: ['/pipe/1/*'],
+      paths: ['/pipe/1/*', '/pipe/2/*'],
       auth: 'protocol',
       handle: (request) => servePipeCall(request, services.data),
       failure: pipeFailure,

@@ -15,6 +15,7 @@ import type { Coordinator, SelectEnvironment } from '@tdnode/taosc';
 
 /** The services that sources and pipes use. */
 export interface TransferParts {
+  readonly config: { readonly pipeCheckInterval: number };
   readonly remotes: ReloadableRemotes;
   readonly dnode: Dnode;
   readonly service: Coordinator;
@@ -45,6 +46,8 @@ export function newTransfers(parts: TransferParts): TransferRunner {
       pipe: (run) =>
         runPipe(run, {
           environment: parts.environment,
+          data: parts.service,
+          checkIntervalMs: parts.config.pipeCheckInterval * 1000,
           targets: parts.remotes.of('pipeTarget'),
         }),
     },

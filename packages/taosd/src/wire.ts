@@ -118,7 +118,7 @@ export async function startServices(
     if (isOpenToNetwork) void warnOfDefaultPassword(dnode.mnode, logger);
     const isOn = (): boolean => settings.config.stream === 1;
     const shared = { service, logger, environment: backgroundEnvironment(config, dnode, own) };
-    const transfers = newTransfers({ ...shared, remotes, dnode, transferRuns });
+    const transfers = newTransfers({ config, ...shared, remotes, dnode, transferRuns });
     streams = startStreams(config, dnode, { ...shared, isOn, progress, transfers });
     const alerts = startAlerts(config, remotes, dnode, service, logger);
     const front = [certificates, passwordReset, console, rest, postgres, protocols];

@@ -1,5 +1,17 @@
 /** What the two ends of a pipe store besides its definition. See docs/protocol/pipes.md. */
-import { f64, list, maybe, string, struct, union, variant, type TypeOf } from '@tdnode/codec';
+import {
+  bool,
+  f64,
+  list,
+  maybe,
+  oneOf,
+  since,
+  string,
+  struct,
+  union,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
 import { Level } from '../levels.ts';
 import { schema } from '../values.ts';
 
@@ -10,8 +22,13 @@ export const removedPart = union({
   tables: variant(1, {}),
   /** The tables, and their supertable if it is then empty. */
   supertable: variant(2, {}),
+  /** Nothing: the tables have expired, and their copies become the target's own. */
+  expired: variant(3, {}, { since: Level.pipeIds }),
 });
 export type RemovedPart = TypeOf<typeof removedPart>;
+
+/** In `Removal.uids`. Only a target that goes by names drops such a table. */
+export const UNDROPPED = 0;
 
 /** A delete or drop that a pipe has yet to copy. */
 export const removal = struct({
@@ -31,8 +48,28 @@ export const removal = struct({
   copiedFrom: f64,
   /** While the delete is running, the time at which it is taken to have ended; otherwise 0. */
   notBefore: f64,
+  /** The uids of the schema and of `tables`; `UNDROPPED` for one that is back under another name. */
+  uids: since(Level.pipeIds, struct({ schema: f64, tables: list(f64) })),
 });
 export type Removal = TypeOf<typeof removal>;
+
+/** `repair pipe` alone, `with deletes` and `from target`. */
+export const repairMode = oneOf('overwrite', 'mirror', 'refill');
+export type RepairMode = TypeOf<typeof repairMode>;
+
+/** What the source's mnode knows of a pipe's copy. A version is that of the record which has added the entry. */
+export const pipeNotes = struct({
+  /** Whether the target knows its copies by id, and so follows renames. */
+  hasIds: bool,
+  /** What checks have found, per supertable or normal table. */
+  differences: list(struct({ schema: string, detail: string, version: f64 })),
+  /** A repair that has not ended. */
+  repair: maybe(struct({ mode: repairMode, version: f64 })),
+});
+export type PipeNotes = TypeOf<typeof pipeNotes>;
+
+/** Those of a new pipe. */
+export const NO_PIPE_NOTES: PipeNotes = { hasIds: false, differences: [], repair: undefined };
 
 const level = { since: Level.pipes };
 
@@ -40,4 +77,5 @@ const level = { since: Level.pipes };
 export const pipeRecords = {
   putRemoval: variant(73, { db: string, removal }, level),
   dropRemovals: variant(74, { db: string, ids: list(string) }, level),
+  putPipeNotes: variant(127, { db: string, uid: f64, notes: pipeNotes }, { since: Level.pipeIds }),
 };

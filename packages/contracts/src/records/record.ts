@@ -10,6 +10,7 @@ import { dropRecords } from './drops.ts';
 import { jobRecords } from './jobs.ts';
 import { feedRecords } from './feed.ts';
 import { inflowRecords } from './inflows.ts';
+import { copyRecords } from './copies.ts';
 import { pipeRecords } from './pipes.ts';
 import { streamSourceRecords } from './stream-sources.ts';
 import { streamRecords } from './streams.ts';
@@ -33,6 +34,7 @@ export const sdbRecord = withOwnLevel(
     ...feedRecords,
     ...inflowRecords,
     ...pipeRecords,
+    ...copyRecords,
     ...alertRecords,
     ...transferRecords,
     ...viewRecords,

@@ -107,7 +107,7 @@ const dbMeta = struct({
 });
 export type DbMeta = TypeOf<typeof dbMeta>;
 
-const tableMeta = struct({
+export const tableMetaShape = struct({
   uid: f64,
   db: name,
   name,
@@ -121,12 +121,12 @@ const tableMeta = struct({
   /** Shared between the child tables of a supertable. */
   schema,
 });
-export type TableMeta = TypeOf<typeof tableMeta>;
+export type TableMeta = TypeOf<typeof tableMetaShape>;
 
 /** A database, and one entry per table name. */
 const lookedUp = struct({
   database: dbMeta,
-  tables: list(maybe(tableMeta), MAX_NAMES),
+  tables: list(maybe(tableMetaShape), MAX_NAMES),
   /** The views among the names. Omitted if there are none. */
   views: optional(list(viewDefinition, MAX_VIEWS)),
 });
@@ -258,7 +258,7 @@ export const catalogCalls = service('mnode', {
   database: call({ request: struct({ name }), response: maybe(dbMeta), isIdempotent: true }),
   tables: call({
     request: struct({ db: name, names: list(name, MAX_NAMES) }),
-    response: list(maybe(tableMeta), MAX_NAMES),
+    response: list(maybe(tableMetaShape), MAX_NAMES),
     isIdempotent: true,
     maxBytes: MAX_LIST_BYTES,
   }),
@@ -278,7 +278,7 @@ export const catalogCalls = service('mnode', {
       session,
       place,
     }),
-    response: struct({ value: list(tableMeta, MAX_NAMES), news: catalogUpdate }),
+    response: struct({ value: list(tableMetaShape, MAX_NAMES), news: catalogUpdate }),
     isIdempotent: true,
     maxBytes: MAX_LIST_BYTES,
     deadlineMs: 120_000,

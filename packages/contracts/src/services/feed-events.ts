@@ -1,5 +1,6 @@
 /** The changes in a vgroup's feed other than written rows. See docs/protocol/feed.md. */
 import { bool, count, f64, string, union, variant, type TypeOf } from '@tdnode/codec';
+import { Level } from '../levels.ts';
 
 const table = {
   /** The offset of the record that made the change. */
@@ -30,5 +31,8 @@ export const feedEvent = union({
   purged: variant(6, table),
   /** The vgroup began with the tables of a backup, whose rows are in no record. */
   restored: variant(7, { offset: f64 }),
+  renamed: variant(8, table, { since: Level.pipeIds }),
+  /** For `withIds`: the response lacks rows of this table, which has been purged since. */
+  unreadable: variant(9, table, { since: Level.pipeIds }),
 });
 export type FeedEvent = TypeOf<typeof feedEvent>;

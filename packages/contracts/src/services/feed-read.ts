@@ -63,6 +63,8 @@ export const feedRead = {
   exceptFrom: advisory(Level.pipes, f64),
   /** For `database`: only the rows of the supertable with this name. */
   supertable: advisory(Level.pipes, string),
+  /** For `database`: the last column has each table's uid as text, and dropped tables are not skipped. */
+  withIds: advisory(Level.pipeIds, bool),
 };
 
 export type TimeSpan = TypeOf<typeof timeRange>;
@@ -111,6 +113,11 @@ const frameContent = union({
     columns: resultColumns,
     /** For `withEvents`: what the rows do to stored ones, unless they are plain inserts. */
     mode: advisory(Level.corrections, oneOf('replace', 'erase')),
+    /** For `withIds`: the ids of the schema, its columns and its tables, and the names of those. */
+    ids: advisory(
+      Level.pipeIds,
+      struct({ uid: f64, colIds: list(count), tables: list(f64), names: list(string) }),
+    ),
   }),
 });
 type FrameContent = TypeOf<typeof frameContent>;

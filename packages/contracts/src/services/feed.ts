@@ -22,6 +22,7 @@ import { MAX_LARGE_BYTES } from '../limits.ts';
 import { sourceLoss, streamKey, streamSource } from '../records/stream-sources.ts';
 import type { Service } from '../service.ts';
 import { sqlDialect } from '../values.ts';
+import { copyCalls } from './copies.ts';
 import { feedOffsets } from './feed-position.ts';
 import { inflowCalls } from './inflows.ts';
 import { pipeCalls } from './pipes.ts';
@@ -161,6 +162,12 @@ export const sourceCalls = service('feed', {
 });
 
 /** Served by the mnode leader. The caller has already checked the user's rights. */
-export const feedCalls = { ...readerCalls, ...sourceCalls, ...pipeCalls, ...inflowCalls };
+export const feedCalls = {
+  ...readerCalls,
+  ...sourceCalls,
+  ...pipeCalls,
+  ...inflowCalls,
+  ...copyCalls,
+};
 
 export type FeedService = Service<typeof feedCalls>;

@@ -7,8 +7,11 @@ import {
   list,
   maybe,
   nothing,
+  optional,
   string,
   struct,
+  union,
+  variant,
   type Shape,
   type TypeOf,
 } from '@tdnode/codec';
@@ -16,7 +19,7 @@ import { call, service, type Call } from '../call.ts';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import { pipeOrigins } from '../records/inflows.ts';
-import { removal } from '../records/pipes.ts';
+import { pipeNotes, removal, repairMode } from '../records/pipes.ts';
 import { dbOptions } from '../values.ts';
 import { transferDefinition } from './transfers.ts';
 
@@ -44,8 +47,35 @@ const outflow = struct({
   lastRemoval: f64,
   /** No vgroup's feed tells of these. */
   emptySupertables: list(struct({ name: string, uid: f64, version: count })),
+  notes: advisory(Level.pipeIds, pipeNotes),
+  /** What `show pipes` says. */
+  shown: advisory(Level.pipeIds, struct({ status: string, error: string })),
 });
 export type Outflow = TypeOf<typeof outflow>;
+
+/** A table or supertable of a pipe's source. If its uid is known, the name may be an earlier one. */
+export const sourceTable = struct({ name: string, uid: optional(f64) });
+export type SourceTable = TypeOf<typeof sourceTable>;
+
+/** What has become of a table. */
+const fate = union({
+  exists: variant(0, { name: string }),
+  /** The pipe has yet to copy its drop. */
+  dropping: variant(1, {}),
+  gone: variant(2, {}),
+});
+export type TableFate = TypeOf<typeof fate>;
+
+/** A change of `PipeNotes`. */
+const note = union({
+  connected: variant(0, { hasIds: bool }),
+  difference: variant(1, { schema: string, detail: string }),
+  /** A whole check has ended, which began at this version. It has noted again what still differs. */
+  checked: variant(2, { since: f64 }),
+  repair: variant(3, { mode: repairMode }),
+  repaired: variant(4, { version: f64 }),
+});
+export type PipeNote = TypeOf<typeof note>;
 
 /** A position in the order of tables by their schema's uid, and then their own. */
 export const tableCursor = struct({ schemaUid: f64, uid: f64 });
@@ -65,6 +95,8 @@ const deletion = struct({
   schemaUid: f64,
   /** Undefined for all tables of that schema. */
   tables: maybe(list(string)),
+  /** The uids of `tables`. */
+  uids: advisory(Level.pipeIds, list(f64)),
   from: f64,
   to: f64,
   /** The id of the database whose pipe has asked for it, or 0. */
@@ -77,8 +109,12 @@ const deletion = struct({
 export type Deletion = TypeOf<typeof deletion>;
 
 /** Declares a repeatable call of release 0.3.0's pipes. */
-export function pipeCall<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
-  const options = { since: Level.pipes, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
+export function pipeCall<Q, R>(
+  request: Shape<Q>,
+  response: Shape<R>,
+  since: number = Level.pipes,
+): Call<Q, R> {
+  const options = { since, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
   return call({ ...options, request, response });
 }
 
@@ -92,6 +128,19 @@ export const pipeCalls = service('feed', {
    * called before the delete, and afterwards with those ids as `ended`.
    */
   recordDelete: pipeCall(struct({ deletion, ended: list(string) }), list(string)),
+  /** Finds tables of the named pipe's database by their uids. */
+  locateTables: pipeCall(
+    struct({ name: string, tables: list(struct({ name: string, uid: f64 })) }),
+    list(fate),
+    Level.pipeIds,
+  ),
+  /** The first few tables and supertables that were dropped since a time, and are not purged. */
+  droppedSince: pipeCall(
+    struct({ db: string, schema: maybe(string), time: f64 }),
+    list(sourceTable),
+    Level.pipeIds,
+  ),
+  notePipe: pipeCall(struct({ db: string, uid: f64, note }), nothing, Level.pipeIds),
   dropRemovals: pipeCall(struct({ db: string, ids: list(string) }), nothing),
 
   /** Drops those of the tables that exist. A supertable is dropped only if it is empty. */

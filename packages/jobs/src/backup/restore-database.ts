@@ -24,6 +24,7 @@ import {
 } from '@tdnode/contracts';
 import {
   emptyFeed,
+  renumberedCopies,
   encodeTableRows,
   expiryRecords,
   feedRecords,
@@ -296,7 +297,8 @@ export class DatabaseRestore implements RestorePart {
   get #feed(): FeedState {
     const { point, target } = this.#order;
     if (target !== undefined) return target.feed;
-    const feed = { ...emptyFeed(), keep: point.db.feed.keep };
+    const copies = renumberedCopies(point.db.feed.copies, this.#uids);
+    const feed = { ...emptyFeed(), keep: point.db.feed.keep, copies };
     // Without their progress, the pipes into it compare all rows again.
     for (const [key, inflow] of this.#level >= Level.pipes ? point.db.feed.inflows : [])
       feed.inflows.set(key, { ...inflow, run: 0, progress: new Uint8Array(0) });

@@ -12,7 +12,7 @@ import {
 } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import type { DataObject, Undrop } from '@tdnode/sql';
-import { done, requireFreeDbName } from '../catalog/databases.ts';
+import { dbByName, done, requireFreeDbName } from '../catalog/databases.ts';
 import { checkTableName, nameTaken } from '../catalog/tables.ts';
 import { commit, requireDb, stateOf, type Context } from '../context.ts';
 import { undropRemovalRecords } from '../pipes/removals.ts';
@@ -57,28 +57,53 @@ export async function undropObject(
   { object, newName }: Undrop,
   session: Session,
 ): Promise<AdminResult> {
-  const { cluster, sender } = context;
   const name = catalogName({ what: object.what, name: newName ?? object.name });
   await context.sdb.settled();
   if (object.what === 'database')
     await closeCarrier(context, findDropped(context, object, session).entries.at(-1)!);
-  const { db, entries } = findDropped(context, object, session);
+  await undropLast(context, () => findDropped(context, object, session), name);
+  return done;
+}
+
+/** Undrops a table or supertable for a pipe. No other undrop or purge may run meanwhile. */
+export async function undropByUid(
+  context: Context,
+  request: { readonly db: string; readonly uid: number; readonly name: string },
+): Promise<void> {
+  const find: FindDropped = () => {
+    const db = dbByName(context, request.db);
+    const entry = db.dropped.get(request.uid);
+    if (entry !== undefined) return { db, entries: [entry] };
+    throw invalidOperation(
+      'undrop failed',
+      `${request.name} is no longer among the dropped tables`,
+    );
+  };
+  await context.sdb.settled();
+  await undropLast(context, find, request.name);
+}
+
+type FindDropped = () => ReturnType<typeof findDropped>;
+
+async function undropLast(context: Context, find: FindDropped, name: string): Promise<void> {
+  const { cluster, sender } = context;
+  const { db, entries } = find();
   const entry = entries.at(-1)!;
   requireRestorable(context, db, entry, name);
   const closed = closedPart(db, entry, name);
   const adopt = async (): Promise<void> => {
-    const current = findDropped(context, object, session);
+    const current = find();
     const stillClosed = closedPart(current.db, entry, name).vgroups.length;
     if (
       current.db !== db ||
       !current.entries.includes(entry) ||
       stillClosed > closed.vgroups.length
     )
-      throw invalidOperation('undrop failed', `${object.name} has changed meanwhile; try again`);
+      throw invalidOperation('undrop failed', `${entry.name} has changed meanwhile; try again`);
     requireRestorable(context, db, entry, name);
     await commit(context, [
       { kind: 'undrop', db: db?.name ?? '', id: entry.id, name },
-      ...(object.what === 'tsma' ? undropRollupRecords(db!, entry, name) : []),
+      ...(db?.droppedRollups.has(entry.id) === true ? undropRollupRecords(db, entry, name) : []),
       ...(db === undefined
         ? Array.from(closed.views.values(), (view) => movedViewRecord(view, entry.name, name))
         : undropRemovalRecords(context, db, entry, name)),
@@ -92,7 +117,6 @@ export async function undropObject(
   }
   await sender.catchUp(stateOf(context).dbs.get(db?.name ?? name)?.vgroups ?? []);
   cluster.wake();
-  return done;
 }
 
 /** Builds a scratch database, outside the replicated state, that has only the vgroups to reopen. */

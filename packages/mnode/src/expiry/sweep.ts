@@ -10,6 +10,8 @@ import { isTransferKind } from '@tdnode/sql';
 import { softDropRecord } from '../catalog/soft-drop.ts';
 import { findVgroup, unavailabilityOf, type VgroupPlace } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
+import { tableMeta } from '../catalog/tables.ts';
+import { expiryRemovalRecords } from '../pipes/removals.ts';
 import { stateTablesOf } from '../rollups/state-tables.ts';
 import { schemaOfTable, type DbState, type VgroupState } from '../sdb/db-state.ts';
 import { rollupsOf, type Rollup } from '../sdb/rollups.ts';
@@ -167,7 +169,8 @@ export class Sweep {
     if (tables.length === 0) return;
     const context = this.#context;
     const { name: db, ttls } = this.#db;
-    const records: SdbRecord[] = [];
+    const metas = tables.flatMap(({ name }) => tableMeta(this.#db, name) ?? []);
+    const records: SdbRecord[] = expiryRemovalRecords(context, this.#db, metas);
     if (tables.filter(({ name }) => !isStateTableName(name)).length === vgroup.tables)
       records.push({ kind: 'hideVgroup', db, vgId: vgroup.vgId });
     for (const table of tables) {

@@ -16,6 +16,7 @@ import { dbByName } from '../catalog/databases.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { LogHolds } from '../delivery/log-holds.ts';
 import { inflowService } from '../inflows/inflow-service.ts';
+import { copyService, type SerializeDropWork } from '../pipes/copy-service.ts';
 import { pipeService } from '../pipes/pipe-service.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { ReaderState } from '../sdb/feed-state.ts';
@@ -71,12 +72,13 @@ export class Feeds {
     recover: async ({ vgId, offset }) => (await this.filler.fill(vgId)).first <= offset,
   };
 
-  constructor(context: Context) {
+  constructor(context: Context, serializeDropWork: SerializeDropWork) {
     this.#context = context;
     this.service = {
       ...this.#readerService,
       ...sourceService(context),
       ...pipeService(context),
+      ...copyService(context, serializeDropWork),
       ...inflowService(context),
     };
     this.filler = new LogFiller(context);

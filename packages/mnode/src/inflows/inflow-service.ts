@@ -38,7 +38,8 @@ export function inflowService(context: Context): Service<typeof inflowCalls> {
       if (named(db).feed.inflows.get(key)?.run !== inflow.run)
         return statusOf(context, named(db), key);
       const savedAt = context.clock.now();
-      requireOwnPrefix(inflow.origins, originsOf(named(db), savedAt));
+      const hasOwners = stateOf(context).featureLevel >= Level.pipeIds;
+      requireOwnPrefix(inflow.origins, originsOf(named(db), savedAt), { hasOwners });
       const report =
         stateOf(context).featureLevel >= Level.inflows
           ? { ...(problem !== undefined && { problem }), ...(lagMs !== undefined && { lagMs }) }

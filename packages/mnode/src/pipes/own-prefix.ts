@@ -2,18 +2,20 @@ import { invalidOperation } from '@tdnode/common';
 import type { PipeOrigin } from '@tdnode/contracts';
 
 /**
- * Throws if a sender's prefix could give its tables the names of another sender's. It may take over
- * the very same prefix from one that has stopped, as when a server is replaced.
+ * Throws if another sender uses a sender's prefix. It may take over from one that has stopped, as
+ * when a server is replaced. Unless tables have owners, no prefix may begin with another either.
  */
-export function requireOwnPrefix(sent: readonly PipeOrigin[], known: readonly PipeOrigin[]): void {
+export function requireOwnPrefix(
+  sent: readonly PipeOrigin[],
+  known: readonly PipeOrigin[],
+  { hasOwners = false } = {},
+): void {
   const own = sent.find(isPrefixedSender);
   if (own === undefined) return;
   for (const { path, prefix, supertable, isLive } of known.filter(isPrefixedSender)) {
     const isApart = supertable !== undefined && supertable !== (own.supertable ?? supertable);
-    const overlaps =
-      prefix === own.prefix
-        ? isLive
-        : prefix.startsWith(own.prefix) || own.prefix.startsWith(prefix);
+    const isNested = prefix.startsWith(own.prefix) || own.prefix.startsWith(prefix);
+    const overlaps = prefix === own.prefix ? isLive : isNested && !hasOwners;
     if (overlaps && !isApart && path[0] !== own.path[0])
       throw invalidOperation(
         'prefix in use',

@@ -1,5 +1,17 @@
 /** The handlers of `pipeCalls`. */
-import type { Deletion, Outflow, Removal, Service, TableMeta, pipeCalls } from '@tdnode/contracts';
+import { isStateTableName } from '@tdnode/common';
+import {
+  NO_PIPE_NOTES,
+  type Deletion,
+  type Outflow,
+  type Removal,
+  type RequestOf,
+  type Service,
+  type SourceTable,
+  type TableFate,
+  type TableMeta,
+  type pipeCalls,
+} from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
 import { dropFound } from '../catalog/drop-table.ts';
 import { tableMeta } from '../catalog/tables.ts';
@@ -8,14 +20,17 @@ import { originsOf } from '../inflows/inflow-service.ts';
 import { userSupertables, type DbState } from '../sdb/db-state.ts';
 import { requireTransfer } from '../transfers/transfers.ts';
 import { deleteLossRecords } from '../streams/loss-records.ts';
+import { currentNames, uidOfName } from './current-names.ts';
 import { listTables } from './list-tables.ts';
 import { endOf } from './pipe-end.ts';
+import { withNote } from './pipe-notes.ts';
 import { removalRecords } from './removals.ts';
 
 /** A delete whose coordinator has not reported its end is copied after this long. */
 const DELETE_TIMEOUT_MS = 30_000;
 /** Bounds a response: the names of tables and columns in its removals. */
 const REMOVAL_NAMES_MAX = 4096;
+const DROPPED_NAMES_MAX = 20;
 
 /** Like all handlers of the feed, these may read uncommitted state. */
 export function pipeService(context: Context): Service<typeof pipeCalls> {
@@ -26,6 +41,15 @@ export function pipeService(context: Context): Service<typeof pipeCalls> {
     recordDelete: ({ deletion, ended }) => recordDelete(context, deletion, ended),
     dropRemovals: async ({ db, ids }) =>
       void (await commit(context, [{ kind: 'dropRemovals', db: named(db).name, ids }])),
+    locateTables: async (request) => locateTables(context, request),
+    droppedSince: async (request) => droppedSince(named(request.db), request),
+    notePipe: async ({ db, uid, note }) => {
+      const { transfers, feed } = named(db);
+      if (!transfers.has(uid)) return; // its notes went with it
+      const old = feed.pipeNotes.get(uid) ?? NO_PIPE_NOTES;
+      const notes = withNote(old, note, context.sdb.version + 1);
+      await commit(context, [{ kind: 'putPipeNotes', db, uid, notes }]);
+    },
 
     dropCopies: async ({ db, names, copiedFrom }) => {
       const find = (): TableMeta[] =>
@@ -54,8 +78,11 @@ function outflowOf(context: Context, pipe: string): Outflow {
     names += one.schema.columns.length + (one.tables?.length ?? 0);
     if (names >= REMOVAL_NAMES_MAX) break;
   }
+  const { progress } = context.cluster.transfers.locate(definition.uid, context.transferRuns);
   return {
     definition,
+    notes: db.feed.pipeNotes.get(definition.uid) ?? NO_PIPE_NOTES,
+    shown: { status: progress?.status ?? 'waiting', error: progress?.error ?? '' },
     source: endOf(context, db),
     upstream: originsOf(db, now),
     removals,
@@ -66,18 +93,55 @@ function outflowOf(context: Context, pipe: string): Outflow {
   };
 }
 
+function locateTables(
+  context: Context,
+  request: RequestOf<typeof pipeCalls.locateTables>,
+): TableFate[] {
+  const definition = requireTransfer(context, 'pipe', request.name);
+  const db = dbByName(context, definition.db);
+  const names = currentNames(db, request.tables);
+  const dropping = new Set<number>();
+  const removals = names.size < request.tables.length ? db.feed.removals.values() : [];
+  for (const { pipe, part, uids } of removals) {
+    if (pipe !== definition.uid || uids === undefined || part.kind === 'rows') continue;
+    if (part.kind === 'supertable') dropping.add(uids.schema);
+    for (const uid of uids.tables) dropping.add(uid);
+  }
+  return request.tables.map(({ uid }) => {
+    const name = names.get(uid);
+    if (name !== undefined) return { kind: 'exists', name };
+    return { kind: dropping.has(uid) ? 'dropping' : 'gone' };
+  });
+}
+
+function droppedSince(
+  db: DbState,
+  { schema, time }: RequestOf<typeof pipeCalls.droppedSince>,
+): SourceTable[] {
+  return [...db.dropped.values()]
+    .filter(({ what, name, droppedAt, stableUid }) => {
+      const own = db.schemaByUid.get(stableUid)?.name ?? name;
+      const isCopied = what !== 'vgroup' && !isStateTableName(own) && own === (schema ?? own);
+      return isCopied && droppedAt >= time;
+    })
+    .slice(0, DROPPED_NAMES_MAX)
+    .map(({ id, name }) => ({ name, uid: id }));
+}
+
 async function recordDelete(
   context: Context,
   deletion: Deletion,
   ended: readonly string[],
 ): Promise<string[]> {
-  const { from, to, copiedFrom, tables } = deletion;
+  const { from, to, copiedFrom, tables, uids = [] } = deletion;
   const db = dbByName(context, deletion.db);
   const of = db.schemaByUid.get(deletion.schemaUid);
   if (of === undefined) return [];
   const notBefore = ended.length > 0 ? 0 : context.clock.now() + DELETE_TIMEOUT_MS;
   const fields = { part: { kind: 'rows', from, to }, copiedFrom, notBefore } as const;
-  const records = removalRecords(context, { db, of }, fields, () => tables);
+  const records = removalRecords(context, { db, of }, fields, () =>
+    tables?.map((name, i) => ({ name, uid: uids[i] ?? uidOfName(db, name) ?? 0 })),
+  );
   const losses = ended.length > 0 ? [] : deleteLossRecords(context, deletion);
   if (records.length + losses.length > 0)
     await commit(context, [

@@ -3,14 +3,25 @@
  * the feed: once it has a gap, a missing row may also have expired or been lost.
  */
 import { exactText, invalidOperation, isStateTableName } from '@tdnode/common';
-import type { Dropped, RecordOf, Removal, TableMeta } from '@tdnode/contracts';
+import {
+  Level,
+  UNDROPPED,
+  type Dropped,
+  type RecordOf,
+  type Removal,
+  type SdbRecord,
+  type TableMeta,
+} from '@tdnode/contracts';
 import { parseStored } from '@tdnode/sql';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { childName } from '../sdb/dropped.ts';
+import { levelInForce } from '../sdb/state.ts';
 
 const REMOVALS_MAX = 100_000;
 const TABLES_PER_REMOVAL = 1000;
+
+type RemovedTable = Pick<TableMeta, 'name' | 'uid'>;
 
 /** The pipes that copy from a database. */
 export function pipesOf(db: DbState) {
@@ -22,10 +33,10 @@ export function pipesOf(db: DbState) {
  * `tablesOf` is called only if there is one. Throws if too many removals are waiting.
  */
 export function removalRecords(
-  { sdb }: Context,
+  context: Context,
   { db, of }: { readonly db: DbState; readonly of: SchemaState },
   fields: Pick<Removal, 'part' | 'copiedFrom' | 'notBefore'>,
-  tablesOf: () => Removal['tables'],
+  tablesOf: () => readonly RemovedTable[] | undefined,
 ): RecordOf<'putRemoval'>[] {
   if (isStateTableName(of.name)) return [];
   const pipes = pipesOf(db).filter((pipe) => {
@@ -39,13 +50,15 @@ export function removalRecords(
       'too many deletes',
       `${REMOVALS_MAX} deletes and drops wait to be copied from ${db.name}: let its pipes catch up, or drop them`,
     );
-  const names = tablesOf();
-  const version = sdb.version + 1;
+  const hasIds = levelInForce(stateOf(context)) >= Level.pipeIds;
+  const all = tablesOf();
+  const version = context.sdb.version + 1;
   const records: RecordOf<'putRemoval'>[] = [];
   for (const { uid: pipe } of pipes)
-    for (let at = 0; at === 0 || at < (names?.length ?? 0); at += TABLES_PER_REMOVAL) {
+    for (let at = 0; at === 0 || at < (all?.length ?? 0); at += TABLES_PER_REMOVAL) {
       const id = `${version}.${of.uid}.${records.length}`;
-      const tables = names?.slice(at, at + TABLES_PER_REMOVAL);
+      const some = all?.slice(at, at + TABLES_PER_REMOVAL);
+      const uids = { schema: of.uid, tables: some?.map(({ uid }) => uid) ?? [] };
       const removal = {
         ...fields,
         id,
@@ -53,7 +66,8 @@ export function removalRecords(
         pipe,
         schemaName: of.name,
         schema: of.schema,
-        tables,
+        tables: some?.map(({ name }) => name),
+        ...(hasIds && { uids }),
       };
       records.push({ kind: 'putRemoval', db: db.name, removal });
     }
@@ -65,6 +79,7 @@ export function dropRemovalRecords(
   context: Context,
   tables: readonly TableMeta[],
   copiedFrom: number,
+  kind: 'tables' | 'expired' = 'tables',
 ): RecordOf<'putRemoval'>[] {
   const bySchema = new Map<number, TableMeta[]>();
   for (const table of tables) {
@@ -75,10 +90,54 @@ export function dropRemovalRecords(
     const db = stateOf(context).dbs.get(own[0]!.db)!;
     const of = db.schemaByUid.get(uid)!;
     const isSupertable = own[0]!.kind === 'stable';
-    const part = { kind: isSupertable ? 'supertable' : 'tables' } as const;
+    const part = { kind: isSupertable ? 'supertable' : kind } as const;
     return removalRecords(context, { db, of }, { part, copiedFrom, notBefore: 0 }, () =>
-      isSupertable ? childNames(db, of) : own.map(({ name }) => name),
+      isSupertable ? childTables(db, of) : own,
     );
+  });
+}
+
+/** Tells pipes that the target's copies of these tables are no difference. */
+export function expiryRemovalRecords(
+  context: Context,
+  db: DbState,
+  tables: readonly TableMeta[],
+): RecordOf<'putRemoval'>[] {
+  // Expiry must go on, and leave room for users' deletes. A check then reports the copies.
+  if (db.feed.removals.size >= REMOVALS_MAX / 2) return [];
+  return dropRemovalRecords(context, tables, 0, 'expired');
+}
+
+/** What an undrop under `name` does to the waiting removals. */
+export function undropRemovalRecords(
+  context: Context,
+  db: DbState,
+  entry: Dropped,
+  name: string,
+): SdbRecord[] {
+  return [...cancelledDrops(db, entry, name), ...renamedDeletes(context, db, entry, name)];
+}
+
+/** A drop that was undone must not reach the target, which may have a longer history. */
+function cancelledDrops(db: DbState, entry: Dropped, name: string): SdbRecord[] {
+  const isRenamed = name !== entry.name;
+  return [...db.feed.removals.values()].flatMap((one): SdbRecord[] => {
+    const { part, uids, tables = [] } = one;
+    if (uids === undefined || part.kind === 'rows') return [];
+    const put = (fields: Partial<Removal>): SdbRecord[] => [
+      { kind: 'putRemoval', db: db.name, removal: { ...one, ...fields } },
+    ];
+    if (part.kind === 'supertable' && uids.schema === entry.id)
+      return isRenamed
+        ? put({ uids: { ...uids, schema: UNDROPPED } })
+        : [{ kind: 'dropRemovals', db: db.name, ids: [one.id] }];
+    const at = uids.tables.indexOf(entry.id);
+    if (at < 0) return [];
+    if (isRenamed) return put({ uids: { ...uids, tables: uids.tables.with(at, UNDROPPED) } });
+    return put({
+      tables: tables.toSpliced(at, 1),
+      uids: { ...uids, tables: uids.tables.toSpliced(at, 1) },
+    });
   });
 }
 
@@ -86,7 +145,7 @@ export function dropRemovalRecords(
  * Repeats the waiting deletes of an object under the name that `undrop` gives it, because the feed
  * returns its earlier rows under that name too.
  */
-export function undropRemovalRecords(
+function renamedDeletes(
   { sdb }: Context,
   db: DbState,
   { what, name: oldName, stableUid }: Dropped,
@@ -109,10 +168,11 @@ export function undropRemovalRecords(
     });
 }
 
-function childNames({ tables }: DbState, supertable: SchemaState): string[] {
-  const names: string[] = [];
+function childTables({ tables }: DbState, supertable: SchemaState): RemovedTable[] {
+  const children: RemovedTable[] = [];
   tables.forEach((name, ordinal) => {
-    if (tables.schema(ordinal) === supertable.ordinal) names.push(exactText(name));
+    if (tables.schema(ordinal) === supertable.ordinal)
+      children.push({ name: exactText(name), uid: tables.uid(ordinal) });
   });
-  return names;
+  return children;
 }

@@ -1,6 +1,6 @@
 /**
- * Refuses a rename that a stored statement cannot follow. Only views follow: the other kinds run
- * on dnodes and in other clusters, where the old name may meanwhile stand for another table.
+ * Refuses a rename that a stored statement cannot follow. Only views and pipes follow: the other
+ * kinds run on dnodes, where the old name may meanwhile stand for another table.
  */
 import { NO_STREAM_OWNER, type Session, type TableMeta } from '@tdnode/contracts';
 import {
@@ -24,7 +24,9 @@ export function protectTableName(
   session: Session,
 ): void {
   protect(context, session, (needs) => {
-    const use = useOfName(needs, table, newName);
+    const { entry } = needs;
+    const use =
+      entry.kind === 'pipe' ? useByPipe(context, entry, table, newName) : useOfName(needs, table);
     return use && `${use} ${printTableName(table)}`;
   });
 }
@@ -55,9 +57,8 @@ function protect(
 }
 
 /** Says what the statement does with the table, if that depends on its name. */
-function useOfName(needs: Needs, table: TableMeta, newName: string): string | undefined {
+function useOfName(needs: Needs, table: TableMeta): string | undefined {
   const { entry, sources, target } = needs;
-  if (entry.kind === 'pipe') return isCopied(entry, table, newName) ? 'copies' : undefined;
   if (entry.kind === 'source') return mayBeWritten(entry, table) ? 'writes' : undefined;
   if (target?.uid === table.schemaUid) return 'writes';
   const isRead = (uid: number): boolean => sources.some((source) => source.uid === uid);
@@ -80,14 +81,21 @@ function namedTables(entry: StoredEntry): Pick<TableMeta, 'db' | 'name'>[] {
   return tablesOf(select).map(({ db = entry.sessionDb ?? '', name }) => ({ db, name }));
 }
 
-/**
- * A pipe's target knows tables by name. A supertable that took the place of a dropped one would be
- * copied without its earlier rows.
- */
-function isCopied(pipe: StoredEntry, table: TableMeta, newName: string): boolean {
-  if (pipe.db !== table.db) return false;
-  const [only] = namedTables(pipe);
-  return only === undefined || [table.stableName, table.name, newName].includes(only.name);
+/** A supertable that took the name in a pipe's statement would be copied without its earlier rows. */
+function useByPipe(
+  context: Context,
+  pipe: StoredEntry,
+  table: TableMeta,
+  newName: string,
+): string | undefined {
+  if (pipe.db !== table.db) return undefined;
+  const only = namedTables(pipe)[0]?.name;
+  if (only === table.name || only === newName) return 'copies';
+  if (only !== undefined && only !== table.stableName) return undefined;
+  const notes = stateOf(context).dbs.get(pipe.db)!.feed.pipeNotes.get(pipe.uid);
+  return notes?.hasIds === true
+    ? undefined
+    : 'has not reached a target that follows renames, and copies';
 }
 
 /** A source would create its supertable again, and a child table whose name it chooses. */

@@ -1,5 +1,6 @@
 /** What the records of the change feed do to a database, and the records that would create that state. */
 import { offsetsOf, positionsOf, type FeedProgress, type RecordOf } from '@tdnode/contracts';
+import { applyCopies, putCopiesRecords } from './copies.ts';
 import type { DbState } from './db-state.ts';
 import type { FeedState, ReaderState } from './feed-state.ts';
 
@@ -14,6 +15,8 @@ export type FeedRecord = RecordOf<
   | 'putInflow'
   | 'putRemoval'
   | 'dropRemovals'
+  | 'putPipeNotes'
+  | 'putCopies'
 >;
 
 /**
@@ -43,6 +46,10 @@ export function applyFeedRecord({ feed, streams }: DbState, record: FeedRecord):
       return void feed.removals.set(record.removal.id, record.removal);
     case 'dropRemovals':
       return record.ids.forEach((id) => feed.removals.delete(id));
+    case 'putPipeNotes':
+      return void feed.pipeNotes.set(record.uid, record.notes);
+    case 'putCopies':
+      return applyCopies(feed.copies, record);
     case 'setStreamOptions': {
       const stream = streams.get(record.uid);
       if (stream !== undefined) streams.set(record.uid, { ...stream, options: record.options });
@@ -64,7 +71,7 @@ function putProgress<Key>(
 /** The records that would create a database's feed state. */
 export function feedRecords(
   db: string,
-  { topics, streams, keep, inflows, removals }: FeedState,
+  { topics, streams, keep, inflows, removals, pipeNotes, copies }: FeedState,
 ): FeedRecord[] {
   const progress = (topic: string, reader: string, state: ReaderState): FeedRecord => {
     const { positions, completeBefore } = state;
@@ -79,5 +86,9 @@ export function feedRecords(
     ...Array.from(streams, ([uid, state]) => progress('', String(uid), state)),
     ...Array.from(inflows, ([key, inflow]) => ({ kind: 'putInflow', db, key, inflow }) as const),
     ...Array.from(removals.values(), (removal) => ({ kind: 'putRemoval', db, removal }) as const),
+    ...Array.from(pipeNotes, ([uid, notes]) => ({ kind: 'putPipeNotes', db, uid, notes }) as const),
+    ...[...copies.values()].flatMap(({ owner, byUid }) => [
+      ...putCopiesRecords(db, owner, [...byUid.values()]),
+    ]),
   ];
 }

@@ -176,6 +176,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   putInflow: inDb(applyFeedRecord),
   putRemoval: inDb(applyFeedRecord),
   dropRemovals: inDb(applyFeedRecord),
+  putPipeNotes: inDb(applyFeedRecord),
+  putCopies: inDb(applyFeedRecord),
   setFeedKeep: inDb(applyFeedRecord),
 
   putAlert: applyAlertRecord,
@@ -188,7 +190,10 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     db.transfers.set(transfer.uid, transfer);
     state.nextUid = Math.max(state.nextUid, transfer.uid + 1);
   }),
-  dropTransfer: inDb((db, { uid }) => void db.transfers.delete(uid)),
+  dropTransfer: inDb((db, { uid }) => {
+    db.transfers.delete(uid);
+    db.feed.pipeNotes.delete(uid);
+  }),
   putView: inDb((db, { view }) => void db.views.set(view.name, view)),
   dropView: inDb((db, { name }) => void db.views.delete(name)),
 };

@@ -1,5 +1,13 @@
 /** What the mnode stores of one database's change feed: its topics, and how far each reader is. */
-import type { FeedKeep, FeedPosition, Inflow, Removal, TopicDefinition } from '@tdnode/contracts';
+import type {
+  FeedKeep,
+  FeedPosition,
+  Inflow,
+  PipeNotes,
+  Removal,
+  TopicDefinition,
+} from '@tdnode/contracts';
+import type { CopySets } from './copies.ts';
 
 /** A consumer group in one topic, a continuous query or a pipe. */
 export interface ReaderState {
@@ -28,6 +36,9 @@ export interface FeedState {
   readonly streams: Map<number, ReaderState>;
   /** What its pipes have yet to delete or drop at their targets, by id, oldest first. */
   readonly removals: Map<string, Removal>;
+  /** By the uid of the pipe. */
+  readonly pipeNotes: Map<number, PipeNotes>;
+  readonly copies: CopySets;
   /** The pipes that copy into this database. */
   readonly inflows: Map<string, Inflow>;
   /** `wal_retention_period` and `wal_retention_size`; 0 means the default from taos.cfg. */
@@ -40,6 +51,8 @@ export function emptyFeed(): FeedState {
     topics: new Map(),
     streams: new Map(),
     removals: new Map(),
+    pipeNotes: new Map(),
+    copies: new Map(),
     inflows: new Map(),
     keep: { ms: 0, bytes: 0 },
   };

@@ -49,6 +49,7 @@ export async function digestSpans(
     hash: 0n,
     present: new Uint8Array(span.times?.length ?? 0),
   }));
+  // For each table, a stack of its spans.
   const byTable = new Map<string, Entry[]>(spans.map(({ table }) => [table, []]));
   for (const entry of entries.toReversed()) byTable.get(entry.table)!.push(entry);
   const range = {
@@ -77,7 +78,10 @@ export async function digestSpans(
   return entries;
 }
 
-/** Cuts a table's next rows by its spans, which descend, and removes the spans that they have passed. */
+/**
+ * Yields the rows of a batch span by span. `spans` is a stack with the table's earliest span on top.
+ * A span that ends before the batch's last row is popped; the next batch may continue the one after it.
+ */
 function* partsOf(batch: Batch, spans: Entry[]): Generator<[Entry, Batch]> {
   const times = timesOf(batch);
   for (let row = 0; spans.length > 0; spans.pop()) {

@@ -2,19 +2,24 @@
 import { batchBytes } from '@tdnode/common';
 import { sliceBatch, takeBatch } from '@tdnode/query';
 import { BLOCK_TABLES, WRITE_BLOCKS, type Block } from './calls.ts';
+import { keyOf } from './tables.ts';
 
 /** At least what a column's definition takes in a request. */
 const COLUMN_BYTES = 80;
 
 /** Returns the rows of the tables that pass the test. */
-export function filterBlock(block: Block, isWanted: (table: string) => boolean): Block {
-  const tables = block.tables.filter(({ name }) => isWanted(name));
+export function filterBlock(
+  block: Block,
+  isWanted: (table: Block['tables'][number]) => boolean,
+): Block {
+  const tables = block.tables.filter(isWanted);
   if (tables.length === block.tables.length) return block;
   const selection = new Uint32Array(tables.reduce((sum, { rows }) => sum + rows, 0));
-  let [first, count] = [0, 0];
-  for (const { name, rows } of block.tables) {
-    if (isWanted(name)) for (let i = 0; i < rows; i++) selection[count++] = first + i;
-    first += rows;
+  let first = 0;
+  let count = 0;
+  for (const table of block.tables) {
+    if (isWanted(table)) for (let i = 0; i < table.rows; i++) selection[count++] = first + i;
+    first += table.rows;
   }
   return { ...block, tables, batch: takeBatch(block.batch, selection) };
 }
@@ -24,19 +29,19 @@ export function filterBlock(block: Block, isWanted: (table: string) => boolean):
  * one mode, and one block per schema, so that the rows of a table are stored in order.
  */
 export function* writesOf(blocks: readonly Block[], maxBytes: number): Generator<Block[]> {
-  const write = new Map<string, Block>();
+  const write = new Map<number | string, Block>();
   let bytes = 0;
   let mode: Block['mode'];
   for (const whole of blocks)
     for (const block of partsOf(whole, maxBytes)) {
       const size = sizeOf(block);
       const isFull = bytes + size > maxBytes || write.size === WRITE_BLOCKS;
-      if (write.size > 0 && (isFull || block.mode !== mode || write.has(block.layout.name))) {
+      if (write.size > 0 && (isFull || block.mode !== mode || write.has(keyOf(block.layout)))) {
         yield [...write.values()];
         write.clear();
         bytes = 0;
       }
-      write.set(block.layout.name, block);
+      write.set(keyOf(block.layout), block);
       bytes += size;
       mode = block.mode;
     }
@@ -53,15 +58,15 @@ function* partsOf(block: Block, maxBytes: number): Generator<Block> {
     yield* partsOf(sliceBlock(block, from, Math.min(rows, from + step)), maxBytes);
 }
 
-function sliceBlock({ layout, tables, batch, mode }: Block, from: number, to: number): Block {
+function sliceBlock(block: Block, from: number, to: number): Block {
   const within: Block['tables'][number][] = [];
   let first = 0;
-  for (const table of tables) {
+  for (const table of block.tables) {
     const rows = Math.min(first + table.rows, to) - Math.max(first, from);
-    if (rows > 0) within.push({ name: table.name, rows });
+    if (rows > 0) within.push({ ...table, rows });
     first += table.rows;
   }
-  return { layout, mode, tables: within, batch: sliceBatch(batch, from, to) };
+  return { ...block, tables: within, batch: sliceBatch(block.batch, from, to) };
 }
 
 function sizeOf({ layout, tables, batch }: Block): number {

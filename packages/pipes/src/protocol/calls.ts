@@ -1,8 +1,9 @@
 /**
- * Version 1 of the calls from a pipe to its target. Clusters are upgraded independently, so a change
- * needs a new version in the path. Table names are the sender's. See docs/protocol/pipes.md.
+ * The calls from a pipe to its target. Clusters are upgraded independently, so a change needs a new
+ * version in the path. Names and ids are the sender's. See docs/protocol/pipes.md.
  */
 import {
+  advisory,
   bool,
   bytes,
   count,
@@ -12,6 +13,7 @@ import {
   maybe,
   nothing,
   oneOf,
+  optional,
   struct,
   text,
   u16,
@@ -21,12 +23,14 @@ import {
 } from '@tdnode/codec';
 import { COLUMNS_MAX, SqlType, TAGS_MAX, f64Vector, type Batch } from '@tdnode/common';
 import {
+  Level,
   call,
   inflowContent,
   precisionShape,
   removedPart,
   service,
   sqlTypeShape,
+  tableCursor,
   tagValue,
   type Call,
   type Service,
@@ -34,8 +38,12 @@ import {
 import { GROUP_TABLES } from '@tdnode/taosc';
 import { readColumn, writeColumn } from './columns.ts';
 
-/** Followed by a call's name. */
-export const PATH_PREFIX = '/pipe/1/';
+/** A path, which a call's name follows, and the level at which its shapes are encoded. */
+export const VERSION_1 = { path: '/pipe/1/', level: 0 } as const;
+/** It adds ids. Both clusters must have its feature level. */
+export const VERSION_2 = { path: '/pipe/2/', level: Level.pipeIds } as const;
+export type Version = typeof VERSION_1 | typeof VERSION_2;
+
 /** The type of all bodies. */
 export const CONTENT_TYPE = 'application/vnd.tdnode.pipe';
 
@@ -45,10 +53,19 @@ export const SPAN_ROWS = 512;
 export const WRITE_BLOCKS = 256;
 /** The limit of the tables in a block. */
 export const BLOCK_TABLES = 10_000;
+/** The limit of the spans in a call. */
+export const SPANS_MAX = 4096;
 
-const SPANS_MAX = 4096;
 const name = text(256);
 const reason = text(8192);
+
+/** A field that version 1 lacks. */
+function added<T>(shape: Shape<T>) {
+  return advisory(VERSION_2.level, shape);
+}
+
+/** Without a uid, a table is found by its name. */
+const table = { name, uid: added(f64) };
 
 /** The start of every request. */
 const sender = struct({
@@ -60,6 +77,10 @@ const sender = struct({
   tag: maybe(struct({ name, value: text(256) })),
   /** What `open` has returned, or 0. */
   run: f64,
+  /** What its database was created with, and so what an inserted row does to a stored one. */
+  update: added(count),
+  /** Whether a pipe without a prefix has copied the target's tables to it. */
+  isMirror: added(bool),
 });
 export type Sender = TypeOf<typeof sender>;
 
@@ -68,48 +89,65 @@ export function requestShape<Q>(request: Shape<Q>) {
   return struct({ sender, request });
 }
 
-const column = struct({ name, type: sqlTypeShape, bytes: u16 });
+const column = struct({ name, type: sqlTypeShape, bytes: u16, colId: added(count) });
 export type PipeColumn = TypeOf<typeof column>;
 
 /** A supertable or normal table. Only `define` and `remove` are given its tags. */
 const layout = struct({
-  name,
+  ...table,
   isSupertable: bool,
   columns: list(column, COLUMNS_MAX),
   tags: list(column, TAGS_MAX),
 });
 export type Layout = TypeOf<typeof layout>;
 
-/** A table or supertable that the target cannot take. */
-const conflict = struct({ name, reason });
+/** A table or supertable that the target has not taken as it was sent. */
+const conflict = struct({
+  ...table,
+  reason,
+  /**
+   * - `stopped`, the default: it can take no rows.
+   * - `missing`: it has no copy, and the request may not make one.
+   * - `held`: the copy of `holder` has its name.
+   * - `misnamed`: it takes rows, but a rename was refused.
+   * - `shared`: it takes rows, but another source writes it too.
+   * - `differs`: it takes rows, but has kept another value of a tag.
+   */
+  kind: added(oneOf('stopped', 'missing', 'held', 'misnamed', 'shared', 'differs')),
+  holder: added(struct({ name, uid: f64 })),
+});
 export type Conflict = TypeOf<typeof conflict>;
 
-const correctionMode = oneOf('replace', 'erase');
-export type CorrectionMode = TypeOf<typeof correctionMode>;
-
-const blockHead = struct({ layout, tables: list(struct({ name, rows: count }), BLOCK_TABLES) });
+const blockHead = struct({
+  layout,
+  tables: list(struct({ ...table, rows: count }), BLOCK_TABLES),
+  /**
+   * What a row does to a stored one: `fill` keeps that, `replace` overwrites the layout's columns,
+   * and `erase` deletes it. Default: as the sender's `update` says. All blocks of a write have one mode.
+   */
+  mode: added(oneOf('fill', 'replace', 'erase')),
+});
 
 /** Rows of one schema, table after table, with their stored times. */
 export interface Block extends TypeOf<typeof blockHead> {
   readonly batch: Batch;
-  /** At the sender, set for rows that go by the call `correct`. */
-  readonly mode?: CorrectionMode | undefined;
 }
 
-const block = leaf<Block>(
-  `${blockHead.describe(0)} columns`,
-  (out, value) => {
+const block: Shape<Block> = {
+  ...blockHead,
+  describe: (level) => `${blockHead.describe(level)} columns`,
+  write(out, value, level) {
     const { rows, columns } = value.batch;
-    blockHead.write(out, value, 0);
+    blockHead.write(out, value, level);
     value.layout.columns.forEach(({ type }, i) => writeColumn(out, columns[i]!, type, rows));
   },
-  (reader) => {
-    const head = blockHead.read(reader, 0);
-    const rows = head.tables.reduce((sum, table) => sum + table.rows, 0);
+  read(reader, level) {
+    const head = blockHead.read(reader, level);
+    const rows = head.tables.reduce((sum, one) => sum + one.rows, 0);
     const columns = head.layout.columns.map(({ type }) => readColumn(reader, type, rows));
     return { ...head, batch: { rows, columns } };
   },
-);
+};
 
 const times = leaf<Float64Array>(
   'times',
@@ -126,7 +164,7 @@ const times = leaf<Float64Array>(
 );
 
 /** The rows of a table in `[from, to]`. The spans of a table ascend. */
-const span = struct({ table: name, from: f64, to: f64, times: maybe(times) });
+const span = struct({ table: name, uid: added(f64), from: f64, to: f64, times: maybe(times) });
 export type Span = TypeOf<typeof span>;
 
 const spanDigest = struct({
@@ -150,15 +188,30 @@ const status = struct({
   pipesCreated: list(f64, 10_000),
   run: f64,
   progress: inflowContent.progress,
+  /** Whether another database has sent tables with this prefix. */
+  hasOtherSender: added(bool),
 });
 export type TargetStatus = TypeOf<typeof status>;
 
+/** Child tables, with a value for each of a layout's tags. */
+const taggedTables = list(struct({ ...table, tags: list(tagValue, TAGS_MAX) }), GROUP_TABLES);
+
+/** A group's tables, and its schema. */
+const GROUP_ENTRIES = GROUP_TABLES + 1;
+
 const definition = struct({
   layout,
-  /** Child tables, with a value for each of the layout's tags. */
-  tables: list(struct({ name, tags: list(tagValue, TAGS_MAX) }), GROUP_TABLES),
+  tables: taggedTables,
   /** `fill` sets only the tags that are NULL. `check` changes nothing, and reports what it would change. */
   mode: oneOf('overwrite', 'fill', 'check'),
+  /** The ids of the tags that have just been set, which `fill` overwrites too. */
+  newerTags: added(list(count, TAGS_MAX)),
+  /** Whether no copy may be made, because the sender is not going to send its rows. */
+  onlyExisting: added(bool),
+  /** Whether a table may be one whose drop was copied, under the uid that a restore has given it. */
+  isRestored: added(bool),
+  /** The answers to conflicts of the kind `held`: whether the source still has those tables. */
+  holders: added(list(struct({ uid: f64, exists: bool }), 2 * GROUP_ENTRIES)),
 });
 export type Definition = TypeOf<typeof definition>;
 
@@ -168,8 +221,34 @@ const written = struct({
   /** The rows that the target's `keep` or `future` does not allow, and the reason for one. */
   rejected: count,
   reason,
+  /** The inserted rows that have met stored ones, which `update 0` keeps. */
+  discarded: added(count),
 });
 export type Written = TypeOf<typeof written>;
+
+/** `isCopy` is false for a table that this sender has never written. */
+const listedTable = struct({ ...table, isCopy: bool });
+export type ListedTable = TypeOf<typeof listedTable>;
+
+const listing = struct({
+  schemas: list(
+    struct({ ...table, isSupertable: bool, tables: list(listedTable, BLOCK_TABLES) }),
+    BLOCK_TABLES,
+  ),
+  /** Omitted after the last table. */
+  next: optional(tableCursor),
+});
+
+const description = struct({
+  /** The sender's columns and tags, with the target's types and without ids. */
+  layout,
+  tables: taggedTables,
+  /** The names of the columns that may have values which are not from the sender's. */
+  reused: list(name, COLUMNS_MAX),
+});
+export type Description = TypeOf<typeof description>;
+
+const spans = list(span, SPANS_MAX);
 
 function pipeCall<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
   return call({ isIdempotent: true, request, response });
@@ -181,22 +260,40 @@ export const targetCalls = service('pipe', {
   status: pipeCall(nothing, maybe(status)),
   /** Begins a run, which ends all earlier ones. */
   open: pipeCall(nothing, status),
-  save: pipeCall(struct(inflowContent), status),
-  /** Creates or extends a schema, and creates child tables or sets their tags. */
+  save: pipeCall(struct({ ...inflowContent, problem: added(reason), lagMs: added(f64) }), status),
+  /** Creates, undrops, renames or extends a schema and its child tables, and sets their tags. */
   define: pipeCall(definition, list(conflict, GROUP_TABLES)),
   /** Extends schemas, but creates no tables. */
   write: pipeCall(list(block, WRITE_BLOCKS), written),
-  /** Like `write`, for rows that replace or erase stored ones. Undefined if the target is too old for that. */
-  correct: pipeCall(
-    struct({ mode: correctionMode, blocks: list(block, WRITE_BLOCKS) }),
-    maybe(written),
-  ),
-  digest: pipeCall(struct({ layout, spans: list(span, SPANS_MAX) }), list(spanDigest, SPANS_MAX)),
+  digest: pipeCall(struct({ layout, spans }), list(spanDigest, SPANS_MAX)),
   /** Leaves alone the tables that cannot be the sender's. */
   remove: pipeCall(
-    struct({ layout, tables: list(name, GROUP_TABLES), part: removedPart }),
+    struct({
+      layout,
+      tables: list(name, GROUP_TABLES),
+      uids: added(list(maybe(f64), GROUP_TABLES)),
+      part: removedPart,
+    }),
     list(conflict, GROUP_TABLES),
   ),
+
+  // Only version 2 has the following.
+  /** Lists the tables that may be the sender's: all, or those of one supertable. */
+  list: pipeCall(struct({ supertable: maybe(struct(table)), after: tableCursor }), listing),
+  /** Undefined if the schema has no copy. The request needs no columns. */
+  describe: pipeCall(
+    struct({ layout, tables: list(struct(table), GROUP_TABLES) }),
+    maybe(description),
+  ),
+  /** Returns the first rows of the spans, with the target's types, and the spans that are left. */
+  read: pipeCall(struct({ layout, spans }), struct({ block, rest: spans })),
+  /** The source has gone back in time, so it may give its ids to other tables. */
+  forgetIds: pipeCall(nothing, nothing),
 });
 
 export type TargetService = Service<typeof targetCalls>;
+
+/** Whether a table with this conflict takes no rows. */
+export function stopsRows({ kind = 'stopped' }: Conflict): boolean {
+  return kind === 'stopped' || kind === 'missing' || kind === 'held';
+}

@@ -15,11 +15,14 @@ import { failureShape, implement, type Call } from '@tdnode/contracts';
 import type { Agent, Dispatcher } from 'undici';
 import {
   CONTENT_TYPE,
-  PATH_PREFIX,
+  VERSION_1,
+  VERSION_2,
   requestShape,
   targetCalls,
   type Sender,
   type TargetService,
+  type TargetStatus,
+  type Version,
 } from '../protocol/calls.ts';
 import { pipeError } from '../protocol/pipe-error.ts';
 
@@ -48,16 +51,19 @@ export interface LinkOptions {
   readonly onSent: (bytes: number) => void;
 }
 
+/** The target, or a proxy before it, does not serve a path. */
+class UnknownPath extends TaosError {}
+
 /**
  * Sends calls one after the other, while later ones are being compressed. Once a call has failed, all
  * later ones fail, so none can overtake it.
  */
 export class Link {
-  readonly calls: TargetService = implement(
-    targetCalls,
-    (call, name) => (request) =>
-      (this.#last = this.#call(name, call as Call<unknown, unknown>, request, this.#last)),
-  );
+  readonly calls: TargetService = implement(targetCalls, (call, name) => (request) => {
+    this.#last = this.#call(this.version, name, call as Call<unknown, unknown>, request);
+    return this.#last;
+  });
+  version: Version = VERSION_1;
   readonly #options: LinkOptions;
   readonly #rate: RateLimit;
   readonly #stop = new AbortController();
@@ -74,6 +80,16 @@ export class Link {
     signal.addEventListener('abort', () => this.#stop.abort(signal.reason));
   }
 
+  /** Calls `status` in version 2. Returns undefined if the target lacks that version. */
+  async tryVersion2(): Promise<{ readonly status: TargetStatus | undefined } | undefined> {
+    try {
+      return { status: await this.#call(VERSION_2, 'status', targetCalls.status, undefined) };
+    } catch (error) {
+      if (error instanceof UnknownPath) return undefined;
+      throw error;
+    }
+  }
+
   /** Ends the open calls, which then fail. */
   async close(): Promise<void> {
     this.#stop.abort();
@@ -82,20 +98,24 @@ export class Link {
   }
 
   async #call<Q, R>(
+    { path, level }: Version,
     name: string,
     call: Call<Q, R>,
     request: Q,
-    before: Promise<unknown>,
   ): Promise<R> {
     const { sender, signal, onSent } = this.#options;
     signal.throwIfAborted();
-    const plain = encode(requestShape(call.request), { sender: sender(), request });
-    const [body] = await Promise.all([promisify(gzip)(plain, { level: GZIP_LEVEL }), before]);
+    const plain = encode(requestShape(call.request), { sender: sender(), request }, level);
+    const [body] = await Promise.all([promisify(gzip)(plain, { level: GZIP_LEVEL }), this.#last]);
     await this.#rate.take(body.length, this.#stop.signal);
     const failures: unknown[] = [];
     for (const url of this.#urls)
       try {
-        const response = decode(call.response, await this.#post(new URL(url), name, body));
+        const response = decode(
+          call.response,
+          await this.#post(new URL(url), path + name, body),
+          level,
+        );
         this.#urls = [url];
         onSent(body.length);
         return response;
@@ -108,12 +128,12 @@ export class Link {
     );
   }
 
-  async #post(url: URL, name: string, body: Buffer): Promise<Uint8Array> {
+  async #post(url: URL, path: string, body: Buffer): Promise<Uint8Array> {
     const { target, db } = this.#options;
     this.#agent ??= await agentFor(target);
     const response = await this.#agent.request({
       origin: url.origin,
-      path: `${url.pathname.replace(/\/$/, '')}${PATH_PREFIX}${name}?db=${encodeURIComponent(db)}`,
+      path: `${url.pathname.replace(/\/$/, '')}${path}?db=${encodeURIComponent(db)}`,
       method: 'POST',
       headers: {
         authorization: `Bearer ${target.token}`,
@@ -122,13 +142,11 @@ export class Link {
       },
       body,
       signal: this.#stop.signal,
-      headersTimeout:
-        name === 'digest' ? DIGEST_MS : SILENCE_MS + Math.ceil(body.length / SLOWEST_BYTES_PER_MS),
+      headersTimeout: path.endsWith('/digest')
+        ? DIGEST_MS
+        : SILENCE_MS + Math.ceil(body.length / SLOWEST_BYTES_PER_MS),
     });
-    if (name !== 'correct' || response.statusCode !== 404) return this.#contentOf(response);
-    // Release 0.3.0 lacks this call.
-    await response.body.dump();
-    return encode(targetCalls.correct.response, undefined);
+    return this.#contentOf(response);
   }
 
   async #contentOf({ statusCode, headers, body }: Dispatcher.ResponseData): Promise<Uint8Array> {
@@ -136,6 +154,7 @@ export class Link {
     if (headers['content-type'] !== CONTENT_TYPE)
       throw this.#unreachable(
         `the response, with HTTP status ${statusCode}, is not that of the REST port of TDnode 0.3.0 or later`,
+        statusCode === 403 || statusCode === 404 ? UnknownPath : TaosError,
       );
     if (headers['content-encoding'] === 'gzip')
       content = await promisify(gunzip)(content, { maxOutputLength: RESPONSE_BYTES_MAX });
@@ -147,8 +166,8 @@ export class Link {
     );
   }
 
-  #unreachable(cause: string): TaosError {
-    return new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
+  #unreachable(cause: string, Kind = TaosError): TaosError {
+    return new Kind(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
       detail: `target ${this.#options.target.name} cannot be reached: ${cause}`,
     });
   }

@@ -3,12 +3,13 @@
  * vnode's files and memtables for as long as a slow link takes.
  */
 import { batchBytes, freeBatch, nextTime, type Batch } from '@tdnode/common';
-import type { TimeRange } from '@tdnode/contracts';
+import type { SourceTable, TimeRange } from '@tdnode/contracts';
 import { concatBatches, sliceBatch } from '@tdnode/query';
 import type { Group, TableReader, TableBatch } from '@tdnode/taosc';
 import { timesOf } from '../local/digest.ts';
-import { SPAN_ROWS, type Layout } from '../protocol/calls.ts';
+import { SPAN_ROWS, type Block, type Layout } from '../protocol/calls.ts';
 import type { Pipe } from './pipe.ts';
+import { groupsOf, hasSameNames } from './source-tables.ts';
 
 const PAGE_BYTES = 4 * 1024 * 1024;
 /** Of the dnode's buffers, so that the query which fills a page has room too. */
@@ -17,7 +18,7 @@ const PAGE_SHARE = 1 / 64;
 const PAGES_HELD = 4;
 
 /** All rows of a table in a range: at most `SPAN_ROWS`. */
-export type SpanRows = TableBatch & TimeRange;
+export type SpanRows = TableBatch & TimeRange & { readonly uid: number };
 
 /** Rows of one schema. */
 export interface Page {
@@ -26,21 +27,21 @@ export interface Page {
 }
 
 interface Read extends TimeRange {
-  readonly names: readonly string[];
+  readonly tables: readonly SourceTable[];
 }
 
 /** Yields spans that cover the whole range of each table. A page is valid until the next is asked for, which is read meanwhile. */
 export async function* pagesOf(
-  { source, environment }: Pipe,
-  names: readonly string[],
+  pipe: Pipe,
+  tables: readonly SourceTable[],
   range: TimeRange,
 ): AsyncGenerator<Page> {
-  const { account } = source;
-  const share = (environment.pool?.limitBytes('buffers') ?? Infinity) * PAGE_SHARE;
+  const { account } = pipe.source;
+  const share = (pipe.environment.pool?.limitBytes('buffers') ?? Infinity) * PAGE_SHARE;
   const bytes = Math.min(account.hasSpareMemory ? PAGE_BYTES : PAGE_BYTES / 16, Math.ceil(share));
   const memory = account.claim();
   memory.set(PAGES_HELD * bytes);
-  const pages = readPages(source, [{ names, ...range }], bytes);
+  const pages = readPages(pipe, [{ tables, ...range }], bytes);
   try {
     for (let next = pages.next(); ;) {
       const { done, value } = await next;
@@ -56,25 +57,33 @@ export async function* pagesOf(
   }
 }
 
+/** `reads` is a stack of what is left. */
 async function* readPages(
-  database: TableReader,
+  pipe: Pipe,
   reads: Read[],
   maxBytes: number,
 ): AsyncGenerator<Page & { readonly held: ReadonlySet<Batch> }> {
   for (let read = reads.pop(); read !== undefined; read = reads.pop())
-    for await (const group of database.groups(read.from > read.to ? [] : read.names)) {
-      const { layout } = group;
-      const { batches, unfinished, held } = await readSome(database, group, read, maxBytes);
-      const unread = group.tables.map(({ name }) => name).filter((name) => !batches.has(name));
-      if (unfinished === undefined) for (const name of unread) batches.set(name, []);
-      else reads.push({ ...read, names: unread });
+    for await (const group of groupsOf(pipe, read.from > read.to ? [] : read.tables)) {
+      const { layout, tables } = group;
+      const { batches, unfinished, held } = await readSome(pipe.source, group, read, maxBytes);
+      const finished =
+        unfinished === undefined ? tables : tables.filter(({ name }) => batches.has(name));
+      if (!(await hasSameNames(pipe, finished))) {
+        // Tables are read by name, so these rows may be another's.
+        reads.push({ ...read, tables });
+        continue;
+      }
+      if (unfinished !== undefined)
+        reads.push({ ...read, tables: tables.filter(({ name }) => !batches.has(name)) });
       const spans: SpanRows[] = [];
-      for (const [table, parts] of batches) {
-        const batch = concatBatches(parts, layout.columns);
+      for (const { name, uid } of finished) {
+        const batch = concatBatches(batches.get(name) ?? [], layout.columns);
         held.add(batch);
-        const to = table === unfinished ? timesOf(batch).at(-1)! : read.to;
-        if (table === unfinished) reads.push({ ...read, names: [table], from: nextTime(to, 1) });
-        spans.push(...spansOf({ table, batch, from: read.from, to }));
+        const to = name === unfinished ? timesOf(batch).at(-1)! : read.to;
+        if (name === unfinished)
+          reads.push({ ...read, tables: [{ name, uid }], from: nextTime(to, 1) });
+        spans.push(...spansOf({ table: name, uid, batch, from: read.from, to }));
       }
       yield { layout: { ...layout, tags: [] }, spans, held };
     }
@@ -104,15 +113,34 @@ async function readSome(
   return { batches, held };
 }
 
-function* spansOf({ table, batch, from, to }: SpanRows): Generator<SpanRows> {
+function* spansOf({ table, uid, batch, from, to }: SpanRows): Generator<SpanRows> {
   const times = timesOf(batch);
   for (let first = 0; first === 0 || first < batch.rows; first += SPAN_ROWS) {
     const end = Math.min(batch.rows, first + SPAN_ROWS);
     yield {
       table,
+      uid,
       batch: sliceBatch(batch, first, end),
       from: first === 0 ? from : nextTime(times[first - 1]!, 1),
       to: end === batch.rows ? to : times[end - 1]!,
     };
   }
+}
+
+/** A span with just these rows of a table, of which there is at least one. */
+export function spanAround(span: SpanRows, batch = span.batch): SpanRows {
+  const times = timesOf(batch);
+  return { ...span, batch, from: times[0]!, to: times.at(-1)! };
+}
+
+/** The rows of a page, in a new batch. */
+export function blockOf({ layout, spans }: Page, mode: NonNullable<Block['mode']>): Block {
+  const tables = new Map<number, Block['tables'][number]>();
+  for (const { table: name, uid, batch } of spans)
+    tables.set(uid, { name, uid, rows: (tables.get(uid)?.rows ?? 0) + batch.rows });
+  const batch = concatBatches(
+    spans.map((span) => span.batch),
+    layout.columns,
+  );
+  return { layout, mode, tables: [...tables.values()], batch };
 }

@@ -7,14 +7,27 @@ import {
   type Account,
   type PipeTarget,
 } from '@tdnode/common';
-import type { Outflow, TableCursor, TimeRange } from '@tdnode/contracts';
-import { MAX_TIME, MIN_TIME } from '@tdnode/query';
+import {
+  Level,
+  NO_PIPE_NOTES,
+  type Outflow,
+  type PipeNote,
+  type PipeNotes,
+  type TimeRange,
+} from '@tdnode/contracts';
 import { parseStored, prefixOfPipe, printName } from '@tdnode/sql';
-import { type SelectEnvironment, TableReader, inGroups, type Group } from '@tdnode/taosc';
-import type { Conflict, Definition, TargetService, TargetStatus } from '../protocol/calls.ts';
+import { type SelectEnvironment, TableReader, type Group } from '@tdnode/taosc';
+import {
+  VERSION_2,
+  type Conflict,
+  type Definition,
+  type Sender,
+  type TargetService,
+  type TargetStatus,
+} from '../protocol/calls.ts';
 import { pipeError } from '../protocol/pipe-error.ts';
+import { ALL_TIMES } from './backlog.ts';
 import { Link } from './link.ts';
-import { FIRST_TABLE } from './progress.ts';
 import { scopeOf, type Scope } from './scope.ts';
 
 /** The size of a write before compression, unless the rate is limited. */
@@ -25,22 +38,14 @@ const WRITE_SECONDS = 4;
 /** Rows that expire this soon are not compared, since the clusters' clocks differ. */
 const EXPIRY_MARGIN_MS = 60_000;
 
-const ALL_TIMES: TimeRange = { from: MIN_TIME, to: MAX_TIME };
-
 /** What a pipe needs of its dnode. */
 export interface PipeHost {
   readonly environment: SelectEnvironment;
   readonly targets: readonly PipeTarget[];
 }
 
-/** Some tables of one schema, in the order of `TableCursor`. */
-export interface ListedTables {
-  readonly schema: string;
-  readonly names: readonly string[];
-  /** The position after them. */
-  readonly cursor: TableCursor;
-  readonly remaining: number;
-}
+/** The choices of a call of `define`. */
+export type DefineOptions = Omit<Definition, 'layout' | 'tables'>;
 
 /** Its methods throw TaosError, and it must then be closed. */
 export class Pipe {
@@ -50,17 +55,20 @@ export class Pipe {
   readonly target: TargetService;
   readonly supertable: string | undefined;
   readonly writeBytes: number;
+  readonly withDeletes: boolean;
   outflow: Outflow;
+  /** The size of the requests so far. */
+  sentBytes = 0;
   /** These two are set by `connect`. */
   status!: TargetStatus;
   scope!: Scope;
   /** Called after each `refresh`, before anything in the new scope is sent. */
   onRefresh = async (): Promise<void> => {};
   readonly #link: Link;
-  readonly #prefix: string;
-  readonly withDeletes: boolean;
+  readonly #names: Pick<Sender, 'prefix' | 'tag'>;
   readonly #targetDb: string;
   #run = 0;
+  #isMirror = false;
 
   constructor(
     outflow: Outflow,
@@ -68,7 +76,8 @@ export class Pipe {
     account: Account,
     onSent = (_bytes: number): void => {},
   ) {
-    const { definition, source } = (this.outflow = outflow);
+    this.outflow = outflow;
+    const { definition } = outflow;
     const statement = parseStored(definition);
     assert(statement.kind === 'createPipe', 'a pipe keeps the statement that created it');
     const { tag, targetDb: db = definition.db, rateKiB = 0 } = statement;
@@ -79,7 +88,7 @@ export class Pipe {
         `taos.cfg of this dnode has no pipeTarget ${statement.target}`,
       );
     const bytesPerSecond = rateKiB * 1024;
-    const prefix = (this.#prefix = prefixOfPipe(statement));
+    this.#names = { prefix: prefixOfPipe(statement), tag };
     this.withDeletes = statement.withDeletes;
     this.#targetDb = db;
     this.supertable = statement.source.what === 'stable' ? statement.source.table.name : undefined;
@@ -94,18 +103,51 @@ export class Pipe {
     this.#link = new Link({
       target,
       db,
-      sender: () => ({ id: source.id, pipe: definition.name, prefix, tag, run: this.#run }),
+      sender: () => this.#sender(),
       bytesPerSecond,
       clock: environment.clock,
       signal: account,
-      onSent,
+      onSent: (bytes) => {
+        this.sentBytes += bytes;
+        onSent(bytes);
+      },
     });
     this.target = this.#link.calls;
   }
 
-  /** Reads the target's status, and checks that the two databases fit. Changes nothing. */
+  /** Whether the target knows its copies by id. Otherwise calls go by names. */
+  get hasIds(): boolean {
+    return this.#link.version === VERSION_2;
+  }
+
+  /** Whether this cluster's feature level allows ids, notes and repairs. */
+  get isUpgraded(): boolean {
+    return this.environment.featureLevel() >= Level.pipeIds;
+  }
+
+  get notes(): PipeNotes {
+    return this.outflow.notes ?? NO_PIPE_NOTES;
+  }
+
+  /** Chooses the version of the calls, and checks that the two databases fit. Changes nothing. */
   async connect(): Promise<void> {
-    const status = await this.target.status();
+    const answer = this.isUpgraded ? await this.#link.tryVersion2() : undefined;
+    if (answer === undefined) return this.readStatus();
+    this.#link.version = VERSION_2;
+    return this.#setStatus(answer.status);
+  }
+
+  /** Whether a new connection would have ids, and this one has none. */
+  async isOutdated(): Promise<boolean> {
+    return !this.hasIds && this.isUpgraded && (await this.#link.tryVersion2()) !== undefined;
+  }
+
+  /** Reads `status` and `outflow` again. */
+  async readStatus(): Promise<void> {
+    await this.#setStatus(await this.target.status());
+  }
+
+  async #setStatus(status: TargetStatus | undefined): Promise<void> {
     if (status === undefined) {
       const { options } = this.outflow.source;
       const { precision, update, keep, future } = options;
@@ -132,7 +174,8 @@ export class Pipe {
     if (outflow.definition.uid !== uid)
       throw pipeError('Pipe does not exist', `pipe ${name} was dropped`);
     const { id, options } = outflow.source;
-    for (const option of ['precision', 'update'] as const)
+    const mustAgree = this.hasIds ? (['precision'] as const) : (['precision', 'update'] as const);
+    for (const option of mustAgree)
       if (options[option] !== this.status[option])
         throw pipeError(
           'Databases differ',
@@ -142,7 +185,7 @@ export class Pipe {
     this.scope = scopeOf(
       {
         id,
-        prefix: this.#prefix,
+        prefix: this.#names.prefix,
         supertable: this.supertable,
         pipeCreated,
         withDeletes: this.withDeletes,
@@ -150,51 +193,27 @@ export class Pipe {
       this.status,
       outflow.upstream,
     );
+    this.#isMirror = this.scope.isMirror;
     await this.onRefresh();
   }
 
-  /** Lists the tables of one schema, or by default of all that the pipe copies. */
-  async *list(schema = this.supertable, after = FIRST_TABLE): AsyncGenerator<ListedTables> {
-    const { db, environment } = this;
-    for (let cursor = after, remaining = 1; remaining > 0;) {
-      const page = await environment.mnode.feed.listTables({ db, schema, after: cursor });
-      await this.refresh();
-      remaining = page.schemas.reduce((sum, { tables }) => sum + tables.length, page.remaining);
-      for (const { name: listed, uid: schemaUid, tables } of page.schemas)
-        for (const some of inGroups(tables)) {
-          cursor = { schemaUid, uid: some.at(-1)!.uid };
-          remaining -= some.length;
-          yield { schema: listed, names: some.map(({ name }) => name), cursor, remaining };
-        }
-    }
+  /** Stores a note at this cluster's mnode. During an upgrade it has none, and the status lacks what checks find. */
+  async note(note: PipeNote): Promise<void> {
+    if (!this.isUpgraded) return;
+    await this.environment.mnode.feed.notePipe({
+      db: this.db,
+      uid: this.outflow.definition.uid,
+      note,
+    });
   }
 
-  /** Yields those of the tables and supertables that exist and are in scope. */
-  async *groups(names: readonly string[]): AsyncGenerator<Group> {
-    for await (const group of this.source.groups(names)) {
-      const { name, isSupertable } = group.layout;
-      if (this.scope.includes(name, isSupertable ? undefined : name))
-        yield {
-          ...group,
-          tables: group.tables.filter((one) => this.scope.includes(name, one.name)),
-        };
-    }
-  }
-
-  /** Defines a group at the target, and returns the tables that can be written there. */
-  async define(
-    group: Group,
-    mode: Definition['mode'],
-  ): Promise<{ readonly ready: string[]; readonly conflicts: readonly Conflict[] }> {
-    const { layout } = group;
-    const tables = Array.from(await this.source.tags(group), ([name, tags]) => ({ name, tags }));
-    const conflicts = await this.target.define({ layout, tables, mode });
-    const refused = new Set(conflicts.map(({ name }) => name));
-    const names = layout.isSupertable ? tables.map(({ name }) => name) : [layout.name];
-    return {
-      ready: names.filter((name) => !refused.has(name) && !refused.has(layout.name)),
-      conflicts,
-    };
+  /** Sends a group's schema, and its child tables with their tags. */
+  async define(group: Group, options: DefineOptions): Promise<readonly Conflict[]> {
+    const tags = await this.source.tags(group);
+    const tables = group.tables
+      .filter(({ name }) => tags.has(name))
+      .map(({ name, uid }) => ({ name, uid, tags: tags.get(name)! }));
+    return this.target.define({ layout: group.layout, tables, ...options });
   }
 
   /** The part of a range in which the target, or both ends, keep the rows of a schema. */
@@ -215,5 +234,17 @@ export class Pipe {
 
   close(): Promise<void> {
     return this.#link.close();
+  }
+
+  #sender(): Sender {
+    const { source, definition } = this.outflow;
+    return {
+      ...this.#names,
+      id: source.id,
+      pipe: definition.name,
+      run: this.#run,
+      update: source.options.update,
+      isMirror: this.#isMirror,
+    };
   }
 }

@@ -2,7 +2,18 @@
  * How far a pipe is. The target stores it, so that it goes back with the target's data if that is
  * dropped or restored.
  */
-import { decode, encode, f64, list, maybe, string, struct, u8, type TypeOf } from '@tdnode/codec';
+import {
+  bool,
+  decode,
+  encode,
+  f64,
+  list,
+  maybe,
+  string,
+  struct,
+  u8,
+  type ObjectOf,
+} from '@tdnode/codec';
 import {
   Level,
   positionsOf,
@@ -12,40 +23,105 @@ import {
   type TableCursor,
   type TransferDefinition,
 } from '@tdnode/contracts';
-
-const VERSION = 1;
-/** With more pending tables than this, the next run compares all. */
-const PENDING_MAX = 200;
+import { ALL_TIMES, SAVED_ENTRIES_MAX, backlogEntry } from './backlog.ts';
 
 /** Precedes all tables. */
 export const FIRST_TABLE: TableCursor = { schemaUid: 0, uid: 0 };
 
-const progress = struct({
+const firstFields = {
+  /** These two identify the pipe among those that have had its name. */
+  uid: f64,
+  created: f64,
   /** The target has all changes before these, except those of the tables below. */
   offsets: storedFeedOffsets,
   /** The tables after it are yet to be compared; undefined if none is. */
   cursor: maybe(tableCursor),
-  /** Further tables and supertables that must be compared. */
-  pending: list(string),
-});
-export type Progress = TypeOf<typeof progress>;
+};
 
-const stored = struct({ version: u8, uid: f64, created: f64, progress });
+const fields = {
+  ...firstFields,
+  backlog: list(backlogEntry),
+  /** Whether `cursor` is that of a pass which only tells the target the tables' ids. */
+  isSendingIds: bool,
+  /** Whether the target has been told the ids, or will have been when `cursor` ends. */
+  hasIds: bool,
+  /** Whether the source may have gone back in time, so that the target's values may be the newer. */
+  isBehind: bool,
+  /** The version of the last repair that has begun. */
+  repair: f64,
+  /** The highest version of a removal that was carried out. */
+  lastRemoval: f64,
+  /** A removal that is half done, and the name of the last table that it has dealt with. */
+  removing: maybe(struct({ id: string, after: string })),
+  /** Whether the copy is in doubt until a check has ended. */
+  isCheckDue: bool,
+  /** An unfinished check: the mnode's version at its start, and its last table. */
+  checking: maybe(struct({ since: f64, cursor: tableCursor })),
+  /** When the last check ended, in ms since 1970. */
+  checkedAt: f64,
+};
+export type Progress = {
+  -readonly [K in keyof ObjectOf<typeof fields>]: ObjectOf<typeof fields>[K];
+};
 
-type Pipe = Pick<TransferDefinition, 'uid' | 'created'>;
+/** Release 0.3.0 reads only this, and compares all tables if it finds another version. */
+const version1 = struct({ version: u8, ...firstFields, pending: list(string) });
+const version2 = struct({ version: u8, ...fields });
 
-/** The bytes for the target. */
-export function encodeProgress({ uid, created }: Pipe, value: Progress): Uint8Array {
-  const bounded =
-    value.pending.length > PENDING_MAX ? { ...value, cursor: FIRST_TABLE, pending: [] } : value;
-  return encode(stored, { version: VERSION, uid, created, progress: bounded }, Level.pipes);
+type Identity = Pick<TransferDefinition, 'uid' | 'created'>;
+
+/** The progress of a pipe that has sent nothing. */
+export function newProgress({ uid, created }: Identity): Progress {
+  return {
+    uid,
+    created,
+    offsets: [],
+    cursor: FIRST_TABLE,
+    backlog: [],
+    isSendingIds: false,
+    hasIds: false,
+    isBehind: false,
+    repair: 0,
+    lastRemoval: 0,
+    removing: undefined,
+    isCheckDue: false,
+    checking: undefined,
+    checkedAt: created,
+  };
 }
 
-/** Returns undefined if the bytes are empty, or from an earlier pipe of the same name. */
-export function decodeProgress({ uid, created }: Pipe, bytes: Uint8Array): Progress | undefined {
-  if (bytes[0] !== VERSION) return undefined;
-  const found = decode(stored, bytes, Level.pipes);
-  return found.uid === uid && found.created === created ? found.progress : undefined;
+/** The bytes for the target. Until the source's cluster `isUpgraded`, a dnode of release 0.3.0 may run the pipe next. */
+export function encodeProgress(
+  whole: Progress,
+  { isUpgraded }: { readonly isUpgraded: boolean },
+): Uint8Array {
+  const progress = whole.backlog.length > SAVED_ENTRIES_MAX ? comparingAll(whole) : whole;
+  if (isUpgraded) return encode(version2, { ...progress, version: 2 }, Level.pipes);
+  const pending = progress.backlog.flatMap(({ table }) => (table.name === '' ? [] : table.name));
+  return encode(version1, { ...progress, version: 1, pending }, Level.pipes);
+}
+
+/** Returns undefined if the bytes are empty. They may be from an earlier pipe of the same name. */
+export function decodeProgress(bytes: Uint8Array): Progress | undefined {
+  if (bytes[0] === 2) return decode(version2, bytes, Level.pipes);
+  if (bytes[0] !== 1) return undefined;
+  const { pending, ...old } = decode(version1, bytes, Level.pipes);
+  const entry = { state: 'due', range: ALL_TIMES, problem: '', since: old.created } as const;
+  const backlog = pending.map((name) => ({ ...entry, table: { name }, schema: { name } }));
+  return { ...newProgress(old), ...old, backlog };
+}
+
+/** Whether a progress is this pipe's own. */
+export function isProgressOf({ uid, created }: Identity, progress: Progress): boolean {
+  return progress.uid === uid && progress.created === created;
+}
+
+/** Covers a backlog that is too long to store. */
+function comparingAll(progress: Progress): Progress {
+  const backlog = progress.backlog
+    .filter(({ state }) => state === 'lost')
+    .slice(0, SAVED_ENTRIES_MAX);
+  return { ...progress, cursor: FIRST_TABLE, isSendingIds: false, backlog };
 }
 
 /** Returns the vgroups in which `offsets` lie before `goal`, each with the write time of its last copied record, or 0. */

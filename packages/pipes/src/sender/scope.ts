@@ -9,6 +9,8 @@ export interface Scope {
   readonly origins: readonly PipeOrigin[];
   /** Whether the target sends the same tables back, so that its version of a row or tag may be the newer. */
   readonly isShared: boolean;
+  /** Whether the target's tables have been copied here under their own names, as to a standby. */
+  readonly isMirror: boolean;
   /** Whether it includes a table of this supertable; for a normal table, both names are equal. */
   includes(schema: string, table?: string): boolean;
 }
@@ -49,6 +51,7 @@ export function scopeOf(
       isLive: one.isLive,
     })),
     isShared: circling.some((one) => one.prefix === ''),
+    isMirror: returning.some((one) => one.prefix === ''),
     includes: (schema, table = '') =>
       covers(pipe, schema) &&
       !foreign.some((one) => covers(one, schema) && table.startsWith(one.prefix)),

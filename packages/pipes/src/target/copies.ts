@@ -1,120 +1,176 @@
 /** The tables of the target that are copies of one sender's. */
 import { ErrorCode, TABLE_NAME_MAX, TaosError, exactText, type TagValue } from '@tdnode/common';
-import type { TableMeta } from '@tdnode/contracts';
-import type { SchemaState, TableAccess, WantedTable, TableReader } from '@tdnode/taosc';
+import {
+  Level,
+  NO_SOURCE_ID,
+  type Copy,
+  type CopyMatch,
+  type CopyMatches,
+  type CopyOwner,
+  type SourceTable,
+  type TableMeta,
+} from '@tdnode/contracts';
+import type { TableAccess, TableReader } from '@tdnode/taosc';
 import type { Conflict, Layout, Sender } from '../protocol/calls.ts';
-import { withPipeTag } from './pipe-tag.ts';
+import { tableOf } from '../protocol/tables.ts';
 
-/** The reason for a table that is yet to be created. */
-export const MISSING = 'the target does not have it';
-
-/** An existing copy of a table. */
-export interface Copy {
+/** A table of the target. */
+export interface TaggedTable {
   readonly meta: TableMeta;
   /** In the order of `meta.schema`. */
   readonly tags: readonly TagValue[];
 }
 
-/** Finds and grows copies during one request. Its methods take and return the sender's names. */
+/** Finds and records copies during one request. */
 export class Copies {
   readonly database: TableReader;
   readonly sender: Sender;
   readonly tables: TableAccess;
+  /** The first members of a request to `tables.copies`. */
+  readonly owned: { readonly db: string; readonly owner: CopyOwner };
+  /** Otherwise any table of the right name is a copy. */
+  readonly hasOwners: boolean;
 
-  constructor(tables: TableAccess, database: TableReader, sender: Sender) {
+  constructor(
+    tables: TableAccess,
+    database: TableReader,
+    sender: Sender,
+    { hasOwners = tables.featureLevel >= Level.pipeIds } = {},
+  ) {
     this.tables = tables.forPipe(sender.pipe, sender.id);
     this.database = database;
     this.sender = sender;
+    this.owned = { db: database.name, owner: { id: sender.id, prefix: sender.prefix } };
+    this.hasOwners = hasOwners;
   }
 
-  /** The name of a child table or normal table here. */
-  nameOf(table: string): string {
-    return this.sender.prefix + table;
+  /** The name that the pipe gives to the copy of a table or supertable. */
+  givenName({ name, isSupertable }: SourceTable & { readonly isSupertable?: boolean }): string {
+    return isSupertable === true ? name : this.sender.prefix + name;
   }
 
-  /** Whether a table's name is short enough with the prefix. */
-  fits(table: string): boolean {
-    return Buffer.byteLength(this.nameOf(table)) <= TABLE_NAME_MAX;
+  /** Matches a schema and some of its tables. A normal table is its schema's only one. */
+  async match(
+    layout: Layout,
+    tables: readonly SourceTable[],
+    isRestored = false,
+  ): Promise<CopyMatches> {
+    const { isSupertable } = layout;
+    const children = isSupertable ? tables : [];
+    const found = this.hasOwners
+      ? await this.tables.copies.matchCopies({
+          ...this.owned,
+          schema: tableOf(layout),
+          isSupertable,
+          tables: children,
+          // Release 0.3.0 does not say, and may write whatever it could before.
+          isMirror: this.sender.isMirror ?? true,
+          isRestored,
+        })
+      : await this.#matchByName(layout, children);
+    return isSupertable ? found : { ...found, tables: tables.map(() => found.schema) };
   }
 
-  /** Finds the supertable or normal table of a layout, and what it lacks. */
-  async compare(layout: Layout): Promise<SchemaState> {
-    return this.#nameConflict(layout) ?? this.tables.compareSchema(this.#wanted(layout));
+  /** The name of the table that is, or would become, a copy. Undefined if there is none. */
+  nameOf(table: SourceTable, match: CopyMatch | undefined): string | undefined {
+    if (match === undefined) return this.givenName(table);
+    if (match.kind === 'copy') return match.name;
+    return match.kind === 'unbound' && match.holder === undefined ? match.name : undefined;
   }
 
-  /** Makes the supertable or normal table take rows of this layout. */
-  async grow(layout: Layout, options: { readonly creates: boolean }): Promise<SchemaState> {
-    return this.#nameConflict(layout) ?? this.tables.ensureSchema(this.#wanted(layout), options);
-  }
-
-  /** Returns the copies that exist, and the names that cannot be this sender's tables of `schema`. */
+  /** Looks up tables by the target's names. A text says why one cannot be the sender's table of `schema`. */
   async find(
     schema: TableMeta,
     names: readonly string[],
-  ): Promise<{ readonly found: Map<string, Copy>; readonly conflicts: Conflict[] }> {
-    const found = new Map<string, Copy>();
-    const conflicts = names
-      .filter((name) => !this.fits(name))
-      .map((name) => ({ name, reason: this.#tooLong() }));
-    const ownNames = names.filter((name) => this.fits(name)).map((name) => this.nameOf(name));
-    const sentName = (own: string): string => own.slice(this.sender.prefix.length);
-    for await (const group of this.database.groups(ownNames)) {
-      const { layout, tables, schemaUid } = group;
-      if (layout.isSupertable && ownNames.includes(layout.name))
-        conflicts.push({
-          name: sentName(layout.name),
-          reason: `the target's ${layout.name} is a supertable`,
-        });
+  ): Promise<Map<string, TaggedTable | string>> {
+    const found = new Map<string, TaggedTable | string>();
+    for (const name of names) if (isTooLong(name)) found.set(name, this.tooLongReason);
+    for await (const group of this.database.groups(names.filter((name) => !isTooLong(name)))) {
+      const { layout, tables } = group;
+      if (layout.isSupertable && names.includes(layout.name))
+        found.set(layout.name, `the target's ${layout.name} is a supertable`);
       const tags = await this.database.tags(group);
       for (const meta of tables) {
         if (meta.kind === 'child' && !tags.has(meta.name))
           throw new TaosError(ErrorCode.APP_NOT_READY, undefined, {
             detail: `table ${meta.name} is being created or dropped`,
           });
-        const copy = { meta, tags: tags.get(meta.name) ?? [] };
+        const table = { meta, tags: tags.get(meta.name) ?? [] };
         const reason =
-          schemaUid === schema.uid
-            ? this.#otherOwner(copy)
+          layout.uid === schema.uid
+            ? this.#otherPlant(table)
             : `the target's ${meta.name} is not a child table of ${schema.name}`;
-        if (reason === undefined) found.set(sentName(meta.name), copy);
-        else conflicts.push({ name: sentName(meta.name), reason });
+        found.set(meta.name, reason ?? table);
       }
     }
-    return { found, conflicts };
+    return found;
   }
 
-  #wanted(layout: Layout): WantedTable {
-    const { name, isSupertable } = layout;
-    return {
-      name: isSupertable ? name : this.nameOf(name),
-      isSupertable,
-      shape: (existing) => withPipeTag(layout, this.sender.tag, existing),
-    };
+  /** Stores these copies, and forgets the tables with the uids `released`. */
+  async record(copies: readonly Copy[], released: readonly number[] = []): Promise<void> {
+    if (this.hasOwners && copies.length + released.length > 0)
+      await this.tables.copies.putCopies({ ...this.owned, copies, released });
   }
 
-  #nameConflict({ name, isSupertable }: Layout): SchemaState | undefined {
-    if (isSupertable || this.fits(name)) return undefined;
-    return { kind: 'conflict', meta: undefined, reason: this.#tooLong() };
+  get tooLongReason(): string {
+    return `with the prefix ${this.sender.prefix}, its name is longer than ${TABLE_NAME_MAX} bytes`;
   }
 
-  #otherOwner({ meta, tags }: Copy): string | undefined {
+  async #matchByName(layout: Layout, children: readonly SourceTable[]): Promise<CopyMatches> {
+    const name = this.givenName(layout);
+    const meta = isTooLong(name) ? undefined : await this.database.table(name);
+    const schema: CopyMatch = meta === undefined ? { kind: 'missing' } : { kind: 'unbound', name };
+    return { schema, meta, tables: children.map(() => undefined) };
+  }
+
+  #otherPlant({ meta, tags }: TaggedTable): string | undefined {
     const { tag } = this.sender;
     const value = tags[meta.schema.tags.findIndex(({ name }) => name === tag?.name)];
     if (!(value instanceof Uint8Array) || exactText(value) === tag!.value) return undefined;
     return `the target's ${meta.name} has ${tag!.name} '${exactText(value)}', not '${tag!.value}'`;
   }
-
-  #tooLong(): string {
-    return `with the prefix ${this.sender.prefix}, its name is longer than ${TABLE_NAME_MAX} bytes`;
-  }
 }
 
-/** Why the table of a layout cannot take rows. */
-export function schemaConflict(
-  { name }: Layout,
-  state: Exclude<SchemaState, { kind: 'fits' }>,
+export function isTooLong(name: string): boolean {
+  return Buffer.byteLength(name) > TABLE_NAME_MAX;
+}
+
+/** The record that makes a table the copy of a sender's. A request without ids leaves a known id alone. */
+export function copyOf(
+  { uid, schemaUid }: TableMeta,
+  table: SourceTable,
+  match: CopyMatch | undefined,
+): Copy {
+  const knownId = match?.kind === 'copy' ? match.copy.sourceId : NO_SOURCE_ID;
+  return {
+    uid,
+    schemaUid,
+    sourceId: table.uid ?? knownId,
+    sourceName: table.name,
+    isDropped: false,
+  };
+}
+
+export function conflictOf(
+  table: SourceTable,
+  kind: NonNullable<Conflict['kind']>,
+  reason: string,
 ): Conflict {
-  if (state.kind === 'conflict') return { name, reason: state.reason };
-  if (state.meta === undefined) return { name, reason: MISSING };
-  return { name, reason: `the target lacks the effect of ${state.statements[0]}` };
+  return { ...tableOf(table), kind, reason };
+}
+
+/** Why a table that has no copy takes no rows. */
+export function withoutCopy(table: SourceTable, match?: CopyMatch): Conflict {
+  if (match?.kind === 'conflict') return conflictOf(table, 'stopped', match.reason);
+  return conflictOf(table, 'missing', 'the target does not have it');
+}
+
+/** The conflict of a table that another source writes too. */
+export function sharedConflict(
+  table: SourceTable,
+  match: CopyMatch | undefined,
+): Conflict | undefined {
+  if (match?.kind !== 'copy' || !match.isShared) return undefined;
+  const remedy = 'give the pipes tags or, if that source is gone, drop its inflow at the target';
+  return conflictOf(table, 'shared', `another source without a prefix writes it too: ${remedy}`);
 }

@@ -1,99 +1,216 @@
 /** The call `define`. */
-import { exactText, type Column, type TagValue } from '@tdnode/common';
-import type { TableMeta } from '@tdnode/contracts';
-import { convertTag, permanentReason, type TableTags, type TagValues } from '@tdnode/taosc';
-import type { Conflict, Definition, Layout, Sender } from '../protocol/calls.ts';
-import { MISSING, schemaConflict, type Copies, type Copy } from './copies.ts';
+import type { TagValue } from '@tdnode/common';
+import type {
+  CopiedField,
+  Copy,
+  CopyMatch,
+  CopyMatches,
+  SourceTable,
+  TableMeta,
+} from '@tdnode/contracts';
+import { GROUP_TABLES, permanentReason, type TableTags, type TagValues } from '@tdnode/taosc';
+import { stopsRows, type Conflict, type Definition } from '../protocol/calls.ts';
+import {
+  conflictOf,
+  copyOf,
+  sharedConflict,
+  withoutCopy,
+  type Copies,
+  type TaggedTable,
+} from './copies.ts';
+import { knownOf } from './fields.ts';
+import { isMisplaced, obstacleOf, place } from './place.ts';
+import { SchemaCopy } from './schema-copy.ts';
+import { differingTags, tagsOf } from './tags.ts';
 
-/** Returns the tables that were left unchanged because of a conflict. */
-export async function define(
-  copies: Copies,
-  { layout, tables, mode }: Definition,
-): Promise<Conflict[]> {
-  const state = await (mode === 'check'
-    ? copies.compare(layout)
-    : copies.grow(layout, { creates: true }));
-  if (state.kind !== 'fits') return [schemaConflict(layout, state)];
-  const schema = state.meta;
-  const { found, conflicts } = await copies.find(
-    schema,
-    tables.map(({ name }) => name),
-  );
-  const taken = new Set(conflicts.map(({ name }) => name));
-  const missing = new Map<string, TagValues>();
-  const changes: TableTags[] = [];
-  for (const { name, tags: values } of tables) {
-    if (taken.has(name)) continue;
-    const tags = tagsOf(layout, values, copies.sender.tag, schema);
-    const copy = found.get(name);
-    if (typeof tags === 'string') conflicts.push({ name, reason: tags });
-    else if (mode === 'check') {
-      const [other] = copy === undefined ? [] : differingTags(copy, tags, mode);
-      if (copy === undefined) conflicts.push({ name, reason: MISSING });
-      else if (other !== undefined) conflicts.push({ name, reason: `tag ${other.name} differs` });
-    } else if (copy === undefined) missing.set(name, tags);
-    else {
-      const ids = differingTags(copy, tags, mode).map(({ colId }) => colId);
-      if (ids.length > 0)
-        changes.push({ table: copy.meta, tags: new Map(ids.map((id) => [id, tags.get(id)!])) });
+type SentTable = Definition['tables'][number];
+
+/** A child table whose name at the target is settled. */
+interface Child {
+  readonly table: SentTable;
+  readonly match: CopyMatch | undefined;
+  readonly name: string;
+}
+
+/** Returns at most one conflict per table. */
+export async function define(copies: Copies, request: Definition): Promise<Conflict[]> {
+  const definer = new Definer(copies, request);
+  const schema = await definer.defineSchema();
+  if (schema !== undefined && request.tables.length > 0) await definer.defineChildren(schema);
+  // If all tables have one, that of the schema does not fit, and comes again with the next call.
+  return [...definer.conflicts.values()].slice(-GROUP_TABLES);
+}
+
+class Definer {
+  readonly conflicts = new Map<SourceTable, Conflict>();
+  readonly #copies: Copies;
+  readonly #request: Definition;
+
+  constructor(copies: Copies, request: Definition) {
+    this.#copies = copies;
+    this.#request = request;
+  }
+
+  /** Returns the supertable or normal table, unless it can take no rows. */
+  async defineSchema(): Promise<TableMeta | undefined> {
+    const copies = this.#copies;
+    const { layout, mode } = this.#request;
+    let matches = await this.#match([]);
+    if (this.#isStopped(layout, obstacleOf(copies, layout, matches.schema, this.#request)))
+      return undefined;
+    if (mode !== 'check' && isMisplaced(copies, layout, matches.schema)) {
+      if (this.#isStopped(layout, await place(copies, layout, matches.schema, this.#request)))
+        return undefined;
+      matches = await this.#match([]);
     }
+    let schema = new SchemaCopy(copies, layout, matches);
+    if (mode !== 'check' && schema.hasRenames) {
+      this.#note(layout, await schema.rename());
+      schema = new SchemaCopy(copies, layout, await this.#match([]));
+    }
+    // After a refused rename the old names stay on record, so that the next call tries again.
+    const isCurrent = !this.conflicts.has(layout);
+    const state = await (mode === 'check'
+      ? schema.compare()
+      : schema.grow({ creates: true, isCurrent }));
+    if (state.kind !== 'fits') return void this.#note(layout, schema.conflictOf(state));
+    if (matches.schema.kind === 'unbound') matches = await this.#match([]);
+    this.#note(layout, sharedConflict(layout, matches.schema));
+    return state.meta;
   }
-  await copies.tables.setTags(changes);
-  return [...conflicts, ...(await create(copies, schema, missing))];
-}
 
-/** Returns the values that a copy must have, or why it cannot have them. */
-function tagsOf(
-  layout: Layout,
-  values: readonly TagValue[],
-  pipeTag: Sender['tag'],
-  { schema }: TableMeta,
-): TagValues | string {
-  const byName = new Map<string, TagValue | string>(
-    layout.tags.map(({ name }, i) => [name, values[i] ?? null]),
-  );
-  if (pipeTag !== undefined) {
-    const own = byName.get(pipeTag.name) ?? pipeTag.value;
-    const text = own instanceof Uint8Array ? exactText(own) : String(own);
-    if (text !== pipeTag.value)
-      return `it has ${pipeTag.name} '${text}', which the pipe's tag would replace with '${pipeTag.value}'`;
-    byName.set(pipeTag.name, text);
+  async defineChildren(supertable: TableMeta): Promise<void> {
+    const copies = this.#copies;
+    const { layout, tables, mode } = this.#request;
+    const matches = await this.#match(tables);
+    const schema = new SchemaCopy(copies, layout, matches);
+    const children = await this.#placeChildren(matches);
+    const found = await copies.find(
+      supertable,
+      children.map(({ name }) => name),
+    );
+    const existing = new Map<Child, { readonly own: TaggedTable; readonly tags: TagValues }>();
+    const missing = new Map<Child, TagValues>();
+    for (const child of children) {
+      const { table } = child;
+      const own = found.get(child.name);
+      const tags = tagsOf(schema.own, table.tags, copies.sender.tag, supertable);
+      if (typeof own === 'string') this.#note(table, conflictOf(table, 'stopped', own));
+      else if (typeof tags === 'string') this.#note(table, conflictOf(table, 'stopped', tags));
+      else if (own !== undefined) existing.set(child, { own, tags });
+      else if (mode === 'check') this.#note(table, withoutCopy(table));
+      else missing.set(child, tags);
+    }
+    const records = [...existing].flatMap(
+      ([child, { own }]) => this.#recordOf(child, own.meta) ?? [],
+    );
+    await copies.record([...records, ...(await this.#create(supertable, missing))]);
+    await this.#noteShared([...existing.keys()]);
+    const fields = schema.fields('tag');
+    const known = fields.sent.flatMap((tag) => knownOf(fields, tag) ?? []);
+    const changes = Array.from(existing, ([{ table }, { own, tags }]) =>
+      this.#tagChanges(table, own, tags, known),
+    );
+    await copies.tables.setTags(changes.filter(({ tags }) => tags.size > 0));
   }
-  const tags = new Map<number, TagValue>();
-  for (const tag of schema.tags) {
-    if (!byName.has(tag.name)) continue;
-    const converted = convertTag(byName.get(tag.name)!, tag);
-    if ('reason' in converted) return converted.reason;
-    tags.set(tag.colId, converted.value);
+
+  async #placeChildren(matches: CopyMatches): Promise<Child[]> {
+    const copies = this.#copies;
+    const request = this.#request;
+    const matchAgain = async (table: SentTable): Promise<CopyMatch | undefined> =>
+      (await this.#match([table])).tables[0];
+    const children: Child[] = [];
+    for (const [i, table] of request.tables.entries()) {
+      let match = matches.tables[i];
+      if (this.#isStopped(table, obstacleOf(copies, table, match, request))) continue;
+      if (request.mode !== 'check' && isMisplaced(copies, table, match)) {
+        // Placing an earlier table may have moved this one, or its holder.
+        if (this.#isStopped(table, await place(copies, table, await matchAgain(table), request)))
+          continue;
+        match = await matchAgain(table);
+      }
+      children.push({ table, match, name: copies.nameOf(table, match) ?? copies.givenName(table) });
+    }
+    return children;
   }
-  return tags;
-}
 
-function differingTags(
-  { meta, tags }: Copy,
-  wanted: TagValues,
-  mode: Definition['mode'],
-): Column[] {
-  return meta.schema.tags.filter(({ colId }, i) => {
-    const [own, value] = [tags[i]!, wanted.get(colId)];
-    if (value === undefined || (mode === 'fill' && own !== null)) return false;
-    if (own instanceof Uint8Array && value instanceof Uint8Array)
-      return Buffer.compare(own, value) !== 0;
-    return String(own) !== String(value); // an integer may be a number or a bigint
-  });
-}
+  /** What must be stored of an existing table, if anything. */
+  #recordOf({ table, match }: Child, meta: TableMeta): Copy | undefined {
+    if (match === undefined || this.#request.mode === 'check' || this.conflicts.has(table))
+      return undefined;
+    const isRecorded =
+      match.kind === 'copy' && match.copy.sourceName === table.name && !match.copy.isDropped;
+    return isRecorded ? undefined : copyOf(meta, table, match);
+  }
 
-async function create(
-  copies: Copies,
-  supertable: TableMeta,
-  missing: ReadonlyMap<string, TagValues>,
-): Promise<Conflict[]> {
-  const named = new Map(Array.from(missing, ([name, tags]) => [copies.nameOf(name), tags]));
-  try {
-    await copies.tables.ensureChildTables(supertable, named);
-    return [];
-  } catch (error) {
-    const reason = `the target refuses it: ${permanentReason(error)}`;
-    return Array.from(missing.keys(), (table) => ({ name: table, reason }));
+  async #create(supertable: TableMeta, missing: ReadonlyMap<Child, TagValues>): Promise<Copy[]> {
+    const { tables, database } = this.#copies;
+    const sent = new Map(Array.from(missing.keys(), ({ name, table }) => [name, table]));
+    try {
+      await tables.ensureChildTables(
+        supertable,
+        new Map(Array.from(missing, ([{ name }, tags]) => [name, tags])),
+      );
+    } catch (error) {
+      const reason = `the target refuses it: ${permanentReason(error)}`;
+      for (const table of sent.values()) this.#note(table, conflictOf(table, 'stopped', reason));
+      return [];
+    }
+    const created: Copy[] = [];
+    for await (const group of database.groups([...sent.keys()]))
+      for (const meta of group.tables) created.push(copyOf(meta, sent.get(meta.name)!, undefined));
+    return created;
+  }
+
+  /** Only a recorded copy tells whether it is shared. */
+  async #noteShared(children: readonly Child[]): Promise<void> {
+    const tables = children.flatMap(({ table, match }) => (match === undefined ? [] : table));
+    if (tables.length === 0 || this.#copies.sender.prefix !== '') return;
+    const matches = await this.#match(tables);
+    for (const [i, table] of tables.entries())
+      this.#note(table, sharedConflict(table, matches.tables[i]));
+  }
+
+  #tagChanges(
+    table: SentTable,
+    copy: TaggedTable,
+    wanted: TagValues,
+    known: readonly CopiedField[],
+  ): TableTags {
+    const { mode, newerTags = [] } = this.#request;
+    const overwrites = mode === 'overwrite' && this.conflicts.get(table)?.kind !== 'shared';
+    const tags = new Map<number, TagValue>();
+    for (const { tag, own, sent } of differingTags(copy, wanted)) {
+      const field = known.find(({ colId }) => colId === tag.colId);
+      const isNewer =
+        table.uid === undefined
+          ? mode === 'overwrite'
+          : newerTags.some((id) => id === field?.sourceId);
+      // The value is that of an earlier tag of this name, which only the target still has.
+      if (sent === null && field?.isReused === true && !isNewer) continue;
+      if (isNewer || overwrites || (mode !== 'check' && own === null)) tags.set(tag.colId, sent);
+      else if (!this.conflicts.has(table))
+        this.#note(table, conflictOf(table, 'differs', `tag ${tag.name} differs`));
+    }
+    return { table: copy.meta, tags };
+  }
+
+  #match(tables: readonly SourceTable[]): Promise<CopyMatches> {
+    const { layout, isRestored } = this.#request;
+    return this.#copies.match(layout, tables, isRestored);
+  }
+
+  /** Notes the conflict, if there is one, and returns whether it ends the work on the table. */
+  #isStopped(table: SourceTable, conflict: Conflict | undefined): boolean {
+    this.#note(table, conflict);
+    return conflict !== undefined && stopsRows(conflict);
+  }
+
+  #note(table: SourceTable, conflict: Conflict | undefined): void {
+    if (conflict === undefined) return;
+    // A sender without ids would stop the table for any conflict.
+    const isUnderstood =
+      stopsRows(conflict) || table.uid !== undefined || this.#request.mode === 'check';
+    if (isUnderstood) this.conflicts.set(table, conflict);
   }
 }

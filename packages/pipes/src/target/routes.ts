@@ -6,7 +6,13 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 import { Level, failureOf, failureShape, type Call } from '@tdnode/contracts';
 import type { WebRequest, WebResponse } from '@tdnode/http';
 import { isTransient, type DataService } from '@tdnode/taosc';
-import { CONTENT_TYPE, PATH_PREFIX, requestShape, targetCalls } from '../protocol/calls.ts';
+import {
+  CONTENT_TYPE,
+  VERSION_1,
+  VERSION_2,
+  requestShape,
+  targetCalls,
+} from '../protocol/calls.ts';
 import { Copies } from './copies.ts';
 import { targetService } from './target-service.ts';
 
@@ -29,7 +35,8 @@ export async function servePipeCall(
   web: WebRequest,
   coordinator: DataService,
 ): Promise<WebResponse> {
-  const name = web.path.slice(PATH_PREFIX.length) as CallName;
+  const { path, level } = web.path.startsWith(VERSION_2.path) ? VERSION_2 : VERSION_1;
+  const name = web.path.slice(path.length) as CallName;
   if (!Object.hasOwn(targetCalls, name)) return { status: 404 };
   const { user, clientAddress, signal } = web;
   const db = web.query.get('db') ?? '';
@@ -40,16 +47,18 @@ export async function servePipeCall(
     const reader = tables.reader();
     if (tables.featureLevel < Level.pipes) throw levelNotReached(Level.pipes);
     const body = await web.body();
+    // As from release 0.3.0, so that the sender falls back to version 1.
+    if (tables.featureLevel < level) return { status: 404 };
     account.claim().set(body.length * DECODED_BYTES);
     account.resume();
     const call = targetCalls[name] as Call<unknown, unknown>;
-    const { sender, request } = decode(requestShape(call.request), body);
+    const { sender, request } = decode(requestShape(call.request), body, level);
     const copies = new Copies(tables, reader, sender);
     const response = await targetService(copies, coordinator)[name](request as never);
     return {
       status: 200,
       headers: HEADERS,
-      body: await promisify(gzip)(encode(call.response, response)),
+      body: await promisify(gzip)(encode(call.response, response, level)),
     };
   } finally {
     account.close();

@@ -1,13 +1,13 @@
 /** The handlers of `targetCalls`. */
 import { retryAfterSplit } from '@tdnode/client';
 import { freeBatch, type DbOptions } from '@tdnode/common';
-import { Level, type InflowStatus } from '@tdnode/contracts';
+import type { InflowStatus } from '@tdnode/contracts';
 import type { DataService } from '@tdnode/taosc';
-import { digestSpans } from '../local/digest.ts';
-import type { TargetService, TargetStatus } from '../protocol/calls.ts';
+import type { Block, TargetService, TargetStatus } from '../protocol/calls.ts';
 import { pipeError } from '../protocol/pipe-error.ts';
 import type { Copies } from './copies.ts';
 import { define } from './define.ts';
+import { describe, digest, list, read } from './reads.ts';
 import { remove } from './remove.ts';
 import { write } from './write.ts';
 
@@ -51,24 +51,23 @@ export function targetService(
       request.mode === 'check' ? define(copies, request) : inOrder(() => define(copies, request)),
     write: (blocks) =>
       inOrder(
-        (options) => write(copies, { mode: 'insert', blocks }, writer, options),
-        ({ update }) => update !== 0,
+        (options) => write({ copies, writer, options }, blocks),
+        ({ update }) => mayOverwrite(blocks[0]?.mode, sender.update ?? update),
       ).finally(() => blocks.forEach(({ batch }) => freeBatch(batch))),
-    correct: async (request) =>
-      copies.tables.featureLevel < Level.corrections
-        ? undefined
-        : inOrder((options) => write(copies, request, writer, options)),
-    digest: ({ layout, spans }) =>
-      digestSpans(
-        database,
-        layout,
-        spans.map((span) => ({ ...span, table: copies.nameOf(span.table) })),
-      ),
+    digest: (request) => digest(copies, request),
+    list: (request) => list(copies, request),
+    describe: (request) => describe(copies, request),
+    read: (request) => read(copies, request),
+    forgetIds: () => inOrder(() => copies.tables.copies.forgetSourceIds(copies.owned)),
     remove: (request) => inOrder(() => remove(copies, request)),
   };
 }
 
-function statusOf({ target, run, progress }: InflowStatus): TargetStatus {
+function mayOverwrite(mode: Block['mode'], update: number): boolean {
+  return mode === undefined ? update !== 0 : mode !== 'fill';
+}
+
+function statusOf({ target, ...inflow }: InflowStatus): TargetStatus {
   const { precision, update, keep } = target.options;
-  return { ...target, precision, update, keepDays: keep[2], run, progress };
+  return { ...target, precision, update, keepDays: keep[2], ...inflow };
 }

@@ -1,63 +1,180 @@
-/** The calls `write` and `correct`. */
-import { TaosError, type DbOptions, type SubmitMode } from '@tdnode/common';
-import type { RowSet, TableMeta } from '@tdnode/contracts';
+/** The call `write`. */
+import { TaosError, vectorValue, type DbOptions, type DuplicateRule } from '@tdnode/common';
+import {
+  Level,
+  type CopyMatches,
+  type RowSet,
+  type SourceTable,
+  type TableMeta,
+} from '@tdnode/contracts';
 import { withTicks } from '@tdnode/query';
 import { printTableName } from '@tdnode/sql';
 import { isPermanent, type DataService } from '@tdnode/taosc';
 import { filterBlock } from '../protocol/blocks.ts';
-import type { Block, Conflict, Written } from '../protocol/calls.ts';
-import { MISSING, schemaConflict, type Copies } from './copies.ts';
+import type { Block, Conflict, Layout, Written } from '../protocol/calls.ts';
+import { copyOf, sharedConflict, withoutCopy, type Copies } from './copies.ts';
+import { SchemaCopy } from './schema-copy.ts';
+
+/** The values of the option `update`. */
+const KEEPS_FIRST = 0;
+const REPLACES_ROWS = 1;
+const MERGES_VALUES = 2;
+
+/** Where rows are stored. */
+export interface WriteTarget {
+  readonly copies: Copies;
+  readonly writer: Pick<DataService, 'writeRows'>;
+  readonly options: DbOptions;
+}
+
+/** A block whose schema has a copy. */
+interface Bound {
+  readonly block: Block;
+  readonly schema: TableMeta;
+  /** Under the target's names. */
+  readonly columns: Layout['columns'];
+  /** The target's names of those of the block's tables that take rows. */
+  readonly names: Map<SourceTable, string>;
+}
 
 /** Stores the rows of all tables that are ready for them, and returns the others as conflicts. */
-export async function write(
-  copies: Copies,
-  { mode, blocks }: { readonly mode: SubmitMode; readonly blocks: readonly Block[] },
-  writer: Pick<DataService, 'writeRows'>,
-  { precision, keep }: DbOptions,
-): Promise<Written> {
-  const { database, sender } = copies;
+export async function write(target: WriteTarget, blocks: readonly Block[]): Promise<Written> {
+  const { copies } = target;
   const conflicts: Conflict[] = [];
-  const ready: { readonly schema: TableMeta; block: Block }[] = [];
+  const ready: Bound[] = [];
   for (const block of blocks) {
-    const state = await copies.grow(block.layout, { creates: false });
-    if (state.kind === 'fits') ready.push({ schema: state.meta, block });
-    else conflicts.push(schemaConflict(block.layout, state));
+    const bound = await bind(copies, block, conflicts);
+    if (bound !== undefined) ready.push(bound);
   }
-  const store = async (): Promise<Written> => {
-    const sets = ready.map(({ schema, block: { layout, tables, batch } }): RowSet => ({
-      db: database.name,
-      schemaUid: schema.uid,
-      columns: layout.columns,
-      tables: tables.map(({ name, rows }) => ({ name: copies.nameOf(name), rows, tags: [] })),
-      batch: precision === 'ns' ? withTicks(batch, layout.columns) : batch,
-    }));
-    const {
-      rows,
-      expired,
-      refused,
-      refusals: [first],
-    } = await writer.writeRows(
-      { sets, mode, isPartial: true, copiedFrom: sender.id },
-      { user: copies.tables.user, signal: database.account },
-    );
-    if (mode !== 'insert')
-      for (const { schema, block } of ready)
-        copies.tables.audit(`${mode} ${block.batch.rows} rows of ${printTableName(schema)}`);
-    const tooOld = expired === 0 ? '' : `they are older than its keep ${keep[2]}`;
-    const reason = first === undefined ? tooOld : `${first.table}: ${first.reason}`;
-    return { conflicts, rows, rejected: expired + refused, reason };
-  };
   try {
-    return await store();
+    return { conflicts, ...(await store(target, ready)) };
   } catch (error) {
     if (!(error instanceof TaosError) || !isPermanent(error)) throw error;
   }
-  // A table was dropped or replaced here. That is rare, so the tables are looked up only now.
-  for (const entry of ready) {
-    const names = entry.block.tables.map(({ name }) => name);
-    const { found } = await copies.find(entry.schema, names);
-    for (const name of names) if (!found.has(name)) conflicts.push({ name, reason: MISSING });
-    entry.block = filterBlock(entry.block, (name) => found.has(name));
+  // A table was dropped or replaced meanwhile. That is rare, so the tables are looked up only now.
+  for (const bound of ready) await keepExisting(copies, bound, [...bound.names.keys()], conflicts);
+  return { conflicts, ...(await store(target, ready)) };
+}
+
+async function bind(
+  copies: Copies,
+  block: Block,
+  conflicts: Conflict[],
+): Promise<Bound | undefined> {
+  const { layout, tables, mode } = block;
+  const matches = await copies.match(layout, tables);
+  const hasIds = layout.uid !== undefined;
+  // An unbound table may be from a restore, so a sender with ids must compare it first.
+  // One without ids has tables from before they were recorded.
+  const takesRows = (match: CopyMatches['tables'][number]): boolean =>
+    match === undefined || match.kind === 'copy' || (match.kind === 'unbound' && !hasIds);
+  if (!takesRows(matches.schema)) return void conflicts.push(withoutCopy(layout, matches.schema));
+  const schema = new SchemaCopy(copies, layout, matches);
+  const state = await schema.grow({ creates: false, isCurrent: false });
+  if (state.kind !== 'fits') return void conflicts.push(schema.conflictOf(state));
+  const bound: Bound = { block, schema: state.meta, columns: schema.own.columns, names: new Map() };
+  const unbound: SourceTable[] = [];
+  for (const [i, table] of tables.entries()) {
+    const match = matches.tables[i];
+    const shared = hasIds ? sharedConflict(table, match) : undefined;
+    if (shared !== undefined) conflicts.push(shared);
+    if (!takesRows(match)) conflicts.push(withoutCopy(table, match));
+    // The rows at those times may be the other source's.
+    else if (shared === undefined || mode !== 'erase')
+      bound.names.set(table, copies.nameOf(table, match)!);
+    if (match?.kind === 'unbound' && !hasIds && layout.isSupertable) unbound.push(table);
   }
-  return store();
+  const adopted = await keepExisting(copies, bound, unbound, conflicts);
+  await copies.record(Array.from(adopted, ([table, meta]) => copyOf(meta, table, undefined)));
+  return bound;
+}
+
+/** Looks up some tables of a block, and turns those into conflicts that cannot be its copies. */
+async function keepExisting(
+  copies: Copies,
+  { schema, names }: Bound,
+  tables: readonly SourceTable[],
+  conflicts: Conflict[],
+): Promise<Map<SourceTable, TableMeta>> {
+  const found = await copies.find(
+    schema,
+    tables.map((table) => names.get(table)!),
+  );
+  const existing = new Map<SourceTable, TableMeta>();
+  for (const table of tables) {
+    const own = found.get(names.get(table)!);
+    if (typeof own === 'object') {
+      existing.set(table, own.meta);
+      continue;
+    }
+    names.delete(table);
+    conflicts.push(withoutCopy(table));
+  }
+  return existing;
+}
+
+async function store(
+  target: WriteTarget,
+  ready: readonly Bound[],
+): Promise<Omit<Written, 'conflicts'>> {
+  const { copies, writer, options } = target;
+  const { database, sender, tables: access } = copies;
+  const mode = ready[0]?.block.mode;
+  const rule = ruleOf(target, ready);
+  const keepsValuesAtNull = mode === undefined && sender.update === MERGES_VALUES;
+  const sets = ready.map(({ block, schema, columns, names }): RowSet => {
+    const { tables, batch } = filterBlock(block, (table) => names.has(table));
+    return {
+      db: database.name,
+      schemaUid: schema.uid,
+      columns,
+      tables: tables.map((table) => ({ name: names.get(table)!, rows: table.rows, tags: [] })),
+      batch: options.precision === 'ns' ? withTicks(batch, columns) : batch,
+      ...(keepsValuesAtNull && {
+        isOmitted: (column: number, row: number) =>
+          vectorValue(batch.columns[column]!, row) === null,
+      }),
+    };
+  });
+  const {
+    rows,
+    expired,
+    refused,
+    refusals,
+    discarded = 0,
+  } = await writer.writeRows(
+    {
+      sets,
+      mode: mode === 'erase' ? mode : 'insert',
+      rule,
+      isPartial: true,
+      copiedFrom: sender.id,
+    },
+    { user: access.user, signal: database.account },
+  );
+  if (mode === 'replace' || mode === 'erase')
+    for (const [i, { schema }] of ready.entries())
+      access.audit(`${mode} ${sets[i]!.batch.rows} rows of ${printTableName(schema)}`);
+  const [first] = refusals;
+  const tooOld = expired === 0 ? '' : `they are older than its keep ${options.keep[2]}`;
+  const reason = first === undefined ? tooOld : `${first.table}: ${first.reason}`;
+  return { rows, rejected: expired + refused, reason, discarded };
+}
+
+/** The rule that gives the sender's outcome. Undefined where the store does so by itself, which is cheaper. */
+function ruleOf(
+  { copies, options }: WriteTarget,
+  ready: readonly Bound[],
+): DuplicateRule | undefined {
+  const mode = ready[0]?.block.mode;
+  if (mode === 'erase' || copies.tables.featureLevel < Level.pipeIds) return undefined;
+  if (mode === 'fill') return options.update === KEEPS_FIRST ? undefined : 'ignore';
+  const wanted = mode === 'replace' ? REPLACES_ROWS : (copies.sender.update ?? options.update);
+  // It also counts the discarded rows, which the sender wants to know of.
+  if (wanted === KEEPS_FIRST) return 'ignore';
+  if (wanted !== options.update) return 'overwrite';
+  const hasOwnColumns = ready.some(
+    ({ schema, columns }) => schema.schema.columns.length > columns.length,
+  );
+  return wanted === REPLACES_ROWS && hasOwnColumns ? 'overwrite' : undefined;
 }

@@ -66,7 +66,7 @@ export interface FeedSource {
   readonly table: TableMeta | undefined;
   readonly selection: FeedSelection;
   /** Further fields of each request. */
-  readonly options?: Pick<FeedRequest, 'withEvents' | 'exceptFrom' | 'supertable'>;
+  readonly options?: Pick<FeedRequest, 'withEvents' | 'exceptFrom' | 'supertable' | 'withIds'>;
   readonly head: Subscription['head'];
   /** Decodes the frames that follow a response's header. */
   rowsOf(frames: AsyncIterable<Uint8Array>, header: FeedHead): AsyncGenerator<FeedRows>;
@@ -216,12 +216,13 @@ async function* databaseRows(
     if (frame?.kind === 'schema') schema = frame;
     if (frame !== undefined) continue;
     assert(schema !== undefined, 'a schema precedes its rows');
-    const { columns, name, mode = 'insert' } = schema;
+    const { columns, name, mode = 'insert', ids } = schema;
     yield {
       columns,
       precision,
       source: name,
       mode,
+      ids,
       frame: bytes,
       ...withTables(decodeOwnBatch(bytes)),
     };

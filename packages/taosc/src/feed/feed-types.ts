@@ -1,6 +1,6 @@
 /** The change feed's interface for protocol adapters (docs/protocol/feed.md). */
 import type { Batch, Precision, StrVector, SubmitMode } from '@tdnode/common';
-import type { FeedEvent } from '@tdnode/contracts';
+import type { FeedEvent, FeedSchema } from '@tdnode/contracts';
 import type { SqlResultColumn } from '../sql-service.ts';
 
 /**
@@ -20,6 +20,8 @@ export interface FeedRows {
   readonly frame?: Uint8Array;
   /** For a pipe: what the rows do to stored ones. Erased rows have only their timestamps. */
   readonly mode?: SubmitMode;
+  /** For a pipe that reads with ids. `tables` then has uids. */
+  readonly ids?: FeedSchema['ids'];
   /** Only for a pipe: the events before the next rows. The batch is then empty. */
   readonly events?: readonly FeedEvent[];
 }

@@ -55,10 +55,11 @@ export async function deleteRanges<Edit extends TableRanges>(
   const { schemaUid } = edits[0]!.table;
   const counts = new Map(edits.map(({ table, rows }) => [table.name, rows]));
   const [tables, rows] = [[...counts.keys()], [...counts.values()]];
+  const uids = [...new Set(edits.map(({ table }) => table.uid))];
   const retracts = edits.every((edit) => edit.isRetraction === true);
   await announceDelete(
     scope,
-    { schemaUid, tables, rows, isRetraction: retracts, ...enclosingRange(edits) },
+    { schemaUid, tables, uids, rows, isRetraction: retracts, ...enclosingRange(edits) },
     () => sendToTables(scope, edits, changesOf, record),
   );
 }

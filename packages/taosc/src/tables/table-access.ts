@@ -3,8 +3,10 @@ import {
   taggedSupertable,
   type Change,
   type MnodeService,
+  type Service,
   type TableMeta,
   type TimeRange,
+  type copyCalls,
 } from '@tdnode/contracts';
 import { printName, printTableName } from '@tdnode/sql';
 import type { Audit } from '../access/audit.ts';
@@ -96,6 +98,11 @@ export class TableAccess {
 
   /** The calls that keep the positions of pipes into the database. */
   get inflows(): Pick<MnodeService['feed'], 'inflow' | 'openInflow' | 'saveInflow'> {
+    return this.#scope.environment.mnode.feed;
+  }
+
+  /** The calls that keep which of its tables are copies. */
+  get copies(): Service<typeof copyCalls> {
     return this.#scope.environment.mnode.feed;
   }
 

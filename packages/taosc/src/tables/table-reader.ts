@@ -23,8 +23,11 @@ export const GROUP_TABLES = 256;
 /** A normal table, or a supertable and some of its child tables. */
 export interface Group {
   readonly database: DbMeta;
-  readonly schemaUid: number;
-  readonly layout: Schema & { readonly name: string; readonly isSupertable: boolean };
+  readonly layout: Schema & {
+    readonly uid: number;
+    readonly name: string;
+    readonly isSupertable: boolean;
+  };
   readonly tables: TableMeta[];
 }
 
@@ -32,11 +35,6 @@ export interface Group {
 export interface TableBatch {
   readonly table: string;
   readonly batch: Batch;
-}
-
-/** The layout of a supertable or normal table. */
-export function layoutOf(name: string, schema: Schema): Group['layout'] {
-  return { name, isSupertable: schema.tags.length > 0, ...schema };
 }
 
 /** Cuts a list into parts of `GROUP_TABLES`. */
@@ -72,6 +70,10 @@ export class TableReader {
     return (await this.#environment.mnode.database(this.name)) !== undefined;
   }
 
+  async table(name: string): Promise<TableMeta | undefined> {
+    return (await this.#environment.mnode.tables(this.name, [name]))[0];
+  }
+
   /** Yields those of the tables and supertables that exist. */
   async *groups(names: readonly string[]): AsyncGenerator<Group> {
     for (const some of inGroups(names)) {
@@ -89,8 +91,12 @@ export class TableReader {
         if (!groups.has(schemaUid))
           groups.set(schemaUid, {
             database,
-            schemaUid,
-            layout: layoutOf(stableName, schema),
+            layout: {
+              ...schema,
+              uid: schemaUid,
+              name: stableName,
+              isSupertable: table.kind !== 'normal',
+            },
             tables: [],
           });
         if (table.kind !== 'stable') groups.get(schemaUid)!.tables.push(table);
@@ -133,7 +139,7 @@ export class TableReader {
     columns: readonly Column[],
     { from, to }: TimeRange,
   ): AsyncGenerator<TableBatch & { readonly whole: Batch }> {
-    const all = wholeRowsFragment(group.schemaUid, { ...group.layout, columns });
+    const all = wholeRowsFragment(group.layout.uid, { ...group.layout, columns });
     const fragment = { ...all, ...this.#selection(group), scan: { ...all.scan, from, to } };
     for await (const batch of this.#run(fragment, group)) {
       const values = { rows: batch.rows, columns: batch.columns.slice(0, -1) };
@@ -142,17 +148,13 @@ export class TableReader {
     }
   }
 
-  #selection({
-    schemaUid,
-    layout,
-    tables,
-  }: Group): Pick<Fragment, 'tables' | 'filter' | 'memoryBudgetBytes'> {
+  #selection({ layout, tables }: Group): Pick<Fragment, 'tables' | 'filter' | 'memoryBudgetBytes'> {
     const { memoryBudgetBytes } = this.#environment;
     if (!layout.isSupertable)
-      return { tables: { kind: 'one', uid: schemaUid }, filter: undefined, memoryBudgetBytes };
+      return { tables: { kind: 'one', uid: layout.uid }, filter: undefined, memoryBudgetBytes };
     const test = { kind: 'names', names: tables.map(({ name }) => name) } as const;
     return {
-      tables: { kind: 'children', stableUid: schemaUid },
+      tables: { kind: 'children', stableUid: layout.uid },
       filter: { kind: 'test', operand: { source: 'tbname' }, test },
       memoryBudgetBytes,
     };

@@ -1,4 +1,5 @@
 /** Derives the feed's events from the change records of the WAL. Pure. */
+import { isStateTableName } from '@tdnode/common';
 import { decodeChanges, type Change, type FeedEvent, type FeedRequest } from '@tdnode/contracts';
 import type { Meta } from '../meta/meta.ts';
 import type { Chunk } from './read-chunk.ts';
@@ -39,6 +40,24 @@ export function erasuresOf(meta: Meta, { from: offset, groups }: Chunk): FeedEve
     ...range,
     isRetraction: true,
   }));
+}
+
+/**
+ * Returns an event for each purged table that has rows in a chunk. Rollups are left out, as far as
+ * their schemas are still known.
+ */
+export function unreadableOf(
+  meta: Meta,
+  { from: offset, groups }: Chunk,
+  supertable: string | undefined,
+): FeedEvent[] {
+  const purged = new Set<number>();
+  for (const { schemaUid, uids } of groups) {
+    const name = nameOf(meta, schemaUid);
+    if (name !== (supertable ?? name) || isStateTableName(name)) continue;
+    for (const uid of uids) if (meta.tables.find(uid) === 0) purged.add(uid);
+  }
+  return Array.from(purged, (uid) => ({ kind: 'unreadable', offset, uid, name: '' }));
 }
 
 /** Whether these records have the event `restored`, which belongs to a restored vgroup's first record. */
@@ -85,9 +104,8 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
       return change.uids.map((uid) => ({ kind: 'purged', ...table(uid) }));
     case 'dropStable':
       return [{ kind: 'purged', ...table(change.uid) }];
-    // Rows and events have their table's name at the time of reading.
     case 'rename':
-      return [];
+      return [{ kind: 'renamed', ...table(change.uid) }];
     // A split changes where rows are, not whether they are visible.
     case 'release':
     case 'purgeMoved':

@@ -16,14 +16,15 @@ import {
   type FeedHead,
   type FeedHistory,
   type FeedRequest,
+  type FeedSchema,
   type FeedSelection,
   type FeedEvent,
 } from '@tdnode/contracts';
 import { wholeRowsFragment, type RunFragment } from '@tdnode/query';
 import { WrittenRows } from '@tdnode/tsdb';
-import type { Meta } from '../meta/meta.ts';
+import type { Meta, MetaSchema } from '../meta/meta.ts';
 import type { Vnode } from '../vnode.ts';
-import { eventsOf, nameOf } from './events.ts';
+import { eventsOf, nameOf, unreadableOf } from './events.ts';
 import { FeedScan } from './feed-scan.ts';
 import { readChunk } from './read-chunk.ts';
 import { readTimes } from './read-times.ts';
@@ -102,6 +103,13 @@ function* readRows(read: Read, selection: RowSelection): Frames {
   const { vnode, from, history, withEvents = false, exceptFrom } = read;
   const { meta, log } = vnode;
   const chunk = readChunk(vnode, from, { hasChangesFirst: withEvents, exceptFrom });
+  const events = withEvents ? { events: eventsOf(meta, chunk, read).filter(isOfUserTable) } : {};
+  if (read.withIds === true) {
+    const unreadable = unreadableOf(meta, chunk, read.supertable);
+    yield advance(read, { next: chunk.next, events: [...(events.events ?? []), ...unreadable] });
+    yield* rowsOf(read, selection, chunk.groups, () => true);
+    return requireMovedTables(read);
+  }
   const { replays, excluded, skipped } = planSkips(meta, {
     selection,
     skipped: history?.skipped ?? [],
@@ -115,7 +123,6 @@ function* readRows(read: Read, selection: RowSelection): Frames {
     yield refusal(read, { status: 'missing', cause });
     return;
   }
-  const events = withEvents ? { events: eventsOf(meta, chunk, read).filter(isOfUserTable) } : {};
   yield advance(read, { next: chunk.next, ...events }, skipped);
   const isVisible: TableTest = (uid, schemaUid) => !excluded.has(uid) && !excluded.has(schemaUid);
   for (const { from: start, uids } of replays) {
@@ -132,9 +139,15 @@ function* readRows(read: Read, selection: RowSelection): Frames {
     }
   }
   yield* rowsOf(read, selection, chunk.groups, isVisible);
-  // If moved tables were purged during the read, their rows have been skipped. Fail, so that the
-  // client retries and gets the status `missing`.
-  if (purgedEnd(meta, read) > from) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
+  requireMovedTables(read);
+}
+
+/**
+ * If moved tables were purged during the read, their rows have been skipped. Fails then, so that the
+ * client retries and gets the status `missing`.
+ */
+function requireMovedTables(read: Read): void {
+  if (purgedEnd(read.vnode.meta, read) > read.from) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
 }
 
 function isOfUserTable(event: FeedEvent): boolean {
@@ -162,7 +175,7 @@ function* rowsOf(
 }
 
 function* rowsInMode(
-  { vnode: { meta }, runFragment, supertable }: Read,
+  { vnode: { meta }, runFragment, supertable, withIds = false }: Read,
   selection: RowSelection,
   { mode, groups }: { readonly mode: SubmitMode; readonly groups: readonly SubmitGroup[] },
   isWanted: TableTest,
@@ -178,7 +191,9 @@ function* rowsInMode(
   for (const [schemaUid, rows] of bySchema) {
     const known = meta.schema(schemaUid);
     if (known === undefined || known.name !== (supertable ?? known.name)) continue;
-    const scan = new FeedScan(meta, { ...known }, rows, (uid) => isWanted(uid, schemaUid));
+    const scan = new FeedScan(meta, { ...known }, rows, (uid) => isWanted(uid, schemaUid), {
+      withIds,
+    });
     const { name, schema } = known;
     if (selection.kind === 'rows') {
       yield* runFragment(selection.fragment, scan);
@@ -196,7 +211,21 @@ function* rowsInMode(
       name,
       columns,
       ...(mode === 'insert' ? {} : { mode }),
+      ...(withIds && { ids: idsOf(meta, known, rows) }),
     });
     yield* runFragment(wholeRowsFragment(schemaUid, schema), scan);
   }
+}
+
+function idsOf(
+  meta: Meta,
+  { uid, schema }: MetaSchema,
+  { uids }: WrittenRows,
+): NonNullable<FeedSchema['ids']> {
+  return {
+    uid,
+    colIds: schema.columns.map(({ colId }) => colId),
+    tables: uids,
+    names: uids.map((table) => nameOf(meta, table)),
+  };
 }

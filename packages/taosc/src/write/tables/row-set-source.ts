@@ -256,7 +256,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     // A row also replaces an earlier one of the same write.
     if (mode === 'replace') return { precision, update: 1 };
     // A pipe sends its source's WAL, whose rows are meant for `update` as it was created.
-    if (copiedFrom !== undefined)
+    if (copiedFrom !== undefined && duplicates.rule === undefined)
       return { precision, update: this.#environment.cache.databaseOptions(database).update };
     const rule = duplicateRuleOf(duplicates, update);
     if (rule !== 'overwrite') return { precision, update, rule };

@@ -2,9 +2,11 @@
 import { levelNotReached } from '@tdnode/codec';
 import {
   Account,
+  SUBMIT_MARK_BYTES,
   freeBuffers,
   markSubmit,
   newOwner,
+  readMark,
   timeZone,
   type ResourcePool,
   type StopSignal,
@@ -63,7 +65,9 @@ export class RowWriter {
       if (copiedFrom === 0 && mode === 'insert') return await runWrite(source, vnodes);
       return await runWrite(source, {
         write: (vgId, kind, payload) => {
-          const marked = markSubmit(payload, { copiedFrom, mode });
+          const { rule } = readMark(payload);
+          const groups = rule === undefined ? payload : payload.subarray(SUBMIT_MARK_BYTES);
+          const marked = markSubmit(groups, { copiedFrom, mode, rule });
           return vnodes.write(vgId, kind, marked).finally(() => freeBuffers([marked]));
         },
       });

@@ -12,11 +12,13 @@ import {
   type FeedEvent,
   type FeedLayout,
   type FeedOffsets,
+  type SourceTable,
 } from '@tdnode/contracts';
 import { concatColumn, takeRows } from '@tdnode/query';
 import { TopicReader, Waker, pipeSource, type FeedRows, tableRuns } from '@tdnode/taosc';
 import type { Block, PipeColumn } from '../protocol/calls.ts';
-import type { Pipe } from './pipe.ts';
+import { keyOf, tableOf } from '../protocol/tables.ts';
+import type { Pipe } from '../sender/pipe.ts';
 
 const PART_BYTES = 16 * 1024 * 1024;
 /** A part ends when the feeds have been silent for this long, or after `PART_MS`. */
@@ -41,23 +43,28 @@ export function isGap(error: unknown): boolean {
 /** The rows of one version of a schema, in one mode. */
 class Gathered {
   readonly signature: string;
-  readonly #name: string;
+  readonly #schema: SourceTable;
   readonly #mode: Block['mode'];
   readonly #columns: readonly PipeColumn[];
   readonly #batches: Batch[] = [];
   readonly #frames: Uint8Array[] = [];
   /** For each table, the start and end of each of its runs of rows. */
   readonly #runs = new Map<string, number[]>();
+  /** With ids, the keys of `#runs` are uids, and these are their names. */
+  readonly #names = new Map<number, string>();
+  #lastIds: FeedRows['ids'];
   #rows = 0;
 
-  constructor({ source, columns }: FeedRows, signature: string, mode: Block['mode']) {
+  constructor({ source, columns, ids }: FeedRows, signature: string, mode: Block['mode']) {
     this.#mode = mode;
     this.signature = signature;
-    this.#name = source;
-    this.#columns = columns;
+    this.#schema = tableOf({ name: source, uid: ids?.uid });
+    this.#columns = ids?.colIds.map((colId, i) => ({ ...columns[i]!, colId })) ?? columns;
   }
 
-  add({ batch, tables, frame }: FeedRows): void {
+  add({ batch, tables, frame, ids }: FeedRows): void {
+    if (ids !== this.#lastIds) ids?.tables.forEach((uid, i) => this.#names.set(uid, ids.names[i]!));
+    this.#lastIds = ids;
     for (const { table, from, to } of tableRuns(tables!, batch.rows)) {
       const runs = this.#runs.get(table);
       if (runs === undefined) this.#runs.set(table, [this.#rows + from, this.#rows + to]);
@@ -71,14 +78,17 @@ class Gathered {
   block(): Block {
     const order = new Uint32Array(this.#rows);
     let count = 0;
-    const tables = Array.from(this.#runs, ([name, runs]) => {
+    const tables = Array.from(this.#runs, ([key, runs]) => {
       const first = count;
       for (let i = 0; i < runs.length; i += 2)
         for (let row = runs[i]!; row < runs[i + 1]!; row++) order[count++] = row;
-      return { name, rows: count - first };
+      const rows = count - first;
+      if (this.#schema.uid === undefined) return { name: key, rows };
+      return { name: this.#names.get(Number(key))!, uid: Number(key), rows };
     });
-    const [name, columns] = [this.#name, this.#columns];
-    const layout = { name, isSupertable: !this.#runs.has(name), columns, tags: [] };
+    const columns = this.#columns;
+    const isSupertable = !this.#runs.has(String(keyOf(this.#schema)));
+    const layout = { ...this.#schema, isSupertable, columns, tags: [] };
     const vectors = columns.map(({ type }, at) => {
       const whole = concatColumn(this.#batches, at, type);
       const ordered = takeRows(whole, order);
@@ -86,7 +96,12 @@ class Gathered {
       return ordered;
     });
     freeBuffers(this.#frames);
-    return { layout, tables, mode: this.#mode, batch: { rows: count, columns: vectors } };
+    return {
+      layout,
+      tables,
+      ...(this.#mode && { mode: this.#mode }),
+      batch: { rows: count, columns: vectors },
+    };
   }
 }
 
@@ -95,18 +110,20 @@ export class PipeFeed {
   layout: FeedLayout = { created: 0, vgroups: [], closed: [] };
   readonly #reader: TopicReader;
   readonly #withDeletes: boolean;
-  readonly #update: number;
   readonly #waker = new Waker();
 
   constructor(
-    { db, environment, source, outflow, status, supertable, withDeletes }: Pipe,
+    { db, environment, source, outflow, status, supertable, withDeletes, hasIds }: Pipe,
     offsets: FeedOffsets,
   ) {
     this.#withDeletes = withDeletes;
-    this.#update = status.update;
     const { account } = source;
     const { definition } = outflow;
-    const options = { exceptFrom: status.id, ...(supertable === undefined ? {} : { supertable }) };
+    const options = {
+      exceptFrom: status.id,
+      withIds: hasIds,
+      ...(supertable === undefined ? {} : { supertable }),
+    };
     this.#reader = new TopicReader({
       name: definition.name,
       text: {
@@ -122,17 +139,9 @@ export class PipeFeed {
     this.#reader.assign(this.layout, [], offsets);
   }
 
-  /** Starts to read new vgroups. One that a restore has made is a gap, as its rows are in no feed. */
-  async update(): Promise<void> {
+  /** Starts to read the vgroups that are new in this layout. */
+  update(layout: FeedLayout): void {
     const reader = this.#reader;
-    const layout = await reader.environment.mnode.feed.layout({ db: reader.source.db });
-    const known = new Set(reader.offsets.map(([vgId]) => vgId));
-    if (
-      layout.vgroups.some(
-        ({ vgId, parent, origin }) => parent === 0 && origin > 1 && !known.has(vgId),
-      )
-    )
-      throw new TaosError(ErrorCode.WAL_SIZE_LIMIT);
     this.layout = layout;
     reader.assign(
       layout,
@@ -151,9 +160,10 @@ export class PipeFeed {
     const memory = account.forcedClaim();
     const events: FeedEvent[] = [];
     const all: Gathered[] = [];
-    const latest = new Map<string, Gathered>();
+    const latest = new Map<number | string, Gathered>();
     const endAt = clock.monotonic() + PART_MS;
-    let [bytes, quietAt] = [0, endAt];
+    let bytes = 0;
+    let quietAt = endAt;
     try {
       while (
         clock.monotonic() < endAt &&
@@ -174,14 +184,15 @@ export class PipeFeed {
         memory.set(2 * bytes);
         for (const event of rows.events ?? []) events.push(event);
         if (rows.batch.rows === 0) continue;
-        const mode = this.#modeOf(rows);
+        const mode = rows.mode === 'insert' ? undefined : rows.mode;
         if (mode === 'erase' && !this.#withDeletes) continue;
-        const signature = JSON.stringify([rows.columns, mode]);
-        if (latest.get(rows.source)?.signature !== signature) {
+        const schema = rows.ids?.uid ?? rows.source;
+        const signature = JSON.stringify([rows.columns, rows.ids?.colIds, mode]);
+        if (latest.get(schema)?.signature !== signature) {
           all.push(new Gathered(rows, signature, mode));
-          latest.set(rows.source, all.at(-1)!);
+          latest.set(schema, all.at(-1)!);
         }
-        latest.get(rows.source)!.add(rows);
+        latest.get(schema)!.add(rows);
       }
     } catch (error) {
       memory.set(0);
@@ -197,11 +208,6 @@ export class PipeFeed {
 
   close(): void {
     this.#reader.close();
-  }
-
-  /** With `update 1`, a plain write replaces rows too, and any release takes it. */
-  #modeOf({ mode }: FeedRows): Block['mode'] {
-    return mode === 'insert' || (mode === 'replace' && this.#update === 1) ? undefined : mode;
   }
 
   /** Without those of vgroups that are gone for good. */

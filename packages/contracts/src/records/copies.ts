@@ -1,0 +1,58 @@
+/** Which tables of a pipe's target are copies of which of its source's. See docs/protocol/pipes.md. */
+import {
+  bool,
+  count,
+  f64,
+  list,
+  optional,
+  string,
+  struct,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
+import { Level } from '../levels.ts';
+
+/** The source's id of something that is known only by its name. */
+export const NO_SOURCE_ID = 0;
+
+/** The inflows with one sending database and one prefix own their copies together. */
+export const copyOwner = struct({ id: f64, prefix: string });
+export type CopyOwner = TypeOf<typeof copyOwner>;
+
+/** A column or tag of a copy. */
+const copiedField = struct({
+  colId: count,
+  sourceId: count,
+  sourceName: string,
+  /** Whether the source has dropped it. */
+  isDropped: bool,
+  /** Whether it may have values from before it became this copy, which a comparison must keep. */
+  isReused: bool,
+});
+export type CopiedField = TypeOf<typeof copiedField>;
+
+/** A table or supertable that is a copy. */
+export const copy = struct({
+  uid: f64,
+  /** For a child table, its supertable's uid; otherwise `uid`. */
+  schemaUid: f64,
+  sourceId: f64,
+  sourceName: string,
+  /** Whether the pipe has dropped it, and so may undrop it. */
+  isDropped: bool,
+  /** A child table has neither. */
+  columns: optional(list(copiedField)),
+  tags: optional(list(copiedField)),
+});
+export type Copy = TypeOf<typeof copy>;
+
+/** Forgets the copies with the uids `released`, and adds or replaces `copies`. */
+export const copiesChange = {
+  db: string,
+  owner: copyOwner,
+  released: list(f64),
+  copies: list(copy),
+};
+
+/** The variant of `sdbRecord`. */
+export const copyRecords = { putCopies: variant(126, copiesChange, { since: Level.pipeIds }) };

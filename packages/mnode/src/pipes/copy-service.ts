@@ -1,0 +1,105 @@
+/** The handlers of `copyCalls`. */
+import {
+  NO_SOURCE_ID,
+  type CopyListing,
+  type RequestOf,
+  type SdbRecord,
+  type Service,
+  type copyCalls,
+} from '@tdnode/contracts';
+import { dbByName } from '../catalog/databases.ts';
+import { commit, type Context } from '../context.ts';
+import { undropByUid } from '../dropped/undrop.ts';
+import { copySetOf, putCopiesRecords } from '../sdb/copies.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { listTables } from './list-tables.ts';
+import { matchCopies } from './match-copies.ts';
+import { Ownership } from './ownership.ts';
+
+const PAGE_TABLES = 10_000;
+/** The copies of purged tables are looked for once there are this many, and more than of others. */
+const PURGED_MIN = 1000;
+
+/** Runs work while no other undrop or purge does. */
+export type SerializeDropWork = (work: () => Promise<void>) => Promise<void>;
+
+/** Like all handlers of the feed, these may read uncommitted state. */
+export function copyService(
+  context: Context,
+  serialize: SerializeDropWork,
+): Service<typeof copyCalls> {
+  const named = (db: string): DbState => dbByName(context, db);
+  return {
+    matchCopies: async (request) => matchCopies(named(request.db), request),
+    otherCopies: async ({ db, owner, uid }) =>
+      new Ownership(named(db), owner).others.flatMap(({ byUid }) => byUid.get(uid) ?? []),
+    listCopies: async (request) => listCopies(named(request.db), request),
+    putCopies: async (change) => {
+      const db = named(change.db);
+      const released = change.copies.map(({ uid }) => uid);
+      const takeovers = new Ownership(db, change.owner).predecessors.map(
+        ({ owner }): SdbRecord => ({ kind: 'putCopies', db: db.name, owner, released, copies: [] }),
+      );
+      await commit(context, [...purgedRecords(db), ...takeovers, { kind: 'putCopies', ...change }]);
+    },
+    forgetSourceIds: async ({ db, owner }) => {
+      const { byUid } = copySetOf(named(db).feed.copies, owner);
+      // Of the copies with one source name the last stays, which must be the one that is in use.
+      const copies = Array.from(byUid.values(), (copy) => ({ ...copy, sourceId: NO_SOURCE_ID }));
+      copies.sort((a, b) => Number(b.isDropped) - Number(a.isDropped));
+      for (const record of putCopiesRecords(db, owner, copies)) await commit(context, [record]);
+    },
+    undropCopy: (request) => serialize(() => undropByUid(context, request)),
+  };
+}
+
+function listCopies(
+  db: DbState,
+  { owner, schema, after }: RequestOf<typeof copyCalls.listCopies>,
+): CopyListing {
+  const ownership = new Ownership(db, owner);
+  const mayBeOwn = ({ uid, name }: { readonly uid: number; readonly name: string }): boolean => {
+    if (ownership.copyOf(uid) !== undefined) return !ownership.isShared(uid);
+    if (!name.startsWith(owner.prefix)) return false;
+    return (ownership.rivalOf(uid) ?? ownership.likelierOwnerOf(name)) === undefined;
+  };
+  const entryOf = ({ uid, name }: { readonly uid: number; readonly name: string }) => {
+    const copy = ownership.copyOf(uid);
+    // A predecessor's ids mean other tables at this source.
+    const isInherited = copy !== undefined && !ownership.own.byUid.has(uid);
+    return { name, copy: isInherited ? { ...copy, sourceId: NO_SOURCE_ID } : copy };
+  };
+  const page = listTables(db, schema, after, PAGE_TABLES);
+  const last = page.schemas.at(-1);
+  return {
+    schemas: page.schemas
+      .filter(({ uid }) => !db.streams.has(uid))
+      .map((one) => ({
+        ...entryOf(one),
+        isSupertable: db.supertables.has(one.name),
+        tables: one.tables.filter(mayBeOwn).map(entryOf),
+      }))
+      .filter(({ tables }) => tables.length > 0),
+    cursor: last === undefined ? after : { schemaUid: last.uid, uid: last.tables.at(-1)!.uid },
+    remaining: page.remaining,
+  };
+}
+
+/** The records that forget the copies whose tables can no longer be undropped. */
+function purgedRecords(db: DbState): SdbRecord[] {
+  const { tables, schemaByUid, dropped } = db;
+  const sets = [...db.feed.copies.values()];
+  const copies = sets.reduce((sum, { byUid }) => sum + byUid.size, 0);
+  const existing = tables.size + dropped.size + sets.length * db.supertables.size;
+  if (copies < PURGED_MIN + 2 * existing) return [];
+  const kept = new Set([...schemaByUid.keys(), ...dropped.keys()]);
+  tables.forEach((_name, ordinal) => void kept.add(tables.uid(ordinal)));
+  return sets.flatMap(({ owner, byUid }) => {
+    const released = [...byUid.values()]
+      .filter(({ uid, schemaUid }) => !kept.has(uid) && !dropped.has(schemaUid))
+      .map(({ uid }) => uid);
+    return released.length === 0
+      ? []
+      : { kind: 'putCopies', db: db.name, owner, released, copies: [] };
+  });
+}

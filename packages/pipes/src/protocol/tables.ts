@@ -1,0 +1,28 @@
+/** The forms in which calls name a table. Pure. */
+import type { SourceTable } from '@tdnode/contracts';
+import type { Layout, Span } from './calls.ts';
+
+/** A table without its other members. */
+export function tableOf({
+  name,
+  uid,
+}: {
+  readonly name: string;
+  readonly uid?: number | undefined;
+}): SourceTable {
+  return uid === undefined ? { name } : { name, uid };
+}
+
+export function tableOfSpan({ table, uid }: Pick<Span, 'table' | 'uid'>): SourceTable {
+  return tableOf({ name: table, uid });
+}
+
+/** Tells tables apart. A dropped table and its successor may have the same name. */
+export function keyOf({ name, uid }: SourceTable): number | string {
+  return uid ?? name;
+}
+
+/** A layout that only names its schema. */
+export function bareLayout(schema: SourceTable & Pick<Layout, 'isSupertable'>): Layout {
+  return { ...tableOf(schema), isSupertable: schema.isSupertable, columns: [], tags: [] };
+}

@@ -1,0 +1,150 @@
+/** Carries out the events and rows of the feed at the target. Names, schemas and tags are sent as they are now. */
+import { positionsOf, type FeedEvent, type SourceTable } from '@tdnode/contracts';
+import type { Group } from '@tdnode/taosc';
+import { filterBlock } from '../protocol/blocks.ts';
+import type { Block } from '../protocol/calls.ts';
+import type { DefineOptions } from '../sender/pipe.ts';
+import { groupsOf, listTables } from '../sender/source-tables.ts';
+import type { FeedPart } from './pipe-feed.ts';
+import type { RunState } from './run-state.ts';
+import { sendRows } from './send-rows.ts';
+
+/** For a table that should have a copy. If it has none, its earlier rows are needed too. */
+const EXISTING: DefineOptions = { mode: 'fill', onlyExisting: true };
+
+/** Its calls must not overlap. Each can be repeated after a failure. */
+export class Changes {
+  readonly #state: RunState;
+  /** By supertable, the tags with which all its tables were defined at a target without ids. */
+  readonly #definedTags = new Map<number, string>();
+  /** The empty supertables that were defined, as JSON. */
+  #definedEmpty = new Set<string>();
+
+  constructor(state: RunState) {
+    this.#state = state;
+  }
+
+  async apply(part: FeedPart): Promise<void> {
+    const { events, blocks } = part;
+    await this.#undrop(tablesOf(events, 'undropped'));
+    await this.#rename(tablesOf(events, 'renamed'));
+    await this.#define(tablesOf(events, 'created'), this.#creating);
+    for await (const group of groupsOf(this.#state.pipe, tablesOf(events, 'schemaChanged')))
+      await this.#alter(group);
+    await this.#setTags(events);
+    this.#markUnsent(part);
+    await sendRows(this.#state, await this.#sendable(blocks), 'feed');
+  }
+
+  /** Defines the supertables without tables that are new or altered, since no feed tells of them. */
+  async defineEmpty(): Promise<void> {
+    const all = this.#state.pipe.outflow.emptySupertables;
+    await this.#define(
+      all.filter((one) => !this.#definedEmpty.has(JSON.stringify(one))),
+      this.#creating,
+    );
+    this.#definedEmpty = new Set(all.map((one) => JSON.stringify(one)));
+  }
+
+  /** In a circle, the table may have come from the target, which may have set a tag since. */
+  get #creating(): DefineOptions {
+    return { mode: this.#state.pipe.scope.isShared ? 'fill' : 'overwrite' };
+  }
+
+  /** The copies must be back before the next rows, since a comparison would not repeat what those erase. */
+  async #undrop(tables: readonly SourceTable[]): Promise<void> {
+    const { pipe } = this.#state;
+    for await (const group of groupsOf(pipe, tables)) {
+      const { layout } = group;
+      for (const table of group.tables) this.#state.mark({ table, schema: layout, state: 'due' });
+      await this.#defineGroup(group, { mode: 'fill' });
+      if (!layout.isSupertable || !tables.some(({ uid }) => uid === layout.uid)) continue;
+      this.#state.mark({ table: layout, state: 'due' });
+      await this.#defineChildren(layout, { mode: 'fill' });
+    }
+  }
+
+  async #rename(tables: readonly SourceTable[]): Promise<void> {
+    if (this.#state.pipe.hasIds) await this.#define(tables, EXISTING);
+    // The target has been replaced by an older one, for which these are new tables.
+    else for (const table of tables) this.#state.mark({ table, state: 'due' });
+  }
+
+  async #alter(group: Group): Promise<void> {
+    const { pipe, backlog } = this.#state;
+    const { layout } = group;
+    await this.#defineGroup(group, EXISTING);
+    if (pipe.hasIds || !layout.isSupertable || backlog.stateOf(layout) === 'stopped') return;
+    // Without ids a renamed tag is a new one, whose values no event tells of.
+    const tags = JSON.stringify(layout.tags.map(({ colId, name }) => [colId, name]));
+    if (this.#definedTags.get(layout.uid) !== tags)
+      await this.#defineChildren(layout, this.#creating);
+    this.#definedTags.set(layout.uid, tags);
+  }
+
+  async #setTags(events: readonly FeedEvent[]): Promise<void> {
+    const changes = events.filter((event) => event.kind === 'tagChanged');
+    if (!this.#state.pipe.hasIds) return this.#define(changes, { mode: 'overwrite' });
+    for (const tag of new Set(changes.map(({ colId }) => colId)))
+      await this.#define(
+        changes.filter(({ colId }) => colId === tag),
+        { ...EXISTING, newerTags: [tag] },
+      );
+    return undefined;
+  }
+
+  /** The feed lacks the rows of purged tables and, without ids, those of dropped ones. */
+  #markUnsent({ events, offsets }: FeedPart): void {
+    const skipped = new Map(
+      [...positionsOf(offsets).values()].flatMap(({ history }) => history?.skipped ?? []),
+    );
+    for (const event of events)
+      if (event.kind === 'unreadable' || (event.kind === 'dropped' && skipped.has(event.uid)))
+        this.#state.markLost(event);
+  }
+
+  async #sendable(blocks: readonly Block[]): Promise<Block[]> {
+    const { pipe, backlog } = this.#state;
+    const isStopped = (table: SourceTable): boolean => backlog.stateOf(table) === 'stopped';
+    const wanted = blocks
+      .filter(({ layout }) => !isStopped(layout))
+      .map((block) =>
+        filterBlock(
+          block,
+          (table) => !isStopped(table) && pipe.scope.includes(block.layout.name, table.name),
+        ),
+      );
+    if (pipe.hasIds) return wanted;
+    // Such a target takes all rows as inserts, which replace others only with `update 1`.
+    const missed = wanted.find(
+      ({ mode }) => mode === 'erase' || (mode === 'replace' && pipe.status.update !== 1),
+    );
+    if (missed !== undefined) {
+      const schema = missed.layout.name;
+      const detail = `${schema}: the target is older than release 0.4.0, so it may keep rows that were overwritten or deleted by value`;
+      await pipe.note({ kind: 'difference', schema, detail });
+    }
+    return wanted.filter(({ mode }) => mode !== 'erase');
+  }
+
+  async #defineChildren(supertable: SourceTable, options: DefineOptions): Promise<void> {
+    for await (const { tables } of listTables(this.#state.pipe, undefined, supertable))
+      await this.#define(tables, options);
+  }
+
+  async #define(tables: readonly SourceTable[], options: DefineOptions): Promise<void> {
+    for await (const group of groupsOf(this.#state.pipe, tables))
+      await this.#defineGroup(group, options);
+  }
+
+  async #defineGroup(group: Group, options: DefineOptions): Promise<void> {
+    for (const conflict of await this.#state.pipe.define(group, options))
+      this.#state.markConflict(conflict, group.layout);
+  }
+}
+
+function tablesOf(events: readonly FeedEvent[], kind: FeedEvent['kind']): SourceTable[] {
+  return events.flatMap((event) =>
+    event.kind === kind && 'name' in event && event.name !== '' ? event : [],
+  );
+}

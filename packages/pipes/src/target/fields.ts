@@ -1,0 +1,127 @@
+/** Matches the columns, or the tags, of a sender's table with those of its copy. Pure. */
+import type { Column } from '@tdnode/common';
+import { NO_SOURCE_ID, type CopiedField } from '@tdnode/contracts';
+import type { PipeColumn } from '../protocol/calls.ts';
+import { asideName, followsSource } from './names.ts';
+
+const COLUMN_NAME_BYTES = 64;
+
+/** The columns of both ends, or their tags. */
+export interface Fields {
+  readonly sent: readonly PipeColumn[];
+  readonly own: readonly Column[];
+  readonly known: readonly CopiedField[];
+}
+
+/** A step of `planRenames`. */
+export interface Rename {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** What a sent column is known as, unless the target has dropped that. */
+export function knownOf(
+  { own, known }: Fields,
+  { colId, name }: PipeColumn,
+): CopiedField | undefined {
+  const field =
+    known.find(({ sourceId }) => sourceId === colId) ??
+    known.findLast(
+      (one) => one.sourceName === name && (colId === undefined || one.sourceId === NO_SOURCE_ID),
+    );
+  return own.some((column) => column.colId === field?.colId) ? field : undefined;
+}
+
+/** The sent columns under the names of their copies. One without a copy keeps its name. */
+export function withOwnNames(fields: Fields): PipeColumn[] {
+  return fields.sent.map((column) => ({
+    ...column,
+    name: copyOf(fields, column)?.name ?? column.name,
+  }));
+}
+
+/**
+ * The renames that give copies the names of their sent columns. `others` is what the other senders
+ * of a supertable have, whose columns must keep their names until they have renamed them too.
+ */
+export function planRenames(fields: Fields, others: readonly CopiedField[]): Rename[] {
+  const usersOf = ({ colId }: Column): CopiedField[] =>
+    others.filter((other) => other.colId === colId && !other.isDropped);
+  const moves = new Map<Column, string>();
+  for (const sent of fields.sent) {
+    const own = copyOf(fields, sent);
+    if (own === undefined || own.name === sent.name) continue;
+    const isAgreed = usersOf(own).every(({ sourceName }) => sourceName === sent.name);
+    if (isAgreed && followsSource(own.name, own.colId, knownOf(fields, sent)!.sourceName))
+      moves.set(own, sent.name);
+  }
+  const wanted = new Set(moves.values());
+  const isLeftOver = (own: Column): boolean =>
+    fields.known.some(({ colId }) => colId === own.colId) &&
+    usersOf(own).length === 0 &&
+    fields.sent.every((sent) => copyOf(fields, sent) !== own);
+  // A column that has a wanted name makes way: for a swap, or since the source has dropped it.
+  const inTheWay = fields.own.filter(
+    (own) => wanted.has(own.name) && (moves.has(own) || isLeftOver(own)),
+  );
+  const aside = ({ name, colId }: Column): string => asideName(name, colId, COLUMN_NAME_BYTES);
+  return [
+    ...inTheWay.map((own) => ({ from: own.name, to: aside(own) })),
+    ...Array.from(moves, ([own, to]) => ({
+      from: inTheWay.includes(own) ? aside(own) : own.name,
+      to,
+    })),
+  ];
+}
+
+/**
+ * What is known once the table has grown to `grown`. `isCurrent` says that `sent` is the source's
+ * whole schema as it is now, and that its renames have been dealt with.
+ */
+export function knownAfter(
+  fields: Fields,
+  grown: readonly Column[],
+  isCurrent: boolean,
+): CopiedField[] {
+  const { sent, own, known } = fields;
+  const after = new Map<CopiedField | PipeColumn, CopiedField>();
+  for (const field of known) {
+    if (!grown.some(({ colId }) => colId === field.colId)) continue;
+    // Without an id, it may be one that a restored source does not have yet.
+    const isDropped = field.isDropped || (isCurrent && field.sourceId !== NO_SOURCE_ID);
+    after.set(field, { ...field, isDropped });
+  }
+  for (const [position, column] of sent.entries()) {
+    const field = knownOf(fields, column);
+    const sourceId = column.colId ?? field?.sourceId ?? NO_SOURCE_ID;
+    if (field !== undefined) {
+      // A column of an earlier table of this name, which this one has added later.
+      const isAdded =
+        sourceId !== field.sourceId && known.some((one) => one.sourceId !== NO_SOURCE_ID);
+      const isReused = field.isReused || isAdded;
+      after.set(field, {
+        ...field,
+        sourceId,
+        isReused,
+        ...(isCurrent && { sourceName: column.name, isDropped: false }),
+      });
+      continue;
+    }
+    // Ids are consecutive unless a column was dropped, which may have had this name.
+    const mayBeAddedAgain = sourceId > (sent[0]!.colId ?? 0) + position;
+    after.set(column, {
+      colId: grown.find(({ name }) => name === column.name)!.colId,
+      sourceId,
+      sourceName: column.name,
+      isDropped: false,
+      isReused:
+        own.some(({ name }) => name === column.name) && (known.length > 0 || mayBeAddedAgain),
+    });
+  }
+  return [...after.values()];
+}
+
+function copyOf(fields: Fields, sent: PipeColumn): Column | undefined {
+  const field = knownOf(fields, sent);
+  return fields.own.find(({ colId }) => colId === field?.colId);
+}

@@ -1,0 +1,106 @@
+/** Gives a copy the name of the sender's table: undrops it, renames it, or moves another out of its way. */
+import { TABLE_NAME_MAX } from '@tdnode/common';
+import type { Copy, CopyMatch, SourceTable } from '@tdnode/contracts';
+import { printName, printTableName } from '@tdnode/sql';
+import { permanentReason } from '@tdnode/taosc';
+import type { Conflict, Definition } from '../protocol/calls.ts';
+import { conflictOf, withoutCopy, type Copies } from './copies.ts';
+import { asideName, followsSource } from './names.ts';
+
+type Placed = SourceTable & { readonly isSupertable?: boolean };
+
+/** Whether `place` has anything to change. */
+export function isMisplaced(copies: Copies, table: Placed, match: CopyMatch | undefined): boolean {
+  if (match?.kind === 'unbound') return match.holder !== undefined;
+  if (match?.kind !== 'copy') return match?.kind === 'dropped';
+  const { name, copy } = match;
+  const lastGiven = copies.givenName({ ...table, name: copy.sourceName });
+  return name !== copies.givenName(table) && followsSource(name, copy.uid, lastGiven);
+}
+
+/** Why a request may not go on with a table, before anything is changed for it. */
+export function obstacleOf(
+  copies: Copies,
+  table: Placed,
+  match: CopyMatch | undefined,
+  { mode, onlyExisting = false }: Definition,
+): Conflict | undefined {
+  if (match === undefined) return undefined;
+  if (match.kind === 'conflict' || (onlyExisting && match.kind !== 'copy'))
+    return withoutCopy(table, match);
+  if (mode !== 'check') return undefined;
+  const name = copies.nameOf(table, match);
+  if (name === undefined) return withoutCopy(table);
+  return isMisplaced(copies, table, match)
+    ? conflictOf(table, 'misnamed', `the target names it ${name}`)
+    : undefined;
+}
+
+/** Afterwards the table must be matched again. It is then `copy`, `unbound` or `missing`, unless there is a conflict. */
+export async function place(
+  copies: Copies,
+  table: Placed,
+  match: CopyMatch | undefined,
+  { holders = [] }: Definition,
+): Promise<Conflict | undefined> {
+  if (match === undefined || match.kind === 'missing' || match.kind === 'conflict')
+    return undefined;
+  if (!isMisplaced(copies, table, match)) return undefined;
+  // The other plants' queries and tables need the name, until they have renamed theirs too.
+  if (match.kind === 'copy' && !(await isAgreed(copies, match.copy, table))) return undefined;
+  const name = copies.givenName(table);
+  const { holder } = match;
+  let refusal: string | undefined;
+  if (holder !== undefined) {
+    const answer = holders.find(({ uid }) => uid === holder.sourceId);
+    if (answer === undefined)
+      return {
+        ...conflictOf(table, 'held', `the target's ${name} is the copy of an earlier table`),
+        holder: { name: holder.sourceName, uid: holder.sourceId },
+      };
+    // A table that was created again, or restored, continues the copy of its predecessor.
+    if (match.kind === 'unbound' && !answer.exists) return undefined;
+    refusal = await setAside(copies, holder, name);
+  }
+  if (match.kind === 'dropped') refusal ??= await undrop(copies, match.copy, name);
+  if (match.kind === 'copy') refusal ??= await rename(copies, match.name, name);
+  if (refusal === undefined) return undefined;
+  return conflictOf(table, match.kind === 'copy' ? 'misnamed' : 'stopped', `the target ${refusal}`);
+}
+
+async function isAgreed(copies: Copies, { uid }: Copy, table: Placed): Promise<boolean> {
+  if (table.isSupertable !== true) return true;
+  const others = await copies.tables.copies.otherCopies({ ...copies.owned, uid });
+  return others.every(({ sourceName }) => sourceName === table.name);
+}
+
+async function setAside(copies: Copies, { uid }: Copy, name: string): Promise<string | undefined> {
+  const others = await copies.tables.copies.otherCopies({ ...copies.owned, uid });
+  if (others.length > 0) return `needs the name ${name} for what other sources send`;
+  return rename(copies, name, asideName(name, uid, TABLE_NAME_MAX));
+}
+
+async function rename(
+  { tables, owned: { db } }: Copies,
+  name: string,
+  newName: string,
+): Promise<string | undefined> {
+  const action = `rename to ${printName(newName)}`;
+  const refusal = await tables.alter(name, [action]);
+  if (refusal === undefined) tables.audit(`alter table ${printTableName({ db, name })} ${action}`);
+  return refusal;
+}
+
+async function undrop(
+  { tables, owned: { db } }: Copies,
+  { uid }: Copy,
+  name: string,
+): Promise<string | undefined> {
+  try {
+    await tables.copies.undropCopy({ db, uid, name });
+  } catch (error) {
+    return `cannot undrop its copy: ${permanentReason(error)}`;
+  }
+  tables.audit(`undrop table ${printTableName({ db, name })}`);
+  return undefined;
+}

@@ -1,0 +1,134 @@
+/** The copy of a supertable or normal table, and how its columns and tags follow the sender's. */
+import { isDeepStrictEqual } from 'node:util';
+import { NO_SOURCE_ID, type Copy, type CopyMatches, type TableMeta } from '@tdnode/contracts';
+import { planSchemaGrowth, printName } from '@tdnode/sql';
+import type { SchemaState, WantedTable } from '@tdnode/taosc';
+import type { Conflict, Layout } from '../protocol/calls.ts';
+import { conflictOf, copyOf, isTooLong, withoutCopy, type Copies } from './copies.ts';
+import { knownAfter, planRenames, withOwnNames, type Fields } from './fields.ts';
+import { withPipeTag } from './pipe-tag.ts';
+
+const ROLES = ['column', 'tag'] as const;
+type Role = (typeof ROLES)[number];
+
+/** It describes the target as it was when it was matched. */
+export class SchemaCopy {
+  /** The sender's layout under the target's names. */
+  readonly own: Layout;
+  readonly #copies: Copies;
+  readonly #layout: Layout;
+  readonly #matches: CopyMatches;
+  readonly #known: Copy | undefined;
+
+  constructor(copies: Copies, layout: Layout, matches: CopyMatches) {
+    this.#copies = copies;
+    this.#layout = layout;
+    this.#matches = matches;
+    this.#known = 'copy' in matches.schema ? matches.schema.copy : undefined;
+    this.own = {
+      name: matches.meta?.name ?? copies.givenName(layout),
+      isSupertable: layout.isSupertable,
+      columns: withOwnNames(this.fields('column')),
+      tags: withOwnNames(this.fields('tag')),
+    };
+  }
+
+  fields(role: Role): Fields {
+    const { schema, meta } = this.#matches;
+    const known = this.#known?.[`${role}s`] ?? [];
+    return {
+      sent: this.#layout[`${role}s`],
+      own: meta?.schema[`${role}s`] ?? [],
+      // The ids of an earlier table's columns mean nothing in this one.
+      known:
+        schema.kind === 'copy' ? known : known.map((one) => ({ ...one, sourceId: NO_SOURCE_ID })),
+    };
+  }
+
+  get hasRenames(): boolean {
+    return ROLES.some((role) => planRenames(this.fields(role), []).length > 0);
+  }
+
+  /** Copies the renames of columns and tags. */
+  async rename(): Promise<Conflict | undefined> {
+    const { tables, owned } = this.#copies;
+    const others = await tables.copies.otherCopies({ ...owned, uid: this.#known!.uid });
+    const actions = ROLES.flatMap((role) =>
+      planRenames(
+        this.fields(role),
+        others.flatMap((other) => other[`${role}s`] ?? []),
+      ).map(({ from, to }) => `rename ${role} ${printName(from)} to ${printName(to)}`),
+    );
+    const refusal = await tables.alter(this.own.name, actions);
+    return refusal === undefined
+      ? undefined
+      : conflictOf(this.#layout, 'misnamed', `the target ${refusal}`);
+  }
+
+  /** Says what the table lacks, and changes nothing. */
+  async compare(): Promise<SchemaState> {
+    return this.#evidentState() ?? this.#copies.tables.compareSchema(this.#wanted());
+  }
+
+  /**
+   * Makes the table take the layout's rows, and records it as a copy. `isCurrent` says that the layout
+   * has the source's present names, and that the copy has followed them.
+   */
+  async grow(options: {
+    readonly creates: boolean;
+    readonly isCurrent: boolean;
+  }): Promise<SchemaState> {
+    const copies = this.#copies;
+    const state =
+      this.#evidentState() ?? (await copies.tables.ensureSchema(this.#wanted(), options));
+    if (state.kind !== 'fits') return state;
+    const copy = this.#recordOf(state.meta, options.isCurrent);
+    const isRecorded = this.#matches.schema.kind === 'copy' && isDeepStrictEqual(copy, this.#known);
+    if (!isRecorded) await copies.record([copy]);
+    return state;
+  }
+
+  /** Why a table in this state cannot take rows. */
+  conflictOf(state: Exclude<SchemaState, { kind: 'fits' }>): Conflict {
+    const layout = this.#layout;
+    if (state.kind === 'conflict') return conflictOf(layout, 'stopped', state.reason);
+    if (state.meta === undefined) return withoutCopy(layout);
+    return conflictOf(layout, 'stopped', `the target lacks the effect of ${state.statements[0]}`);
+  }
+
+  #recordOf(meta: TableMeta, isCurrent: boolean): Copy {
+    const { schema } = this.#matches;
+    return {
+      ...copyOf(meta, this.#layout, schema),
+      ...(schema.kind === 'copy' && !isCurrent && { sourceName: schema.copy.sourceName }),
+      columns: knownAfter(this.fields('column'), meta.schema.columns, isCurrent),
+      tags: knownAfter(this.fields('tag'), meta.schema.tags, isCurrent),
+    };
+  }
+
+  /** The state, if it needs no further call to the mnode. */
+  #evidentState(): SchemaState | undefined {
+    const { schema, meta } = this.#matches;
+    if (isTooLong(this.own.name))
+      return { kind: 'conflict', meta, reason: this.#copies.tooLongReason };
+    const names = new Set<string>();
+    for (const { name } of [...this.own.columns, ...this.own.tags]) {
+      if (names.has(name))
+        return {
+          kind: 'conflict',
+          meta,
+          reason: `the target's ${name} is the copy of another column or tag`,
+        };
+      names.add(name);
+    }
+    if (schema.kind !== 'copy' || meta === undefined || this.#layout.uid === undefined)
+      return undefined;
+    const growth = planSchemaGrowth(meta.schema, this.#wanted().shape(meta.schema));
+    return 'actions' in growth && growth.actions.length === 0 ? { kind: 'fits', meta } : undefined;
+  }
+
+  #wanted(): WantedTable {
+    const { own } = this;
+    return { ...own, shape: (existing) => withPipeTag(own, this.#copies.sender.tag, existing) };
+  }
+}
