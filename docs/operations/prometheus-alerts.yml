@@ -114,6 +114,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Pipe {{ $labels.pipe }} has a fault or falls behind'
+      - alert: TDnodeInflowSilent
+        expr: max without (instance) (tdnode_inflow_status{status="silent"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The sender of inflow {{ $labels.inflow }} is silent'
+      - alert: TDnodeInflowDegraded
+        expr: max without (instance) (tdnode_inflow_status{status="degraded"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The sender of inflow {{ $labels.inflow }} has a fault'
       - alert: TDnodeWritesRefused
         expr: increase(tdnode_memory_refused_writes_total[10m]) > 0
         labels: { severity: warning }

@@ -37,6 +37,7 @@ import {
   hasMnodeFiles,
   type AlertStore,
   type BackupAge,
+  type InflowView,
   type ClusterHealth,
 } from '@tdnode/mnode';
 import { VerifiedCredentials, type TlsOptions } from '@tdnode/rpc';
@@ -381,6 +382,11 @@ export class Dnode {
   /** The number of corrupt files of the local mnode; 0 if there is none. */
   get mnodeDamagedFiles(): number {
     return this.#host.damagedFiles;
+  }
+
+  /** Empty unless the mnode leader is here. */
+  get inflows(): readonly InflowView[] {
+    return this.#mnodes.local?.inflows() ?? [];
   }
 
   /** Empty unless the mnode leader is here. */

@@ -20,10 +20,18 @@ import type { WebRequest } from './web-request.ts';
  * - `rest`: the `Authorization` header as TDengine 2.1 takes it, with that version's error codes.
  * - `restOrUrl`: as `rest`, but without that header the URL's `u` and `p`, because a browser's `EventSource` cannot set headers.
  * - `protocol`: that header in any form, or else the URL's `u` and `p`, as clients of other databases send them.
+ * - `inflow`: as `protocol`, but also a token that is limited to an inflow. The handler must enforce its limits.
  * - `status`: as `rest`, but checked by `checkStatusLogin`.
  * - `remote`: as `status`, but a client on this host needs none.
  */
-export type AuthScheme = 'none' | 'rest' | 'restOrUrl' | 'protocol' | 'status' | 'remote';
+export type AuthScheme =
+  | 'none'
+  | 'rest'
+  | 'restOrUrl'
+  | 'protocol'
+  | 'inflow'
+  | 'status'
+  | 'remote';
 
 /** Dependencies and settings of `Authenticator`. */
 export interface AuthOptions {
@@ -77,7 +85,9 @@ export class Authenticator {
     const isInUrl =
       scheme === 'restOrUrl' && raw.headers.authorization === undefined && request.query.has('p');
     const login =
-      scheme === 'protocol' || isInUrl ? this.#protocolLogin(request) : this.restLogin(raw);
+      scheme === 'protocol' || scheme === 'inflow' || isInUrl
+        ? this.#protocolLogin(request)
+        : this.restLogin(raw);
     const checking = this.#check(raw, login, scheme);
     request.login = login;
     // A short body is read meanwhile, or a client that sends and closes at once would lose it.
@@ -132,7 +142,8 @@ export class Authenticator {
     if (checkStatusLogin !== undefined && (scheme === 'status' || scheme === 'remote'))
       return checkStatusLogin(login, loginOf(request));
     if (service.isKnown?.(login.user, login.password) === true) return undefined;
-    return service.authenticate(login.user, login.password, loginOf(request)).then(() => undefined);
+    const client = { ...loginOf(request), takesInflowToken: scheme === 'inflow' };
+    return service.authenticate(login.user, login.password, client).then(() => undefined);
   }
 }
 

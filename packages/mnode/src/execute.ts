@@ -28,6 +28,7 @@ import * as cluster from './catalog/cluster.ts';
 import * as databases from './catalog/databases.ts';
 import * as dnodes from './catalog/dnodes.ts';
 import * as streams from './catalog/streams.ts';
+import { alterInflow, dropInflow } from './inflows/inflow-statements.ts';
 import * as tokens from './catalog/tokens.ts';
 import * as users from './catalog/users.ts';
 import { alterTransfer, createTransfer, dropTransfer } from './transfers/transfers.ts';
@@ -150,6 +151,9 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   dropUser: changingUser(users.dropUser, ({ name }) => name),
   grant: changingUser(grantRights, ({ user }) => user),
   revoke: changingUser(revokeRights, ({ user }) => user),
+  alterInflow: (context, statement, session, { leadership }) =>
+    alterInflow(context, statement, session, leadership.feeds.inflowChanges),
+  dropInflow,
   createToken: changingUser(tokens.createToken, ({ user }) => user),
   alterToken: changingUser(tokens.alterToken, tokenOwner),
   dropToken: changingUser(tokens.dropToken, tokenOwner),

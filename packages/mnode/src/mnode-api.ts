@@ -22,6 +22,7 @@ import type { VerifiedCredentials } from '@tdnode/rpc';
 import type { AlertStore } from './alerts/alert-store.ts';
 import type { DnodeInfo } from './cluster/cluster-context.ts';
 import type { SecretCourier } from './cluster/admission.ts';
+import type { InflowView } from './inflows/inflow-views.ts';
 import type { ClusterHealth } from './cluster/health.ts';
 import type { Ping } from './cluster/prober.ts';
 import type { LocalRuns } from './cluster/assigned-work.ts';
@@ -129,6 +130,8 @@ export interface Mnode extends MnodeService {
    * term has its own store.
    */
   readonly alerts: AlertStore | undefined;
+  /** Empty unless this mnode is the leader. */
+  inflows(): readonly InflowView[];
   /** How old the backups of this cluster are; empty unless this mnode is the leader. */
   backupAges(): readonly BackupAge[];
   /** Undefined unless this mnode is the leader and has had time to receive all reports. */

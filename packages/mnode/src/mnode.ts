@@ -56,7 +56,9 @@ import { parseStatement, type Statement } from '@tdnode/sql';
 import type { AlertStore } from './alerts/alert-store.ts';
 import { Logins } from './auth/logins.ts';
 import { challengeFor, checkProof, type ScramContext } from './auth/scram-logins.ts';
-import { isValidToken } from './auth/tokens.ts';
+import { validToken } from './auth/tokens.ts';
+import { notALogin } from './inflows/inflow-tokens.ts';
+import { inflowViews, type InflowView } from './inflows/inflow-views.ts';
 import { userMetaOf } from './auth/user-meta.ts';
 import { tableMeta, awaitDelivery } from './catalog/tables.ts';
 import { firstUsers } from './catalog/users.ts';
@@ -266,6 +268,10 @@ class LocalMnode implements Mnode {
     return this.isLeader && !alerts.signal.aborted ? alerts : undefined;
   }
 
+  inflows(): readonly InflowView[] {
+    return this.isLeader ? inflowViews(this.#context) : [];
+  }
+
   backupAges(): readonly BackupAge[] {
     return this.isLeader ? this.#leadership.jobs.backupAges() : [];
   }
@@ -413,9 +419,10 @@ class LocalMnode implements Mnode {
   }
 
   #checkToken(user: UserState | undefined, name: string, token: string): UserMeta {
-    const now = this.#context.clock.now();
-    if (user?.tokens === undefined || !isValidToken(user.tokens, token, now))
-      throw wrongLogin(name, 'token');
+    const found = validToken(user, token, this.#context.clock.now());
+    if (user === undefined || found === undefined) throw wrongLogin(name, 'token');
+    // Every login and every cache of logins depends on this check.
+    if (found.inflow !== undefined) throw notALogin(found.name);
     const meta = userMetaOf(user);
     this.#verified.remember(name, token, meta.passwordId);
     return meta;

@@ -82,6 +82,7 @@ function page(
     health: () => ({ isOnline: true, mnodeRole: 'slave', disks: [disk.status()], peers: [] }),
     cluster: () => cluster,
     streams: () => [{ db: 'd', table: 'r', lagMs: 1500, isFailing: true }],
+    inflows: () => [{ db: 'd', name: 'n', status: 'silent', lastContact: 7000, lagMs: 1500 }],
     transfers: () => [
       { ...NO_TRANSFER_PROGRESS, kind: 'source', db: 'd', name: 's', rejected: 2, errorAt: 5000 },
       { ...NO_TRANSFER_PROGRESS, kind: 'pipe', db: 'd', name: 'p', status: 'failing', lagMs: 2500 },
@@ -123,6 +124,9 @@ test('a vnode: role, versions, lag, sizes', async () => {
     'tdnode_alert_notifications_dropped_total{target="ops"} 5',
     'tdnode_source_rejected_total{db="d",source="s"} 2',
     'tdnode_source_last_error_timestamp_seconds{db="d",source="s"} 5',
+    'tdnode_inflow_status{db="d",inflow="n",status="silent"} 1',
+    'tdnode_inflow_lag_seconds{db="d",inflow="n"} 1.5',
+    'tdnode_inflow_last_contact_timestamp_seconds{db="d",inflow="n"} 7',
     'tdnode_pipe_status{db="d",pipe="p",status="failing"} 1',
     'tdnode_pipe_lag_seconds{db="d",pipe="p"} 2.5',
     'tdnode_logins_refused_total 7',

@@ -19,6 +19,7 @@ import { registerAlerts, type AlertFigures } from './alert-metrics.ts';
 import { registerHealth } from './health-metrics.ts';
 import { stallBounds, type StallMeter } from './stall-meter.ts';
 import { registerTransfers, type TransferFigures } from './transfer-metrics.ts';
+import { registerInflows, type InflowFigures } from './inflow-metrics.ts';
 import { registerMemory } from './memory-metrics.ts';
 import type { MemoryReport } from './memory-report.ts';
 import { latencyBounds, type StatementMeter } from './statement-meter.ts';
@@ -53,6 +54,8 @@ export interface MetricsSources {
   vnodes(): Promise<readonly VnodeState[]>;
   streams(): readonly StreamGauges[];
   transfers(): readonly TransferFigures[];
+  /** Empty unless the mnode leader is here. */
+  inflows(): readonly InflowFigures[];
   /** 0 on a dnode without an mnode. */
   mnodeDamagedFiles(): number;
   /** Empty unless the mnode leader is here. */
@@ -149,6 +152,7 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   const fillStreams = registerStreams(registry);
   const fillSources = registerTransfers(registry, 'source');
   const fillPipes = registerTransfers(registry, 'pipe');
+  const fillInflows = registerInflows(registry);
   const fillBackups = registerBackups(registry);
   const fillAlerts = registerAlerts(registry);
   const fillMemory = registerMemory(registry);
@@ -162,6 +166,7 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
     fillStreams(visibleTo(user, sources.streams()));
     fillSources(transfers);
     fillPipes(transfers);
+    fillInflows(visibleTo(user, sources.inflows(), 'read'));
     fillBackups(visibleTo(user, sources.backups()));
     fillAlerts({ ...alerts, rules: visibleTo(user, alerts.rules, 'read') });
     fillHealth(

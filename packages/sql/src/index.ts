@@ -10,6 +10,8 @@ export type * from './ast/operations.ts';
 export type * from './ast/rollup.ts';
 export type * from './ast/source.ts';
 export type * from './ast/statement.ts';
+export * from './ast/inflow.ts';
+export { printInflowClause } from './printer/inflow.ts';
 export * from './ast/transfer.ts';
 export type * from './ast/view.ts';
 export {

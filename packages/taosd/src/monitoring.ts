@@ -148,6 +148,7 @@ export function metricsSource(
         table,
       })),
     transfers: () => transferFigures(dnode, parts.transferRuns),
+    inflows: () => dnode.inflows,
     backups: () => dnode.backupAges,
     alerts: () => alertFigures(dnode),
     work: async () => {

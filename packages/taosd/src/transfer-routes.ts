@@ -8,7 +8,7 @@ export function transferRoutes(services: PreviewServices): WebRoute[] {
     {
       methods: ['POST'],
       paths: ['/pipe/1/*', '/pipe/2/*'],
-      auth: 'protocol',
+      auth: 'inflow',
       handle: (request) => servePipeCall(request, services.data),
       failure: pipeFailure,
     },

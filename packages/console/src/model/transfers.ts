@@ -9,9 +9,9 @@ export const FORMATS = ['json', 'value', 'line'] as const;
 /** The choices for `time … as`. */
 export const TIME_FORMS = ['ms', 's', 'us', 'ns', 'iso'] as const;
 
-const FAULTS: readonly unknown[] = ['degraded', 'failing'];
+const FAULTS: readonly unknown[] = ['degraded', 'failing', 'silent'];
 
-/** Whether the last error of a row of `show sources` or `show pipes` still applies. */
+/** Whether a source, pipe or inflow has a fault now. */
 export function hasFault({ status }: Row): boolean {
   return FAULTS.includes(status);
 }

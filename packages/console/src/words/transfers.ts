@@ -27,7 +27,17 @@ export const transfersEn = {
     resume: 'The pipe connects, and sends what its target lacks.',
     drop: 'The pipe is removed permanently. The rows in both clusters stay.',
     check:
-      'Compares the rows here with those in the target. Both clusters read all of them, which can take a while.',
+      'Compares the rows here with those in the target. Both clusters read all of them, which can take a while. If they differ, the statement repair pipe corrects the target.',
+  },
+  inflow: {
+    title: 'Inflows',
+    none: 'None. An inflow appears when a pipe copies into this cluster.',
+    action: (verb: string, name: string) => `${verb} inflow ${name}`,
+    sender: 'Sender',
+    lastContact: 'Last contact',
+    pause: 'This database takes no changes from any pipe of that source until you resume it.',
+    resume: 'The sender catches up, including any deletes that are waiting.',
+    drop: 'The inflow and its pause are forgotten, and its tables stay. A pipe that still runs connects again.',
   },
   check: {
     title: 'Result',
@@ -87,7 +97,7 @@ export const transfersEn = {
   },
   newPipe: {
     title: 'Create pipe',
-    help: 'Copies the history, then new rows. The target database must exist with the same precision and update option. If several clusters fill it, give each its own tag value.',
+    help: 'Copies the history, then new rows. The target database must exist with the same precision. If several clusters fill it, give each its own tag value.',
     supertable: 'Supertable',
     target: 'Target (pipeTarget in taos.cfg)',
     targetDb: 'Target database',
@@ -134,7 +144,18 @@ export const transfersZh: typeof transfersEn = {
     pause: '暂停期间不发送数据，继续后会自动补齐。',
     resume: '管道将重新连接，并发送目标集群缺少的数据。',
     drop: '该管道将被永久删除，两个集群中的数据都会保留。',
-    check: '比较本集群与目标集群的数据。双方都要读取全部数据，可能需要一些时间。',
+    check:
+      '比较本集群与目标集群的数据。双方都要读取全部数据，可能需要一些时间。如有差异，可用 repair pipe 语句修复目标端。',
+  },
+  inflow: {
+    title: '流入',
+    none: '没有流入。有管道向本集群复制数据时，会显示在这里。',
+    action: (verb, name) => `${verb}流入 ${name}`,
+    sender: '发送方',
+    lastContact: '最近联系',
+    pause: '继续之前，本数据库不接受该来源任何管道的变更。',
+    resume: '发送方将补齐数据，包括等待中的删除操作。',
+    drop: '该流入及其暂停状态将被清除，表会保留。仍在运行的管道会重新连接。',
   },
   check: {
     title: '结果',
@@ -194,7 +215,7 @@ export const transfersZh: typeof transfersEn = {
   },
   newPipe: {
     title: '创建管道',
-    help: '先复制历史数据，再复制新数据。目标数据库必须已存在，且 precision 和 update 选项相同。若多个集群写入同一数据库，请为每个集群指定不同的标签值。',
+    help: '先复制历史数据，再复制新数据。目标数据库必须已存在，且 precision 相同。若多个集群写入同一数据库，请为每个集群指定不同的标签值。',
     supertable: '超级表',
     target: '目标（taos.cfg 的 pipeTarget）',
     targetDb: '目标数据库',

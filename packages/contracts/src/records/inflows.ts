@@ -38,6 +38,35 @@ export const pipeOrigins = list(origin, 10_000);
 /** What a sender stores at its target. The target does not read `progress`. */
 export const inflowContent = { origins: pipeOrigins, progress: copiedBytes };
 
+const tag = maybe(struct({ name: string, value: string }));
+
+/** Where a pipe writes. A token can be limited to that. */
+export const inflowScope = struct({ db: string, prefix: string, tag });
+export type InflowScope = TypeOf<typeof inflowScope>;
+
+/** A recent request of a running pipe. `at` is in ms since 1970. */
+const contact = struct({ at: f64, user: string, host: string, tag });
+export type InflowContact = TypeOf<typeof contact>;
+
+/** Identifies an inflow in its database. */
+export interface InflowSender {
+  /** The id of the sender's database. */
+  readonly id: number;
+  readonly pipe: string;
+  readonly prefix: string;
+}
+
+/** The `key` of a sender's inflow in records and calls. */
+export function inflowKeyOf({ id, pipe, prefix }: InflowSender): string {
+  return JSON.stringify([id, pipe, prefix]);
+}
+
+/** The inverse of `inflowKeyOf`. */
+export function inflowSenderOf(key: string): InflowSender {
+  const [id, pipe, prefix] = JSON.parse(key) as [number, string, string];
+  return { id, pipe, prefix };
+}
+
 /** A pipe as its target knows it. */
 const inflow = struct({
   /** Counts the sender's connections. Requests of earlier ones are refused. */
@@ -49,10 +78,23 @@ const inflow = struct({
   problem: since(Level.inflows, string),
   /** The sender's lag at `savedAt`, if it reports one. */
   lagMs: since(Level.inflows, f64),
+  contact: since(Level.inflows, contact),
+  /** It holds for all inflows of the same sender's database. */
+  isPaused: since(Level.inflows, bool),
 });
 export type Inflow = TypeOf<typeof inflow>;
+
+/** What a restore keeps of an inflow. Without its progress, the pipe compares all rows again. */
+export function restoredInflow(stored: Inflow, level: number): Inflow {
+  const { savedAt, origins, isPaused } = stored;
+  // Below its level a pause is refused, which is better than losing it.
+  const kept =
+    level >= Level.inflows ? stored : { savedAt, origins, ...(isPaused && { isPaused }) };
+  return { ...kept, run: 0, progress: new Uint8Array(0) };
+}
 
 /** The inflow variants of `sdbRecord`. */
 export const inflowRecords = {
   putInflow: variant(72, { db: string, key: string, inflow }, { since: Level.pipes }),
+  dropInflow: variant(121, { db: string, key: string }, { since: Level.inflows }),
 };

@@ -18,6 +18,7 @@ import {
 import type { Grant, SqlDialect } from '@tdnode/common';
 import { Level } from '../levels.ts';
 import { privilege } from '../values.ts';
+import { inflowScope } from './inflows.ts';
 
 const token = struct({
   /** Unique in the cluster. */
@@ -29,6 +30,8 @@ const token = struct({
   created: f64,
   /** Ms since 1970, or 0 for never. */
   expires: f64,
+  /** If set, the token is no login, and serves only pipes that write there. */
+  inflow: since(Level.inflows, inflowScope),
 });
 export type TokenState = TypeOf<typeof token>;
 

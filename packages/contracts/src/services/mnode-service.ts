@@ -23,6 +23,8 @@ export interface LoginClient {
   readonly address: string;
   /** Whether the client has stopped waiting. */
   readonly isGone: () => boolean;
+  /** Whether the caller enforces the limits of an inflow's token, which is otherwise refused. */
+  readonly takesInflowToken?: boolean;
 }
 
 /** Builds a `TaggedSupertable` with the tag ids of `schema`. */

@@ -15,6 +15,7 @@ import {
 } from '@tdnode/common';
 import {
   Level,
+  restoredInflow,
   keepDaysOf,
   type AlertRule,
   type SdbRecord,
@@ -299,9 +300,8 @@ export class DatabaseRestore implements RestorePart {
     if (target !== undefined) return target.feed;
     const copies = renumberedCopies(point.db.feed.copies, this.#uids);
     const feed = { ...emptyFeed(), keep: point.db.feed.keep, copies };
-    // Without their progress, the pipes into it compare all rows again.
     for (const [key, inflow] of this.#level >= Level.pipes ? point.db.feed.inflows : [])
-      feed.inflows.set(key, { ...inflow, run: 0, progress: new Uint8Array(0) });
+      feed.inflows.set(key, restoredInflow(inflow, this.#level));
     for (const { kind, name: topic, obstacle } of this.#statements()) {
       if (kind !== 'topic' || obstacle !== undefined) continue;
       const { definition } = point.db.feed.topics.get(topic)!;

@@ -3,18 +3,23 @@
  * guessed, so they are stored as a plain SHA-256, which is cheap to check.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import type { TokenState } from '@tdnode/contracts';
+import type { TokenState, UserState } from '@tdnode/contracts';
 
 /** Returns the hash that is stored in place of a token. */
 export function hashToken(text: string): Uint8Array {
   return new Uint8Array(createHash('sha256').update(text).digest());
 }
 
-/** Returns whether `text` matches a token that is enabled and not expired at `nowMs`. */
-export function isValidToken(tokens: readonly TokenState[], text: string, nowMs: number): boolean {
+/** Returns the token with this text, if it is enabled and not expired at `nowMs`. */
+export function validToken(
+  user: UserState | undefined,
+  text: string,
+  nowMs: number,
+): TokenState | undefined {
   const hash = hashToken(text);
-  const found = tokens.find((token) => timingSafeEqual(token.hash, hash));
-  return found?.isEnabled === true && (found.expires === 0 || found.expires > nowMs);
+  const found = user?.tokens?.find((token) => timingSafeEqual(token.hash, hash));
+  const isValid = found?.isEnabled === true && (found.expires === 0 || found.expires > nowMs);
+  return isValid ? found : undefined;
 }
 
 /** Returns a fingerprint that changes whenever the tokens change and reveals nothing about them. */

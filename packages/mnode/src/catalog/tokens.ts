@@ -15,6 +15,7 @@ import {
   stateOf,
   type Context,
 } from '../context.ts';
+import { scopeForToken } from '../inflows/inflow-tokens.ts';
 import { rowsResult, text } from '../show/rows.ts';
 import { done } from './databases.ts';
 import { isInternal } from './users.ts';
@@ -54,6 +55,7 @@ export async function createToken(
     isEnabled: enable,
     created,
     expires: expiryOf(ttl, created),
+    ...(statement.inflow && { inflow: scopeForToken(context, statement.inflow) }),
   };
   await commit(context, [{ kind: 'setTokens', user: owner, tokens: [...tokens, token] }]);
   return rowsResult([text('token', 64)], [[secret]]);

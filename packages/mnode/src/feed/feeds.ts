@@ -17,6 +17,7 @@ import { commit, stateOf, type Context } from '../context.ts';
 import { LogHolds } from '../delivery/log-holds.ts';
 import { inflowService } from '../inflows/inflow-service.ts';
 import { copyService, type SerializeDropWork } from '../pipes/copy-service.ts';
+import { RunningChanges } from '../inflows/running-changes.ts';
 import { pipeService } from '../pipes/pipe-service.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { ReaderState } from '../sdb/feed-state.ts';
@@ -53,6 +54,7 @@ export class Feeds {
    * The handlers may read uncommitted state, so the caller must wait for `Sdb.settled` before it
    * responds.
    */
+  readonly inflowChanges: RunningChanges;
   readonly service: FeedService;
   readonly #readerService: Service<typeof readerCalls> = {
     topic: async ({ name }) => {
@@ -74,12 +76,13 @@ export class Feeds {
 
   constructor(context: Context, serializeDropWork: SerializeDropWork) {
     this.#context = context;
+    this.inflowChanges = new RunningChanges(context.clock);
     this.service = {
       ...this.#readerService,
       ...sourceService(context),
       ...pipeService(context),
       ...copyService(context, serializeDropWork),
-      ...inflowService(context),
+      ...inflowService(context, this.inflowChanges),
     };
     this.filler = new LogFiller(context);
     this.members = new Members(context.clock);

@@ -1,7 +1,10 @@
 /** The handlers of `inflowCalls`. */
-import { invalidOperation } from '@tdnode/common';
+import { cutText, invalidOperation } from '@tdnode/common';
 import {
   Level,
+  TRANSFER_TEXT_CHARACTERS,
+  inflowSenderOf,
+  type RequestOf,
   type Inflow,
   type InflowStatus,
   type PipeOrigin,
@@ -13,9 +16,12 @@ import { commit, stateOf, type Context } from '../context.ts';
 import { requireOwnPrefix } from '../pipes/own-prefix.ts';
 import { endOf } from '../pipes/pipe-end.ts';
 import type { DbState } from '../sdb/db-state.ts';
+import { levelInForce } from '../sdb/state.ts';
+import { admitRequest } from './admit-request.ts';
+import { tokenByText } from './inflow-tokens.ts';
+import { LIVE_MS, inflowsOf } from './inflow-views.ts';
+import type { RunningChanges } from './running-changes.ts';
 
-/** A running pipe saves its progress far more often. */
-const LIVE_MS = 60_000;
 /** The limit of what senders store in one database, counting `ENTRY_BYTES` per pipe and origin. */
 const INFLOW_BYTES_MAX = 16 * 1024 * 1024;
 const ENTRY_BYTES = 2048;
@@ -23,9 +29,15 @@ const ENTRY_BYTES = 2048;
 const NO_INFLOW: Inflow = { run: 0, savedAt: 0, origins: [], progress: new Uint8Array(0) };
 
 /** Like all handlers of the feed, these may read uncommitted state. */
-export function inflowService(context: Context): Service<typeof inflowCalls> {
+export function inflowService(
+  context: Context,
+  changes: RunningChanges,
+): Service<typeof inflowCalls> {
   const named = (db: string): DbState => dbByName(context, db);
   return {
+    isInflowToken: async ({ token }) => tokenByText(context, token)?.inflow !== undefined,
+    admitRequest: (request) => admitRequest(context, request, changes),
+    endChange: async ({ change }) => changes.end(change),
     inflow: async ({ db, key }) => statusOf(context, named(db), key),
     openInflow: async ({ db, key, resets }) => {
       const old = named(db).feed.inflows.get(key) ?? NO_INFLOW;
@@ -34,18 +46,45 @@ export function inflowService(context: Context): Service<typeof inflowCalls> {
       const { progress } = resets ? NO_INFLOW : old;
       return putInflow(context, named(db), key, { ...old, run, progress });
     },
-    saveInflow: async ({ db, key, problem, lagMs, ...inflow }) => {
-      if (named(db).feed.inflows.get(key)?.run !== inflow.run)
-        return statusOf(context, named(db), key);
-      const savedAt = context.clock.now();
-      const hasOwners = stateOf(context).featureLevel >= Level.pipeIds;
-      requireOwnPrefix(inflow.origins, originsOf(named(db), savedAt), { hasOwners });
-      const report =
-        stateOf(context).featureLevel >= Level.inflows
-          ? { ...(problem !== undefined && { problem }), ...(lagMs !== undefined && { lagMs }) }
-          : {};
-      return putInflow(context, named(db), key, { ...inflow, ...report, savedAt });
-    },
+    saveInflow: (request) => saveInflow(context, request),
+  };
+}
+
+async function saveInflow(
+  context: Context,
+  request: RequestOf<typeof inflowCalls.saveInflow>,
+): Promise<InflowStatus> {
+  const { key, run, origins, progress } = request;
+  const db = dbByName(context, request.db);
+  const old = db.feed.inflows.get(key);
+  // A restored inflow has run 0, like a sender that has not connected.
+  if (run === 0 || old?.run !== run) return statusOf(context, db, key);
+  const { prefix } = inflowSenderOf(key);
+  // Otherwise a limited token could claim the prefix of another plant.
+  if (
+    origins.some((one) =>
+      one.path.length === 1 ? one.prefix !== prefix : !one.prefix.startsWith(prefix),
+    )
+  )
+    throw invalidOperation(
+      'invalid prefix',
+      `the origins of a pipe must have its prefix '${prefix}'`,
+    );
+  const savedAt = context.clock.now();
+  const level = levelInForce(stateOf(context));
+  requireOwnPrefix(origins, originsOf(db, savedAt), { hasOwners: level >= Level.pipeIds });
+  const { problem: _problem, lagMs: _lagMs, ...kept } = old;
+  const report = level >= Level.inflows ? reportOf(request) : {};
+  return putInflow(context, db, key, { ...kept, ...report, origins, progress, savedAt });
+}
+
+type Report = Pick<Inflow, 'problem' | 'lagMs'>;
+
+/** It comes from another cluster, and must fit the columns of `show inflows`. */
+function reportOf({ problem, lagMs = NaN }: Report): Report {
+  return {
+    ...(problem !== undefined && { problem: cutText(problem, TRANSFER_TEXT_CHARACTERS) }),
+    ...(Number.isSafeInteger(Math.round(lagMs)) && { lagMs: Math.max(0, lagMs) }),
   };
 }
 
@@ -58,10 +97,8 @@ export function originsOf(db: DbState, now: number): PipeOrigin[] {
 
 function statusOf(context: Context, db: DbState, key: string): InflowStatus {
   const { run, progress } = db.feed.inflows.get(key) ?? NO_INFLOW;
-  const [id, , prefix] = JSON.parse(key) as unknown[];
-  const hasOtherSender = [...db.feed.inflows.keys()]
-    .map((other) => JSON.parse(other) as unknown[])
-    .some((other) => other[0] !== id && other[2] === prefix);
+  const { id, prefix } = inflowSenderOf(key);
+  const hasOtherSender = inflowsOf(db).some((other) => other.id !== id && other.prefix === prefix);
   return { target: endOf(context, db), run, progress, hasOtherSender };
 }
 

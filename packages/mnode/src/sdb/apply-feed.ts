@@ -1,6 +1,12 @@
 /** What the records of the change feed do to a database, and the records that would create that state. */
-import { offsetsOf, positionsOf, type FeedProgress, type RecordOf } from '@tdnode/contracts';
-import { applyCopies, putCopiesRecords } from './copies.ts';
+import {
+  inflowSenderOf,
+  offsetsOf,
+  positionsOf,
+  type FeedProgress,
+  type RecordOf,
+} from '@tdnode/contracts';
+import { applyCopies, ownerKey, putCopiesRecords } from './copies.ts';
 import type { DbState } from './db-state.ts';
 import type { FeedState, ReaderState } from './feed-state.ts';
 
@@ -12,6 +18,7 @@ export type FeedRecord = RecordOf<
   | 'dropReader'
   | 'setFeedKeep'
   | 'setStreamOptions'
+  | 'dropInflow'
   | 'putInflow'
   | 'putRemoval'
   | 'dropRemovals'
@@ -40,6 +47,8 @@ export function applyFeedRecord({ feed, streams }: DbState, record: FeedRecord):
       return void feed.topics.get(record.topic)?.groups.delete(record.reader);
     case 'setFeedKeep':
       return void (feed.keep = record.keep);
+    case 'dropInflow':
+      return dropInflow(feed, record.key);
     case 'putInflow':
       return void feed.inflows.set(record.key, record.inflow);
     case 'putRemoval':
@@ -55,6 +64,14 @@ export function applyFeedRecord({ feed, streams }: DbState, record: FeedRecord):
       if (stream !== undefined) streams.set(record.uid, { ...stream, options: record.options });
     }
   }
+}
+
+/** The pipes of one sender and prefix share their copies, which the last of them releases. */
+function dropInflow({ inflows, copies }: FeedState, key: string): void {
+  const ownerOf = (one: string): string => ownerKey(inflowSenderOf(one));
+  const owner = ownerOf(key);
+  inflows.delete(key);
+  if (![...inflows.keys()].some((other) => ownerOf(other) === owner)) copies.delete(owner);
 }
 
 function putProgress<Key>(

@@ -173,6 +173,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   dropTopic: inDb(applyFeedRecord),
   putOffsets: inDb(applyFeedRecord),
   dropReader: inDb(applyFeedRecord),
+  dropInflow: inDb(applyFeedRecord),
   putInflow: inDb(applyFeedRecord),
   putRemoval: inDb(applyFeedRecord),
   dropRemovals: inDb(applyFeedRecord),

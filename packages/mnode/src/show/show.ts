@@ -19,6 +19,7 @@ import { showPrivileges } from './privileges.ts';
 import { showClusterStreams, showStreams } from './streams.ts';
 import { showTables } from './table-list.ts';
 import { showComments, showSupertables, showTtls, showVgroups } from './tables.ts';
+import { showInflows } from '../inflows/inflow-statements.ts';
 import { showTokens } from './tokens.ts';
 import * as cluster from './cluster.ts';
 
@@ -85,6 +86,7 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
     showAlertStates(context, session, alerts),
   sources: (context, _statement, session) => showTransfers(context, session, 'source'),
   pipes: (context, _statement, session) => showTransfers(context, session, 'pipe'),
+  inflows: forUser(showInflows),
   backups: (_context, _statement, session, { jobs }) => jobs.showBackups(session),
   jobs: (_context, { argument }, session, { jobs }) => jobs.show(argument?.text, session),
   topics: forUser(showTopics),

@@ -1,5 +1,6 @@
 /** `show tokens`, which lists names but never secrets. Only super users see other users' tokens. */
 import type { AdminResult, Session } from '@tdnode/contracts';
+import { printInflowClause } from '@tdnode/sql';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { rowsResult, text, time, tinyint } from './rows.ts';
 
@@ -12,6 +13,7 @@ const columns = [
   tinyint('enable'),
   time('create_time'),
   time('expire_time'),
+  text('inflow', 1024),
 ];
 
 export function showTokens(context: Context, session: Session): AdminResult {
@@ -20,12 +22,13 @@ export function showTokens(context: Context, session: Session): AdminResult {
   return rowsResult(
     columns,
     users.flatMap(({ name: user, tokens = [] }) =>
-      tokens.map(({ name, isEnabled, created, expires }) => [
+      tokens.map(({ name, isEnabled, created, expires, inflow }) => [
         name,
         user,
         isEnabled ? 1 : 0,
         created,
         expires === 0 ? NEVER : expires,
+        inflow === undefined ? '' : printInflowClause(inflow),
       ]),
     ),
   );

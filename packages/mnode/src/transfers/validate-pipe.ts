@@ -9,7 +9,7 @@ import { userSupertables, type DbState, type SchemaState } from '../sdb/db-state
 const TAG_BYTES_MAX = 64;
 
 /** Throws if the tag, the prefix or the rate is invalid. */
-export function checkPipeOptions(pipe: CreatePipe): void {
+export function checkPipeOptions(pipe: Pick<CreatePipe, 'tag' | 'prefix' | 'rateKiB'>): void {
   const { tag, rateKiB = 1 } = pipe;
   if (tag !== undefined) {
     if (!isColumnName({ name: tag.name, quoted: true }))

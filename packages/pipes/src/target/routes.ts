@@ -13,6 +13,7 @@ import {
   requestShape,
   targetCalls,
 } from '../protocol/calls.ts';
+import { serveAdmitted } from './admission.ts';
 import { Copies } from './copies.ts';
 import { targetService } from './target-service.ts';
 
@@ -54,7 +55,9 @@ export async function servePipeCall(
     const call = targetCalls[name] as Call<unknown, unknown>;
     const { sender, request } = decode(requestShape(call.request), body, level);
     const copies = new Copies(tables, reader, sender);
-    const response = await targetService(copies, coordinator)[name](request as never);
+    const response = await serveAdmitted<unknown>({ web, name, db, sender }, tables, () =>
+      targetService(copies, coordinator)[name](request as never),
+    );
     return {
       status: 200,
       headers: HEADERS,

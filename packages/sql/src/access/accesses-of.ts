@@ -130,6 +130,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'alterAccount':
     case 'alterCluster':
     case 'alterDnode':
+    case 'alterInflow':
     case 'alterLocal':
     case 'alterToken':
     case 'alterTransfer':
@@ -149,6 +150,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'dropAlert':
     case 'dropConsumerGroup':
     case 'dropDnode':
+    case 'dropInflow':
     case 'dropStream':
     case 'dropToken':
     case 'dropTopic':

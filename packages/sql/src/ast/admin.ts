@@ -1,5 +1,6 @@
 /** Statements that administer databases, users, accounts, dnodes and running queries. */
 import type { DuplicateRule, Right, SqlDialect } from '@tdnode/common';
+import type { InflowClause } from './inflow.ts';
 import type { Literal, Option, TableName, Word } from './name.ts';
 import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
@@ -91,6 +92,7 @@ export type ShowWhat =
   | 'mnodes'
   | 'modules'
   | 'normal tables'
+  | 'inflows'
   | 'pipes'
   | 'queries'
   | 'scores'
@@ -196,6 +198,8 @@ export interface CreateToken extends Span {
   readonly ifNotExists: boolean;
   readonly name: string;
   readonly user: string;
+  /** Undefined for a token with all rights of its user. */
+  readonly inflow: InflowClause | undefined;
   /** Undefined means enabled. */
   readonly enable: boolean | undefined;
   /** In days; undefined or 0 means no expiry. */

@@ -7,6 +7,7 @@ import type { SelectStatement } from './query.ts';
 import type { RollupStatement } from './rollup.ts';
 import type { Span } from './span.ts';
 import type * as table from './table.ts';
+import type { InflowStatement } from './inflow.ts';
 import type { TransferStatement } from './transfer.ts';
 import type { ViewStatement } from './view.ts';
 
@@ -23,6 +24,7 @@ export type Statement =
   | OperationStatement
   | FeedStatement
   | AlertStatement
+  | InflowStatement
   | TransferStatement
   | ViewStatement
   | RollupStatement

@@ -41,6 +41,7 @@ const unreserved = [
   'dropped',
   'jobs',
   'pipes',
+  'inflows',
   'sources',
   'statements',
   'subscriptions',

@@ -15,6 +15,7 @@ import { Cursor } from './cursor.ts';
 import type { ParseOptions } from './cursor.ts';
 import * as database from './database.ts';
 import * as feed from './feed.ts';
+import { parseAlterInflow, parseDropInflow } from './inflow.ts';
 import { atSubquery } from './lookahead.ts';
 import { integerOf, parseName, parseTableName } from './name.ts';
 import { parseExplainBalance, parseOperation } from './operations.ts';
@@ -98,10 +99,7 @@ function parseOne(cursor: Cursor): Statement {
     default:
       if (cursor.atWord('with') || (cursor.postgres && cursor.atKeyword('values')))
         return parseSelectStatement(cursor);
-      if (cursor.atWord('pause') || cursor.atWord('resume'))
-        return cursor.peek().word === 'alert'
-          ? parseAlterAlert(cursor)
-          : transfer.parseAlterTransfer(cursor);
+      if (cursor.atWord('pause') || cursor.atWord('resume')) return parsePauseOrResume(cursor);
       if (cursor.atWord('repair') || (cursor.atWord('check') && cursor.peek().word === 'pipe'))
         return transfer.parseCheckPipe(cursor);
       if (cursor.atWord('check')) return database.parseCheckDatabase(cursor);
@@ -117,6 +115,14 @@ function parseOne(cursor: Cursor): Statement {
         return parseRestoreStatement(cursor);
       return parseOperation(cursor) ?? cursor.fail(expectedStatement(cursor.text().toLowerCase()));
   }
+}
+
+/** pauseOrResume ::= alterAlert | alterInflow | alterTransfer */
+function parsePauseOrResume(cursor: Cursor): Statement {
+  const { word } = cursor.peek();
+  if (word === 'alert') return parseAlterAlert(cursor);
+  if (word === 'inflow') return parseAlterInflow(cursor);
+  return transfer.parseAlterTransfer(cursor);
 }
 
 /** restoreStatement ::= 'restore' 'statement' ('owner' name)? ('created' INTEGER)? 'as' create */
@@ -230,6 +236,7 @@ function parseDrop(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
   if (cursor.optionalWord('tsma')) return parseDropRollup(cursor, start);
+  if (cursor.optionalWord('inflow')) return parseDropInflow(cursor, start);
   const what = transfer.optionalTransferKind(cursor);
   if (what !== undefined) return transfer.parseDropTransfer(cursor, start, what);
   const { kind } = cursor;

@@ -2,21 +2,25 @@
 import type * as ast from '../ast/admin.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
+import { optionalInflowClause } from './inflow.ts';
 import { parseIfExists, parseIfNotExists, parseName, parseSigned } from './name.ts';
 
-/** createToken ::= ifNotExists name 'from' 'user' name option* */
+/** createToken ::= ifNotExists name 'from' 'user' name inflowClause? option* */
 export function parseCreateToken(cursor: Cursor, start: number): ast.CreateToken {
   const ifNotExists = parseIfNotExists(cursor);
   const name = parseName(cursor, 'a token name');
   cursor.expectKeyword('from');
   cursor.expectKeyword('user');
   const user = parseName(cursor, 'a user name');
+  const inflow = optionalInflowClause(cursor);
   const options = parseTokenOptions(cursor);
+  if (cursor.atKeyword('for')) cursor.fail('for inflow before enable and ttl');
   return {
     kind: 'createToken',
     ifNotExists,
     name,
     user,
+    inflow,
     ...options,
     start,
     end: cursor.previousEnd,

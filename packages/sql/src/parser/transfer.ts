@@ -13,7 +13,7 @@ export function optionalTransferKind(cursor: Cursor): ast.TransferKind | undefin
   return KINDS.find((word) => cursor.optionalWord(word));
 }
 
-/** createPipe ::= ifNotExists name 'from' copied 'to' name ('.' name)? ('tag' name STRING)? ('prefix' STRING)? ('with' 'deletes')? ('rate' signed)? */
+/** createPipe ::= ifNotExists name 'from' copied 'to' name ('.' name)? pipeNaming ('with' 'deletes')? ('rate' signed)? */
 export function parseCreatePipe(cursor: Cursor, start: number): ast.CreatePipe {
   const ifNotExists = parseIfNotExists(cursor);
   const name = parseName(cursor, 'a pipe name');
@@ -24,8 +24,7 @@ export function parseCreatePipe(cursor: Cursor, start: number): ast.CreatePipe {
   const targetDb = cursor.optional(TokenKind.DOT)
     ? parseName(cursor, 'a database name')
     : undefined;
-  const tag = cursor.optionalKeyword('tag') ? parsePipeTag(cursor) : undefined;
-  const prefix = cursor.optionalWord('prefix') ? parseString(cursor, 'the prefix') : undefined;
+  const { tag, prefix } = parsePipeNaming(cursor);
   const withDeletes = cursor.optionalWord('with');
   if (withDeletes) cursor.expectWord('deletes');
   const rateKiB = cursor.optionalWord('rate') ? parseSigned(cursor) : undefined;
@@ -40,6 +39,13 @@ function parseCopied(cursor: Cursor): ast.CreatePipe['source'] {
   if (cursor.optionalKeyword('stable')) return { what: 'stable', table: parseTableName(cursor) };
   if (!cursor.optionalKeyword('database')) cursor.fail('database or stable');
   return { what: 'database', db: parseName(cursor, 'a database name') };
+}
+
+/** pipeNaming ::= ('tag' name STRING)? ('prefix' STRING)? */
+export function parsePipeNaming(cursor: Cursor): Pick<ast.CreatePipe, 'tag' | 'prefix'> {
+  const tag = cursor.optionalKeyword('tag') ? parsePipeTag(cursor) : undefined;
+  const prefix = cursor.optionalWord('prefix') ? parseString(cursor, 'the prefix') : undefined;
+  return { tag, prefix };
 }
 
 function parsePipeTag(cursor: Cursor): ast.CreatePipe['tag'] {
@@ -85,7 +91,7 @@ export function parseAlterTransfer(cursor: Cursor): ast.AlterTransfer {
   const { start } = cursor;
   const isPaused = cursor.atWord('pause');
   cursor.next();
-  const what = optionalTransferKind(cursor) ?? cursor.fail('source or pipe');
+  const what = optionalTransferKind(cursor) ?? cursor.fail('alert, inflow, source or pipe');
   const name = parseName(cursor, `a ${what} name`);
   return { kind: 'alterTransfer', what, name, isPaused, start, end: cursor.previousEnd };
 }

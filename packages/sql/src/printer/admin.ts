@@ -3,6 +3,7 @@ import { ALL_DATABASES } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import type { AdminStatement, DatabaseStatement } from '../ast/statement.ts';
 import type { Word } from '../ast/name.ts';
+import { printInflowClause } from './inflow.ts';
 import {
   printDefined,
   printDnode,
@@ -73,7 +74,7 @@ export function printAdminStatement(statement: AdminStatement): string {
     case 'compactVnodes':
       return `compact vnodes in (${statement.vgIds.map(printLiteral).join(', ')})`;
     case 'createToken':
-      return `create token ${statement.ifNotExists ? 'if not exists ' : ''}${printName(statement.name)} from user ${printName(statement.user)}${printTokenOptions(statement)}`;
+      return `create token ${statement.ifNotExists ? 'if not exists ' : ''}${printName(statement.name)} from user ${printName(statement.user)}${printTokenLimit(statement)}${printTokenOptions(statement)}`;
     case 'alterToken':
       return `alter token ${printName(statement.name)}${printTokenOptions(statement)}`;
     case 'dropToken':
@@ -89,6 +90,10 @@ export function printAdminStatement(statement: AdminStatement): string {
     case 'dropUser':
       return printUserStatement(statement);
   }
+}
+
+function printTokenLimit({ inflow }: ast.CreateToken): string {
+  return inflow === undefined ? '' : ` for inflow ${printInflowClause(inflow)}`;
 }
 
 function printShow({ what, db, like, table, argument }: ast.Show): string {

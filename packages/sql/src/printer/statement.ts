@@ -11,6 +11,7 @@ import { printOperation } from './operations.ts';
 import { printRollupStatement } from './rollup.ts';
 import { printSelect } from './select.ts';
 import { printTableStatement } from './table.ts';
+import { printInflowStatement } from './inflow.ts';
 import { printTransferStatement } from './transfer.ts';
 import { printViewStatement } from './view.ts';
 
@@ -92,6 +93,9 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'dropTransfer':
     case 'checkPipe':
       return printTransferStatement(statement);
+    case 'alterInflow':
+    case 'dropInflow':
+      return printInflowStatement(statement);
     case 'alterAccount':
     case 'alterCluster':
     case 'alterDnode':

@@ -24,16 +24,23 @@ export function printTransferStatement(statement: ast.TransferStatement): string
   }
 }
 
+/** The clauses `tag` and `prefix`, each after a space. */
+export function printPipeNaming({ tag, prefix }: Pick<ast.CreatePipe, 'tag' | 'prefix'>): string {
+  return [
+    tag === undefined ? '' : ` tag ${printName(tag.name)} ${quoteEscaped(tag.value)}`,
+    prefix === undefined ? '' : ` prefix ${quoteEscaped(prefix)}`,
+  ].join('');
+}
+
 function printCreatePipe(statement: ast.CreatePipe): string {
-  const { ifNotExists, name, source, target, targetDb, tag, prefix, rateKiB } = statement;
+  const { ifNotExists, name, source, target, targetDb, rateKiB } = statement;
   const copied = source.what === 'stable' ? printTableName(source.table) : printName(source.db);
   return [
     printOrigin(statement.origin),
     `create pipe ${ifNotExists ? 'if not exists ' : ''}${printName(name)}`,
     ` from ${source.what} ${copied} to ${printName(target)}`,
     targetDb === undefined ? '' : `.${printName(targetDb)}`,
-    tag === undefined ? '' : ` tag ${printName(tag.name)} ${quoteEscaped(tag.value)}`,
-    prefix === undefined ? '' : ` prefix ${quoteEscaped(prefix)}`,
+    printPipeNaming(statement),
     statement.withDeletes ? ' with deletes' : '',
     rateKiB === undefined ? '' : ` rate ${rateKiB}`,
   ].join('');

@@ -98,6 +98,8 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'createPipe':
     case 'alterTransfer':
     case 'dropTransfer':
+    case 'alterInflow':
+    case 'dropInflow':
     case 'renameDatabase':
     case 'renameTable':
     case 'undrop':

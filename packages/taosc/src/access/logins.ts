@@ -1,4 +1,4 @@
-import { ErrorCode } from '@tdnode/common';
+import { ErrorCode, tokenOwner } from '@tdnode/common';
 import type {
   LoginClient,
   ScramChallenge,
@@ -23,7 +23,19 @@ export class Logins {
 
   authenticate(user: string, password: string, client: LoginClient): Promise<UserMeta> {
     const { mnode } = this.#options;
-    return this.#logIn(user, password, client, () => mnode.authenticate(user, password, client));
+    return this.#logIn(user, password, client, () =>
+      client.takesInflowToken
+        ? this.#authenticatePipe(user, password, client)
+        : mnode.authenticate(user, password, client),
+    );
+  }
+
+  /** A limited token enters no cache of logins, where other routes would find it. */
+  async #authenticatePipe(user: string, token: string, client: LoginClient): Promise<UserMeta> {
+    const { mnode, featureLevel } = this.#options;
+    const mayBeLimited = tokenOwner(token) === user && featureLevel() >= Level.inflows;
+    if (mayBeLimited && (await mnode.feed.isInflowToken({ token }))) return mnode.user(user);
+    return mnode.authenticate(user, token, client);
   }
 
   async scramChallenge(user: string, client: LoginClient): Promise<ScramChallenge | undefined> {

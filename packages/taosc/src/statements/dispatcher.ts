@@ -111,6 +111,7 @@ export class Dispatcher {
       case 'alterDnode':
       case 'alterRollup':
       case 'alterTable':
+      case 'alterInflow':
       case 'alterToken':
       case 'alterTransfer':
       case 'alterUser':
@@ -134,6 +135,7 @@ export class Dispatcher {
       case 'dropDatabase':
       case 'dropDnode':
       case 'dropRollup':
+      case 'dropInflow':
       case 'dropStream':
       case 'dropTable':
       case 'dropToken':

@@ -1,6 +1,10 @@
 /** The system tables that describe the cluster and its work: results of `show` under TDengine 3's column names. */
-import { STREAM_ERROR_CHARACTERS, transferColumns } from '@tdnode/contracts';
-import type { TransferKind } from '@tdnode/sql';
+import {
+  STREAM_ERROR_CHARACTERS,
+  inflowColumns,
+  transferColumns,
+  type ResultColumn,
+} from '@tdnode/contracts';
 import {
   DB_NAME_BYTES,
   TABLE_NAME_BYTES,
@@ -169,8 +173,9 @@ export const clusterTables: Readonly<Record<string, SystemTable>> = {
     ],
     pages: (scan) => shown(scan, 'show alert states'),
   },
-  ins_sources: transferTable('source'),
-  ins_pipes: transferTable('pipe'),
+  ins_sources: shownTable('show sources', transferColumns('source')),
+  ins_pipes: shownTable('show pipes', transferColumns('pipe')),
+  ins_inflows: shownTable('show inflows', inflowColumns),
   ins_configs: {
     columns: [text('name', 64), text('value', 1024)],
     pages: (scan) => shown(scan, 'show variables'),
@@ -245,14 +250,14 @@ function roles(row: Row, columns: readonly string[]): Row {
   return Object.fromEntries(columns.map((name) => [name, ROLES.get(row[name]) ?? row[name]]));
 }
 
-function transferTable(kind: TransferKind): SystemTable {
+function shownTable(statement: string, columns: readonly ResultColumn[]): SystemTable {
   return {
-    columns: transferColumns(kind).map(({ name, type, bytes }) => ({
+    columns: columns.map(({ name, type, bytes }) => ({
       name,
       type,
       bytes,
       from: name,
     })),
-    pages: (scan) => shown(scan, `show ${kind}s`),
+    pages: (scan) => shown(scan, statement),
   };
 }

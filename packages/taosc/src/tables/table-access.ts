@@ -97,7 +97,10 @@ export class TableAccess {
   }
 
   /** The calls that keep the positions of pipes into the database. */
-  get inflows(): Pick<MnodeService['feed'], 'inflow' | 'openInflow' | 'saveInflow'> {
+  get inflows(): Pick<
+    MnodeService['feed'],
+    'admitRequest' | 'endChange' | 'inflow' | 'openInflow' | 'saveInflow'
+  > {
     return this.#scope.environment.mnode.feed;
   }
 

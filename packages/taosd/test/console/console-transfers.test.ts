@@ -95,6 +95,15 @@ test('a source is previewed, and it and a pipe are created, watched and removed'
   await perform(page, 'Resume pipe up');
   await pipes.getByText('Running').waitFor();
   await perform(page, 'Drop pipe up');
+
+  const [[inflow]] = await sql(centre, 'show inflows');
+  const atCentre = await open({}, '/#streams', centre);
+  await logIn(atCentre);
+  await perform(atCentre, `Pause inflow ${inflow}`);
+  await list(atCentre, 'Inflows').getByText('Paused').waitFor();
+  await perform(atCentre, `Drop inflow ${inflow}`);
+  expect(await sql(centre, 'show inflows')).toEqual([]);
+
   await perform(page, "Drop source Hall's");
   expect(await sql(plant, 'show statements')).toEqual([]);
 });

@@ -41,7 +41,15 @@ export function TokenList({ session, isRoot, users }: Props) {
       onDone: listing.reload,
     });
   const columns: ListColumn<Row>[] = [
-    { header: people.token, cell: (row) => row['name'] },
+    {
+      header: people.token,
+      cell: ({ name, inflow }) => (
+        <>
+          {name}
+          {Boolean(inflow) && <div class="hint">{`for inflow ${inflow}`}</div>}
+        </>
+      ),
+    },
     { header: people.name, cell: (row) => row['user'] },
     {
       header: people.until,

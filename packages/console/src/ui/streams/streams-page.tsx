@@ -2,6 +2,7 @@ import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Live } from '../use-cluster.ts';
 import { ContinuousQueries } from './continuous-queries.tsx';
+import { Inflows } from './inflows.tsx';
 import { Subscriptions } from './subscriptions.tsx';
 import { Transfers } from './transfers.tsx';
 
@@ -10,7 +11,7 @@ interface Props {
   readonly session: Session;
 }
 
-/** What runs in the background, and how far behind it is: sources, pipes, continuous queries, topics and their consumers. */
+/** What runs in the background, and how far behind it is: sources, pipes, inflows, continuous queries, topics and their consumers. */
 export function StreamsPage({ live, session }: Props) {
   const { streams } = useWords();
   const privilege = live.state?.here['dnode']?.privilege;
@@ -19,6 +20,7 @@ export function StreamsPage({ live, session }: Props) {
       <h1>{streams.title}</h1>
       <Transfers kind="source" live={live} session={session} />
       <Transfers kind="pipe" live={live} session={session} />
+      <Inflows isSuper={privilege === 'super'} session={session} />
       {privilege === 'super' ? (
         <ContinuousQueries session={session} />
       ) : (
