@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// node scripts/bench/mqtt.mjs
+// node scripts/bench/mqtt.mjs [--root <another built checkout>]
 //
 // Small JSON messages per second, with QoS 1, that a source stores and that mosquitto_sub receives: docs/performance.md.
 // Each takes the same messages from the same mosquitto, which has its default limit of messages in flight unless --inflight is given.
@@ -17,6 +17,7 @@ const { values } = parseArgs({
     messages: { type: 'string', default: '200000' },
     runs: { type: 'string', default: '3' },
     inflight: { type: 'string', default: '20' },
+    root: { type: 'string', default: path.join(import.meta.dirname, '../..') },
     port: { type: 'string', default: '7030' },
   },
 });
@@ -97,12 +98,7 @@ const broker = spawn('mosquitto', ['-c', path.join(folder, 'mosquitto.conf')], {
 await once(broker, 'spawn');
 const url = `mqtt://127.0.0.1:${brokerPort}`;
 const brokers = `mqttBroker v5 ${url} version=5\nmqttBroker v311 ${url} version=3.1.1\n`;
-const taosd = new OwnServer(
-  path.join(import.meta.dirname, '../..'),
-  path.join(folder, 'taosd'),
-  port,
-  brokers,
-);
+const taosd = new OwnServer(path.resolve(values.root), path.join(folder, 'taosd'), port, brokers);
 try {
   await taosd.connect();
   await taosd.sql(`create database ${DB}`);

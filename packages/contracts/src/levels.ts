@@ -121,6 +121,8 @@ export const Level = {
   tableExpiry: 37,
   /** Reads hide expired rows, and the mnode orders their removal after a grace period. */
   retentionCutoff: 37,
+  /** A source's client id is stored, it can be altered, and a drop ends its session. */
+  sourceSessions: 37,
   /** The mnode stores the cluster's settings. */
   clusterSettings: 37,
 } as const;

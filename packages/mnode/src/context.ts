@@ -8,7 +8,6 @@ import type {
   SdbRecord,
   Session,
   StreamProgress,
-  TransferProgress,
   UserState,
   VnodeService,
 } from '@tdnode/contracts';
@@ -33,7 +32,6 @@ export interface Context extends ClusterContext {
   readonly operations: (dnodeId: number) => DnodeOperations;
   readonly caches: (dnodeId: number) => CacheService;
   readonly streamRuns: LocalRuns<StreamProgress>;
-  readonly transferRuns: LocalRuns<TransferProgress>;
   readonly images: (dnodeId: number) => ImageService;
   /** Pays for the memory of jobs. */
   readonly pool?: ResourcePool | undefined;

@@ -31,6 +31,7 @@ import * as streams from './catalog/streams.ts';
 import { alterInflow, dropInflow } from './inflows/inflow-statements.ts';
 import * as tokens from './catalog/tokens.ts';
 import * as users from './catalog/users.ts';
+import { alterSource } from './transfers/alter-source.ts';
 import { alterTransfer, createTransfer, dropTransfer } from './transfers/transfers.ts';
 import { showCreateView } from './views/show-views.ts';
 import { createView, dropView } from './views/views.ts';
@@ -185,6 +186,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   dropAlert,
   createSource: withSql(createTransfer),
   createPipe: withSql(createTransfer),
+  alterSource,
   alterTransfer,
   dropTransfer,
   createTopic: withSql(createTopic),

@@ -96,3 +96,4 @@ export { shownDatabases } from './sdb/stranded.ts';
 export { restoredTableRecords } from './streams/restored-tables.ts';
 export { movedViewRecord } from './views/moved-view.ts';
 export type { SettingsHost } from './settings/settings-host.ts';
+export { restoredTransfer } from './transfers/source-sessions.ts';

@@ -165,7 +165,7 @@ class LocalMnode implements Mnode {
     const notify = (change: CatalogChange): void => {
       for (const listener of this.#listeners) listener(change);
     };
-    const { ping, courier, isConnected = () => true } = options;
+    const { ping, courier, isConnected = () => true, transferRuns = new Map() } = options;
     const cluster = new Cluster({
       sdb,
       config,
@@ -177,6 +177,7 @@ class LocalMnode implements Mnode {
       ping,
       courier,
       isConnected,
+      transferRuns,
       settingsHost: options.settingsHost,
       copyRetainedWal: async (vgId) => (await this.#leadership.feeds.filler.fill(vgId)).isDone,
     });
@@ -213,7 +214,7 @@ class LocalMnode implements Mnode {
       caches: options.caches ?? (() => ({ invalidate: async () => undefined })),
       work: new ClusterWork(operations, () => [...sdb.state.dnodes.keys()].filter(isOnline)),
       streamRuns: options.streamRuns ?? new Map(),
-      transferRuns: options.transferRuns ?? new Map(),
+      transferRuns,
       images,
       pool: options.pool,
       archiveNow: (db, kind) => this.#leadership.jobs.archiveNow(db, kind),

@@ -19,6 +19,11 @@ const TOTALS = {
   ],
 } as const;
 
+const BACKLOG = [
+  ['kept', 'Rejected messages that a source keeps for a replay'],
+  ['lost', 'Rejected messages that a source could not keep'],
+] as const;
+
 /** Registers the metrics of one kind, and returns a function that sets them for one scrape. */
 export function registerTransfers(
   registry: Registry,
@@ -38,14 +43,23 @@ export function registerTransfers(
   const totals = new Map(
     TOTALS[kind].map(([key, help]) => [key, new Counter(named(`${key}_total`, help))]),
   );
+  const backlog = new Map(
+    (kind === 'source' ? BACKLOG : []).map(([key, help]) => [
+      key,
+      new Gauge(named(`${key}_messages`, help)),
+    ]),
+  );
   return (transfers) => {
-    for (const metric of [status, lag, errorAt, ...totals.values()]) metric.reset();
+    for (const metric of [status, lag, errorAt, ...totals.values(), ...backlog.values()])
+      metric.reset();
     for (const transfer of transfers.filter((one) => one.kind === kind)) {
       const labels = { db: transfer.db, [kind]: transfer.name };
       status.set({ ...labels, status: transfer.status }, 1);
       if (transfer.status !== 'paused') lag.set(labels, transfer.lagMs / 1000);
       errorAt.set(labels, transfer.errorAt / 1000);
       for (const [key, counter] of totals) counter.inc(labels, transfer[key]);
+      for (const [key, gauge] of backlog)
+        if (transfer[key] !== undefined) gauge.set(labels, transfer[key]);
     }
   };
 }

@@ -4,19 +4,20 @@ import { cutText } from '@tdnode/common';
 
 /** A larger payload is rejected. */
 export const PAYLOAD_BYTES_MAX = 1024 * 1024;
-/** How much of a payload is kept with its rejection, or shown in a preview. */
+/** How much of a payload is shown with its rejection or in a preview. */
 export const EXCERPT_BYTES = 4096;
 
 /** One PUBLISH packet. */
 export interface Message {
   /** The packet identifier to acknowledge; 0 with QoS 0. */
   readonly id: number;
+  readonly qos: number;
   readonly topic: string;
   /** Only the start, if the packet was too large to keep. */
   readonly payload: Buffer;
   /** The length of the payload as it was sent. */
   readonly bytes: number;
-  /** Replayed to a new subscription. Brokers clear the flag on live messages (MQTT-3.3.1-9). */
+  /** Its retain flag. A `Connection` leaves it set only on what was replayed to a subscription. */
   readonly isRetained: boolean;
   readonly receivedMs: number;
 }

@@ -10,16 +10,17 @@ import {
 } from '@tdnode/common';
 import { STORED_SQL_BYTES, type MnodeService } from '@tdnode/contracts';
 import { sqlParametersOf, type WebRequest, type WebResponse } from '@tdnode/http';
-import { parseStatement, type CreateSource } from '@tdnode/sql';
+import { filterText, parseStatement, type CreateSource } from '@tdnode/sql';
 import { Connection } from './broker/connection.ts';
 import { brokerError, brokerNamed } from './broker/endpoint.ts';
 import { Decoder } from './decode/decoder.ts';
 import type { Row } from './decode/row.ts';
-import { filterText, withoutShare } from './decode/scope.ts';
+import { withoutShare } from './decode/scope.ts';
 import { PAYLOAD_BYTES_MAX, excerptOf, type Message } from './message.ts';
 import type { SourceServices } from './run-source.ts';
-import { ArrivalTimes, LastTimes } from './store/arrival-times.ts';
-import { writeMessages } from './store/write-messages.ts';
+import { LastTimes } from './store/arrival-times.ts';
+import { RowPlacer } from './store/row-placer.ts';
+import { writeMessages, type Outcome } from './store/write-messages.ts';
 
 /** The rows that are shown of one message. */
 const SHOWN_ROWS = 20;
@@ -51,7 +52,7 @@ async function preview(
   services: SourceServices,
   account: Account,
 ): Promise<WebResponse> {
-  const { data } = services;
+  const { data, clock } = services;
   const { user, query } = request;
   const dialect = await data.dialectOf({ user, dialect: sqlParametersOf(request.raw.url).dialect });
   const sql = new TextDecoder().decode(await request.body());
@@ -67,8 +68,21 @@ async function preview(
   const { messages, warning } = await listen(source, request, services, account);
   const target = { data, db, user };
   const decoded = new Decoder(source, account).decode(messages);
-  await new ArrivalTimes(target, precision, new LastTimes()).assign(messages, decoded);
-  const { reasons } = await writeMessages(target, decoded, true);
+  const notes: string[] = [];
+  const placer = new RowPlacer({
+    target,
+    clock,
+    source,
+    hasOldMapping: false,
+    precision,
+    lastTimes: new LastTimes(),
+    note: (text) => void notes.push(text),
+  });
+  await placer.place(messages, decoded, 'live');
+  const { faults, siblings } = await writeMessages(target, decoded, {
+    isDryRun: true,
+    hasOldMapping: false,
+  });
   const shown = messages.map((message, i) => {
     const rows = decoded[i]!.filter((row) => typeof row !== 'string');
     return {
@@ -76,12 +90,16 @@ async function preview(
       payload: excerptOf(message),
       bytes: message.bytes,
       rowCount: rows.length,
-      reason: reasons.get(i) ?? null,
-      rows: rows.slice(0, SHOWN_ROWS).map((row) => describeRow(row, precision)),
+      reason: faults.get(i)?.reason ?? null,
+      rows: rows.slice(0, SHOWN_ROWS).map((row) => describeRow(row, precision, siblings)),
     };
   });
   const headers = { 'Content-Type': 'application/json; charset=utf-8' };
-  return { status: 200, headers, body: JSON.stringify({ messages: shown, warning }) };
+  return {
+    status: 200,
+    headers,
+    body: JSON.stringify({ messages: shown, warning: warning ?? notes[0] ?? null }),
+  };
 }
 
 async function listen(
@@ -147,7 +165,11 @@ function countParameter(
   );
 }
 
-function describeRow({ series, fields, seconds, nanoseconds }: Row, precision: Precision): object {
+function describeRow(
+  { series, fields, seconds, nanoseconds }: Row,
+  precision: Precision,
+  siblings: Outcome['siblings'],
+): object {
   const date = new Date(seconds * 1000);
   const fraction = String(nanoseconds)
     .padStart(9, '0')
@@ -160,7 +182,10 @@ function describeRow({ series, fields, seconds, nanoseconds }: Row, precision: P
       : date.toISOString().replace('000Z', `${fraction}Z`),
     tags: Object.fromEntries(series.key.tags),
     columns: Object.fromEntries(
-      fields.map(({ name, value }) => [name, typeof value === 'bigint' ? String(value) : value]),
+      fields.map((field) => [
+        siblings.get(field) ?? field.name,
+        typeof field.value === 'bigint' ? String(field.value) : field.value,
+      ]),
     ),
   };
 }

@@ -25,7 +25,8 @@ export {
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
 export { skipsRollups, tablesOf } from './access/tables-of.ts';
-export { sourcePaths, templateParts } from './parser/source.ts';
+export { filterText, sourcePaths, templateParts } from './parser/source.ts';
+export { printCreateSource } from './printer/source.ts';
 export { parseStatement } from './parser/statement.ts';
 export { atSubquery } from './parser/lookahead.ts';
 export { isIdentifier } from './lexer/identifier.ts';

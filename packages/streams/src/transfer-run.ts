@@ -6,10 +6,13 @@ export type TransferCounts = Partial<
   Pick<TransferProgress, 'messages' | 'rows' | 'bytes' | 'rejected'>
 >;
 
+/** What only sources report. */
+export type SourceFigures = Pick<TransferProgress, 'revision' | 'kept' | 'lost'>;
+
 /** One run of a transfer. Its texts are shown and logged, so they must contain no secret. */
 export interface TransferRun {
   readonly definition: TransferDefinition;
-  /** Aborted on a pause, a drop, a change of its remote, a move to another dnode or a shutdown, and after the run has failed. */
+  /** Aborted on a pause, a drop, a change of its definition or remote, a move to another dnode or a shutdown, and after the run has failed. */
   readonly signal: AbortSignal;
   /** `detail` is the progress, such as `120 of 900 tables`. Any state but `connecting` ends `failing`. */
   setState(state: 'connecting' | 'copying' | 'running', detail?: string): void;
@@ -19,6 +22,8 @@ export interface TransferRun {
    */
   setLag(since: number | undefined): void;
   count(added: TransferCounts): void;
+  /** Replaces the given figures. They are kept between runs. */
+  report(figures: SourceFigures): void;
   /** Sets the last error. The transfer goes on. */
   noteError(message: string): void;
   /** A lasting fault of a part. The status is `degraded` until it is cleared or the run ends. */

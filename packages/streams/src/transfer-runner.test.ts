@@ -124,3 +124,18 @@ test('a closed runner aborts its runs and starts no more', async () => {
   await Promise.all([rig.end(), closed]);
   expect([rig.runner.tick(), rig.runs.length]).toEqual([false, 1]);
 });
+
+test('a source outlasts an election, and starts again at once when it is altered', async () => {
+  const rig = new Rig();
+  const source = { ...PIPE, kind: 'source' } as const;
+  rig.definitions = [source];
+  rig.tick();
+  rig.definitions = [{ ...source, source: { revision: 1 } } as TransferDefinition];
+  rig.tick();
+  await rig.end();
+  rig.definitions = undefined;
+  rig.tick(59_000);
+  expect(rig.runs.map(({ signal }) => signal.aborted)).toEqual([true, false]);
+  rig.tick(1000);
+  expect(rig.last.signal.aborted).toBe(true);
+});

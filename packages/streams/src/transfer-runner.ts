@@ -7,6 +7,11 @@ import { TransferTracker } from './transfer-tracker.ts';
 /** The delay after a failure doubles between these. A run that outlasts the maximum resets it. */
 const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 10_000;
+/**
+ * How long a source goes on while its dnode has no mnode leader, as in an election. If it has moved
+ * meanwhile, the broker closes this connection in favour of the new one.
+ */
+const UNASSIGNED_SOURCE_MS = 60_000;
 
 /** The dependencies of a `TransferRunner`. */
 export interface TransferRunnerOptions {
@@ -21,6 +26,8 @@ export interface TransferRunnerOptions {
 
 interface Entry {
   readonly tracker: TransferTracker;
+  /** The last that was assigned. */
+  definition: TransferDefinition;
   /** Set while it runs. */
   abort: AbortController | undefined;
   /** The earliest start of its next run, in monotonic ms. */
@@ -30,13 +37,15 @@ interface Entry {
 
 /**
  * Starts, stops and retries the sources and pipes that the cluster assigns to this dnode. It has no
- * timer: only `tick` starts work.
+ * timer: `tick` starts work.
  */
 export class TransferRunner {
   readonly #options: TransferRunnerOptions;
   readonly #entries = new Map<number, Entry>();
   /** By kind and name, so that a transfer also waits for the last run of a dropped one of its name. */
   readonly #runs = new Map<string, Promise<void>>();
+  /** When the assignment was last known, in monotonic ms. */
+  #assignedAt = -Infinity;
   #isClosed = false;
 
   constructor(options: TransferRunnerOptions) {
@@ -47,9 +56,12 @@ export class TransferRunner {
   tick(): boolean {
     const definitions = this.#isClosed ? [] : this.#options.definitions();
     const uids = new Set(definitions?.map(({ uid }) => uid));
-    for (const [uid, { abort, tracker }] of this.#entries) {
+    const now = this.#options.clock.monotonic();
+    if (definitions !== undefined) this.#assignedAt = now;
+    const keepsSources = definitions === undefined && now - this.#assignedAt < UNASSIGNED_SOURCE_MS;
+    for (const [uid, { abort, tracker, definition }] of this.#entries) {
       tracker.tick();
-      if (uids.has(uid)) continue;
+      if (uids.has(uid) || (keepsSources && definition.kind === 'source')) continue;
       if (abort !== undefined) abort.abort(new Error('it no longer runs on this dnode'));
       // The totals and the lag outlast an election of the mnode leader.
       else if (definitions !== undefined) this.#remove(uid);
@@ -63,9 +75,7 @@ export class TransferRunner {
     for (const definition of this.#options.definitions() ?? []) {
       const entry = this.#entries.get(definition.uid);
       if (entry === undefined || !matches(definition)) continue;
-      entry.abort?.abort(new Error('its settings have changed'));
-      entry.notBefore = -Infinity;
-      entry.retryMs = RETRY_MIN_MS;
+      restartRun(entry, new Error('its settings have changed'));
     }
   }
 
@@ -77,8 +87,13 @@ export class TransferRunner {
   }
 
   #advance(definition: TransferDefinition): void {
-    const label = describeStored(definition);
-    const entry = this.#entries.get(definition.uid) ?? this.#add(definition.uid, label);
+    const { uid, source } = definition;
+    // A new source of the same name neither waits for a session's end nor holds it up.
+    const label = source?.session === 'ending' ? String(uid) : describeStored(definition);
+    const entry = this.#entries.get(uid) ?? this.#add(definition);
+    if (source?.revision !== entry.definition.source?.revision)
+      restartRun(entry, new Error('it was altered'));
+    entry.definition = definition;
     if (entry.abort !== undefined) {
       if (definition.isPaused) entry.abort.abort(new Error('it is paused'));
     } else if (definition.isPaused) {
@@ -86,15 +101,26 @@ export class TransferRunner {
       entry.notBefore = -Infinity;
       entry.retryMs = RETRY_MIN_MS;
     } else if (!this.#runs.has(label) && entry.notBefore <= this.#options.clock.monotonic()) {
-      const ended = this.#run(definition, entry).finally(() => this.#runs.delete(label));
+      const ended = this.#run(definition, entry).finally(() => {
+        this.#runs.delete(label);
+        // Messages with QoS 0 are lost until an altered source is connected again.
+        if (source?.revision !== entry.definition.source?.revision) this.tick();
+      });
       this.#runs.set(label, ended);
     }
   }
 
-  #add(uid: number, label: string): Entry {
+  #add(definition: TransferDefinition): Entry {
+    const { uid } = definition;
     const { clock, logger, progress } = this.#options;
-    const tracker = new TransferTracker(label, clock, logger);
-    const entry = { tracker, abort: undefined, notBefore: -Infinity, retryMs: RETRY_MIN_MS };
+    const tracker = new TransferTracker(describeStored(definition), clock, logger);
+    const entry = {
+      tracker,
+      definition,
+      abort: undefined,
+      notBefore: -Infinity,
+      retryMs: RETRY_MIN_MS,
+    };
     this.#entries.set(uid, entry);
     progress.set(uid, tracker.progress);
     return entry;
@@ -123,6 +149,12 @@ export class TransferRunner {
     entry.notBefore = clock.monotonic() + entry.retryMs;
     entry.retryMs = Math.min(2 * entry.retryMs, RETRY_MAX_MS);
   }
+}
+
+function restartRun(entry: Entry, reason: Error): void {
+  entry.abort?.abort(reason);
+  entry.notBefore = -Infinity;
+  entry.retryMs = RETRY_MIN_MS;
 }
 
 function reasonOf(error: unknown): string {

@@ -42,7 +42,7 @@ export class TransferTracker {
     this.#samples = [{ at: clock.monotonic(), rows: 0, bytes: 0 }];
   }
 
-  /** Returns the handle of a new run. Once `signal` is aborted, only its counts have an effect. */
+  /** Returns the handle of a new run. Once `signal` is aborted, only its counts and figures have an effect. */
   begin(definition: TransferDefinition, signal: AbortSignal): TransferRun {
     let state: Parameters<TransferRun['setState']> = ['connecting'];
     let problem: string | undefined;
@@ -69,6 +69,7 @@ export class TransferTracker {
         this.#updateLag();
       },
       count: (added) => this.#count(added),
+      report: (figures) => void Object.assign(this.progress, figures),
       noteError,
       setProblem: (message) => {
         if (message !== undefined && message !== problem) noteError(message);

@@ -94,7 +94,9 @@ function transferFigures(
   { transfers = [] }: Dnode,
   runs: ReadonlyMap<number, TransferProgress>,
 ): TransferFigures[] {
-  return transfers.map((one) => ({ ...one, ...(runs.get(one.uid) ?? NO_TRANSFER_PROGRESS) }));
+  return transfers
+    .filter(({ source }) => source?.session !== 'ending')
+    .map((one) => ({ ...one, ...(runs.get(one.uid) ?? NO_TRANSFER_PROGRESS) }));
 }
 
 /** Creates the source of `/metrics`, which combines the counters of all HTTP threads. */

@@ -95,6 +95,36 @@ test('create names what is wrong', async () => {
   expect(await listed()).toEqual([]);
 });
 
+test('alter source replaces clauses, and keeps the session', async () => {
+  const { sql, run, refusal, restart } = await start();
+  const shown = async () =>
+    (await sql('select sql, client_id from information_schema.ins_sources'))[0];
+  await run(
+    `${SOURCE} rows p client 'c'`,
+    'alter source s qos 0 keep rejected 2048 kb',
+    'pause source s',
+  );
+  expect(await shown()).toEqual([`${SOURCE} rows p qos 0 client 'c' keep rejected 2 mb`, 'c']);
+  for (const [rest, reason] of [
+    ['', 'a clause of create source'],
+    ['format line', 'which rows needs'],
+    ['into e.m', 'its database d'],
+    ["from yard topic 'a' into m", 'its broker hall'],
+    ["client 'e'", 'its client id c'],
+    ['keep rejected 5', 'kb, mb or gb'],
+    ['replay rejected', 'is paused'],
+  ] as const)
+    expect(await refusal(`alter source s ${rest}`), rest).toContain(reason);
+  await run(
+    SOURCE.replace('create', 'alter'),
+    `restore statement client 'c' as ${SOURCE.replace(' s ', ' t ')}`,
+  );
+  await restart();
+  expect(await shown()).toEqual([SOURCE, 'c']);
+  expect(await refusal('resume source t')).toContain('source s has the client id c');
+  await run("alter source t client 'e'", 'resume source t');
+});
+
 test('their number is bounded', async () => {
   const { run, refusal } = await start();
   for (let i = 0; i < 256; i++) await run(`create pipe p${i} from database d to centre`);
@@ -113,6 +143,7 @@ test('only superusers change them, and only readers of the database see them', a
   for (const text of [
     SOURCE,
     `restore statement as ${SOURCE}`,
+    'alter source s qos 0',
     'pause pipe p',
     'resume pipe p',
     'drop pipe if exists q',

@@ -1,7 +1,41 @@
 /** Records about transfers: sources, which read from MQTT, and pipes, which copy to another cluster. */
-import { bool, f64, oneOf, string, struct, variant, type ObjectOf } from '@tdnode/codec';
+import {
+  bool,
+  f64,
+  list,
+  oneOf,
+  optional,
+  since,
+  string,
+  struct,
+  variant,
+  type ObjectOf,
+} from '@tdnode/codec';
 import { Level } from '../levels.ts';
 import { sqlDialect } from '../values.ts';
+
+const sourceFields = {
+  clientId: string,
+  /**
+   * Whose the session at the broker is:
+   * - `own`: this source began it;
+   * - `borrowed`: the source is restored and was not resumed, so its original may be using it;
+   * - `inherited`: it was resumed after that;
+   * - `orphaned`: its database is dropped, and the session waits for an undrop or a restore;
+   * - `ending`: the source is dropped, and a dnode must end the session.
+   */
+  session: oneOf('own', 'borrowed', 'inherited', 'orphaned', 'ending'),
+  /** The time of the last change in ms since 1970, or 0. Each change raises it, and restarts the run. */
+  revision: f64,
+  /** Filters that the session may still have from before an `alter source`. */
+  formerFilters: list(string),
+  /** The last order about its rejected messages. `id` is the revision that gave it. */
+  order: optional(struct({ id: f64, action: oneOf('replay', 'discard') })),
+  /** Defined below `Level.sourceSessions`: what it stored then goes on to the same tables and columns. */
+  hasOldMapping: bool,
+};
+/** What a source has besides its statement. */
+export type SourceState = ObjectOf<typeof sourceFields>;
 
 /** A transfer as the mnode stores it in its database. */
 export const transferFields = {
@@ -19,13 +53,23 @@ export const transferFields = {
   /** The whole `create` statement. */
   sql: string,
   isPaused: bool,
+  /** Read it with `sourceStateOf`. */
+  source: since(Level.sourceSessions, struct(sourceFields)),
 };
 export type TransferState = ObjectOf<typeof transferFields>;
 
-const since = { since: Level.transfers };
-
 /** The transfer variants of `sdbRecord`. */
 export const transferRecords = {
-  putTransfer: variant(70, { db: string, transfer: struct(transferFields) }, since),
-  dropTransfer: variant(71, { db: string, uid: f64 }, since),
+  putTransfer: variant(
+    70,
+    { db: string, transfer: struct(transferFields) },
+    { since: Level.transfers },
+  ),
+  dropTransfer: variant(71, { db: string, uid: f64 }, { since: Level.transfers }),
+  putDroppedSource: variant(
+    114,
+    { transfer: struct(transferFields) },
+    { since: Level.sourceSessions },
+  ),
+  forgetDroppedSource: variant(115, { uid: f64 }, { since: Level.sourceSessions }),
 };

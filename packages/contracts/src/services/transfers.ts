@@ -1,8 +1,19 @@
 /** Sources and pipes as the mnode assigns them to dnodes, and the progress that these report. */
+import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { f64, list, oneOf, struct, text, type ObjectOf, type TypeOf } from '@tdnode/codec';
+import {
+  advisory,
+  f64,
+  list,
+  oneOf,
+  struct,
+  text,
+  type ObjectOf,
+  type TypeOf,
+} from '@tdnode/codec';
 import { SqlType } from '@tdnode/common';
-import { transferFields } from '../records/transfers.ts';
+import { Level } from '../levels.ts';
+import { transferFields, type SourceState, type TransferState } from '../records/transfers.ts';
 import { STORED_SQL_BYTES } from '../stored-statement.ts';
 import { name, type ResultColumn } from '../values.ts';
 
@@ -22,6 +33,17 @@ export const transferDefinition = struct({
   clusterId: text(64),
 });
 export type TransferDefinition = TypeOf<typeof transferDefinition>;
+
+/** The state of a source, also of one that is stored without it. `clusterId` is the cluster that has stored it. */
+export function sourceStateOf(
+  { source, uid, created }: TransferState,
+  clusterId: string,
+): SourceState {
+  if (source !== undefined) return source;
+  // 23 letters and digits, which every broker must accept (MQTT-3.1.3-5).
+  const clientId = `tdnode${hash('sha256', `${clusterId} ${uid} ${created}`)}`.slice(0, 23);
+  return { clientId, session: 'own', revision: 0, formerFilters: [], hasOldMapping: true };
+}
 
 /** The transfers of one dnode, including the paused ones. */
 export const assignedTransfers = list(transferDefinition, LISTED_MAX);
@@ -43,6 +65,11 @@ const progress = {
   error: text(TEXT_BYTES),
   /** When that error last occurred, ms since 1970. */
   errorAt: f64,
+  /** Of a source: the revision that is in force, with its order carried out. */
+  revision: advisory(Level.sourceSessions, f64),
+  /** Its rejected messages that can be replayed, and those that cannot. Absent until it has read them. */
+  kept: advisory(Level.sourceSessions, f64),
+  lost: advisory(Level.sourceSessions, f64),
 };
 export type TransferProgress = ObjectOf<typeof progress>;
 
@@ -70,7 +97,10 @@ export const transfersReport = struct({
 
 /** A checksum of a dnode's transfers, so that the mnode sends them only when they have changed. */
 export function transfersHash(transfers: readonly TransferDefinition[]): number {
-  return crc32(transfers.map(({ uid, isPaused }) => `${uid}:${isPaused}`).join(';'));
+  const keys = transfers.map(({ uid, isPaused, source }) =>
+    source === undefined ? `${uid}:${isPaused}` : `${uid}:${isPaused}:${source.revision}`,
+  );
+  return crc32(keys.join(';'));
 }
 
 /** The columns of `show sources` or `show pipes`, and of their system tables. */
@@ -101,5 +131,6 @@ export function transferColumns(kind: TransferDefinition['kind']): ResultColumn[
     { ...number('last_error_time', SqlType.TIMESTAMP), precision: 'ms' },
     binary('last_error', TEXT_BYTES),
     binary('sql', STORED_SQL_BYTES),
+    ...(kind === 'source' ? [number('kept'), number('lost'), binary('client_id', 128)] : []),
   ];
 }

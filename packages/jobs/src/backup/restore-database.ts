@@ -34,6 +34,7 @@ import {
   levelInForce,
   placeableDnodes,
   requireFreeDbName,
+  restoredTransfer,
   schemaChange,
   commentRecords,
   schemaRecords,
@@ -423,9 +424,12 @@ export class DatabaseRestore implements RestorePart {
       if (isTransferKind(kind)) {
         this.remarks.push(describePaused(entry));
         const transfer = {
-          ...point.db.transfers.get(uid)!,
+          ...restoredTransfer(
+            stateOf(this.#context),
+            point.db.transfers.get(uid)!,
+            point.backup.clusterId,
+          ),
           uid: this.#uids.get(uid)!,
-          isPaused: true,
         };
         return [{ kind: 'putTransfer', db, transfer }];
       }

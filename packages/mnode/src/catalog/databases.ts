@@ -18,6 +18,7 @@ import type { DbState } from '../sdb/db-state.ts';
 import { emptyFeed } from '../sdb/feed-state.ts';
 import { notReady } from '../sdb/refusals.ts';
 import { databaseLossRecords } from '../streams/loss-records.ts';
+import { orphanRecords } from '../transfers/source-sessions.ts';
 import { changeOptions, newOptions } from './db-options.ts';
 import { retentionChange, withoutRetention } from './feed-retention.ts';
 import { softDropRecord } from './soft-drop.ts';
@@ -131,8 +132,13 @@ export async function dropDatabase(
     dnodeIds: holdersOf(vgroup),
   }));
   const drop = softDropRecord(context, name) ?? { kind: 'dropDb', name, vgIds };
+  const orphans = orphanRecords(stateOf(context), db, context.clock.now());
   try {
-    await commit(context, [drop, ...databaseLossRecords(context, name, drop)], commands);
+    await commit(
+      context,
+      [drop, ...orphans, ...databaseLossRecords(context, name, drop)],
+      commands,
+    );
   } finally {
     context.notify({ db: name, table: undefined });
     // The drop also removed these users' grants, so their cached rights are invalidated.

@@ -1,11 +1,17 @@
 import type { Clock, Logger, VgId } from '@tdnode/common';
-import type { CatalogChange, DnodeCommands, VnodeConfig } from '@tdnode/contracts';
+import type {
+  CatalogChange,
+  DnodeCommands,
+  TransferProgress,
+  VnodeConfig,
+} from '@tdnode/contracts';
 import type { MnodeConfig } from '../config.ts';
 import { supertableKeepsOf, type DbState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
 import type { Sdb } from '../sdb/sdb.ts';
 import type { SettingsHost } from '../settings/settings-host.ts';
 import type { SecretCourier } from './admission.ts';
+import type { LocalRuns } from './assigned-work.ts';
 import type { Ping } from './prober.ts';
 
 /** The identity of the local dnode. */
@@ -26,6 +32,7 @@ export interface ClusterContext {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly dnode: DnodeInfo;
+  readonly transferRuns: LocalRuns<TransferProgress>;
   /** Invalidates catalog caches. */
   readonly notify: (change: CatalogChange) => void;
   readonly commands: (dnodeId: number) => DnodeCommands;

@@ -18,7 +18,8 @@ import {
 } from '@tdnode/contracts';
 import { BalanceRunner } from '../balance/runner.ts';
 import { markDnode, marksOf } from '../sdb/dnode-marks.ts';
-import { levelInForce, mnodeReplicaId, transferDefinitions } from '../sdb/state.ts';
+import { levelInForce, mnodeReplicaId } from '../sdb/state.ts';
+import { forgetRecords, transfersToRun } from '../transfers/source-sessions.ts';
 import { SettingsKeeper } from '../settings/settings-keeper.ts';
 import { dnodeList, leaderVersions, mnodeList, repairCommands } from './status-response.ts';
 import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
@@ -79,7 +80,7 @@ export class Cluster implements ClusterView {
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
     this.repairTimer = new RepairTimer(context, this.liveness);
     this.streams = new AssignedWork(this, () => streamDefinitions(this.state), streamsHash);
-    this.transfers = new AssignedWork(this, () => transferDefinitions(this.state), transfersHash);
+    this.transfers = new AssignedWork(this, () => transfersToRun(this.state), transfersHash);
     this.#runner = new BalanceRunner(context, this);
     this.#levelGate = new LevelGate(context, this);
     const { sdb, logger, courier } = context;
@@ -266,9 +267,21 @@ export class Cluster implements ClusterView {
       if (!this.isAwaitingReports) await this.#runner.tick();
       if (this.#context.sdb.isLeader) await this.repairTimer.store();
       await this.#fitMonitorReplicas();
+      await this.#forgetDroppedSources();
     } catch (error) {
       logger.error('MND', `cluster maintenance failed, will retry: ${String(error)}`);
     }
+  }
+
+  async #forgetDroppedSources(): Promise<void> {
+    const { sdb, clock, transferRuns } = this.#context;
+    if (!sdb.isLeader || this.state.droppedSources.size === 0) return;
+    const records = forgetRecords(
+      this.state,
+      clock.now(),
+      (uid) => this.transfers.locate(uid, transferRuns).progress?.revision,
+    );
+    if (records.length > 0) await sdb.propose(records);
   }
 
   async #fitMonitorReplicas(): Promise<void> {

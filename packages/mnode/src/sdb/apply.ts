@@ -195,6 +195,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     db.transfers.delete(uid);
     db.feed.pipeNotes.delete(uid);
   }),
+  putDroppedSource: (state, { transfer }) => void state.droppedSources.set(transfer.uid, transfer),
+  forgetDroppedSource: (state, { uid }) => void state.droppedSources.delete(uid),
   putView: inDb((db, { view }) => void db.views.set(view.name, view)),
   dropView: inDb((db, { name }) => void db.views.delete(name)),
 };

@@ -186,6 +186,8 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   if (state.lastMnodeIncarnation > 0)
     records.push({ kind: 'setLife', vgId: MNODE_VGID, life: state.lastMnodeIncarnation });
   for (const job of state.jobs.values()) records.push({ kind: 'putJob', job });
+  for (const transfer of state.droppedSources.values())
+    records.push({ kind: 'putDroppedSource', transfer });
   for (const ids of state.skipped) records.push({ kind: 'skipIds', ids });
   for (const dropped of state.dropped.values())
     records.push({ kind: 'putDropped', db: '', dropped });

@@ -49,6 +49,8 @@ export interface SdbState {
   readonly dbs: Map<string, DbState>;
   /** Dropped databases that can be undropped, by id, oldest first. */
   readonly dropped: Map<number, Dropped>;
+  /** Dropped sources whose brokers still have their sessions, by uid, oldest first. */
+  readonly droppedSources: Map<number, TransferState>;
   /** The vgroups of all databases. */
   readonly vgroups: VgroupIndex;
   /** Id ranges skipped because of takeovers, oldest first. */
@@ -81,6 +83,7 @@ export function emptyState(): SdbState {
     mnodes: new Map(),
     dbs: new Map(),
     dropped: new Map(),
+    droppedSources: new Map(),
     vgroups: new VgroupIndex(),
     skipped: [],
     alerts: { groups: new Map(), queues: new Map() },

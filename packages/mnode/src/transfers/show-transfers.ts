@@ -1,6 +1,7 @@
 import { mayAccess } from '@tdnode/common';
 import {
   NO_TRANSFER_PROGRESS,
+  sourceStateOf,
   transferColumns,
   type AdminResult,
   type Session,
@@ -9,6 +10,7 @@ import type { TransferKind } from '@tdnode/sql';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { transferDefinitions } from '../sdb/state.ts';
 import { rowsResult } from '../show/rows.ts';
+import { predecessorOf } from './source-sessions.ts';
 
 /** `show sources` or `show pipes`, for the databases that the user may read. */
 export function showTransfers(context: Context, session: Session, kind: TransferKind): AdminResult {
@@ -17,7 +19,9 @@ export function showTransfers(context: Context, session: Session, kind: Transfer
   const state = stateOf(context);
   const rows = transferDefinitions(state)
     .filter((one) => one.kind === kind && mayAccess(user, { db: one.db, right: 'read' }))
-    .map(({ uid, name, db, isPaused, sql }) => {
+    .map((transfer) => {
+      const { uid, name, db, isPaused, sql } = transfer;
+      const predecessor = predecessorOf(state, transfer);
       const { dnodeId, progress = NO_TRANSFER_PROGRESS } = cluster.transfers.locate(
         uid,
         transferRuns,
@@ -36,10 +40,19 @@ export function showTransfers(context: Context, session: Session, kind: Transfer
         progress.rows,
         progress.bytes,
         progress.rejected,
-        progress.detail,
+        predecessor === undefined
+          ? progress.detail
+          : `waits until the session of the dropped source ${predecessor.name} is ended`,
         progress.error === '' ? NaN : progress.errorAt,
         progress.error,
         sql,
+        ...(kind === 'source'
+          ? [
+              progress.kept ?? NaN,
+              progress.lost ?? NaN,
+              sourceStateOf(transfer, state.clusterId).clientId,
+            ]
+          : []),
       ];
     });
   return rowsResult(transferColumns(kind), rows);

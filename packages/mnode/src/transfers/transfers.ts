@@ -1,9 +1,18 @@
 /** Creates, pauses, resumes and drops transfers: sources and pipes. */
 import { invalidOperation, sleep } from '@tdnode/common';
-import { Level, type AdminResult, type Session, type TransferDefinition } from '@tdnode/contracts';
+import {
+  Level,
+  sourceStateOf,
+  type AdminResult,
+  type Session,
+  type TransferDefinition,
+  type TransferProgress,
+  type TransferState,
+} from '@tdnode/contracts';
 import {
   parseStored,
   type AlterTransfer,
+  type CreateSource,
   type CreateTransfer,
   type DropTransfer,
   type TransferKind,
@@ -21,12 +30,13 @@ import {
 import { findTransfer, transferDefinitions } from '../sdb/state.ts';
 import { newStored } from '../stored/new-stored.ts';
 import { requireRemote } from '../stored/remotes.ts';
+import { claimRecords, endRecords, hasSession, revisedSource } from './source-sessions.ts';
 import { checkCopiedTables, checkPipeOptions } from './validate-pipe.ts';
 
 const TRANSFERS_MAX = 256;
-/** How long `pause` and `drop` wait for the dnode to report that the transfer has stopped. */
-const STOP_WAIT_MS = 5000;
-const STOP_POLL_MS = 25;
+/** How long a statement waits for the transfer's dnode to report its effect. */
+const EFFECT_WAIT_MS = 5000;
+const EFFECT_POLL_MS = 25;
 
 /**
  * Validates and stores a transfer; `text` is the SQL that it was parsed from. After
@@ -63,8 +73,39 @@ export async function createTransfer(
   const stored = newStored(context, statement, session, text);
   requireSuperRight(context, { ...session, user: stored.user });
   const transfer = { ...stored, kind, name, uid: state.nextUid, isPaused };
-  await commit(context, [{ kind: 'putTransfer', db: db.name, transfer }]);
+  const complete =
+    statement.kind === 'createSource' ? newSource(context, transfer, statement) : transfer;
+  await putTransfer(context, db.name, complete);
   return done;
+}
+
+function newSource(
+  context: Context,
+  transfer: TransferState,
+  statement: CreateSource,
+): TransferState {
+  const { origin, client, rows, rejectedKiB } = statement;
+  const state = stateOf(context);
+  if ((client ?? rows ?? rejectedKiB) !== undefined)
+    requireLevel(context, Level.sourceSessions, 'a source with rows, client or keep rejected');
+  if (!hasSession(state, transfer)) return transfer;
+  const initial = sourceStateOf(transfer, state.clusterId);
+  const given = client ?? origin?.client;
+  const session = origin !== undefined && given !== undefined ? 'borrowed' : 'own';
+  return {
+    ...transfer,
+    source: { ...initial, clientId: given ?? initial.clientId, session, hasOldMapping: false },
+  };
+}
+
+/** Stores a new or changed transfer. Throws if it is a source with the session of another. */
+export async function putTransfer(
+  context: Context,
+  db: string,
+  transfer: TransferState,
+): Promise<void> {
+  const claims = claimRecords(stateOf(context), transfer, context.clock.now());
+  await commit(context, [{ kind: 'putTransfer', db, transfer }, ...claims]);
 }
 
 /** Pauses or resumes a transfer. Repeating either is no error. */
@@ -75,24 +116,38 @@ export async function alterTransfer(
 ): Promise<AdminResult> {
   requireSuperRight(context, session);
   const { db, uid } = requireTransfer(context, what, name);
-  const transfer = { ...stateOf(context).dbs.get(db)!.transfers.get(uid)!, isPaused };
+  let transfer = { ...stateOf(context).dbs.get(db)!.transfers.get(uid)!, isPaused };
   if (!isPaused) requireRemoteOf(context, parseStored(transfer) as CreateTransfer);
-  await commit(context, [{ kind: 'putTransfer', db, transfer }]);
-  if (isPaused) await waitUntilStopped(context, uid);
+  if (!isPaused && transfer.source?.session === 'borrowed')
+    transfer = revisedSource(
+      stateOf(context),
+      transfer,
+      { session: 'inherited' },
+      context.clock.now(),
+    );
+  await putTransfer(context, db, transfer);
+  if (isPaused) await waitForProgress(context, uid, ({ status }) => status === 'paused');
   return done;
 }
 
 /** Removes a transfer. What it has written stays. */
 export async function dropTransfer(
   context: Context,
-  { what: kind, name, ifExists }: DropTransfer,
+  { what: kind, name, ifExists, keepsSession }: DropTransfer,
   session: Session,
 ): Promise<AdminResult> {
   requireSuperRight(context, session);
   if (ifExists && findTransfer(stateOf(context), { kind, name }) === undefined) return done;
   const { db, uid } = requireTransfer(context, kind, name);
-  await commit(context, [{ kind: 'dropTransfer', db, uid }]);
-  await waitUntilStopped(context, uid);
+  const state = stateOf(context);
+  const transfer = state.dbs.get(db)!.transfers.get(uid)!;
+  const ending = keepsSession ? [] : endRecords(state, transfer, context.clock.now());
+  await commit(context, [{ kind: 'dropTransfer', db, uid }, ...ending]);
+  await waitForProgress(context, uid, ({ status }) => {
+    if (ending.length === 0) return status === 'paused';
+    // If the broker cannot be reached, the session is ended later.
+    return status === 'failing' || !state.droppedSources.has(uid);
+  });
   return done;
 }
 
@@ -108,11 +163,15 @@ export function requireTransfer(
 }
 
 /** Keeps the client's next statement, such as a `delete` after `pause pipe`, from reaching the last run. */
-async function waitUntilStopped({ cluster, transferRuns }: Context, uid: number): Promise<void> {
-  for (let waited = 0; waited < STOP_WAIT_MS; waited += STOP_POLL_MS) {
+export async function waitForProgress(
+  { cluster, transferRuns }: Context,
+  uid: number,
+  isReached: (progress: TransferProgress) => boolean,
+): Promise<void> {
+  for (let waited = 0; waited < EFFECT_WAIT_MS; waited += EFFECT_POLL_MS) {
     const { progress } = cluster.transfers.locate(uid, transferRuns);
-    if (progress === undefined || progress.status === 'paused') return;
-    await sleep(STOP_POLL_MS);
+    if (progress === undefined || isReached(progress)) return;
+    await sleep(EFFECT_POLL_MS);
   }
 }
 

@@ -6,6 +6,7 @@ import type { Message } from '../message.ts';
 import { brokerError, credentialsOf, openSocket } from './endpoint.ts';
 import { Inbox } from './inbox.ts';
 import { PacketSplitter } from './packet-splitter.ts';
+import { RetainedFilter } from './retained-filter.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 /** How long the broker may take to read the last acknowledgements and close. */
@@ -16,6 +17,8 @@ const SESSION_SECONDS = 14 * 86_400;
 const RECEIVE_MAXIMUM = 32_768;
 /** The fixed header of PUBACK. Without a reason code, it is the same in both versions. */
 const PUBACK = 0x4002;
+/** Likewise for QoS 2. The library answers the PUBREL that follows. */
+const PUBREC = 0x5002;
 /** The broker has closed the connection without giving a reason. */
 const CLOSED = Object.assign(new Error('it closed the connection'), { code: 'ECONNRESET' });
 /** How brokers turn down MQTT 5: with the code of either version, or by closing. */
@@ -43,9 +46,13 @@ export class Connection {
   readonly #client: Library.MqttClient;
   readonly #splitter: PacketSplitter;
   readonly #inbox: Inbox;
+  readonly #retained = new RetainedFilter();
   readonly #ended = new AbortController();
   readonly #onAbort = (): void => this.#end(this.#options.signal.reason);
   #accepted: Library.IConnackPacket | undefined;
+  /** Whether nothing has arrived or been stored since `subscribe` last looked. */
+  #isQuiet = false;
+  #isStoring = false;
   #wake: (() => void) | undefined;
 
   /** Resolves once the broker has accepted the client. Throws TaosError. The caller closes it. */
@@ -91,7 +98,8 @@ export class Connection {
       },
     });
     this.#splitter = new PacketSplitter(version, {
-      message: (message, heldBytes) => this.#inbox.add(message, heldBytes),
+      message: (message, heldBytes) =>
+        this.#inbox.add(message.isRetained ? this.#retained.classify(message) : message, heldBytes),
       control: (packet) => void this.#control.push(packet),
     });
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
@@ -127,6 +135,25 @@ export class Connection {
    * refusal ends the connection. A session's messages may come first, so go on taking them.
    */
   subscribe(filter: string, qos: 0 | 1, onGranted: (warning: string | undefined) => void): void {
+    const send = (): void => this.#subscribe(filter, qos, onGranted);
+    if (this.version === 5 || !this.isResumed) return send();
+    const hasBeenQuiet = (): boolean => {
+      const wasQuiet = this.#isQuiet;
+      this.#isQuiet = this.#inbox.isEmpty && !this.#isStoring;
+      return wasQuiet;
+    };
+    hasBeenQuiet();
+    this.#retained.afterQueue(hasBeenQuiet, send);
+  }
+
+  /** Resolves once the broker has removed the filters, or the connection is closed. */
+  async unsubscribe(filters: readonly string[]): Promise<void> {
+    if (filters.length > 0)
+      await new Promise((resolve) => this.#client.unsubscribe([...filters], resolve));
+  }
+
+  #subscribe(filter: string, qos: 0 | 1, onGranted: (warning: string | undefined) => void): void {
+    if (this.version === 4) this.#retained.expectReplay();
     const { broker, isPersistent } = this.#options;
     // With MQTT 5: no retained messages, and no retain flag on live ones.
     this.#client.subscribe(filter, { qos, rh: 2, rap: false }, (error, granted) => {
@@ -140,10 +167,21 @@ export class Connection {
     });
   }
 
-  /** Waits for the next batch of messages. Throws the reason of `ended`. */
+  get hasMessages(): boolean {
+    return !this.#inbox.isEmpty;
+  }
+
+  /** Makes a waiting `take` return. */
+  wake(): void {
+    this.#wake?.();
+  }
+
+  /** Waits for the next batch of messages, and may return none. Throws the reason of `ended`. */
   async take(): Promise<Message[]> {
-    while (this.#inbox.isEmpty) await this.#nextEvent();
+    if (this.#inbox.isEmpty) await this.#nextEvent();
     this.ended.throwIfAborted();
+    if (this.#inbox.isEmpty) return [];
+    this.#isStoring = true;
     const messages = this.#inbox.take();
     this.#regulate();
     return messages;
@@ -151,10 +189,11 @@ export class Connection {
 
   /** Batches must be acknowledged in the order in which they were taken (MQTT-4.6.0-2). */
   acknowledge(messages: readonly Message[]): void {
+    this.#isStoring = false;
     const packets = Buffer.allocUnsafe(4 * messages.length);
     let end = 0;
-    for (const { id } of messages)
-      if (id !== 0) end = packets.writeUInt32BE((PUBACK << 16) | id, end);
+    for (const { id, qos } of messages)
+      if (id !== 0) end = packets.writeUInt32BE(((qos === 2 ? PUBREC : PUBACK) << 16) | id, end);
     if (end > 0) this.#socket.write(packets.subarray(0, end));
   }
 
@@ -176,6 +215,7 @@ export class Connection {
 
   #receive(chunk: Buffer): void {
     if (this.ended.aborted) return;
+    this.#isQuiet = false;
     try {
       this.#splitter.push(chunk, this.#options.clock.now());
     } catch (error) {
@@ -212,6 +252,7 @@ export class Connection {
 
   /** Only the first cause is kept. */
   #end(cause: unknown): void {
+    this.#retained.close();
     this.#ended.abort(brokerError(this.#options.broker, cause));
     this.#wake?.();
   }

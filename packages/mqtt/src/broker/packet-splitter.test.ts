@@ -40,9 +40,9 @@ test.each([4, 5] as const)('packets of version %i may be cut anywhere', (version
   const shared = { topic: 'a/é', receivedMs: 7 };
   for (let size = 1; size <= bytes.length; size++)
     expect(split(bytes, version, size).packets).toEqual([
-      { ...shared, id: 65_535, payload, bytes: 200, isRetained: false },
+      { ...shared, id: 65_535, qos: 1, payload, bytes: 200, isRetained: false },
       ping,
-      { ...shared, id: 0, payload: Buffer.alloc(0), bytes: 0, isRetained: true },
+      { ...shared, id: 0, qos: 0, payload: Buffer.alloc(0), bytes: 0, isRetained: true },
     ]);
 });
 

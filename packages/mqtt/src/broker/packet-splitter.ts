@@ -93,9 +93,10 @@ export class PacketSplitter {
     const flags = bytes[start]!;
     if (flags >> 4 !== PUBLISH) return this.#sink.control(bytes.subarray(start, end));
     const qos = (flags >> 1) & 3;
-    if (qos > 1) throw malformed(`a message with QoS ${qos}, which was not subscribed to`);
+    // Some brokers keep the publisher's QoS 2, although the subscription has less.
+    if (qos > 2) throw malformed(`a message with QoS ${qos}`);
     const topicEnd = bodyAt + 2 + ((bytes[bodyAt]! << 8) | bytes[bodyAt + 1]!);
-    let payloadAt = topicEnd + 2 * qos;
+    let payloadAt = qos === 0 ? topicEnd : topicEnd + 2;
     if (this.#hasProperties) {
       const length = this.#readLength(bytes, payloadAt);
       payloadAt = length < 0 ? Infinity : this.#afterLength + length;
@@ -103,6 +104,7 @@ export class PacketSplitter {
     if (payloadAt > end) throw malformed('a message that ends within its header');
     const message: Message = {
       id: qos === 0 ? 0 : bytes.readUInt16BE(topicEnd),
+      qos,
       topic: bytes.toString('utf8', bodyAt + 2, topicEnd),
       payload: bytes.subarray(payloadAt, end),
       bytes: end - payloadAt,

@@ -1,7 +1,7 @@
 import { COLUMNS_MAX, COLUMN_NAME_MAX, cutText } from '@tdnode/common';
 import { sourcePaths, templateParts, type CreateSource } from '@tdnode/sql';
 import { isContainer, isObject, scalarOf, type Container } from './json.ts';
-import { MessageError, type Field, type Series } from './row.ts';
+import { MessageError, isPlaceholder, type Field, type Series } from './row.ts';
 import { lookUp, nameFrom, type Scope, type Template } from './scope.ts';
 
 /** An entry of `columns (…)`. */
@@ -18,12 +18,14 @@ export class Columns {
   readonly #choices: readonly Choice[];
   /** The fields that have a use of their own, which `*` leaves out. */
   readonly #used: ReadonlySet<string>;
+  readonly #hasOldMapping: boolean;
   /** The state of the current row. */
   #fields: Field[] = [];
   #tags: Series['key']['tags'] = [];
   #mayCollide = false;
 
-  constructor(source: CreateSource) {
+  constructor(source: CreateSource, hasOldMapping: boolean) {
+    this.#hasOldMapping = hasOldMapping;
     const listed = source.columns.length > 0 ? source.columns : [{ path: '*', alias: undefined }];
     this.#choices = listed.map(({ path, alias }) => {
       const isStar = withoutStar(path) !== path;
@@ -46,7 +48,8 @@ export class Columns {
       const name = nameFrom(template, scope);
       if (isStar && isContainer(value))
         this.#addMembers(value, path && `${path}.`, name && `${name}_`);
-      else this.#add(value, path, name || flatName(path));
+      else
+        this.#add(value, path, name || flatName(path), !this.#hasOldMapping && isChannels(value));
     }
     if (fields.length === 0) throw new MessageError('there is no value for any column');
     if (this.#mayCollide) checkDistinct(fields);
@@ -60,7 +63,7 @@ export class Columns {
     }
   }
 
-  #add(parsed: unknown, path: string, name: string): void {
+  #add(parsed: unknown, path: string, name: string, hasChannels = false): void {
     if (parsed === null) return;
     // Checked on the way down, because every member repeats the name.
     if (name.length > COLUMN_NAME_MAX)
@@ -75,7 +78,8 @@ export class Columns {
     if (value === Infinity || value === -Infinity)
       throw new MessageError(`field "${path}" is beyond the range of DOUBLE`);
     for (const tag of this.#tags) if (tag[0] === name && tag[1] === String(value)) return;
-    if (this.#fields.push({ name, value, kind: integerKind(value) }) >= COLUMNS_MAX)
+    const isStandIn = hasChannels || isPlaceholder(value);
+    if (this.#fields.push({ name, value, kind: integerKind(value), isStandIn }) >= COLUMNS_MAX)
       throw new MessageError(`there are more than ${COLUMNS_MAX - 1} fields`);
   }
 }
@@ -83,6 +87,11 @@ export class Columns {
 /** The default name of the column or tag for a path. */
 export function flatName(path: string): string {
   return path.replaceAll('.', '_');
+}
+
+/** A device with several channels sends an array where its single-channel kind sends a number. */
+function isChannels(value: unknown): boolean {
+  return Array.isArray(value) && typeof value[0] === 'number';
 }
 
 function withoutStar(path: string): string {

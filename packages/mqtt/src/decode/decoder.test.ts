@@ -10,6 +10,7 @@ function decode(clauses: string, sent: string | Buffer, topic = 'p/a'): string[]
   const payload = Buffer.from(sent);
   const message = {
     id: 1,
+    qos: 1,
     topic,
     payload,
     bytes: payload.length,
@@ -122,4 +123,25 @@ test('large inputs are rejected before they multiply', () => {
     'too many invalid lines',
   ];
   expect(reasons.flat()).toEqual(expected.map((text) => expect.stringContaining(text)));
+});
+
+test.each([
+  [
+    'tags (id)',
+    '{"t":1,"p":[{"id":"x","v":1},{"id":"y","v":2,"t":2}]}',
+    'm,d=a,id=x v=1 1+0|m,d=a,id=y v=2 2+0',
+  ],
+  ["columns (v as '{id}')", '{"t":1,"p":[{"id":"x","v":1},{"id":"y","v":2}]}', 'm,d=a x=1,y=2 1+0'],
+  ['', '[{"t":1,"p":[5]},{"t":2,"p":[]}]', 'm,d=a value=5 1+0'],
+  ['', '{"p":[]}', /^$/],
+  ['', '{"t":1,"p":[{"id":"x"},{"id":"y"}]}', 'tell them apart'],
+  ['', '{"p":{}}', '"p" is not an array'],
+  ['columns (p)', '{"t":1,"p":[1]}', 'outside the rows'],
+])('rows p %s: %s', (clauses, sent, expected) => {
+  expect(decode(`rows p time t as s ${clauses}`, sent).join('|')).toMatch(expected);
+});
+
+test('Sparkplug is named', () => {
+  const [reason] = decode("'#' into m", Buffer.from([8, 0xff]), 'spBv1.0/hall/DDATA/edge/pump');
+  expect(reason).toContain('Sparkplug B is not supported');
 });

@@ -3,8 +3,9 @@ import type { Account, Claim } from '@tdnode/common';
 import type { CreateSource } from '@tdnode/sql';
 import { PAYLOAD_BYTES_MAX, type Message } from '../message.ts';
 import { Columns } from './columns.ts';
-import { isContainer, isLong, isObject, parseExactJson } from './json.ts';
+import { isContainer, isLong, isObject, parseExactJson, valueAt } from './json.ts';
 import { LineReader } from './lines.ts';
+import { mergePoints } from './merge-points.ts';
 import { MessageError, checkRowCount, reasonOf, type Decoded, type Row } from './row.ts';
 import { required } from './scope.ts';
 import { SeriesFinder, type Topic } from './series-finder.ts';
@@ -13,6 +14,8 @@ import { readTime } from './time.ts';
 /** An estimate of the memory of decoded rows: for each message, and for each byte of its payload. */
 const MESSAGE_BYTES = 512;
 const BYTES_PER_BYTE = 16;
+const SPARKPLUG_TOPIC = /^spBv1\.0\/[^/]+\/[ND](?:BIRTH|DATA|DEATH|CMD)\//;
+const SPARKPLUG = 'Sparkplug B is not supported: let the gateway or the broker publish JSON';
 
 /** Turns messages into rows, as one `create source` statement says. */
 export class Decoder {
@@ -22,11 +25,11 @@ export class Decoder {
   readonly #lines: LineReader | undefined;
   readonly #claim: Claim;
 
-  constructor(source: CreateSource, account: Account) {
+  constructor(source: CreateSource, account: Account, hasOldMapping = false) {
     const { format, precision = 'ns' } = source;
     this.#source = source;
     this.#series = new SeriesFinder(source);
-    this.#columns = new Columns(source);
+    this.#columns = new Columns(source, hasOldMapping);
     this.#lines = format === 'line' ? new LineReader(precision, account) : undefined;
     this.#claim = account.forcedClaim();
   }
@@ -40,7 +43,9 @@ export class Decoder {
       try {
         return this.#rowsOf(message);
       } catch (error) {
-        return [reasonOf(error)];
+        const reason = reasonOf(error);
+        const isSparkplug = SPARKPLUG_TOPIC.test(message.topic);
+        return [isSparkplug ? `${SPARKPLUG} (${reason})` : reason];
       }
     });
   }
@@ -57,6 +62,7 @@ export class Decoder {
     if (this.#source.format === 'value')
       return [this.#row(topic, { value: bareValue(text) }, text)];
     const value = parseExactJson(text);
+    if (this.#source.rows !== undefined) return this.#points(topic, value, this.#source.rows);
     if (!Array.isArray(value)) return [this.#row(topic, isContainer(value) ? value : { value })];
     checkRowCount(value.length);
     return value.map((one) =>
@@ -64,13 +70,34 @@ export class Decoder {
     );
   }
 
-  #row(topic: Topic, parsed: unknown, text?: string): Row | string {
-    const scope = { levels: topic.levels, fields: parsed };
+  /** The elements of the array at `path`, in one envelope or in each of an array of them. */
+  #points(topic: Topic, parsed: unknown, path: string): Decoded {
+    const envelopes: unknown[] = Array.isArray(parsed) ? parsed : [parsed];
+    const arrays = envelopes.map((envelope): unknown[] => {
+      const array = valueAt(envelope, path);
+      if (Array.isArray(array)) return array;
+      throw new MessageError(
+        `field "${path}" is ${array === undefined ? 'missing' : 'not an array'}`,
+      );
+    });
+    const count = arrays.reduce((sum, { length }) => sum + length, 0);
+    // A gateway sends an empty array when nothing has changed.
+    if (count > 0) checkRowCount(count);
+    const points = arrays.flatMap((array, i) =>
+      array.map((value) =>
+        this.#row(topic, isContainer(value) ? value : { value }, undefined, envelopes[i]),
+      ),
+    );
+    return mergePoints(points);
+  }
+
+  #row(topic: Topic, parsed: unknown, text?: string, envelope?: unknown): Row | string {
+    const scope = { levels: topic.levels, fields: parsed, envelope };
     const { time } = this.#source;
     try {
       const series = this.#series.ofFields(topic, scope);
       const fields = this.#columns.read(scope, series);
-      const row = { series, fields, text, seconds: NaN, nanoseconds: 0 };
+      const row = { series, fields, text, seconds: NaN, nanoseconds: 0, repeat: undefined };
       if (time !== undefined) readTime(required(scope, time.path), time, row);
       return row;
     } catch (error) {

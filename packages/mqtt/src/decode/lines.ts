@@ -5,6 +5,7 @@ import { PointBatch, type FieldColumn, type MeasurementRows, type SeriesKey } fr
 import {
   MessageError,
   checkRowCount,
+  isPlaceholder,
   reasonOf,
   type Decoded,
   type Field,
@@ -56,10 +57,13 @@ export class LineReader {
 function rowAt(rows: MeasurementRows, row: number, seriesOf: () => Series): Row | string {
   const fields = rows.fields
     .filter((field) => !field.isNull(row))
-    .map((field) => ({ name: field.name, value: valueOf(field, row), kind: field.kind }));
+    .map((field) => {
+      const value = valueOf(field, row);
+      return { name: field.name, value, kind: field.kind, isStandIn: isPlaceholder(value) };
+    });
   const [seconds, nanoseconds] = [rows.seconds[row]!, rows.nanoseconds[row]!];
   try {
-    return { series: seriesOf(), fields, text: undefined, seconds, nanoseconds };
+    return { series: seriesOf(), fields, text: undefined, seconds, nanoseconds, repeat: undefined };
   } catch (error) {
     return reasonOf(error);
   }

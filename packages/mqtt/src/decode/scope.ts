@@ -1,13 +1,18 @@
 /** The values that the paths of a statement stand for, in one row. */
 import { TABLE_NAME_MAX, cutText } from '@tdnode/common';
-import type { TopicLevel } from '@tdnode/sql';
-import { scalarOf, valueAt } from './json.ts';
+import { filterText, type TopicLevel } from '@tdnode/sql';
+import { isContainer, scalarOf, valueAt } from './json.ts';
 import { MessageError } from './row.ts';
+
+/** Every row of a message may repeat a value of its envelope. */
+const ENVELOPE_LENGTH_MAX = 1024;
 
 /** The named topic levels, which hide fields of the same name, and the row's fields. */
 export interface Scope {
   readonly levels: ReadonlyMap<string, string>;
   readonly fields: unknown;
+  /** With `rows`: the object around the array, for the paths that the row lacks. */
+  readonly envelope?: unknown;
 }
 
 /** The result of `templateParts`. */
@@ -16,11 +21,6 @@ export type Template = readonly string[];
 /** A filter without the prefix of a shared subscription, which topics do not have. */
 export function withoutShare(filter: readonly TopicLevel[]): readonly TopicLevel[] {
   return filter[0]?.filter === '$share' ? filter.slice(2) : filter;
-}
-
-/** A filter as the broker gets it. */
-export function filterText(filter: readonly TopicLevel[]): string {
-  return filter.map((level) => level.filter).join('/');
 }
 
 /** The named levels of a topic. Throws MessageError if the topic does not match. */
@@ -37,9 +37,16 @@ export function levelsOf(topic: string, filter: readonly TopicLevel[]): Map<stri
   return levels;
 }
 
-/** The value of a path, or undefined. */
-export function lookUp({ levels, fields }: Scope, path: string): unknown {
-  return levels.get(path) ?? valueAt(fields, path);
+/** The value of a path, or undefined. Throws MessageError. */
+export function lookUp({ levels, fields, envelope }: Scope, path: string): unknown {
+  const own = levels.get(path) ?? valueAt(fields, path);
+  if (own !== undefined) return own;
+  const shared = valueAt(envelope, path);
+  if (isContainer(shared) || (typeof shared === 'string' && shared.length > ENVELOPE_LENGTH_MAX))
+    throw new MessageError(
+      `field "${path}" is outside the rows, so it must be a single value of up to ${ENVELOPE_LENGTH_MAX} characters`,
+    );
+  return shared;
 }
 
 /** The value of a path that must have one. Throws MessageError. */

@@ -99,8 +99,7 @@ export class SeriesFinder {
     if (tags.length > TAGS_MAX) throw new MessageError(`a series has at most ${TAGS_MAX} tags`);
     const measurement = nameFrom(this.#supertable, scope);
     const table = this.#table && nameFrom(this.#table, scope);
-    // The prefix keeps these keys apart from those of other protocols.
-    const id = `\n$${JSON.stringify([measurement, tags, table])}`;
+    const id = seriesId(measurement, tags, table);
     const known = this.#series.get(id);
     if (known !== undefined) return known;
     const broken = tags.find(([, value]) => /\p{Cs}/u.test(value));
@@ -109,9 +108,7 @@ export class SeriesFinder {
     if (typeof sorted === 'string')
       throw new MessageError(`${sorted}: ${tags.map(([name]) => name).join(', ')}`);
     const key = table === undefined ? sorted : { ...sorted, table };
-    // Not from Buffer's pool, of which each cached key could keep a whole block alive.
-    const bytes = new TextEncoder().encode(id);
-    return this.#remember(this.#series, id, { key, bytes, table: childTableName(key) });
+    return this.#remember(this.#series, id, newSeries(id, key));
   }
 
   #remember<T>(cache: Map<string, T>, key: string, value: T): T {
@@ -124,4 +121,19 @@ export class SeriesFinder {
     cache.set(key, value);
     return value;
   }
+}
+
+/** The same series in the table that its tags give it. */
+export function withoutTableName({ key: { measurement, tags } }: Series): Series {
+  return newSeries(seriesId(measurement, tags, undefined), { measurement, tags });
+}
+
+/** The prefix keeps these keys apart from those of other protocols. */
+function seriesId(measurement: string, tags: readonly Tag[], table: string | undefined): string {
+  return `\n$${JSON.stringify([measurement, tags, table])}`;
+}
+
+function newSeries(id: string, key: SeriesKey): Series {
+  // Not from Buffer's pool, of which each cached key could keep a whole block alive.
+  return { key, bytes: new TextEncoder().encode(id), table: childTableName(key) };
 }

@@ -1,10 +1,12 @@
-import { cutText, parseNanoseconds, timeZone } from '@tdnode/common';
+import { cutText, parseNanoseconds, timeZone, type TimeZone } from '@tdnode/common';
 import type { SourceTime } from '@tdnode/sql';
-import { MessageError, type Time } from './row.ts';
+import { MessageError, type ClockChange, type Time } from './row.ts';
 
 /** The digits between each unit and a nanosecond. */
 const DIGITS = { s: 9, ms: 6, us: 3, ns: 0 } as const;
 const PER_SECOND = { s: 1, ms: 1e3, us: 1e6, ns: 1e9 } as const;
+/** No zone sets its clocks back by more. */
+const SHIFT_SECONDS_MAX = 3 * 3600;
 const DECIMAL = /^(-?\d{1,20})(?:\.(\d+))?$/;
 const ISO =
   /^(\d{4})-?(\d\d)-?(\d\d)[T ](\d\d):?(\d\d)(?::?(\d\d(?:\.\d+)?))?( ?(?:Z|[+-]\d\d(?::?\d\d)?))?$/;
@@ -26,6 +28,28 @@ export function readTime(
   const fraction = ((nanoseconds % 1_000_000_000n) + 1_000_000_000n) % 1_000_000_000n;
   into.seconds = Number((nanoseconds - fraction) / 1_000_000_000n);
   into.nanoseconds = Number(fraction);
+  if (time.zone === undefined) return;
+  const change = changeThatRepeats(into.seconds, timeZone(time.zone));
+  if (change !== undefined && !hasOffset(String(value))) into.repeat = change;
+}
+
+function hasOffset(text: string): boolean {
+  return ISO.exec(text.toUpperCase())!.at(-1) !== undefined;
+}
+
+function changeThatRepeats(seconds: number, zone: TimeZone): ClockChange | undefined {
+  const offsetAt = (time: number): number => zone.offsetMs(time * 1000) / 1000;
+  const offset = offsetAt(seconds);
+  const shiftSeconds = offset - offsetAt(seconds + SHIFT_SECONDS_MAX);
+  if (shiftSeconds <= 0 || offsetAt(seconds + shiftSeconds) === offset) return undefined;
+  let before = seconds;
+  let atSeconds = seconds + shiftSeconds;
+  while (atSeconds - before > 1) {
+    const middle = Math.floor((before + atSeconds) / 2);
+    if (offsetAt(middle) === offset) before = middle;
+    else atSeconds = middle;
+  }
+  return { atSeconds, shiftSeconds };
 }
 
 function nanosecondsOf(text: string, { path, form, zone }: SourceTime): bigint {

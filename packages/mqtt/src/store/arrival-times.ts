@@ -2,11 +2,12 @@
  * Times for rows that have none. A table has one row per time, so each gets a later one than the
  * last, even if that is ahead of the clock. All times here are microseconds since 1970.
  */
-import { ticksPerSecond, vectorValue, type Precision } from '@tdnode/common';
+import { ticksPerSecond, type Precision } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
-import type { Decoded } from '../decode/row.ts';
+import type { Decoded, Row } from '../decode/row.ts';
 import type { Message } from '../message.ts';
-import { contextOf, type Target } from './target.ts';
+import { storedTimes } from './stored-times.ts';
+import { selectRows, type Target } from './target.ts';
 
 /** How far ahead of the clock a time of arrival may be stored. */
 export const LEAD_MS_MAX = 600_000;
@@ -16,6 +17,14 @@ export const LEAD_MS_MAX = 600_000;
  */
 const DENSE = { stepsPerRow: 10, skew: 1e6 };
 const MIN_TABLES = 100_000;
+const PAGE_ROWS = 1000;
+
+/** The search for free times in one table. `taken` has its stored times up to `through`. */
+interface Search {
+  last: number;
+  through: number;
+  taken: ReadonlySet<number>;
+}
 
 /** The last time of each table of one database. Its sources on one dnode share it. */
 export class LastTimes {
@@ -68,12 +77,45 @@ export class ArrivalTimes {
         if (!this.#known.has(key.measurement)) await this.#readAhead(key.measurement, receivedMs);
         const entry = this.#times.of(table, receivedMs * 1000);
         const time = (entry.last = Math.max(receivedMs * 1000, entry.last + this.#step));
-        row.seconds = Math.floor(time / 1e6);
-        row.nanoseconds = (time - row.seconds * 1e6) * 1000;
+        setTime(row, time);
         latest = Math.max(latest, time);
       }
     }
     return latest / 1000;
+  }
+
+  /** Like `assign`, for messages that arrived earlier: each row gets the first free time from then. */
+  async assignPast(messages: readonly Message[], decoded: readonly Decoded[]): Promise<void> {
+    const searches = new Map<string, Search>();
+    const times = new Map<Row, number>();
+    // A message that a replay has rejected again follows later ones.
+    const inOrder = [...messages.entries()].sort(([, a], [, b]) => a.receivedMs - b.receivedMs);
+    for (const [i, { receivedMs }] of inOrder)
+      for (const row of decoded[i]!) {
+        if (typeof row === 'string' || !Number.isNaN(row.seconds)) continue;
+        const { table } = row.series;
+        if (!searches.has(table)) searches.set(table, { last: 0, through: 0, taken: new Set() });
+        times.set(row, await this.#nextFree(row, receivedMs * 1000, searches.get(table)!));
+      }
+    for (const [row, time] of times) {
+      setTime(row, time);
+      const entry = this.#times.of(row.series.table, time);
+      entry.last = Math.max(entry.last, time);
+    }
+  }
+
+  async #nextFree({ series }: Row, from: number, search: Search): Promise<number> {
+    for (let time = Math.max(from, search.last + this.#step); ; time += this.#step) {
+      if (time > search.through) {
+        const page = await storedTimes(this.#target, this.#precision, series, {
+          fromUs: time,
+          limit: PAGE_ROWS,
+        });
+        search.taken = new Set(page);
+        search.through = page.length < PAGE_ROWS ? Infinity : page.at(-1)!;
+      }
+      if (!search.taken.has(time)) return (search.last = time);
+    }
   }
 
   /** Learns the times ahead of the clock that were given out before a restart, or by another dnode. */
@@ -85,18 +127,21 @@ export class ArrivalTimes {
       const ts = printName(table.schema.columns[0]!.name);
       const range = `${ts} >= ${BigInt(fromMs) * perMs} and ${ts} <= now + ${LEAD_MS_MAX}a`;
       const sql = `select tbname, last(${ts}), count(*) from ${printTableName({ db, name })} where ${range} group by tbname`;
-      for await (const { rows, columns } of (await data.query(sql, contextOf(user))).batches)
-        for (let row = 0; row < rows; row++) {
-          const child = Buffer.from(vectorValue(columns[0]!, row) as Uint8Array).toString();
-          const ticks = BigInt((vectorValue(columns[1]!, row) as number | bigint | null) ?? 0);
-          const [from, last] = [fromMs * 1000, Number((ticks * 1000n) / perMs)];
-          const filled = Number(vectorValue(columns[2]!, row)) * this.#step;
-          const isDense = last - from <= DENSE.skew + DENSE.stepsPerRow * filled;
-          const entry = this.#times.of(child, from);
-          entry.last = Math.max(entry.last, isDense ? last : from + filled - this.#step);
-        }
+      for await (const [child, time, count] of selectRows(this.#target, sql)) {
+        const ticks = BigInt(time ?? 0);
+        const [from, last] = [fromMs * 1000, Number((ticks * 1000n) / perMs)];
+        const filled = Number(count) * this.#step;
+        const isDense = last - from <= DENSE.skew + DENSE.stepsPerRow * filled;
+        const entry = this.#times.of(String(child), from);
+        entry.last = Math.max(entry.last, isDense ? last : from + filled - this.#step);
+      }
     }
     if (this.#known.size >= MIN_TABLES) this.#known.clear();
     this.#known.add(name);
   }
+}
+
+function setTime(row: Row, time: number): void {
+  row.seconds = Math.floor(time / 1e6);
+  row.nanoseconds = (time - row.seconds * 1e6) * 1000;
 }

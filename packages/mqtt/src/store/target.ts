@@ -1,4 +1,5 @@
 /** A database, and the user whose rights apply there. */
+import { vectorValue, type SqlDialect } from '@tdnode/common';
 import type { DataService, GeneratedSqlContext } from '@tdnode/taosc';
 
 /** Where a source writes. */
@@ -18,4 +19,22 @@ export function contextOf(user: string): GeneratedSqlContext {
     signal: undefined,
     clientAddress: 'mqtt',
   };
+}
+
+/** A value of a result. */
+export type Cell = string | number | bigint | null;
+
+/** The rows of a query. Throws TaosError. */
+export async function* selectRows(
+  { data, user }: Target,
+  sql: string,
+  dialect: SqlDialect = 3,
+): AsyncGenerator<Cell[]> {
+  const { batches } = await data.query(sql, { ...contextOf(user), dialect });
+  for await (const { rows, columns } of batches)
+    for (let row = 0; row < rows; row++)
+      yield columns.map((column) => {
+        const value = vectorValue(column, row);
+        return value instanceof Uint8Array ? Buffer.from(value).toString() : value;
+      });
 }

@@ -1,20 +1,36 @@
 /** Writes the rows of many messages together, so that a fault of one rejects no other. */
 import { ErrorCode, TaosError, cutText, errorMessageOf } from '@tdnode/common';
-import { setField } from '@tdnode/protocols';
-import { isPermanent, type MeasurementRows, type PointBatch, type Refusal } from '@tdnode/taosc';
-import type { Decoded, Field, Row } from '../decode/row.ts';
+import { isPermanent, type PointBatch, type Refusal } from '@tdnode/taosc';
+import type { Decoded, Row } from '../decode/row.ts';
+import { MixedFaultError, RowFiller } from './row-filler.ts';
 import type { Target } from './target.ts';
+
+/** Why a message is rejected, wholly or in part. */
+export interface Fault {
+  readonly reason: string;
+  /** A character for each of its rows: `STORED` or `REJECTED`. Empty if none is stored. */
+  readonly marks: string;
+}
+
+/** The mark of a row that a replay leaves out. */
+export const STORED = '+';
+/** The mark of any other row. */
+export const REJECTED = '-';
+
+/** How `writeMessages` writes. */
+export interface WriteOptions {
+  readonly isDryRun: boolean;
+  readonly hasOldMapping: boolean;
+}
 
 /** What became of a batch of messages. */
 export interface Outcome {
   /** The number of stored rows. */
   readonly rows: number;
-  /** Why messages are rejected, wholly or in part, by their position in the batch, in order. */
-  readonly reasons: ReadonlyMap<number, string>;
+  /** By the position of their messages in the batch, in order. */
+  readonly faults: ReadonlyMap<number, Fault>;
+  readonly siblings: RowFiller['siblings'];
 }
-
-/** A refusal may have been caused by another message of the write. */
-class MixedFaultError extends Error {}
 
 /**
  * Throws TaosError for a fault of the server. The write can then be repeated, since all rows have
@@ -23,27 +39,37 @@ class MixedFaultError extends Error {}
 export async function writeMessages(
   target: Target,
   messages: readonly Decoded[],
-  isDryRun = false,
+  options: WriteOptions,
 ): Promise<Outcome> {
   const { data, db, user } = target;
+  const filler = new RowFiller(messages.length > 1, options.hasOldMapping);
   try {
     // A source that is still stopping must not bring back its dropped database.
-    const context = { user, needsDatabase: true, isDryRun };
+    const context = { user, needsDatabase: true, isDryRun: options.isDryRun };
     const { rows, refusals } = await data.writePoints(
       db,
-      (batch) => addAll(batch, messages),
+      (batch) => addAll(batch, messages, filler),
       context,
     );
-    return { rows, reasons: reasonsOf(messages, refusals) };
+    return { rows, faults: faultsOf(messages, refusals), siblings: filler.siblings };
   } catch (error) {
     if (!isCausedByMessages(error)) throw error;
-    if (messages.length === 1) return { rows: 0, reasons: new Map([[0, errorMessageOf(error)]]) };
+    if (messages.length === 1)
+      return {
+        rows: 0,
+        faults: new Map([[0, { reason: errorMessageOf(error), marks: '' }]]),
+        siblings: new Map(),
+      };
     const half = messages.length >> 1;
-    const first = await writeMessages(target, messages.slice(0, half), isDryRun);
-    const second = await writeMessages(target, messages.slice(half), isDryRun);
-    const reasons = new Map(first.reasons);
-    for (const [i, reason] of second.reasons) reasons.set(half + i, reason);
-    return { rows: first.rows + second.rows, reasons };
+    const first = await writeMessages(target, messages.slice(0, half), options);
+    const second = await writeMessages(target, messages.slice(half), options);
+    const faults = new Map(first.faults);
+    for (const [i, fault] of second.faults) faults.set(half + i, fault);
+    return {
+      rows: first.rows + second.rows,
+      faults,
+      siblings: new Map([...first.siblings, ...second.siblings]),
+    };
   }
 }
 
@@ -60,18 +86,18 @@ function isCausedByMessages(error: unknown): boolean {
 }
 
 /** Rows are numbered from 1 through all messages, including those that are rejected already. */
-function addAll(batch: PointBatch, messages: readonly Decoded[]): void {
+function addAll(batch: PointBatch, messages: readonly Decoded[], filler: RowFiller): void {
+  filler.siblings.clear();
   let line = 0;
   for (const rows of messages)
     for (const row of rows) {
       line++;
-      const reason =
-        typeof row === 'string' ? undefined : addRow(batch, row, line, messages.length > 1);
+      const reason = typeof row === 'string' ? undefined : addRow(batch, row, line, filler);
       if (reason !== undefined) batch.refuse(line, reason);
     }
 }
 
-function addRow(batch: PointBatch, row: Row, line: number, isShared: boolean): string | undefined {
+function addRow(batch: PointBatch, row: Row, line: number, filler: RowFiller): string | undefined {
   const { key, bytes } = row.series;
   const series = batch.seriesOf(bytes, 0, bytes.length, () => key);
   if (typeof series === 'string') return series;
@@ -80,20 +106,7 @@ function addRow(batch: PointBatch, row: Row, line: number, isShared: boolean): s
   rows.seconds[at] = row.seconds;
   rows.nanoseconds[at] = row.nanoseconds;
   for (const field of row.fields) {
-    const { name, value, kind } = field;
-    if (kind !== undefined) rows.named(name, kind);
-    let reason = setField(rows, at, name, value);
-    // A field without a column takes its kind from the first row that has it, and counts against
-    // the write's limit, even if that row is refused later.
-    if (
-      isShared &&
-      rows.stored?.fields.has(name) === false &&
-      (reason !== undefined || hasOtherKind(rows, field))
-    )
-      throw new MixedFaultError();
-    if (reason === undefined) continue;
-    if (row.text !== undefined && typeof value !== 'string')
-      reason = setField(rows, at, name, row.text) && reason;
+    const reason = filler.set(rows, at, row, field);
     if (reason === undefined) continue;
     rows.removeLast();
     return reason;
@@ -101,36 +114,31 @@ function addRow(batch: PointBatch, row: Row, line: number, isShared: boolean): s
   return undefined;
 }
 
-/** Whether a number has joined a field that another kind of number has begun. */
-function hasOtherKind(rows: MeasurementRows, { name, value, kind = 'float' }: Field): boolean {
-  if (typeof value === 'string' || typeof value === 'boolean') return false;
-  const column = rows.named(name, kind);
-  return typeof column === 'string' || column.kind !== kind;
-}
-
-function reasonsOf(
-  messages: readonly Decoded[],
-  refusals: readonly Refusal[],
-): Map<number, string> {
-  const reasons = new Map<number, string>();
+function faultsOf(messages: readonly Decoded[], refusals: readonly Refusal[]): Map<number, Fault> {
+  const faults = new Map<number, Fault>();
   let line = 0;
   let next = 0;
   messages.forEach((rows, message) => {
     let first: string | undefined;
     let count = 0;
+    let marks = '';
     for (let i = 0; i < rows.length; i++) {
       line++;
       const reason =
         next < refusals.length && refusals[next]!.line === line
           ? refusals[next++]!.reason
           : rows[i]!;
+      marks += typeof reason === 'string' ? REJECTED : STORED;
       if (typeof reason !== 'string') continue;
       first ??= rows.length === 1 ? reason : `row ${i + 1}: ${reason}`;
       count++;
     }
     if (first === undefined) return;
     const share = rows.length === 1 ? '' : ` (${count} of ${rows.length} rows rejected)`;
-    reasons.set(message, cutText(first + share));
+    faults.set(message, {
+      reason: cutText(first + share),
+      marks: count === rows.length ? '' : marks,
+    });
   });
-  return reasons;
+  return faults;
 }

@@ -133,6 +133,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'alterInflow':
     case 'alterLocal':
     case 'alterToken':
+    case 'alterSource':
     case 'alterTransfer':
     case 'alterUser':
     case 'backup':

@@ -3,6 +3,7 @@
  * the keys of nested fields. A *template* is a name in which `{path}` stands for that value.
  */
 import type { TableName } from './name.ts';
+import type { Span } from './span.ts';
 import type { Storable } from './stored.ts';
 
 /** One level of a topic filter. */
@@ -33,10 +34,14 @@ export interface SourceTime {
 }
 
 /** `create source [if not exists] s from broker topic '…' into [db.]supertable …`. */
-export interface CreateSource extends Storable {
+export interface CreateSource extends Storable, SourceDefinition {
   readonly kind: 'createSource';
   readonly ifNotExists: boolean;
   readonly name: string;
+}
+
+/** What a source reads, and how it stores that. */
+export interface SourceDefinition {
   readonly broker: string;
   readonly topic: readonly TopicLevel[];
   /** The supertable's name is a template. */
@@ -44,6 +49,8 @@ export interface CreateSource extends Storable {
   readonly format: 'json' | 'value' | 'line';
   /** The unit of line protocol's timestamps, if it is stated. */
   readonly precision: EpochUnit | undefined;
+  /** The path of the array whose elements are the rows. */
+  readonly rows: string | undefined;
   /** The template of the child tables' names. */
   readonly table: string | undefined;
   readonly tags: readonly SourceField[];
@@ -52,4 +59,16 @@ export interface CreateSource extends Storable {
   /** Undefined: the time of arrival. */
   readonly time: SourceTime | undefined;
   readonly qos: 0 | 1;
+  /** The client id, if it is stated. */
+  readonly client: string | undefined;
+  /** The room for rejected messages, if it is stated. */
+  readonly rejectedKiB: number | undefined;
+}
+
+/** `alter source s …`. */
+export interface AlterSource extends Span {
+  readonly kind: 'alterSource';
+  readonly name: string;
+  /** What to do with the rejected messages, or the clauses to replace: after `from`, all of them. */
+  readonly change: 'replay' | 'discard' | Partial<SourceDefinition>;
 }

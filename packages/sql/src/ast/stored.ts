@@ -11,4 +11,6 @@ export interface Origin {
   readonly owner: string | undefined;
   /** Ms since 1970. */
   readonly created: number | undefined;
+  /** The client id of a source. */
+  readonly client?: string | undefined;
 }

@@ -1,6 +1,6 @@
 /** Statements on transfers: sources, which read from MQTT, and pipes, which copy to another cluster. */
 import type { TableName } from './name.ts';
-import type { CreateSource } from './source.ts';
+import type { AlterSource, CreateSource } from './source.ts';
 import type { Span } from './span.ts';
 import type { Storable } from './stored.ts';
 
@@ -47,6 +47,8 @@ export interface AlterTransfer extends Span {
 /** `drop {source | pipe} [if exists] name`. */
 export interface DropTransfer extends Span {
   readonly kind: 'dropTransfer';
+  /** `keep session`, after the name of a source. */
+  readonly keepsSession: boolean;
   readonly what: TransferKind;
   readonly ifExists: boolean;
   readonly name: string;
@@ -56,7 +58,12 @@ export interface DropTransfer extends Span {
 export type CreateTransfer = CreateSource | CreatePipe;
 
 /** Any statement on a source or a pipe, except `show`. */
-export type TransferStatement = CreateTransfer | CheckPipe | AlterTransfer | DropTransfer;
+export type TransferStatement =
+  | CreateTransfer
+  | CheckPipe
+  | AlterSource
+  | AlterTransfer
+  | DropTransfer;
 
 /** The text that a pipe puts before the names of its tables in the target. */
 export function prefixOfPipe({ prefix, tag }: Pick<CreatePipe, 'prefix' | 'tag'>): string {

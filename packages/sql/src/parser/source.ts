@@ -12,20 +12,28 @@ const PLACEHOLDER = /\{([^{}]+)\}/;
 /** Brokers close the connection when a filter has one of these. */
 const INVALID_IN_TOPIC = /[\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]/u;
 
-type Clauses = Pick<
-  ast.CreateSource,
-  'format' | 'precision' | 'table' | 'tags' | 'columns' | 'time' | 'qos'
->;
+const CLIENT_ID = /^[!-~]{1,128}$/;
+const KIB_PER_UNIT = { kb: 1, mb: 1024, gb: 1024 * 1024 };
+
+type Clauses = Omit<ast.SourceDefinition, 'broker' | 'topic' | 'into'>;
 
 const DEFAULTS: Clauses = {
   format: 'json',
   precision: undefined,
+  rows: undefined,
   table: undefined,
   tags: [],
   columns: [],
   time: undefined,
   qos: 1,
+  client: undefined,
+  rejectedKiB: undefined,
 };
+
+/** A filter as the broker gets it. */
+export function filterText(filter: readonly ast.TopicLevel[]): string {
+  return filter.map((level) => level.filter).join('/');
+}
 
 /** Splits a template into fixed text, at the even positions, and paths, at the odd ones. */
 export function templateParts(template: string): string[] {
@@ -33,7 +41,7 @@ export function templateParts(template: string): string[] {
 }
 
 /** The paths that the clauses of a source name, also within templates. */
-export function sourcePaths(source: ast.CreateSource): string[] {
+export function sourcePaths(source: ast.SourceDefinition): string[] {
   const { into, table, tags, columns, time } = source;
   const fields = [...tags, ...columns];
   return [
@@ -45,22 +53,55 @@ export function sourcePaths(source: ast.CreateSource): string[] {
   ];
 }
 
-/** createSource ::= ifNotExists name 'from' name 'topic' STRING 'into' tableName sourceClause* */
+/** createSource ::= ifNotExists name definition */
 export function parseCreateSource(cursor: Cursor, start: number): ast.CreateSource {
   const ifNotExists = parseIfNotExists(cursor);
   const name = parseName(cursor, 'a source name');
+  const definition = parseDefinition(cursor);
+  return { kind: 'createSource', ifNotExists, name, ...definition, start, end: cursor.previousEnd };
+}
+
+/** alterSource ::= name (('replay' | 'discard') 'rejected' | definition | ('topic' STRING)? ('into' tableName)? sourceClause*) */
+export function parseAlterSource(cursor: Cursor, start: number): ast.AlterSource {
+  const name = parseName(cursor, 'a source name');
+  const change = parseChange(cursor);
+  return { kind: 'alterSource', name, change, start, end: cursor.previousEnd };
+}
+
+function parseChange(cursor: Cursor): ast.AlterSource['change'] {
+  if (cursor.atKeyword('from')) return parseDefinition(cursor);
+  const action = (['replay', 'discard'] as const).find((word) => cursor.optionalWord(word));
+  if (action !== undefined) {
+    cursor.expectWord('rejected');
+    return action;
+  }
+  const change = {
+    ...(cursor.optionalKeyword('topic') && { topic: parseTopic(cursor) }),
+    ...(cursor.optionalKeyword('into') && { into: parseInto(cursor) }),
+    ...parseClauses(cursor),
+  };
+  if (Object.keys(change).length === 0)
+    cursor.fail('a clause of create source, replay rejected or discard rejected');
+  return change;
+}
+
+/** definition ::= 'from' name 'topic' STRING 'into' tableName sourceClause* */
+function parseDefinition(cursor: Cursor): ast.SourceDefinition {
   cursor.expectKeyword('from');
   const broker = parseName(cursor, 'the name of an mqttBroker in taos.cfg');
   cursor.expectKeyword('topic');
   const topic = parseTopic(cursor);
   cursor.expectKeyword('into');
-  const into = parseTableName(cursor);
-  checkTemplate(cursor, into.start, into.name);
-  const parts = { ifNotExists, name, broker, topic, into, ...parseClauses(cursor) };
-  const end = cursor.previousEnd;
-  const source: ast.CreateSource = { kind: 'createSource', ...parts, start, end };
+  const into = parseInto(cursor);
+  const source = { broker, topic, into, ...DEFAULTS, ...parseClauses(cursor) };
   checkFormat(cursor, source);
   return source;
+}
+
+function parseInto(cursor: Cursor): ast.SourceDefinition['into'] {
+  const into = parseTableName(cursor);
+  checkTemplate(cursor, into.start, into.name);
+  return into;
 }
 
 function parseTopic(cursor: Cursor): ast.TopicLevel[] {
@@ -85,8 +126,8 @@ function parseTopic(cursor: Cursor): ast.TopicLevel[] {
 }
 
 /** The clauses may come in any order, each once. */
-function parseClauses(cursor: Cursor): Clauses {
-  let clauses = DEFAULTS;
+function parseClauses(cursor: Cursor): Partial<Clauses> {
+  let clauses: Partial<Clauses> = {};
   const seen = new Set<string>();
   for (;;) {
     const word = cursor.text().toLowerCase();
@@ -101,12 +142,33 @@ function parseClauses(cursor: Cursor): Clauses {
 
 const CLAUSES = new Map<string, (cursor: Cursor) => Partial<Clauses>>([
   ['format', parseFormat],
+  ['rows', (cursor) => ({ rows: parsePath(cursor, false) })],
   ['table', parseTable],
   ['tags', (cursor) => ({ tags: parseFields(cursor, false) })],
   ['columns', (cursor) => ({ columns: parseFields(cursor, true) })],
   ['time', parseTime],
   ['qos', (cursor) => ({ qos: parseChoice(cursor, ['0', '1']) === '0' ? 0 : 1 })],
+  ['client', (cursor) => ({ client: parseClientId(cursor) })],
+  ['keep', parseKeep],
 ]);
+
+/** The string after `client`. */
+export function parseClientId(cursor: Cursor): string {
+  const { start } = cursor;
+  const id = parseText(cursor, 'a client id in quotes');
+  if (!CLIENT_ID.test(id))
+    cursor.failAt(start, 'a client id of up to 128 visible ASCII characters');
+  return id;
+}
+
+/** 'keep' 'rejected' INTEGER ('kb' | 'mb' | 'gb') */
+function parseKeep(cursor: Cursor): Partial<Clauses> {
+  cursor.expectWord('rejected');
+  const size = cursor.text();
+  if (!/^\d{1,9}$/.test(size)) cursor.fail('a size such as 64 mb, with a space before the unit');
+  cursor.next();
+  return { rejectedKiB: Number(size) * KIB_PER_UNIT[parseChoice(cursor, ['kb', 'mb', 'gb'])] };
+}
 
 /** 'format' ('json' | 'value' | 'line' ('precision' unit)?) */
 function parseFormat(cursor: Cursor): Partial<Clauses> {
@@ -182,9 +244,10 @@ function checkTemplate(cursor: Cursor, start: number, template: string): void {
 }
 
 /** Only JSON has fields to choose from; the other formats have one path besides the topic levels. */
-function checkFormat(cursor: Cursor, source: ast.CreateSource): void {
+function checkFormat(cursor: Cursor, source: ast.SourceDefinition): void {
   const { format, topic, into, tags, columns, time } = source;
   if (format === 'json') return;
+  if (source.rows !== undefined) cursor.failAt(into.start, 'format json, which rows needs');
   if (format === 'line' && (tags.length > 0 || columns.length > 0 || time !== undefined))
     cursor.failAt(into.start, 'no tags, columns or time clause, since lines have their own');
   const own = format === 'line' ? 'measurement' : 'value';

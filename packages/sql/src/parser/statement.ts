@@ -24,7 +24,7 @@ import { parseGrant, parseRevoke } from './rights.ts';
 import { parseAlterRollup, parseCreateRollup, parseDropRollup } from './rollup.ts';
 import { parseSelectStatement } from './select.ts';
 import { parseShow } from './show.ts';
-import { parseCreateSource } from './source.ts';
+import { parseAlterSource, parseClientId, parseCreateSource } from './source.ts';
 import * as table from './table.ts';
 import * as token from './token.ts';
 import * as transfer from './transfer.ts';
@@ -125,13 +125,14 @@ function parsePauseOrResume(cursor: Cursor): Statement {
   return transfer.parseAlterTransfer(cursor);
 }
 
-/** restoreStatement ::= 'restore' 'statement' ('owner' name)? ('created' INTEGER)? 'as' create */
+/** restoreStatement ::= 'restore' 'statement' ('owner' name)? ('created' INTEGER)? ('client' STRING)? 'as' create */
 function parseRestoreStatement(cursor: Cursor): CreateStored {
   cursor.expectWord('restore');
   cursor.expectKeyword('statement');
   const owner = cursor.optionalWord('owner') ? parseName(cursor, 'a user name') : undefined;
   const created = cursor.optionalWord('created') ? integerOf(cursor.text()) : undefined;
   if (created !== undefined) cursor.expect(TokenKind.INTEGER, 'a time in ms since 1970');
+  const client = cursor.optionalWord('client') ? parseClientId(cursor) : undefined;
   cursor.expectKeyword('as');
   const { start } = cursor;
   const statement = cursor.atKeyword('create') ? parseCreate(cursor) : undefined;
@@ -140,7 +141,7 @@ function parseRestoreStatement(cursor: Cursor): CreateStored {
       start,
       'the create statement of a continuous query, rollup, topic, alert, source, pipe or view',
     );
-  return { ...statement, origin: { owner, created } };
+  return { ...statement, origin: { owner, created, client } };
 }
 
 /** Whether the cluster keeps the statement. */
@@ -195,11 +196,12 @@ function parseCreate(cursor: Cursor): Statement {
   }
 }
 
-/** alter ::= 'alter' (table | stable | rollup | database | topic | user | account | dnode | local | token) */
+/** alter ::= 'alter' (table | stable | rollup | source | database | topic | user | account | dnode | local | token) */
 function parseAlter(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
   if (cursor.optionalWord('tsma')) return parseAlterRollup(cursor, start);
+  if (cursor.optionalWord('source')) return parseAlterSource(cursor, start);
   const { kind } = cursor;
   const isToken = cursor.atWord('token');
   cursor.next();

@@ -96,7 +96,7 @@ export function parseAlterTransfer(cursor: Cursor): ast.AlterTransfer {
   return { kind: 'alterTransfer', what, name, isPaused, start, end: cursor.previousEnd };
 }
 
-/** dropTransfer ::= ifExists name */
+/** dropTransfer ::= ifExists name ('keep' 'session')? */
 export function parseDropTransfer(
   cursor: Cursor,
   start: number,
@@ -104,5 +104,15 @@ export function parseDropTransfer(
 ): ast.DropTransfer {
   const ifExists = parseIfExists(cursor);
   const name = parseName(cursor, `a ${what} name`);
-  return { kind: 'dropTransfer', what, ifExists, name, start, end: cursor.previousEnd };
+  const keepsSession = what === 'source' && cursor.optionalKeyword('keep');
+  if (keepsSession) cursor.expectKeyword('session');
+  return {
+    kind: 'dropTransfer',
+    what,
+    ifExists,
+    name,
+    keepsSession,
+    start,
+    end: cursor.previousEnd,
+  };
 }

@@ -89,6 +89,7 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
       return printAlertStatement(statement);
     case 'createSource':
     case 'createPipe':
+    case 'alterSource':
     case 'alterTransfer':
     case 'dropTransfer':
     case 'checkPipe':

@@ -2,7 +2,7 @@ import type * as ast from '../ast/transfer.ts';
 import { quoteEscaped } from '../lexer/quoted.ts';
 import { printName, printTableName } from './name.ts';
 import { printOrigin } from './origin.ts';
-import { printCreateSource } from './source.ts';
+import { printAlterSource, printCreateSource } from './source.ts';
 
 const REPAIR_CLAUSES = { overwrite: '', mirror: ' with deletes', refill: ' from target' };
 
@@ -12,6 +12,8 @@ export function printTransferStatement(statement: ast.TransferStatement): string
   switch (statement.kind) {
     case 'createSource':
       return printCreateSource(statement);
+    case 'alterSource':
+      return printAlterSource(statement);
     case 'createPipe':
       return printCreatePipe(statement);
     case 'checkPipe':
@@ -20,7 +22,7 @@ export function printTransferStatement(statement: ast.TransferStatement): string
     case 'alterTransfer':
       return `${statement.isPaused ? 'pause' : 'resume'} ${statement.what} ${name}`;
     case 'dropTransfer':
-      return `drop ${statement.what} ${statement.ifExists ? 'if exists ' : ''}${name}`;
+      return `drop ${statement.what} ${statement.ifExists ? 'if exists ' : ''}${name}${statement.keepsSession ? ' keep session' : ''}`;
   }
 }
 

@@ -96,6 +96,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'dropAlert':
     case 'createSource':
     case 'createPipe':
+    case 'alterSource':
     case 'alterTransfer':
     case 'dropTransfer':
     case 'alterInflow':

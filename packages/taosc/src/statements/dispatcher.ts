@@ -113,6 +113,7 @@ export class Dispatcher {
       case 'alterTable':
       case 'alterInflow':
       case 'alterToken':
+      case 'alterSource':
       case 'alterTransfer':
       case 'alterUser':
       case 'backup':

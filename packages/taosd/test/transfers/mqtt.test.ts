@@ -49,6 +49,7 @@ test('the examples of the manual store what their devices send', async () => {
     `{"Time":"${year}-07-01T12:00:00","ENERGY":{"Total":3.2,"Power":45}}`,
   );
   await broker.publish('v3/farm@ttn/devices/soil/up', JSON.stringify(uplink));
+  await broker.publish('gateway/g', `{"values":[{"id":"speed","v":7.5,"t":${Date.now()}}]}`);
   await broker.publish('home/hall/temp', '21.5');
   await broker.publish('home/hall/light', 'ON');
   await broker.publish('telegraf/north', 'cpu,host=a idle=97.5,n=4i');
@@ -63,6 +64,7 @@ test('the examples of the manual store what their devices send', async () => {
     ['tbname, `state`, color_x from iot.zigbee', 'z_Hall lamp ON 0.3'],
     ['* from iot.plugs', `${year}-07-01 10:00:00.000000 45 3.2 plug`],
     ['* from iot.lora', `${year}-02-12 15:15:45.789123 0.64 -35 farm@ttn soil 0004A30B`],
+    ['gateway, id, v from iot.points', 'g speed 7.5'],
     ['room, value from iot.light', 'hall ON'],
     ['last(temp), last(light) from iot.rooms', '21.5 ON'],
     ['site, host, idle, n from iot.cpu', 'north a 97.5 4'],
@@ -75,7 +77,7 @@ test('the examples of the manual store what their devices send', async () => {
     expect.stringContaining('plant/north/pump2  0 the payload is empty'),
     expect.stringContaining('plant/north/pump2 \\xff01 2 the payload is not valid UTF-8'),
   ]);
-  expect(await lines(taosd, 'select tbname, source from mqtt_log.rejected')).toHaveLength(7);
+  expect(await lines(taosd, 'select tbname, source from mqtt_log.rejected')).toHaveLength(8);
 });
 
 test.each(['3.1.1', '5'])(
@@ -111,13 +113,13 @@ test.each(['3.1.1', '5'])(
     rmSync(`${broker.dir}/mosquitto.db`);
     await broker.start();
     await taosd.start();
-    await untilLines(taosd, 'show sources', [
-      expect.stringMatching(`running.*MQTT ${version},.*has lost the session`),
-    ]);
+    await untilLines(taosd, 'show sources', [expect.stringMatching(/degraded.*0 kept, 1 lost/)]);
     await untilLines(taosd, 'select reason from mqtt_log.rejected', [
       'the payload has 20000000 bytes, and 1048576 are allowed',
       expect.stringContaining('has lost the session'),
     ]);
+    await sql(taosd, 'alter source s discard rejected');
+    await untilLines(taosd, 'show sources', [expect.stringMatching(`running.*MQTT ${version},`)]);
   },
 );
 
@@ -183,13 +185,13 @@ test('a preview shows rows and reasons on every HTTP thread, and stores nothing'
     const result: unknown = await response.json();
     return response.headers.get('x-taos-detail') ?? result;
   };
-  const payload = '[{"t":1.5,"v":1,"w":9007199254740993},{"t":2,"v":1.5}]';
+  const payload = '[{"t":1.5,"v":1,"w":9007199254740993},{"t":2,"v":3e9}]';
   const row = { supertable: 'm', table: 't_a', time: '1970-01-01T00:00:01.500Z', tags: { d: 'a' } };
   const message = {
     topic: 'p/a',
     payload,
-    rows: [{ ...row, columns: { v: 1, w: '9007199254740993' } }, { columns: { v: 1.5 } }],
-    reason: 'row 2: field "v" is INT and cannot hold 1.5 (1 of 2 rows rejected)',
+    rows: [{ ...row, columns: { v: 1, w: '9007199254740993' } }, { columns: { v: 3e9 } }],
+    reason: 'row 2: field "v" is INT and cannot hold 3000000000 (1 of 2 rows rejected)',
   };
   expect(await preview('db=d&seconds=2')).toEqual({ messages: [], warning: null });
   let isDone = false;
@@ -292,4 +294,63 @@ test('the first rejection blocks nothing while a dnode is offline', async () => 
   await untilRunning(first);
   await broker.publish('p', ['bad', '1']);
   await untilLines(first, 'select messages, rejected from information_schema.ins_sources', ['2 1']);
+});
+
+test('a session outlasts an alter, a rehearsal and a restore, and ends with its source', async () => {
+  const broker = await newMosquitto();
+  await broker.start();
+  const settings = { ...brokerLines(`b ${broker.url}`), backupTarget: `file://${broker.dir}` };
+  const [{ first: plant }, { first: spare }] = await Promise.all([
+    clusterOf(1, settings),
+    clusterOf(1, settings),
+  ]);
+  const run = async (server: Server, ...texts: string[]) => {
+    for (const text of texts) await sql(server, text);
+  };
+  const publish = (...values: number[]) => broker.publish('p/a', values.map(String));
+  const untilStored = (server: Server, values: string) =>
+    untilLines(server, 'select value from d.m order by value', [...values]);
+  const create = "create source s from b topic '$share/g/p/{d}' into d.m";
+  await run(
+    plant,
+    'create database d',
+    "create source s from b topic 'p/{d}' into d.m columns (v)",
+  );
+  await untilRunning(plant);
+  await publish(1);
+  await until(
+    async () => (await plant.metrics())['tdnode_source_kept_messages{db="d",source="s"}'] === 1,
+  );
+  await run(plant, 'pause source s');
+  await publish(2);
+  await run(
+    plant,
+    create.replace('create', 'alter'),
+    'resume source s',
+    'alter source s replay rejected',
+  );
+  await untilRunning(plant);
+  await untilStored(plant, '12');
+
+  await run(plant, 'backup database d', 'pause source s');
+  await publish(3);
+  await run(spare, 'restore database d', 'drop source s', 'drop database d', 'restore database d');
+  await run(plant, 'drop source s keep session');
+  await run(spare, 'resume source s');
+  await untilStored(spare, '123');
+
+  await run(spare, 'pause source s');
+  await broker.stop();
+  await run(spare, 'drop source s', create);
+  await spare.stop();
+  await broker.start();
+  await spare.start();
+  await untilRunning(spare);
+  await publish(4, 5);
+  await untilStored(spare, '12345');
+
+  await run(spare, 'drop database d', 'create database d', create);
+  await untilRunning(spare);
+  await publish(6, 7);
+  await untilStored(spare, '67');
 });

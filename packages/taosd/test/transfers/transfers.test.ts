@@ -78,6 +78,8 @@ test('they come back paused from a backup and from a dump', async () => {
   const restore = async (text: string) => JSON.stringify(await sql(taosd, `restore ${text}`));
   await createTransfers(taosd, 1);
   const statements = await sql(taosd, 'show statements');
+  const clientIds = () => sql(taosd, 'select client_id from information_schema.ins_sources');
+  const ids = await clientIds();
   await sql(taosd, 'backup database d');
   await dump('-o', 'dump', '-D', 'd');
   expect(await restore('database d as e')).toContain('pipe t0 is left out');
@@ -91,6 +93,7 @@ test('they come back paused from a backup and from a dump', async () => {
     expect(message).toContain('pipe t0 is paused');
     expect(await statuses(taosd)).toEqual(['paused', 'paused']);
     expect(await sql(taosd, 'show statements')).toEqual(statements);
+    expect(await clientIds()).toEqual(ids);
   }
   await sql(taosd, 'resume pipe t0');
   expect((await dump('-i', 'dump')).err).toBe('');

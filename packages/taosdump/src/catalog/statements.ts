@@ -15,6 +15,9 @@ export interface StatementListing {
 export async function listStatements(catalog: CatalogReader): Promise<StatementListing> {
   const rows = await rowsUnless(catalog, 'show statements', ErrorCode.TSC_SQL_SYNTAX_ERROR);
   if (rows === undefined) return { statements: await listStreams(catalog), isOldServer: true };
+  const sources = rows.some(({ kind }) => kind === 'source')
+    ? await catalog.rows('show sources')
+    : [];
   const statements = rows.map((row) => ({
     kind: row['kind'] as StatementDef['kind'],
     name: String(row['name']),
@@ -26,8 +29,15 @@ export async function listStatements(catalog: CatalogReader): Promise<StatementL
     timezone: String(row['timezone']),
     dialect: Number(row['dialect']) as SqlDialect,
     created: Number(row['create_time']),
+    ...(row['kind'] === 'source' && clientOf(sources.find(({ name }) => name === row['name']))),
   }));
   return { statements, isOldServer: false };
+}
+
+/** Release 0.3.0 does not list client ids. */
+function clientOf(source: CatalogRow | undefined): Pick<StatementDef, 'client'> {
+  const client = source?.['client_id'];
+  return typeof client === 'string' ? { client } : {};
 }
 
 async function listStreams(catalog: CatalogReader): Promise<StatementDef[]> {

@@ -83,6 +83,8 @@ export interface StatementDef
   readonly name: string;
   readonly db: string;
   readonly ownerMayRun?: boolean;
+  /** The client id of a source. */
+  readonly client?: string;
 }
 
 /** A continuous query in a dump up to release 0.2.0. */

@@ -106,11 +106,11 @@ async function restoreOne(
   if (present !== undefined) throw new DumpError(`its name is taken in ${present.db}`);
   if (wanted.timezone === undefined && readsItself(wanted))
     throw new DumpError('the dump does not say which database it reads');
-  const { sql, sessionDb, timezone, dialect, user, created } = wanted;
+  const { sql, sessionDb, timezone, dialect, user, created, client } = wanted;
   const settings = { dialect, ...(sessionDb && { db: sessionDb }), ...(timezone && { timezone }) };
   const create = (owner: string | undefined): Promise<unknown> =>
     target.client.execute(
-      target.isOldServer ? sql : printOrigin({ owner, created }) + sql,
+      target.isOldServer ? sql : printOrigin({ owner, created, client }) + sql,
       settings,
     );
   try {
