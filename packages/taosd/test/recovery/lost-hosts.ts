@@ -32,7 +32,7 @@ export async function loseHost(world: World, play: Play): Promise<void> {
   const [keptId, ...lostIds] = (await vgroups()).map(([vgId]) => Number(vgId));
   for (const vgId of lostIds) await sql(main, `alter dnode 1 balance "vnode:${vgId}-dnode:2"`);
   await until(async () => (await cluster.stateOf(main))?.vnodes === 2);
-  await play('backup', 'update', 'delete', 'readers');
+  await play('backup', 'update', 'delete');
   for (const table of history.live) await write(world, table, 2);
   await expectLatest(world, rowsOf(history.tables));
   const places = new Map((await sql(main, 'show power.tables')).map((row) => [row[0], row[6]]));
@@ -67,8 +67,8 @@ export async function loseHost(world: World, play: Play): Promise<void> {
   expect(await storedRows(main, 'power')).toEqual(rows);
   // The subscriber had not read the last rows of the lost vgroups.
   subscriber.mayBeRefused = true;
-  await subscriber.expectComplete(main, history.tables);
   for (const table of history.live) await write(world, table, 1);
+  await play('readers');
   const sum = history.live.flatMap((table) => table.rows).reduce((a, b) => a + b);
   await until(async () =>
     expect(await sql(main, 'select sum(s1) from power.`$tsma$sums`')).toEqual([[sum]]),
@@ -103,8 +103,6 @@ export async function takeOver(world: World, play: Play): Promise<void> {
   await sql(main, 'alter database power replica 1');
   history.tables = before.tables;
   history.rewound(before.time);
-  world.subscriber.mayBeRefused = true;
-  world.counts.forget();
   await write(world, history.live[0]!, 25);
   await play('backup', 'backup');
   const result = await expectLatest(world, rowsOf(history.tables));

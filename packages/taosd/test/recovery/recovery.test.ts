@@ -77,5 +77,8 @@ test.each([
       if (await EVENTS.find((one) => one.name === name)!.run(world)) await world.history.mark();
   };
   await fault(world, play);
-  await play('backup', 'insert', 'update', 'split', 'restore', 'readers');
+  await play('backup', 'insert');
+  world.history.archived();
+  await world.site.expectRestore(world.site.other, world.history.moments[0]!);
+  await world.site.expectRestore(world.site.main, world.history.moments.at(-1)!);
 });

@@ -7,7 +7,14 @@
  * columns, or which rows have been flushed.
  */
 import { encode } from '@tdnode/codec';
-import { ErrorCode, TaosError, ValueHash, type Clock, type Column } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  ValueHash,
+  isStateTableName,
+  type Clock,
+  type Column,
+} from '@tdnode/common';
 import { replicaDigest, type DigestRequest, type ReplicaDigest } from '@tdnode/contracts';
 import type { CursorSpec } from '@tdnode/tsdb';
 import { findTag } from '../meta/tag-codec.ts';
@@ -60,6 +67,8 @@ export function* runDigest(
 export class DigestScan {
   /** The rows so far that are older than their schema's `keptFrom`. */
   expiredRows = 0;
+  /** The rows so far that are states of rollups. */
+  stateRows = 0;
   readonly #view: ReadView;
   readonly #keptFrom: ReadonlyMap<number, number>;
   readonly #schemaHash = new ValueHash();
@@ -101,7 +110,9 @@ export class DigestScan {
       if (!tables.has(tid)) continue;
       const schema = schemas.get(tables.schema(tid))!;
       this.#addTable(tid, schema);
+      const rowsBefore = this.#rows;
       yield* this.#addRows(tid, specs.get(tables.schema(tid))!, this.#keptFrom.get(schema.uid));
+      if (isStateTableName(schema.name)) this.stateRows += this.#rows - rowsBefore;
     }
   }
 

@@ -152,7 +152,9 @@ export class Seed {
       while (!isComplete && clock.monotonic() < sliceEnd);
     }
     if (isComplete) this.#endDigest();
-    return { digest: scan.digest, expiredRows: scan.expiredRows, isComplete };
+    // A restore reports this count, which users compare with that of their tables.
+    const digest = { ...scan.digest, rows: scan.digest.rows - scan.stateRows };
+    return { digest, expiredRows: scan.expiredRows, isComplete };
   }
 
   #endDigest(): void {
