@@ -112,20 +112,21 @@ export class MessageStore {
       order.action === 'replay' ? await this.#retry(() => this.#log.nextPage()) : undefined;
     if (page !== undefined) return this.#replay(page);
     await this.#retry(this.#log.finish(order));
-    this.#parts.status.setTally(this.#log.tally!);
+    const { initial, tally } = this.#log;
+    this.#parts.status.setTally(tally!);
+    // Otherwise the last error would go on asking for a replay.
+    if (initial!.unresolved > 0 && tally!.unresolved === 0)
+      this.#parts.status.note(`messages were rejected, and are all ${order.action}ed`);
   }
 
   async reject(rejections: readonly Rejection[], replayed?: Page): Promise<void> {
     const { run, status } = this.#parts;
+    const last = rejections.at(-1);
+    // The server's log takes the first of several errors, and `show sources` the last. Both need the reason.
+    if (last !== undefined) run.noteError(describeRejection(last));
     await this.#retry(this.#log.add(rejections, replayed));
     status.setTally(this.#log.tally!);
-    if (rejections.length === 0) return;
-    const { message, reason } = rejections.at(-1)!;
-    run.noteError(
-      message === undefined
-        ? reason
-        : printable(`rejected a message of ${message.topic}: ${reason}`),
-    );
+    if (last !== undefined) run.noteError(describeRejection(last));
   }
 
   async #replay(page: Page): Promise<void> {
@@ -196,4 +197,10 @@ export class MessageStore {
       }
     }
   }
+}
+
+function describeRejection({ message, reason }: Rejection): string {
+  return message === undefined
+    ? reason
+    : printable(`rejected a message of ${message.topic}: ${reason}`);
 }

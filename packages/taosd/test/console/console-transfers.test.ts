@@ -92,6 +92,9 @@ test('a source is previewed, and it and a pipe are created, watched and removed'
   await list(other, 'MQTT 数据源').waitFor();
   expect(await other.locator('.transfers button').allTextContents()).toEqual(['被拒消息']);
 
+  await perform(page, "Replay what Hall's has rejected");
+  await perform(page, "Discard what Hall's has rejected");
+  await sources.getByText('Running').waitFor();
   await perform(page, 'Resume pipe up');
   await pipes.getByText('Running').waitFor();
   await perform(page, 'Drop pipe up');

@@ -123,6 +123,14 @@ function Controls({
       />
     );
   };
+  const order = (verb: 'replay' | 'discard') =>
+    button(verb, {
+      title: transfers.source.order(transfers.verbs[verb], name),
+      help: transfers.source[verb],
+      sql: () => [`alter source ${quoteName(name)} ${verb} rejected`],
+      isDangerous: verb === 'discard',
+    });
+  const has = (count: 'kept' | 'lost') => row['status'] !== 'paused' && Number(row[count]) > 0;
   const toggle = row['status'] === 'paused' ? 'resume' : 'pause';
   return (
     <>
@@ -132,6 +140,8 @@ function Controls({
           isWide: true,
           showResult: (table) => <PipeCheck rows={rowsOf(table)} session={session} />,
         })}
+      {has('kept') && order('replay')}
+      {(has('kept') || has('lost')) && order('discard')}
       {button(toggle, { help: words[toggle] })}
       {button('drop', { help: words.drop, isDangerous: true })}
     </>
