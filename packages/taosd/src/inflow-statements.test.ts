@@ -89,7 +89,7 @@ test('a pause waits for running changes, and holds for every pipe of that source
   const [north, south] = [sender(1, 'north_'), sender(2, 'south_')];
   await north.save();
   await south.save();
-  const [name] = await shown('name');
+  const name = String((await shown('name'))[0]);
   await north.admit('early');
   await south.admit('other');
   let hasReturned = false;
@@ -112,7 +112,7 @@ test('a pause waits for running changes, and holds for every pipe of that source
 test('a drop frees the prefix, and only superusers control inflows', async () => {
   const { sql, sender, shown, restart } = await start();
   await sender(1, 'north_').save();
-  const [name] = await shown('name');
+  const name = String((await shown('name'))[0]);
   expect(await outcome(sender(2, 'north_').save())).toContain('prefix in use');
   await sql("create user ann pass 'x'");
   for (const verb of ['pause', 'resume', 'drop']) {
@@ -133,7 +133,7 @@ test('names need no quotes, and never change', async () => {
   const { sql, sender, shown } = await start();
   for (const [id, prefix] of ['', '', '北_', "O'Hare_", '7_', 'x'.repeat(150)].entries())
     await sender(id, prefix).save();
-  const names = await shown('name');
+  const names = (await shown('name')).map(String);
   expect(names).toMatchInlineSnapshot(`
     [
       "up_npyn1e",

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { invalidOperation } from '@tdnode/common';
+import { ErrorCode, TaosError } from '@tdnode/common';
 import { inflowSenderOf, type InflowRequest } from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
 import { commit, type Context } from '../context.ts';
@@ -26,10 +26,9 @@ export async function admitRequest(
     (one) => one.id === id && one.inflow.isPaused,
   );
   if (paused !== undefined)
-    throw invalidOperation(
-      'inflow is paused',
-      `the target takes no changes until it runs: resume inflow ${inflowName(scope.db, paused)}`,
-    );
+    throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, 'inflow is paused', {
+      detail: `the target takes no changes until it runs: resume inflow ${inflowName(scope.db, paused)}`,
+    });
   changes.begin(change, scope.db, id);
 }
 

@@ -24,6 +24,8 @@ const hasRows = (count: number) =>
     expect(await centre.sql('select count(*) from d.m')).toMatchObject({ data: [[count]] }),
   );
 
+const inflowName = async () => String((await sql(centre, 'show inflows'))[0][0]);
+
 const fails = (pipe: string, error: string) =>
   untilPipe(plant, pipe, { status: 'failing', last_error: expect.stringContaining(error) });
 
@@ -125,12 +127,20 @@ test('the centre lists the inflow', async () => {
     },
   ]);
   expect(await (await fetch(`${centre.rest}/metrics`)).text()).toContain(
-    `tdnode_inflow_status{db="d",inflow="${listed[0].name}",status="running"} 1`,
+    `tdnode_inflow_status{db="d",inflow="${await inflowName()}",status="running"} 1`,
   );
 });
 
+test('a refill with the token fetches no table of another plant', async () => {
+  await sql(centre, "insert into d.south_b using d.m tags (1, 'south') values (now, 9)");
+  await sql(plant, 'repair pipe up from target');
+  await waitForLog(plant, 'repair pipe up from target');
+  expect(await sql(plant, 'select tbname, v from d.m')).toEqual([['a', 1]]);
+  await sql(centre, 'drop table d.south_b');
+});
+
 test('a pause and the limits of the token outlast an undrop, a restore and a new pipe', async () => {
-  const [[name]] = await sql(centre, 'show inflows');
+  const name = await inflowName();
   await sql(centre, `pause inflow ${name}`);
   await waitForLog(centre, `pause inflow ${name}`);
   await sql(plant, 'insert into d.a values (now - 1m, 2)');
@@ -148,7 +158,7 @@ test('a pause and the limits of the token outlast an undrop, a restore and a new
 });
 
 test('a pipe whose inflow is dropped connects again', async () => {
-  const [[name]] = await sql(centre, 'show inflows');
+  const name = await inflowName();
   await sql(centre, `drop inflow ${name}`);
   await sql(plant, 'insert into d.a values (now, 3)');
   await hasRows(3);
