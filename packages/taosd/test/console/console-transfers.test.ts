@@ -99,7 +99,7 @@ test('a source is previewed, and it and a pipe are created, watched and removed'
   await pipes.getByText('Running').waitFor();
   await perform(page, 'Drop pipe up');
 
-  const [[inflow]] = await sql(centre, 'show inflows');
+  const inflow = String((await sql(centre, 'show inflows'))[0][0]);
   const atCentre = await open({}, '/#streams', centre);
   await logIn(atCentre);
   await perform(atCentre, `Pause inflow ${inflow}`);
