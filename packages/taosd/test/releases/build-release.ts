@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { onTestFinished } from 'vitest';
 
 const run = promisify(execFile);
 
@@ -16,10 +15,23 @@ export function hasCommit(commit: string): boolean {
   return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: CHECKOUT }).status === 0;
 }
 
-/** Returns the folder of the built release, which is removed after the running test. */
-export async function buildRelease(commit: string): Promise<string> {
+const builds = new Map<string, Promise<string>>();
+const folders: string[] = [];
+
+/** Returns the folder of the built release, which the tests of a file share until `removeReleases`. */
+export function buildRelease(commit: string): Promise<string> {
+  if (!builds.has(commit)) builds.set(commit, build(commit));
+  return builds.get(commit)!;
+}
+
+export function removeReleases(): void {
+  builds.clear();
+  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true });
+}
+
+async function build(commit: string): Promise<string> {
   const folder = mkdtempSync(path.join(tmpdir(), `tdnode-${commit}-`));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  folders.push(folder);
   const archive = path.join(folder, 'source.tar');
   await run('git', ['archive', '--output', archive, commit], { cwd: CHECKOUT });
   await run('tar', ['-x', '-f', archive], { cwd: folder });

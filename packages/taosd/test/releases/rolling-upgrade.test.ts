@@ -9,14 +9,15 @@ import { MS_PER_DAY } from '@tdnode/common';
 import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { until } from '@tdnode/testkit';
 import { Client } from 'pg';
-import { expect, onTestFinished, test } from 'vitest';
-import { CHECKOUT, buildRelease, hasCommit } from './build-release.ts';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { CHECKOUT, buildRelease, hasCommit, removeReleases } from './build-release.ts';
 import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
 import { WORK_SETTINGS, doEachKindOfWork } from './each-kind-of-work.ts';
 import { WITH_POSTGRES, isFull, skipUnless, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { MeterLoad, createMeters } from '../meter-load.ts';
+import { upgradeLateEnd } from './mixed-pipes.ts';
 import { rollingRestart } from './rolling-restart.ts';
 import { SteadyConsumer } from '../steady-consumer.ts';
 import { pipeToken } from '../transfers/pipe-harness.ts';
@@ -27,6 +28,8 @@ const RELEASES = [
   { version: '0.2.0', commit: 'ca3587d0', level: 35 },
 ];
 const TABLES = 12;
+
+afterAll(removeReleases);
 
 /** Moves the mnode leadership away from `dnode`, which hands it over when it stops. */
 async function relieve(dnode: Taosd): Promise<void> {
@@ -228,3 +231,9 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     expect(await sql(first, 'select count(*) from restored.meters')).toEqual([[rows]]);
   },
 );
+
+test('pipes run to and from 0.3.0, and go on when it is upgraded', async (context) => {
+  const { commit } = RELEASES.find(({ version }) => version === '0.3.0')!;
+  skipUnless(context, hasCommit(commit), `needs git, and commit ${commit} in the history`);
+  await upgradeLateEnd(await buildRelease(commit));
+});
