@@ -14,14 +14,14 @@ interface Rename {
   readonly listing: () => string;
 }
 
-/** Renames one of `tables`, also beside a topic. A pipe would prevent it. */
+/** Renames one of `tables`, also beside a topic or a pipe. */
 export async function renameTable(
   client: Client,
   { db }: Supertable,
   tables: readonly Table[],
 ): Promise<boolean | undefined> {
   const table = client.dice.pick(tables);
-  if (table === undefined || db.isCopied) return undefined;
+  if (table === undefined) return undefined;
   return rename(client, {
     object: table,
     prefix: tablePrefix(client.id),
@@ -30,12 +30,8 @@ export async function renameTable(
   });
 }
 
-/** Renames the supertable, unless a pipe copies it. */
-export async function renameSupertable(
-  client: Client,
-  st: Supertable,
-): Promise<boolean | undefined> {
-  if (st.db.isCopied) return undefined;
+/** Renames the supertable, whose copy must follow. */
+export function renameSupertable(client: Client, st: Supertable): Promise<boolean | undefined> {
   return rename(client, {
     object: st,
     prefix: 's',
