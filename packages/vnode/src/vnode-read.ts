@@ -64,14 +64,15 @@ function framesOf(
  */
 function* readRows(
   vnode: Vnode,
-  { fragment, lastSplit = 0, readsExpired }: PackedQuery,
+  { fragment, lastSplit = 0, readsExpired, tables }: PackedQuery,
   runFragment: RunFragment,
 ): Generator<Uint8Array | undefined> {
   const { marks } = vnode.meta;
   if (marks.lastSplit < lastSplit && vnode.replica.role !== 'master') throw vnode.redirect();
   const unpacked = unpackFragment(fragment);
   requirePlannedTypes(vnode.meta, unpacked);
-  for (const batch of runFragment(unpacked, new VnodeScan(vnode, lastSplit, readsExpired))) {
+  const scan = tables === undefined ? new VnodeScan(vnode, lastSplit, readsExpired) : new ListedScan(vnode, tables, lastSplit, readsExpired);
+  for (const batch of runFragment(unpacked, scan)) {
     if (marks.purgedSplit > lastSplit) break;
     yield batch;
     requirePlannedTypes(vnode.meta, unpacked);
@@ -241,5 +242,34 @@ export class VnodeScan implements Scan {
     for (const colId of colIds) if (!schema.typeOf[colId]) return undefined;
     const row = this.#vnode.store.lastRow(table.tid, colIds);
     return row && (row.ts < this.#cutoff(schema.uid) ? null : row);
+  }
+}
+
+/** A scan of the tables of one schema that a query lists. Those that are purged are left out. */
+class ListedScan extends VnodeScan {
+  readonly #tables: readonly ScanTable[];
+
+  constructor(vnode: Vnode, listed: NonNullable<PackedQuery['tables']>, lastSplit: number, readsExpired?: boolean) {
+    super(vnode, lastSplit, readsExpired);
+    const { meta } = vnode;
+    this.#tables = listed
+      .map(({ uid, name }): ScanTable => {
+        const tid = meta.tables.find(uid);
+        return { uid, tid, name, tag: (colId) => meta.tag(tid, colId) };
+      })
+      .filter(({ tid }) => tid !== 0)
+      .sort((a, b) => a.tid - b.tid);
+  }
+
+  override table(uid: number): ScanTable | undefined {
+    return this.#tables.find((table) => table.uid === uid);
+  }
+
+  override childTables(): Iterable<ScanTable> {
+    return this.#tables;
+  }
+
+  override childTableCount(): number {
+    return this.#tables.length;
   }
 }

@@ -20,7 +20,7 @@ import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import { pipeOrigins } from '../records/inflows.ts';
 import { pipeNotes, removal, repairMode } from '../records/pipes.ts';
-import { dbOptions } from '../values.ts';
+import { dbOptions, schema } from '../values.ts';
 import { transferDefinition } from './transfers.ts';
 
 /** A database at either end of a pipe. */
@@ -65,6 +65,10 @@ const fate = union({
   gone: variant(2, {}),
 });
 export type TableFate = TypeOf<typeof fate>;
+
+/** The tables of one drop, with their supertable; or a normal table. */
+const droppedSchema = struct({ name: string, uid: f64, schema, tables: list(struct({ name: string, uid: f64, vgId: count })) });
+export type DroppedSchema = TypeOf<typeof droppedSchema>;
 
 /** A change of `PipeNotes`. */
 const note = union({
@@ -134,12 +138,13 @@ export const pipeCalls = service('feed', {
     list(fate),
     Level.pipeIds,
   ),
-  /** The first few tables and supertables that were dropped since a time, and are not purged. */
+  /** The tables and supertables that were dropped since a time, and are not purged. */
   droppedSince: pipeCall(
     struct({ db: string, schema: maybe(string), time: f64 }),
     list(sourceTable),
     Level.pipeIds,
   ),
+  droppedTables: pipeCall(struct({ db: string, uids: list(f64) }), list(droppedSchema), Level.pipeIds),
   notePipe: pipeCall(struct({ db: string, uid: f64, note }), nothing, Level.pipeIds),
   dropRemovals: pipeCall(struct({ db: string, ids: list(string) }), nothing),
 

@@ -1,22 +1,5 @@
 /** The calls to vnodes, in this process or on another dnode. */
-import {
-  advisory,
-  blob,
-  bool,
-  count,
-  f64,
-  list,
-  mapped,
-  maybe,
-  nothing,
-  oneOf,
-  optional,
-  struct,
-  u64,
-  union,
-  variant,
-  type TypeOf,
-} from '@tdnode/codec';
+import { advisory, blob, bool, count, f64, list, mapped, maybe, nothing, oneOf, optional, string, struct, u64, union, variant, type TypeOf } from '@tdnode/codec';
 import type { VgId } from '@tdnode/common';
 import { call, service, stream } from '../call.ts';
 import { runnableFragment } from '../fragment/fragment.ts';
@@ -124,6 +107,8 @@ export const vnodeCalls = service('vnode', {
       started: advisory(Level.forwardedQueries, struct({ dnodeId: count, id: f64 })),
       /** Whether it also reads the expired rows that have not been removed. */
       readsExpired: advisory(Level.retentionCutoff, bool),
+      /** It reads just these tables, under these names, even if they have been renamed or dropped. */
+      tables: advisory(Level.pipeIds, list(struct({ uid: f64, name: string }))),
     }),
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES,

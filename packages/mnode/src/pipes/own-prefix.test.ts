@@ -27,3 +27,8 @@ test.each([
 ])('%j is accepted beside %j', (own, other) => {
   expect(save(own, other)).not.toThrow();
 });
+
+test('a prefix may begin with another once tables have owners', () => {
+  const other = { path: [2], prefix: 'n_', isLive: true };
+  expect(() => requireOwnPrefix([{ path: [1], prefix: 'n_e_' }], [other], { hasOwners: true })).not.toThrow();
+});

@@ -1,5 +1,4 @@
 /** The handlers of `pipeCalls`. */
-import { isStateTableName } from '@tdnode/common';
 import {
   NO_PIPE_NOTES,
   type Deletion,
@@ -7,7 +6,6 @@ import {
   type Removal,
   type RequestOf,
   type Service,
-  type SourceTable,
   type TableFate,
   type TableMeta,
   type pipeCalls,
@@ -21,6 +19,7 @@ import { userSupertables, type DbState } from '../sdb/db-state.ts';
 import { requireTransfer } from '../transfers/transfers.ts';
 import { deleteLossRecords } from '../streams/loss-records.ts';
 import { currentNames, uidOfName } from './current-names.ts';
+import { droppedSince, droppedTables } from './dropped-tables.ts';
 import { listTables } from './list-tables.ts';
 import { endOf } from './pipe-end.ts';
 import { withNote } from './pipe-notes.ts';
@@ -30,7 +29,6 @@ import { removalRecords } from './removals.ts';
 const DELETE_TIMEOUT_MS = 30_000;
 /** Bounds a response: the names of tables and columns in its removals. */
 const REMOVAL_NAMES_MAX = 4096;
-const DROPPED_NAMES_MAX = 20;
 
 /** Like all handlers of the feed, these may read uncommitted state. */
 export function pipeService(context: Context): Service<typeof pipeCalls> {
@@ -43,6 +41,7 @@ export function pipeService(context: Context): Service<typeof pipeCalls> {
       void (await commit(context, [{ kind: 'dropRemovals', db: named(db).name, ids }])),
     locateTables: async (request) => locateTables(context, request),
     droppedSince: async (request) => droppedSince(named(request.db), request),
+    droppedTables: async ({ db, uids }) => droppedTables(named(db), uids),
     notePipe: async ({ db, uid, note }) => {
       const { transfers, feed } = named(db);
       if (!transfers.has(uid)) return; // its notes went with it
@@ -112,20 +111,6 @@ function locateTables(
     if (name !== undefined) return { kind: 'exists', name };
     return { kind: dropping.has(uid) ? 'dropping' : 'gone' };
   });
-}
-
-function droppedSince(
-  db: DbState,
-  { schema, time }: RequestOf<typeof pipeCalls.droppedSince>,
-): SourceTable[] {
-  return [...db.dropped.values()]
-    .filter(({ what, name, droppedAt, stableUid }) => {
-      const own = db.schemaByUid.get(stableUid)?.name ?? name;
-      const isCopied = what !== 'vgroup' && !isStateTableName(own) && own === (schema ?? own);
-      return isCopied && droppedAt >= time;
-    })
-    .slice(0, DROPPED_NAMES_MAX)
-    .map(({ id, name }) => ({ name, uid: id }));
 }
 
 async function recordDelete(

@@ -6,7 +6,7 @@ import { stringVector } from '@tdnode/query';
 import { expect, test } from 'vitest';
 import { hashOfRows } from '../local/digest.ts';
 import { filterBlock, writesOf } from './blocks.ts';
-import { requestShape, targetCalls, type Block } from './calls.ts';
+import { VERSION_2, requestShape, targetCalls, type Block } from './calls.ts';
 
 const ODD = [
   NaN,
@@ -91,7 +91,7 @@ test('rows arrive exactly and in order, however they are cut into writes', () =>
       writes.flatMap((write) => decode(request, encode(request, write))).flatMap(rowsOf),
     ).toEqual(blocks.flatMap(rowsOf));
     expect(writes.every((write) => write.length === 1)).toBe(true);
-    expect(rowsOf(filterBlock(blocks[0], (name) => name === 'b'))).toEqual(
+    expect(rowsOf(filterBlock(blocks[0], ({ name }) => name === 'b'))).toEqual(
       rowsOf(blocks[0]).filter(([name]) => name === 'b'),
     );
   }
@@ -118,7 +118,7 @@ test('version 1 of the messages, columns and hashes does not change', () => {
   const calls = Object.values(targetCalls).map(
     (call) => `${call.name} ${requestShape(call.request).describe(0)} ${call.response.describe(0)}`,
   );
-  const released = calls.filter((call) => !call.startsWith('pipe.correct '));
+  const released = calls.filter((call) => !/^pipe\.(list|describe|read|forgetIds) /.test(call));
   const block = blockOf(1, 100);
   expect([sha(released.join()), sha(encode(request, [block])), hashOfRows(block.batch)])
     .toMatchInlineSnapshot(`
@@ -128,4 +128,12 @@ test('version 1 of the messages, columns and hashes does not change', () => {
       17747768491288681655n,
     ]
   `);
+});
+
+test('nor does version 2', () => {
+  const { level } = VERSION_2;
+  const calls = Object.values(targetCalls).map(
+    (call) => `${call.name} ${requestShape(call.request).describe(level)} ${call.response.describe(level)}`,
+  );
+  expect(sha(calls.join())).toMatchInlineSnapshot();
 });

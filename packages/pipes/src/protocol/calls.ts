@@ -210,6 +210,8 @@ const definition = struct({
   onlyExisting: added(bool),
   /** Whether a table may be one whose drop was copied, under the uid that a restore has given it. */
   isRestored: added(bool),
+  /** Whether the source has dropped these tables, so that their names may be others' by now. Nothing is renamed. */
+  isDropped: added(bool),
   /** The answers to conflicts of the kind `held`: whether the source still has those tables. */
   holders: added(list(struct({ uid: f64, exists: bool }), 2 * GROUP_ENTRIES)),
 });

@@ -28,6 +28,8 @@ export interface Comparison {
   readonly remedy?: Remedy | undefined;
   /** Whether a restore may have given tables new uids. */
   readonly isRestored?: boolean;
+  /** Whether the source has dropped the tables. */
+  readonly isDropped?: boolean;
 }
 
 /** Its calls must not overlap. Each can be repeated after a failure. */
@@ -53,11 +55,15 @@ export class Copier {
     const {
       range = ALL_TIMES,
       remedy = mayBeOlder ? 'fill' : 'overwrite',
-      isRestored = false,
+      isRestored = false, isDropped = false,
     } = comparison;
     const mode = remedy === 'overwrite' || remedy === 'mirror' ? 'overwrite' : 'fill';
-    const conflicts = await this.#define(group, { mode, isRestored });
-    for (const conflict of conflicts) state.markConflict(conflict, layout);
+    const conflicts = await this.#define(group, { mode, isRestored, isDropped });
+    for (const conflict of conflicts) {
+      // Nobody can alter a dropped table, so its conflict would hold up the lag until the purge.
+      if (isDropped && stopsRows(conflict)) state.markLost(conflict);
+      else if (!isDropped) state.markConflict(conflict, layout);
+    }
     const stopped = new Set(conflicts.filter(stopsRows).map(({ name }) => name));
     if (stopped.has(layout.name)) return false;
     const shared = new Set(conflicts.flatMap(({ kind, name }) => (kind === 'shared' ? name : [])));
@@ -92,7 +98,7 @@ export class Copier {
         // The name will be free once the drop is copied. A restore has undone the drop instead.
         if (fate.kind === 'dropping' && options.isRestored !== true) continue;
         holders.set(uid, { uid, exists: fate.kind === 'exists' });
-        // The target sets it aside, so it needs its new name.
+        // The target sets it aside or lends it to a dropped table, so it must be defined again.
         if (fate.kind === 'exists')
           this.#state.mark({ table: { uid, name: fate.name }, state: 'due' });
       }

@@ -4,7 +4,7 @@ import type { SourceTable, TimeRange } from '@tdnode/contracts';
 import { MAX_TIME, MIN_TIME } from '@tdnode/query';
 import { inGroups } from '@tdnode/taosc';
 import { enclosing, type BacklogEntry, type TableState } from '../sender/backlog.ts';
-import { groupsOf, listTables } from '../sender/source-tables.ts';
+import { droppedGroupsOf, groupsOf, listTables } from '../sender/source-tables.ts';
 import type { Copier } from './copier.ts';
 import type { RunState } from './run-state.ts';
 
@@ -86,7 +86,12 @@ export class Retries {
       if (!takesRows || whole === undefined) continue;
       for await (const listed of listTables(pipe, undefined, layout))
         await this.#copier.compare(listed.tables, { range });
-      if (whole.state === 'stopped') await state.markDropped(whole.since, layout.name);
+      if (whole.state !== 'suspect') await state.markDropped(whole.since, layout.name);
+    }
+    for await (const group of droppedGroupsOf(pipe, Array.from(gone, ({ table }) => table))) {
+      for (const entry of [group.layout, ...group.tables].flatMap(entriesOf)) gone.delete(entry);
+      // Its successor's rows in the same copy are the newer.
+      await this.#copier.compareGroup(group, { range, remedy: 'fill', isDropped: true });
     }
     for (const entry of gone)
       if (entry.state !== 'suspect' && !isEmpty(entry.range)) state.markLost(entry.table);

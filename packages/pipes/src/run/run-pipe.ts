@@ -148,6 +148,7 @@ class PipeRun {
       progress.cursor = cursor;
       await state.checkpoint();
     }
+    if (!progress.isSendingIds) await state.markDropped(state.caughtUpAt);
     progress.cursor = undefined;
     progress.isSendingIds = false;
     await state.save();
@@ -178,7 +179,6 @@ class PipeRun {
     );
     if (await isAbandoned(pipe, layout, progress.offsets)) await this.#distrustPast();
     if (restoredVgroups(layout, progress.offsets).length > 0) progress.isBehind = true;
-    await state.markDropped(caughtUpAt);
     const { options, keeps } = pipe.outflow.source;
     const days = Math.min(
       options.keep[2],

@@ -69,7 +69,7 @@ export class RunState {
       this.mark({ ...entry, state: 'flawed', range: NO_TIMES, problem: `${name}: ${reason}` });
   }
 
-  /** Notes that a table was dropped with rows that were not sent. With deletes, that is what the user has asked for. */
+  /** Notes that the rows of a dropped table cannot be sent. With deletes, that is what the user has asked for. */
   markLost(table: SourceTable): void {
     if (this.pipe.withDeletes) return;
     const problem =
@@ -79,12 +79,12 @@ export class RunState {
     this.mark({ table: table.name === '' ? { name: '' } : table, state: 'lost', problem });
   }
 
-  /** Does `markLost` for the tables that were dropped since a time, during which their rows were not sent. */
+  /** Adds the tables that were dropped since a time, during which their rows were not sent. */
   async markDropped(time: number, schema = this.pipe.supertable): Promise<void> {
     const { db, environment, isUpgraded, withDeletes } = this.pipe;
     if (!isUpgraded || withDeletes) return;
     for (const table of await environment.mnode.feed.droppedSince({ db, schema, time }))
-      this.markLost(table);
+      this.mark({ table, state: 'due' });
   }
 
   /** Keeps the pipe from saying `running` until a whole check has ended. */

@@ -9,7 +9,7 @@ import type { Group, TableReader, TableBatch } from '@tdnode/taosc';
 import { timesOf } from '../local/digest.ts';
 import { SPAN_ROWS, type Block, type Layout } from '../protocol/calls.ts';
 import type { Pipe } from './pipe.ts';
-import { groupsOf, hasSameNames } from './source-tables.ts';
+import { droppedGroupsOf, groupsOf } from './source-tables.ts';
 
 const PAGE_BYTES = 4 * 1024 * 1024;
 /** Of the dnode's buffers, so that the query which fills a page has room too. */
@@ -64,16 +64,11 @@ async function* readPages(
   maxBytes: number,
 ): AsyncGenerator<Page & { readonly held: ReadonlySet<Batch> }> {
   for (let read = reads.pop(); read !== undefined; read = reads.pop())
-    for await (const group of groupsOf(pipe, read.from > read.to ? [] : read.tables)) {
+    for await (const group of groupsToRead(pipe, read)) {
       const { layout, tables } = group;
       const { batches, unfinished, held } = await readSome(pipe.source, group, read, maxBytes);
       const finished =
         unfinished === undefined ? tables : tables.filter(({ name }) => batches.has(name));
-      if (!(await hasSameNames(pipe, finished))) {
-        // Tables are read by name, so these rows may be another's.
-        reads.push({ ...read, tables });
-        continue;
-      }
       if (unfinished !== undefined)
         reads.push({ ...read, tables: tables.filter(({ name }) => !batches.has(name)) });
       const spans: SpanRows[] = [];
@@ -87,6 +82,17 @@ async function* readPages(
       }
       yield { layout: { ...layout, tags: [] }, spans, held };
     }
+}
+
+/** They are looked up for each page, since a split may have moved them. */
+async function* groupsToRead(pipe: Pipe, { tables, from, to }: Read): AsyncGenerator<Group> {
+  if (from > to) return;
+  const others = new Map(tables.map((table) => [table.uid, table]));
+  for await (const group of groupsOf(pipe, tables)) {
+    for (const { uid } of group.tables) others.delete(uid);
+    yield group;
+  }
+  yield* droppedGroupsOf(pipe, [...others.values()]);
 }
 
 /** If the page fills, `unfinished` is the table that was being read. */

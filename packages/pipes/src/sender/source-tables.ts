@@ -1,4 +1,5 @@
 /** Lists and finds the tables that a pipe copies. They may be renamed at any time. */
+import { type VgId } from '@tdnode/common';
 import type { SourceTable, TableCursor, TableFate } from '@tdnode/contracts';
 import { inGroups, type Group } from '@tdnode/taosc';
 import type { Pipe } from './pipe.ts';
@@ -72,16 +73,22 @@ export async function fatesOf(
   return new Map(tables.map(({ uid }, i) => [uid, fates[i]!]));
 }
 
-/** Whether none of the tables has been renamed or dropped. */
-export async function hasSameNames(
-  pipe: Pipe,
-  tables: readonly Required<SourceTable>[],
-): Promise<boolean> {
-  const fates = await fatesOf(pipe, tables);
-  return tables.every(({ uid, name }) => {
-    const fate = fates.get(uid);
-    return fate === undefined || (fate.kind === 'exists' && fate.name === name);
-  });
+/** Like `groupsOf`, for dropped tables. It yields nothing if the pipe copies their drops, or has no ids. */
+export async function* droppedGroupsOf(pipe: Pipe, wanted: readonly SourceTable[]): AsyncGenerator<Group> {
+  const { db, environment, scope } = pipe;
+  const uids = wanted.flatMap(({ uid }) => uid ?? []);
+  if (pipe.withDeletes || !pipe.hasIds || uids.length === 0) return;
+  for (const { name, uid, schema, tables } of await environment.mnode.feed.droppedTables({ db, uids })) {
+    const database = await environment.mnode.database(db);
+    const isSupertable = schema.tags.length > 0;
+    if (database === undefined || !scope.includes(name, isSupertable ? undefined : name)) continue;
+    const layout = { ...schema, name, uid, isSupertable };
+    const kind = isSupertable ? 'child' : 'normal';
+    const common = { db, kind, schema, schemaUid: uid, stableName: isSupertable ? name : undefined } as const;
+    const metas = tables.filter((one) => scope.includes(name, one.name)).map((one) => ({ ...common, ...one, vgId: one.vgId as VgId }));
+    if (metas.length === 0) yield { database, layout, tables: [] };
+    for (const some of inGroups(metas)) yield { database, layout, tables: some };
+  }
 }
 
 async function currentName(pipe: Pipe, table: SourceTable): Promise<string> {

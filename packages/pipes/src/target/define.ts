@@ -54,7 +54,7 @@ class Definer {
   /** Returns the supertable or normal table, unless it can take no rows. */
   async defineSchema(): Promise<TableMeta | undefined> {
     const copies = this.#copies;
-    const { layout, mode } = this.#request;
+    const { layout, mode, isDropped = false } = this.#request;
     let matches = await this.#match([]);
     if (this.#isStopped(layout, obstacleOf(copies, layout, matches.schema, this.#request)))
       return undefined;
@@ -64,12 +64,12 @@ class Definer {
       matches = await this.#match([]);
     }
     let schema = new SchemaCopy(copies, layout, matches);
-    if (mode !== 'check' && schema.hasRenames) {
+    if (mode !== 'check' && !isDropped && schema.hasRenames) {
       this.#note(layout, await schema.rename());
       schema = new SchemaCopy(copies, layout, await this.#match([]));
     }
     // After a refused rename the old names stay on record, so that the next call tries again.
-    const isCurrent = !this.conflicts.has(layout);
+    const isCurrent = !this.conflicts.has(layout) && !isDropped;
     const state = await (mode === 'check'
       ? schema.compare()
       : schema.grow({ creates: true, isCurrent }));
@@ -140,6 +140,7 @@ class Definer {
       return undefined;
     const isRecorded =
       match.kind === 'copy' && match.copy.sourceName === table.name && !match.copy.isDropped;
+    if (match.kind === 'copy' && this.#request.isDropped === true) return undefined; // it has kept its name
     return isRecorded ? undefined : copyOf(meta, table, match);
   }
 

@@ -41,11 +41,12 @@ export async function place(
   copies: Copies,
   table: Placed,
   match: CopyMatch | undefined,
-  { holders = [] }: Definition,
+  { holders = [], isDropped = false }: Definition,
 ): Promise<Conflict | undefined> {
   if (match === undefined || match.kind === 'missing' || match.kind === 'conflict')
     return undefined;
   if (!isMisplaced(copies, table, match)) return undefined;
+  if (match.kind === 'copy' && isDropped) return undefined;
   // The other plants' queries and tables need the name, until they have renamed theirs too.
   if (match.kind === 'copy' && !(await isAgreed(copies, match.copy, table))) return undefined;
   const name = copies.givenName(table);
@@ -59,7 +60,8 @@ export async function place(
         holder: { name: holder.sourceName, uid: holder.sourceId },
       };
     // A table that was created again, or restored, continues the copy of its predecessor.
-    if (match.kind === 'unbound' && !answer.exists) return undefined;
+    // The last rows of the predecessor belong there too.
+    if (match.kind === 'unbound' && (!answer.exists || isDropped)) return undefined;
     refusal = await setAside(copies, holder, name);
   }
   if (match.kind === 'dropped') refusal ??= await undrop(copies, match.copy, name);

@@ -1,11 +1,11 @@
 /** The copy of a supertable or normal table, and how its columns and tags follow the sender's. */
 import { isDeepStrictEqual } from 'node:util';
-import { NO_SOURCE_ID, type Copy, type CopyMatches, type TableMeta } from '@tdnode/contracts';
+import { NO_SOURCE_ID, type CopiedField, type Copy, type CopyMatches, type TableMeta } from '@tdnode/contracts';
 import { planSchemaGrowth, printName } from '@tdnode/sql';
 import type { SchemaState, WantedTable } from '@tdnode/taosc';
 import type { Conflict, Layout } from '../protocol/calls.ts';
 import { conflictOf, copyOf, isTooLong, withoutCopy, type Copies } from './copies.ts';
-import { knownAfter, planRenames, withOwnNames, type Fields } from './fields.ts';
+import { knownAfter, planRenames, withOwnNames, type Fields, type Rename } from './fields.ts';
 import { withPipeTag } from './pipe-tag.ts';
 
 const ROLES = ['column', 'tag'] as const;
@@ -46,7 +46,7 @@ export class SchemaCopy {
   }
 
   get hasRenames(): boolean {
-    return ROLES.some((role) => planRenames(this.fields(role), []).length > 0);
+    return ROLES.some((role) => this.#renames(role, []).length > 0);
   }
 
   /** Copies the renames of columns and tags. */
@@ -54,8 +54,8 @@ export class SchemaCopy {
     const { tables, owned } = this.#copies;
     const others = await tables.copies.otherCopies({ ...owned, uid: this.#known!.uid });
     const actions = ROLES.flatMap((role) =>
-      planRenames(
-        this.fields(role),
+      this.#renames(
+ role,
         others.flatMap((other) => other[`${role}s`] ?? []),
       ).map(({ from, to }) => `rename ${role} ${printName(from)} to ${printName(to)}`),
     );
@@ -94,6 +94,12 @@ export class SchemaCopy {
     if (state.kind === 'conflict') return conflictOf(layout, 'stopped', state.reason);
     if (state.meta === undefined) return withoutCopy(layout);
     return conflictOf(layout, 'stopped', `the target lacks the effect of ${state.statements[0]}`);
+  }
+
+  /** The pipe's tag is what tells the plants apart, so no sender renames it. */
+  #renames(role: Role, others: readonly CopiedField[]): Rename[] {
+    const pipeTag = this.#copies.sender.tag?.name;
+    return planRenames(this.fields(role), others).filter(({ from }) => from !== pipeTag);
   }
 
   #recordOf(meta: TableMeta, isCurrent: boolean): Copy {

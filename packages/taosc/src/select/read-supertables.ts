@@ -1,16 +1,6 @@
 import { malformed } from '@tdnode/codec';
 import { ByteReader, decodeBatch, vectorValue, type Account } from '@tdnode/common';
-import {
-  Level,
-  tableRows,
-  type DbMeta,
-  type ResponseStream,
-  type RowsFragment,
-  type RunnableFragment,
-  type SupertableGroup,
-  type TableRows,
-  type TimeRange,
-} from '@tdnode/contracts';
+import { Level, tableRows, type DbMeta, type QueryRequest, type ResponseStream, type RowsFragment, type RunnableFragment, type SupertableGroup, type TableRows, type TimeRange } from '@tdnode/contracts';
 import { sameRowsEnd, sliceBatch } from '@tdnode/query';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
 import { placedVnodes } from '../catalog/placed-vnodes.ts';
@@ -64,6 +54,7 @@ export async function* framesOf(
   database: DbMeta,
   environment: SelectEnvironment,
   account: Account,
+  options: Pick<QueryRequest, 'tables'> = {},
 ): AsyncGenerator<Uint8Array> {
   account.throwIfAborted();
   const { mnode } = environment;
@@ -74,7 +65,7 @@ export async function* framesOf(
   account.addEventListener('abort', cancel);
   try {
     for (const { vgId } of database.vgroups)
-      streams.set(vgId, placed.query({ vgId, fragment, owner: account.owner }));
+      streams.set(vgId, placed.query({ ...options, vgId, fragment, owner: account.owner }));
     for (const [vgId, stream] of streams)
       for await (const frame of emptyIfDropped(stream, vgId, lookup)) {
         account.resume();

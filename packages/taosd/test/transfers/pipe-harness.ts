@@ -11,11 +11,17 @@ export class Cable {
   /** In both directions. */
   bytes = 0;
   to: Server | undefined;
+  /** Each connection breaks after this many requests. */
+  requestLimit = Infinity;
   #isCut = false;
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer((near) => {
     if (this.#isCut || this.to === undefined) return void near.destroy();
     const far = connect(this.to.port + 11, '127.0.0.1');
+    let requests = 0;
+    near.on('data', (data) => {
+      if (data.includes('POST /') && ++requests > this.requestLimit) near.destroy(new Error('weak link'));
+    });
     for (const [one, other] of [
       [near, far],
       [far, near],

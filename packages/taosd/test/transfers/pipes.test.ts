@@ -282,11 +282,12 @@ describe.concurrent('a pipe', () => {
     );
     await has(plant, 'select count(*) from del.old', []);
     await run(plant, 'del', 'alter stable m keep 100', 'resume pipe del');
-    expect(await verdicts('del')).toEqual({ m: 'equal' });
+    expect(await verdicts('del')).toEqual({ m: 'superset own: only the target has this table' });
+    await untilPipe(plant, 'del', { status: 'running' });
     await same("select tbname, * from del.m where tbname not in ('own', 'old')", 6);
     expect(await sql(centre, 'select count(*) from del.m')).toEqual([[8]]);
     expect(await sql(centre, 'show del.stables')).toHaveLength(1);
-    await has(centre, 'select count(*) from archive.m', [[25]]);
+    await has(centre, 'select count(*) from archive.m', [[22]]);
   });
 
   test('does not copy the deleted rows of a table that is undropped under another name', async () => {
@@ -342,13 +343,9 @@ describe.concurrent('a pipe', () => {
       ['n_d1', 'n', 3],
       ['s_d1', 's', 3],
     ]);
-    for (const value of ['n', 'n_e']) {
-      await sql(
-        plant,
-        `create pipe as_${value} from database s to centre.fleet tag plant '${value}'`,
-      );
-      await fails(plant, `as_${value}`, "another database's tables arrive with the prefix 'n_'");
-    }
+    await sql(plant, "create pipe as_n from database s to centre.fleet tag plant 'n'");
+    await fails(plant, 'as_n', "another database's tables arrive with the prefix 'n_'");
+    await sql(plant, 'drop pipe as_n');
     await run(centre, 'fleet', "create table n_e_d1 using m tags (1, 'own')");
     const before = await sql(centre, 'describe fleet.odd');
     await run(
@@ -496,6 +493,8 @@ describe.concurrent('a pipe', () => {
     await sql(centre, 'backup database lost');
     await sql(centre, 'drop table lost.a');
     await run(plant, 'lost', rows('a', [3]));
+    await fails(plant, 'lost', 'a is stopped: its copy a was dropped at the target', 'degraded');
+    await sql(centre, 'purge table lost.a');
     await same(all, 4);
     await sql(centre, 'drop database lost');
     await sql(centre, 'restore database lost');
@@ -546,9 +545,9 @@ describe.concurrent('a pipe', () => {
       'centre',
       "create database why precision 'ms' update 0 keep 3650 future 100",
     );
-    await sql(centre, 'create database why update 1 keep 30');
+    await sql(centre, "create database why precision 'us'");
     expect(await refusal(plant, 'check pipe centre')).toContain(
-      "why was created with update 0, but the target's why with 1",
+      "why was created with precision ms, but the target's why with us",
     );
     await run(
       centre,
@@ -603,7 +602,7 @@ test('a pipe sends only what is missing after an outage that outlasts the feed',
   await untilPipe(plant, 'gap', {
     status: 'running',
     lag_ms: 0,
-    rows: 404_512,
+    rows: 404_001,
     last_error: expect.stringContaining('all tables are compared'),
   });
   await same('select tbname, site, count(*), sum(v), last(ts) from gap.m partition by tbname', 3);

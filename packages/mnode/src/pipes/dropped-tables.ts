@@ -1,0 +1,47 @@
+/** Dropped tables, which a pipe without deletes must still copy until they are purged. */
+import { exactText, isStateTableName } from '@tdnode/common';
+import type { Dropped, DroppedSchema, RequestOf, SourceTable, pipeCalls } from '@tdnode/contracts';
+import type { DbState } from '../sdb/db-state.ts';
+import { recordsOf } from '../sdb/dropped.ts';
+import { visitTableRows } from '../sdb/table-rows.ts';
+
+/** The handler of `droppedSince`. */
+export function droppedSince(db: DbState, { schema, time }: RequestOf<typeof pipeCalls.droppedSince>): SourceTable[] {
+  return [...db.dropped.values()]
+    .filter(({ what, name, droppedAt, stableUid }) => {
+      const own = (db.schemaByUid.get(stableUid) ?? db.dropped.get(stableUid))?.name ?? name;
+      const isCopied = what !== 'vgroup' && !isStateTableName(own) && own === (schema ?? own);
+      return isCopied && droppedAt >= time;
+    })
+    .map(({ id, name }) => ({ name, uid: id }));
+}
+
+/** Describes those of the tables that are dropped, oldest drop first. A supertable stands for all its tables. */
+export function droppedTables(db: DbState, uids: readonly number[]): DroppedSchema[] {
+  const wanted = new Set(uids);
+  const mayHaveChildren = uids.some((uid) => !db.dropped.has(uid));
+  return [...db.dropped.values()].flatMap((entry) => {
+    const isWanted = wanted.has(entry.id);
+    if (!isWanted && !(entry.what === 'stable' && mayHaveChildren)) return [];
+    const tables: DroppedSchema['tables'][number][] = [];
+    for (const record of recordsOf(entry, db.name)) {
+      if (record.kind !== 'putTables') continue;
+      visitTableRows(record.rows, ({ name, uid, vgId }) => {
+        // Its vgroup may have been dropped, with its rows.
+        const exists = db.vgroups.some((vgroup) => vgroup.vgId === vgId);
+        if (exists && (isWanted || wanted.has(uid))) tables.push({ name: exactText(name), uid, vgId });
+      });
+    }
+    const found = schemaOf(db, entry);
+    const isEmptySupertable = isWanted && entry.tables === 0;
+    if (found === undefined || (tables.length === 0 && !isEmptySupertable)) return [];
+    return { name: found.name, uid: found.uid, schema: found.schema, tables };
+  });
+}
+
+function schemaOf(db: DbState, entry: Dropped): Omit<DroppedSchema, 'tables'> | undefined {
+  const { stableUid } = entry;
+  if (stableUid === 0) return recordsOf(entry, db.name).find((record) => record.kind === 'putSchema');
+  const supertable = db.dropped.get(stableUid);
+  return supertable === undefined ? db.schemaByUid.get(stableUid) : schemaOf(db, supertable);
+}
