@@ -71,7 +71,10 @@ function* readRows(
   if (marks.lastSplit < lastSplit && vnode.replica.role !== 'master') throw vnode.redirect();
   const unpacked = unpackFragment(fragment);
   requirePlannedTypes(vnode.meta, unpacked);
-  const scan = tables === undefined ? new VnodeScan(vnode, lastSplit, readsExpired) : new ListedScan(vnode, tables, lastSplit, readsExpired);
+  const scan =
+    tables === undefined
+      ? new VnodeScan(vnode, lastSplit, readsExpired)
+      : new ListedScan(vnode, tables, lastSplit, readsExpired);
   for (const batch of runFragment(unpacked, scan)) {
     if (marks.purgedSplit > lastSplit) break;
     yield batch;
@@ -249,7 +252,12 @@ export class VnodeScan implements Scan {
 class ListedScan extends VnodeScan {
   readonly #tables: readonly ScanTable[];
 
-  constructor(vnode: Vnode, listed: NonNullable<PackedQuery['tables']>, lastSplit: number, readsExpired?: boolean) {
+  constructor(
+    vnode: Vnode,
+    listed: NonNullable<PackedQuery['tables']>,
+    lastSplit: number,
+    readsExpired?: boolean,
+  ) {
     super(vnode, lastSplit, readsExpired);
     const { meta } = vnode;
     this.#tables = listed

@@ -67,7 +67,12 @@ const fate = union({
 export type TableFate = TypeOf<typeof fate>;
 
 /** The tables of one drop, with their supertable; or a normal table. */
-const droppedSchema = struct({ name: string, uid: f64, schema, tables: list(struct({ name: string, uid: f64, vgId: count })) });
+const droppedSchema = struct({
+  name: string,
+  uid: f64,
+  schema,
+  tables: list(struct({ name: string, uid: f64, vgId: count })),
+});
 export type DroppedSchema = TypeOf<typeof droppedSchema>;
 
 /** A change of `PipeNotes`. */
@@ -144,7 +149,11 @@ export const pipeCalls = service('feed', {
     list(sourceTable),
     Level.pipeIds,
   ),
-  droppedTables: pipeCall(struct({ db: string, uids: list(f64) }), list(droppedSchema), Level.pipeIds),
+  droppedTables: pipeCall(
+    struct({ db: string, uids: list(f64) }),
+    list(droppedSchema),
+    Level.pipeIds,
+  ),
   notePipe: pipeCall(struct({ db: string, uid: f64, note }), nothing, Level.pipeIds),
   dropRemovals: pipeCall(struct({ db: string, ids: list(string) }), nothing),
 

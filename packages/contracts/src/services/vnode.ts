@@ -1,5 +1,23 @@
 /** The calls to vnodes, in this process or on another dnode. */
-import { advisory, blob, bool, count, f64, list, mapped, maybe, nothing, oneOf, optional, string, struct, u64, union, variant, type TypeOf } from '@tdnode/codec';
+import {
+  advisory,
+  blob,
+  bool,
+  count,
+  f64,
+  list,
+  mapped,
+  maybe,
+  nothing,
+  oneOf,
+  optional,
+  string,
+  struct,
+  u64,
+  union,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
 import type { VgId } from '@tdnode/common';
 import { call, service, stream } from '../call.ts';
 import { runnableFragment } from '../fragment/fragment.ts';

@@ -6,7 +6,10 @@ import { recordsOf } from '../sdb/dropped.ts';
 import { visitTableRows } from '../sdb/table-rows.ts';
 
 /** The handler of `droppedSince`. */
-export function droppedSince(db: DbState, { schema, time }: RequestOf<typeof pipeCalls.droppedSince>): SourceTable[] {
+export function droppedSince(
+  db: DbState,
+  { schema, time }: RequestOf<typeof pipeCalls.droppedSince>,
+): SourceTable[] {
   return [...db.dropped.values()]
     .filter(({ what, name, droppedAt, stableUid }) => {
       const own = (db.schemaByUid.get(stableUid) ?? db.dropped.get(stableUid))?.name ?? name;
@@ -29,7 +32,8 @@ export function droppedTables(db: DbState, uids: readonly number[]): DroppedSche
       visitTableRows(record.rows, ({ name, uid, vgId }) => {
         // Its vgroup may have been dropped, with its rows.
         const exists = db.vgroups.some((vgroup) => vgroup.vgId === vgId);
-        if (exists && (isWanted || wanted.has(uid))) tables.push({ name: exactText(name), uid, vgId });
+        if (exists && (isWanted || wanted.has(uid)))
+          tables.push({ name: exactText(name), uid, vgId });
       });
     }
     const found = schemaOf(db, entry);
@@ -41,7 +45,8 @@ export function droppedTables(db: DbState, uids: readonly number[]): DroppedSche
 
 function schemaOf(db: DbState, entry: Dropped): Omit<DroppedSchema, 'tables'> | undefined {
   const { stableUid } = entry;
-  if (stableUid === 0) return recordsOf(entry, db.name).find((record) => record.kind === 'putSchema');
+  if (stableUid === 0)
+    return recordsOf(entry, db.name).find((record) => record.kind === 'putSchema');
   const supertable = db.dropped.get(stableUid);
   return supertable === undefined ? db.schemaByUid.get(stableUid) : schemaOf(db, supertable);
 }

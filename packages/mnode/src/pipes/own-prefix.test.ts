@@ -30,5 +30,7 @@ test.each([
 
 test('a prefix may begin with another once tables have owners', () => {
   const other = { path: [2], prefix: 'n_', isLive: true };
-  expect(() => requireOwnPrefix([{ path: [1], prefix: 'n_e_' }], [other], { hasOwners: true })).not.toThrow();
+  expect(() =>
+    requireOwnPrefix([{ path: [1], prefix: 'n_e_' }], [other], { hasOwners: true }),
+  ).not.toThrow();
 });

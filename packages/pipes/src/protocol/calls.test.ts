@@ -133,7 +133,8 @@ test('version 1 of the messages, columns and hashes does not change', () => {
 test('nor does version 2', () => {
   const { level } = VERSION_2;
   const calls = Object.values(targetCalls).map(
-    (call) => `${call.name} ${requestShape(call.request).describe(level)} ${call.response.describe(level)}`,
+    (call) =>
+      `${call.name} ${requestShape(call.request).describe(level)} ${call.response.describe(level)}`,
   );
   expect(sha(calls.join())).toMatchInlineSnapshot();
 });

@@ -55,7 +55,8 @@ export class Copier {
     const {
       range = ALL_TIMES,
       remedy = mayBeOlder ? 'fill' : 'overwrite',
-      isRestored = false, isDropped = false,
+      isRestored = false,
+      isDropped = false,
     } = comparison;
     const mode = remedy === 'overwrite' || remedy === 'mirror' ? 'overwrite' : 'fill';
     const conflicts = await this.#define(group, { mode, isRestored, isDropped });

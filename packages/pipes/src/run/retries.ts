@@ -88,7 +88,10 @@ export class Retries {
         await this.#copier.compare(listed.tables, { range });
       if (whole.state !== 'suspect') await state.markDropped(whole.since, layout.name);
     }
-    for await (const group of droppedGroupsOf(pipe, Array.from(gone, ({ table }) => table))) {
+    for await (const group of droppedGroupsOf(
+      pipe,
+      Array.from(gone, ({ table }) => table),
+    )) {
       for (const entry of [group.layout, ...group.tables].flatMap(entriesOf)) gone.delete(entry);
       // Its successor's rows in the same copy are the newer.
       await this.#copier.compareGroup(group, { range, remedy: 'fill', isDropped: true });

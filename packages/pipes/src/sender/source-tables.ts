@@ -74,18 +74,32 @@ export async function fatesOf(
 }
 
 /** Like `groupsOf`, for dropped tables. It yields nothing if the pipe copies their drops, or has no ids. */
-export async function* droppedGroupsOf(pipe: Pipe, wanted: readonly SourceTable[]): AsyncGenerator<Group> {
+export async function* droppedGroupsOf(
+  pipe: Pipe,
+  wanted: readonly SourceTable[],
+): AsyncGenerator<Group> {
   const { db, environment, scope } = pipe;
   const uids = wanted.flatMap(({ uid }) => uid ?? []);
   if (pipe.withDeletes || !pipe.hasIds || uids.length === 0) return;
-  for (const { name, uid, schema, tables } of await environment.mnode.feed.droppedTables({ db, uids })) {
+  for (const { name, uid, schema, tables } of await environment.mnode.feed.droppedTables({
+    db,
+    uids,
+  })) {
     const database = await environment.mnode.database(db);
     const isSupertable = schema.tags.length > 0;
     if (database === undefined || !scope.includes(name, isSupertable ? undefined : name)) continue;
     const layout = { ...schema, name, uid, isSupertable };
     const kind = isSupertable ? 'child' : 'normal';
-    const common = { db, kind, schema, schemaUid: uid, stableName: isSupertable ? name : undefined } as const;
-    const metas = tables.filter((one) => scope.includes(name, one.name)).map((one) => ({ ...common, ...one, vgId: one.vgId as VgId }));
+    const common = {
+      db,
+      kind,
+      schema,
+      schemaUid: uid,
+      stableName: isSupertable ? name : undefined,
+    } as const;
+    const metas = tables
+      .filter((one) => scope.includes(name, one.name))
+      .map((one) => ({ ...common, ...one, vgId: one.vgId as VgId }));
     if (metas.length === 0) yield { database, layout, tables: [] };
     for (const some of inGroups(metas)) yield { database, layout, tables: some };
   }

@@ -1,6 +1,12 @@
 /** The copy of a supertable or normal table, and how its columns and tags follow the sender's. */
 import { isDeepStrictEqual } from 'node:util';
-import { NO_SOURCE_ID, type CopiedField, type Copy, type CopyMatches, type TableMeta } from '@tdnode/contracts';
+import {
+  NO_SOURCE_ID,
+  type CopiedField,
+  type Copy,
+  type CopyMatches,
+  type TableMeta,
+} from '@tdnode/contracts';
 import { planSchemaGrowth, printName } from '@tdnode/sql';
 import type { SchemaState, WantedTable } from '@tdnode/taosc';
 import type { Conflict, Layout } from '../protocol/calls.ts';
@@ -55,7 +61,7 @@ export class SchemaCopy {
     const others = await tables.copies.otherCopies({ ...owned, uid: this.#known!.uid });
     const actions = ROLES.flatMap((role) =>
       this.#renames(
- role,
+        role,
         others.flatMap((other) => other[`${role}s`] ?? []),
       ).map(({ from, to }) => `rename ${role} ${printName(from)} to ${printName(to)}`),
     );

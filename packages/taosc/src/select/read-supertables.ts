@@ -1,6 +1,17 @@
 import { malformed } from '@tdnode/codec';
 import { ByteReader, decodeBatch, vectorValue, type Account } from '@tdnode/common';
-import { Level, tableRows, type DbMeta, type QueryRequest, type ResponseStream, type RowsFragment, type RunnableFragment, type SupertableGroup, type TableRows, type TimeRange } from '@tdnode/contracts';
+import {
+  Level,
+  tableRows,
+  type DbMeta,
+  type QueryRequest,
+  type ResponseStream,
+  type RowsFragment,
+  type RunnableFragment,
+  type SupertableGroup,
+  type TableRows,
+  type TimeRange,
+} from '@tdnode/contracts';
 import { sameRowsEnd, sliceBatch } from '@tdnode/query';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
 import { placedVnodes } from '../catalog/placed-vnodes.ts';

@@ -163,13 +163,19 @@ export class TableReader {
   /** Reads one vgroup at a time, since the reader may stop early. */
   async *#run(fragment: Fragment, { database, tables }: Group): AsyncGenerator<Batch> {
     for (const vgId of new Set(tables.map((table) => table.vgId))) {
-      const vgroups = [...database.vgroups, ...(database.hidden ?? [])].filter((vgroup) => vgroup.vgId === vgId);
+      const vgroups = [...database.vgroups, ...(database.hidden ?? [])].filter(
+        (vgroup) => vgroup.vgId === vgId,
+      );
       if (vgroups.length === 0)
         throw new TaosError(ErrorCode.VND_INVALID_VGROUP_ID, undefined, {
           detail: `vgroup ${vgId} was created during the read`,
         });
-      const listed = tables.flatMap((table) => (table.vgId === vgId ? { uid: table.uid, name: table.name } : []));
-      const frames = framesOf(fragment, { ...database, vgroups }, this.#environment, this.account, { tables: listed });
+      const listed = tables.flatMap((table) =>
+        table.vgId === vgId ? { uid: table.uid, name: table.name } : [],
+      );
+      const frames = framesOf(fragment, { ...database, vgroups }, this.#environment, this.account, {
+        tables: listed,
+      });
       for await (const frame of frames) yield decodeOwnBatch(frame);
     }
   }

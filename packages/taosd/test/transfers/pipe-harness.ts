@@ -20,7 +20,8 @@ export class Cable {
     const far = connect(this.to.port + 11, '127.0.0.1');
     let requests = 0;
     near.on('data', (data) => {
-      if (data.includes('POST /') && ++requests > this.requestLimit) near.destroy(new Error('weak link'));
+      if (data.includes('POST /') && ++requests > this.requestLimit)
+        near.destroy(new Error('weak link'));
     });
     for (const [one, other] of [
       [near, far],

@@ -51,7 +51,11 @@ const sessionOf =
   };
 
 /** A pipe named as its database. The table `a` has two rows, and an older one that only the centre keeps. */
-async function begin(db: string, clauses = '', { options = '', to = 'centre', source = plant } = {}) {
+async function begin(
+  db: string,
+  clauses = '',
+  { options = '', to = 'centre', source = plant } = {},
+) {
   const [here, there] = [sessionOf(source, db), sessionOf(centre, db)];
   const create = `create pipe ${db} from database ${db} to ${to} ${clauses}`;
   /** The verdicts of a check or repair, and then the pipe's status. */
@@ -62,7 +66,11 @@ async function begin(db: string, clauses = '', { options = '', to = 'centre', so
   };
   await sql(centre, `create database ${db}`);
   await sql(source, `create database ${db} keep 30 ${options}`);
-  await here(METERS, `insert into a using m tags (1) values (${T}, 1, 10) (${T + 1}, 2, 20)`, create);
+  await here(
+    METERS,
+    `insert into a using m tags (1) values (${T}, 1, 10) (${T + 1}, 2, 20)`,
+    create,
+  );
   await settles('equal');
   await there(`insert into ${clauses.includes(NORTH) ? 'n_a' : 'a'} values (${OLD}, 0, 5)`);
   return {
@@ -70,9 +78,12 @@ async function begin(db: string, clauses = '', { options = '', to = 'centre', so
     there,
     create,
     settles,
-    repair: (clause = '', verdicts = 'equal') => settles(verdicts, 'running', `repair pipe ${db} ${clause}`),
-    paused: (...statements: string[]) => here(`pause pipe ${db}`, ...statements, `resume pipe ${db}`),
-    degraded: (text: string) => untilPipe(source, db, { status: 'degraded', detail: expect.stringContaining(text) }),
+    repair: (clause = '', verdicts = 'equal') =>
+      settles(verdicts, 'running', `repair pipe ${db} ${clause}`),
+    paused: (...statements: string[]) =>
+      here(`pause pipe ${db}`, ...statements, `resume pipe ${db}`),
+    degraded: (text: string) =>
+      untilPipe(source, db, { status: 'degraded', detail: expect.stringContaining(text) }),
     column: async (text: string) => (await there(`select ${text}`)).flat(),
     end: () => here(`drop pipe ${db}`),
   };
@@ -109,7 +120,9 @@ describe.concurrent('a pipe', () => {
     await paused(
       `insert into a values (${T + 2}, 4, 40)`,
       ...['a rename to x', 'b rename to a', 'x rename to b'].map((one) => `alter table ${one}`),
-      ...['column v x', 'column w v', 'column x w', 'tag site place', 'to g'].map((one) => `alter stable m rename ${one}`),
+      ...['column v x', 'column w v', 'column x w', 'tag site place', 'to g'].map(
+        (one) => `alter stable m rename ${one}`,
+      ),
     );
     await settles('equal');
     expect(await column("w from g where tbname = 'n_b' and place = 1")).toEqual([0, 1, 2, 4]);
@@ -124,11 +137,20 @@ describe.concurrent('a pipe', () => {
     const { here, settles, column, end } = await begin('several', NORTH);
     const other = sessionOf(plant, 'several2');
     await sql(plant, 'create database several2');
-    await other(METERS, `insert into a using m tags (1) values (${T}, 0, 100)`, "create pipe several2 from database several2 to centre.several tag plant 'n_e'", 'check pipe several2');
+    await other(
+      METERS,
+      `insert into a using m tags (1) values (${T}, 0, 100)`,
+      "create pipe several2 from database several2 to centre.several tag plant 'n_e'",
+      'check pipe several2',
+    );
     await here('alter stable m rename column w watts', `insert into a values (${T + 2}, 0, 1000)`);
     await settles('equal');
     expect(await column('sum(w) from m')).toEqual([1135]);
-    await other('alter stable m rename column w watts', 'check pipe several2', 'drop pipe several2');
+    await other(
+      'alter stable m rename column w watts',
+      'check pipe several2',
+      'drop pipe several2',
+    );
     await here(`insert into e_a using m tags (1) values (${T + 1}, 0, 1)`);
     const { detail } = await settles('differs', 'degraded');
     expect(detail).toContain("n_e_a belongs to its inflow with the prefix 'n_e_'");
@@ -136,48 +158,95 @@ describe.concurrent('a pipe', () => {
     await end();
   });
 
-  test.each([0, 1, 2])('writes only changed rows and its own columns, with update %d', async (update) => {
-    const db = `columns${update}`;
-    const { here, there, create, settles, column, end } = await begin(db, '', { options: `update ${update}` });
-    await there('alter stable m add column note int', 'update m set note = 9 where v >= 0');
-    await here(`insert into a (ts, v) values (${T + 1}, 3)`, `delete from a where ts = ${T}`, `insert into a values (${T}, 7, 70)`);
-    await settles('equal');
-    const expected = [[2, 20], [3, null], [3, 20]][update];
-    expect(await column(`v, w, note from a where ts >= ${T}`)).toEqual([7, 70, 9, ...expected, 9]);
-    await end();
-    await here('alter stable m drop column w', 'alter stable m add column w int', 'update a set v = 8 where v = 7', create);
-    await settles('equal');
-    await untilPipe(plant, db, { rows: 1 });
-    expect(await column(`v, w, note from a where ts = ${T}`)).toEqual([8, 70, 9]);
-    await end();
-  });
+  test.each([0, 1, 2])(
+    'writes only changed rows and its own columns, with update %d',
+    async (update) => {
+      const db = `columns${update}`;
+      const { here, there, create, settles, column, end } = await begin(db, '', {
+        options: `update ${update}`,
+      });
+      await there('alter stable m add column note int', 'update m set note = 9 where v >= 0');
+      await here(
+        `insert into a (ts, v) values (${T + 1}, 3)`,
+        `delete from a where ts = ${T}`,
+        `insert into a values (${T}, 7, 70)`,
+      );
+      await settles('equal');
+      const expected = [
+        [2, 20],
+        [3, null],
+        [3, 20],
+      ][update];
+      expect(await column(`v, w, note from a where ts >= ${T}`)).toEqual([
+        7,
+        70,
+        9,
+        ...expected,
+        9,
+      ]);
+      await end();
+      await here(
+        'alter stable m drop column w',
+        'alter stable m add column w int',
+        'update a set v = 8 where v = 7',
+        create,
+      );
+      await settles('equal');
+      await untilPipe(plant, db, { rows: 1 });
+      expect(await column(`v, w, note from a where ts = ${T}`)).toEqual([8, 70, 9]);
+      await end();
+    },
+  );
 
   test.each([
     ['forward', '', 'superset', [1, 2, 3], 1],
     ['mirrored', 'with deletes', 'equal', [1, 2], 1],
     ['fetched', 'from target', 'equal', [-1, 2, 3], 2],
-  ])('of a restored plant overwrites nothing until it is repaired: %s', async (db, clause, verdict, values, site) => {
-    const { here, settles, degraded, repair, column, end } = await begin(db, NORTH);
-    await here(`backup database ${db}`, 'update a set v = -1 where v = 1', 'alter table a set tag site = 2', `insert into b using m tags (3) values (${T + 2}, 3, 30)`);
-    await settles('equal');
-    await here(`drop database ${db}`, `restore database ${db}`);
-    expect(await refusal(plant, `repair pipe ${db}`)).toContain('is paused');
-    await here(`resume pipe ${db}`);
-    await degraded('the source was restored');
-    expect(await column('v from m where site = 2')).toEqual([0, -1, 2]);
-    await repair(clause, verdict);
-    expect(await column('v from m order by ts')).toEqual([0, ...values]);
-    expect(await column('distinct site from n_a')).toEqual([site]);
-    await end();
-  });
+  ])(
+    'of a restored plant overwrites nothing until it is repaired: %s',
+    async (db, clause, verdict, values, site) => {
+      const { here, settles, degraded, repair, column, end } = await begin(db, NORTH);
+      await here(
+        `backup database ${db}`,
+        'update a set v = -1 where v = 1',
+        'alter table a set tag site = 2',
+        `insert into b using m tags (3) values (${T + 2}, 3, 30)`,
+      );
+      await settles('equal');
+      await here(`drop database ${db}`, `restore database ${db}`);
+      expect(await refusal(plant, `repair pipe ${db}`)).toContain('is paused');
+      await here(`resume pipe ${db}`);
+      await degraded('the source was restored');
+      expect(await column('v from m where site = 2')).toEqual([0, -1, 2]);
+      await repair(clause, verdict);
+      expect(await column('v from m order by ts')).toEqual([0, ...values]);
+      expect(await column('distinct site from n_a')).toEqual([site]);
+      await end();
+    },
+  );
 
   test('refills a lost plant with its own tables and columns', async () => {
-    const { here, there, create, settles, repair, end } = await begin('refilled', `${NORTH} with deletes`);
+    const { here, there, create, settles, repair, end } = await begin(
+      'refilled',
+      `${NORTH} with deletes`,
+    );
     const texts = Array.from({ length: 60 }, (_, i) => `'${String(i).repeat(8000)}'`);
-    await here('create table notes (ts timestamp, t binary(16000))', ...[0, 100, 200].map((at) => `insert into notes values ${texts.map((text, i) => `(${T + at + i}, ${text})`).join('')}`));
+    await here(
+      'create table notes (ts timestamp, t binary(16000))',
+      ...[0, 100, 200].map(
+        (at) =>
+          `insert into notes values ${texts.map((text, i) => `(${T + at + i}, ${text})`).join('')}`,
+      ),
+    );
     await settles('equal,equal');
-    await there('alter stable m add column own int', `insert into s_a using m tags (1, 's') (ts) values (${T})`);
-    const contents = async () => [await here('select tbname, * from m'), await here('select * from notes')];
+    await there(
+      'alter stable m add column own int',
+      `insert into s_a using m tags (1, 's') (ts) values (${T})`,
+    );
+    const contents = async () => [
+      await here('select tbname, * from m'),
+      await here('select * from notes'),
+    ];
     const before = await contents();
     await here('drop database refilled', 'create database refilled keep 30', create);
     await settles('superset,superset', 'degraded');
@@ -205,7 +274,16 @@ describe.concurrent('a pipe', () => {
   test('sends the rows of dropped tables, and reports those of purged ones', async () => {
     const { paused, settles, degraded, repair, column, end } = await begin('batches');
     const batch = (v: number) => `insert into b using m tags (2) values (${T + v}, ${v}, 0)`;
-    await paused(batch(3), 'drop table b', batch(4), 'drop table b', batch(5), 'create table k (ts timestamp, v int) tags (t int)', `insert into k1 using k tags (8) values (${T}, 9)`, 'drop stable k');
+    await paused(
+      batch(3),
+      'drop table b',
+      batch(4),
+      'drop table b',
+      batch(5),
+      'create table k (ts timestamp, v int) tags (t int)',
+      `insert into k1 using k tags (8) values (${T}, 9)`,
+      'drop stable k',
+    );
     await settles('superset,superset');
     expect(await column('v from b')).toEqual([3, 4, 5]);
     expect(await column('t, v from k')).toEqual([8, 9]);
@@ -216,7 +294,9 @@ describe.concurrent('a pipe', () => {
   });
 
   test('sends rejected rows again', async () => {
-    const { here, there, degraded, column, end } = await begin('ahead', '', { options: 'future 60' });
+    const { here, there, degraded, column, end } = await begin('ahead', '', {
+      options: 'future 60',
+    });
     await here(`insert into a values (${T + 30 * DAY}, 3, 0)`);
     await degraded('the target rejects rows');
     await there('alter database ahead future 60');
@@ -232,8 +312,15 @@ describe.concurrent('a pipe', () => {
     await degraded('a continuous query of the target writes its sums');
     await here('drop table sums');
     await sql(plant, 'create database rival2');
-    await sessionOf(plant, 'rival2')(METERS, `insert into a using m tags (1) values (${T}, -1, 0) (${T + 2}, 3, 0)`, 'create pipe rival2 from database rival2 to centre.rival', 'check pipe rival2');
-    await untilPipe(plant, 'rival2', { detail: expect.stringContaining('another source without a prefix') });
+    await sessionOf(plant, 'rival2')(
+      METERS,
+      `insert into a using m tags (1) values (${T}, -1, 0) (${T + 2}, 3, 0)`,
+      'create pipe rival2 from database rival2 to centre.rival',
+      'check pipe rival2',
+    );
+    await untilPipe(plant, 'rival2', {
+      detail: expect.stringContaining('another source without a prefix'),
+    });
     await here('drop table a', 'check pipe rival', 'drop pipe rival2');
     expect(await column('v from a')).toEqual([0, 1, 2, 3]);
     expect(await there('show tables')).toHaveLength(2);
@@ -252,7 +339,9 @@ describe.concurrent('a pipe', () => {
 test('an older data folder repeats no delete and confuses no table, and the background check finds changes', async () => {
   const source = await startTaosd({ pipeTarget: target, pipeCheckInterval: 1 });
   onTestFinished(() => source.dispose());
-  const { here, there, settles, degraded, repair, column } = await begin('older', 'with deletes', { source });
+  const { here, there, settles, degraded, repair, column } = await begin('older', 'with deletes', {
+    source,
+  });
   const restartAfter = async (from: string, to: string) => {
     await source.stop();
     rmSync(to, { recursive: true, force: true });
@@ -261,12 +350,26 @@ test('an older data folder repeats no delete and confuses no table, and the back
   };
   await here('pause pipe older', `delete from a where ts > ${T}`);
   await restartAfter(source.dataDir, `${folder}/older`);
-  await here('resume pipe older', `insert into a values (${T + 2}, 3, 0) x using m tags (2) values (${T}, 4, 0)`);
+  await here(
+    'resume pipe older',
+    `insert into a values (${T + 2}, 3, 0) x using m tags (2) values (${T}, 4, 0)`,
+  );
   await settles('equal');
   await restartAfter(`${folder}/older`, source.dataDir);
   await here(`insert into y using m tags (3) values (${T}, 5, 0)`, 'resume pipe older');
   await degraded('the source was restored');
-  expect(await column('tbname, v from m order by v')).toEqual(['a', 0, 'a', 1, 'a', 3, 'x', 4, 'y', 5]);
+  expect(await column('tbname, v from m order by v')).toEqual([
+    'a',
+    0,
+    'a',
+    1,
+    'a',
+    3,
+    'x',
+    4,
+    'y',
+    5,
+  ]);
   await repair('from target');
   await there('update y set v = 6 where v = 5');
   await degraded('y: rows have other values');
