@@ -60,5 +60,11 @@ export type { FeedKeep, ResultColumn } from './values.ts';
 export * from './stored-statement.ts';
 export * from './tag-hash.ts';
 export type { StoredSetting, StoredSettings } from './records/settings.ts';
-export { NO_SOURCE_ID, type CopiedField, type Copy, type CopyOwner } from './records/copies.ts';
+export {
+  NO_SOURCE_ID,
+  asideSuffix,
+  type CopiedField,
+  type Copy,
+  type CopyOwner,
+} from './records/copies.ts';
 export * from './services/copies.ts';

@@ -56,3 +56,8 @@ export const copiesChange = {
 
 /** The variant of `sdbRecord`. */
 export const copyRecords = { putCopies: variant(126, copiesChange, { since: Level.pipeIds }) };
+
+/** Ends the name of a table or column with this id, once it has made way for another copy. */
+export function asideSuffix(id: number): string {
+  return `_old${id}`;
+}

@@ -107,6 +107,7 @@ const dbMeta = struct({
 });
 export type DbMeta = TypeOf<typeof dbMeta>;
 
+/** The shape of a `TableMeta`. */
 export const tableMetaShape = struct({
   uid: f64,
   db: name,

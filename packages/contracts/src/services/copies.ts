@@ -28,8 +28,8 @@ const match = union({
   copy: variant(0, { name: string, copy, isShared: bool, holder }),
   /** This table can become its copy. `copy` is what it was a copy of before. */
   unbound: variant(1, { name: string, copy: optional(copy), holder }),
-  /** The pipe has dropped its copy. */
-  dropped: variant(2, { copy, holder }),
+  /** The pipe has dropped its copy, which had the name `lastName`. */
+  dropped: variant(2, { lastName: string, copy, holder }),
   missing: variant(3, {}),
   conflict: variant(4, { reason: string }),
 });

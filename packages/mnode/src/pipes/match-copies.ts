@@ -1,6 +1,7 @@
 /** Finds the copies of a sender's tables: by their uids, and else by their names. Changes nothing. */
 import {
   NO_SOURCE_ID,
+  asideSuffix,
   type Copy,
   type CopyMatch,
   type CopyMatchRequest,
@@ -90,7 +91,8 @@ class Matcher {
     const dropped = this.#db.dropped.get(copy.uid);
     if (dropped === undefined) return this.#byName(table);
     if (copy.isDropped && copy.sourceId === table.uid) {
-      if (this.#hasRole(copy)) return { kind: 'dropped', copy, ...this.#holderOf(table) };
+      if (this.#hasRole(copy))
+        return { kind: 'dropped', lastName: dropped.name, copy, ...this.#holderOf(table) };
       return conflict(
         `its history is in the target's dropped table ${dropped.name}, which has another supertable: undrop or purge it there`,
       );
@@ -107,9 +109,13 @@ class Matcher {
   #byName(table: SourceTable): CopyMatch {
     const name = this.#prefix + table.name;
     const uid = uidOfName(this.#db, name);
+    const isOwn = uid !== undefined && this.#ownership.copyOf(uid)?.sourceName === table.name;
+    const renamed = isOwn ? undefined : this.#renamedCopy(table);
+    if (renamed !== undefined) return renamed;
     if (uid === undefined) {
       const copy = this.#dropped.get(table.name);
-      return copy === undefined ? MISSING : { kind: 'dropped', copy };
+      if (copy === undefined) return MISSING;
+      return { kind: 'dropped', lastName: this.#db.dropped.get(copy.uid)!.name, copy };
     }
     const own = this.#ownership.own.byUid.get(uid);
     // A request without ids has nothing but the name to go by.
@@ -117,6 +123,21 @@ class Matcher {
     const copy = this.#ownership.copyOf(uid);
     if (copy !== undefined) return { kind: 'unbound', name, copy, ...this.#holderOf(table) };
     return this.#foreignConflict(uid, name) ?? { kind: 'unbound', name };
+  }
+
+  /** The copy of an earlier table of this name, if the target calls it something else. */
+  #renamedCopy(table: SourceTable): CopyMatch | undefined {
+    const { own, predecessors } = this.#ownership;
+    for (const set of [own, ...predecessors]) {
+      const copy = set.bySourceName.get(table.name);
+      if (copy === undefined || copy.isDropped || !this.#hasRole(copy)) continue;
+      const { uid } = copy;
+      const name = currentNames(this.#db, [{ uid, name: this.#prefix + table.name }]).get(uid);
+      if (name === undefined || name.endsWith(asideSuffix(uid))) continue;
+      const isHeld = set === own && table.uid !== undefined && copy.sourceId !== NO_SOURCE_ID;
+      return { kind: 'unbound', name, copy, ...(isHeld && { holder: copy }) };
+    }
+    return undefined;
   }
 
   #foreignConflict(uid: number, name: string): CopyMatch | undefined {

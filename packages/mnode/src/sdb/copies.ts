@@ -9,18 +9,28 @@ export interface CopySet {
   readonly byUid: Map<number, Copy>;
   /** By the source's uid or, if that is not known, by its name. */
   readonly bySource: Map<number | string, Copy>;
+  /** The copy that was last recorded with each source name. */
+  readonly bySourceName: Map<string, Copy>;
 }
 
 /** By `ownerKey`. */
 export type CopySets = Map<string, CopySet>;
 
+/** The key of an owner's set. */
 export function ownerKey({ id, prefix }: CopyOwner): string {
   return `${id} ${prefix}`;
 }
 
 /** Returns an empty set if the owner has none. */
 export function copySetOf(sets: CopySets, owner: CopyOwner): CopySet {
-  return sets.get(ownerKey(owner)) ?? { owner, byUid: new Map(), bySource: new Map() };
+  return (
+    sets.get(ownerKey(owner)) ?? {
+      owner,
+      byUid: new Map(),
+      bySource: new Map(),
+      bySourceName: new Map(),
+    }
+  );
 }
 
 /** Applies `putCopies`. */
@@ -33,6 +43,7 @@ export function applyCopies(
   for (const copy of copies) {
     remove(set, set.byUid.get(copy.uid));
     remove(set, set.bySource.get(sourceKey(copy)));
+    set.bySourceName.set(copy.sourceName, copy);
     set.byUid.set(copy.uid, copy);
     set.bySource.set(sourceKey(copy), copy);
   }
@@ -68,8 +79,9 @@ function sourceKey({ sourceId, sourceName }: Copy): number | string {
   return sourceId === NO_SOURCE_ID ? sourceName : sourceId;
 }
 
-function remove({ byUid, bySource }: CopySet, copy: Copy | undefined): void {
+function remove({ byUid, bySource, bySourceName }: CopySet, copy: Copy | undefined): void {
   if (copy === undefined) return;
+  if (bySourceName.get(copy.sourceName) === copy) bySourceName.delete(copy.sourceName);
   byUid.delete(copy.uid);
   bySource.delete(sourceKey(copy));
 }

@@ -12,6 +12,7 @@ import {
   type Progress,
 } from '../sender/progress.ts';
 
+/** How often a waiting statement asks again. */
 export const POLL_MS = 250;
 /** A statement stops waiting for a pipe that has not advanced for this long. */
 export const STALLED_MS = 20_000;

@@ -42,6 +42,7 @@ import { readColumn, writeColumn } from './columns.ts';
 export const VERSION_1 = { path: '/pipe/1/', level: 0 } as const;
 /** It adds ids. Both clusters must have its feature level. */
 export const VERSION_2 = { path: '/pipe/2/', level: Level.pipeIds } as const;
+/** A version of the calls. */
 export type Version = typeof VERSION_1 | typeof VERSION_2;
 
 /** The type of all bodies. */

@@ -13,6 +13,7 @@ export function tableOf({
   return uid === undefined ? { name } : { name, uid };
 }
 
+/** The table that a span belongs to. */
 export function tableOfSpan({ table, uid }: Pick<Span, 'table' | 'uid'>): SourceTable {
   return tableOf({ name: table, uid });
 }

@@ -1,10 +1,12 @@
 /** Carries out the events and rows of the feed at the target. Names, schemas and tags are sent as they are now. */
+import { timeArithmetic } from '@tdnode/common';
 import { positionsOf, type FeedEvent, type SourceTable } from '@tdnode/contracts';
 import type { Group } from '@tdnode/taosc';
 import { filterBlock } from '../protocol/blocks.ts';
 import type { Block } from '../protocol/calls.ts';
+import { NO_TIMES } from '../sender/backlog.ts';
 import type { DefineOptions } from '../sender/pipe.ts';
-import { groupsOf, listTables } from '../sender/source-tables.ts';
+import { fatesOf, groupsOf, listTables } from '../sender/source-tables.ts';
 import type { FeedPart } from './pipe-feed.ts';
 import type { RunState } from './run-state.ts';
 import { sendRows } from './send-rows.ts';
@@ -33,6 +35,7 @@ export class Changes {
       await this.#alter(group);
     await this.#setTags(events);
     this.#markUnsent(part);
+    this.#noteDeletes(part);
     await sendRows(this.#state, await this.#sendable(blocks), 'feed');
   }
 
@@ -90,6 +93,12 @@ export class Changes {
         changes.filter(({ colId }) => colId === tag),
         { ...EXISTING, newerTags: [tag] },
       );
+    if (this.#state.pipe.withDeletes) return undefined;
+    // The copy of a dropped table stays, and needs its last values.
+    const fates = await fatesOf(this.#state.pipe, changes);
+    for (const table of changes)
+      if (fates.get(table.uid)?.kind === 'gone')
+        this.#state.mark({ table, state: 'suspect', range: NO_TIMES });
     return undefined;
   }
 
@@ -103,11 +112,23 @@ export class Changes {
         this.#state.markLost(event);
   }
 
+  #noteDeletes({ events, blocks }: FeedPart): void {
+    const { pipe, progress } = this.#state;
+    if (pipe.withDeletes) return;
+    const hasDeletes =
+      events.some(({ kind }) => kind === 'deleted' || kind === 'dropped') ||
+      blocks.some(({ mode }) => mode === 'erase');
+    if (hasDeletes)
+      progress.lastUncopiedDelete = timeArithmetic(pipe.status.precision).fromMs(
+        Math.ceil(pipe.environment.clock.now()),
+      );
+  }
+
   async #sendable(blocks: readonly Block[]): Promise<Block[]> {
     const { pipe, backlog } = this.#state;
     const isStopped = (table: SourceTable): boolean => backlog.stateOf(table) === 'stopped';
     const wanted = blocks
-      .filter(({ layout }) => !isStopped(layout))
+      .filter(({ layout, mode }) => !isStopped(layout) && (mode !== 'erase' || pipe.withDeletes))
       .map((block) =>
         filterBlock(
           block,

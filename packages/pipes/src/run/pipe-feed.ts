@@ -109,14 +109,12 @@ class Gathered {
 export class PipeFeed {
   layout: FeedLayout = { created: 0, vgroups: [], closed: [] };
   readonly #reader: TopicReader;
-  readonly #withDeletes: boolean;
   readonly #waker = new Waker();
 
   constructor(
-    { db, environment, source, outflow, status, supertable, withDeletes, hasIds }: Pipe,
+    { db, environment, source, outflow, status, supertable, hasIds }: Pipe,
     offsets: FeedOffsets,
   ) {
-    this.#withDeletes = withDeletes;
     const { account } = source;
     const { definition } = outflow;
     const options = {
@@ -185,7 +183,6 @@ export class PipeFeed {
         for (const event of rows.events ?? []) events.push(event);
         if (rows.batch.rows === 0) continue;
         const mode = rows.mode === 'insert' ? undefined : rows.mode;
-        if (mode === 'erase' && !this.#withDeletes) continue;
         const schema = rows.ids?.uid ?? rows.source;
         const signature = JSON.stringify([rows.columns, rows.ids?.colIds, mode]);
         if (latest.get(schema)?.signature !== signature) {

@@ -18,6 +18,8 @@ const PAUSE_MS: Readonly<Record<TableState, number>> = {
 };
 /** Tables that are not `due` get at most a tenth of the time. */
 const PAUSE_FACTOR = 10;
+/** A check waits for the suspects, and must not take the pipe for stalled. */
+const SUSPECT_PAUSE_MAX_MS = 5000;
 /** Rejected rows are sent again in whole, at no more than this rate. */
 const RESENT_BYTES_PER_MS = 1;
 
@@ -49,10 +51,9 @@ export class Retries {
       if (state === 'due' || entries.length === 0) continue;
       const sendingMs =
         state === 'flawed' ? (pipe.sentBytes - sentBefore) / RESENT_BYTES_PER_MS : 0;
-      this.#dueAt.set(
-        state,
-        began + Math.max(pauseMs, sendingMs, PAUSE_FACTOR * (clock.monotonic() - began)),
-      );
+      const restMs = Math.max(pauseMs, sendingMs, PAUSE_FACTOR * (clock.monotonic() - began));
+      const limitMs = state === 'suspect' ? SUSPECT_PAUSE_MAX_MS : Infinity;
+      this.#dueAt.set(state, clock.monotonic() + Math.min(restMs, limitMs));
     }
   }
 
@@ -93,8 +94,8 @@ export class Retries {
       Array.from(gone, ({ table }) => table),
     )) {
       for (const entry of [group.layout, ...group.tables].flatMap(entriesOf)) gone.delete(entry);
-      // Its successor's rows in the same copy are the newer.
-      await this.#copier.compareGroup(group, { range, remedy: 'fill', isDropped: true });
+      // A successor that shares its copy is compared afterwards, so the newer rows win.
+      await this.#copier.compareGroup(group, { range, isDropped: true });
     }
     for (const entry of gone)
       if (entry.state !== 'suspect' && !isEmpty(entry.range)) state.markLost(entry.table);

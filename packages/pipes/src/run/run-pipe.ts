@@ -3,7 +3,7 @@
  * there. A gap, a restore and a repair each start another comparison. See docs/protocol/pipes.md.
  */
 import { Account, MS_PER_DAY, newOwner } from '@tdnode/common';
-import type { FeedLayout, PipeNotes } from '@tdnode/contracts';
+import type { FeedLayout, FeedOffsets, PipeNotes } from '@tdnode/contracts';
 import type { TransferRun } from '@tdnode/streams';
 import { startOffsets, type DataService } from '@tdnode/taosc';
 import { NO_TIMES } from '../sender/backlog.ts';
@@ -45,7 +45,8 @@ async function runConnection(run: TransferRun, host: RunHost): Promise<void> {
   let state: RunState | undefined;
   try {
     run.setState('connecting');
-    const caughtUpAt = (await mnode.feed.streamProgress({ db, uid }))?.completeBefore ?? created;
+    const atSource = await mnode.feed.streamProgress({ db, uid });
+    const caughtUpAt = atSource?.completeBefore ?? created;
     run.setLag(caughtUpAt);
     pipe = new Pipe(await mnode.feed.outflow({ name }), host, account, (bytes) =>
       run.count({ bytes }),
@@ -56,7 +57,7 @@ async function runConnection(run: TransferRun, host: RunHost): Promise<void> {
     const isResumed = saved !== undefined && isProgressOf(definition, saved);
     state = new RunState(pipe, run, isResumed ? saved : newProgress(definition), caughtUpAt);
     const copying = new PipeRun(state, host);
-    await (isResumed ? copying.resume() : copying.begin(saved));
+    await (isResumed ? copying.resume() : copying.begin(saved, atSource?.offsets ?? []));
     await copying.run();
   } finally {
     await pipe?.close();
@@ -80,13 +81,18 @@ class PipeRun {
   }
 
   /** For a pipe of which the target has no progress. `earlier` is that of another pipe of its name. */
-  async begin(earlier: Progress | undefined): Promise<void> {
+  async begin(earlier: Progress | undefined, released: FeedOffsets): Promise<void> {
     const { pipe, progress } = this.#state;
     const layout = await this.#layout();
-    const offsets = earlier?.offsets ?? [];
+    // If the target has lost the progress, the source knows which of its restores have been settled.
+    const settled = pipe.notes.differences.length === 0 ? released : [];
+    const offsets = earlier?.offsets ?? settled;
     const isReplacement = earlier === undefined && pipe.status.hasOtherSender === true;
+    // A standby that switches back is ahead of its former source, even if it was seeded from a backup.
+    const isFailback = earlier === undefined && pipe.scope.isMirror;
     const isRestored =
-      isOtherDatabase(layout, offsets) || restoredVgroups(layout, offsets).length > 0;
+      !isFailback &&
+      (isOtherDatabase(layout, offsets) || restoredVgroups(layout, offsets).length > 0);
     progress.hasIds = pipe.hasIds;
     progress.isBehind = earlier?.isBehind === true || isReplacement || isRestored;
     if (await isAbandoned(pipe, layout, offsets)) await this.#distrustPast();

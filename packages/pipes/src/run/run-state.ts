@@ -80,11 +80,12 @@ export class RunState {
   }
 
   /** Adds the tables that were dropped since a time, during which their rows were not sent. */
-  async markDropped(time: number, schema = this.pipe.supertable): Promise<void> {
+  async markDropped(time: number, onlyChildrenOf?: string): Promise<void> {
     const { db, environment, isUpgraded, withDeletes } = this.pipe;
     if (!isUpgraded || withDeletes) return;
+    const schema = onlyChildrenOf ?? this.pipe.supertable;
     for (const table of await environment.mnode.feed.droppedSince({ db, schema, time }))
-      this.mark({ table, state: 'due' });
+      if (table.name !== onlyChildrenOf) this.mark({ table, state: 'due' });
   }
 
   /** Keeps the pipe from saying `running` until a whole check has ended. */

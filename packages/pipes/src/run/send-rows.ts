@@ -53,8 +53,15 @@ function markSuspects(
   if (rejected > 0) run.noteError(`the target has rejected ${rejected} rows: ${reason}`);
   // The source has discarded the same rows, unless it had deleted those that the target still has.
   const mayBeCorrections = discarded > 0 && !pipe.withDeletes && !pipe.scope.isShared;
-  if (rejected === 0 && !mayBeCorrections) return;
-  for (const entry of entriesOf(write)) state.mark({ ...entry, state: 'suspect' });
+  // With `update 2`, a NULL has kept the value of such a row.
+  const mergedBefore =
+    pipe.outflow.source.options.update === 2 && !pipe.scope.isShared
+      ? state.progress.lastUncopiedDelete
+      : undefined;
+  const suspectBefore = rejected > 0 || mayBeCorrections ? Infinity : mergedBefore;
+  if (suspectBefore === undefined) return;
+  for (const entry of entriesOf(write))
+    if (entry.range.from < suspectBefore) state.mark({ ...entry, state: 'suspect' });
 }
 
 /** A comparison sends no rows that have expired at the target, so these are lacking there. */

@@ -4,6 +4,7 @@ import { sourceTable, type SourceTable, type TimeRange } from '@tdnode/contracts
 import { MAX_TIME, MIN_TIME } from '@tdnode/query';
 import { keyOf, tableOf } from '../protocol/tables.ts';
 
+/** For a table of which any row may be wrong. */
 export const ALL_TIMES: TimeRange = { from: MIN_TIME, to: MAX_TIME };
 /** For a table whose rows are right. */
 export const NO_TIMES: TimeRange = { from: MAX_TIME, to: MIN_TIME };
@@ -20,6 +21,7 @@ export const NO_TIMES: TimeRange = { from: MAX_TIME, to: MIN_TIME };
  * | `stopped` | it has a conflict, and no rows are sent | yes | yes |
  */
 const STATES = ['suspect', 'flawed', 'lost', 'due', 'stopped'] as const;
+/** One of `STATES`. */
 export type TableState = (typeof STATES)[number];
 
 /** Beyond this many, the saved entries stand for whole supertables. */
@@ -27,6 +29,7 @@ export const SAVED_ENTRIES_MAX = 200;
 /** One lost table makes the pipe degraded, and `show dropped` has the others. */
 const LOST_MAX = 50;
 
+/** A table or supertable in the backlog. */
 export const backlogEntry = struct({
   table: sourceTable,
   /** Its supertable, if that is known; or itself. */

@@ -51,6 +51,8 @@ const fields = {
   repair: f64,
   /** The highest version of a removal that was carried out. */
   lastRemoval: f64,
+  /** The stored time of the moment at which a delete or drop was last left out. */
+  lastUncopiedDelete: maybe(f64),
   /** A removal that is half done, and the name of the last table that it has dealt with. */
   removing: maybe(struct({ id: string, after: string })),
   /** Whether the copy is in doubt until a check has ended. */
@@ -60,6 +62,7 @@ const fields = {
   /** When the last check ended, in ms since 1970. */
   checkedAt: f64,
 };
+/** A run changes it in place. */
 export type Progress = {
   -readonly [K in keyof ObjectOf<typeof fields>]: ObjectOf<typeof fields>[K];
 };
@@ -83,6 +86,7 @@ export function newProgress({ uid, created }: Identity): Progress {
     isBehind: false,
     repair: 0,
     lastRemoval: 0,
+    lastUncopiedDelete: undefined,
     removing: undefined,
     isCheckDue: false,
     checking: undefined,

@@ -90,6 +90,7 @@ export async function* readTarget(
   }
 }
 
+/** The layout with just its timestamp. */
 export function timesOnly(layout: Layout): Layout {
   return { ...layout, columns: layout.columns.slice(0, 1), tags: [] };
 }

@@ -131,6 +131,7 @@ export class Copies {
   }
 }
 
+/** Whether no table can have this name. */
 export function isTooLong(name: string): boolean {
   return Buffer.byteLength(name) > TABLE_NAME_MAX;
 }
@@ -151,6 +152,7 @@ export function copyOf(
   };
 }
 
+/** A conflict of one of the sender's tables. */
 export function conflictOf(
   table: SourceTable,
   kind: NonNullable<Conflict['kind']>,

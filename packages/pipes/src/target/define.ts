@@ -129,7 +129,8 @@ class Definer {
           continue;
         match = await matchAgain(table);
       }
-      children.push({ table, match, name: copies.nameOf(table, match) ?? copies.givenName(table) });
+      const name = match !== undefined && 'name' in match ? match.name : copies.givenName(table);
+      children.push({ table, match, name });
     }
     return children;
   }
@@ -189,7 +190,10 @@ class Definer {
           : newerTags.some((id) => id === field?.sourceId);
       // The value is that of an earlier tag of this name, which only the target still has.
       if (sent === null && field?.isReused === true && !isNewer) continue;
-      if (isNewer || overwrites || (mode !== 'check' && own === null)) tags.set(tag.colId, sent);
+      // Outside a circle, a NULL may be newer than the value of a restored source.
+      const isUnset =
+        own === null && (field === undefined || this.#copies.sender.isMirror !== false);
+      if (isNewer || overwrites || (mode !== 'check' && isUnset)) tags.set(tag.colId, sent);
       else if (!this.conflicts.has(table))
         this.#note(table, conflictOf(table, 'differs', `tag ${tag.name} differs`));
     }

@@ -24,11 +24,13 @@ export function knownOf(
   { own, known }: Fields,
   { colId, name }: PipeColumn,
 ): CopiedField | undefined {
+  const named = known.filter(
+    (one) => one.sourceName === name && (colId === undefined || one.sourceId === NO_SOURCE_ID),
+  );
   const field =
     known.find(({ sourceId }) => sourceId === colId) ??
-    known.findLast(
-      (one) => one.sourceName === name && (colId === undefined || one.sourceId === NO_SOURCE_ID),
-    );
+    named.findLast(({ isDropped }) => !isDropped) ??
+    named.at(-1);
   return own.some((column) => column.colId === field?.colId) ? field : undefined;
 }
 

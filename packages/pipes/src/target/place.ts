@@ -13,9 +13,13 @@ type Placed = SourceTable & { readonly isSupertable?: boolean };
 export function isMisplaced(copies: Copies, table: Placed, match: CopyMatch | undefined): boolean {
   if (match?.kind === 'unbound') return match.holder !== undefined;
   if (match?.kind !== 'copy') return match?.kind === 'dropped';
-  const { name, copy } = match;
-  const lastGiven = copies.givenName({ ...table, name: copy.sourceName });
-  return name !== copies.givenName(table) && followsSource(name, copy.uid, lastGiven);
+  return (
+    match.name !== copies.givenName(table) && hasGivenName(copies, table, match.name, match.copy)
+  );
+}
+
+function hasGivenName(copies: Copies, table: Placed, name: string, copy: Copy): boolean {
+  return followsSource(name, copy.uid, copies.givenName({ ...table, name: copy.sourceName }));
 }
 
 /** Why a request may not go on with a table, before anything is changed for it. */
@@ -50,7 +54,9 @@ export async function place(
   // The other plants' queries and tables need the name, until they have renamed theirs too.
   if (match.kind === 'copy' && !(await isAgreed(copies, match.copy, table))) return undefined;
   const name = copies.givenName(table);
-  const { holder } = match;
+  const hasChosenName =
+    match.kind === 'dropped' && !hasGivenName(copies, table, match.lastName, match.copy);
+  const holder = hasChosenName ? undefined : match.holder;
   let refusal: string | undefined;
   if (holder !== undefined) {
     const answer = holders.find(({ uid }) => uid === holder.sourceId);
@@ -62,9 +68,12 @@ export async function place(
     // A table that was created again, or restored, continues the copy of its predecessor.
     // The last rows of the predecessor belong there too.
     if (match.kind === 'unbound' && (!answer.exists || isDropped)) return undefined;
+    // Its holder was renamed at the source, and lets go of the name when it is defined.
+    if (match.kind === 'unbound' && match.name !== name) return withoutCopy(table);
     refusal = await setAside(copies, holder, name);
   }
-  if (match.kind === 'dropped') refusal ??= await undrop(copies, match.copy, name);
+  if (match.kind === 'dropped')
+    refusal ??= await undrop(copies, match.copy, hasChosenName ? match.lastName : name);
   if (match.kind === 'copy') refusal ??= await rename(copies, match.name, name);
   if (refusal === undefined) return undefined;
   return conflictOf(table, match.kind === 'copy' ? 'misnamed' : 'stopped', `the target ${refusal}`);

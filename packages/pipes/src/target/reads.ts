@@ -25,6 +25,7 @@ const READ_SPANS = 256;
 
 type Calls = typeof targetCalls;
 
+/** Returns a page of tables, under the sender's names. */
 export async function list(
   copies: Copies,
   { supertable, after }: RequestOf<Calls['list']>,
@@ -62,6 +63,7 @@ function sourceOf(
   };
 }
 
+/** Returns a schema and tag values as the sender would have defined them. */
 export async function describe(
   copies: Copies,
   { layout, tables }: RequestOf<Calls['describe']>,
@@ -129,6 +131,7 @@ export async function digest(
   );
 }
 
+/** Returns about `READ_BYTES` of rows. */
 export async function read(
   copies: Copies,
   request: RequestOf<Calls['read']>,

@@ -39,6 +39,7 @@ export function tagsOf(
   return tags;
 }
 
+/** Compares the tags that `wanted` has. */
 export function differingTags({ meta, tags }: TaggedTable, wanted: TagValues): TagDifference[] {
   return meta.schema.tags.flatMap((tag, i) => {
     const own = tags[i]!;
