@@ -14,15 +14,17 @@ export async function sendRows(
   origin: 'feed' | 'comparison',
 ): Promise<void> {
   const { target, writeBytes, source } = state.pipe;
+  const send = async (write: readonly Block[]): Promise<void> => {
+    const written = await target.write(write);
+    state.run.count({ rows: written.rows });
+    markConflicts(state, write, written);
+    if (origin === 'feed') markSuspects(state, write, written);
+    else markRejected(state, write, written);
+  };
   let previous: Promise<void> | undefined;
   for (const write of writesOf(blocks, writeBytes)) {
     await source.account.pause();
-    const next = target.write(write).then((written) => {
-      state.run.count({ rows: written.rows });
-      markConflicts(state, write, written);
-      if (origin === 'feed') markSuspects(state, write, written);
-      else markRejected(state, write, written);
-    });
+    const next = send(write);
     next.catch(() => undefined); // thrown below, unless an earlier failure is
     await previous;
     previous = next;

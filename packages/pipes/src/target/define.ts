@@ -73,7 +73,10 @@ class Definer {
     const state = await (mode === 'check'
       ? schema.compare()
       : schema.grow({ creates: true, isCurrent }));
-    if (state.kind !== 'fits') return void this.#note(layout, schema.conflictOf(state));
+    if (state.kind !== 'fits') {
+      this.#note(layout, schema.conflictOf(state));
+      return undefined;
+    }
     if (matches.schema.kind === 'unbound') matches = await this.#match([]);
     this.#note(layout, sharedConflict(layout, matches.schema));
     return state.meta;
