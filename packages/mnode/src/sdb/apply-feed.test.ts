@@ -66,6 +66,8 @@ test('a checkpoint has the topics, merged offsets and stream options', () => {
   expect(feed).toEqual({
     keep: { ms: 1000, bytes: 0 },
     inflows: new Map(),
+    pipeNotes: new Map(),
+    copies: new Map(),
     removals: new Map(),
     topics: new Map([
       [
