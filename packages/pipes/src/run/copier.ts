@@ -127,7 +127,7 @@ export class Copier {
       if (!(error instanceof TaosError) || error.code !== ErrorCode.QRY_NOT_ENOUGH_BUFFER)
         throw error;
       const reason = `there is not enough memory to read it: ${errorMessageOf(error)}`;
-      for (const table of tables) state.markConflict({ ...table, reason }, schema);
+      for (const table of tables) state.markConflict({ ...table, kind: 'stopped', reason }, schema);
     }
   }
 
