@@ -33,7 +33,7 @@ export function bindAggregateCall(written: Call, site: Site): BoundCall {
   const { context, scope } = site;
   const { keepsNullRows } = context.dialect;
   const definition = formOf(call, keepsNullRows);
-  if (call.ignoresNulls && SEES_NULL.has(call.name))
+  if (call.ignoresNulls && definition.seesNull)
     throw invalidOperation('invalid parameters', `${call.name} takes no ignore nulls: use where`);
   const [argument] = call.args;
   const constants = call.args.slice(definition.packs === 'number pair' ? 2 : 1);
@@ -57,7 +57,7 @@ export function bindAggregateCall(written: Call, site: Site): BoundCall {
 
 function formOf({ name, distinct, args }: Call, keepsNullRows: boolean): FunctionDefinition {
   if (name === 'increase' && !distinct && args.length > 1) return tolerantIncrease;
-  if (!distinct || name === 'min' || name === 'max')
+  if (!distinct || findFunction(name)!.splits === 'idempotent')
     return findFunction(name === 'unique' && keepsNullRows ? 'unique with null' : name)!;
   const form = findFunction(`${name} distinct`);
   if (form !== undefined) return form;
@@ -147,15 +147,12 @@ function bindArgument(
   return input;
 }
 
-/** Functions for which a row whose value is NULL is not the same as no row. */
-const SEES_NULL: ReadonlySet<string> = new Set(['last_row', 'tail', 'unique', 'interp', 'elapsed']);
-
 /** `f(x) filter (where c)` is `f(case when c then x end)`. */
 function withFilter(input: Expr | undefined, { name, filter }: Call, site: Site): Expr | undefined {
   const { exprs } = site.context;
   const condition = exprs.and(bindConjuncts(filter, site, 'filter'));
   if (condition === undefined) return input;
-  if (SEES_NULL.has(name))
+  if (findFunction(name)!.seesNull)
     throw invalidOperation('invalid parameters', `${name} takes no filter: use where`);
   return exprs.call('case', [
     condition,

@@ -1,6 +1,6 @@
 /** The conversions that dialect 3 makes without a cast. In dialect 2 each of these returns its input. */
 import { isTextType, SqlType } from '@tdnode/common';
-import { isIntegral, isNumeric } from '../functions/types.ts';
+import { isNumeric } from '../functions/types.ts';
 import type { Expr } from '../logical/expr.ts';
 import { textType } from '../scalar/cast.ts';
 import { unifiedType } from '../scalar/conditionals.ts';
@@ -54,20 +54,6 @@ export function asResults(
     isNullLiteral(one) || one.type === wanted.type
       ? one
       : exprs.call('cast', [one], isText(wanted) ? textType(one) : wanted),
-  );
-}
-
-/** The arguments of a scalar function. */
-export function asArguments(
-  name: string,
-  args: readonly Expr[],
-  context: BindContext,
-): readonly Expr[] {
-  if (!context.dialect.convertsOperands) return args;
-  if (name === 'iif') return args.map((arg, i) => (i === 0 ? asCondition(arg, context) : arg));
-  if (name !== 'timediff') return args;
-  return args.map((arg, i) =>
-    i < 2 && isIntegral(arg.type) ? context.exprs.call('epoch time', [arg]) : arg,
   );
 }
 

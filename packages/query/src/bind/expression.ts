@@ -32,6 +32,7 @@ import { castType, textType } from '../scalar/cast.ts';
 import { literalText } from '../scalar/literals.ts';
 import { findScalar } from '../scalar/table.ts';
 import { BIGINT, DOUBLE, isNumber, NULL, TIMESTAMP } from '../scalar/value-types.ts';
+import { bindArguments } from './arguments.ts';
 import {
   asAlternatives,
   constantBeside,
@@ -42,14 +43,7 @@ import {
 } from './comparison.ts';
 import { foldNumber } from './constant.ts';
 import type { BindContext, Site } from './context.ts';
-import {
-  asArguments,
-  asCondition,
-  asInteger,
-  asNumber,
-  asResults,
-  comparedWith,
-} from './conversions.ts';
+import { asCondition, asInteger, asNumber, asResults, comparedWith } from './conversions.ts';
 import { explainUnknownFunction } from './unknown-function.ts';
 import { ARITHMETIC_REASON, bareInvalid } from './refuse.ts';
 import { sessionValue } from './session-values.ts';
@@ -57,7 +51,6 @@ import { mentionsColumns } from './syntax.ts';
 
 const ARITHMETIC: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%']);
 const BITWISE: ReadonlySet<string> = new Set(['&', '|', '^', '<<', '>>']);
-const CHOICES: ReadonlySet<string> = new Set(['coalesce', 'greatest', 'ifnull', 'least', 'nullif']);
 const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
 
 /** Binds an expression. Throws TaosError if it is invalid. */
@@ -431,7 +424,8 @@ function bindCall(call: Call, site: Site): Expr {
   const constant =
     args.length > 0 ? undefined : name === 'today' ? today(context) : sessionValue(name, context);
   if (constant !== undefined) return constant;
-  if (findScalar(name)?.doc === undefined) {
+  const definition = findScalar(name);
+  if (definition?.doc === undefined) {
     if (site.scope.members.length > 0) throw bareInvalid(explainUnknownFunction(name));
     throw invalidOperation(
       'invalid function',
@@ -445,15 +439,6 @@ function bindCall(call: Call, site: Site): Expr {
       'invalid parameters',
       `${name} is not an aggregate, and takes no distinct, filter, within group or ignore nulls`,
     );
-  const bound = args.map((argument, i) =>
-    name === 'time_bucket' &&
-    i === 0 &&
-    argument.kind === 'duration' &&
-    isCalendarUnit(argument.unit)
-      ? textConstant(`${argument.amount} ${argument.unit === 'n' ? 'months' : 'years'}`, context)
-      : bindExpression(argument, site),
-  );
-  const own = findScalar(name)!.name;
-  const typed = CHOICES.has(own) ? asAlternatives(bound, args, context) : bound;
-  return context.exprs.call(own, asArguments(own, typed, context));
+  const bound = bindArguments(definition, args, (arg) => bindExpression(arg, site), context);
+  return context.exprs.call(definition.name, bound);
 }

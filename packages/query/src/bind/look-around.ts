@@ -165,16 +165,11 @@ export function bindInterp(
   };
 }
 
-/** Functions whose result for a value that stays the same is that of one row with this value. */
-const CARRYING: ReadonlySet<string> = new Set(
-  'first last last_row min max avg spread stddev mode median percentile apercentile bool_and bool_or'.split(
-    ' ',
-  ),
-);
-
 /** The calls under `fill(locf)`. */
 export function carrying(calls: readonly AggregateCall[]): AggregateCall[] {
-  return calls.map((call) => (CARRYING.has(call.name) ? { ...call, carries: true } : call));
+  return calls.map((call) =>
+    findFunction(call.name)!.carries ? { ...call, carries: true } : call,
+  );
 }
 
 /** Whether the call continues from the previous row of a series. */

@@ -48,7 +48,7 @@ export function onlyRowOf(
   // The join gives NULL where nothing matches, and a count must be 0 there.
   const counts = new Map<Field, Field>();
   const calls = aggregate.calls.map((call) => {
-    if (!call.name.startsWith('count')) return call;
+    if (findFunction(call.name)!.ofNoRows === null) return call;
     const field = newField(call.field.name, call.field);
     counts.set(field, call.field);
     return { ...call, field };

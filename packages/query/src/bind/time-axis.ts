@@ -1,7 +1,7 @@
 /** Chooses the time axis of a select among those of its `from` clause. */
 import { invalidOperation, type TaosError } from '@tdnode/common';
 import { someExpression, type Expression, type SelectBranch } from '@tdnode/sql';
-import type { FunctionDefinition } from '../functions/aggregator.ts';
+import { ignoresOrder, type FunctionDefinition } from '../functions/aggregator.ts';
 import type { Expr } from '../logical/expr.ts';
 import { filtered } from '../logical/nodes.ts';
 import { axesReadBy, timeAxesOf, type TimeAxis } from '../logical/time-axes.ts';
@@ -10,9 +10,6 @@ import { bindConjuncts } from './expression.ts';
 import type { Relation } from './from.ts';
 import type { Scope } from './scope.ts';
 import { callsOf, conjunctsIn } from './syntax.ts';
-
-/** Besides those that need times, these functions depend on the order of their rows. */
-const ORDERED: ReadonlySet<string> = new Set('first last last_row elapsed tail unique'.split(' '));
 
 const WINDOW = 'the window';
 
@@ -105,8 +102,8 @@ function isOnly(columns: readonly Expr[], times: readonly Expr[]): boolean {
   return columns.length > 0 && columns.every((column) => times.includes(column));
 }
 
-function isOrdered({ name, needsTime }: FunctionDefinition): boolean {
-  return needsTime === true || ORDERED.has(name);
+function isOrdered(definition: FunctionDefinition): boolean {
+  return !ignoresOrder(definition) && definition.order !== 'given';
 }
 
 function partsOf(window: SelectBranch['window']): Expression[] {

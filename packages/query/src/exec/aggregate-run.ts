@@ -465,9 +465,8 @@ export function valueOfKey(key: GroupKey, table: ScanTable): TagValue {
 }
 
 function edgeOf(calls: readonly FunctionCall[]): AggregateRun['edge'] {
-  if (calls.every(({ name }) => name === 'last' || name === 'last_max' || name === 'last_row'))
-    return 'newest';
-  return calls.every(({ name }) => name === 'first' || name === 'first_max') ? 'oldest' : undefined;
+  if (calls.every(({ name }) => findFunction(name)!.order === 'newest')) return 'newest';
+  return calls.every(({ name }) => findFunction(name)!.order === 'oldest') ? 'oldest' : undefined;
 }
 
 const encoder = new TextEncoder();

@@ -31,7 +31,7 @@ export function takesBatches(fragment: AggregateFragment): boolean {
     fragment.windowLimit === undefined &&
     fragment.groupBy.every(({ kind }) => kind !== 'column') &&
     (window === undefined || (isIntervalWindow(window) && !windowCutter(window).overlaps)) &&
-    functions.every((call) => findFunction(call.name)!.ignoresOrder === true && !call.tracksRow)
+    functions.every((call) => findFunction(call.name)!.order === 'mixed' && !call.tracksRow)
   );
 }
 

@@ -6,7 +6,6 @@ import { findFunction } from '../functions/table.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
-import { STATE_RECIPES } from '../functions/stored-states.ts';
 
 /** The most windows that are remembered from one table for the next. */
 const KNOWN_WINDOWS_MAX = 100_000;
@@ -77,7 +76,7 @@ export class RollupStates {
   /** For each call of the fragment, the partial states in a block. */
   partialsOf(block: ScanBlock): Vector[][] {
     return this.#fragment.functions.map((call, i) => {
-      const recipe = STATE_RECIPES.get(findFunction(call.name)!.name)!;
+      const recipe = findFunction(call.name)!.stored!;
       const stored = this.#rollup.states[i]!.map(({ colId }) =>
         block.column(this.#colIds.indexOf(colId)),
       );
@@ -89,7 +88,7 @@ export class RollupStates {
   withValues(block: ScanBlock): Uint8Array {
     const marks = new Uint8Array(block.rows);
     for (const [i, { name }] of this.#fragment.functions.entries()) {
-      const isCount = STATE_RECIPES.get(findFunction(name)!.name)!.needs[0] === 'count';
+      const isCount = findFunction(name)!.stored!.needs[0] === 'count';
       const first = block.column(this.#colIds.indexOf(this.#rollup.states[i]![0]!.colId));
       const counts = isCount ? asNumbers(first, 0, block.rows) : undefined;
       for (let row = 0; row < block.rows; row++)

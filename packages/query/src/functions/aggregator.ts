@@ -120,6 +120,43 @@ export interface FunctionDoc {
   readonly example: string;
 }
 
+/** What a function needs of the order of its rows. */
+export type RowOrder =
+  /** Nothing, and one range may even hold rows of several tables. */
+  | 'mixed'
+  /** Nothing: any order gives the same result. */
+  | 'any'
+  /** The result may depend on the order, as among ties, but that need not be one of time. */
+  | 'given'
+  /** It takes the row at that end of time, in whichever order the blocks arrive. */
+  | 'oldest'
+  | 'newest'
+  /** Ascending time. */
+  | 'time'
+  /** Ascending time, and the nearest rows of the adjacent windows. */
+  | 'adjacent';
+
+/** How a call follows from results over parts of its rows; see `rules/split-calls.ts`. */
+export type Split =
+  | 'no'
+  /** It does not, but it ignores duplicates. */
+  | 'distinct'
+  /** It ignores duplicates, and is applied to its own results. */
+  | 'idempotent'
+  /** It is applied to its own results, at the times of their rows. */
+  | 'edge'
+  | 'count'
+  | 'sum'
+  | 'mean';
+
+/** How a function is computed from the results that a rollup stores. */
+export interface StateRecipe {
+  /** The functions whose results it needs, over the same column. */
+  readonly needs: readonly string[];
+  /** Converts those results, in that order. */
+  readonly partialOf: (stored: readonly Vector[], rows: number, call: FunctionCall) => Vector[];
+}
+
 export interface FunctionDefinition {
   readonly name: string;
   /** Other names for the same function. */
@@ -140,8 +177,18 @@ export interface FunctionDefinition {
   readonly parse?: (texts: readonly (string | number)[]) => readonly number[];
   /** It uses the timestamps of its rows, which a subquery may lack. */
   readonly needsTime?: boolean;
-  /** Its aggregator takes ranges with rows of several tables, in any order of time. */
-  readonly ignoresOrder?: boolean;
+  readonly order: RowOrder;
+  /** A row whose value is NULL is not the same as no row, so it takes no `filter`. */
+  readonly seesNull: boolean;
+  /** The result over an empty input. */
+  readonly ofNoRows: 0 | null;
+  /** Under `fill(locf)`, a value that stays the same counts as one row with this value. */
+  readonly carries: boolean;
+  readonly splits: Split;
+  /** Its implementation over rollups, if it has one. */
+  readonly stored?: StateRecipe | undefined;
+  /** Its implementation in `window/ranked-frames.ts`, if it has one. */
+  readonly ranked?: 'distinct' | 'percentile' | 'least' | 'greatest' | undefined;
   /** It takes the steps between a table's consecutive values, or each value with how long it held, instead of rows. */
   readonly consecutive?: 'steps' | 'spans';
   /** Whether it may run over a supertable; `by-name` means only when grouped by tbname. */
@@ -170,6 +217,17 @@ export interface FunctionDefinition {
    * a row without a result is returned. Undefined: none is.
    */
   readonly keepsFrom?: (parameters: readonly number[]) => number | undefined;
+}
+
+/** Whether the result depends on neither the times nor the order of the rows. */
+export function ignoresOrder({ order }: FunctionDefinition): boolean {
+  return order === 'mixed' || order === 'any';
+}
+
+/** Whether a window's result needs only its own rows, whose blocks may be read in any order. */
+export function takesBlocksInAnyOrder(definition: FunctionDefinition): boolean {
+  const { order } = definition;
+  return ignoresOrder(definition) || order === 'oldest' || order === 'newest';
 }
 
 /** Arrays below this length grow fourfold, since the allocation costs more than the space. */

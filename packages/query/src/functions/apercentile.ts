@@ -69,6 +69,11 @@ export const apercentile: FunctionDefinition = {
   parameters: ['percent', 'algorithm'],
   optional: 1,
   onSupertables: 'yes',
+  order: 'any',
+  seesNull: false,
+  ofNoRows: null,
+  carries: true,
+  splits: 'no',
   doc: {
     usage: "apercentile(column, p), apercentile(column, p, 't-digest')",
     description:

@@ -7,6 +7,7 @@ import type { Aggregator, FunctionDefinition, RowRange, SlotRanges } from './agg
 import { asNumbers, countValues, sumDense, sumNumbers } from './ranges.ts';
 import { NO_DOUBLES, newDoubles } from './short-arrays.ts';
 import { isNumeric } from './types.ts';
+import { STORED_AVERAGE } from './stored-states.ts';
 
 class Average implements Aggregator {
   #sums = NO_DOUBLES;
@@ -89,7 +90,12 @@ export const avg: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
-  ignoresOrder: true,
+  order: 'mixed',
+  seesNull: false,
+  ofNoRows: null,
+  carries: true,
+  splits: 'mean',
+  stored: STORED_AVERAGE,
   doc: {
     usage: 'avg([distinct] column)',
     description: 'Arithmetic mean, as DOUBLE.',

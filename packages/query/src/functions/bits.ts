@@ -117,6 +117,11 @@ function define(
     isExpandable: false,
     parameters: [],
     onSupertables: 'yes',
+    order: 'any',
+    seesNull: false,
+    ofNoRows: null,
+    carries: of === 'bool',
+    splits: of === 'bool' ? 'idempotent' : 'no',
     doc: {
       usage: `${name}(${of === 'bit' ? 'column' : 'condition'})`,
       description,

@@ -10,6 +10,11 @@ export const bottom: FunctionDefinition = {
   isExpandable: false,
   parameters: ['entries'],
   onSupertables: 'yes',
+  order: 'given',
+  seesNull: false,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   doc: {
     usage: 'bottom(column, k)',
     description:

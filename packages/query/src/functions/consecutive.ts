@@ -86,6 +86,11 @@ const shared = {
   parameters: [],
   needsTime: true,
   onSupertables: 'yes',
+  order: 'time',
+  seesNull: false,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
 } as const;
 

@@ -14,6 +14,7 @@ import {
 } from './aggregator.ts';
 import { countValues } from './ranges.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
+import { STORED_COUNT } from './stored-states.ts';
 
 class Count implements Aggregator {
   readonly #allRows: boolean;
@@ -72,7 +73,12 @@ export const count: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
-  ignoresOrder: true,
+  order: 'mixed',
+  seesNull: false,
+  ofNoRows: 0,
+  carries: false,
+  splits: 'count',
+  stored: STORED_COUNT,
   doc: {
     usage: 'count(*), count(column)',
     description:

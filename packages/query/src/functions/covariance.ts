@@ -90,7 +90,11 @@ function define(name: string, description: string, measure: Measure): FunctionDe
     packs: 'number pair',
     parameters: [],
     onSupertables: 'yes',
-    ignoresOrder: true,
+    order: 'mixed',
+    seesNull: false,
+    ofNoRows: null,
+    carries: false,
+    splits: 'no',
     doc: {
       usage: `${name}(x, y)`,
       description: `${description} Only rows with both values count.`,

@@ -89,6 +89,12 @@ export const countDistinct: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
+  order: 'any',
+  seesNull: false,
+  ofNoRows: 0,
+  carries: false,
+  splits: 'distinct',
+  ranked: 'distinct',
   doc: {
     usage: 'count(distinct x)',
     description:
@@ -112,6 +118,8 @@ function ofDistinct(plain: FunctionDefinition): FunctionDefinition {
   return {
     ...countDistinct,
     name: `${plain.name} distinct`,
+    ofNoRows: plain.ofNoRows,
+    ranked: undefined,
     doc: { ...plain.doc, statistics: 'none' },
     accepts: (type, isTime) => plain.accepts(type, isTime),
     result: (type, bytes) => plain.result(type, bytes),

@@ -10,6 +10,7 @@ function define(edge: FunctionDefinition): FunctionDefinition {
     ...edge,
     name,
     isExpandable: false,
+    splits: 'no',
     doc: {
       ...edge.doc,
       usage: `${name}(column)`,

@@ -2,6 +2,7 @@
 import { SqlType, type Vector } from '@tdnode/common';
 import type { FunctionDefinition } from './aggregator.ts';
 import { Edge } from './edge.ts';
+import { storedEdge } from './stored-states.ts';
 
 class EdgeTime extends Edge {
   override result(slots: number): Vector {
@@ -19,6 +20,12 @@ function define(rule: 'first' | 'last'): FunctionDefinition {
     parameters: [],
     needsTime: true,
     onSupertables: 'yes',
+    order: rule === 'first' ? 'oldest' : 'newest',
+    seesNull: false,
+    ofNoRows: null,
+    carries: false,
+    splits: 'no',
+    stored: storedEdge(rule),
     doc: {
       usage: `${name}(column)`,
       description: `Time of the ${rule === 'first' ? 'oldest' : 'newest'} non-NULL value.`,

@@ -90,6 +90,11 @@ export const elapsed: FunctionDefinition = {
   parameters: ['duration'],
   optional: 1,
   onSupertables: 'by-name',
+  order: 'adjacent',
+  seesNull: true,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   doc: {
     usage: 'elapsed(ts), elapsed(ts, unit)',
     description:

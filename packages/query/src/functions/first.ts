@@ -1,6 +1,7 @@
 /** `first(column)`: the earliest value that is not NULL. */
 import type { FunctionDefinition } from './aggregator.ts';
 import { Edge } from './edge.ts';
+import { storedEdge } from './stored-states.ts';
 
 export const first: FunctionDefinition = {
   name: 'first',
@@ -9,6 +10,12 @@ export const first: FunctionDefinition = {
   isExpandable: true,
   parameters: [],
   onSupertables: 'yes',
+  order: 'oldest',
+  seesNull: false,
+  ofNoRows: null,
+  carries: true,
+  splits: 'edge',
+  stored: storedEdge('first'),
   doc: {
     usage: 'first(column), first(*)',
     description: 'Oldest non-NULL value.',

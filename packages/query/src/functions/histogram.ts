@@ -142,6 +142,11 @@ export const histogram: FunctionDefinition = {
     return [normalized, ...edges];
   },
   onSupertables: 'yes',
+  order: 'any',
+  seesNull: false,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   doc: {
     usage: "histogram(column, 'user_input', '[1, 3, 5]', 0)",
     description:

@@ -178,6 +178,11 @@ export const hyperloglog: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
+  order: 'any',
+  seesNull: false,
+  ofNoRows: 0,
+  carries: false,
+  splits: 'no',
   doc: {
     usage: 'hyperloglog(column)',
     description: 'Approximate number of distinct values, usually within 1 %. Uses 16 KB per group.',

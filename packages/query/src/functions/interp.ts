@@ -13,6 +13,11 @@ export const interp: FunctionDefinition = {
   parameters: ['flag'],
   optional: 1,
   onSupertables: 'yes',
+  order: 'time',
+  seesNull: true,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   needsTime: true,
   doc: {
     usage: 'interp(column), interp(column, 1), interp(*)',

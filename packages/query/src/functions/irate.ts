@@ -152,6 +152,11 @@ export const irate: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'by-name',
+  order: 'time',
+  seesNull: false,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   needsTime: true,
   doc: {
     usage: 'irate(column)',

@@ -9,6 +9,11 @@ export const lastRow: FunctionDefinition = {
   isExpandable: true,
   parameters: [],
   onSupertables: 'yes',
+  order: 'newest',
+  seesNull: true,
+  ofNoRows: null,
+  carries: true,
+  splits: 'edge',
   doc: {
     usage: 'last_row(column), last_row(*)',
     description: 'Value in the newest row, even if NULL.',

@@ -1,6 +1,7 @@
 /** `last(column)`: the latest value that is not NULL. */
 import type { FunctionDefinition } from './aggregator.ts';
 import { Edge } from './edge.ts';
+import { storedEdge } from './stored-states.ts';
 
 export const last: FunctionDefinition = {
   name: 'last',
@@ -9,6 +10,12 @@ export const last: FunctionDefinition = {
   isExpandable: true,
   parameters: [],
   onSupertables: 'yes',
+  order: 'newest',
+  seesNull: false,
+  ofNoRows: null,
+  carries: true,
+  splits: 'edge',
+  stored: storedEdge('last'),
   doc: {
     usage: 'last(column), last(*)',
     description: 'Newest non-NULL value.',

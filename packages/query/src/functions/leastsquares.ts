@@ -121,6 +121,11 @@ export const leastsquares: FunctionDefinition = {
   isExpandable: false,
   parameters: ['number', 'number'],
   onSupertables: 'no',
+  order: 'given',
+  seesNull: false,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   doc: {
     usage: 'leastsquares(column, start, step)',
     description:

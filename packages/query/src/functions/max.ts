@@ -4,6 +4,7 @@ import type { FunctionDefinition } from './aggregator.ts';
 import { Extreme } from './extreme.ts';
 import { TextExtreme } from './text-extreme.ts';
 import { isOrdered } from './types.ts';
+import { storedResult } from './stored-states.ts';
 
 export const max: FunctionDefinition = {
   name: 'max',
@@ -12,7 +13,13 @@ export const max: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
-  ignoresOrder: true,
+  order: 'mixed',
+  seesNull: false,
+  ofNoRows: null,
+  carries: true,
+  splits: 'idempotent',
+  stored: storedResult('max'),
+  ranked: 'greatest',
   doc: {
     usage: 'max(column)',
     description:

@@ -93,6 +93,11 @@ export const mode: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
+  order: 'given',
+  seesNull: false,
+  ofNoRows: null,
+  carries: true,
+  splits: 'no',
   doc: {
     usage: 'mode(column)',
     description: 'Most frequent value; the smallest one in a tie.',

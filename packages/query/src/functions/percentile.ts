@@ -95,6 +95,12 @@ export const percentile: FunctionDefinition = {
   isExpandable: false,
   parameters: ['percent'],
   onSupertables: 'yes',
+  order: 'any',
+  seesNull: false,
+  ofNoRows: null,
+  carries: true,
+  splits: 'no',
+  ranked: 'percentile',
   doc: {
     usage: 'percentile(column, p)',
     description:
@@ -111,6 +117,8 @@ export const percentile: FunctionDefinition = {
 export const percentileNearest: FunctionDefinition = {
   ...percentile,
   name: 'percentile_nearest',
+  carries: false,
+  ranked: undefined,
   doc: {
     usage: 'percentile_nearest(column, p)',
     description:

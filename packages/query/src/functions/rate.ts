@@ -121,6 +121,11 @@ export const rate: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'by-name',
+  order: 'time',
+  seesNull: false,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   needsTime: true,
   doc: {
     usage: 'rate(column)',

@@ -149,12 +149,12 @@ function copied(value: TagValue): TagValue {
 
 /** Defines a function that returns a subset of the rows. */
 export function rowListFunction(
-  parts: Pick<FunctionDefinition, 'name' | 'parameters' | 'optional'> & {
+  parts: Pick<FunctionDefinition, 'name' | 'parameters' | 'optional' | 'order' | 'seesNull'> & {
     readonly doc: Omit<FunctionDefinition['doc'], 'statistics'>;
     readonly rule: (parameters: readonly number[]) => RowRule;
   },
 ): FunctionDefinition {
-  const { name, parameters, optional = 0, doc, rule } = parts;
+  const { name, parameters, optional = 0, order, seesNull, doc, rule } = parts;
   return {
     name,
     isSelector: true,
@@ -163,6 +163,11 @@ export function rowListFunction(
     parameters,
     optional,
     onSupertables: 'yes',
+    order,
+    seesNull,
+    ofNoRows: null,
+    carries: false,
+    splits: 'no',
     doc: { ...doc, statistics: 'none' },
     partialColumns: 2,
     accepts: (_, isTime) => !isTime,

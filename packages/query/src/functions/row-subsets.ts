@@ -16,6 +16,8 @@ const FIRST_OF_EACH: Omit<RowRule, 'takesNull'> = {
 
 export const unique = rowListFunction({
   name: 'unique',
+  order: 'time',
+  seesNull: true,
   parameters: [],
   doc: {
     usage: 'unique(column)',
@@ -28,6 +30,8 @@ export const unique = rowListFunction({
 /** `unique` in a dialect in which NULL is one of the values. */
 export const uniqueWithNull = rowListFunction({
   name: 'unique with null',
+  order: 'time',
+  seesNull: true,
   parameters: [],
   doc: unique.doc,
   rule: () => ({ ...FIRST_OF_EACH, takesNull: true }),
@@ -35,6 +39,8 @@ export const uniqueWithNull = rowListFunction({
 
 export const tail = rowListFunction({
   name: 'tail',
+  order: 'time',
+  seesNull: true,
   parameters: ['entries', 'skipped'],
   optional: 1,
   doc: {
@@ -53,6 +59,8 @@ export const tail = rowListFunction({
 
 export const sample = rowListFunction({
   name: 'sample',
+  order: 'given',
+  seesNull: false,
   parameters: ['rows'],
   doc: {
     usage: 'sample(column, k)',

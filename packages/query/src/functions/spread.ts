@@ -13,6 +13,7 @@ import { valueOf } from './cells.ts';
 import { Extreme } from './extreme.ts';
 import { asNumbers, maxNumber, minNumber } from './ranges.ts';
 import { isOnNumberLine } from './types.ts';
+import { STORED_SPREAD } from './stored-states.ts';
 
 class Spread implements Aggregator {
   /** Infinity until the slot has a value. */
@@ -139,7 +140,12 @@ export const spread: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
-  ignoresOrder: true,
+  order: 'mixed',
+  seesNull: false,
+  ofNoRows: null,
+  carries: true,
+  splits: 'no',
+  stored: STORED_SPREAD,
   doc: {
     usage: 'spread(column)',
     description: 'Largest minus smallest value or timestamp, as DOUBLE.',

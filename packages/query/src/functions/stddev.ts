@@ -9,6 +9,7 @@ import { grown } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
+import { STORED_DISPERSION } from './stored-states.ts';
 
 class Dispersion implements Aggregator {
   readonly #isSample: boolean;
@@ -142,7 +143,12 @@ function define(
     isExpandable: false,
     parameters: [],
     onSupertables: 'yes',
-    ignoresOrder: true,
+    order: 'mixed',
+    seesNull: false,
+    ofNoRows: null,
+    carries: of === 'Population',
+    splits: 'no',
+    stored: STORED_DISPERSION,
     doc: {
       usage: `${name}(column)`,
       description: `${of} ${measure}, as DOUBLE${of === 'Sample' ? '; NULL for a single value' : ''}.`,

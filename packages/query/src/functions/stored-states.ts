@@ -4,22 +4,15 @@
  */
 import { NULL_BIGINT, SqlType, storedNanoseconds, type Vector } from '@tdnode/common';
 import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
+import type { StateRecipe } from './aggregator.ts';
 import { asNumbers } from './ranges.ts';
 
-/** How a function is computed from stored results. */
-export interface StateRecipe {
-  /** The functions whose results it needs, over the same column. */
-  readonly needs: readonly string[];
-  /** Converts those results, in that order. */
-  readonly partialOf: (stored: readonly Vector[], rows: number, call: FunctionCall) => Vector[];
-}
-
-const AVERAGE: StateRecipe = {
+export const STORED_AVERAGE: StateRecipe = {
   needs: ['avg', 'count'],
   partialOf: ([means, counts], rows) => [totalsOf(means!, counts!, rows), numbersOf(counts!, rows)],
 };
 
-const DISPERSION: StateRecipe = {
+export const STORED_DISPERSION: StateRecipe = {
   needs: ['count', 'avg', 'var_pop'],
   partialOf: ([counts, means, variances], rows) => [
     numbersOf(counts!, rows),
@@ -28,7 +21,7 @@ const DISPERSION: StateRecipe = {
   ],
 };
 
-const SPREAD: StateRecipe = {
+export const STORED_SPREAD: StateRecipe = {
   needs: ['min', 'max'],
   partialOf: (ends, rows, call) =>
     ends.map((end) =>
@@ -36,11 +29,12 @@ const SPREAD: StateRecipe = {
     ),
 };
 
-function plain(name: string): StateRecipe {
+/** For a function whose state is its result. */
+export function storedResult(name: string): StateRecipe {
   return { needs: [name], partialOf: ([values], rows, call) => [valuesOf(values!, rows, call)] };
 }
 
-function edge(name: string): StateRecipe {
+export function storedEdge(name: 'first' | 'last'): StateRecipe {
   return {
     needs: [name, `${name}_time`],
     partialOf: ([values, times], rows, call) => [
@@ -50,25 +44,10 @@ function edge(name: string): StateRecipe {
   };
 }
 
-/** The functions that a rollup can answer, by the name of their definition. */
-export const STATE_RECIPES: ReadonlyMap<string, StateRecipe> = new Map([
-  ['count', { needs: ['count'], partialOf: ([counts], rows) => [numbersOf(counts!, rows)] }],
-  ['sum', plain('sum')],
-  ['min', plain('min')],
-  ['max', plain('max')],
-  ['avg', AVERAGE],
-  ['spread', SPREAD],
-  ['stddev', DISPERSION],
-  ['stddev_samp', DISPERSION],
-  ['var_pop', DISPERSION],
-  ['var_samp', DISPERSION],
-  ['first', edge('first')],
-  ['first_max', edge('first')],
-  ['first_time', edge('first')],
-  ['last', edge('last')],
-  ['last_max', edge('last')],
-  ['last_time', edge('last')],
-]);
+export const STORED_COUNT: StateRecipe = {
+  needs: ['count'],
+  partialOf: ([counts], rows) => [numbersOf(counts!, rows)],
+};
 
 function numbersOf(vector: Vector, rows: number): Vector {
   return { kind: 'f64', data: asNumbers(vector, 0, rows), nullCount: vector.nullCount };

@@ -134,6 +134,11 @@ export const stringAgg: FunctionDefinition = {
     );
   },
   onSupertables: 'yes',
+  order: 'given',
+  seesNull: false,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   doc: {
     usage: "string_agg([distinct] x[, 'separator'] [order by keys])",
     description:

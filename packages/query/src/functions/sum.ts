@@ -20,6 +20,7 @@ import { countValues, sumDense, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { checkedInteger } from './checked-integer.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
+import { storedResult } from './stored-states.ts';
 
 /** 2⁵³ itself is excluded, because a sum of 2⁵³ + 1 is rounded to it. */
 const MAX_EXACT = Number.MAX_SAFE_INTEGER;
@@ -209,7 +210,12 @@ export const sum: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'yes',
-  ignoresOrder: true,
+  order: 'mixed',
+  seesNull: false,
+  ofNoRows: null,
+  carries: false,
+  splits: 'sum',
+  stored: storedResult('sum'),
   doc: {
     usage: 'sum([distinct] column)',
     description:

@@ -10,6 +10,11 @@ export const top: FunctionDefinition = {
   isExpandable: false,
   parameters: ['entries'],
   onSupertables: 'yes',
+  order: 'given',
+  seesNull: false,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   doc: {
     usage: 'top(column, k)',
     description:

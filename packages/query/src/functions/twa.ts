@@ -177,6 +177,11 @@ export const twa: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onSupertables: 'by-name',
+  order: 'adjacent',
+  seesNull: false,
+  ofNoRows: null,
+  carries: false,
+  splits: 'no',
   needsTime: true,
   doc: {
     usage: 'twa(column)',

@@ -14,54 +14,16 @@ import {
 } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import { valueOfTable } from '../scalar/evaluate.ts';
+import { findScalar } from '../scalar/table.ts';
+import type { Period, Trend } from '../scalar/trend.ts';
 import { isNumber, isTime, TIMESTAMP } from '../scalar/value-types.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { Call, Expr, Exprs } from './expr.ts';
 import { ALL_TIME, storedOf } from './ranges.ts';
 
-/** Functions that are monotonic in any one argument, while the others are constant. */
-const MONOTONIC: ReadonlySet<string> = new Set([
-  ...['+', '-', '*', 'negative'].flatMap((name) => [name, `integer ${name}`]),
-  'date',
-  'timediff',
-]);
-/** Functions that are monotonic in the argument at this position. */
-const MONOTONIC_AT: ReadonlyMap<string, number> = new Map(
-  Object.entries({ '/': 0, floor: 0, ceil: 0, round: 0, date_trunc: 1, time_bucket: 1 }),
-);
-/** A cast to another type can wrap around. */
-const WIDE_TYPES: ReadonlySet<SqlType> = new Set([
-  SqlType.BIGINT,
-  SqlType.DOUBLE,
-  SqlType.TIMESTAMP,
-]);
-/** The parts of the local time, with the period within which each only grows. */
-const PERIODS: ReadonlyMap<string, string> = new Map(
-  Object.entries({
-    year: 'always',
-    isoyear: 'always',
-    epoch: 'always',
-    quarter: 'year',
-    month: 'year',
-    dayofyear: 'year',
-    doy: 'year',
-    day: 'month',
-    hour: 'day',
-    minute: 'hour',
-  }),
-);
-const WEEKLY_OR_SHORTER = /^(?:week|weekofyear|weekday|dayofweek|second|date_part)$/u;
-/** The formats of `to_char` whose texts sort as their times do. */
-const SORTED_FORMATS: ReadonlySet<string> = new Set(
-  ['yyyy', 'yyyy-mm', 'yyyy-mm-dd', 'yyyymm', 'yyyymmdd', 'yyyy/mm/dd'].concat(
-    ['hh24', 'hh24:mi', 'hh24:mi:ss'].map((clock) => `yyyy-mm-dd ${clock}`),
-  ),
-);
-
 /** The years 1700 to 2200 in ms, which every precision can represent. */
 const SEARCHED_MS = [Date.UTC(1700, 0), Date.UTC(2200, 0)] as const;
 const NO_TABLE = { name: '', tag: (): null => null };
-const decoder = new TextDecoder();
 
 /** The times outside of which a condition is not true. */
 export interface TimeBounds extends TimeRange {
@@ -72,47 +34,42 @@ export interface TimeBounds extends TimeRange {
 /** The time that an expression is a monotonic function of, and the period within which it is. */
 interface Chain {
   readonly time: Expr;
-  readonly period: string;
+  readonly period: Period;
   /** The time zone of the call that reads the time. */
   readonly zone?: string;
 }
 
 /** Whether the values of a call repeat, as those of `hour(ts)` do, so that they set no bound. */
 export function isPeriodic(call: Call): boolean {
-  if (call.name === 'to_char') return !textOf(call.args[1]).includes('yy');
-  if (call.name.endsWith('%')) return true;
-  const period = periodOf(call);
-  return period === undefined ? WEEKLY_OR_SHORTER.test(call.name) : period !== 'always';
+  const trend = trendOf(call);
+  return typeof trend === 'object' ? trend.within !== 'always' : trend === 'repeating';
 }
 
-function periodOf({ name, args }: Call): string | undefined {
-  if (name === 'timetruncate') return 'always';
-  if (name === 'to_char') return SORTED_FORMATS.has(textOf(args[1])) ? 'always' : undefined;
-  return PERIODS.get(name === 'date_part' ? textOf(args[0]).replace(/s$/u, '') : name);
+/** The position of the first argument that is not constant. */
+function variableAt({ args }: Call): number {
+  return args.findIndex(({ kind }) => kind !== 'constant');
 }
 
-function textOf(expr: Expr | undefined): string {
-  const value = expr?.kind === 'constant' ? expr.value : null;
-  return value instanceof Uint8Array ? decoder.decode(value).trim().toLowerCase() : '';
+function trendOf(call: Call): Trend {
+  const { trend } = findScalar(call.name)!;
+  return typeof trend === 'function' ? trend(call.args, variableAt(call), call) : trend;
 }
 
 function chainOf(expr: Expr, times: readonly Expr[]): Chain | undefined {
   if (times.includes(expr)) return { time: expr, period: 'always' };
   if (expr.kind !== 'call') return undefined;
-  const at = expr.args.findIndex(({ kind }) => kind !== 'constant');
+  const at = variableAt(expr);
   const inner = expr.args[at];
   if (inner === undefined || expr.args.some((arg, i) => i > at && arg.kind !== 'constant'))
     return undefined;
+  const trend = trendOf(expr);
   // These can step back when the zone's offset changes, which is checked for the time itself.
-  const period = periodOf(expr);
-  if (period !== undefined)
-    return times.includes(inner) ? { time: inner, period, zone: expr.zone } : undefined;
-  const isMonotonic =
-    MONOTONIC.has(expr.name) ||
-    MONOTONIC_AT.get(expr.name) === at ||
-    (expr.name === 'cast' && WIDE_TYPES.has(expr.type));
+  if (typeof trend === 'object')
+    return times.includes(inner)
+      ? { time: inner, period: trend.within, zone: expr.zone }
+      : undefined;
   const chain =
-    isMonotonic && (isNumber(inner) || isTime(inner)) ? chainOf(inner, times) : undefined;
+    trend === 'monotonic' && (isNumber(inner) || isTime(inner)) ? chainOf(inner, times) : undefined;
   return chain && { zone: expr.zone, ...chain };
 }
 
@@ -162,7 +119,7 @@ class Search {
     return isSame ? { ...ALL_TIME, isExact: false } : this.#bound(first, last);
   }
 
-  overPeriod(period: string, { from, to }: TimeRange): TimeBounds | undefined {
+  overPeriod(period: Period, { from, to }: TimeRange): TimeBounds | undefined {
     if (from === MIN_TIME || to === MAX_TIME || from > to) return undefined;
     const exprs = this.#exprs;
     const [first, last] = [from, to].map((time) =>

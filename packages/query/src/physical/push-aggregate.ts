@@ -1,5 +1,6 @@
 /** An aggregate over a scan runs in the vnodes, which send partial states. */
 import type { AggregateFragment, Window } from '@tdnode/contracts';
+import { ignoresOrder } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
 import { fieldsIn, type Expr } from '../logical/expr.ts';
 import type { AggregateCall, AggregateNode, ScanNode } from '../logical/nodes.ts';
@@ -90,19 +91,7 @@ function canPush(node: AggregateNode, scan: ScanNode, calls: readonly AggregateC
   );
 }
 
-/** Besides those that declare `ignoresOrder`, these give one result for any order of their rows. */
-const ORDER_FREE: ReadonlySet<string> = new Set([
-  'count distinct',
-  'sum distinct',
-  'avg distinct',
-  'apercentile',
-  'percentile',
-]);
-
 /** Whether the result may depend on the times or the order of the rows. */
 export function usesTime({ companions }: AggregateNode, calls: readonly AggregateCall[]): boolean {
-  return (
-    companions.length > 0 ||
-    calls.some(({ name }) => findFunction(name)!.ignoresOrder !== true && !ORDER_FREE.has(name))
-  );
+  return companions.length > 0 || calls.some(({ name }) => !ignoresOrder(findFunction(name)!));
 }

@@ -72,9 +72,6 @@ export interface StreamPlan {
 const NOT_IN_NAMES = /[()*,./\\+\-% ]/g;
 const NAME_BYTES_MAX = 64;
 
-/** Function families that need rows outside their window, or return several rows. */
-const NOT_IN_STREAMS: ReadonlySet<string> = new Set(['entries', 'series', 'interp', 'last_row']);
-
 /**
  * Plans a continuous query. Throws TaosError if the select is not allowed in one. `environment.now`
  * is its creation time. Without `copiesTags`, the results have none of the source's tags.
@@ -100,7 +97,7 @@ export function planStream(
   if (functions.length === 0)
     throw invalidOperation('column projection is not compatible with interval');
   const refused = functions.find(
-    ({ family, consecutive }) => NOT_IN_STREAMS.has(family) || consecutive === 'spans',
+    ({ family, consecutive }) => family !== 'aggregate' || consecutive === 'spans',
   );
   if (refused !== undefined)
     throw invalidOperation('functions not allowed in select clause', refused.name);
@@ -125,7 +122,7 @@ export function planStream(
     from: from === MIN_TIME ? undefined : from,
     to: to === MAX_TIME ? undefined : to,
     fillsNull,
-    looksAround: functions.some(({ name }) => name === 'twa' || name === 'elapsed'),
+    looksAround: functions.some(({ order }) => order === 'adjacent'),
     looksBack: functions.some(({ consecutive }) => consecutive !== undefined),
     selectOf: (first, end) => bounded(select, bare, { column, first, end }),
     occupiedOf: (first, end) => bounded(select, occupied, { column, first, end }),

@@ -14,10 +14,10 @@ import {
 } from '@tdnode/contracts';
 import { durationOfText } from '@tdnode/sql';
 import { plainInterval } from '../bind/time-window.ts';
+import { ignoresOrder } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
-import { STATE_RECIPES } from '../functions/stored-states.ts';
 
 /** The windows that a rollup stores. */
 export function windowOfRollup(
@@ -55,9 +55,14 @@ function obstacleIn(fragment: AggregateFragment): string | undefined {
   if (window !== undefined && !isIntervalWindow(window)) return 'its windows depend on the rows';
   if ((interp ?? lookBack) !== undefined) return 'it needs consecutive rows';
   const needsRow =
-    companions.some(({ kind }) => kind === 'column') ||
-    functions.some(({ name, tracksRow }) => tracksRow && (name === 'min' || name === 'max'));
+    companions.some(({ kind }) => kind === 'column') || functions.some(tracksRowByValue);
   return needsRow ? 'it selects other values of the row that a function takes' : undefined;
+}
+
+/** A rollup stores the time of `first`, but not that of `min`. */
+function tracksRowByValue({ name, tracksRow }: FunctionCall): boolean {
+  const definition = findFunction(name)!;
+  return tracksRow && definition.isSelector && ignoresOrder(definition);
 }
 
 /** A rollup can apply conditions on tables, and the one that some function's argument is not NULL. */
@@ -102,7 +107,7 @@ function statesOfCall(
   sourceColId: number | undefined,
   { states }: RollupMeta,
 ): RollupRead['states'][number] | undefined {
-  const recipe = STATE_RECIPES.get(findFunction(call.name)!.name);
+  const recipe = findFunction(call.name)!.stored;
   if (recipe === undefined) return undefined;
   const columns: RollupRead['states'][number][number][] = [];
   for (const name of recipe.needs) {

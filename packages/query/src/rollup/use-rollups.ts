@@ -11,6 +11,7 @@ import { MIN_TIME } from '../types/all-time.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import { alignedFrom } from './alignment.ts';
 import { statesFor, windowOfRollup } from './fit.ts';
+import { findFunction } from '../functions/table.ts';
 
 /** Windows of a rollup whose raw rows have expired, and that a query needs but cannot use. */
 export interface UnusedStates {
@@ -160,5 +161,5 @@ function readsNewestRows(fragment: ScanFragment, now: number): boolean {
   if (fragment.kind === 'rows')
     return fragment.descending && (fragment.limit ?? fragment.tableLimit) !== undefined;
   if (fragment.kind !== 'aggregate' || fragment.window !== undefined) return false;
-  return fragment.functions.every(({ name }) => name.startsWith('last'));
+  return fragment.functions.every(({ name }) => findFunction(name)!.order === 'newest');
 }

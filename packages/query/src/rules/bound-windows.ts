@@ -1,6 +1,7 @@
 /** A range of time on the starts of an aggregate's windows bounds its rows too. */
 import { MS_PER_DAY, ticksPerSecond, timeArithmetic } from '@tdnode/common';
 import type { IntervalWindow } from '@tdnode/contracts';
+import { takesBlocksInAnyOrder } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
 import { conjunctsOf } from '../logical/expr.ts';
 import { filtered, type AggregateCall } from '../logical/nodes.ts';
@@ -34,10 +35,7 @@ export const boundWindows: Rule = (node, exprs) => {
 
 /** Others, such as `twa`, may use the rows of adjacent windows. */
 function readsOwnWindow({ name, carries }: AggregateCall): boolean {
-  return (
-    !carries &&
-    (findFunction(name)!.ignoresOrder === true || ['first', 'last', 'last_row'].includes(name))
-  );
+  return !carries && takesBlocksInAnyOrder(findFunction(name)!);
 }
 
 /** A change of a zone's offset lengthens a window by up to a day. */

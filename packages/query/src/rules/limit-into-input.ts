@@ -1,5 +1,6 @@
 /** Passes a limit's row count to its input as an upper bound. The limit itself stays. */
 import type { WindowLimit } from '@tdnode/contracts';
+import { takesBlocksInAnyOrder } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
 import type { AggregateNode, LimitNode, LogicalNode } from '../logical/nodes.ts';
 import { isPerTable } from '../logical/properties.ts';
@@ -37,21 +38,6 @@ function bounded({ input, keys }: LimitNode, limit: number): LogicalNode | undef
   }
 }
 
-/** Functions whose result is unchanged if a table's blocks are read in reverse order. */
-const READ_BACKWARDS: ReadonlySet<string> = new Set([
-  'avg',
-  'count',
-  'first',
-  'first_max',
-  'last',
-  'last_max',
-  'max',
-  'min',
-  'spread',
-  'stddev',
-  'sum',
-]);
-
 /** The windows of each group that must be computed; undefined: all. */
 function windowLimitOf(node: AggregateNode, limit: number): WindowLimit | undefined {
   const { input, window, keys, calls, companions, order, lookBack, interp } = node;
@@ -64,7 +50,9 @@ function windowLimitOf(node: AggregateNode, limit: number): WindowLimit | undefi
   if (!keys.every(({ expr }) => isPerTable(input, expr))) return undefined;
   const descending = order.windowsDescending;
   const canStop = calls.every(({ name }) =>
-    descending ? READ_BACKWARDS.has(name) : findFunction(name)?.onSupertables === 'yes',
+    descending
+      ? takesBlocksInAnyOrder(findFunction(name)!)
+      : findFunction(name)?.onSupertables === 'yes',
   );
   return canStop && !(descending && companions.length > 0)
     ? { count: Math.max(1, limit), descending }

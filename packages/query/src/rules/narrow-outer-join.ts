@@ -2,11 +2,8 @@
 import { conjunctsOf, isJunction, notNullOperand, type Expr } from '../logical/expr.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
-import { MIRRORED } from '../logical/ranges.ts';
+import { findScalar } from '../scalar/table.ts';
 import type { Rule } from './rule.ts';
-
-/** Besides comparisons, the functions that are NULL if any argument is. */
-const STRICT = /^(?:(?:integer )?[-+*/%]|not|cast|abs|date|date_trunc|timetruncate|like|match)$/u;
 
 export const narrowOuterJoin: Rule = (node) => {
   if (node.kind !== 'filter' || node.input.kind !== 'join') return undefined;
@@ -35,7 +32,7 @@ function failsIfNull(condition: Expr, fields: ReadonlySet<Expr>): boolean {
 
 function isNullWith(expr: Expr, fields: ReadonlySet<Expr>): boolean {
   if (expr.kind !== 'call') return fields.has(expr);
-  if (expr.name === 'in') return isNullWith(expr.args[0]!, fields);
-  const isStrict = MIRRORED.has(expr.name) || STRICT.test(expr.name);
-  return isStrict && expr.args.some((arg) => isNullWith(arg, fields));
+  const { strictIn } = findScalar(expr.name)!;
+  if (strictIn === 'first') return isNullWith(expr.args[0]!, fields);
+  return strictIn === 'all' && expr.args.some((arg) => isNullWith(arg, fields));
 }

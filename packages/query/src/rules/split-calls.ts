@@ -4,10 +4,6 @@ import { newField, type Expr, type Exprs, type Field, type Named } from '../logi
 import type { AggregateCall } from '../logical/nodes.ts';
 import { BIGINT, DOUBLE } from '../scalar/value-types.ts';
 
-/** Functions that ignore duplicates, and give their result again when applied to partial results. */
-const IDEMPOTENT: ReadonlySet<string> = new Set(['min', 'max', 'bool_and', 'bool_or']);
-const EDGES: ReadonlySet<string> = new Set(['first', 'last', 'last_row']);
-
 /** Splits aggregate calls into those below a join, and those above it that combine their results. */
 export class CallSplitter {
   readonly below: AggregateCall[] = [];
@@ -34,18 +30,19 @@ export class CallSplitter {
   #resultOf(name: string, input: Expr): Expr | undefined {
     const exprs = this.#exprs;
     const isMovable = this.#isMovable(input);
-    if (name === 'count distinct' || (IDEMPOTENT.has(name) && !isMovable))
+    const { splits } = findFunction(name)!;
+    if (splits === 'distinct' || (splits === 'idempotent' && !isMovable))
       return added(this.above, name, input);
     if (!isMovable) return undefined;
-    if (name === 'count') return this.#count(input);
-    if (EDGES.has(name)) return this.#edge(name, input);
+    if (splits === 'count') return this.#count(input);
+    if (splits === 'edge') return this.#edge(name, input);
     // Such a sum could overflow in a group that the join would have dropped.
     const isWide = input.type === SqlType.BIGINT || input.type === SqlType.UBIGINT;
-    if (name === 'avg') {
+    if (splits === 'mean') {
       const addend = isWide ? exprs.call('cast', [input], DOUBLE) : input;
       return exprs.call('/', [this.#twice('sum', addend), this.#count(input)], DOUBLE);
     }
-    return IDEMPOTENT.has(name) || (name === 'sum' && !isWide)
+    return splits === 'idempotent' || (splits === 'sum' && !isWide)
       ? this.#twice(name, input)
       : undefined;
   }
@@ -69,12 +66,11 @@ export class CallSplitter {
   /** A group has one time, so all such calls must select the same row. */
   #edge(name: string, input: Expr): Expr | undefined {
     if (this.#time === undefined) return undefined;
-    if (input === this.#time && name !== 'last_row')
-      return added(this.above, name === 'first' ? 'min' : 'max', added(this.below, name, input));
+    const { order, seesNull } = findFunction(name)!;
+    if (input === this.#time && !seesNull)
+      return added(this.above, order === 'oldest' ? 'min' : 'max', added(this.below, name, input));
     if (this.selectsRow)
-      return name === 'last_row' && this.below[0]!.name === name
-        ? this.#twice(name, input)
-        : undefined;
+      return seesNull && this.below[0]!.name === name ? this.#twice(name, input) : undefined;
     this.selectsRow = true;
     const result = this.#twice(name, input);
     this.below.unshift(this.below.pop()!);

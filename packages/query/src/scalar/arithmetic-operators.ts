@@ -9,6 +9,7 @@ import { loops } from './arithmetic.ts';
 import type { ScalarFunction, ValueType } from './scalar-function.ts';
 import { combineIntegers } from './times.ts';
 import { BIGINT, DOUBLE, isNullLiteral, isNumber, TIMESTAMP } from './value-types.ts';
+import { monotonicIn } from './trend.ts';
 
 function resultOf(op: string, [a, b]: readonly ValueType[]): ValueType | undefined {
   const [left, right] = [a!, b!];
@@ -19,10 +20,13 @@ function resultOf(op: string, [a, b]: readonly ValueType[]): ValueType | undefin
   return areTimes[1] && isNumber(left) && op === '+' ? TIMESTAMP : undefined;
 }
 
-function operator(op: '+' | '-' | '*' | '/' | '%'): ScalarFunction {
+function operator(op: '+' | '-' | '*' | '/' | '%', trend: ScalarFunction['trend']): ScalarFunction {
   return {
     name: op,
     arity: [2, 2],
+    roles: ['value'],
+    strictIn: 'all',
+    trend,
     neverFails: true,
     result: (args) => resultOf(op, args),
     evaluate([a, b], evaluation) {
@@ -47,6 +51,9 @@ function operator(op: '+' | '-' | '*' | '/' | '%'): ScalarFunction {
 const negative: ScalarFunction = {
   name: 'negative',
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'monotonic',
   neverFails: true,
   result: ([x]) => (isNumber(x!) && !isNullLiteral(x!) ? DOUBLE : undefined),
   evaluate([x], { from, to }) {
@@ -58,10 +65,10 @@ const negative: ScalarFunction = {
 };
 
 export const arithmeticOperators: readonly ScalarFunction[] = [
-  operator('+'),
-  operator('-'),
-  operator('*'),
-  operator('/'),
-  operator('%'),
+  operator('+', 'monotonic'),
+  operator('-', 'monotonic'),
+  operator('*', 'monotonic'),
+  operator('/', monotonicIn(0)),
+  operator('%', 'repeating'),
   negative,
 ];

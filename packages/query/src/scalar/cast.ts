@@ -82,6 +82,13 @@ export function varbinaryLiteral(literal: Uint8Array): Uint8Array {
   );
 }
 
+/** A cast to another type has no result for large values. */
+const WIDE_TYPES: ReadonlySet<SqlType> = new Set([
+  SqlType.BIGINT,
+  SqlType.DOUBLE,
+  SqlType.TIMESTAMP,
+]);
+
 /** Accepts any type. The planner sets the result type from the statement. */
 export const cast: ScalarFunction = {
   name: 'cast',
@@ -92,6 +99,9 @@ export const cast: ScalarFunction = {
     example: "select cast(f as int), cast('12' as bigint), cast(a as varchar(8)) from t1 limit 1",
   },
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: (_args, _at, { type }) => (WIDE_TYPES.has(type) ? 'monotonic' : 'none'),
   neverFails: true,
   result: ([x]) => typeOf(x!),
   evaluate: ([x], evaluation) => castRows(x!, evaluation, false),
@@ -101,6 +111,9 @@ export const cast: ScalarFunction = {
 export const lenientCast: ScalarFunction = {
   name: 'lenient cast',
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: ([x]) => (isText(x!) ? DOUBLE : undefined),
   evaluate: ([x], evaluation) => castRows(x!, evaluation, true),

@@ -24,6 +24,9 @@ export const choose: ScalarFunction = {
       "select a, case when a > 3 then 'high' when a > 1 then 'middle' else 'low' end from t1",
   },
   arity: [3, Infinity],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: (args) => !areMixedIntegers(resultsOf(args)),
   failureAt: failureOfChoice,
   result(args) {

@@ -41,6 +41,9 @@ function comparison(op: string): ScalarFunction {
   return {
     name: op,
     arity: [2, 2],
+    roles: ['value'],
+    strictIn: 'all',
+    trend: 'none',
     neverFails: true,
     result: (args) => (areComparable(args) ? BOOL : undefined),
     evaluate([a, b], { from, to }) {
@@ -97,6 +100,9 @@ function junction(name: 'and' | 'or'): ScalarFunction {
   return {
     name,
     arity: [2, 2],
+    roles: ['value'],
+    strictIn: 'none',
+    trend: 'none',
     neverFails: true,
     failureAt(args, row) {
       const left = args[0]!.failures?.[row];
@@ -128,6 +134,9 @@ function truth(value: number): number {
 const not: ScalarFunction = {
   name: 'not',
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: ([a]) => (isBool(a!) || isNumber(a!) ? BOOL : undefined),
   evaluate([a], { from, to }) {
@@ -142,6 +151,9 @@ const not: ScalarFunction = {
 const mayHold: ScalarFunction = {
   name: 'may hold',
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   failureAt: () => undefined,
   result: () => BOOL,
@@ -157,6 +169,9 @@ const mayHold: ScalarFunction = {
 const isNullTest: ScalarFunction = {
   name: 'is null',
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   result: () => BOOL,
   evaluate([a], { from, to }) {
@@ -170,6 +185,9 @@ const isNullTest: ScalarFunction = {
 const isDistinctFrom: ScalarFunction = {
   name: 'is distinct from',
   arity: [2, 2],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   result: (args) => (areComparable(args) ? BOOL : undefined),
   evaluate([a, b], { from, to }) {
@@ -185,6 +203,9 @@ const isDistinctFrom: ScalarFunction = {
 const isIn: ScalarFunction = {
   name: 'in',
   arity: [1, Infinity],
+  roles: ['value'],
+  strictIn: 'first',
+  trend: 'none',
   neverFails: true,
   result: ([x, ...items]) => (items.every((item) => areComparable([x!, item])) ? BOOL : undefined),
   evaluate([x, ...items], { from, to, compiled }) {
@@ -215,6 +236,7 @@ const isIn: ScalarFunction = {
 /** Defines a pattern operator such as `like` or `match`. */
 function patternOperator(
   name: string,
+  role: 'wildcards' | 'regex',
   matcherOf: (
     pattern: Argument,
     evaluation: Evaluation,
@@ -223,6 +245,9 @@ function patternOperator(
   return {
     name,
     arity: [2, 2],
+    roles: ['value', role],
+    strictIn: 'first',
+    trend: 'none',
     neverFails: true,
     result: (args) => (args.every(isText) ? BOOL : undefined),
     evaluate([text, pattern], evaluation) {
@@ -247,13 +272,13 @@ function bytesOf({ constant }: Argument): Uint8Array {
 }
 
 function like(name: string, characters: boolean): ScalarFunction {
-  return patternOperator(name, (pattern) => {
+  return patternOperator(name, 'wildcards', (pattern) => {
     const bytes = bytesOf(pattern);
     return (text, from, to) => matchesLike(bytes, { bytes: text, from, to }, characters);
   });
 }
 
-const match = patternOperator('match', (pattern, { compiled }) => {
+const match = patternOperator('match', 'regex', (pattern, { compiled }) => {
   const machine = compiled(() => new Pattern(new TextDecoder().decode(bytesOf(pattern))));
   return (bytes, start, end) => machine.matches(bytes, start, end);
 });

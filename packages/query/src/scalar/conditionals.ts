@@ -75,6 +75,9 @@ const coalesce: ScalarFunction = {
     example: 'select a, coalesce(a, 0) from t1',
   },
   arity: [1, Infinity],
+  roles: ['alternative'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: (args) => !areMixedIntegers(args),
   failureAt(args, row) {
     for (let at = 0; at < args.length; at++) {
@@ -105,6 +108,9 @@ const nvl2: ScalarFunction = {
     example: "select a, nvl2(a, 'measured', 'missing') from t1",
   },
   arity: [3, 3],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: (args) => !areMixedIntegers(args.slice(1)),
   failureAt: (args, row) =>
     args[0]!.failures?.[row] ?? args[isNull(args[0]!.vector, row) ? 2 : 1]!.failures?.[row],
@@ -127,6 +133,9 @@ const iif: ScalarFunction = {
     example: "select a, iif(a > 3, 'high', 'low') from t1",
   },
   arity: [3, 3],
+  roles: ['condition', 'value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: (args) => !areMixedIntegers(args.slice(1)),
   failureAt: failureOfChoice,
   result: ([condition, ...results]) =>
@@ -148,6 +157,9 @@ const nullif: ScalarFunction = {
     example: 'select a, nullif(a, 4) from t1',
   },
   arity: [2, 2],
+  roles: ['alternative'],
+  strictIn: 'first',
+  trend: 'none',
   neverFails: true,
   result: (args) => unifiedType(args) && typeOf(args[0]!),
   evaluate(args, evaluation) {
@@ -174,6 +186,9 @@ function extreme(name: string, better: number, description: string): ScalarFunct
       example: `select a, f, ${name}(a, f, 3) from t1`,
     },
     arity: [1, Infinity],
+    roles: ['alternative'],
+    strictIn: 'all',
+    trend: 'none',
     neverFails: (args) => !areMixedIntegers(args),
     result: (args) =>
       args.some(({ type }) => type === SqlType.JSON) ? undefined : unifiedType(args),

@@ -4,6 +4,7 @@
  */
 import { MAX_BATCH_ROWS, SqlType, isStringType, type Vector } from '@tdnode/common';
 import type { Program, Step } from '@tdnode/contracts';
+import { findScalar } from './table.ts';
 
 /** The work for the rows that are evaluated at a time: about 10 ms, and 8 MiB. */
 const PART_UNITS = 2 * 1024 * 1024;
@@ -14,9 +15,6 @@ const TEXT_UNITS = 16;
 export const READ_UNITS = 1 / 8;
 /** The work per byte of a regular expression whose automaton is built as it goes. */
 const REGEX_UNITS = 256;
-
-const REGEXES: ReadonlySet<string> = new Set(['match', 'regexp_matches']);
-const LIKES: ReadonlySet<string> = new Set(['like', 'bytewise like']);
 
 /** The cost of one row. */
 export class RowCost {
@@ -34,8 +32,9 @@ export class RowCost {
       if (step.kind !== 'call') continue;
       this.units += isStringType(step.type) ? TEXT_UNITS + widthOf(step)! : VALUE_UNITS;
       for (const at of step.args) this.addRead(steps[at]!, READ_UNITS);
-      const isRegex = REGEXES.has(step.name);
-      if (!isRegex && !LIKES.has(step.name)) continue;
+      const role = findScalar(step.name)?.roles[1];
+      const isRegex = role === 'regex';
+      if (!isRegex && role !== 'wildcards') continue;
       const patternBytes = widthOf(steps[step.args[1]!]!) ?? 0;
       this.addRead(steps[step.args[0]!]!, isRegex ? REGEX_UNITS + patternBytes / 2 : patternBytes);
     }

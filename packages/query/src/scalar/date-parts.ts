@@ -13,11 +13,17 @@ import { instantsOf, isTimeLike, ticksPerMs } from './instants.ts';
 import { badArgument, literalChoice, literalOf, literalText } from './literals.ts';
 import type { Argument, Evaluation, ScalarFunction } from './scalar-function.ts';
 import { BIGINT, DOUBLE, isInteger } from './value-types.ts';
+import type { Trend } from './trend.ts';
 
-type Part = (time: Argument, evaluation: Evaluation) => Vector;
+type Reader = (time: Argument, evaluation: Evaluation) => Vector;
+
+interface Part {
+  readonly read: Reader;
+  readonly trend: Trend;
+}
 
 /** A field of the local date, computed once for each run of rows in one day. */
-function ofDate(field: (day: number) => number): Part {
+function ofDate(field: (day: number) => number): Reader {
   return (time, evaluation) => {
     const { from, to, zone } = evaluation;
     const { ms } = instantsOf(time, evaluation);
@@ -36,7 +42,7 @@ function ofDate(field: (day: number) => number): Part {
 }
 
 /** Whole units of `unitUs` microseconds since the last multiple of `periodMs` on the local clock. */
-function ofClock(periodMs: number, unitUs: number): Part {
+function ofClock(periodMs: number, unitUs: number): Reader {
   return (time, evaluation) => {
     const { from, to, zone } = evaluation;
     const perMs = ticksPerMs(evaluation);
@@ -52,7 +58,7 @@ function ofClock(periodMs: number, unitUs: number): Part {
   };
 }
 
-const epoch: Part = (time, evaluation) => {
+const epoch: Reader = (time, evaluation) => {
   const { from, to } = evaluation;
   const perMs = ticksPerMs(evaluation);
   const { ms, ticks } = instantsOf(time, evaluation);
@@ -61,22 +67,28 @@ const epoch: Part = (time, evaluation) => {
 };
 
 const PARTS = {
-  year: ofDate(yearOf),
-  isoyear: ofDate((day) => yearOf(day - daysSinceMonday(day) + 3)),
-  quarter: ofDate((day) => Math.ceil(civilMonth(civilFromDays(day)) / 3)),
-  month: ofDate((day) => civilMonth(civilFromDays(day))),
-  week: ofDate((day) => weekOfYear(day, ISO_WEEKS)),
-  day: ofDate((day) => civilDay(civilFromDays(day))),
-  dow: ofDate(dayOfWeek),
-  isodow: ofDate((day) => daysSinceMonday(day) + 1),
-  doy: ofDate(dayOfYear),
-  hour: ofClock(MS_PER_DAY, 3600e6),
-  minute: ofClock(3_600_000, 60e6),
-  second: ofClock(60_000, 1e6),
-  millisecond: ofClock(60_000, 1000),
-  microsecond: ofClock(60_000, 1),
-  epoch,
-} as const;
+  year: { read: ofDate(yearOf), trend: { within: 'always' } },
+  isoyear: {
+    read: ofDate((day) => yearOf(day - daysSinceMonday(day) + 3)),
+    trend: { within: 'always' },
+  },
+  quarter: {
+    read: ofDate((day) => Math.ceil(civilMonth(civilFromDays(day)) / 3)),
+    trend: { within: 'year' },
+  },
+  month: { read: ofDate((day) => civilMonth(civilFromDays(day))), trend: { within: 'year' } },
+  week: { read: ofDate((day) => weekOfYear(day, ISO_WEEKS)), trend: 'repeating' },
+  day: { read: ofDate((day) => civilDay(civilFromDays(day))), trend: { within: 'month' } },
+  dow: { read: ofDate(dayOfWeek), trend: 'repeating' },
+  isodow: { read: ofDate((day) => daysSinceMonday(day) + 1), trend: 'repeating' },
+  doy: { read: ofDate(dayOfYear), trend: { within: 'year' } },
+  hour: { read: ofClock(MS_PER_DAY, 3600e6), trend: { within: 'day' } },
+  minute: { read: ofClock(3_600_000, 60e6), trend: { within: 'hour' } },
+  second: { read: ofClock(60_000, 1e6), trend: 'repeating' },
+  millisecond: { read: ofClock(60_000, 1000), trend: 'repeating' },
+  microsecond: { read: ofClock(60_000, 1), trend: 'repeating' },
+  epoch: { read: epoch, trend: { within: 'always' } },
+} as const satisfies Record<string, Part>;
 
 /** The entry for a unit, which may be in upper case or in the plural; throws if there is none. */
 export function findUnit<T>(name: string, units: Readonly<Record<string, T>>, unit: TagValue): T {
@@ -95,15 +107,19 @@ const datePart: ScalarFunction = {
     example: "select date_part('isodow', ts), date_part('epoch', ts) from t1 limit 1",
   },
   arity: [2, 2],
+  roles: ['value', 'time'],
+  strictIn: 'all',
+  trend: ([unit]) =>
+    unit!.value === undefined ? 'repeating' : findUnit('date_part', PARTS, unit!.value).trend,
   neverFails: true,
   result([unit, time]) {
     if (!isTextType(unit!.type) || !isTimeLike(time!)) return undefined;
     if (unit!.value === undefined) return DOUBLE;
-    return findUnit('date_part', PARTS, unit!.value) === epoch ? DOUBLE : BIGINT;
+    return findUnit('date_part', PARTS, unit!.value) === PARTS.epoch ? DOUBLE : BIGINT;
   },
   evaluate([unit, time], evaluation) {
     const part = findUnit('date_part', PARTS, literalOf(unit!, 'the unit of date_part'));
-    return part(time!, evaluation);
+    return part.read(time!, evaluation);
   },
 };
 
@@ -118,6 +134,9 @@ const week: ScalarFunction = {
     example: 'select week(ts), week(ts, 3) from t1 limit 1',
   },
   arity: [1, 2],
+  roles: ['time', 'value'],
+  strictIn: 'first',
+  trend: 'repeating',
   neverFails: true,
   literalsFrom: 1,
   result([time, mode]) {
@@ -136,9 +155,12 @@ function shortForm(name: string, part: Part, description: string): ScalarFunctio
     name,
     doc: { usage: `${name}(time)`, description, example: `select ts, ${name}(ts) from t2 limit 1` },
     arity: [1, 1],
+    roles: ['time'],
+    strictIn: 'all',
+    trend: part.trend,
     neverFails: true,
     result: ([time]) => (isTimeLike(time!) ? BIGINT : undefined),
-    evaluate: ([time], evaluation) => part(time!, evaluation),
+    evaluate: ([time], evaluation) => part.read(time!, evaluation),
   };
 }
 
@@ -151,10 +173,14 @@ export const dateParts: readonly ScalarFunction[] = [
   shortForm('weekofyear', PARTS.week, 'ISO 8601 week, 1 to 53.'),
   { ...shortForm('day', PARTS.day, 'Day of the month, 1 to 31.'), aliases: ['dayofmonth'] },
   shortForm('dayofyear', PARTS.doy, 'Day of the year, 1 to 366.'),
-  shortForm('weekday', ofDate(daysSinceMonday), '0 for Monday to 6 for Sunday.'),
+  shortForm(
+    'weekday',
+    { read: ofDate(daysSinceMonday), trend: 'repeating' },
+    '0 for Monday to 6 for Sunday.',
+  ),
   shortForm(
     'dayofweek',
-    ofDate((day) => dayOfWeek(day) + 1),
+    { read: ofDate((day) => dayOfWeek(day) + 1), trend: 'repeating' },
     '1 for Sunday to 7 for Saturday.',
   ),
   shortForm('hour', PARTS.hour, 'Hour, 0 to 23.'),

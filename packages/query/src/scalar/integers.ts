@@ -8,6 +8,7 @@ import { valueAt } from '../functions/extreme.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import type { Argument, ArgumentType, Evaluation, ScalarFunction } from './scalar-function.ts';
 import { areUnsigned, BIGINT, isInteger, UBIGINT } from './value-types.ts';
+import type { Trend } from './trend.ts';
 
 interface Operation {
   readonly symbol: string;
@@ -150,11 +151,19 @@ function inBigIntegers(
   return builder.finish();
 }
 
-function binary(name: string, operation: Operation, keepsUnsigned = true): ScalarFunction {
+function binary(
+  name: string,
+  operation: Operation,
+  trend: Trend,
+  keepsUnsigned = true,
+): ScalarFunction {
   const describe = (x: bigint, y: bigint): string => `${x} ${operation.symbol} ${y}`;
   return {
     name,
     arity: [2, 2],
+    roles: ['value'],
+    strictIn: 'all',
+    trend,
     neverFails: ([a, b]) => operation.isSafe(sizeOf(a!), sizeOf(b!)),
     result: (args) => integerResult(args, keepsUnsigned),
     evaluate: ([a, b], evaluation) =>
@@ -200,6 +209,9 @@ function subtractFrom(
 const negative: ScalarFunction = {
   name: 'integer negative',
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'monotonic',
   neverFails: ([x]) => x!.type !== SqlType.UBIGINT,
   result: (args) => integerResult(args, false),
   evaluate: ([x], evaluation) => subtractFrom(0n, '-', x!, evaluation),
@@ -209,6 +221,9 @@ const negative: ScalarFunction = {
 const invert: ScalarFunction = {
   name: '~',
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   result: (args) => integerResult(args, true),
   evaluate([x], evaluation) {
     const bits = BigInt(sqlTypes[x!.type].width * 8);
@@ -222,18 +237,18 @@ export function integerRemainder(args: readonly Argument[], evaluation: Evaluati
   return modulo.evaluate(args, { ...evaluation, type });
 }
 
-const modulo = binary('integer %', remainder);
+const modulo = binary('integer %', remainder, 'repeating');
 
 export const integerOperators: readonly ScalarFunction[] = [
-  binary('integer +', add),
-  binary('integer -', subtract, false),
-  binary('integer *', multiply),
+  binary('integer +', add, 'monotonic'),
+  binary('integer -', subtract, 'monotonic', false),
+  binary('integer *', multiply, 'monotonic'),
   modulo,
   negative,
-  binary('&', bitwise('&')),
-  binary('|', bitwise('|')),
-  binary('^', bitwise('^')),
-  binary('<<', shift('<<')),
-  binary('>>', shift('>>')),
+  binary('&', bitwise('&'), 'none'),
+  binary('|', bitwise('|'), 'none'),
+  binary('^', bitwise('^'), 'none'),
+  binary('<<', shift('<<'), 'none'),
+  binary('>>', shift('>>'), 'none'),
   invert,
 ];

@@ -30,6 +30,9 @@ function quotedKey({ constant }: Argument, { compiled }: Evaluation): Uint8Array
 const member: ScalarFunction = {
   name: '->',
   arity: [2, 2],
+  roles: ['value'],
+  strictIn: 'first',
+  trend: 'none',
   neverFails: true,
   literalsFrom: 1,
   result: (args) => (takesKey(args) ? JSON_VALUE : undefined),
@@ -59,6 +62,9 @@ const member: ScalarFunction = {
 const contains: ScalarFunction = {
   name: 'contains',
   arity: [2, 2],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   literalsFrom: 1,
   result: (args) => (takesKey(args) ? BOOL : undefined),
@@ -89,6 +95,9 @@ const toJson: ScalarFunction = {
     example: `select to_json('{"kw": 7.5}') from t1 limit 1`,
   },
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   literalsFrom: 0,
   result([text]) {
@@ -112,6 +121,9 @@ function parsedLiteral(literal: TagValue | undefined): { readonly value: Uint8Ar
 const jsonSortKey: ScalarFunction = {
   name: 'json sort key',
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   result: ([json]) =>
     json!.type === SqlType.JSON ? { type: SqlType.VARBINARY, bytes: json!.bytes + 1 } : undefined,

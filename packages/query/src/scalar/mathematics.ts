@@ -10,6 +10,7 @@ import { ColumnBuilder } from '../column-builder.ts';
 import { integerRemainder } from './integers.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { DOUBLE, isNumber, typeOf } from './value-types.ts';
+import { monotonicIn } from './trend.ts';
 
 /** Defines a function of one number that returns a DOUBLE. */
 function unaryFunction(
@@ -21,6 +22,9 @@ function unaryFunction(
     name,
     doc: { usage: `${name}(x)`, description, example: `select ${name}(f / 20) from t1 limit 2` },
     arity: [1, 1],
+    roles: ['value'],
+    strictIn: 'all',
+    trend: 'none',
     neverFails: true,
     result: ([x]) => (isNumber(x!) ? DOUBLE : undefined),
     evaluate: ([x], { from, to }) => mapNumbers(x!.vector, from, to, apply),
@@ -68,6 +72,9 @@ const abs: ScalarFunction = {
     example: 'select a, abs(a - 3) from t1',
   },
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: sameType,
   evaluate([x], { from, to }) {
@@ -92,6 +99,9 @@ function roundingFunction(
     name,
     doc: { usage: `${name}(x)`, description, example: `select f, ${name}(f) from t1 limit 2` },
     arity: [1, 1],
+    roles: ['value'],
+    strictIn: 'all',
+    trend: 'monotonic',
     neverFails: true,
     result: sameType,
     evaluate: ([x], { from, to }) =>
@@ -146,6 +156,9 @@ const round: ScalarFunction = {
     example: 'select round(f), round(f / 3, 2) from t1 limit 2',
   },
   arity: [1, 2],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: monotonicIn(0),
   neverFails: true,
   result: (args) => (args.every(isNumber) ? typeOf(args[0]!) : undefined),
   evaluate(args, evaluation) {
@@ -172,6 +185,9 @@ const log: ScalarFunction = {
     example: 'select log(f), log(8, 2) from t1 limit 1',
   },
   arity: [1, 2],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate(args, evaluation) {
@@ -196,6 +212,10 @@ const pow: ScalarFunction = {
     example: 'select pow(f, 2) from t1 limit 2',
   },
   arity: [2, 2],
+  roles: ['value'],
+  // Anything to the power of 0 is 1, even NULL.
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate: (args, evaluation) => mapPairs(args, evaluation, (x, y) => x ** y),
@@ -209,6 +229,9 @@ const atan2: ScalarFunction = {
     example: 'select degrees(atan2(1, -1)) from t1 limit 1',
   },
   arity: [2, 2],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate: (args, evaluation) => mapPairs(args, evaluation, Math.atan2),
@@ -222,6 +245,9 @@ const div0: ScalarFunction = {
     example: 'select a, div0(f, a - 1) from t1 limit 2',
   },
   arity: [2, 2],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate: (args, evaluation) =>
@@ -232,6 +258,9 @@ const pi: ScalarFunction = {
   name: 'pi',
   doc: { usage: 'pi()', description: 'The number π.', example: 'select f * pi() from t1 limit 1' },
   arity: [0, 0],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   result: () => DOUBLE,
   evaluate: (_, { to }) => ({
@@ -250,6 +279,9 @@ const mod: ScalarFunction = {
     example: 'select a, mod(a, 3) from t1',
   },
   arity: [2, 2],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'repeating',
   neverFails: true,
   result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
   evaluate(args, evaluation) {
@@ -268,6 +300,9 @@ const sign: ScalarFunction = {
     example: 'select a, sign(a - 2) from t1',
   },
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: sameType,
   evaluate: ([x], { from, to }) => mapNumbers(x!.vector, from, to, (value) => Math.sign(value) + 0),
@@ -302,6 +337,9 @@ const truncate: ScalarFunction = {
     example: 'select truncate(f), truncate(f / 7, 2) from t1 limit 2',
   },
   arity: [1, 2],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: (args) => (args.every(isNumber) ? typeOf(args[0]!) : undefined),
   evaluate(args, evaluation) {

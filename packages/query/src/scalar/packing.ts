@@ -18,6 +18,9 @@ const PAIR_BYTES = 16;
 const numberPair: ScalarFunction = {
   name: 'number pair',
   arity: [2, 2],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   result: (args) =>
     args.every(isNumber) ? { type: SqlType.VARBINARY, bytes: PAIR_BYTES } : undefined,
@@ -43,6 +46,9 @@ const scratch = Buffer.alloc(8);
 const keyedText: ScalarFunction = {
   name: 'keyed text',
   arity: [1, Infinity],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   result: (args) => ({
     type: SqlType.VARBINARY,

@@ -7,6 +7,7 @@
  * same rows. Loops over numbers and bytes do not allocate per value.
  */
 import type { Precision, SqlType, TagValue, TaosError, TimeZone, Vector } from '@tdnode/common';
+import type { Trend } from './trend.ts';
 
 /** The static type of a value. The literal NULL has `bytes` 0. */
 export interface ValueType {
@@ -58,6 +59,23 @@ export interface ScalarDoc {
   readonly example: string;
 }
 
+/** What an argument is to its function. It decides how the binder converts it, and what it costs. */
+export type ArgumentRole =
+  /** It is taken as it is. */
+  | 'value'
+  /** A time, which may be written as a string. */
+  | 'time'
+  /** A time of which, in dialect 3, an integer's digits tell the unit. */
+  | 'epoch'
+  /** A duration that may count months. */
+  | 'width'
+  | 'condition'
+  /** One of several values that get a common type. */
+  | 'alternative'
+  /** The pattern that the first argument is matched against: of `like`, or a regular expression. */
+  | 'wildcards'
+  | 'regex';
+
 export interface ScalarFunction {
   readonly name: string;
   /** Other names for the same function. */
@@ -66,6 +84,12 @@ export interface ScalarFunction {
   readonly doc?: ScalarDoc;
   /** The minimum and maximum number of arguments. */
   readonly arity: readonly [least: number, most: number];
+  /** The role of each argument. The last one also stands for those that follow. */
+  readonly roles: readonly [ArgumentRole, ...ArgumentRole[]];
+  /** The arguments for which NULL always makes the result NULL. */
+  readonly strictIn: 'all' | 'first' | 'none';
+  /** The trend in the argument `at`, while the others are constant. */
+  readonly trend: Trend | ((args: readonly ArgumentType[], at: number, result: ValueType) => Trend);
   /** The index from which all arguments must be literals. Undefined if none must be. */
   readonly literalsFrom?: number;
   /** Equal arguments may give different results: calls must not be folded, shared, or kept in a cached plan. */
@@ -80,4 +104,8 @@ export interface ScalarFunction {
   /** The result type, or undefined if it does not take these types. Throws TaosError for an invalid literal. */
   result(args: readonly ArgumentType[]): ValueType | undefined;
   evaluate(args: readonly Argument[], evaluation: Evaluation): Vector;
+}
+
+export function roleAt({ roles }: ScalarFunction, position: number): ArgumentRole {
+  return roles[Math.min(position, roles.length - 1)]!;
 }

@@ -44,6 +44,9 @@ function printed(arg: Argument, evaluation: Evaluation): Argument {
 const concatenate: ScalarFunction = {
   name: '||',
   arity: [2, 2],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: (args) => joinedType(args.map(textType)),
   evaluate: (args, rows) =>
@@ -66,6 +69,9 @@ const replace: ScalarFunction = {
     example: "select replace('plant.line.motor', '.', '/') from t1 limit 1",
   },
   arity: [3, 3],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   result(args) {
     const [text, , replacement] = args;
     if (!args.every(isText)) return undefined;
@@ -100,6 +106,9 @@ const repeat: ScalarFunction = {
     example: "select a, repeat('*', a) from t1",
   },
   arity: [2, 2],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   result([text, count]) {
     if (!isText(text!) || !isNumber(count!)) return undefined;
     return grownType(text!, Math.trunc(Number(count!.value ?? MAX_GROWN_BYTES)));
@@ -123,6 +132,9 @@ const char: ScalarFunction = {
     example: 'select char(84, 68) from t1 limit 1',
   },
   arity: [1, Infinity],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
   neverFails: true,
   result: (args) =>
     args.every((arg) => isNumber(arg) || isText(arg))
@@ -159,6 +171,9 @@ const ascii: ScalarFunction = {
     example: 'select s, ascii(s) from t2',
   },
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: ([text]) => (isText(text!) ? BIGINT : undefined),
   evaluate: (args, rows) =>
@@ -174,6 +189,9 @@ const checksum: ScalarFunction = {
     example: 'select s, crc32(s) from t2',
   },
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: () => BIGINT,
   evaluate: ([x], rows) =>

@@ -11,6 +11,7 @@ import type { Instants } from './instants.ts';
 import { literalOf } from './literals.ts';
 import type { Argument, Evaluation, ScalarFunction } from './scalar-function.ts';
 import { isInteger, isNumber, TIMESTAMP } from './value-types.ts';
+import { monotonicIn } from './trend.ts';
 
 /** Buckets that follow the local clock. Arguments and results are local times in milliseconds. */
 interface Grid {
@@ -128,6 +129,9 @@ const dateTrunc: ScalarFunction = {
     example: "select date_trunc('week', ts), date_trunc('minute', ts) from t2 limit 1",
   },
   arity: [2, 2],
+  roles: ['value', 'time'],
+  strictIn: 'all',
+  trend: monotonicIn(1),
   neverFails: true,
   result([unit, time]) {
     if (!isTextType(unit!.type) || !isTimeLike(time!)) return undefined;
@@ -150,6 +154,9 @@ const date: ScalarFunction = {
     example: "select date(ts), date('2024-03-01 12:30:00') from t2 limit 1",
   },
   arity: [1, 1],
+  roles: ['time'],
+  strictIn: 'all',
+  trend: 'monotonic',
   neverFails: true,
   result: ([time]) => (isTimeLike(time!) ? TIMESTAMP : undefined),
   evaluate: ([time], evaluation) => truncated('date', TRUNCATIONS.day, time!, evaluation),
@@ -223,6 +230,9 @@ const timeBucket: ScalarFunction = {
       "select ts, time_bucket(2s, ts), time_bucket('1 day', ts, '2020-01-01 06:00:00') from t2",
   },
   arity: [2, 3],
+  roles: ['width', 'time'],
+  strictIn: 'all',
+  trend: monotonicIn(1),
   result([width, ...times]) {
     if (!(isTextType(width!.type) || isNumber(width!)) || !times.every(isTimeLike))
       return undefined;
@@ -248,6 +258,9 @@ const MAX_MONTHS = 1e8;
 const plusMonths: ScalarFunction = {
   name: 'add months',
   arity: [2, 2],
+  roles: ['time', 'value'],
+  strictIn: 'all',
+  trend: 'none',
   result: ([time, months]) => (isTimeLike(time!) && isInteger(months!) ? TIMESTAMP : undefined),
   evaluate([time, months], evaluation) {
     const { from, to, zone } = evaluation;

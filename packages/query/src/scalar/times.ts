@@ -109,6 +109,9 @@ function unitsPerSecond(time: number | bigint): number {
 const epochTime: ScalarFunction = {
   name: 'epoch time',
   arity: [1, 1],
+  roles: ['value'],
+  strictIn: 'all',
+  trend: 'none',
   neverFails: true,
   result: ([x]) => (isNumber(x!) ? TIMESTAMP : undefined),
   evaluate([x], { from, to, precision }) {
@@ -139,6 +142,9 @@ const timediff: ScalarFunction = {
     example: "select timediff(ts, '2021-01-01', 1s) from t1",
   },
   arity: [2, 3],
+  roles: ['epoch', 'epoch', 'value'],
+  strictIn: 'first',
+  trend: 'monotonic',
   neverFails: true,
   literalsFrom: 2,
   result: ([a, b, unit]) =>
@@ -162,6 +168,9 @@ const timetruncate: ScalarFunction = {
     example: 'select ts, timetruncate(ts, 2s) from t1 limit 2',
   },
   arity: [2, 3],
+  roles: ['time', 'value'],
+  strictIn: 'first',
+  trend: { within: 'always' },
   neverFails: true,
   literalsFrom: 1,
   result: ([time, unit, local]) =>
@@ -212,6 +221,9 @@ const toIso8601: ScalarFunction = {
     example: "select to_iso8601(ts), to_iso8601(ts, '+08:00') from t1 limit 1",
   },
   arity: [1, 2],
+  roles: ['value'],
+  strictIn: 'first',
+  trend: 'none',
   neverFails: true,
   literalsFrom: 1,
   result([time, zone]) {
@@ -260,6 +272,9 @@ const toUnixTimestamp: ScalarFunction = {
       "select to_unixtimestamp('2021-01-01T00:00:00Z'), to_unixtimestamp('soon') from t1 limit 1",
   },
   arity: [1, 2],
+  roles: ['value'],
+  strictIn: 'first',
+  trend: 'none',
   neverFails: true,
   literalsFrom: 1,
   result([text, flag]) {

@@ -10,11 +10,12 @@ import {
 } from '@tdnode/common';
 import { dayOfWeek, dayOfYear } from './calendar.ts';
 import { instantsOf, isTimeLike, ticksPerMs } from './instants.ts';
-import { literalOf } from './literals.ts';
+import { literalOf, literalText } from './literals.ts';
 import type { ScalarFunction } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 import { MAX_FORMAT_GROWTH, parseFormat } from './time-format.ts';
 import type { FormatItem, NumberField } from './time-format.ts';
+import type { Trend } from './trend.ts';
 
 /** The local time of one row; reused for all rows. */
 interface LocalTime {
@@ -74,6 +75,19 @@ function print(builder: TextBuilder, item: FormatItem, time: LocalTime): void {
   for (let i = name.length; i < item.width; i++) builder.appendByte(SPACE);
 }
 
+/** The formats whose texts sort as their times do. */
+const SORTED_FORMATS: ReadonlySet<string> = new Set(
+  ['yyyy', 'yyyy-mm', 'yyyy-mm-dd', 'yyyymm', 'yyyymmdd', 'yyyy/mm/dd'].concat(
+    ['hh24', 'hh24:mi', 'hh24:mi:ss'].map((clock) => `yyyy-mm-dd ${clock}`),
+  ),
+);
+
+function formatTrend(written: string): Trend {
+  const format = written.trim().toLowerCase();
+  if (SORTED_FORMATS.has(format)) return { within: 'always' };
+  return format.includes('yy') ? 'none' : 'repeating';
+}
+
 export const toChar: ScalarFunction = {
   name: 'to_char',
   doc: {
@@ -83,6 +97,9 @@ export const toChar: ScalarFunction = {
     example: "select to_char(ts, 'Dy DD Mon YYYY, HH24:MI:SS.MS') from t2",
   },
   arity: [2, 2],
+  roles: ['time', 'value'],
+  strictIn: 'first',
+  trend: ([, format]) => formatTrend(literalText(format!.value ?? null)),
   neverFails: true,
   literalsFrom: 1,
   result([time, format]) {

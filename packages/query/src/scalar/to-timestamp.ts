@@ -271,6 +271,9 @@ export const toTimestamp: ScalarFunction = {
       "select to_timestamp('1.3.2024 6:30 pm +01', 'dd.mm.yyyy hh:mi am tzh'), to_timestamp(1700000000.5) from t1 limit 1",
   },
   arity: [1, 2],
+  roles: ['value'],
+  strictIn: 'first',
+  trend: 'none',
   literalsFrom: 1,
   result([value, format]) {
     if (format === undefined) return isNumber(value!) ? TIMESTAMP : undefined;

@@ -19,7 +19,7 @@ import { findFunction } from '../functions/table.ts';
 import { concatColumn } from '../operators/vectors.ts';
 import type { Frames } from './frames.ts';
 import { mergedFrames } from './merged-frames.ts';
-import { copiesOf, RANKED, rankedFrames } from './ranked-frames.ts';
+import { copiesOf, rankedFrames } from './ranked-frames.ts';
 
 /** Rows aggregated between two yield points, and the most frames that have a state at once. */
 const ROWS_PER_STEP = 65_536;
@@ -137,7 +137,8 @@ function* byAggregator(
   const definition = findFunction(call.name)!;
   const rows = from.length;
   const areLong = coveredRows({ from, to }) > TREE_FROM_OVERLAP * rows;
-  if (areLong && RANKED.has(call.name)) return yield* rankedFrames(call, input, { from, to });
+  if (areLong && definition.ranked !== undefined)
+    return yield* rankedFrames(call, input, { from, to });
   // The position of a row stands for its time.
   const range = { ts: Float64Array.from(from, (_, row) => row), from: 0, to: 0 };
   const hasFixedState = !isStringType(type) && definition.create(call).heldBytes === undefined;

@@ -6,18 +6,10 @@ import type { Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { isNull } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
+import { findFunction } from '../functions/table.ts';
 import { NO_ROW, takeRows } from '../operators/vectors.ts';
 import { KeyTable } from '../operators/key-table.ts';
 import type { Frames } from './frames.ts';
-
-/** The functions that `rankedFrames` computes. */
-export const RANKED: ReadonlySet<string> = new Set([
-  'count distinct',
-  'median',
-  'percentile',
-  'min',
-  'max',
-]);
 
 /** Rows between two yield points. */
 const STEP_ROWS = 16_384;
@@ -34,12 +26,13 @@ export function* rankedFrames(
   const { ranks, rowOfRank } = yield* ranksOf(input, rows);
   const bag = new RankCounts(rowOfRank.length);
   const numbers = asNumbers(input, 0, rows);
-  const isExtreme = name === 'min' || name === 'max';
+  const { ranked } = findFunction(name)!;
+  const isExtreme = ranked === 'least' || ranked === 'greatest';
   const rowAt = (place: number): number => rowOfRank[bag.rankAt(place)]!;
   const result = (): number => {
-    if (name === 'count distinct') return bag.distinct;
+    if (ranked === 'distinct') return bag.distinct;
     if (bag.size === 0) return isExtreme ? NO_ROW : NaN;
-    if (isExtreme) return rowAt(name === 'min' ? 0 : bag.size - 1);
+    if (isExtreme) return rowAt(ranked === 'least' ? 0 : bag.size - 1);
     const place = (percent / 100) * (bag.size - 1);
     const low = numbers[rowAt(Math.floor(place))]!;
     return low + (numbers[rowAt(Math.ceil(place))]! - low) * (place % 1);

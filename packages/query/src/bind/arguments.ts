@@ -1,0 +1,35 @@
+import { isCalendarUnit } from '@tdnode/common';
+import type { Expression } from '@tdnode/sql';
+import { isIntegral } from '../functions/types.ts';
+import type { Expr } from '../logical/expr.ts';
+import { roleAt, type ArgumentRole, type ScalarFunction } from '../scalar/scalar-function.ts';
+import { asAlternatives, textConstant } from './comparison.ts';
+import type { BindContext } from './context.ts';
+import { asCondition } from './conversions.ts';
+
+/** Binds the arguments of a scalar function, and converts each as its role requires. */
+export function bindArguments(
+  definition: ScalarFunction,
+  written: readonly Expression[],
+  bind: (argument: Expression) => Expr,
+  context: BindContext,
+): readonly Expr[] {
+  const args = written.map((argument, position) => {
+    const role = roleAt(definition, position);
+    // Months have no length in ticks, so such a width is passed as text.
+    if (role === 'width' && argument.kind === 'duration' && isCalendarUnit(argument.unit))
+      return textConstant(
+        `${argument.amount} ${argument.unit === 'n' ? 'months' : 'years'}`,
+        context,
+      );
+    return converted(bind(argument), role, context);
+  });
+  return definition.roles[0] === 'alternative' ? asAlternatives(args, written, context) : args;
+}
+
+function converted(value: Expr, role: ArgumentRole, context: BindContext): Expr {
+  if (role === 'condition') return asCondition(value, context);
+  if (role === 'epoch' && context.dialect.convertsOperands && isIntegral(value.type))
+    return context.exprs.call('epoch time', [value]);
+  return value;
+}
