@@ -15,7 +15,16 @@ export {
 export { CorruptionError } from './errors/corruption-error.ts';
 export * from './types/sql-type.ts';
 export * from './types/postgres-types.ts';
-export { parseSqlDialect, type SqlDialect } from './types/sql-dialect.ts';
+export type { LogicalType } from './types/logical-type.ts';
+export {
+  POSTGRES_0_3_DIALECT,
+  POSTGRES_DIALECT,
+  isPostgresDialect,
+  isSqlDialect,
+  parseSqlDialect,
+  type SqlDialect,
+  type TdengineDialect,
+} from './types/sql-dialect.ts';
 export { JSON_BYTES_MAX, jsonTagOf } from './types/json-tag.ts';
 export { unsupportedType } from './types/unsupported-types.ts';
 export { INVALID_HEX, stringText, varbinaryOf, varbinaryText } from './types/varbinary.ts';

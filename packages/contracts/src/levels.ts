@@ -125,6 +125,8 @@ export const Level = {
   sourceSessions: 37,
   /** The mnode stores the cluster's settings. */
   clusterSettings: 37,
+  /** Stored statements in the dialects of PostgreSQL, and its functions in vnodes. */
+  postgresDialect: 37,
 } as const;
 
 /** The highest level that this build supports. */

@@ -29,6 +29,8 @@ import {
   TAGS_MAX,
   decodeBatch,
   encodeBatch,
+  isPostgresDialect,
+  isSqlDialect,
   isSqlType,
   type Batch,
   type ByteReader,
@@ -75,8 +77,27 @@ export function checkedByte<T extends number>(
   );
 }
 
-/** 2 or 3. */
-export const sqlDialect = checkedByte<SqlDialect>('dialect', (n) => n === 2 || n === 3);
+/** The number of a dialect, from a client, which knows no levels. */
+export const dialectByte = checkedByte<SqlDialect>('dialect', isSqlDialect);
+
+/** The number of a dialect, between dnodes or stored. */
+export const sqlDialect: Shape<SqlDialect> = {
+  ...dialectByte,
+  levels: [Level.postgresDialect],
+  levelOf: (dialect) => (isPostgresDialect(dialect) ? Level.postgresDialect : 0),
+};
+
+/**
+ * The dialect of a statement for the mnode. An older one gets 3 for those of PostgreSQL, which differ
+ * only in the stored statements that the coordinator then refuses.
+ */
+export const sessionDialect: Shape<SqlDialect> = {
+  ...sqlDialect,
+  levelOf: () => 0,
+  write: (writer, dialect, level) =>
+    dialectByte.write(writer, sqlDialect.levelOf(dialect) > level ? 3 : dialect, level),
+};
+
 /** TDengine's type number. */
 export const sqlType = checkedByte<SqlType>('data type', isSqlType);
 

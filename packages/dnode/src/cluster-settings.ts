@@ -34,6 +34,7 @@ export class ClusterSettings implements SettingsHost {
   readonly #logger: Logger;
   readonly #listeners: ((config: Config) => void)[] = [];
   #config: Config;
+  #isStored = false;
   /** What the mnode has sent since the start. */
   #received: SentSettings | undefined;
 
@@ -56,6 +57,11 @@ export class ClusterSettings implements SettingsHost {
   /** The part of `config` that the cluster decides. */
   get values(): Partial<Config> {
     return configOfSettings(settingValuesOf(this.#config));
+  }
+
+  /** A cluster that stores no settings yet is being upgraded, and all its dnodes must agree. */
+  get postgresResults(): string {
+    return this.#isStored ? this.#config.postgresResults : '0.3';
   }
 
   get report(): SettingsReport {
@@ -86,8 +92,8 @@ export class ClusterSettings implements SettingsHost {
   #apply({ version, values }: SentSettings): void {
     this.#config = { ...this.#own, ...configOfSettings(values) };
     this.timeZone.set(this.#config.timezone);
-    if (version !== UNSTORED)
-      Object.assign(this.mnodeConfig, mnodeConfig(this.#config, this.#remotes));
+    this.#isStored = version !== UNSTORED;
+    if (this.#isStored) Object.assign(this.mnodeConfig, mnodeConfig(this.#config, this.#remotes));
     for (const listener of this.#listeners) listener(this.#config);
   }
 

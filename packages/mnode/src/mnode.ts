@@ -358,6 +358,7 @@ class LocalMnode implements Mnode {
       { kind: 'putMnode', mnode: { dnodeId: dnode.id, created, life: 0 } },
       ...users.map((user) => ({ kind: 'putUser' as const, user })),
     ]);
+    this.#context.cluster.settings.isNewCluster = true;
     logger.info('MND', `created a new cluster, ${sdb.state.clusterId}`);
   }
 

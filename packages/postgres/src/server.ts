@@ -31,6 +31,8 @@ export interface PostgresOptions {
   readonly isTlsRequired: boolean;
   /** Time limit from the connection to the end of its login. */
   readonly loginTimeoutMs?: number;
+  /** The cluster's `postgresResults`, with which a session starts. Default: `postgres`. */
+  readonly results?: () => string;
   readonly service: DataService;
   /** The coordinator's list of connections. */
   readonly work: RunningWork;
@@ -154,6 +156,7 @@ export class PostgresServer {
       user,
       password,
       database,
+      results: this.#options.results?.(),
       startupParameters: startup.parameters,
       clientAddress: addressOf(channel),
       key,

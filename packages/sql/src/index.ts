@@ -27,7 +27,7 @@ export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
 export { skipsRollups, tablesOf } from './access/tables-of.ts';
 export { filterText, sourcePaths, templateParts } from './parser/source.ts';
 export { printCreateSource } from './printer/source.ts';
-export { parseStatement } from './parser/statement.ts';
+export { isCreateStored, parseStatement } from './parser/statement.ts';
 export { atSubquery } from './parser/lookahead.ts';
 export { isIdentifier } from './lexer/identifier.ts';
 export { dequoteName } from './lexer/quoted.ts';

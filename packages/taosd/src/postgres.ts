@@ -8,10 +8,11 @@ const SHARE_OF_FILES = 1 / 16;
 
 /** Opens the port for PostgreSQL's clients, if `postgresPort` is set. Throws StartupError. */
 export async function startPostgres(
-  config: Config,
+  settings: { readonly config: Config; readonly postgresResults: string },
   certificate: TlsOptions | undefined,
   parts: Pick<PostgresOptions, 'service' | 'work' | 'logger'>,
 ): Promise<PostgresServer | undefined> {
+  const { config } = settings;
   const { postgresPort: port, postgresHost, listenHost } = config;
   if (port === 0) return undefined;
   const server = createPostgresServer({
@@ -19,6 +20,7 @@ export async function startPostgres(
     maxConnections: socketsWithin(config.maxConnections, SHARE_OF_FILES),
     certificate,
     isTlsRequired: requiresPostgresTls(config, certificate),
+    results: () => settings.postgresResults,
     ...parts,
   });
   try {

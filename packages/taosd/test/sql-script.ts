@@ -6,7 +6,7 @@ import {
   TaosError,
   errorMessageOf,
   formatTimestamp,
-  parseSqlDialect,
+  isSqlDialect,
   silentLogger,
   stringText,
   timeZone,
@@ -81,7 +81,9 @@ export class SqlScript {
   }
 
   #set(options: ReadonlyMap<string, string>): string {
-    this.#dialect = parseSqlDialect(options.get('dialect') ?? String(this.#dialect));
+    const dialect = Number(options.get('dialect') ?? this.#dialect);
+    if (!isSqlDialect(dialect)) throw new Error(`there is no dialect ${dialect}`);
+    this.#dialect = dialect;
     this.#timezone = options.get('tz') ?? this.#timezone;
     if (!options.has('memory')) return '';
     this.#current = this.#coordinator(BUILD_LEVEL, Number(options.get('memory')));

@@ -5,7 +5,7 @@ import { Level } from '../levels.ts';
 const setting = struct({
   name: string,
   value: string,
-  origin: oneOf('taos.cfg', 'alter cluster', 'restore cluster'),
+  origin: oneOf('taos.cfg', 'alter cluster', 'restore cluster', 'upgrade'),
   /** The value in the taos.cfg of the dnode `fileOwner`. Only a change of it counts as an edit. */
   fileValue: string,
   fileOwner: u32,

@@ -15,7 +15,7 @@ import {
   variant,
   type TypeOf,
 } from '@tdnode/codec';
-import type { Grant, SqlDialect } from '@tdnode/common';
+import type { Grant, TdengineDialect } from '@tdnode/common';
 import { Level } from '../levels.ts';
 import { privilege } from '../values.ts';
 import { inflowScope } from './inflows.ts';
@@ -48,7 +48,7 @@ const user = struct({
   grants: transient<readonly Grant[]>(),
   tokens: transient<readonly TokenState[]>(),
   /** The default dialect of the user's requests. If omitted, the server's. */
-  dialect: transient<SqlDialect>(),
+  dialect: transient<TdengineDialect>(),
 });
 export type UserState = TypeOf<typeof user>;
 
@@ -71,7 +71,7 @@ const grant = mapped(
 const dialectOrDefault = mapped(
   'dialect or 0',
   u8,
-  (dialect: SqlDialect | undefined) => dialect ?? 0,
+  (dialect: TdengineDialect | undefined) => dialect ?? 0,
   (value) => (value === 2 || value === 3 ? value : undefined),
 );
 

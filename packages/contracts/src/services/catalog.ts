@@ -45,6 +45,7 @@ import {
   privilege,
   resultColumns,
   schema,
+  sessionDialect,
   sqlDialect,
   tagValue,
   tagValues,
@@ -65,7 +66,7 @@ const session = struct({
   /** An IANA name or a POSIX form, for literals and printed times. */
   timezone: text(256),
   /** The dialect that the statement was written for. */
-  dialect: sqlDialect,
+  dialect: sessionDialect,
 });
 export type Session = TypeOf<typeof session>;
 

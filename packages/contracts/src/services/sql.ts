@@ -19,7 +19,7 @@ import {
 } from '@tdnode/codec';
 import type { Batch } from '@tdnode/common';
 import { DNODES_MAX, MAX_SQL_BYTES } from '../limits.ts';
-import { endPoint, name, precision, resultColumns, sqlDialect } from '../values.ts';
+import { endPoint, name, precision, resultColumns, dialectByte } from '../values.ts';
 
 /** HTTP path that takes `sqlRequest`, and streams `sqlHead` and batches. */
 export const SQL_PATH = '/rpc/sql';
@@ -52,7 +52,7 @@ export const sqlRequest = struct({
    */
   connection: maybe(connection),
   /** If omitted, the user's dialect, or else the server's. */
-  dialect: trailing(sqlDialect),
+  dialect: trailing(dialectByte),
 });
 
 /** Opens a connection, keeps it listed, or ends it. */

@@ -79,7 +79,7 @@ export function newOptions(
 ): DbOptions {
   const { configured, dialect } = defaults;
   const changes = readOptions(written, false);
-  if (dialect === 3) changes.update ??= MERGE_UPDATES;
+  if (dialect !== 2) changes.update ??= MERGE_UPDATES;
   changes.quorum ??= impliedQuorum(changes.replica ?? configured.replica, configured, defaults);
   // A partition cannot be longer than the retention.
   changes.days ??= Math.min(configured.days, (changes.keep ?? configured.keep)[0]);
@@ -133,7 +133,7 @@ function impliedQuorum(
   { configured, dialect }: OptionDefaults,
 ): number {
   if (replica < 3) return Math.min(before.quorum, replica);
-  return dialect === 3 ? 2 : Math.max(before.quorum, configured.quorum);
+  return dialect !== 2 ? 2 : Math.max(before.quorum, configured.quorum);
 }
 
 function changed(before: DbOptions, changes: Changes): DbOptions {

@@ -17,6 +17,8 @@ type KeeperContext = Pick<ClusterContext, 'sdb' | 'clock' | 'logger' | 'dnode' |
  * taos.cfg. It changes by a statement, or when the files that decide it agree on a new value.
  */
 export class SettingsKeeper {
+  /** Set by the leader that founds the cluster. Any other that finds no settings was upgraded. */
+  isNewCluster = false;
   readonly #context: KeeperContext;
   /** The last report of each dnode in this term. */
   readonly #reports = new Map<number, SettingsReport>();
@@ -119,6 +121,11 @@ export class SettingsKeeper {
         continue;
       }
       if (stored?.fileValue === value) continue;
+      if (stored === undefined && name === 'postgresResults' && !this.isNewCluster) {
+        // Its programs may rely on the results that they have had so far.
+        edits.push({ name, value: '0.3', origin: 'upgrade', ...own });
+        continue;
+      }
       const isAgreed = deciders.every((id) => this.fileValue(id, name) === value);
       if (stored === undefined || isAgreed) edits.push({ name, value, origin: 'taos.cfg', ...own });
     }

@@ -81,7 +81,7 @@ export function showCreateDatabase(
   const { replica, quorum, days, blocks, future, vgroups } = db.options;
   const ahead = future === undefined ? '' : ` FUTURE ${future}`;
   const spread = vgroups === undefined ? '' : ` VGROUPS ${vgroups}`;
-  const others = dialect === 3 ? otherOptionsSql(db.options) : '';
+  const others = dialect !== 2 ? otherOptionsSql(db.options) : '';
   const sql = `CREATE DATABASE ${printName(db.name)} REPLICA ${replica} QUORUM ${quorum} DAYS ${days} BLOCKS ${blocks}${ahead}${spread}${others}${printRetention(db.feed)}${printExpiry(db)}`;
   return rowsResult(
     [text('Database', 32), text('Create Database', Buffer.byteLength(sql))],

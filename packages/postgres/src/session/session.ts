@@ -1,4 +1,11 @@
-import { ROOT_USER, type Account, type StopSignal } from '@tdnode/common';
+import {
+  POSTGRES_0_3_DIALECT,
+  POSTGRES_DIALECT,
+  ROOT_USER,
+  type Account,
+  type SqlDialect,
+  type StopSignal,
+} from '@tdnode/common';
 import type { SqlConnection } from '@tdnode/contracts';
 import type { DataService, RequestContext } from '@tdnode/taosc';
 import type { PreparedStatement, StatementHost } from '../statements/statement.ts';
@@ -18,6 +25,8 @@ export interface Login {
   readonly user: string;
   readonly password: string;
   readonly database: string | undefined;
+  /** The default of `postgres_results`. */
+  readonly results?: string | undefined;
   readonly startupParameters: ReadonlyMap<string, string>;
   /** `ip:port` */
   readonly clientAddress: string;
@@ -83,10 +92,11 @@ export class Session implements StatementHost, TransactionHost {
 
   /** Applies the startup parameters. Rejects with TaosError. */
   async start(): Promise<void> {
-    const { user, clientAddress, startupParameters } = this.#login;
+    const { user, clientAddress, startupParameters, results = 'postgres' } = this.#login;
     const { timezone } = this.service.greet({ user, clientAddress, connection: this.connection });
     const initial = new Map([
       ['timezone', serverZoneSetting(timezone)],
+      ['postgres_results', results],
       ['session_authorization', user],
       ['is_superuser', user === ROOT_USER ? 'on' : 'off'],
       ...startupSettings(startupParameters),
@@ -99,6 +109,10 @@ export class Session implements StatementHost, TransactionHost {
   get connection(): SqlConnection {
     const program = this.current.get('application_name') || 'postgres';
     return { token: this.#token, program, pid: 0 };
+  }
+
+  get dialect(): SqlDialect {
+    return this.current.get('postgres_results') === '0.3' ? POSTGRES_0_3_DIALECT : POSTGRES_DIALECT;
   }
 
   get pid(): number {
@@ -116,9 +130,9 @@ export class Session implements StatementHost, TransactionHost {
   /** It has no timeout, which would also count the time for which a portal waits for its client. */
   context(signal: StopSignal): RequestContext {
     const { user, password, clientAddress } = this.#login;
-    const { database: pathDb, connection } = this;
+    const { database: pathDb, connection, dialect } = this;
     const timezone = this.current.get('timezone');
-    return { user, password, pathDb, timezone, dialect: 3, signal, clientAddress, connection };
+    return { user, password, pathDb, timezone, dialect, signal, clientAddress, connection };
   }
 
   settings(): ReadonlyMap<string, string> {

@@ -1,5 +1,6 @@
 /** Selects, DDL and TDnode's other statements: each is parsed, translated and passed to the coordinator. */
 import {
+  POSTGRES_DIALECT,
   TaosError,
   assert,
   invalidOperation,
@@ -7,6 +8,7 @@ import {
   type StopSignal,
 } from '@tdnode/common';
 import {
+  isCreateStored,
   parseStatement,
   printStatement,
   type Parameter,
@@ -201,6 +203,7 @@ class OrdinaryStatement implements PreparedStatement {
     const settings = (): ReadonlyMap<string, string> => host.settings();
     return translateStatement(written, {
       pid: host.pid,
+      dialect: host.dialect,
       database: host.database,
       publicSchema,
       settings,
@@ -222,7 +225,11 @@ class OrdinaryStatement implements PreparedStatement {
     const text =
       statement.kind === 'delete' || statement.kind === 'update' ? printed(statement) : this.#text;
     if (RUN_AS_TREES.has(statement.kind)) return service.executeParsed(statement, text, context);
-    return service.execute(Buffer.from(printed(statement)), context).catch(withoutPosition);
+    const dialect =
+      this.#host.dialect === POSTGRES_DIALECT && isCreateStored(statement) ? POSTGRES_DIALECT : 3;
+    return service
+      .execute(Buffer.from(printed(statement)), { ...context, dialect })
+      .catch(withoutPosition);
   }
 }
 

@@ -1,10 +1,11 @@
 /** What the parts of the translation share. */
-import type { Precision } from '@tdnode/common';
+import type { Precision, SqlDialect } from '@tdnode/common';
 import type { ColumnReference, Expression } from '@tdnode/sql';
 
 /** The session that a statement is translated for. */
 export interface TranslationSession {
   readonly pid: number;
+  readonly dialect: SqlDialect;
   readonly database: string | undefined;
   /** The database that the schema `public` stands for. */
   readonly publicSchema: string | undefined;

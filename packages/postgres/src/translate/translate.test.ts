@@ -5,7 +5,13 @@ import { parseStatement, printStatement, type Parameter, type SelectStatement } 
 import { expect, test } from 'vitest';
 import { translateStatement } from './translate.ts';
 
-const session = { pid: 1, database: 'd', publicSchema: 'd', settings: () => new Map() };
+const session = {
+  dialect: 15 as const,
+  pid: 1,
+  database: 'd',
+  publicSchema: 'd',
+  settings: () => new Map(),
+};
 const script = new URL('../../../taosd/testdata/postgres/syntax.txt', import.meta.url);
 const selects = Array.from(
   readFileSync(script, 'utf8').matchAll(/^Q ((?:select|values|with) .*)/gmu),

@@ -4,7 +4,9 @@
  */
 import { invalidOperation } from '@tdnode/common';
 import type { Expression, LimitClause, OrderItem, SelectBranch, SelectItem } from '@tdnode/sql';
+import type { Expr } from '../logical/expr.ts';
 import type { RowLimit } from '../types/metadata.ts';
+import type { Site } from './context.ts';
 import type { Scope } from './scope.ts';
 
 /**
@@ -48,6 +50,8 @@ export interface Dialect {
   ) => Expression | undefined;
   /** The same for the condition of a join. */
   readonly condition: (condition: Expression, scope: Scope) => Expression;
+  /** Binds an expression that has a meaning of its own in the dialect; undefined for any other. */
+  readonly expression?: (expression: Expression, site: Site) => Expr | undefined;
   /** Arithmetic on integers gives integers, not doubles. */
   readonly hasExactIntegers: boolean;
   /** Strings and BOOL are numbers where a number is expected; see `conversions.ts`. */

@@ -55,7 +55,7 @@ const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
 
 /** Binds an expression. Throws TaosError if it is invalid. */
 export function bindExpression(expression: Expression, site: Site): Expr {
-  const special = site.special(expression);
+  const special = site.special(expression) ?? site.context.dialect.expression?.(expression, site);
   if (special !== undefined) return special;
   const { context } = site;
   const { exprs } = context;

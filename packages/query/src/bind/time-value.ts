@@ -69,7 +69,7 @@ function literalTicks(
       throw invalidOperation('invalid timestamp', 'a year has four digits');
     const ticks =
       ticksOfText(expression.value, precision, timeZone) ??
-      (environment.dialect === 3
+      (environment.dialect !== 2
         ? ticksOfText(withSeconds(expression.value), precision, timeZone)
         : undefined);
     if (ticks === undefined)

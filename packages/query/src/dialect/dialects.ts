@@ -1,7 +1,13 @@
 /** The dialects by number. */
-import type { SqlDialect } from '@tdnode/common';
+import { POSTGRES_0_3_DIALECT, POSTGRES_DIALECT, type SqlDialect } from '@tdnode/common';
 import type { Dialect } from '../bind/explicit-select.ts';
 import { dialect2 } from './dialect-2.ts';
 import { dialect3 } from './dialect-3.ts';
+import { postgres, postgres03 } from './postgres/dialect.ts';
 
-export const DIALECTS: Readonly<Record<SqlDialect, Dialect>> = { 2: dialect2, 3: dialect3 };
+export const DIALECTS: Readonly<Record<SqlDialect, Dialect>> = {
+  2: dialect2,
+  3: dialect3,
+  [POSTGRES_0_3_DIALECT]: postgres03,
+  [POSTGRES_DIALECT]: postgres,
+};

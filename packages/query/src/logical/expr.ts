@@ -70,9 +70,11 @@ const EXPR_UNITS = 100;
 const CONSTANT_BYTE_UNITS = 4;
 
 /** A field that no other node has. */
-export function newField(name: string, { type, bytes }: ValueType): Field {
+export function newField(name: string, { type, bytes, logical }: ValueType): Field {
   countWork(EXPR_UNITS);
-  return { kind: 'field', id: ++lastId, name, type, bytes };
+  // A literal that has found no type is a string from here on.
+  const own = logical === 'unknown' ? undefined : logical;
+  return { kind: 'field', id: ++lastId, name, type, bytes, logical: own };
 }
 
 /**
@@ -129,12 +131,13 @@ export class Exprs {
     }
   }
 
-  constant(value: TagValue, { type, bytes }: ValueType): Expr {
+  constant(value: TagValue, { type, bytes, logical }: ValueType): Expr {
     if (value instanceof Uint8Array) countWork(value.length * CONSTANT_BYTE_UNITS);
     const known = listAt(this.#constants, value instanceof Uint8Array ? keyOf(value) : value);
     for (let i = 0; i < known.length; i++)
-      if (known[i]!.type === type && known[i]!.bytes === bytes) return known[i]!;
-    const constant: Constant = { kind: 'constant', id: ++lastId, type, bytes, value };
+      if (known[i]!.type === type && known[i]!.bytes === bytes && known[i]!.logical === logical)
+        return known[i]!;
+    const constant: Constant = { kind: 'constant', id: ++lastId, type, bytes, logical, value };
     known.push(constant);
     return constant;
   }
@@ -147,7 +150,7 @@ export class Exprs {
   call(written: string, args: readonly Expr[], wanted?: ValueType, zone = this.#callZone): Expr {
     countWork(EXPR_UNITS + args.length);
     const name = plannedName(written, args);
-    const { type, bytes } = wanted ?? resultOf(written, args);
+    const { type, bytes, logical } = wanted ?? resultOf(written, args);
     let hash = 0;
     let height = 1;
     let hasVolatile = false;
@@ -164,7 +167,8 @@ export class Exprs {
     for (let i = 0; i < known.length; i++) {
       const { call: other, result } = known[i]!;
       const isAlike = other.name === name && other.type === type && other.bytes === bytes;
-      if (isAlike && other.zone === zone && areSame(other.args, args)) return result;
+      if (isAlike && other.logical === logical && other.zone === zone && areSame(other.args, args))
+        return result;
     }
     const definition = findScalar(name);
     const isOwnVolatile = definition?.isVolatile === true;
@@ -175,6 +179,7 @@ export class Exprs {
       args,
       type,
       bytes,
+      logical,
       zone,
       height,
       isVolatile: isOwnVolatile || hasVolatile,

@@ -6,7 +6,15 @@
  * `evaluate` reads rows `[from, to)` of its arguments and returns a vector that is valid for the
  * same rows. Loops over numbers and bytes do not allocate per value.
  */
-import type { Precision, SqlType, TagValue, TaosError, TimeZone, Vector } from '@tdnode/common';
+import type {
+  LogicalType,
+  Precision,
+  SqlType,
+  TagValue,
+  TaosError,
+  TimeZone,
+  Vector,
+} from '@tdnode/common';
 import type { Trend } from './trend.ts';
 
 /** The static type of a value. The literal NULL has `bytes` 0. */
@@ -14,6 +22,8 @@ export interface ValueType {
   readonly type: SqlType;
   /** The declared width: bytes for BINARY, characters for NCHAR. */
   readonly bytes: number;
+  /** Known only while planning: a program has the storage types. */
+  readonly logical?: LogicalType | undefined;
 }
 
 /** An argument as the planner sees it. */

@@ -8,6 +8,12 @@ export const BIGINT: ValueType = { type: SqlType.BIGINT, bytes: 8 };
 export const UBIGINT: ValueType = { type: SqlType.UBIGINT, bytes: 8 };
 export const BOOL: ValueType = { type: SqlType.BOOL, bytes: 1 };
 export const TIMESTAMP: ValueType = { type: SqlType.TIMESTAMP, bytes: 8 };
+export const INT: ValueType = { type: SqlType.INT, bytes: 4 };
+export const NUMERIC: ValueType = { ...DOUBLE, logical: 'numeric' };
+export const DATE: ValueType = { ...TIMESTAMP, logical: 'date' };
+export const LOCAL_TIMESTAMP: ValueType = { ...TIMESTAMP, logical: 'timestamp' };
+export const TIME: ValueType = { ...BIGINT, logical: 'time' };
+export const INTERVAL: ValueType = { type: SqlType.VARBINARY, bytes: 18, logical: 'interval' };
 /** The type of the literal NULL, which is compatible with every type. */
 export const NULL: ValueType = { type: SqlType.BOOL, bytes: 0 };
 

@@ -2,7 +2,15 @@
  * The planner's inputs (table metadata, the clock, the time zone), and the types that logical and
  * physical plans share.
  */
-import type { Precision, Schema, SqlDialect, SqlType, TableKind, TimeZone } from '@tdnode/common';
+import type {
+  LogicalType,
+  Precision,
+  Schema,
+  SqlDialect,
+  SqlType,
+  TableKind,
+  TimeZone,
+} from '@tdnode/common';
 import type { FillMode, TimeRange } from '@tdnode/contracts';
 
 /** A table or supertable as the mnode describes it. */
@@ -64,6 +72,7 @@ export interface PlanColumn {
   readonly name: string;
   readonly type: SqlType;
   readonly bytes: number;
+  readonly logical?: LogicalType | undefined;
   /**
    * For DOUBLE only: the value is computed rather than stored, so its last digits may be rounding
    * error.

@@ -1,5 +1,5 @@
 /** Statements that administer databases, users, accounts, dnodes and running queries. */
-import type { DuplicateRule, Right, SqlDialect } from '@tdnode/common';
+import type { DuplicateRule, Right, TdengineDialect } from '@tdnode/common';
 import type { InflowClause } from './inflow.ts';
 import type { Literal, Option, TableName, Word } from './name.ts';
 import type { SelectStatement } from './query.ts';
@@ -155,7 +155,7 @@ export interface CreateUser extends Span {
 }
 
 /** The dialect of a user's statements; `default` is the server's. */
-export type UserDialect = SqlDialect | 'default';
+export type UserDialect = TdengineDialect | 'default';
 
 /**
  * `alter user u pass 'p'`, `… privilege read` or `… dialect 3`: exactly one of the three is set.

@@ -16,7 +16,7 @@ export function parseDelete(cursor: Cursor): Delete {
   cursor.parseSubquery = parseSubquery;
   cursor.expectKeyword('from');
   const table = parseTableName(cursor);
-  if (cursor.dialect === 3 && !cursor.atKeyword('where')) {
+  if (cursor.dialect !== 2 && !cursor.atKeyword('where')) {
     const end = cursor.previousEnd;
     return {
       kind: 'delete',

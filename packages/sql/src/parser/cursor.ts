@@ -174,7 +174,7 @@ export class Cursor {
   stringValue(): string {
     if (this.postgres) return postgresString(this.text(), this.start);
     const value = textOf(this.text(), this.dialect);
-    return this.isAfterLike && this.dialect === 3 ? withEscapedWildcards(value) : value;
+    return this.isAfterLike && this.dialect !== 2 ? withEscapedWildcards(value) : value;
   }
 
   /** Consumes the current token if it is of this kind. */

@@ -140,7 +140,7 @@ class PendingWrites {
         sets: this.#sets,
         isPartial: false,
         countsDiscarded: true,
-        nullErases: this.#session.dialect === 3,
+        nullErases: this.#session.dialect !== 2,
         rule,
       },
       this.#session,

@@ -46,7 +46,7 @@ export async function openCorrection(
   const table = storedTable(name, planEnvironment);
   return {
     table,
-    where: session.dialect === 3 ? narrowedForStrings(where, table) : where,
+    where: session.dialect !== 2 ? narrowedForStrings(where, table) : where,
     session,
     environment,
     planEnvironment,

@@ -1,6 +1,7 @@
+import { requireRepresentable } from '@tdnode/codec';
 import { syntaxError } from '@tdnode/common';
-import type { MnodeService, Session } from '@tdnode/contracts';
-import type { Statement } from '@tdnode/sql';
+import { sqlDialect, type MnodeService, type Session } from '@tdnode/contracts';
+import { isCreateStored, type Statement } from '@tdnode/sql';
 import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
 import { PartialFailure } from './partial-failure.ts';
@@ -47,6 +48,8 @@ export class Dispatcher {
   ): Promise<SqlResult> {
     const { mnode } = this.#options;
     const { environment, queries, sessions } = this.#parts;
+    if (isCreateStored(statement))
+      requireRepresentable(sqlDialect, session.dialect, this.#options.featureLevel());
     switch (statement.kind) {
       case 'select':
       case 'explain':

@@ -116,7 +116,7 @@ class InsertSource implements WriteSource<Inserted> {
       database,
       zone,
       dialect,
-      nullErases: dialect === 3 && this.#hasRules,
+      nullErases: dialect !== 2 && this.#hasRules,
       nowMs: this.#nowMs,
       mayWrite,
       skippedTables,

@@ -1,6 +1,6 @@
 /** The parameters of queries, connections and services. */
 import { checkListenHost, checkTimeZone } from './checks.ts';
-import { checked, float, int32, int8, text, uint16 } from './row.ts';
+import { checked, float, choice, int32, int8, text, uint16 } from './row.ts';
 
 /**
  * Rows of the parameter table, in the order in which `taosd -C` prints them. row.ts explains the
@@ -243,6 +243,11 @@ export const serviceParameters = {
     128,
     'server',
     'Address on which postgresPort listens. Empty: listenHost.',
+  ),
+  postgresResults: choice(
+    ['postgres', '0.3'],
+    'server clusterWide',
+    "The results of operators, casts and functions for PostgreSQL's clients. postgres: those of PostgreSQL. 0.3: those of release 0.3.0, with which an upgraded cluster starts.",
   ),
   httpMaxThreads: int32(
     2,
