@@ -6,12 +6,15 @@ import { sameRowsEnd } from '../operators/vectors.ts';
 import type { HashJoin } from '../physical/nodes.ts';
 import { offsetsOf } from '../types/time-match.ts';
 import type { Partitions } from './partitions.ts';
+import { PeriodIndex, roundedTimes } from './period-index.ts';
 import { NULL_TIME, timesOf } from './time-order.ts';
 
 /** The candidates of row `i` are the right rows `[from[i], to[i])`. */
 export interface Runs {
   readonly from: Int32Array;
   readonly to: Int32Array;
+  /** If runs have gaps: the candidate of a left row that follows another, or at least `to[row]`. */
+  readonly after?: (row: number, candidate: number) => number;
 }
 
 export class JoinCandidates {
@@ -19,6 +22,7 @@ export class JoinCandidates {
   readonly #right: Partitions;
   readonly #precision: Precision;
   readonly #times: Float64Array;
+  readonly #periods: PeriodIndex | undefined;
   readonly #hasNullKey: boolean;
 
   constructor(node: HashJoin, right: Partitions, precision: Precision) {
@@ -30,6 +34,7 @@ export class JoinCandidates {
       node.near === undefined
         ? new Float64Array(0)
         : timesOf(columns[node.near.right]!, rows, precision);
+    this.#periods = node.periods && new PeriodIndex(right, node.periods.right);
     this.#hasNullKey =
       node.isNullAware &&
       right.bounds.some((row) => row < rows && isNull(columns[node.rightKeys[0]!]!, row));
@@ -49,6 +54,7 @@ export class JoinCandidates {
         to[row] = end;
       }
     }
+    if (this.#periods !== undefined) return this.#overlapping(left, this.#periods, runs);
     this.#narrow(left, runs);
     return runs;
   }
@@ -59,6 +65,19 @@ export class JoinCandidates {
       this.#hasNullKey ||
       (this.#right.rows.rows > 0 && isNull(left.columns[this.#node.leftKeys[0]!]!, row))
     );
+  }
+
+  #overlapping(left: Batch, periods: PeriodIndex, runs: Runs): Runs {
+    const { from, to } = runs;
+    const { start, end } = this.#node.periods!.left;
+    const first = roundedTimes(left, start);
+    const last = start === end ? first : roundedTimes(left, end);
+    for (let row = 0; row < left.rows; row++)
+      if (Number.isNaN(first[row]! + last[row]!)) to[row] = from[row]!;
+    keepBetween(periods, first, last, runs);
+    const after = (row: number, candidate: number): number =>
+      periods.nextReaching(candidate, to[row]!, first[row]!);
+    return { from, to, after };
   }
 
   #narrow(left: Batch, runs: Runs): void {
@@ -77,7 +96,8 @@ export class JoinCandidates {
       ticks === 0
         ? own
         : own.map((time) => (time === NULL_TIME ? time : arithmetic.add(time, ticks)));
-    if (Number.isFinite(to - from)) keepBetween(times, shifted(from), shifted(to), runs);
+    if (Number.isFinite(to - from))
+      keepBetween({ starts: times, reach: times }, shifted(from), shifted(to), runs);
     const op = match.kind === 'asof' ? match.op : undefined;
     if (op === '>=' || op === '>') keepLatest(times, own, op === '>=', most, runs);
     else if (op === '<=' || op === '<') keepEarliest(times, own, op === '<', most, runs);
@@ -112,16 +132,16 @@ function keepEarliest(
   }
 }
 
-/** Narrows each run to the times from `first` to `last`, both included. */
+/** Narrows each run to the rows that reach `first` and do not start after `last`. */
 function keepBetween(
-  times: Float64Array,
+  { starts, reach }: Pick<PeriodIndex, 'starts' | 'reach'>,
   first: Float64Array,
   last: Float64Array,
   { from, to }: Runs,
 ): void {
-  for (let row = 0, hint = 0; row < first.length; row++) {
-    from[row] = hint = search(times, first[row]!, false, from[row]!, to[row]!, hint);
-    to[row] = search(times, last[row]!, true, hint, to[row]!, hint);
+  for (let row = 0, hint = 0, endHint = 0; row < first.length; row++) {
+    from[row] = hint = search(reach, first[row]!, false, from[row]!, to[row]!, hint);
+    to[row] = endHint = search(starts, last[row]!, true, hint, to[row]!, endHint);
   }
 }
 
@@ -145,11 +165,12 @@ function search(
 ): number {
   let low = from;
   let high = to;
-  if (
-    hint > from &&
-    hint <= to &&
-    (times[hint - 1]! < time || (skipsEqual && times[hint - 1] === time))
-  ) {
+  const isAtOrAfterHint =
+    hint === from ||
+    (hint > from &&
+      hint <= to &&
+      (times[hint - 1]! < time || (skipsEqual && times[hint - 1] === time)));
+  if (isAtOrAfterHint) {
     let step = 1;
     for (low = hint; low + step <= to && times[low + step - 1]! < time; step *= 2) low += step;
     if (low + step <= to && times[low + step - 1]! > time) high = low + step - 1;

@@ -63,8 +63,9 @@ export class Probe {
     host: RunningHost,
     options: ProbeOptions = {},
   ): Promise<Probe> {
-    const { rightKeys: keys, near } = node;
-    const order = near === undefined ? [] : [{ column: near.right, descending: false }];
+    const { rightKeys: keys, near, periods } = node;
+    const column = near?.right ?? periods?.right.start;
+    const order = column === undefined ? [] : [{ column, descending: false }];
     const held = await arrange(batches, node.right.columns, { keys, order }, host);
     return new Probe(node, held, precision, options);
   }
@@ -112,7 +113,7 @@ export class Probe {
   /** The joined rows of a left batch. Batches may be empty. */
   *#joinBatch(left: Batch): Generator<Batch> {
     const runs = this.#candidates.of(left);
-    const { from, to } = runs;
+    const { from, to, after } = runs;
     const rowBytes = batchBytes(left) / left.rows + this.#rightRowBytes;
     let { units } = this.#cost;
     for (const perByte of this.#cost.columns.values()) units += perByte * rowBytes;
@@ -135,6 +136,7 @@ export class Probe {
       new Int32Array(size),
       new Uint8Array(size),
     ];
+    const dropsUnmatched = type === 'inner' || type === 'right';
     for (let row = 0; row < left.rows;) {
       // A row whose pairs continue from the last round may already have enough matches.
       if (this.#matches > 0 && this.#matches >= this.#enough) from[row] = to[row]!;
@@ -142,10 +144,13 @@ export class Probe {
       for (; row < left.rows && count < size; row++) {
         let next = from[row]!;
         const end = isDecidedByKeys ? Math.min(to[row]!, next + this.#enough) : to[row]!;
+        // A row that continues from the last round needs a last pair, which ends its matches.
+        if (next >= end && dropsUnmatched && (count > 0 || this.#matches === 0)) continue;
         do {
           leftRows[count] = row;
           rightRows[count] = next < end ? next : NO_ROW;
-          isLast[count++] = Number(++next >= end);
+          next = after === undefined ? next + 1 : after(row, next);
+          isLast[count++] = Number(next >= end);
         } while (next < end && count < size);
         from[row] = next;
         if (next < end) break;

@@ -18,13 +18,7 @@ export function joinKeysOf(
   join: JoinNode,
   condition: Expr | undefined = join.condition,
 ): { readonly keys: JoinKey[]; readonly rest: Expr[] } {
-  const rightFields = new Set(fieldsOf(join.right));
-  const sideOf = (expr: Expr): 'left' | 'right' | undefined => {
-    const sides = new Set(
-      fieldsIn([expr]).map((field) => (rightFields.has(field) ? 'right' : 'left')),
-    );
-    return sides.size === 1 ? [...sides][0] : undefined;
-  };
+  const sideOf = sideFinder(join);
   const keys: JoinKey[] = [];
   const rest: Expr[] = [];
   for (const part of conjunctsOf(condition)) {
@@ -37,6 +31,17 @@ export function joinKeysOf(
     else rest.push(part);
   }
   return { keys, rest };
+}
+
+/** Returns a function that tells which input an expression reads; undefined for both or neither. */
+export function sideFinder(join: JoinNode): (expr: Expr) => 'left' | 'right' | undefined {
+  const rightFields = new Set(fieldsOf(join.right));
+  return (expr) => {
+    const sides = new Set(
+      fieldsIn([expr]).map((field) => (rightFields.has(field) ? 'right' : 'left')),
+    );
+    return sides.size === 1 ? [...sides][0] : undefined;
+  };
 }
 
 /** Integers beyond 2⁵³ have other hash codes than the doubles that equal them. */

@@ -1,6 +1,7 @@
 /** Estimates of the number of rows of plan nodes. */
 import { conjunctsOf, type Expr, type Exprs } from './expr.ts';
 import { joinKeysOf } from './join-keys.ts';
+import { joinPeriodsOf } from './join-periods.ts';
 import type { AggregateNode, JoinNode, LogicalNode, ScanNode } from './nodes.ts';
 import { fieldOfScan, isPerTable } from './properties.ts';
 import { isNotNullOf, withinRange } from './ranges.ts';
@@ -41,6 +42,7 @@ export function countable(
 export function expectedRows(
   node: Exclude<LogicalNode, ScanNode>,
   rowsOf: (input: LogicalNode) => number,
+  exprs: Exprs,
 ): number {
   switch (node.kind) {
     case 'values':
@@ -60,7 +62,7 @@ export function expectedRows(
     case 'aggregate':
       return groupsOf(node, rowsOf(node.input));
     case 'join':
-      return pairsOf(node, rowsOf(node.left), rowsOf(node.right));
+      return pairsOf(node, rowsOf(node.left), rowsOf(node.right), exprs);
     case 'set':
       return node.inputs.reduce((sum, input) => sum + rowsOf(input.node), 0);
   }
@@ -73,10 +75,11 @@ function groupsOf({ input, keys, window }: AggregateNode, rows: number): number 
   return rows / (areTables ? TABLE_ROWS : GROUP_ROWS);
 }
 
-/** Keys are assumed to be unique on the smaller side. */
-function pairsOf(join: JoinNode, left: number, right: number): number {
+/** Keys are assumed to be unique on the smaller side, and its periods not to overlap. */
+function pairsOf(join: JoinNode, left: number, right: number, exprs: Exprs): number {
   const { type, near, limit } = join;
   if (type === 'mark' || type === 'single' || type === 'anti') return left;
-  const isKeyed = near !== undefined || joinKeysOf(join).keys.length > 0;
+  const isKeyed =
+    (near ?? joinPeriodsOf(join, exprs)) !== undefined || joinKeysOf(join).keys.length > 0;
   return Math.min(isKeyed ? Math.max(left, right) : left * right, left * (limit ?? Infinity) || 0);
 }

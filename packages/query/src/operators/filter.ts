@@ -13,7 +13,7 @@ import { isNullString, matchesLike, type StrVector, type Vector } from '@tdnode/
 import type { Condition, Test } from '@tdnode/contracts';
 import { isNull, wideValue } from '../functions/cells.ts';
 import type { ScanBlock, TextTest, ValueRange } from '../scan.ts';
-import { EqualityLists } from './equality-lists.ts';
+import { RangeList } from './range-list.ts';
 import {
   countBits,
   countBoth,
@@ -22,6 +22,7 @@ import {
   selectInRange,
   type NumberRange,
 } from './range-loops.ts';
+import { TestLists } from './test-lists.ts';
 
 export type Verdict = 'all' | 'none' | 'some';
 
@@ -99,7 +100,7 @@ export function isTextMissing(condition: Condition, block: ScanBlock): boolean {
  */
 export class RowFilter {
   readonly #condition: Condition;
-  readonly #lists: EqualityLists;
+  readonly #lists: TestLists;
   #masks: Uint8Array[] = [];
   #selection: Uint32Array = new Uint32Array(0);
   /**
@@ -109,7 +110,7 @@ export class RowFilter {
   #moreBits = new Int32Array(0);
 
   constructor(condition: Condition) {
-    this.#lists = new EqualityLists(condition);
+    this.#lists = new TestLists(condition);
     this.#condition = this.#lists.condition;
   }
 
@@ -255,9 +256,10 @@ export class RowFilter {
     } else if (condition.kind !== 'table') {
       const list = this.#lists.of(condition);
       const vector = list === undefined ? undefined : block.column(list.index);
-      if (list !== undefined && vector?.kind === 'f64')
-        maskListed(vector.data, list.numbers, condition.kind === 'or', { mask, from, to });
-      else this.#evaluateParts(condition.kind, condition.parts, block, range);
+      if (list === undefined || vector?.kind !== 'f64')
+        this.#evaluateParts(condition.kind, condition.parts, block, range);
+      else if (list.numbers instanceof RangeList) list.numbers.mark(vector.data, mask, from, to);
+      else maskListed(vector.data, list.numbers, condition.kind === 'or', { mask, from, to });
     }
   }
 

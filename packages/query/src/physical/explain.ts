@@ -131,15 +131,13 @@ function hashJoinText(node: HashJoin): string {
     conditions.push(nearText(nameOf(left, near.left), nameOf(right, near.right), near.match));
   if (condition !== undefined)
     conditions.push(textOver({ columns: [...left.columns, ...right.columns] }, condition));
-  const name =
-    near?.match.kind === 'asof'
-      ? 'Asof'
-      : near === undefined
-        ? node.leftKeys.length > 0
-          ? 'Hash'
-          : 'Nested loop'
-        : 'Window';
-  return `${name} join (${type})${conditions.length === 0 ? '' : ` on ${conditions.join(' and ')}`}${limit === undefined ? '' : `, at most ${limit} per row`}${HOLDING[node.holds]}`;
+  return `${methodOf(node)} join (${type})${conditions.length === 0 ? '' : ` on ${conditions.join(' and ')}`}${limit === undefined ? '' : `, at most ${limit} per row`}${HOLDING[node.holds]}`;
+}
+
+function methodOf({ near, periods, leftKeys }: HashJoin): string {
+  if (near?.match.kind === 'asof') return 'Asof';
+  if ((near ?? periods) !== undefined) return 'Window';
+  return leftKeys.length > 0 ? 'Hash' : 'Nested loop';
 }
 
 function nearText(left: string, right: string, match: TimeMatch): string {

@@ -3,6 +3,7 @@ import { fieldsIn } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';
 import { joinKeysOf } from '../logical/join-keys.ts';
 import type { JoinKey } from '../logical/join-keys.ts';
+import { joinPeriodsOf, type JoinPeriods } from '../logical/join-periods.ts';
 import type { JoinNode } from '../logical/nodes.ts';
 import { fieldsOf, isSortedBy, isUniqueBy } from '../logical/properties.ts';
 import { BOOL } from '../scalar/value-types.ts';
@@ -10,6 +11,9 @@ import { offsetsOf } from '../types/time-match.ts';
 import { columnsOf, Layout } from './lowering.ts';
 import type { Lowering } from './lowering.ts';
 import type { HashJoin, MergeJoin, PhysicalNode } from './nodes.ts';
+
+/** Testing each right row against this many left rows is cheaper than sorting the right rows. */
+const FEW_ROWS = 4;
 
 /** The columns of both inputs. */
 class Sides {
@@ -21,6 +25,13 @@ class Sides {
   constructor(node: JoinNode) {
     this.#node = node;
     this.#rightFields = new Set(fieldsOf(node.right));
+  }
+
+  addPeriods({ left, right }: JoinPeriods): JoinPeriods<number> {
+    return {
+      left: { start: this.left.add(left.start), end: this.left.add(left.end) },
+      right: { start: this.right.add(right.start), end: this.right.add(right.end) },
+    };
   }
 
   /** Adds the keys and the fields, and lowers the inputs. */
@@ -112,6 +123,8 @@ function hashJoinOf(node: JoinNode, fields: readonly Expr[], lowering: Lowering)
     right: sides.right.add(near.right),
     match: near.match,
   };
+  const implied = sortsRightRows(node, fields) ? joinPeriodsOf(node, exprs) : undefined;
+  const periods = implied && sides.addPeriods(implied);
   const read = [
     ...fields.filter((field) => field !== mark?.field && field !== rowNumber),
     ...fieldsIn(condition === undefined ? [] : [condition]),
@@ -127,11 +140,19 @@ function hashJoinOf(node: JoinNode, fields: readonly Expr[], lowering: Lowering)
     ),
     condition: condition && both.program(condition, exprs),
     near: times,
+    periods,
     limit,
     isNullAware,
     columns: columnsOf(fields),
     ...inputs,
   };
+}
+
+/** Whether a range condition should be searched in right rows that are sorted for it. */
+function sortsRightRows({ left, right, limit }: JoinNode, fields: readonly Expr[]): boolean {
+  if (left.kind === 'values' && left.rows.length <= FEW_ROWS) return false;
+  // A semi join shows the first match, which a sort could change.
+  return limit === undefined || !fieldsOf(right).some((field) => fields.includes(field));
 }
 
 /** Whether both inputs ascend in time, and the matches of a row are within a known reach of it. */

@@ -34,11 +34,18 @@ import {
 } from './lowering.ts';
 import { targetsOfPlan, type FillRole, type PhysicalNode } from './nodes.ts';
 import { pushAggregate } from './push-aggregate.ts';
+import { pushDistinctOn } from './push-distinct-on.ts';
 import { pushScan } from './push-scan.ts';
 import { pushSeries } from './push-series.ts';
 import { pushTableCount } from './push-table-count.ts';
 
-const PUSH_DOWNS: readonly PushDown[] = [pushAggregate, pushTableCount, pushSeries, pushTop];
+const PUSH_DOWNS: readonly PushDown[] = [
+  pushAggregate,
+  pushTableCount,
+  pushSeries,
+  pushTop,
+  pushDistinctOn,
+];
 
 /** The physical planning of one statement. */
 export function loweringOf(environment: PlanEnvironment, exprs: Exprs): Lowering {

@@ -4,6 +4,7 @@
  */
 import type { Precision, TagValue } from '@tdnode/common';
 import type { AggregateFragment, Fragment, IntervalWindow, Program } from '@tdnode/contracts';
+import type { JoinPeriods } from '../logical/join-periods.ts';
 import type {
   AggregateOrder,
   FillMethod,
@@ -207,6 +208,8 @@ export interface HashJoin extends Join {
   readonly near:
     | { readonly left: number; readonly right: number; readonly match: TimeMatch }
     | undefined;
+  /** Instead of `near`: only rows whose periods overlap are candidates for the condition. */
+  readonly periods: JoinPeriods<number> | undefined;
   readonly limit: number | undefined;
   /** A NULL in the only key makes the mark NULL instead of false, as `in` requires. */
   readonly isNullAware: boolean;

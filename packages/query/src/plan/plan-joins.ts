@@ -5,13 +5,14 @@
  */
 import { canFail, newField, type Expr, type Exprs } from '../logical/expr.ts';
 import { joinKeysOf } from '../logical/join-keys.ts';
+import { joinPeriodsOf } from '../logical/join-periods.ts';
 import { aggregated, inputsOf, limited, mapInputs, nodesOf } from '../logical/nodes.ts';
 import type { JoinNode, LogicalNode, ScanNode, ValuesNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { countable, expectedRows, SMALL_SHARE } from '../logical/sizes.ts';
 import type { QueryPlan } from '../physical/nodes.ts';
 import { aggregateBelowJoin } from '../rules/aggregate-below-join.ts';
-import { nearTimes, withKeys } from '../rules/filter-by-keys.ts';
+import { nearTimes, overlapping, withKeys } from '../rules/filter-by-keys.ts';
 import { isExchangeable, orderJoins } from '../rules/order-joins.ts';
 import { FILTER_RULES, rewriter } from '../rules/rewriter.ts';
 import { BIGINT } from '../scalar/value-types.ts';
@@ -98,7 +99,7 @@ class JoinPlanner {
   readonly #rowsOf = (node: LogicalNode): number => {
     let rows = this.#sizes.get(node);
     if (rows === undefined && node.kind !== 'scan')
-      this.#sizes.set(node, (rows = expectedRows(node, this.#rowsOf)));
+      this.#sizes.set(node, (rows = expectedRows(node, this.#rowsOf, this.#tools.exprs)));
     return rows!;
   };
 
@@ -168,22 +169,26 @@ class JoinPlanner {
     const other = side === 'left' ? 'right' : 'left';
     const keys = joinKeysOf(join).keys.filter((key) => !canFail(key[side]) && !canFail(key[other]));
     const time = join.near === undefined || canFail(join.near.left) ? [] : [join.near.left];
-    if (keys.length + time.length === 0) return join;
+    const periods = joinPeriodsOf(join, exprs);
+    const period = periods === undefined ? [] : [periods[side].start, periods[side].end];
+    if (keys.length + time.length + period.length === 0) return join;
     const fields = fieldsOf(join[side]).filter((field) => this.#read.has(field));
     const rows = yield* this.#rows(join[side], [
       ...fields,
       ...keys.map((key) => key[side]),
       ...time,
+      ...period,
     ]);
     if (rows === undefined) return join;
     const column = (at: number): ResultRows[number] => rows.map((row) => row[fields.length + at]!);
     const known = keys.map((key, i) => ({ key: key[other], known: key[side], values: column(i) }));
     const values: ValuesNode = { kind: 'values', fields, rows };
-    const result: JoinNode = {
-      ...join,
-      [side]: values,
-      [other]: pushFilters(withKeys(join[other], known, exprs)),
-    };
+    let matching = withKeys(join[other], known, exprs);
+    if (periods !== undefined) {
+      const times = { start: column(keys.length), end: column(keys.length + 1) };
+      matching = overlapping(matching, periods[other], times, exprs);
+    }
+    const result: JoinNode = { ...join, [side]: values, [other]: pushFilters(matching) };
     return time.length === 0
       ? result
       : { ...result, right: nearTimes(result, column(keys.length), exprs) };

@@ -2,11 +2,14 @@
 import { isFloatType, type TagValue } from '@tdnode/common';
 import type { Expr, Exprs } from '../logical/expr.ts';
 import { haveSameKeys } from '../logical/join-keys.ts';
+import type { Period } from '../logical/join-periods.ts';
 import { filtered, type JoinNode, type LogicalNode } from '../logical/nodes.ts';
-import { storedOf } from '../logical/ranges.ts';
+import { storedOf, withinRange } from '../logical/ranges.ts';
+import { disjointRanges } from '../operators/range-list.ts';
 import { rightRowsNear } from './bound-time-join.ts';
+import { canInline } from './lift-projection.ts';
 
-/** More keys than this filter only by their range. */
+/** More keys or periods than this filter only by their range. */
 const MAX_LISTED = 1024;
 
 /** A key of the other input, and the values that the known rows have for it. */
@@ -45,6 +48,55 @@ export function nearTimes(join: JoinNode, times: readonly TagValue[], exprs: Exp
   return from === undefined || to === undefined
     ? join.right
     : rightRowsNear(join, { from, to }, exprs);
+}
+
+/** The rows of an input whose period can overlap one of the known ones. */
+export function overlapping(
+  input: LogicalNode,
+  { start, end }: Period,
+  known: Period<readonly TagValue[]>,
+  exprs: Exprs,
+): LogicalNode {
+  const first = endsOf(known.start)?.[0];
+  const last = endsOf(known.end)?.[1];
+  if (first === undefined || last === undefined)
+    return filtered(input, [exprs.boolean(false)], exprs);
+  const conditions = [
+    exprs.call('>=', [end, exprs.constant(first, end)]),
+    exprs.call('<=', [start, exprs.constant(last, start)]),
+  ];
+  // Only a scan can search a list of ranges, and only among doubles.
+  if (start === end && isStored(input, start) && exprs.precision !== 'ns')
+    conditions.push(...withinPeriods(start, known, exprs));
+  return filtered(input, conditions, exprs);
+}
+
+function isStored(node: LogicalNode, expr: Expr): boolean {
+  if (node.kind !== 'project') return node.kind === 'scan' && node.sources.has(expr);
+  const output = node.outputs.find(({ field }) => field === expr);
+  return output !== undefined && canInline(node) && isStored(node.input, output.expr);
+}
+
+/** The condition that excludes the gaps between periods, if those are the greater part of the time. */
+function withinPeriods(time: Expr, known: Period<readonly TagValue[]>, exprs: Exprs): Expr[] {
+  const ranges = disjointRanges(
+    known.start.map((start, i) => ({ low: Number(start ?? NaN), high: Number(known.end[i] ?? NaN) })),
+  );
+  if (ranges.length < 2 || ranges.length > MAX_LISTED) return [];
+  const gaps = ranges.slice(1).reduce((sum, { low }, i) => sum + low - ranges[i]!.high, 0);
+  // The outer ends do not count, since they may be open.
+  if (gaps < (ranges.at(-1)!.low - ranges[0]!.high) / 2) return [];
+  const anyOf = (from: number, to: number): Expr => {
+    const middle = (from + to) >> 1;
+    if (middle > from) return exprs.call('or', [anyOf(from, middle), anyOf(middle, to)]);
+    const { low, high } = ranges[from]!;
+    const range = {
+      from: Number.isSafeInteger(low) ? low : -Infinity,
+      to: Number.isSafeInteger(high) ? high : Infinity,
+    };
+    return exprs.and(withinRange(time, range, exprs)) ?? exprs.boolean(true);
+  };
+  return [anyOf(0, ranges.length)];
 }
 
 /** The least and the greatest number; undefined if there is none. */

@@ -2,6 +2,7 @@
 import { SqlType } from '@tdnode/common';
 import { conjunctsOf, isVolatile, readsOnly, type Expr, type Exprs } from '../logical/expr.ts';
 import { joinKeysOf } from '../logical/join-keys.ts';
+import { joinPeriodsOf } from '../logical/join-periods.ts';
 import { joined, type JoinNode, type LogicalNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { partition } from './rule.ts';
@@ -10,7 +11,7 @@ import { partition } from './rule.ts';
 const MAX_INPUTS = 16;
 
 /** How closely an input is tied to those before it. A join on time merges, and so goes first. */
-const Link = { none: 0, condition: 1, key: 2, time: 3 } as const;
+const Link = { none: 0, condition: 1, period: 2, key: 3, time: 4 } as const;
 
 /** An equivalent of a tree of inner joins; any other node is returned as it is. */
 export function orderJoins(
@@ -37,12 +38,13 @@ export function orderJoins(
   const largest = inputs.reduce((a, b) => (rowsOf(b) > 2 * rowsOf(a) ? b : a));
   // Neither side of a merge join is held, so they stay as written.
   let tree =
-    largest === first || linkOf(joinOf(first, largest).join) === Link.time ? first : largest;
+    largest === first || linkOf(joinOf(first, largest).join, exprs) === Link.time ? first : largest;
   inputs = inputs.filter((input) => input !== tree);
   while (inputs.length > 0) {
     const choices = inputs.map((input) => joinOf(tree, input));
     const [next] = choices.toSorted(
-      ({ join: a }, { join: b }) => linkOf(b) - linkOf(a) || rowsOf(a.right) - rowsOf(b.right),
+      ({ join: a }, { join: b }) =>
+        linkOf(b, exprs) - linkOf(a, exprs) || rowsOf(a.right) - rowsOf(b.right),
     );
     const { join, rest } = next!;
     [tree, conditions, inputs] = [join, rest, inputs.filter((input) => input !== join.right)];
@@ -60,8 +62,9 @@ export function isExchangeable(node: LogicalNode): node is JoinNode & { readonly
   );
 }
 
-function linkOf(join: JoinNode): number {
+function linkOf(join: JoinNode, exprs: Exprs): number {
   const { keys, rest } = joinKeysOf(join);
+  if (keys.length === 0 && joinPeriodsOf(join, exprs) !== undefined) return Link.period;
   if (keys.length === 0) return rest.length === 0 ? Link.none : Link.condition;
   const isOnTime = keys.some(
     ({ left, right }) =>

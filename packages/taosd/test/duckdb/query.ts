@@ -1,5 +1,6 @@
 /** A whole random query for a seed: common table expressions, then a select or a set operation. */
 import { lookupSelect } from './lookups.ts';
+import { periodSelect } from './periods.ts';
 import { original, rewritten } from './rewrites.ts';
 import { select } from './select.ts';
 import { seriesSelect } from './series.ts';
@@ -30,10 +31,11 @@ export function makeCase(seed: number): Case {
   let names = 0;
   const theme = dice.chance(0.02) ? 'size' : dice.chance(0.3) ? 'time' : 'any';
   const isSeries = theme === 'time' && dice.chance(0.15);
-  const isLookup = theme === 'any' && dice.chance(0.1);
+  const special =
+    theme === 'any' && dice.chance(0.2) ? dice.pick([lookupSelect, periodSelect]) : undefined;
   const maker: Maker = {
     dice,
-    dialect: !isSeries && !isLookup && dice.chance(0.15) ? 2 : 3,
+    dialect: !isSeries && !special && dice.chance(0.15) ? 2 : 3,
     theme,
     wrappers: [],
     named: new Map(),
@@ -50,9 +52,7 @@ export function makeCase(seed: number): Case {
   const depth = dice.pick({ any: [0, 0, 1, 1, 1, 1, 1, 2], time: [0, 0, 0, 1], size: [0] }[theme]);
   const query = isSeries
     ? { ...seriesSelect(maker), duck: '' }
-    : isLookup
-      ? lookupSelect(maker)
-      : maker.query({ depth });
+    : (special?.(maker) ?? maker.query({ depth }));
   const definitions = [...maker.named].map(([name, one]) => sql`${name} as (${one})`);
   const wrappers = maker.wrappers.map((text) => sql`${text}`);
   const { td, duck } = sql`${clause('with', definitions)} ${query}`;

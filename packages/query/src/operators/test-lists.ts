@@ -1,30 +1,31 @@
 import type { Condition } from '@tdnode/contracts';
+import { RangeList, type ClosedRange } from './range-list.ts';
 
 /** The list length from which a lookup is cheaper. */
 const MIN_LIST_LENGTH = 16;
 
-/** The numbers that a column must equal, or must differ from. */
-export interface EqualityList {
+/** The numbers that a column must equal, or must differ from, or the ranges that it must lie in. */
+export interface TestList {
   /** The column's position in the scan. */
   readonly index: number;
-  readonly numbers: ReadonlySet<number>;
+  readonly numbers: ReadonlySet<number> | RangeList;
 }
 
 /**
- * Finds long lists of comparisons of one column with numbers, such as `a = 1 or a = 2 or …` and
- * `a <> 1 and a <> 2 and …`, so that a row costs one set lookup instead of a comparison per number.
+ * Finds long lists of comparisons of one column with numbers, such as `a = 1 or a between 3 and 5 or …` and
+ * `a <> 1 and a <> 2 and …`, so that a row costs one lookup instead of a comparison per number.
  */
-export class EqualityLists {
+export class TestLists {
   /** An equivalent condition, in which the tests of each list form a node of their own. */
   readonly condition: Condition;
-  readonly #lists = new Map<Condition, EqualityList>();
+  readonly #lists = new Map<Condition, TestList>();
 
   constructor(condition: Condition) {
     this.condition = this.#grouped(condition);
   }
 
   /** The list that this node of `condition` represents, if any. */
-  of(condition: Condition): EqualityList | undefined {
+  of(condition: Condition): TestList | undefined {
     return this.#lists.get(condition);
   }
 
@@ -40,27 +41,29 @@ export class EqualityLists {
     const { kind } = condition;
     const byColumn = new Map<
       number,
-      { readonly parts: Condition[]; readonly numbers: Set<number> }
+      { readonly parts: Condition[]; readonly ranges: ClosedRange[] }
     >();
     const others: Condition[] = [];
     for (const part of condition.parts) {
-      const equality = equalityOf(part, kind);
-      if (equality === undefined) {
+      const range = listedRangeOf(part, kind);
+      if (range === undefined) {
         others.push(this.#grouped(part));
         continue;
       }
-      const { index, number } = equality;
-      const list = byColumn.get(index) ?? { parts: [], numbers: new Set() };
+      const { index } = range;
+      const list = byColumn.get(index) ?? { parts: [], ranges: [] };
       byColumn.set(index, list);
       list.parts.push(part);
-      list.numbers.add(number);
+      list.ranges.push(range);
     }
-    for (const [index, { parts, numbers }] of byColumn) {
+    for (const [index, { parts, ranges }] of byColumn) {
       if (parts.length < MIN_LIST_LENGTH) {
         others.push(...parts);
         continue;
       }
       const list: Condition = { kind, parts };
+      const areEqualities = ranges.every(({ low, high }) => low === high);
+      const numbers = areEqualities ? new Set(ranges.map(({ low }) => low)) : new RangeList(ranges);
       this.#lists.set(list, { index, numbers });
       others.push(list);
     }
@@ -68,14 +71,15 @@ export class EqualityLists {
   }
 }
 
-/** The column and number of `a = 7` in an `or`, or of `a <> 7` in an `and`. */
-function equalityOf(
+/** The column and range of `a between 7 and 9` in an `or`, or of `a <> 7` in an `and`. */
+function listedRangeOf(
   part: Condition,
   kind: 'and' | 'or',
-): { readonly index: number; readonly number: number } | undefined {
+): (ClosedRange & { readonly index: number }) | undefined {
   if (part.kind !== 'test' || part.operand.source !== 'column' || part.test.kind !== 'range')
     return undefined;
   const { low, high, negated } = part.test;
-  if (typeof low !== 'number' || low !== high || negated !== (kind === 'and')) return undefined;
-  return { index: part.operand.index, number: low };
+  if (typeof low !== 'number' || typeof high !== 'number') return undefined;
+  const isListed = kind === 'or' ? !negated : negated && low === high;
+  return isListed ? { index: part.operand.index, low, high } : undefined;
 }
