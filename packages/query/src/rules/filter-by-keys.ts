@@ -80,7 +80,10 @@ function isStored(node: LogicalNode, expr: Expr): boolean {
 /** The condition that excludes the gaps between periods, if those are the greater part of the time. */
 function withinPeriods(time: Expr, known: Period<readonly TagValue[]>, exprs: Exprs): Expr[] {
   const ranges = disjointRanges(
-    known.start.map((start, i) => ({ low: Number(start ?? NaN), high: Number(known.end[i] ?? NaN) })),
+    known.start.map((start, i) => ({
+      low: Number(start ?? NaN),
+      high: Number(known.end[i] ?? NaN),
+    })),
   );
   if (ranges.length < 2 || ranges.length > MAX_LISTED) return [];
   const gaps = ranges.slice(1).reduce((sum, { low }, i) => sum + low - ranges[i]!.high, 0);
