@@ -197,7 +197,7 @@ export class Coordinator implements DataService {
   }
 
   catalog(user: string): Catalog {
-    return new Catalog(this.#options.mnode, user);
+    return new Catalog(this.#options.mnode, this.#parts.writes.cache, user);
   }
 
   openAccount(user: string, signal?: StopSignal): Account {

@@ -66,6 +66,7 @@ export type SqlResult =
       readonly rows: number;
       /** See `Inserted`. */
       readonly discarded?: number;
+      readonly repeatsTimeOf?: string;
       /**
        * Replaces `affected_rows` as the count's column name. `alter … column` returns the altered
        * column's name.

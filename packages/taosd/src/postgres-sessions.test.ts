@@ -1,9 +1,9 @@
 /** PostgreSQL sessions message by message, on a server in memory whose accounts the tests can see. */
 import { ResourcePool, seededRandom, silentLogger } from '@tdnode/common';
 import { createPostgresServer } from '@tdnode/postgres';
-import { RunningWork } from '@tdnode/taosc';
+import { RunningWork, type CoordinatorOptions } from '@tdnode/taosc';
 import { ManualClock, MemoryFileSystem, pause, until } from '@tdnode/testkit';
-import { afterEach, beforeAll, expect, test } from 'vitest';
+import { afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { dialogue, messageOf, runDialogue } from '../test/postgres/dialogue.ts';
 import {
   SYNC,
@@ -31,12 +31,13 @@ const pool = ResourcePool.of({ queries: 64 * MB, buffers: 24 * MB, disk: 0 });
 const work = new RunningWork(clock, undefined, pool);
 const bugs: string[] = [];
 const clients: WireClient[] = [];
+let server: Server;
 let port: number;
 
 beforeAll(async () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/data');
-  const server = await Server.open(fs, clock);
+  server = await Server.open(fs, clock);
   await server.enableBuildLevel();
   await server.sql('create database d');
   await server.sql('create table big (ts timestamp, k int, s binary(8))');
@@ -45,22 +46,26 @@ beforeAll(async () => {
     (_, i) => `(${clock.now() + i}, 0, ${i % 3 === 0 ? null : `'${i}'`})`,
   );
   await server.sql(`insert into big values ${rows.join('')}`);
-  const listener = createPostgresServer({
-    port: 0,
-    host: '127.0.0.1',
-    maxConnections: 100,
-    certificate: undefined,
-    isTlsRequired: false,
-    service: server.newCoordinator({ pool, work }),
-    work,
-    logger: { ...silentLogger, error: (_, text) => void bugs.push(text) },
-  });
+  const listener = listenerOf({});
   port = await listener.listen();
   return async () => {
     await listener.close();
     await server.close();
   };
 });
+
+function listenerOf(options: Partial<CoordinatorOptions>): ReturnType<typeof createPostgresServer> {
+  return createPostgresServer({
+    port: 0,
+    host: '127.0.0.1',
+    maxConnections: 100,
+    certificate: undefined,
+    isTlsRequired: false,
+    service: server.newCoordinator({ pool, work, ...options }),
+    work,
+    logger: { ...silentLogger, error: (_, text) => void bugs.push(text) },
+  });
+}
 
 // Whatever a test leaves open, a disconnect gives everything back.
 afterEach(async () => {
@@ -78,12 +83,15 @@ async function open(parameters: Record<string, string> = {}): Promise<WireClient
 
 const query = (sql: string): Buffer => message('Q', sql);
 
-test.each(['common', 'syntax'])('the replies are those of PostgreSQL: %s', async (name) => {
-  const { text } = dialogue(name);
-  expect(await runDialogue(text, await open())).toBe(text);
-});
+test.each(['common', 'syntax', 'writes', 'parameters'])(
+  'the replies are those of PostgreSQL: %s',
+  async (name) => {
+    const { text } = dialogue(name);
+    expect(await runDialogue(text, await open())).toBe(text);
+  },
+);
 
-test.each(['own', 'catalog'])("TDnode's own replies: %s", async (name) => {
+test.each(['own', 'own-writes', 'catalog'])("TDnode's own replies: %s", async (name) => {
   const { file, text } = dialogue(name);
   await expect(await runDialogue(text, await open())).toMatchFileSnapshot(file);
 });
@@ -105,6 +113,34 @@ test('startup parameters and options are the defaults of the session', async () 
     '-c search_path=none': '3D000',
   }))
     expect(errorsOf((await open({ options })).greeting)).toEqual([sqlState]);
+});
+
+test('an insert asks the mnode only for a table that is unknown or has changed', async () => {
+  const calls: string[] = [];
+  // Like the mnode of another dnode, whose notifications are late.
+  const mnode = new Proxy(server.environment.mnode, {
+    get(target, name: 'tables' | 'peekTable' | 'peekUser' | 'onChange') {
+      if (name === 'peekTable') return undefined;
+      if (name === 'onChange') return () => () => {};
+      if (name !== 'peekUser') calls.push(name);
+      return target[name]!.bind(target);
+    },
+  });
+  const listener = listenerOf({ mnode });
+  onTestFinished(() => listener.close());
+  const client = await WireClient.open(await listener.listen(), { database: 'd' });
+  clients.push(client);
+  await server.sql('drop database if exists public');
+  await server.sql('create table known (ts timestamp, v int) tags (k int)');
+  const insert =
+    "insert into public.k1 using known tags (1) values ('2024-01-01', 1) known values ('2024-01-01', 1, 2)";
+  await client.rows(insert);
+  expect(calls.splice(0)).toContain('tables');
+  await client.rows(insert);
+  expect(calls).toEqual([]);
+  await server.sql('alter table known add column w int');
+  await client.rows("insert into k1 values ('2024-01-02', 1, 7)");
+  expect(await server.sql('select sum(w) from known')).toEqual([[7]]);
 });
 
 test('messages may arrive byte by byte', async () => {

@@ -51,6 +51,14 @@ export const postgresTypes = Object.fromEntries(
   ]),
 ) as { readonly [N in PostgresTypeName]: PostgresType };
 
+const byOid = new Map<number, PostgresType>();
+for (const type of Object.values(postgresTypes)) byOid.set(type.oid, type).set(type.arrayOid, type);
+
+/** The type with this oid, or the type of the items of the array with this oid. */
+export function postgresTypeByOid(oid: number): PostgresType | undefined {
+  return byOid.get(oid);
+}
+
 const names: { readonly [T in SqlType]: PostgresTypeName } = {
   [SqlType.BOOL]: 'bool',
   [SqlType.TINYINT]: 'int2',

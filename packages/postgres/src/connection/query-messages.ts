@@ -1,33 +1,39 @@
-import { StopController, TaosError, postgresTypes, type Claim } from '@tdnode/common';
-import { splitStatements, type Parameter } from '@tdnode/sql';
-import { Portal, SYNTAX_BYTES, parameterBytes, type ParsedStatement } from '../session/portal.ts';
+import {
+  POSTGRES_DIALECT,
+  StopController,
+  TaosError,
+  postgresTypes,
+  type Claim,
+} from '@tdnode/common';
+import { OPEN_TYPE, ParameterTypes, splitStatements, type StatementText } from '@tdnode/sql';
+import { inSlices } from '../insert/steps.ts';
+import { Portal, SYNTAX_BYTES, type ParsedStatement } from '../session/portal.ts';
 import type { Session } from '../session/session.ts';
 import { prepare } from '../statements/prepare.ts';
-import { decodeParameter, isUntyped, parameterType } from '../types/parameters.ts';
-import type { Format } from '../types/value-encoder.ts';
+import type { ResultShape } from '../statements/statement.ts';
+import { declaredType } from '../types/parameters.ts';
 import { PostgresError, SqlState, protocolViolation } from '../wire/errors.ts';
 import type { MessageBody } from '../wire/message-body.ts';
+import { decodeBinding, needsTypes, readBinding, type Binding } from './bind-message.ts';
 import type { Channel } from './channel.ts';
 import type { Executor } from './executor.ts';
-import { formatsOf, signatureOf, writeDescription } from './result-messages.ts';
+import { signatureOf, writeDescription } from './result-messages.ts';
 
 /** The upper limit of maxSQLLength, here for all statements of a message together. */
 const MAX_TEXT_LENGTH = 1024 * 1024;
 /** A Bind message cannot have more. */
 const MAX_PARAMETERS = 65_535;
-/** The memory of the decoded parameters of one portal, which also bounds the time to decode them. */
-const MAX_PARAMETER_BYTES = 32 * 1024 * 1024;
 /** The memory of one item of `splitStatements`. */
 const PART_BYTES = 128;
-
-type Part = ReturnType<typeof splitStatements>[number];
+/** Further statements of a query string are parsed twice, since short ones take far more than `SYNTAX_BYTES`. */
+const MAX_KEPT_STATEMENTS = 256;
 
 /** Handles the messages of the simple and the extended query protocol. Errors are the caller's. */
 export class QueryMessages {
   readonly #session: Session;
   readonly #channel: Channel;
   readonly #executor: Executor;
-  /** The text of a running simple query. */
+  /** The syntax of the current message. */
   readonly #queryText: Claim;
   /** The statement that the position of an error refers to. */
   #subject: Pick<ParsedStatement, 'source' | 'start'> | undefined;
@@ -58,7 +64,7 @@ export class QueryMessages {
   }
 
   async query(body: MessageBody): Promise<void> {
-    const { statements, portals, account } = this.#session;
+    const { statements, transaction, account } = this.#session;
     const source = readText(body);
     body.end();
     statements.close('');
@@ -68,25 +74,30 @@ export class QueryMessages {
     if (parts.length === 0) this.#channel.out.begin('I').end();
     for (const { parameterCount } of parts)
       if (parameterCount > 0) throw noParameter(parameterCount);
-    if (parts.length > 1) await this.#checkSyntax(source, parts);
+    // All are parsed before the first runs, since a stray `;` may have cut the condition of a delete.
+    const kept: ParsedStatement[] = [];
     for (const part of parts) {
-      if (part !== parts[0] && account.isDue()) await account.pause();
-      const portal = portals.add('', 0, () => new Portal(this.#prepare(source, part, []), [], []));
-      try {
-        await this.#executor.execute(portal, Infinity, 'ifRows');
-      } finally {
-        portals.close('');
+      if (kept.length > 0 && account.isDue()) await account.pause();
+      const statement = await this.#prepare(source, part, []);
+      if (kept.length < MAX_KEPT_STATEMENTS) kept.push(statement);
+    }
+    transaction.isImplicit = parts.length > 1;
+    try {
+      for (const [i, part] of parts.entries()) {
+        if (i > 0 && account.isDue()) await account.pause();
+        await this.#runSimple(kept[i] ?? (await this.#prepare(source, part, [])));
       }
-      if (this.#channel.isFull) await this.#channel.flush();
+    } finally {
+      transaction.endImplicit();
     }
   }
 
-  parse(body: MessageBody): void {
+  async parse(body: MessageBody): Promise<void> {
     const { statements } = this.#session;
     const name = body.string();
     if (name === '') statements.close(name);
     const source = readText(body);
-    const oids = body.list(() => body.int32() >>> 0);
+    const oids = body.list(() => declaredType(body.int32() >>> 0));
     body.end();
     const [part, second] = splitStatements(source);
     if (second !== undefined)
@@ -96,29 +107,23 @@ export class QueryMessages {
       );
     const count = part?.parameterCount ?? 0;
     if (count > MAX_PARAMETERS) throw noParameter(count);
-    while (oids.length < count) oids.push(0);
-    statements.add(name, source.length * SYNTAX_BYTES + oids.length * 8, () =>
-      this.#prepare(source, part, oids),
-    );
+    while (oids.length < count) oids.push(OPEN_TYPE);
+    const bytes = source.length * SYNTAX_BYTES + oids.length * 16;
+    this.#queryText.set(bytes);
+    const statement = await this.#prepare(source, part, oids);
+    this.#session.requireUsable(statement.prepared);
+    this.#queryText.set(0);
+    statements.add(name, bytes, () => statement);
     this.#channel.out.begin('1').end();
   }
 
-  bind(body: MessageBody): void {
-    const { statements, portals } = this.#session;
+  bind(body: MessageBody): Promise<void> | void {
     const name = body.string();
-    const statement = statements.get(body.string());
+    const statement = this.#session.statements.get(body.string());
     this.#session.requireUsable(statement.prepared);
-    const { parameters, bytes } = readParameters(body, statement.parameterOids);
-    const formats = readFormats(body);
-    body.end();
-    // A named portal can keep its statement in memory after that is closed.
-    const keptBytes = name === '' ? 0 : statement.source.length * SYNTAX_BYTES;
-    portals.add(
-      name,
-      bytes + formats.length * 8 + keptBytes,
-      () => new Portal(statement, parameters, formats),
-    );
-    this.#channel.out.begin('2').end();
+    const binding = readBinding(body, statement);
+    if (!needsTypes(binding, statement)) return this.#addPortal(name, statement, binding);
+    return this.#infer(statement).then(() => this.#addPortal(name, statement, binding));
   }
 
   describe(body: MessageBody): Promise<void> {
@@ -137,33 +142,57 @@ export class QueryMessages {
     this.#channel.out.begin('3').end();
   }
 
-  /**
-   * Parses all statements before the first runs, since a stray `;` may have cut the condition of a
-   * delete. Their trees are not kept, so that only one is in memory at a time.
-   */
-  #checkSyntax(source: string, parts: readonly Part[]): Promise<void> {
-    const { account } = this.#session;
-    const signal = new StopController();
-    return this.#executor.supervise(signal, async () => {
-      for (const { text, firstWord, start } of parts) {
-        if (account.isDue()) await account.pause();
-        signal.throwIfAborted();
-        this.#subject = { source, start };
-        await prepare(text, firstWord, this.#session).checkSyntax?.(signal);
-      }
-    });
-  }
-
-  #prepare(
+  async #prepare(
     source: string,
-    part: Part | undefined,
-    parameterOids: readonly number[],
-  ): ParsedStatement {
+    part: StatementText | undefined,
+    declaredOids: readonly number[],
+  ): Promise<ParsedStatement> {
+    const session = this.#session;
     const start = part?.start ?? 0;
     this.#subject = { source, start };
-    const prepared = part && prepare(part.text, part.firstWord, this.#session);
-    this.#session.requireUsable(prepared);
-    return { prepared, source, start, parameterOids, described: undefined };
+    const prepared =
+      part && (await inSlices(prepare(part, session), session.account, this.#channel.closed));
+    return { prepared, source, start, declaredOids, described: undefined };
+  }
+
+  async #runSimple(statement: ParsedStatement): Promise<void> {
+    const { portals } = this.#session;
+    this.#subject = statement;
+    const portal = portals.add('', 0, () => new Portal(statement, [], []));
+    try {
+      await this.#executor.execute(portal, Infinity, 'ifRows');
+    } finally {
+      portals.close('');
+    }
+    if (this.#channel.isFull) await this.#channel.flush();
+  }
+
+  #addPortal(name: string, statement: ParsedStatement, binding: Binding): void {
+    const { parameters, bytes } = decodeBinding(binding, statement);
+    const { resultFormats } = binding;
+    // A named portal can keep its statement in memory after that is closed.
+    const keptBytes = name === '' ? 0 : statement.source.length * SYNTAX_BYTES;
+    this.#session.portals.add(
+      name,
+      bytes + resultFormats.length * 8 + keptBytes,
+      () => new Portal(statement, parameters, resultFormats),
+    );
+    this.#channel.out.begin('2').end();
+  }
+
+  /** Returns the columns. The first call fixes the parameters' types, since the client encodes by them. */
+  async #infer(statement: ParsedStatement): Promise<ResultShape | undefined> {
+    this.#subject = statement;
+    const types = new ParameterTypes(statement.declaredOids);
+    const signal = new StopController();
+    const shape = await this.#executor.supervise(signal, async () =>
+      statement.prepared?.describe(types, signal),
+    );
+    statement.inferredOids ??=
+      this.#session.dialect === POSTGRES_DIALECT
+        ? types.oids
+        : onlyBytes(types.oids, statement.declaredOids);
+    return shape;
   }
 
   #portal(name: string): Portal {
@@ -174,16 +203,12 @@ export class QueryMessages {
 
   async #describeStatement(name: string): Promise<void> {
     const statement = this.#session.statements.get(name);
-    const { prepared, parameterOids } = statement;
-    this.#subject = statement;
-    this.#session.requireUsable(prepared);
-    const signal = new StopController();
-    const shape = await this.#executor.supervise(signal, async () =>
-      prepared?.describe(parameterOids.map(parameterType), signal),
-    );
+    this.#session.requireUsable(statement.prepared);
+    const shape = await this.#infer(statement);
+    const oids = statement.inferredOids!;
     const { out } = this.#channel;
-    out.begin('t').int16(parameterOids.length);
-    for (const oid of parameterOids) out.int32(isUntyped(oid) ? postgresTypes.text.oid : oid);
+    out.begin('t').int16(oids.length);
+    for (const oid of oids) out.int32(oid === OPEN_TYPE ? postgresTypes.text.oid : oid);
     out.end();
     writeDescription(out, shape, []);
     statement.described = signatureOf(shape);
@@ -205,6 +230,11 @@ export class QueryMessages {
     this.#session.requireUsable(portal.statement.prepared);
     this.#executor.describe(portal, await this.#executor.supervise(portal, () => portal.shape()));
   }
+}
+
+/** Programs for 0.3.0 pass strings, which drivers send only as `text`. But as that, bytes would be changed. */
+function onlyBytes(inferred: readonly number[], declared: readonly number[]): number[] {
+  return inferred.map((oid, i) => (oid === postgresTypes.bytea.oid ? oid : declared[i]!));
 }
 
 function noParameter(number: number): PostgresError {
@@ -234,40 +264,4 @@ function readExecute(body: MessageBody): { name: string; limit: number } {
   const limit = body.int32();
   body.end();
   return { name, limit: limit > 0 ? limit : Infinity };
-}
-
-function readFormats(body: MessageBody): Format[] {
-  return body.list(() => {
-    const code = body.uint16();
-    if (code > 1) throw protocolViolation(`unsupported format code ${code}`);
-    return code === 0 ? 'text' : 'binary';
-  });
-}
-
-function readParameters(
-  body: MessageBody,
-  oids: readonly number[],
-): { parameters: Parameter[]; bytes: number } {
-  const given = readFormats(body);
-  const count = body.uint16();
-  if (count !== oids.length)
-    throw protocolViolation(
-      `the Bind message supplies ${count} parameters, but the statement requires ${oids.length}`,
-    );
-  let bytes = 0;
-  const parameters = formatsOf(given, count, 'parameters').map((format, i) => {
-    try {
-      const parameter = decodeParameter(oids[i]!, format, body.value());
-      bytes += parameterBytes(parameter);
-      if (bytes <= MAX_PARAMETER_BYTES) return parameter;
-    } catch (cause) {
-      if (!(cause instanceof PostgresError)) throw cause;
-      throw new PostgresError(cause.sqlState, `parameter $${i + 1}: ${cause.message}`, { cause });
-    }
-    throw new PostgresError(
-      SqlState.programLimitExceeded,
-      `the parameters take more than ${MAX_PARAMETER_BYTES} bytes of memory`,
-    );
-  });
-  return { parameters, bytes };
 }

@@ -10,12 +10,13 @@ import {
   type StopSignal,
   type TagValue,
 } from '@tdnode/common';
-import { TABLES_PER_WRITE } from '@tdnode/taosc';
+import { RepeatedTimes, TABLES_PER_WRITE, type WriteTarget } from '@tdnode/taosc';
 import type { ColumnInput } from '../insert/column-input.ts';
 import { NULL } from '../insert/input-forms.ts';
 import { RowBuilder, VALUE_BYTES } from '../insert/row-builder.ts';
 import { inSlices, reworded } from '../insert/steps.ts';
-import { Targets, columnsOf, type Target } from '../insert/target.ts';
+import { Targets, columnsOf } from '../insert/target.ts';
+import { warnOfRepeat } from '../statements/repeat-warning.ts';
 import type { CopyIn, StatementHost } from '../statements/statement.ts';
 import { decodeParameter } from '../types/parameters.ts';
 import { BinaryReader } from './binary-reader.ts';
@@ -35,8 +36,8 @@ export async function copyFrom(
   host: StatementHost,
   signal: StopSignal,
 ): Promise<CopyIn> {
-  const target = (await Targets.find([table], host, host.context(signal).user)).get(table);
-  const columns = columnsOf(target.table, listed);
+  const target = await Targets.current(table, host);
+  const columns = columnsOf(target, listed);
   const loader = new Loader(target, columns, format, host, signal);
   return {
     kind: 'copyIn',
@@ -50,7 +51,8 @@ export async function copyFrom(
 class Loader {
   readonly #host: StatementHost;
   readonly #signal: StopSignal;
-  readonly #user: string;
+  readonly #timeColumn: string;
+  readonly #times = new RepeatedTimes();
   readonly #isBinary: boolean;
   readonly #reader: RecordReader;
   readonly #readerMemory: Claim;
@@ -64,18 +66,18 @@ class Loader {
   #isWriting = false;
 
   constructor(
-    target: Target,
+    target: WriteTarget,
     columns: readonly Column[],
     format: CopyFormat,
     host: StatementHost,
     signal: StopSignal,
   ) {
-    const { user, timezone } = host.context(signal);
+    const { timezone } = host.context(signal);
     const zone = timeZone(timezone!);
     const names = columns.map(({ name }) => name);
     this.#host = host;
     this.#signal = signal;
-    this.#user = user;
+    this.#timeColumn = target.schema.columns[0]!.name;
     this.#isBinary = format.name === 'binary';
     this.#readerMemory = host.account.claim();
     this.#batchMemory = host.account.claim();
@@ -108,6 +110,7 @@ class Loader {
         }
       this.#reader.end();
       while (this.#fillBatch() || this.#batch.rows > 0) await this.#writeBatch();
+      warnOfRepeat(this.#times.finish(), this.#host);
       return this.#storedRows;
     } catch (error) {
       throw reworded(error, (message) => `${message}; ${this.#progress()}`);
@@ -144,14 +147,12 @@ class Loader {
   }
 
   async #writeBatch(): Promise<void> {
-    const { service, account } = this.#host;
+    const { service, account, user } = this.#host;
     const signal = this.#signal;
     const set = await inSlices(this.#batch.finish(), account, signal);
+    this.#times.addStreamed(set, this.#timeColumn);
     this.#isWriting = true;
-    const written = await service.writeRows(
-      { sets: [set], isPartial: false },
-      { user: this.#user, signal },
-    );
+    const written = await service.writeRows({ sets: [set], isPartial: false }, { user, signal });
     this.#isWriting = false;
     this.#storedRows += written.rows;
     this.#batch = this.#newBatch();

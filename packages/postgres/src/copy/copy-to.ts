@@ -1,9 +1,12 @@
 /** `copy … to stdout`: a query's result, with the values encoded as in any other result. */
-import { SqlType, TaosError, assert, timeZone, type StopSignal } from '@tdnode/common';
-import type { Parameter } from '@tdnode/sql';
-import { reworded } from '../insert/steps.ts';
-import { prepareOrdinary } from '../statements/ordinary.ts';
-import type { CopyOut, CopyPayloads, Rows, StatementHost } from '../statements/statement.ts';
+import { SqlType, assert, timeZone, type StopSignal } from '@tdnode/common';
+import type {
+  CopyOut,
+  CopyPayloads,
+  Outcome,
+  Rows,
+  StatementHost,
+} from '../statements/statement.ts';
 import { ValueEncoder } from '../types/value-encoder.ts';
 import { NanosecondEncoder } from './nanosecond-encoder.ts';
 import type { CopyTo } from './parse-copy.ts';
@@ -12,14 +15,15 @@ import { RecordWriter } from './record-writer.ts';
 /** The bytes that are collected before they are sent. */
 const SEND_BYTES = 64 * 1024;
 
-/** Starts the query. Throws TaosError. */
+/** Encodes the outcome of the query. Throws TaosError. */
 export async function copyTo(
   copy: CopyTo,
-  parameters: readonly Parameter[],
+  outcome: Outcome,
   host: StatementHost,
   signal: StopSignal,
 ): Promise<CopyOut> {
-  const { columns, precision, batches } = await query(copy, parameters, host, signal);
+  assert(outcome.kind === 'rows', 'a select returns rows');
+  const { columns, precision, batches } = outcome.result;
   try {
     const format = copy.format.name === 'binary' ? 'binary' : 'text';
     const zone = timeZone(host.context(signal).timezone!);
@@ -37,22 +41,6 @@ export async function copyTo(
   } catch (error) {
     for await (const _ of batches) break; // ends the query
     throw error;
-  }
-}
-
-async function query(
-  { query: text, start }: CopyTo,
-  parameters: readonly Parameter[],
-  host: StatementHost,
-  signal: StopSignal,
-): Promise<Rows> {
-  try {
-    const outcome = await prepareOrdinary(text, host).execute(parameters, signal);
-    assert(outcome.kind === 'rows', 'a select returns rows');
-    return outcome.result;
-  } catch (error) {
-    if (!(error instanceof TaosError) || error.position === undefined) throw error;
-    throw reworded(error, (message) => message, start && start + error.position);
   }
 }
 

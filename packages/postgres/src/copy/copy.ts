@@ -1,5 +1,5 @@
 /** `copy … from stdin` and `copy … to stdout`. */
-import { checkOrdinarySyntax } from '../statements/ordinary.ts';
+import { prepareEmbedded } from '../statements/embedded.ts';
 import type { PreparedStatement, StatementHost } from '../statements/statement.ts';
 import { copyFrom } from './copy-from.ts';
 import { copyTo } from './copy-to.ts';
@@ -8,16 +8,19 @@ import { parseCopy } from './parse-copy.ts';
 /** Prepares a COPY. Throws TaosError. */
 export function prepareCopy(text: string, host: StatementHost): PreparedStatement {
   const copy = parseCopy(text);
+  if (copy.direction === 'from')
+    return {
+      isWrite: true,
+      describe: () => Promise.resolve(undefined),
+      execute: (_, signal) => copyFrom(copy, host, signal),
+    };
+  const query = prepareEmbedded(copy.query, copy.start, host);
   return {
-    isWrite: copy.direction === 'from',
-    checkSyntax() {
-      if (copy.direction === 'to' && copy.start !== undefined)
-        checkOrdinarySyntax(copy.query, copy.start);
+    isWrite: false,
+    async describe(types, signal) {
+      if (!types.isComplete) await query.describe(types, signal);
     },
-    describe: () => Promise.resolve(undefined),
-    execute: (parameters, signal) =>
-      copy.direction === 'from'
-        ? copyFrom(copy, host, signal)
-        : copyTo(copy, parameters, host, signal),
+    execute: async (parameters, signal) =>
+      copyTo(copy, await query.execute(parameters, signal), host, signal),
   };
 }

@@ -6,7 +6,7 @@
  *   options ::= 'with'? ('(' (word value?), … ')' | oldOption*)
  */
 import { TokenKind, parseName, parseTableName, type TableName } from '@tdnode/sql';
-import { parseNames, unsupported } from '../insert/parse-insert.ts';
+import { parseNames, unsupported } from '../insert/syntax.ts';
 import { Words } from '../statements/words.ts';
 import type { CopyFormat } from './format.ts';
 import { formatOf, type CopyOption } from './options.ts';

@@ -7,12 +7,18 @@ import {
   type Precision,
   type StopSignal,
 } from '@tdnode/common';
-import { partsOf, type Expression, type Parameter } from '@tdnode/sql';
+import {
+  partsOf,
+  someExpression,
+  type Expression,
+  type Parameter,
+  type ParameterTypes,
+} from '@tdnode/sql';
 import { prepareOrdinary } from '../statements/ordinary.ts';
 import type { StatementHost } from '../statements/statement.ts';
 import type { Computed } from './column-input.ts';
 import { isNow } from './direct-values.ts';
-import { unsupported } from './parse-insert.ts';
+import { unsupported } from './syntax.ts';
 import { reworded } from './steps.ts';
 
 /** One execution of an INSERT. */
@@ -54,6 +60,25 @@ export async function computeValues(
   return values;
 }
 
+/** Infers the types of the parameters in the expressions. Throws TaosError. */
+export async function describeValues(
+  expressions: readonly Expression[],
+  types: ParameterTypes,
+  { text, host, signal }: Pick<Execution, 'text' | 'host' | 'signal'>,
+): Promise<void> {
+  const mayBeParameter = (part: Expression): boolean =>
+    part.kind === 'parameter' || 'select' in part;
+  for (const group of groupsOf(expressions.filter((one) => someExpression(one, mayBeParameter)))) {
+    const list = group.map(({ start, end }) => text.slice(start, end)).join(', ');
+    try {
+      await prepareOrdinary(`select ${list}`, host).describe(types, signal);
+    } catch (error) {
+      throw reworded(error, (message) => message);
+    }
+    if (host.account.isDue()) await host.account.pause();
+  }
+}
+
 function* groupsOf(expressions: readonly Expression[]): Generator<Expression[]> {
   let group: Expression[] = [];
   let length = 0;
@@ -87,10 +112,9 @@ async function select(items: readonly Expression[], execution: Computation): Pro
   const { text, parameters, host, signal, memory } = execution;
   signal.throwIfAborted();
   const list = items.map((item) => itemText(item, text, parameters.length)).join(', ');
-  const outcome = await prepareOrdinary(`select ${list}`, host, execution.precision).execute(
-    parameters,
-    signal,
-  );
+  const outcome = await prepareOrdinary(`select ${list}`, host, {
+    precision: execution.precision,
+  }).execute(parameters, signal);
   assert(outcome.kind === 'rows', 'a select returns rows');
   const { columns, precision, batches } = outcome.result;
   let row: Computed[] = [];

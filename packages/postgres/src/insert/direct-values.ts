@@ -1,5 +1,12 @@
 /** The values of an INSERT that need no query: literals, as drivers write them, and `now` with an offset. */
-import { SqlType, isFloatType, isTextType, ticksPerSecond, typeName } from '@tdnode/common';
+import {
+  SqlType,
+  isFloatType,
+  isTextType,
+  postgresTypes,
+  ticksPerSecond,
+  typeName,
+} from '@tdnode/common';
 import {
   addDuration,
   nativeType,
@@ -57,6 +64,7 @@ function uncast({ operand, type: name, length, isTry }: Cast, type: SqlType): Co
   if (literal === undefined || length !== undefined || isTry) return undefined;
   const { form } = literal;
   const cast = nativeType(name);
+  if (form === 'null' && Object.hasOwn(postgresTypes, name)) return literal;
   if (isTextType(type))
     return form === 'string' && /^(?:text|varchar|jsonb?)$/.test(name) ? literal : undefined;
   if (

@@ -1,115 +1,129 @@
 /** `insert … values`, as one typed write. Every value is checked before any is stored. */
 import {
-  syntaxError,
   systemClock,
   timeZone,
   vectorValue,
   type Claim,
+  type StopSignal,
   type TagValue,
 } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
-import type { Expression } from '@tdnode/sql';
-import { prepareOrdinary } from '../statements/ordinary.ts';
-import type { PreparedStatement, StatementHost } from '../statements/statement.ts';
+import { withValues, type Expression, type Parameter } from '@tdnode/sql';
+import { RepeatedTimes } from '@tdnode/taosc';
+import { warnOfRepeat } from '../statements/repeat-warning.ts';
+import type { StatementHost } from '../statements/statement.ts';
+import { PostgresError, SqlState } from '../wire/errors.ts';
 import { ColumnInput, type Computed } from './column-input.ts';
 import { computeValues, type ByPrecision, type Execution } from './computed-values.ts';
 import { directValue } from './direct-values.ts';
-import { insertsQuery, isDefault, parseInsert, ruleOf, type InsertClause } from './parse-insert.ts';
-import { RowBuilder, type Moment } from './row-builder.ts';
+import { isDefault, type InsertClause, type InsertValues } from './parse-insert.ts';
+import { resolveClauses, type ResolvedClause } from './resolve-clauses.ts';
+import { RowBuilder } from './row-builder.ts';
 import { inSlices, reworded } from './steps.ts';
-import { Targets, columnsOf, pickColumns } from './target.ts';
+import { Targets } from './target.ts';
 
-/** The memory that the parsed values take per character. */
+/** The memory per character of the rows that have values in place of parameters. */
 const SYNTAX_BYTES = 20;
 
-/** A clause with the columns and tags that its values go to. */
+/** A clause with the values of one execution, and what converts them. */
 interface BoundClause {
   readonly clause: InsertClause;
   readonly builder: RowBuilder;
   readonly tags: readonly ColumnInput[];
 }
 
-/** Prepares an INSERT. It keeps only the text, so it follows changes of the schema. */
-export function prepareInsert(text: string, host: StatementHost): PreparedStatement {
-  if (insertsQuery(text)) return prepareOrdinary(text, host);
-  return {
-    isWrite: true,
-    async checkSyntax(signal) {
-      await inSlices(parseInsert(text, []), host.account, signal);
-    },
-    describe: () => Promise.resolve(undefined),
-    async execute(parameters, signal) {
-      const memory = host.account.claim();
-      try {
-        const rows = await insert({
-          text,
-          parameters,
-          host,
-          signal,
-          memory,
-          nowMs: systemClock.now(),
-        });
-        return { kind: 'done', tag: `INSERT 0 ${rows}` };
-      } finally {
-        memory.set(0);
-      }
-    },
-  };
+/** Runs the statement, and returns its number of rows. Rejects with TaosError. */
+export async function insertValues(
+  insert: InsertValues,
+  parameters: readonly Parameter[],
+  host: StatementHost,
+  signal: StopSignal,
+): Promise<number> {
+  const memory = host.account.claim();
+  const { text, tables } = insert;
+  const execution = { text, parameters, host, signal, memory, nowMs: systemClock.now() };
+  try {
+    return await Targets.use(tables, host, (targets) => write(insert, targets, execution));
+  } finally {
+    memory.set(0);
+  }
 }
 
-async function insert(execution: Execution): Promise<number> {
-  const { text, parameters, host, signal, memory, nowMs } = execution;
-  const { user, timezone } = host.context(signal);
-  const run = <T>(steps: Generator<void, T>): Promise<T> => inSlices(steps, host.account, signal);
-  memory.set(text.length * SYNTAX_BYTES);
-  const clauses = await run(parseInsert(text, parameters));
-  const names = clauses.flatMap(({ table, using }) => (using ? [table, using.supertable] : table));
-  const targets = await Targets.find(names, host, user);
-  const { bound, toCompute } = await run(
-    bind(clauses, targets, { zone: timeZone(timezone!), nowMs }, memory),
-  );
+async function write(
+  insert: InsertValues,
+  targets: Targets,
+  execution: Execution,
+): Promise<number> {
+  const { text, rule, conflict } = insert;
+  const { parameters, host, signal, memory } = execution;
+  memory.set(parameters.length === 0 ? 0 : text.length * SYNTAX_BYTES);
+  const resolved = await resolveClauses(insert, targets, host, signal);
+  const { bound, toCompute } = await inSlices(bind(resolved, execution), host.account, signal);
   const computed = await computeValues(toCompute, execution);
   const sets: RowSet[] = [];
-  for (const clause of bound) sets.push(await run(rowSetOf(clause, computed, memory)));
-  const write = { sets, isPartial: false, nullErases: true, ...ruleOf(text) };
-  const { rows, discarded = 0 } = await host.service.writeRows(write, { user, signal });
+  for (const clause of bound) {
+    const set = await inSlices(rowSetOf(clause, computed, memory), host.account, signal);
+    // `do update` assigns a default like any other value.
+    sets.push(conflict === undefined ? withOmissions(set, clause) : set);
+  }
+  const repeated = tableWithRepeat(sets, resolved);
+  if (repeated !== undefined && conflict?.rule === 'overwrite')
+    throw new PostgresError(
+      SqlState.cardinalityViolation,
+      `do update cannot affect a row a second time: several rows for "${repeated}" have the same timestamp`,
+    );
+  const { rows, discarded = 0 } = await host.service.writeRows(
+    { sets, isPartial: false, nullErases: true, rule },
+    { user: host.user, signal },
+  );
+  // A statement with a rule has said what is to become of duplicates.
+  if (rule === undefined) warnOfRepeat(repeated, host);
   return rows - discarded;
 }
 
-/** Matches the values with columns, and finds those that need a query. */
+function tableWithRepeat(
+  sets: readonly RowSet[],
+  resolved: readonly ResolvedClause[],
+): string | undefined {
+  if (sets.length === 1 && sets[0]!.batch.rows === 1) return undefined;
+  const times = new RepeatedTimes();
+  sets.forEach((set, i) => times.add(set, resolved[i]!.target.schema.columns[0]!.name));
+  return times.finish();
+}
+
+/** Puts in the values of the parameters, and finds the expressions that need a query. */
 function* bind(
-  clauses: readonly InsertClause[],
-  targets: Targets,
-  moment: Moment,
-  memory: Claim,
+  resolved: readonly ResolvedClause[],
+  { parameters, host, signal, memory, nowMs }: Execution,
 ): Generator<void, { bound: BoundClause[]; toCompute: ByPrecision }> {
+  const moment = { zone: timeZone(host.context(signal).timezone!), nowMs };
   const bound: BoundClause[] = [];
   const toCompute: ByPrecision = { ms: [], us: [], ns: [] };
-  const match = (row: readonly Expression[], inputs: readonly ColumnInput[]): void => {
-    if (row.length !== inputs.length) {
-      const names = inputs.map(({ column }) => column.name).join(', ');
-      throw syntaxError(
-        `${row.length} value(s) instead of ${inputs.length}, for (${names})`,
-        row[0]!.start,
-      );
-    }
+  const used = { arrayItems: 0 };
+  const bindRow = (
+    written: readonly Expression[],
+    inputs: readonly ColumnInput[],
+  ): readonly Expression[] => {
+    const row =
+      parameters.length === 0
+        ? written
+        : written.map((value) => withValues(value, parameters, used));
     for (let i = 0; i < row.length; i++)
       if (directValue(row[i]!, inputs[i]!) === undefined)
         toCompute[inputs[i]!.context.precision].push(row[i]!);
+    return row;
   };
-  for (const clause of clauses) {
-    const { table, using, columns, rows } = clause;
-    const target = using ? targets.addChild(table, using.supertable) : targets.get(table);
-    const builder = new RowBuilder(target, columnsOf(target.table, columns), rows.length, moment);
-    const all = using ? target.table.schema.tags : [];
-    const listed = using?.names
-      ? pickColumns(all, using.names, `"${using.supertable.name}" has no tag`)
-      : all;
+  for (const { clause, target, columns, tags: listed } of resolved) {
+    const builder = new RowBuilder(target, columns, clause.rows.length, moment);
     const tags = listed.map((tag) => new ColumnInput(tag, builder.inputs[0]!.context));
-    match(using?.tags ?? [], tags);
-    for (const row of rows) yield match(row, builder.inputs);
+    const using = clause.using && { ...clause.using, tags: bindRow(clause.using.tags, tags) };
+    const rows: (readonly Expression[])[] = [];
+    for (const row of clause.rows) {
+      rows.push(bindRow(row, builder.inputs));
+      yield;
+    }
     memory.set(memory.bytes + builder.byteSize);
-    bound.push({ clause, builder, tags });
+    bound.push({ clause: { ...clause, using, rows }, builder, tags });
   }
   return { bound, toCompute };
 }
@@ -142,8 +156,7 @@ function* rowSetOf(
     memory.set(otherBytes + builder.byteSize);
     yield;
   }
-  const defaulted = builder.inputs.filter((_, i) => rows.some((row) => isDefault(row[i]!)));
-  const set = withOmissions(yield* builder.finish(), defaulted);
+  const set = yield* builder.finish();
   if (using === undefined) return set;
   return {
     ...set,
@@ -153,8 +166,9 @@ function* rowSetOf(
   };
 }
 
-/** Treats the NULLs of these columns as omitted. Single rows cannot be named, as a set may reorder them. */
-function withOmissions(set: RowSet, inputs: readonly ColumnInput[]): RowSet {
+/** Treats the NULLs of columns with a `default` as omitted. Single rows cannot be named, as a set may reorder them. */
+function withOmissions(set: RowSet, { clause, builder }: BoundClause): RowSet {
+  const inputs = builder.inputs.filter((_, i) => clause.rows.some((row) => isDefault(row[i]!)));
   if (inputs.length === 0) return set;
   const isListed = set.columns.map(({ name }) => inputs.some(({ column }) => column.name === name));
   return {

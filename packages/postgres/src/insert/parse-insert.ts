@@ -1,24 +1,42 @@
 /**
- * The grammar of an INSERT with values. Commas between rows are optional, as in TDengine.
+ * The grammar of an INSERT. Commas between rows are optional, as in TDengine.
  *
- *   insert ::= 'insert' 'into' clause+
+ *   insert ::= 'insert' rule 'into' (clause+ | table names? query) conflict?
  *   clause ::= table ('using' table names? 'tags' row)? names? 'values' row (','? row)*
  *   row    ::= '(' (expression | 'default'), … ')'
  */
-import type { DuplicateRule } from '@tdnode/common';
+import { syntaxError, type DuplicateRule } from '@tdnode/common';
 import {
   Cursor,
   TokenKind,
   atSubquery,
   parseDuplicateRule,
   parseExpression,
-  parseName,
   parseTableName,
   type Expression,
-  type Parameter,
   type TableName,
 } from '@tdnode/sql';
-import { PostgresError, SqlState } from '../wire/errors.ts';
+import { atConflict, parseConflict, type OnConflict } from './on-conflict.ts';
+import { parseNames, unsupported } from './syntax.ts';
+
+/** `insert … values`. */
+export interface InsertValues {
+  readonly kind: 'values';
+  readonly text: string;
+  readonly clauses: readonly InsertClause[];
+  /** Those whose schemas it needs. */
+  readonly tables: readonly TableName[];
+  /** From `insert or` or `on conflict`. */
+  readonly rule: DuplicateRule | undefined;
+  readonly conflict: OnConflict | undefined;
+}
+
+/** `insert … select`, whose query is left to the common grammar. */
+export interface InsertQuery extends Pick<InsertClause, 'table' | 'columns'> {
+  readonly kind: 'query';
+  readonly text: string;
+  readonly conflict: OnConflict | undefined;
+}
 
 /** The rows of one table or supertable. */
 export interface InsertClause {
@@ -35,38 +53,29 @@ export interface UsingClause {
   readonly tags: readonly Expression[];
 }
 
-/** Whether a query, instead of `values`, follows the table and its columns. */
-export function insertsQuery(text: string): boolean {
-  const cursor = cursorAtTable(text, []);
-  parseTableName(cursor);
-  if (!atSubquery(cursor)) parseNames(cursor);
-  return (
-    cursor.kind === TokenKind.LEFT_PAREN || cursor.atKeyword('select') || cursor.atWord('with')
-  );
-}
-
-/** The rule after `insert`, as a field to spread. */
-export function ruleOf(text: string): { readonly rule?: DuplicateRule } {
-  const cursor = new Cursor(text, { postgres: { parameters: [] } });
-  cursor.next();
-  return parseDuplicateRule(cursor);
-}
-
 /** Whether a value was written as `default`. It is NULL, but erases no stored value. */
 export function isDefault(value: Expression): boolean {
   return 'isDefault' in value;
 }
 
 /** Parses the statement, and yields after each row so that the caller can pause. Throws TaosError. */
-export function* parseInsert(
-  text: string,
-  parameters: readonly Parameter[],
-): Generator<void, InsertClause[]> {
-  const cursor = cursorAtTable(text, parameters);
+export function* parseInsert(text: string): Generator<void, InsertValues | InsertQuery> {
+  const cursor = new Cursor(text, { postgres: { parameters: [] } });
+  if (!cursor.optionalKeyword('import')) cursor.expectKeyword('insert');
+  const { rule } = parseDuplicateRule(cursor);
+  cursor.expectKeyword('into');
   const clauses: InsertClause[] = [];
   do {
     const table = parseTableName(cursor);
-    const early = parseNames(cursor);
+    const early = atSubquery(cursor) ? undefined : parseNames(cursor);
+    if (clauses.length === 0 && atQuery(cursor))
+      return {
+        kind: 'query',
+        text,
+        table,
+        columns: early,
+        conflict: parseAfterQuery(cursor, rule),
+      };
     const using = cursor.optionalKeyword('using') ? parseUsing(cursor) : undefined;
     const columns = early ?? parseNames(cursor);
     if (cursor.atWord('file')) throw unsupported(cursor, 'insert … file', "use psql's \\copy");
@@ -77,37 +86,42 @@ export function* parseInsert(
       yield;
     } while (cursor.optional(TokenKind.COMMA) || cursor.kind === TokenKind.LEFT_PAREN);
     clauses.push({ table, using, columns, rows });
-    if (cursor.atWord('returning'))
-      throw unsupported(cursor, 'returning', 'an insert returns only its number of rows');
-    if (cursor.atWord('on'))
-      throw unsupported(cursor, 'on conflict', 'use insert or ignore, or insert or replace');
-  } while (cursor.kind !== TokenKind.END);
-  return clauses;
+  } while (cursor.kind !== TokenKind.END && !cursor.atWord('on') && !cursor.atWord('returning'));
+  const conflict = parseEnd(cursor, rule);
+  const tables = clauses.flatMap(tablesOf);
+  return { kind: 'values', text, clauses, tables, rule: conflict?.rule ?? rule, conflict };
 }
 
-/** names ::= '(' name, … ')' — undefined if no parenthesis is next */
-export function parseNames(cursor: Cursor): string[] | undefined {
-  if (cursor.kind !== TokenKind.LEFT_PAREN) return undefined;
-  return cursor.listInParens((one) => parseName(one, 'a column name'));
+/** A child table has the schema of its supertable, whose database it may spell in another way. */
+function tablesOf({ table, using }: InsertClause): TableName[] {
+  if (using === undefined) return [table];
+  const { supertable } = using;
+  return table.db === supertable.db ? [supertable] : [supertable, { ...supertable, db: table.db }];
 }
 
-/** The error for a feature that begins at the current token. */
-export function unsupported(
-  { start }: Pick<Cursor, 'start'>,
-  what: string,
-  remedy: string,
-): PostgresError {
-  return new PostgresError(SqlState.featureNotSupported, `${what} is not supported: ${remedy}`, {
-    position: start,
-  });
+function atQuery(cursor: Cursor): boolean {
+  return (
+    cursor.kind === TokenKind.LEFT_PAREN || cursor.atKeyword('select') || cursor.atWord('with')
+  );
 }
 
-function cursorAtTable(text: string, parameters: readonly Parameter[]): Cursor {
-  const cursor = new Cursor(text, { postgres: { parameters } });
-  if (!cursor.optionalKeyword('import')) cursor.expectKeyword('insert');
-  parseDuplicateRule(cursor);
-  cursor.expectKeyword('into');
-  return cursor;
+function parseAfterQuery(cursor: Cursor, rule: DuplicateRule | undefined): OnConflict | undefined {
+  while (cursor.kind !== TokenKind.END && !atConflict(cursor)) cursor.next();
+  const conflict = parseEnd(cursor, rule);
+  // It must fail if two rows have one key, but a query's first rows are stored before the last are known.
+  if (conflict?.rule === 'overwrite')
+    throw unsupported(conflict, 'do update after a query', 'use insert or replace');
+  return conflict;
+}
+
+function parseEnd(cursor: Cursor, rule: DuplicateRule | undefined): OnConflict | undefined {
+  const conflict = cursor.atWord('on') ? parseConflict(cursor) : undefined;
+  if (conflict !== undefined && rule !== undefined)
+    throw syntaxError('insert or ignore and insert or replace take no on conflict', conflict.start);
+  if (cursor.atWord('returning'))
+    throw unsupported(cursor, 'returning', 'an insert returns only its number of rows');
+  cursor.expect(TokenKind.END, 'the end of the statement');
+  return conflict;
 }
 
 function parseUsing(cursor: Cursor): UsingClause {

@@ -1,11 +1,11 @@
 import type { Column, TagValue, TimeZone } from '@tdnode/common';
-import type { RowSet, TableMeta } from '@tdnode/contracts';
+import type { RowSet } from '@tdnode/contracts';
 import { ColumnBuilder } from '@tdnode/query';
-import { ResultMapping, TimeLimits } from '@tdnode/taosc';
+import { ResultMapping, TimeLimits, type WriteTarget } from '@tdnode/taosc';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { childNames } from './child-names.ts';
 import { ColumnInput } from './column-input.ts';
-import { TBNAME, type Target } from './target.ts';
+import { TBNAME } from './target.ts';
 
 /** The session's zone, and the current time. */
 export interface Moment {
@@ -23,7 +23,7 @@ const COLUMN_BYTES = 1500;
 export class RowBuilder {
   /** Converts the values of each column. */
   readonly inputs: readonly ColumnInput[];
-  readonly #table: TableMeta;
+  readonly #table: WriteTarget;
   readonly #capacity: number;
   readonly #mapping: ResultMapping;
   readonly #derivesNames: boolean;
@@ -33,15 +33,15 @@ export class RowBuilder {
 
   /** Throws TaosError if the columns do not identify a row. */
   constructor(
-    { table, options }: Target,
+    table: WriteTarget,
     columns: readonly Column[],
     capacity: number,
     { zone, nowMs }: Moment,
   ) {
+    const { schema, options } = table;
     const { precision } = options;
-    const { schema } = table;
     const context = { zone, precision, nowMs };
-    this.#derivesNames = table.kind === 'stable' && !columns.includes(TBNAME);
+    this.#derivesNames = table.isSupertable && !columns.includes(TBNAME);
     if (this.#derivesNames && !columns.some((column) => schema.tags.includes(column)))
       throw new PostgresError(
         SqlState.notNullViolation,

@@ -1,5 +1,5 @@
 import { StopController, type Account } from '@tdnode/common';
-import type { Parameter } from '@tdnode/sql';
+import { ParameterTypes, type Parameter } from '@tdnode/sql';
 import type { Outcome, PreparedStatement, ResultShape } from '../statements/statement.ts';
 import type { Format } from '../types/value-encoder.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
@@ -12,7 +12,9 @@ export interface ParsedStatement {
   /** The text of the whole message, and where the statement starts in it. */
   readonly source: string;
   readonly start: number;
-  readonly parameterOids: readonly number[];
+  /** The types of the parameters as the client gave them, and with the open ones inferred. */
+  readonly declaredOids: readonly number[];
+  inferredOids?: readonly number[];
   /** The signature of the columns that the client last got for it or one of its portals. */
   described: string | undefined;
 }
@@ -49,12 +51,10 @@ export class Portal extends StopController {
 
   /** The columns, found without starting it. */
   async shape(): Promise<ResultShape | undefined> {
-    const { outcome, statement, parameters } = this;
+    const { outcome, statement } = this;
     if (outcome !== undefined) return outcome.kind === 'rows' ? outcome.result : undefined;
-    return statement.prepared?.describe(
-      parameters.map((value) => (value.type === 'null' ? (value.of ?? 'null') : value.type)),
-      this,
-    );
+    const types = new ParameterTypes(statement.inferredOids ?? statement.declaredOids);
+    return statement.prepared?.describe(types, this);
   }
 
   /** Executes the statement, which is not empty. */

@@ -9,12 +9,13 @@ import {
 import type { SqlConnection } from '@tdnode/contracts';
 import type { DataService, RequestContext } from '@tdnode/taosc';
 import type { PreparedStatement, StatementHost } from '../statements/statement.ts';
+import { detached } from '../statements/words.ts';
 import { PostgresError, SqlState, type ErrorFields } from '../wire/errors.ts';
 import type { ParsedStatement, Portal } from './portal.ts';
 import { Registry } from './registry.ts';
 import { databaseOfPath, pathItem } from './search-path.ts';
-import { SETTINGS } from './setting-table.ts';
-import { Settings } from './settings.ts';
+import { SETTINGS, domainOf, settingValue } from './setting-table.ts';
+import { Settings, isTransactionMode } from './settings.ts';
 import { startupSettings } from './startup-settings.ts';
 import { Transaction, type TransactionHost } from './transaction.ts';
 import { serverZoneSetting } from './zone-setting.ts';
@@ -102,7 +103,7 @@ export class Session implements StatementHost, TransactionHost {
       ...startupSettings(startupParameters),
     ]);
     this.current = new Settings(initial);
-    await this.checkPath(this.current.get('search_path'));
+    await this.#checkPath(this.current.get('search_path'));
   }
 
   /** The session as `show connections` lists it. */
@@ -113,6 +114,10 @@ export class Session implements StatementHost, TransactionHost {
 
   get dialect(): SqlDialect {
     return this.current.get('postgres_results') === '0.3' ? POSTGRES_0_3_DIALECT : POSTGRES_DIALECT;
+  }
+
+  get user(): string {
+    return this.#login.user;
   }
 
   get pid(): number {
@@ -141,8 +146,22 @@ export class Session implements StatementHost, TransactionHost {
     ));
   }
 
+  /** Rejects with TaosError. Outside a transaction, a local value ends at once. */
+  async assign(key: string, text: string | undefined, isLocal: boolean): Promise<string> {
+    const { caveats } = domainOf(key);
+    const value =
+      text === undefined ? this.current.initial(key) : detached(settingValue(key, text));
+    if (key === 'search_path') await this.#checkPath(value);
+    const endsWithTransaction = isLocal || isTransactionMode(key);
+    if (endsWithTransaction && !this.transaction.isOpen) return value;
+    this.current = this.current.with(key, value, endsWithTransaction);
+    const caveat = caveats?.get(value);
+    if (caveat !== undefined) this.warn(SqlState.warning, caveat);
+    return value;
+  }
+
   /** Rejects with TaosError unless the user can use the database that a search path selects. */
-  async checkPath(path: string): Promise<void> {
+  async #checkPath(path: string): Promise<void> {
     const { user, database: connected } = this.#login;
     const database = databaseOfPath(path, connected);
     if (database === undefined || database === connected || SYSTEM_DATABASES.includes(database))

@@ -10,6 +10,8 @@ interface Domain {
   read(text: string): string | undefined;
   /** Completes "it must be". */
   readonly expected: string;
+  /** Warnings for the values that are accepted only because clients insist on them. */
+  readonly caveats?: ReadonlyMap<string, string>;
 }
 
 /** One of PostgreSQL's run-time parameters. */
@@ -44,9 +46,18 @@ const duration: Domain = {
   expected: "milliseconds, or a time such as '30s', of at most 24 days",
 };
 
-const isolation: Domain = {
+const defaultIsolation: Domain = {
   ...oneOf('read committed', 'read uncommitted'),
   expected: 'read committed, because each statement sees the newest rows',
+};
+
+/** postgres_fdw and pg_dump begin every transaction with `repeatable read`. */
+const isolation: Domain = {
+  ...oneOf('read committed', 'read uncommitted', 'repeatable read'),
+  expected: defaultIsolation.expected,
+  caveats: new Map([
+    ['repeatable read', 'reads are not repeatable: each statement sees the newest rows'],
+  ]),
 };
 
 /** SQL_ASCII asks for no conversion. */
@@ -105,7 +116,7 @@ const reported: readonly Row[] = [
 const others: readonly Row[] = [
   ['bytea_output', 'hex', oneOf('hex')],
   ['client_min_messages', 'notice', oneOf('debug', 'log', 'info', 'notice', 'warning', 'error')],
-  ['default_transaction_isolation', 'read committed', isolation],
+  ['default_transaction_isolation', 'read committed', defaultIsolation],
   ['extra_float_digits', '1', oneOf('1', '2', '3')],
   ['idle_in_transaction_session_timeout', '0', duration],
   ['idle_session_timeout', '0', duration],

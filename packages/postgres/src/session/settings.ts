@@ -42,11 +42,13 @@ export class Settings {
     return new Settings(
       this.#initial,
       this.#session,
-      new Map(MODES.map((key) => [key, this.get(key)])),
+      new Map([...this.#local, ...MODES.map((key) => [key, this.get(key)] as const)]),
     );
   }
 
-  atCommit(): Settings {
+  /** Without the local values. */
+  atEnd(): Settings {
+    if (this.#local.size === 0) return this;
     return new Settings(this.#initial, this.#session);
   }
 

@@ -25,6 +25,8 @@ const MAX_SAVEPOINTS = 1000;
 export class Transaction {
   /** As ReadyForQuery reports it: idle, in a block, or in a block that has failed. */
   status: 'I' | 'T' | 'E' = 'I';
+  /** Set during a query string of several statements, which share local settings and cursors. */
+  isImplicit = false;
   /** The session's writing statements so far. */
   startedWrites = 0;
   finishedWrites = 0;
@@ -36,13 +38,24 @@ export class Transaction {
     this.#host = host;
   }
 
+  /** Whether a transaction outlasts the current statement. */
+  get isOpen(): boolean {
+    return this.status !== 'I' || this.isImplicit;
+  }
+
+  /** Ends a query string. A block that it has begun goes on. */
+  endImplicit(): void {
+    this.isImplicit = false;
+    if (this.status === 'I') this.#host.current = this.#host.current.atEnd();
+  }
+
   begin(): void {
     if (this.status !== 'I')
       return this.#host.warn(
         SqlState.activeSqlTransaction,
         'there is already a transaction in progress',
       );
-    this.#mark(undefined);
+    this.#mark(undefined, this.#host.current.atEnd());
     this.#host.current = this.#host.current.atBegin();
     this.status = 'T';
   }
@@ -59,12 +72,13 @@ export class Transaction {
     const [first] = this.#marks.splice(0);
     if (first === undefined) {
       this.#host.warn(SqlState.noActiveSqlTransaction, 'there is no transaction in progress');
+      this.#host.current = this.#host.current.atEnd();
       return wanted;
     }
     const tag = this.status === 'E' ? 'ROLLBACK' : wanted;
     this.status = 'I';
     this.#host.closePortals();
-    if (tag === 'COMMIT') this.#host.current = this.#host.current.atCommit();
+    if (tag === 'COMMIT') this.#host.current = this.#host.current.atEnd();
     else this.#returnTo(first);
     return tag;
   }
@@ -76,7 +90,7 @@ export class Transaction {
         SqlState.programLimitExceeded,
         `a transaction may have ${MAX_SAVEPOINTS} savepoints: release some`,
       );
-    this.#mark(name);
+    this.#mark(name, this.#host.current);
   }
 
   release(name: string): void {
@@ -98,9 +112,9 @@ export class Transaction {
       );
   }
 
-  #mark(name: string | undefined): void {
+  #mark(name: string | undefined, settings: Settings): void {
     const { startedWrites, finishedWrites } = this;
-    this.#marks.push({ name, settings: this.#host.current, startedWrites, finishedWrites });
+    this.#marks.push({ name, settings, startedWrites, finishedWrites });
   }
 
   #indexOf(name: string, command: string): number {

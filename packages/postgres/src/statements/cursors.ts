@@ -7,7 +7,7 @@ import { TokenKind } from '@tdnode/sql';
 import { Portal, SYNTAX_BYTES, parameterBytes } from '../session/portal.ts';
 import type { Session } from '../session/session.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
-import { checkOrdinarySyntax, movedBy, prepareOrdinary } from './ordinary.ts';
+import { prepareEmbedded } from './embedded.ts';
 import type { PreparedStatement, ResultShape } from './statement.ts';
 import { command, detached, type Words } from './words.ts';
 
@@ -26,20 +26,24 @@ export function prepareDeclare(words: Words, session: Session): PreparedStatemen
   words.requireAny('select', 'with', 'values', '(');
   while (words.kind !== TokenKind.END) words.next();
   const source = detached(words.slice(start, words.previousEnd));
-  const prepared = prepareOrdinary(source, session);
+  const prepared = prepareEmbedded(source, start, session);
   const declare = command(async (parameters, signal) => {
-    if (!isHeld) session.transaction.requireBlock('DECLARE CURSOR');
-    const statement = { prepared, source, start: 0, parameterOids: [], described: undefined };
+    if (!isHeld && !session.transaction.isImplicit)
+      session.transaction.requireBlock('DECLARE CURSOR');
+    const statement = { prepared, source, start: 0, declaredOids: [], described: undefined };
     const bytes =
       source.length * SYNTAX_BYTES + parameterBytes({ type: 'array', items: parameters });
     const portal = session.portals.add(name, bytes, () => new Portal(statement, parameters, []));
-    await step(portal, signal, () => portal.start(session.account)).catch((error: unknown) => {
-      throw movedBy(error, start);
-    });
+    await step(portal, signal, () => portal.start(session.account));
     portal.isHeld = isHeld;
     return 'DECLARE CURSOR';
   });
-  return { ...declare, checkSyntax: () => checkOrdinarySyntax(source, start) };
+  return {
+    ...declare,
+    async describe(types, signal) {
+      if (!types.isComplete) await prepared.describe(types, signal);
+    },
+  };
 }
 
 /** `fetch [next | [forward] [count | all]] [from | in] name`, and the same with `move`. */

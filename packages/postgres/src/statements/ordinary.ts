@@ -4,6 +4,7 @@ import {
   TaosError,
   assert,
   invalidOperation,
+  type DuplicateRule,
   type Precision,
   type StopSignal,
 } from '@tdnode/common';
@@ -12,18 +13,22 @@ import {
   parseStatement,
   printStatement,
   type Parameter,
+  type ParameterTypes,
   type Statement,
-  type Update,
 } from '@tdnode/sql';
 import type { SqlResult } from '@tdnode/taosc';
 import { Targets } from '../insert/target.ts';
 import { isArray } from '../translate/joined-arrays.ts';
 import type { TranslationSession } from '../translate/scope.ts';
 import { translateStatement } from '../translate/translate.ts';
+import { parameterType } from '../types/parameters.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
+import { withStoredTypes } from './column-types.ts';
 import { publicSchemaOf } from './public-schema.ts';
+import { warnOfRepeat } from './repeat-warning.ts';
 import { fillerOf, type SelectFiller } from './select-filler.ts';
 import { withShape } from './select-shapes.ts';
+import { describeSessionCalls, hasSessionCalls, runSessionCalls } from './session-calls.ts';
 import type { Outcome, PreparedStatement, ResultShape, StatementHost } from './statement.ts';
 import { withInputForms } from './update-values.ts';
 
@@ -66,38 +71,30 @@ const PLACEHOLDERS: { readonly [Type in Parameter['type']]: Parameter } = {
   array: { type: 'array', items: [] },
 };
 
-/**
- * Prepares any statement that the coordinator runs. `text` begins with its first token. `precision`
- * is that of a select without a table.
- */
+/** What a statement gets from the INSERT that it belongs to. */
+export interface OrdinaryOptions {
+  /** Of a select without a table. */
+  readonly precision?: Precision;
+  /** Of an `insert … select`. */
+  readonly rule?: DuplicateRule;
+}
+
+/** Parses any statement that the coordinator runs. `text` begins with its first token. Throws TaosError. */
 export function prepareOrdinary(
   text: string,
   host: StatementHost,
-  precision?: Precision,
+  options: OrdinaryOptions = {},
 ): PreparedStatement {
-  return new OrdinaryStatement(text, host, precision);
-}
-
-/** Parses a text without parameters that begins at `start` in its statement. Throws TaosError. */
-export function checkOrdinarySyntax(text: string, start: number): void {
-  try {
-    parseStatement(text, { postgres: { parameters: [] } });
-  } catch (error) {
-    throw movedBy(error, start);
-  }
-}
-
-/** Makes the position of an error in a part of a statement relative to the whole. */
-export function movedBy(error: unknown, start: number): unknown {
-  if (!(error instanceof TaosError) || error.position === undefined) return error;
-  return Object.assign(error, { position: start + error.position });
+  return new OrdinaryStatement(text, host, options);
 }
 
 class OrdinaryStatement implements PreparedStatement {
   readonly isWrite: boolean;
   readonly #text: string;
   readonly #host: StatementHost;
-  readonly #precision: Precision | undefined;
+  readonly #options: OrdinaryOptions;
+  /** Without the values of its parameters. */
+  readonly #written: Statement;
   /** Whether the schema `public` may be named, also by a parameter in a query of the catalog. */
   readonly #mayNamePublic: boolean;
   /** From the second execution on, while the session's settings stay the same. */
@@ -106,25 +103,19 @@ class OrdinaryStatement implements PreparedStatement {
     | undefined;
   #hasRun = false;
 
-  constructor(text: string, host: StatementHost, precision: Precision | undefined) {
-    this.#precision = precision;
+  constructor(text: string, host: StatementHost, options: OrdinaryOptions) {
+    this.#options = options;
+    this.#written = parseStatement(text, { postgres: { parameters: [] } });
     this.isWrite = !READS.test(text);
     this.#text = text;
     this.#host = host;
     this.#mayNamePublic = /public|pg_|information_schema|reg[cn]/i.test(text);
   }
 
-  checkSyntax(): void {
-    checkOrdinarySyntax(this.#text, 0);
-  }
-
-  async describe(
-    types: readonly Parameter['type'][],
-    signal: StopSignal,
-  ): Promise<ResultShape | undefined> {
+  async describe(types: ParameterTypes, signal: StopSignal): Promise<ResultShape | undefined> {
     const text = this.#text;
     const written = parseStatement(text, {
-      postgres: { parameters: types.map((type) => PLACEHOLDERS[type]) },
+      postgres: { parameters: types.oids.map((oid) => PLACEHOLDERS[parameterType(oid)]) },
     });
     if (UNDESCRIBED.has(written.kind))
       throw new PostgresError(
@@ -132,7 +123,11 @@ class OrdinaryStatement implements PreparedStatement {
         'this statement cannot be described before it runs: send it as a simple query',
       );
     if (!READS_ROWS.test(written.kind)) return undefined;
-    const statement = await this.#translate(written, ({ start, end }) =>
+    const plain =
+      written.kind === 'select' && hasSessionCalls(written)
+        ? await describeSessionCalls(written, types)
+        : written;
+    const statement = await this.#translate(plain, ({ start, end }) =>
       /\$\d/.test(text.slice(start, end)),
     );
     if (statement.kind === 'select') {
@@ -159,9 +154,10 @@ class OrdinaryStatement implements PreparedStatement {
     const { written, statement } = filled
       ? { written: last!.written, statement: filled }
       : await this.#bind(parameters);
-    const ready =
-      statement.kind === 'update' ? await this.#withInputForms(statement, signal) : statement;
-    const result = await this.#run(ready, signal);
+    const result = await this.#run(
+      this.isWrite ? await this.#completed(statement) : statement,
+      signal,
+    );
     if (
       result.kind === 'rows' &&
       !READS_ROWS.test(statement.kind) &&
@@ -171,6 +167,7 @@ class OrdinaryStatement implements PreparedStatement {
     if (result.kind === 'rows' && result.warning !== undefined)
       this.#host.warn(SqlState.warning, result.warning);
     if (result.kind === 'rows') return { kind: 'rows', result: withArrays(result, written) };
+    warnOfRepeat(result.repeatsTimeOf, this.#host);
     if (result.db !== undefined) this.#host.database = result.db;
     return { kind: 'done', tag: tagOf(statement, result.rows) };
   }
@@ -178,13 +175,20 @@ class OrdinaryStatement implements PreparedStatement {
   async #bind(
     parameters: readonly Parameter[],
   ): Promise<{ readonly written: Statement; readonly statement: Statement }> {
-    const written = parseStatement(this.#text, { postgres: { parameters } });
+    const written =
+      parameters.length === 0
+        ? this.#written
+        : parseStatement(this.#text, { postgres: { parameters } });
     if (parameters.length > 0 && !RUN_AS_TREES.has(written.kind))
       throw invalidOperation(
         'invalid parameters',
         'only queries, insert, update and delete take parameters',
       );
-    const translated = await this.#translate(written);
+    const plain =
+      written.kind === 'select' && hasSessionCalls(written)
+        ? await runSessionCalls(written, this.#host)
+        : written;
+    const translated = await this.#translate(plain);
     if (translated.kind !== 'select') return { written, statement: translated };
     const statement = withShape(translated);
     const fill =
@@ -208,14 +212,17 @@ class OrdinaryStatement implements PreparedStatement {
       publicSchema,
       settings,
       hasPlaceholder,
-      precision: this.#precision,
+      precision: this.#options.precision,
     });
   }
 
-  async #withInputForms(statement: Update, signal: StopSignal): Promise<Update> {
-    const { user } = this.#host.context(signal);
-    const targets = await Targets.find([statement.table], this.#host, user);
-    return withInputForms(statement, targets.get(statement.table));
+  /** Adds what the translation of a write cannot know. */
+  async #completed(statement: Statement): Promise<Statement> {
+    if (statement.kind === 'update')
+      return withInputForms(statement, await Targets.current(statement.table, this.#host));
+    if (statement.kind !== 'insertSelect') return withStoredTypes(statement, this.#host);
+    const { rule = statement.rule } = this.#options;
+    return rule === undefined ? { ...statement, reportsRepeats: true } : { ...statement, rule };
   }
 
   #run(statement: Statement, signal: StopSignal): Promise<SqlResult> {

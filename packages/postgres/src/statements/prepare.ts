@@ -1,7 +1,8 @@
-import { TokenKind } from '@tdnode/sql';
+import { TokenKind, type StatementText } from '@tdnode/sql';
 import { prepareCopy } from '../copy/copy.ts';
-import { prepareInsert } from '../insert/insert.ts';
+import { prepareInsert } from '../insert/prepare-insert.ts';
 import type { Session } from '../session/session.ts';
+import { prepareCreateIndex } from './create-index.ts';
 import { prepareClose, prepareDeclare, prepareFetch } from './cursors.ts';
 import { prepareOrdinary } from './ordinary.ts';
 import {
@@ -10,6 +11,7 @@ import {
   prepareReset,
   prepareSet,
   prepareShow,
+  prepareUnlisten,
 } from './set-show.ts';
 import type { PreparedStatement } from './statement.ts';
 import { prepareBegin, prepareEnd, prepareRelease, prepareSavepoint } from './transactions.ts';
@@ -22,6 +24,7 @@ const sessionStatements = new Map<string, Grammar>([
   ['begin', prepareBegin],
   ['close', prepareClose],
   ['commit', prepareEnd],
+  ['create', prepareCreateIndex],
   ['deallocate', prepareDeallocate],
   ['declare', prepareDeclare],
   ['discard', prepareDiscard],
@@ -35,11 +38,15 @@ const sessionStatements = new Map<string, Grammar>([
   ['set', prepareSet],
   ['show', prepareShow],
   ['start', prepareBegin],
+  ['unlisten', prepareUnlisten],
 ]);
 
-/** Prepares one statement, whose first word is given in lower case. Throws TaosError. */
-export function prepare(text: string, firstWord: string, session: Session): PreparedStatement {
-  if (firstWord === 'insert' || firstWord === 'import') return prepareInsert(text, session);
+/** Parses one statement, and yields where the caller can pause. Throws TaosError. */
+export function* prepare(
+  { text, firstWord }: StatementText,
+  session: Session,
+): Generator<void, PreparedStatement> {
+  if (firstWord === 'insert' || firstWord === 'import') return yield* prepareInsert(text, session);
   if (firstWord === 'copy') return prepareCopy(text, session);
   const grammar = sessionStatements.get(firstWord);
   if (grammar === undefined) return prepareOrdinary(text, session);

@@ -1,5 +1,5 @@
 /**
- * `set`, `reset`, `show`, `discard` and `deallocate`. Each function starts after the first word, and
+ * `set`, `reset`, `show`, `discard`, `deallocate` and `unlisten`. Each function starts after the first word, and
  * returns undefined for one of TDnode's own statements.
  */
 import { SqlType } from '@tdnode/common';
@@ -7,12 +7,12 @@ import { TokenKind } from '@tdnode/sql';
 import { tabulate, type QueryResult } from '@tdnode/taosc';
 import { pathItem } from '../session/search-path.ts';
 import type { Session } from '../session/session.ts';
-import { SETTINGS, domainOf, settingValue } from '../session/setting-table.ts';
+import { SETTINGS } from '../session/setting-table.ts';
 import { isTransactionMode } from '../session/settings.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import type { PreparedStatement } from './statement.ts';
 import { parseModes } from './transactions.ts';
-import { command, detached, type Words } from './words.ts';
+import { command, type Words } from './words.ts';
 
 /** A setting and its new value, which is undefined for its default. */
 type Assignment = readonly [key: string, text: string | undefined];
@@ -102,22 +102,23 @@ export function prepareDeallocate(words: Words, session: Session): PreparedState
   });
 }
 
+/** `unlisten name` and `unlisten *`. A session cannot listen, so there is nothing to end. */
+export function prepareUnlisten(words: Words): PreparedStatement {
+  if (!words.take('*')) words.name();
+  return command(() => 'UNLISTEN');
+}
+
 function deallocateAll({ statements }: Session): void {
   statements.closeAll((_, name) => name === '');
 }
 
 async function assign(session: Session, [key, text]: Assignment, isLocal: boolean): Promise<void> {
-  domainOf(key);
-  const value =
-    text === undefined ? session.current.initial(key) : detached(settingValue(key, text));
-  if (key === 'search_path') await session.checkPath(value);
-  const endsWithTransaction = isLocal || isTransactionMode(key);
-  if (endsWithTransaction && session.transaction.status === 'I')
+  await session.assign(key, text, isLocal);
+  if ((isLocal || isTransactionMode(key)) && !session.transaction.isOpen)
     session.warn(
       SqlState.noActiveSqlTransaction,
       `SET ${isLocal ? 'LOCAL' : 'TRANSACTION'} can only be used in transaction blocks`,
     );
-  else session.current = session.current.with(key, value, endsWithTransaction);
 }
 
 function parseAssignments(words: Words): Assignment[] {

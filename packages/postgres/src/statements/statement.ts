@@ -1,12 +1,13 @@
 /** What the protocol needs to know about statements. Nothing here knows of messages. */
 import type { Account, SqlDialect, StopSignal } from '@tdnode/common';
-import type { Parameter } from '@tdnode/sql';
+import type { Parameter, ParameterTypes } from '@tdnode/sql';
 import type { DataService, QueryResult, RequestContext } from '@tdnode/taosc';
 import type { SqlState } from '../wire/errors.ts';
 
 /** The session, as its statements see it. */
 export interface StatementHost {
   readonly service: DataService;
+  readonly user: string;
   /** Pays for what the session holds outside its queries. */
   readonly account: Account;
   /** The number by which a cancel request names it. */
@@ -18,6 +19,8 @@ export interface StatementHost {
   context(signal: StopSignal): RequestContext;
   /** Sends a notice to the client. */
   warn(sqlState: SqlState, message: string): void;
+  /** Changes a setting, to its default without `text`. Returns the value as `show` prints it. */
+  assign(key: string, text: string | undefined, isLocal: boolean): Promise<string>;
   /** What `show all` lists, by lower-case name. It is the same object until a setting changes. */
   settings(): ReadonlyMap<string, string>;
 }
@@ -88,17 +91,9 @@ export interface PreparedStatement {
   /** Whether it may run in a transaction that has failed. */
   readonly endsFailure?: boolean;
   /**
-   * Parses the text that preparing has left for `execute`, if there is any, and runs nothing. The
-   * statement must have no parameters.
+   * Infers the open `types`, and returns the columns, or undefined if there are no rows. It has no
+   * other effect.
    */
-  checkSyntax?(signal: StopSignal): Promise<void> | void;
-  /**
-   * The columns for parameters of these types, found without side effects. Undefined if it returns
-   * no rows.
-   */
-  describe(
-    types: readonly Parameter['type'][],
-    signal: StopSignal,
-  ): Promise<ResultShape | undefined>;
+  describe(types: ParameterTypes, signal: StopSignal): Promise<ResultShape | undefined>;
   execute(parameters: readonly Parameter[], signal: StopSignal): Promise<Outcome>;
 }

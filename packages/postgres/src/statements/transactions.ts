@@ -9,9 +9,9 @@ export function prepareBegin(words: Words, session: Session, firstWord: string):
   if (firstWord === 'start') words.requireAny('transaction');
   else words.takeAny('work', 'transaction');
   const modes = parseModes(words);
-  return command(() => {
+  return command(async () => {
     session.transaction.begin();
-    for (const [key, value] of modes) session.current = session.current.with(key, value, true);
+    for (const [key, value] of modes) await session.assign(key, value, true);
     return firstWord === 'start' ? 'START TRANSACTION' : 'BEGIN';
   });
 }

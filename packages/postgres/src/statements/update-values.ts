@@ -1,12 +1,12 @@
 import { typeName, type Precision, type SqlType } from '@tdnode/common';
 import type { Expression, Update } from '@tdnode/sql';
+import type { WriteTarget } from '@tdnode/taosc';
 import { constantOfText } from '../insert/input-forms.ts';
-import type { Target } from '../insert/target.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 
 /** Reads the strings that an `update` assigns as `insert` does, such as `'f'` for a BOOL. Pure. */
-export function withInputForms(statement: Update, { table, options }: Target): Update {
-  const { columns, tags } = table.schema;
+export function withInputForms(statement: Update, { schema, options }: WriteTarget): Update {
+  const { columns, tags } = schema;
   const types = new Map([...columns, ...tags].map(({ name, type }) => [name, type]));
   const assignments = statement.assignments.map(({ name, expression }) => {
     const type = types.get(name);

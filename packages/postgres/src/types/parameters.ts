@@ -1,6 +1,11 @@
 /** Checks the values that a client sends, and converts them to `Parameter`s. */
-import { postgresTypes, type PostgresType, type PostgresTypeName } from '@tdnode/common';
-import type { Parameter } from '@tdnode/sql';
+import {
+  postgresTypeByOid,
+  postgresTypes,
+  type PostgresType,
+  type PostgresTypeName,
+} from '@tdnode/common';
+import { OPEN_TYPE, type Parameter } from '@tdnode/sql';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { strictText } from '../wire/message-body.ts';
 import { binaryArrayItems, textArrayItems } from './arrays.ts';
@@ -75,26 +80,23 @@ const decoders: { readonly [N in PostgresTypeName]: Decoder } = {
   varchar: text,
 };
 
-/** Types by their own oids and by those of their arrays. */
-const byOid = new Map<number, PostgresType>();
-for (const type of Object.values(postgresTypes)) byOid.set(type.oid, type).set(type.arrayOid, type);
-
-/** Whether the client has left the type of a parameter open. */
-export function isUntyped(oid: number): boolean {
-  return oid === 0 || oid === UNKNOWN_OID;
+/** The type that a Parse message gives a parameter. It has two ways to leave it open. */
+export function declaredType(oid: number): number {
+  return oid === UNKNOWN_OID ? OPEN_TYPE : oid;
 }
 
 /** The type of the values of a parameter. Throws PostgresError if it is not supported. */
 export function parameterType(oid: number): Parameter['type'] {
-  if (isUntyped(oid)) return 'unknown';
+  if (oid === OPEN_TYPE) return 'unknown';
   const type = typeOf(oid);
   return oid === type.oid ? decoders[type.name].type : 'array';
 }
 
 /** Decodes one value. Throws PostgresError. */
 export function decodeParameter(oid: number, format: Format, bytes: Buffer | null): Parameter {
-  if (bytes === null) return byOid.has(oid) ? { type: 'null', of: parameterType(oid) } : NULL;
-  if (isUntyped(oid)) return { type: 'unknown', text: textOf(bytes) };
+  if (bytes === null)
+    return postgresTypeByOid(oid) ? { type: 'null', of: parameterType(oid) } : NULL;
+  if (oid === OPEN_TYPE) return { type: 'unknown', text: textOf(bytes) };
   const type = typeOf(oid);
   if (oid === type.oid) return decodeValue(type, format === 'text' ? textOf(bytes) : bytes);
   const items = format === 'text' ? textArrayItems(textOf(bytes)) : binaryArrayItems(bytes, type);
@@ -102,6 +104,23 @@ export function decodeParameter(oid: number, format: Format, bytes: Buffer | nul
     type: 'array',
     items: items.map((item) => (item === null ? NULL : decodeValue(type, item))),
   };
+}
+
+/**
+ * Decodes a value whose type the client has left open. Text that is no value of the inferred type
+ * may be one of TDnode's own forms, such as ticks for a time, so it is read like a string literal.
+ */
+export function decodeInferred(oid: number, format: Format, bytes: Buffer | null): Parameter {
+  const type = postgresTypeByOid(oid);
+  if (bytes === null || type?.oid !== oid) return decodeParameter(oid, format, bytes);
+  const decoder = decoders[type.name];
+  if (decoder === text) return decodeParameter(OPEN_TYPE, format, bytes);
+  if (format === 'binary') return decodeValue(type, bytes);
+  const written = textOf(bytes);
+  const decoded = decoder.text(written);
+  return decoded === undefined
+    ? { type: 'unknown', text: written }
+    : parameterOf(type.name, decoded);
 }
 
 /** Reads PostgreSQL's spellings of true and false. */
@@ -112,7 +131,7 @@ export function boolOf(value: string): boolean | undefined {
 }
 
 function typeOf(oid: number): PostgresType {
-  const type = byOid.get(oid);
+  const type = postgresTypeByOid(oid);
   if (type !== undefined) return type;
   throw new PostgresError(
     SqlState.featureNotSupported,
@@ -136,9 +155,13 @@ function decodeValue({ name, sqlName, length }: PostgresType, value: string | Bu
           SqlState.invalidBinaryRepresentation,
           `invalid binary data for type ${sqlName}: ${value.length} bytes, \\x${value.toString('hex', 0, 32)}`,
         );
+  return parameterOf(name, result);
+}
+
+function parameterOf(name: PostgresTypeName, decoded: string): Parameter {
   // A double would round an unsigned 64-bit integer, for which clients have no other type.
-  const isInteger = name === 'numeric' && wholeNumber(result) !== undefined;
-  return { type: isInteger ? 'integer' : decoder.type, text: result };
+  const isInteger = name === 'numeric' && wholeNumber(decoded) !== undefined;
+  return { type: isInteger ? 'integer' : decoders[name].type, text: decoded };
 }
 
 function textOf(bytes: Buffer): string {

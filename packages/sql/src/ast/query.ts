@@ -198,6 +198,7 @@ export type Expression =
   | NullLiteral
   | DurationLiteral
   | NowLiteral
+  | ParameterReference
   | ColumnReference
   | Star
   | Call
@@ -253,6 +254,15 @@ export type DurationUnit = 'b' | 'u' | 'a' | 's' | 'm' | 'h' | 'd' | 'w' | 'n' |
 /** `now`: the time at which the statement began. */
 export interface NowLiteral extends Span {
   readonly kind: 'now';
+}
+
+/** `$1`, or a literal that varies between the selects of a shape. A statement runs with values in their places. */
+export interface ParameterReference extends Span {
+  readonly kind: 'parameter';
+  /** From 0. */
+  readonly index: number;
+  /** The parameter is an array, and the node stands for any of its items. */
+  readonly isItem?: true;
 }
 
 /** `a`, `t.a`, `db.t.a`, `_c0`, `tbname`: qualifier and name. */

@@ -2,6 +2,7 @@
 import type { Call, Expression, Frame, FrameBound, Over } from '../ast/query.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import { asNumberIfOpen } from '../postgres/bound-value.ts';
 import type { Cursor } from './cursor.ts';
 import { parseBy, parseOrderItem } from './keys.ts';
 import { parseName } from './name.ts';
@@ -90,7 +91,7 @@ function parseBound(cursor: Cursor, parseExpression: Parse): FrameBound {
   let offset: FrameBound['offset'];
   if (cursor.atWord('unbounded')) cursor.next();
   else {
-    const written = parseExpression(cursor);
+    const written = asNumberIfOpen(parseExpression(cursor), 'int8', cursor);
     if (written.kind !== 'number' && written.kind !== 'duration')
       cursor.failAt(start, 'unbounded, current row, a number or a duration');
     offset = written;

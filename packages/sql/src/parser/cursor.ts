@@ -14,6 +14,7 @@ import { textOf } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { PostgresLexer } from '../postgres/lexer.ts';
 import type { Parameter } from '../postgres/parameter.ts';
+import type { ParameterTypes } from '../postgres/parameter-types.ts';
 import { postgresString } from '../postgres/strings.ts';
 
 const RESERVED_IN_POSTGRES: ReadonlySet<number> = new Set(
@@ -30,7 +31,12 @@ export interface ParseOptions {
    * Selects PostgreSQL's syntax. The tree then has its names of types and functions, and package
    * `postgres` translates it before it is planned or printed.
    */
-  readonly postgres?: { readonly parameters: readonly Parameter[] };
+  readonly postgres?: {
+    /** The values of `$1`, `$2` and so on. One that has none becomes a `ParameterReference`. */
+    readonly parameters: readonly Parameter[];
+    /** Gets the types of the parameters that are counts or durations of clauses. */
+    readonly types?: ParameterTypes;
+  };
   /** In characters; a longer statement fails with 537. Default 1048576. */
   readonly maxSqlLength?: number;
   /** A statement with more tokens fails with 534. Default 1048576. */

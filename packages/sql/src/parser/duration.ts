@@ -15,8 +15,10 @@ export function parseDuration(cursor: Cursor): DurationLiteral {
   const { start, end } = cursor;
   const text = cursor.text();
   if (cursor.kind === TokenKind.PARAMETER) {
-    const parameter = takeParameter(cursor);
-    if ('isPlaceholder' in parameter) return spelled(cursor, '1d', start);
+    const parameter = takeParameter(cursor, 'interval');
+    // A tree without values is only described, and no type depends on the length.
+    if (parameter === undefined || 'isPlaceholder' in parameter)
+      return spelled(cursor, '1d', start);
     return spelled(cursor, 'text' in parameter ? parameter.text : '', start);
   }
   if (cursor.optional(TokenKind.STRING)) return spelled(cursor, dequote(text), start);

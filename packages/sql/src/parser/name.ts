@@ -13,7 +13,7 @@ import { isKeyword } from '../lexer/keyword.ts';
 import { dequote, dequoteName } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { takeParameter } from '../postgres/bound-value.ts';
-import { nativeType, parsePostgresType } from '../postgres/type-name.ts';
+import { parsePostgresType } from '../postgres/type-name.ts';
 import type { Cursor } from './cursor.ts';
 
 /** name ::= ID | STRING | fallback keyword | QUOTED_NAME — lower-cased, except for QUOTED_NAME */
@@ -237,31 +237,48 @@ export function parseSigned(cursor: Cursor): number {
 
 function parseBoundInteger(cursor: Cursor): number {
   const { start } = cursor;
-  const parameter = takeParameter(cursor);
-  const text = 'text' in parameter ? parameter.text : parameter.type;
-  if (!/^\d+$/.test(text)) cursor.failAt(start, `an integer of at least 0, not ${text}`);
+  const parameter = takeParameter(cursor, 'int8');
   if (cursor.optional(TokenKind.COLON)) {
     cursor.expect(TokenKind.COLON, '::');
     if (!parsePostgresType(cursor).type.includes('int')) cursor.failAt(start, 'an integer');
   }
+  // A tree without values is only described, and no type depends on the count.
+  if (parameter === undefined) return 1;
+  const text = 'text' in parameter ? parameter.text : parameter.type;
+  if (!/^\d+$/.test(text)) cursor.failAt(start, `an integer of at least 0, not ${text}`);
   return integerOf(text);
 }
 
-/** columns ::= '(' column (',' column)* ')' */
+/** columns ::= '(' column (',' column)* (',' tableKey)? ')' */
 export function parseColumnList(cursor: Cursor): ColumnDefinition[] {
-  let isKey =
+  const hasKey =
     cursor.postgres !== undefined &&
     !/\btags$/i.test(cursor.slice(cursor.previousEnd - 5, cursor.previousEnd));
-  return cursor.listInParens((one) => {
-    const column = parseColumn(one);
-    if (isKey) skipKeyConstraints(one);
-    isKey = false;
+  const columns: ColumnDefinition[] = [];
+  cursor.listInParens((one) => {
+    if (hasKey && columns.length > 0 && skipTableKey(one, columns[0]!.name)) return;
+    columns.push(parseColumn(one));
+    if (hasKey && columns.length === 1) skipKeyConstraints(one);
     if (one.kind !== TokenKind.COMMA && one.kind !== TokenKind.RIGHT_PAREN)
       one.fail(
         'a comma or ) (a column has a name, a type, and only the options encode, compress and level)',
       );
-    return column;
   });
+  return columns;
+}
+
+/** tableKey ::= 'primary' 'key' '(' name ')' — returns whether it was next */
+function skipTableKey(cursor: Cursor, time: string): boolean {
+  if (!cursor.atWord('primary') || cursor.peek().word !== 'key') return false;
+  const { start } = cursor;
+  cursor.next();
+  cursor.next();
+  const key = cursor.listInParens((one) => parseName(one, 'a column name'));
+  if (key.length === 1 && key[0] === time) return true;
+  throw syntaxError(
+    `the key of a table is its first column, ${time}: declare the others of (${key.join(', ')}) as tags`,
+    start,
+  );
 }
 
 /** ('not' 'null')? ('primary' 'key')? — both hold for a table's first column anyway */
@@ -282,7 +299,7 @@ export function parseColumn(cursor: Cursor): ColumnDefinition {
   const quoted = cursor.kind === TokenKind.QUOTED_NAME || cursor.postgres !== undefined;
   const name = parseName(cursor, 'a column name');
   const { type, length } = cursor.postgres
-    ? parsePostgresColumnType(cursor)
+    ? parsePostgresType(cursor)
     : parseColumnType(cursor, name, start);
   const hints = parseHints(cursor);
   const end = cursor.previousEnd;
@@ -313,17 +330,6 @@ function parseColumnType(cursor: Cursor, name: string, start: number): ColumnTyp
     type += ' unsigned';
   }
   return { type, length };
-}
-
-/** A name that both have keeps TDnode's meaning, so that a schema is the same over every protocol. */
-function parsePostgresColumnType(cursor: Cursor): ColumnType {
-  const { start } = cursor;
-  const { type, length } = parsePostgresType(cursor);
-  if (type === 'float' && length !== undefined && length <= 53)
-    return { type: length > 24 ? 'double' : type, length: undefined };
-  if (nativeType(type) === 'nchar' && length === undefined)
-    cursor.failAt(start, 'a string type with a length, such as varchar(64)');
-  return { type: TYPE_ALIASES.get(type) ?? (type === 'float' ? type : nativeType(type)), length };
 }
 
 /** Whether a lower-case word begins one of a column's `hints`. */

@@ -1,6 +1,7 @@
 /** Productions for the clauses that cut rows into time windows, and for `fill`. */
 import type * as ast from '../ast/query.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import { asNumberIfOpen } from '../postgres/bound-value.ts';
 import type { Cursor } from './cursor.ts';
 import { parseDuration } from './duration.ts';
 import { parseExpression } from './expression.ts';
@@ -107,7 +108,7 @@ export function parseFill(cursor: Cursor): ast.FillClause {
 /** value ::= ('+' | '-')? (INTEGER | FLOAT) | STRING | BOOL | 'null' */
 function parseFillValue(cursor: Cursor): ast.Expression {
   const at = cursor.start;
-  const value = parseExpression(cursor);
+  const value = asNumberIfOpen(parseExpression(cursor), 'float8', cursor);
   const plain = value.kind === 'unary' ? value.operand.kind : value.kind;
   if (plain === 'number' || plain === 'string' || plain === 'bool' || plain === 'null')
     return value;

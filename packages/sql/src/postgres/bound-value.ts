@@ -1,9 +1,12 @@
 /** Productions for `$n`. A bound value enters the tree as a literal node, and is never read as SQL. */
-import { invalidOperation, syntaxError } from '@tdnode/common';
-import type { Expression } from '../ast/query.ts';
+import { invalidOperation, syntaxError, type PostgresTypeName } from '@tdnode/common';
+import { mapParts } from '../ast/map-parts.ts';
+import type { Expression, ParameterReference } from '../ast/query.ts';
 import type { Span } from '../ast/span.ts';
 import type { Cursor } from '../parser/cursor.ts';
 import type { Parameter } from './parameter.ts';
+import type { ParameterTypes } from './parameter-types.ts';
+import { postgresTypeNamed } from './type-name.ts';
 
 /** Each use of an array makes nodes for all its items. */
 const MAX_ARRAY_ITEMS = 262_144;
@@ -19,24 +22,70 @@ const CASTS: { readonly [Type in Parameter['type']]?: string } = {
   bytes: 'bytea',
 };
 
-/** Consumes a PARAMETER. */
-export function takeParameter(cursor: Cursor): Parameter {
-  const parameter = cursor.postgres?.parameters[Number(cursor.text().slice(1)) - 1];
-  if (parameter === undefined)
-    throw syntaxError(`there is no parameter ${cursor.text()}`, cursor.start);
-  cursor.next();
-  return parameter;
+/** Consumes a PARAMETER that is a count or a duration of a clause. Undefined if it has no value. */
+export function takeParameter(cursor: Cursor, type: PostgresTypeName): Parameter | undefined {
+  const reference = parseReference(cursor);
+  cursor.postgres!.types?.infer(reference, type);
+  return cursor.postgres!.parameters[reference.index];
 }
 
-/** PARAMETER as an expression. A value without a literal form is the cast of a string. */
+/**
+ * For a clause that takes only a literal, on whose value no type depends. A parameter without a value
+ * gets this type, and becomes 0.
+ */
+export function asNumberIfOpen(
+  value: Expression,
+  type: PostgresTypeName,
+  cursor: Cursor,
+): Expression {
+  const operand = value.kind === 'unary' ? value.operand : value;
+  if (operand.kind !== 'parameter') return value;
+  cursor.postgres!.types?.infer(operand, type);
+  return { kind: 'number', form: 'integer', text: '0', start: value.start, end: value.end };
+}
+
+/** PARAMETER as an expression. */
 export function parseParameter(cursor: Cursor): Expression {
-  const { start, end } = cursor;
-  const parameter = takeParameter(cursor);
-  if (parameter.type === 'array' && (cursor.arrayItems += parameter.items.length) > MAX_ARRAY_ITEMS)
-    throw invalidOperation('invalid parameters', `arrays have more than ${MAX_ARRAY_ITEMS} items`);
-  return literalOf(parameter, { start, end });
+  return withValues(parseReference(cursor), cursor.postgres!.parameters, cursor);
 }
 
+/**
+ * The expression with literals in place of the parameters that have values, except in its
+ * subqueries. `used` counts for the whole statement.
+ */
+export function withValues(
+  expression: Expression,
+  parameters: readonly Parameter[],
+  used: { arrayItems: number },
+): Expression {
+  if (expression.kind !== 'parameter')
+    return mapParts(expression, (part) => withValues(part, parameters, used));
+  const parameter = parameters[expression.index];
+  if (parameter === undefined) return expression;
+  if (parameter.type === 'array') used.arrayItems += parameter.items.length;
+  if (used.arrayItems > MAX_ARRAY_ITEMS)
+    throw invalidOperation('invalid parameters', `arrays have more than ${MAX_ARRAY_ITEMS} items`);
+  return literalOf(parameter, expression);
+}
+
+/** Gives the parameter of `$1::type` that type. Returns whether the expression has this form. */
+export function inferFromCast(expression: Expression, types: ParameterTypes): boolean {
+  if (expression.kind !== 'cast' || expression.operand.kind !== 'parameter') return false;
+  const isArray = expression.type.endsWith('[]');
+  const name = postgresTypeNamed(expression.type.replace('[]', ''));
+  types.infer(isArray ? { ...expression.operand, isItem: true } : expression.operand, name);
+  return true;
+}
+
+function parseReference(cursor: Cursor): ParameterReference {
+  const { start, end } = cursor;
+  const index = Number(cursor.text().slice(1)) - 1;
+  if (index < 0) throw syntaxError(`there is no parameter ${cursor.text()}`, start);
+  cursor.next();
+  return { kind: 'parameter', index, start, end };
+}
+
+/** A value without a literal form is the cast of a string. */
 function literalOf(parameter: Parameter, span: Span): Expression {
   const { start, end } = span;
   if (parameter.type === 'null') {

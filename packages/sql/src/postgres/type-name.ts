@@ -1,4 +1,11 @@
 /** The production for PostgreSQL's type names. */
+import {
+  SqlType,
+  postgresTypeOf,
+  postgresTypes,
+  typeName,
+  type PostgresTypeName,
+} from '@tdnode/common';
 import type { Cast } from '../ast/query.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from '../parser/cursor.ts';
@@ -22,6 +29,16 @@ const NATIVE_TYPES: ReadonlyMap<string, string> = new Map(
 /** TDnode's name for a type that `parsePostgresType` has returned. Other names are unchanged. */
 export function nativeType(name: string): string {
   return NATIVE_TYPES.get(name) ?? name;
+}
+
+/** The type in which a client sends the values of a type that `parsePostgresType` has returned. */
+export function postgresTypeNamed(name: string): PostgresTypeName {
+  // Without quotes, `char` is not the type of one byte that has this name in the catalog.
+  if (name === 'char') return 'bpchar';
+  if (Object.hasOwn(postgresTypes, name)) return name as PostgresTypeName;
+  const native = nativeType(name).toUpperCase();
+  const type = Object.values(SqlType).find((one) => typeName(one) === native);
+  return type === undefined ? 'text' : postgresTypeOf(type).name;
 }
 
 /**

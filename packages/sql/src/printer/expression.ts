@@ -62,6 +62,8 @@ export function printExpression(expression: Expression): string {
     case 'null':
     case 'now':
       return expression.kind;
+    case 'parameter':
+      return `$${expression.index + 1}`;
     case 'duration':
       return `${expression.amount}${expression.unit}`;
     case 'column':

@@ -36,6 +36,8 @@ const keyWriter = new ByteWriter();
  */
 export class CatalogCache implements InsertCatalog {
   readonly invalidator: CacheInvalidator;
+  /** The last database that was found not to exist. */
+  missingDatabase: string | undefined;
   #databases: (Database | undefined)[] = [];
   #databaseNames = new NameMap();
   /** The last result of `databaseOrdinal`, which the next insert usually needs too. */
@@ -250,6 +252,7 @@ export class CatalogCache implements InsertCatalog {
 
   #invalidate(change: CatalogChange): void {
     this.#generation++;
+    if (change.table === undefined) this.missingDatabase = undefined;
     if (change.db === '') {
       for (const known of this.#databases) {
         if (known !== undefined) this.#invalidate({ db: known.meta.name, table: undefined });
@@ -305,6 +308,12 @@ export class CatalogCache implements InsertCatalog {
     supertables.set(this.#supertableFlags);
     this.#supertableFlags = supertables;
   }
+}
+
+/** A name exactly as it is stored, for a lookup. */
+export function storedName(name: string): InsertName {
+  const bytes = Buffer.from(name);
+  return { bytes, from: 0, to: bytes.length, isFolded: false };
 }
 
 /** The result is valid until the next call. */

@@ -1,13 +1,17 @@
 /** The catalog as one user may see it. */
 import { ErrorCode, TABLE_NAME_MAX, TaosError, requireAccess } from '@tdnode/common';
 import type { DbMeta, MnodeService, TableMeta } from '@tdnode/contracts';
+import type { CatalogCache } from './catalog-cache.ts';
+import { cachedTarget, loadTargets, type WriteTarget } from './write-targets.ts';
 
 /** Looks up databases and tables. Rights are checked first, so a refusal does not reveal what exists. */
 export class Catalog {
   readonly #mnode: MnodeService;
+  readonly #cache: CatalogCache;
   readonly #user: string;
 
-  constructor(mnode: MnodeService, user: string) {
+  constructor(mnode: MnodeService, cache: CatalogCache, user: string) {
+    this.#cache = cache;
     this.#mnode = mnode;
     this.#user = user;
   }
@@ -25,9 +29,35 @@ export class Catalog {
   async requireDatabase(name: string): Promise<DbMeta> {
     const meta = await this.database(name);
     if (meta !== undefined) return meta;
-    throw new TaosError(ErrorCode.MND_DB_NOT_SELECTED, undefined, {
-      detail: `database not found: ${name}`,
-    });
+    throw noDatabase(name);
+  }
+
+  /** Whether `database` would find it, according to the cache of writes. */
+  async hasDatabase(name: string): Promise<boolean> {
+    await this.#requireAccess(name);
+    if (this.#cache.missingDatabase === name) return false;
+    if (this.#cache.databaseOrdinal(name) >= 0) return true;
+    return (await loadTargets(this.#mnode, this.#cache, name, [])) !== undefined;
+  }
+
+  /**
+   * Like `tables`, for a user who must have the right to write. Throws MND_DB_NOT_SELECTED if there
+   * is no such database. From the `cache`, the mnode is asked only if a table is not known.
+   */
+  async writeTargets(
+    db: string,
+    names: readonly string[],
+    source: 'cache' | 'mnode',
+  ): Promise<WriteTarget[]> {
+    await this.requireWrite(db);
+    if (source === 'cache') {
+      const cached = names.map((name) => cachedTarget(this.#cache, db, name));
+      if (cached.every((target) => target !== undefined)) return cached;
+    }
+    if (!isWithinNameLimit(db)) throw noDatabase(db);
+    const loaded = await loadTargets(this.#mnode, this.#cache, db, names.filter(isWithinNameLimit));
+    if (loaded === undefined) throw noDatabase(db);
+    return loaded;
   }
 
   /**
@@ -50,6 +80,12 @@ export class Catalog {
     const user = this.#mnode.peekUser?.(this.#user) ?? (await this.#mnode.user(this.#user));
     requireAccess(user, [{ db, right }]);
   }
+}
+
+function noDatabase(name: string): TaosError {
+  return new TaosError(ErrorCode.MND_DB_NOT_SELECTED, undefined, {
+    detail: `database not found: ${name}`,
+  });
 }
 
 /**

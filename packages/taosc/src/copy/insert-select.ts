@@ -16,7 +16,7 @@ import {
   rowBytes,
   type Account,
   type Batch,
-  type Precision,
+  type DbOptions,
   type StopSignal,
   type TimeZone,
 } from '@tdnode/common';
@@ -26,9 +26,11 @@ import { type InsertSelect } from '@tdnode/sql';
 import { killable } from '../sessions/killable.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { refuseView } from '../catalog/require-table.ts';
+import { targetOf } from '../catalog/write-targets.ts';
 import { lookUpSelect, type LookedUpSelect } from '../select/select-metadata.ts';
 import { executeSelect, type SelectEnvironment } from '../select/select.ts';
 import type { RowWriter } from '../write/tables/row-writer.ts';
+import { RepeatedTimes } from './repeated-times.ts';
 import { ResultMapping, TABLES_PER_WRITE } from './result-mapping.ts';
 import { inserted, type Inserted } from '../write/inserted.ts';
 
@@ -50,7 +52,8 @@ export async function executeInsertSelect(
   environment: CopyEnvironment,
 ): Promise<Inserted> {
   const { select, account } = environment;
-  const { table, precision } = await findTarget(statement, session, select.mnode);
+  const { table, options } = await findTarget(statement, session, select.mnode);
+  const { precision } = options;
   const query = await lookUpSelect(statement.select, session, select);
   const mustBuffer = readsTarget(query, table);
   const result = await executeSelect(query.statement, session, select, account);
@@ -59,7 +62,7 @@ export async function executeInsertSelect(
     precision: own ?? result.precision,
   }));
   const context = { zone: session.zone, precision, nowMs: select.clock.now() };
-  const mapping = new ResultMapping(table, statement.columns, sources, context);
+  const mapping = new ResultMapping(targetOf(table, options), statement.columns, sources, context);
   const writes = new PendingWrites(statement, table, session, environment);
   const memory = new QueryMemory(select.memoryBudgetBytes, account);
   try {
@@ -90,6 +93,7 @@ class PendingWrites {
   readonly #session: Session;
   readonly #environment: CopyEnvironment;
   readonly #names = new Set<string>();
+  readonly #times = new RepeatedTimes();
   #sets: RowSet[] = [];
   #bytes = 0;
   #rows = 0;
@@ -112,7 +116,9 @@ class PendingWrites {
   }
 
   get result(): Inserted {
-    return inserted(this.#acceptedRows, this.#discardedRows);
+    const result = inserted(this.#acceptedRows, this.#discardedRows);
+    const repeatsTimeOf = this.#times.finish();
+    return repeatsTimeOf === undefined ? result : { ...result, repeatsTimeOf };
   }
 
   get isFull(): boolean {
@@ -146,6 +152,9 @@ class PendingWrites {
       this.#session,
       account,
     );
+    if (this.#statement.reportsRepeats)
+      for (const set of this.#sets)
+        this.#times.addStreamed(set, this.#table.schema.columns[0]!.name);
     this.#acceptedRows += written.rows;
     this.#discardedRows += written.discarded ?? 0;
     this.#rows = 0;
@@ -213,7 +222,7 @@ async function findTarget(
   { table: { db: named, name } }: InsertSelect,
   session: Session,
   mnode: MnodeService,
-): Promise<{ table: TableMeta; precision: Precision }> {
+): Promise<{ table: TableMeta; options: DbOptions }> {
   const db = named ?? session.db;
   if (db === undefined) throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED);
   const meta = await mnode.database(db);
@@ -222,7 +231,7 @@ async function findTarget(
       detail: `there is no database '${db}'`,
     });
   const [table] = await mnode.tables(db, [name]);
-  if (table !== undefined) return { table, precision: meta.options.precision };
+  if (table !== undefined) return { table, options: meta.options };
   await refuseView({ db, name }, session, mnode);
   throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
     detail: `there is no table '${name}' in database '${db}'`,

@@ -9,8 +9,9 @@ import {
   type Precision,
   type Vector,
 } from '@tdnode/common';
-import type { RowSet, RowSetTable, TableMeta } from '@tdnode/contracts';
+import type { RowSet, RowSetTable } from '@tdnode/contracts';
 import { isValidQuotedName, type ValueContext } from '@tdnode/sql';
+import type { WriteTarget } from '../catalog/write-targets.ts';
 import { pickRows } from '../select/pick-rows.ts';
 import { convertValue, convertVector, needsNoConversion, type Source } from './convert-values.ts';
 
@@ -27,7 +28,7 @@ const TABLE_NAME_BYTES = 192;
 
 /** The mapping of one statement. */
 export class ResultMapping {
-  readonly #table: TableMeta;
+  readonly #table: WriteTarget;
   readonly #context: ValueContext;
   readonly #columns: (Link & { readonly isConverted: boolean })[];
   readonly #tags: Link[];
@@ -42,7 +43,7 @@ export class ResultMapping {
    * table.
    */
   constructor(
-    table: TableMeta,
+    table: WriteTarget,
     listed: readonly string[] | undefined,
     sources: readonly Source[],
     context: ValueContext,
@@ -109,11 +110,10 @@ export class ResultMapping {
 }
 
 function checkNames(
-  { name: table, kind, schema }: TableMeta,
+  { name: table, isSupertable, schema }: WriteTarget,
   names: readonly string[],
   sources: readonly Source[],
 ): void {
-  const isSupertable = kind === 'stable';
   if (isSupertable && !names.includes('tbname'))
     throw invalidOperation(
       'insert data into super table is not supported',

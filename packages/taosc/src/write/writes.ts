@@ -24,6 +24,7 @@ const DEFAULT_POINTS: PointSettings = {
 
 /** The three kinds of write, over one catalog cache: INSERT, typed rows and schemaless points. */
 export class Writes {
+  readonly cache: CatalogCache;
   readonly inserter: Inserter;
   readonly rows: RowWriter;
   readonly #points: PointWriter;
@@ -32,12 +33,13 @@ export class Writes {
   constructor(options: CoordinatorOptions) {
     this.#options = options;
     const { mnode, vnodes, clock } = options;
+    this.cache = new CatalogCache(mnode, options.catalogBytes);
     const writing = {
       mnode,
       vnodes,
       clock,
       featureLevel: options.featureLevel,
-      cache: new CatalogCache(mnode, options.catalogBytes),
+      cache: this.cache,
       payloads: new Payloads(),
       pool: options.pool,
     };

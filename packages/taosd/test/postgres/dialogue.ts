@@ -10,6 +10,7 @@
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { postgresTypeByOid } from '@tdnode/common';
 import { runScript } from '@tdnode/testkit';
 import {
   bind,
@@ -84,6 +85,12 @@ function printed(reply: Reply, hasTexts: boolean): string {
         .join(' ');
     case 'D':
       return `D ${valuesOf(reply).map(printedValue).join()}`;
+    case 't': {
+      const oids = Array.from({ length: body.readUInt16BE() }, (_, i) =>
+        body.readUInt32BE(2 + i * 4),
+      );
+      return `t ${oids.map(printedType).join()}`.trim();
+    }
     case 'T': {
       const columns: string[] = [];
       for (let at = 2, end = 0; at < body.length; at = end + 19) {
@@ -99,6 +106,12 @@ function printed(reply: Reply, hasTexts: boolean): string {
     default:
       return `${type} ${printedValue(body)}`.trim();
   }
+}
+
+function printedType(oid: number): string {
+  const type = postgresTypeByOid(oid);
+  if (type === undefined) return String(oid);
+  return type.oid === oid ? type.name : `${type.name}[]`;
 }
 
 function printedValue(value: Buffer | null): string {

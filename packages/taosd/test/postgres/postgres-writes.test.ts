@@ -36,7 +36,7 @@ function copy(text: string, data: string | Uint8Array = '', session = client): P
   });
 }
 
-const ALL_TYPES = `(ts timestamp, b bool, i tinyint, l bigint, u bigint unsigned, f float, d double,
+const ALL_TYPES = `(ts timestamp, b bool, i tinyint, l bigint, u bigint unsigned, f real, d double,
   s binary(16), n nchar(2), y varbinary(4), t timestamp) tags (j json)`;
 
 beforeAll(async () => {
@@ -143,7 +143,7 @@ describe('insert', () => {
     ['empty (ts, x) values (now, 1)', '42703', '"x"'],
     ['empty (ts) values (now) nosuch values (now)', '42P01', 'nosuch'],
     ['empty (ts) values (now) returning ts', '0A000', 'returning'],
-    ['empty (ts) values (now) on conflict do nothing', '0A000', 'insert or ignore'],
+    ['empty (ts) values (now) on conflict (i) do nothing', '42P10', 'is (ts), not (i)'],
     ['st (ts, v) values (now, 1)', '23502', 'supertable'],
     ["st (tbname, ts) values ('empty', now)", '42000', 'another supertable'],
   ])('refuses %s', async (text, code, message) => {
@@ -199,6 +199,18 @@ describe('copy', () => {
       'sensors_7_fe872d309ec719a5',
       'sensors_7_it_s_724f32b915927d15',
     ]);
+  });
+
+  test('warns of a timestamp that a later batch repeats', async () => {
+    await client.query('create table devices (ts timestamp, device int)');
+    const linesOf = (device: number): string =>
+      Array.from({ length: 5000 }, (_, i) => `${1704067200000000 + i},${device}\n`).join('');
+    const notices: unknown[] = [];
+    client.on('notice', ({ message }) => notices.push(message));
+    await copy('copy devices from stdin csv', linesOf(1));
+    expect(notices).toEqual([]);
+    await copy('copy devices from stdin csv', linesOf(1) + linesOf(2));
+    expect(notices).toEqual([expect.stringMatching(/"devices" have the same timestamp.*tags/u)]);
   });
 
   test('names the invalid value, and counts the rows that stay', async () => {

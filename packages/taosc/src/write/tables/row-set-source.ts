@@ -24,8 +24,8 @@ import {
   type RowWrite,
   type RowsWritten,
 } from '@tdnode/contracts';
-import type { ChildTable, InsertName, InsertNeeds, TableSchema } from '@tdnode/sql';
-import type { CatalogCache } from '../../catalog/catalog-cache.ts';
+import type { ChildTable, InsertNeeds, TableSchema } from '@tdnode/sql';
+import { storedName, type CatalogCache } from '../../catalog/catalog-cache.ts';
 import type { TableLoader } from '../../catalog/table-loader.ts';
 import { ExpectedTags } from '../expected-tags.ts';
 import { EXPIRED, RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
@@ -127,13 +127,13 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       const database = cache.databaseOrdinal(db);
       if (database < 0) databases.add(db);
       for (const table of database < 0 ? [] : set.tables) {
-        const found = isByTags ? -1 : cache.findTable(database, nameOf(table.name));
+        const found = isByTags ? -1 : cache.findTable(database, storedName(table.name));
         if (found >= 0) {
           this.#addTarget(targets, found, db, table.name);
           continue;
         }
         const supertableOrdinal =
-          supertable === undefined ? -1 : cache.findTable(database, nameOf(supertable));
+          supertable === undefined ? -1 : cache.findTable(database, storedName(supertable));
         const name = supertable ?? table.name;
         if (supertableOrdinal < 0) tables.set(tableKey(db, name), { db, name });
         else if (isByTags) {
@@ -262,11 +262,6 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     if (rule !== 'overwrite') return { precision, update, rule };
     return { precision, update, rule, omitted: omittedValuesOf(rows, this.#ranges.get(rows)!) };
   }
-}
-
-function nameOf(name: string): InsertName {
-  const bytes = Buffer.from(name);
-  return { bytes, from: 0, to: bytes.length, isFolded: false };
 }
 
 function emptyRows(

@@ -1,0 +1,82 @@
+/**
+ * The functions that act on the session. Each must run exactly once, so it must be a whole item of a
+ * select that has nothing but items.
+ */
+import type { Call, Expression, ParameterTypes, SelectItem, SelectStatement } from '@tdnode/sql';
+import { checkCall } from '../translate/functions.ts';
+import { castTo, invalidInput, literal, refusal, requireText } from '../translate/nodes.ts';
+import { boolOf } from '../types/parameters.ts';
+import type { StatementHost } from './statement.ts';
+
+interface SessionFunction {
+  readonly argumentTypes: readonly ('text' | 'bool')[];
+  run(call: Call, host: StatementHost): Promise<string> | string;
+}
+
+const FUNCTIONS = new Map<string, SessionFunction>([
+  ['set_config', { argumentTypes: ['text', 'text', 'bool'], run: setConfig }],
+  // A session cannot take a lock. PostgreSQL's result is void, which is sent as an empty string.
+  ['pg_advisory_unlock_all', { argumentTypes: [], run: () => '' }],
+]);
+
+/** Whether the select has such calls. Throws PostgresError if it might not have exactly one row. */
+export function hasSessionCalls({ branches, tail }: SelectStatement): boolean {
+  const { items, from, where, having, limit } = branches[0]!;
+  const call = items.map(({ expression }) => expression).find(isSessionCall);
+  if (call === undefined) return false;
+  if (branches.length > 1 || (from[0] ?? where ?? having ?? limit ?? tail) !== undefined)
+    throw refusal(`${call.name} needs a select without clauses`, call);
+  return true;
+}
+
+/** Runs the calls in order, and returns the select with their results. */
+export function runSessionCalls(
+  select: SelectStatement,
+  host: StatementHost,
+): Promise<SelectStatement> {
+  return withResults(select, (call, definition) => definition.run(call, host));
+}
+
+/** Infers the types of the calls' parameters, and returns a select with the same columns. */
+export function describeSessionCalls(
+  select: SelectStatement,
+  types: ParameterTypes,
+): Promise<SelectStatement> {
+  return withResults(select, ({ args }, { argumentTypes }) => {
+    for (const [i, argument] of args.entries())
+      if (argument.kind === 'parameter') types.infer(argument, argumentTypes[i]!);
+    return null;
+  });
+}
+
+async function withResults(
+  select: SelectStatement,
+  resultOf: (call: Call, definition: SessionFunction) => Promise<string> | string | null,
+): Promise<SelectStatement> {
+  const branch = select.branches[0]!;
+  const items: SelectItem[] = [...branch.items];
+  for (const [i, item] of branch.items.entries()) {
+    const call = item.expression;
+    if (!isSessionCall(call)) continue;
+    const definition = FUNCTIONS.get(call.name)!;
+    checkCall(call, definition.argumentTypes.length, definition.argumentTypes.length);
+    const result = literal(await resultOf(call, definition), call);
+    items[i] = { ...item, expression: castTo('text', result), alias: item.alias ?? call.name };
+  }
+  return { ...select, branches: [{ ...branch, items }] };
+}
+
+function isSessionCall(expression: Expression): expression is Call {
+  return expression.kind === 'call' && FUNCTIONS.has(expression.name);
+}
+
+function setConfig(call: Call, host: StatementHost): Promise<string> {
+  const [name, value, local] = call.args.map((argument) => {
+    const isTyped = argument.kind === 'cast' && argument.type === 'text';
+    return requireText(isTyped ? argument.operand : argument, call.name) ?? undefined;
+  });
+  if (name === undefined) throw refusal('set_config needs the name of a setting', call);
+  const isLocal = boolOf(local ?? 'false');
+  if (isLocal === undefined) throw invalidInput({ value: local!, start: call.start }, 'boolean');
+  return host.assign(name.toLowerCase(), value, isLocal);
+}
