@@ -28,7 +28,7 @@ export function checkStoredLength(sql: string): void {
 
 /** The session in which a stored statement runs. */
 export function sessionOfStored({ user, sessionDb, timezone, dialect }: StoredStatement): Session {
-  return { user, db: sessionDb === '' ? undefined : sessionDb, timezone, dialect };
+  return { user, db: sessionDb === '' ? undefined : sessionDb, timezone, dialect, isStored: true };
 }
 
 /** The error for a view in a place that needs a table. */

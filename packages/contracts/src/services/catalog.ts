@@ -68,7 +68,10 @@ const session = struct({
   /** The dialect that the statement was written for. */
   dialect: sessionDialect,
 });
-export type Session = TypeOf<typeof session>;
+export type Session = TypeOf<typeof session> & {
+  /** It runs or restores a stored statement. Only the planner needs this, so it is not sent. */
+  readonly isStored?: true;
+};
 
 const adminResult = union({
   /**

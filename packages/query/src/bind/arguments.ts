@@ -1,11 +1,15 @@
-import { isCalendarUnit } from '@tdnode/common';
+import { isCalendarUnit, isTextType } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import { isIntegral } from '../functions/types.ts';
 import type { Expr } from '../logical/expr.ts';
+import { badArgument, literalText } from '../scalar/literals.ts';
 import { roleAt, type ArgumentRole, type ScalarFunction } from '../scalar/scalar-function.ts';
+import { ticksOfText } from '../scalar/times.ts';
+import { TIMESTAMP } from '../scalar/value-types.ts';
 import { asAlternatives, textConstant } from './comparison.ts';
 import type { BindContext } from './context.ts';
 import { asCondition } from './conversions.ts';
+import { notATimestamp } from './time-value.ts';
 
 /** Binds the arguments of a scalar function, and converts each as its role requires. */
 export function bindArguments(
@@ -24,6 +28,8 @@ export function bindArguments(
       );
     return converted(bind(argument), role, context);
   });
+  const misuse = context.environment.isStored ? undefined : definition.misuse?.(args);
+  if (misuse !== undefined) throw badArgument(`${definition.name}: ${misuse}`);
   return definition.roles[0] === 'alternative' ? asAlternatives(args, written, context) : args;
 }
 
@@ -31,5 +37,14 @@ function converted(value: Expr, role: ArgumentRole, context: BindContext): Expr 
   if (role === 'condition') return asCondition(value, context);
   if (role === 'epoch' && context.dialect.convertsOperands && isIntegral(value.type))
     return context.exprs.call('epoch time', [value]);
-  return value;
+  return role === 'time' || role === 'epoch' ? asTime(value, context) : value;
+}
+
+/** Reads a constant string as a time. In a stored statement, one that is no time means NULL. */
+function asTime(value: Expr, { environment, exprs }: BindContext): Expr {
+  if (value.kind !== 'constant' || value.value === null || !isTextType(value.type)) return value;
+  const text = literalText(value.value);
+  const ticks = ticksOfText(text, environment.precision, environment.timeZone);
+  if (ticks === undefined && !environment.isStored) throw notATimestamp(text);
+  return exprs.constant(ticks ?? null, TIMESTAMP);
 }

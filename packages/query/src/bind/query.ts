@@ -67,8 +67,8 @@ function bindNested(
   outer: Scope | undefined,
 ): BoundQuery {
   if (select.view === undefined) return bindWhole(select, context, outer);
-  const { dialect, timezone } = select.view;
-  const environment = { ...context.environment, dialect, timeZone: timeZone(timezone) };
+  const { dialect, timezone, isStored } = select.view;
+  const environment = { ...context.environment, dialect, isStored, timeZone: timeZone(timezone) };
   const own = { ...context, environment, dialect: dialects[dialect] };
   return context.exprs.inZone(environment.timeZone.name, () => bindWhole(select, own, outer));
 }

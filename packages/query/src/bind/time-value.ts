@@ -1,7 +1,7 @@
 /** Evaluates time literals in conditions: strings, ticks and `now`, plus or minus durations. */
-import { addMonths, durationTicks, invalidOperation, ticksOfStored } from '@tdnode/common';
+import { addMonths, durationTicks, invalidOperation, ticksOfStored, type TaosError } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
-import { ticksOfText } from '../scalar/times.ts';
+import { ticksOfText, WITHOUT_SECONDS } from '../scalar/times.ts';
 import { foldNumber } from './constant.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 import { bareInvalid } from './refuse.ts';
@@ -52,11 +52,9 @@ function chainText(expression: Expression): string {
   return chainText(expression.left) + expression.op + expression.right.text;
 }
 
-/** Completes `2026-03-29 08:00`, and the `2026-03-29 +02` that JDBC sends for a date. */
-function withSeconds(text: string): string {
-  const [, date, time = '00:00', zone = ''] =
-    /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d)?(Z|[+-][\d:]+)?$/.exec(text) ?? [];
-  return date === undefined ? text : `${date} ${time}:00${zone}`;
+/** The error for a string in the place of a time. */
+export function notATimestamp(text: string): TaosError {
+  return invalidOperation('invalid timestamp', `'${text}' is not a timestamp such as '2026-03-29 08:00:00'`);
 }
 
 function literalTicks(
@@ -67,16 +65,9 @@ function literalTicks(
   if (expression.kind === 'string') {
     if (SHORT_YEAR.test(expression.value))
       throw invalidOperation('invalid timestamp', 'a year has four digits');
-    const ticks =
-      ticksOfText(expression.value, precision, timeZone) ??
-      (environment.dialect !== 2
-        ? ticksOfText(withSeconds(expression.value), precision, timeZone)
-        : undefined);
-    if (ticks === undefined)
-      throw invalidOperation(
-        'invalid timestamp',
-        `'${expression.value}' is not a timestamp such as '2026-03-29 08:00:00'`,
-      );
+    const ticks = ticksOfText(expression.value, precision, timeZone);
+    const lacksSeconds = environment.dialect === 2 && WITHOUT_SECONDS.test(expression.value);
+    if (ticks === undefined || lacksSeconds) throw notATimestamp(expression.value);
     return ticks;
   }
   refuseBareDate(expression);

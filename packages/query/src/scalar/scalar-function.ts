@@ -111,6 +111,11 @@ export interface ScalarFunction {
    * this row. Other functions fail wherever an argument does.
    */
   readonly failureAt?: (args: readonly Argument[], row: number) => Failure | undefined;
+  /**
+   * Why these constants give a meaningless result, although `evaluate` takes them. The binder refuses
+   * them, except in a stored statement. It asks before `result` has checked the arguments.
+   */
+  readonly misuse?: (args: readonly ArgumentType[]) => string | undefined;
   /** The result type, or undefined if it does not take these types. Throws TaosError for an invalid literal. */
   result(args: readonly ArgumentType[]): ValueType | undefined;
   evaluate(args: readonly Argument[], evaluation: Evaluation): Vector;

@@ -1,6 +1,6 @@
 /**
- * Time functions. A time argument is a timestamp, a number of ticks, or a string that is parsed as
- * in `insert`.
+ * Time functions. A time argument is a timestamp, a number of ticks, or a string that
+ * `ticksOfText` reads.
  */
 import {
   formatTimestamp,
@@ -16,19 +16,30 @@ import type { Precision, TimeZone, Vector } from '@tdnode/common';
 import { isNull, valueOf } from '../functions/cells.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { literalChoice, literalOf } from './literals.ts';
-import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
+import type { Argument, ArgumentType, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 import { BIGINT, isNumber, isText, isTime, TIMESTAMP } from './value-types.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Parses a time string to ticks; undefined if it is invalid. */
+/** `2026-03-29 08:00`, and the `2026-03-29 +02` that JDBC sends for a date. */
+export const WITHOUT_SECONDS = /^(\d{4}-\d\d-\d\d)[ T](?=.)(\d\d:\d\d)?(Z|[+-][\d:]+)?$/;
+
+/** The one reader of times in expressions. Returns ticks, or undefined if the text is no time. */
 export function ticksOfText(
   text: string,
   precision: Precision,
   zone: TimeZone,
 ): number | bigint | undefined {
+  const ticks = ticksOfLiteral(text, precision, zone);
+  if (ticks !== undefined) return ticks;
+  const [, date, time = '00:00', offset = ''] = WITHOUT_SECONDS.exec(text) ?? [];
+  if (date === undefined) return undefined;
+  return ticksOfLiteral(`${date} ${time}:00${offset}`, precision, zone);
+}
+
+function ticksOfLiteral(text: string, precision: Precision, zone: TimeZone): number | bigint | undefined {
   if (precision === 'ns') return parseNanoseconds(text, zone);
   const ticks = parseTimestamp(text, precision, zone);
   return ticks === ticks ? ticks : undefined;
@@ -97,6 +108,12 @@ function lengthOf(unit: Argument | undefined): number {
   return typeof unit?.constant === 'number' ? Math.max(1, Math.trunc(unit.constant)) : 1;
 }
 
+function unitMisuse(unit: ArgumentType | undefined, leastTicks: number): string | undefined {
+  if (typeof unit?.value !== 'number') return undefined;
+  if (Number.isInteger(unit.value) && unit.value >= leastTicks) return undefined;
+  return `the unit is ${unit.value} ticks of the database's precision; use a duration such as 1s`;
+}
+
 /** The units per second of an integer time, judged by its number of digits; 0 if that says nothing. */
 function unitsPerSecond(time: number | bigint): number {
   if (time > -1e9 && time < 1e10) return 1;
@@ -147,6 +164,7 @@ const timediff: ScalarFunction = {
   trend: 'monotonic',
   neverFails: true,
   literalsFrom: 2,
+  misuse: (args) => unitMisuse(args[2], 1),
   result: ([a, b, unit]) =>
     takesTimes([a!, b!]) && (unit === undefined || isNumber(unit)) ? BIGINT : undefined,
   evaluate([a, b, unit], evaluation) {
@@ -173,6 +191,8 @@ const timetruncate: ScalarFunction = {
   trend: { within: 'always' },
   neverFails: true,
   literalsFrom: 1,
+  // A unit below the precision is 0 ticks, and rightly leaves the time as it is.
+  misuse: (args) => unitMisuse(args[1], 0),
   result: ([time, unit, local]) =>
     takesTimes([time!]) && isNumber(unit!) && (local === undefined || isNumber(local))
       ? TIMESTAMP

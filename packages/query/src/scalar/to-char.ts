@@ -13,7 +13,7 @@ import { instantsOf, isTimeLike, ticksPerMs } from './instants.ts';
 import { literalOf, literalText } from './literals.ts';
 import type { ScalarFunction } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
-import { MAX_FORMAT_GROWTH, parseFormat } from './time-format.ts';
+import { MAX_FORMAT_GROWTH, formatMisuse, parseFormat } from './time-format.ts';
 import type { FormatItem, NumberField } from './time-format.ts';
 import type { Trend } from './trend.ts';
 
@@ -93,7 +93,7 @@ export const toChar: ScalarFunction = {
   doc: {
     usage: "to_char(time, 'format')",
     description:
-      'Formats a time. Numbers, in upper or lower case: `YYYY`, `YYY`, `YY`, `Y`, `MM`, `DD`, `DDD` (day of the year), `D` (Sunday is 1), `HH24`, `HH12` or `HH`, `MI`, `SS`, `MS`, `US`, `NS`, `TZH` and `TZM` (zone offset). Names, printed in the case of the pattern: `Month` and `Day` (padded to nine characters), `Mon`, `Dy`, `AM` or `PM`, `A.M.` or `P.M.`. Other characters, and text in double quotes, are copied.',
+      'Formats a time. Numbers, in upper or lower case: `YYYY`, `YYY`, `YY`, `Y`, `MM`, `DD`, `DDD` (day of the year), `D` (Sunday is 1), `HH24`, `HH12` or `HH`, `MI`, `SS`, `MS`, `US`, `NS`, `TZH` and `TZM` (zone offset). Names, printed in the case of the pattern: `Month` and `Day` (padded to nine characters), `Mon`, `Dy`, `AM` or `PM`, `A.M.` or `P.M.`. Other characters, and text in double quotes, are copied, but patterns of other systems, such as `IW`, `FM`, `SSS` and `%Y`, are refused.',
     example: "select to_char(ts, 'Dy DD Mon YYYY, HH24:MI:SS.MS') from t2",
   },
   arity: [2, 2],
@@ -102,6 +102,7 @@ export const toChar: ScalarFunction = {
   trend: ([, format]) => formatTrend(literalText(format!.value ?? null)),
   neverFails: true,
   literalsFrom: 1,
+  misuse: formatMisuse,
   result([time, format]) {
     if (!isTimeLike(time!) || !isTextType(format!.type)) return undefined;
     if (format!.value !== undefined) parseFormat(format!.value);

@@ -6,7 +6,7 @@ import { firstDayOfMonth } from './calendar.ts';
 import { ticksPerMs, timestampsOf } from './instants.ts';
 import { badArgument, literalOf, literalText } from './literals.ts';
 import type { Argument, Evaluation, Failure, ScalarFunction } from './scalar-function.ts';
-import { parseFormat } from './time-format.ts';
+import { formatMisuse, parseFormat } from './time-format.ts';
 import type { FormatItem } from './time-format.ts';
 import { isNumber, isText, TIMESTAMP } from './value-types.ts';
 
@@ -275,6 +275,7 @@ export const toTimestamp: ScalarFunction = {
   strictIn: 'first',
   trend: 'none',
   literalsFrom: 1,
+  misuse: formatMisuse,
   result([value, format]) {
     if (format === undefined) return isNumber(value!) ? TIMESTAMP : undefined;
     if (!isText(value!) || !isTextType(format.type)) return undefined;

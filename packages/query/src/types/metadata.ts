@@ -49,6 +49,8 @@ export interface PlanEnvironment {
   readonly db: string | undefined;
   readonly user: string;
   readonly dialect: SqlDialect;
+  /** The statement is stored, so it must go on running with arguments that a new one may not have. */
+  readonly isStored?: boolean | undefined;
   /** The result of `server_version()` and `client_version()`. */
   readonly version: string;
   /** Precision of the database of the tables. */

@@ -31,6 +31,8 @@ export interface ViewSettings {
   readonly name: string;
   readonly dialect: SqlDialect;
   readonly timezone: string;
+  /** False while the view is being created. */
+  readonly isStored: boolean;
 }
 
 /** `union`, `except` or `intersect`; `all` keeps duplicates. */

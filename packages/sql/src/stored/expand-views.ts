@@ -8,6 +8,8 @@ import { parseStored, type StoredText } from './parse-stored.ts';
 /** What decides the meaning of a view. */
 export interface ViewText extends StoredText {
   readonly timezone: string;
+  /** It is checked before it is stored. */
+  readonly isNew?: boolean;
 }
 
 /** Undefined if the name is not that of a view. */
@@ -119,7 +121,7 @@ function databaseOf({ db, name }: FromTable, use: ViewUse): string {
 }
 
 function useOf(
-  { sessionDb, dialect, timezone }: ViewText,
+  { sessionDb, dialect, timezone, isNew = false }: ViewText,
   table: FromTable,
   outer: ViewUse | undefined,
 ): ViewUse {
@@ -128,7 +130,7 @@ function useOf(
   if (outer?.path.includes(name) === true)
     throw invalidOperation('view reads itself', path.join(' reads '));
   const span = outer?.span ?? { start: table.start, end: table.end };
-  return { settings: { name, dialect, timezone }, db: sessionDb, path, span };
+  return { settings: { name, dialect, timezone, isStored: !isNew }, db: sessionDb, path, span };
 }
 
 function checkSize({ path }: ViewUse, nodes: number, depth: number): void {

@@ -71,7 +71,7 @@ export function planRequestOf(
   environment: PlanEnvironment,
 ): PlanRequest {
   const { db, user, dialect, version, precision, now, keepColumnName } = environment;
-  const { memoryBudgetBytes, featureLevel } = environment;
+  const { memoryBudgetBytes, featureLevel, isStored } = environment;
   const tables = new Map<string, PlanTable | undefined>();
   const listings = new Map<string, Listing | undefined>();
   const vgroups = new Map<string, readonly number[]>();
@@ -84,6 +84,7 @@ export function planRequestOf(
     db,
     user,
     dialect,
+    isStored,
     version,
     precision,
     now,

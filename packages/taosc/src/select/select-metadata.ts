@@ -41,6 +41,8 @@ export interface MetadataSource {
 /** A view and its database. */
 export interface PlacedView extends Omit<ViewDefinition, 'user' | 'created'> {
   readonly db: string;
+  /** It is checked before it is stored. */
+  readonly isNew?: boolean;
 }
 
 /** A select whose names have been looked up. */

@@ -294,6 +294,7 @@ function environmentOver(
     db: session.db,
     user: session.user,
     dialect: session.dialect,
+    isStored: session.isStored,
     version: environment.version,
     precision,
     timeZone: session.zone,

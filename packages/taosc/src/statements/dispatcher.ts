@@ -43,9 +43,11 @@ export class Dispatcher {
   async execute(
     statement: Statement,
     text: string,
-    session: ZonedSession,
+    clientSession: ZonedSession,
     context: RequestContext,
   ): Promise<SqlResult> {
+    const isRestored = 'origin' in statement && statement.origin !== undefined;
+    const session: ZonedSession = isRestored ? { ...clientSession, isStored: true } : clientSession;
     const { mnode } = this.#options;
     const { environment, queries, sessions } = this.#parts;
     if (isCreateStored(statement))

@@ -39,7 +39,7 @@ export async function checkNewView(
       'invalid column name',
       'a view with a column list cannot select *, because a new column would shift the names: list the columns',
     );
-  const view = { ...session, db, name, sql, sessionDb: session.db ?? '' };
+  const view = { ...session, db, name, sql, sessionDb: session.db ?? '', isNew: true };
   if (origin !== undefined) {
     // What a restored view reads may come later, so only rights and nesting are checked.
     const all = parseSelect(`select * from ${printTableName(view)}`);
