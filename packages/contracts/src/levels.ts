@@ -103,6 +103,8 @@ export const Level = {
   streamSources: 37,
   /** `increase` takes a tolerance and a limit. */
   counterTolerance: 37,
+  /** The functions behind `cols()`, in vnodes. */
+  cols: 37,
   /** Vnodes report the disk use of each supertable. */
   diskUsage: 37,
   /** An alert rule can be paused. */

@@ -46,6 +46,7 @@ test.each([
   'select a.x, w from D.p a join D.q b on a.ts = b.ts',
   'select y from D.p join D.q using (g)',
   'select y from (select * from D.p) where h > 0',
+  'select z, y from (select cols(max(x), g as z, y) from D.p)',
   'select z from (select x as z from D.p)',
   'with c as (select * from D.q) select max(w) from c where x in (select y from D.p)',
   'select y from D.p a where exists (select * from D.q b where b.g = a.h)',
@@ -181,4 +182,20 @@ test('a text of more than 16,384 bytes is refused', async () => {
   for (const text of [stream('missing', 16_385), topic(16_385), alert(16_385)])
     await expect(run(text)).rejects.toMatchObject({ detail: 'the limit is 16384 bytes' });
   await run(stream('q', 16_384), topic(16_384), alert(16_384));
+});
+
+test('stored statements run with arguments that a new one may not have', async () => {
+  const { server, run, refusal } = await start(...tables('d'));
+  const rows = "from q where to_char(ts, 'IW') = 'IW' and date('soon') is null";
+  for (const create of [
+    `create stream s into r as select sum(x) as total ${rows} interval(1m)`,
+    `create topic t as select x ${rows}`,
+    `create alert a every 1m as select max(x) ${rows}`,
+  ]) {
+    expect(await refusal(create)).toContain('there is no pattern IW');
+    await run(`restore statement as ${create}`);
+  }
+  await run('insert into q (ts, x) values (now, 7)');
+  await server.advance(180_000);
+  expect(await server.sql('select total from r')).toEqual([[7]]);
 });

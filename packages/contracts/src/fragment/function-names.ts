@@ -20,6 +20,7 @@ export const scalarName = nameFrom({
     timetruncate, to_char, to_iso8601, to_json, to_timestamp, to_unixtimestamp, trim, trunc,
     truncate, upper, week, weekday, weekofyear, year, |, ||, ~`),
   [Level.conversionFunctions]: names(`epoch time, keyed text, lenient cast, may hold, number pair`),
+  [Level.cols]: names(`row value`),
 });
 
 /** From this level on, vnodes can compute any expression. */
@@ -36,6 +37,7 @@ export const aggregateName = nameFrom({
   [Level.distinctAndPairAggregates]: names(`
     avg distinct, corr, covar_pop, covar_samp, string_agg, string_agg distinct, sum distinct,
     unique with null`),
-  // A level has one entry, so this is also that of `counterTolerance`.
-  [Level.rollups]: names(`first_time, increase with tolerance, last_time`),
+  // A level has one entry, so this is also that of `counterTolerance` and `cols`.
+  [Level.rollups]: names(`
+    first_time, increase with tolerance, last_time, value at first, value at last, value at least`),
 });

@@ -3,7 +3,7 @@
  * items.
  */
 import { SCHEMALESS_TIME, invalidOperation } from '@tdnode/common';
-import { someExpression } from '@tdnode/sql';
+import { printExpression, someExpression } from '@tdnode/sql';
 import type { Call, Expression, SelectBranch, SelectItem, Star } from '@tdnode/sql';
 import type { ExplicitItem, ExplicitSelect } from './explicit-select.ts';
 import { bareInvalid } from './refuse.ts';
@@ -103,6 +103,8 @@ function expand(
     );
   if (expression.kind === 'call' && definitionOf(expression)?.isExpandable === true)
     return expandCall(item, expression, scope, keepColumnName);
+  if (expression.kind === 'call' && expression.name === 'cols' && expression.args.length > 1)
+    return expandCols(item, expression, scope);
   const column = scope.find(expression);
   const own = column === undefined || column.role === 'tbname' ? text : column.name;
   const isTs = expression.kind === 'column' && expression.name === SCHEMALESS_TIME;
@@ -149,13 +151,7 @@ function expandCall(
   }
   if (item.alias !== undefined)
     throw invalidOperation('multi-columns selection does not support alias column name');
-  const args = listed.flatMap((argument) => {
-    if (argument.kind !== 'star') return [argument];
-    const columns = starOf(argument, scope).filter(
-      ({ role }) => role !== 'tag' || scope.table === undefined,
-    );
-    return columns.map((column) => scope.pin(column, argument));
-  });
+  const args = listed.flatMap((argument) => withoutStar(argument, scope));
   return args.map((argument) => {
     if (argument.kind !== 'column' && !someExpression(argument, ({ kind }) => kind === 'column'))
       throw bareInvalid(`${call.name} takes columns`);
@@ -167,6 +163,33 @@ function expandCall(
       computed,
     );
   });
+}
+
+/** As an argument, `*` leaves out the tags of a stored table. */
+function withoutStar(argument: Expression, scope: Scope): Expression[] {
+  if (argument.kind !== 'star') return [argument];
+  const columns = starOf(argument, scope).filter(
+    ({ role }) => role !== 'tag' || scope.table === undefined,
+  );
+  return columns.map((column) => scope.pin(column, argument));
+}
+
+/** `cols(max(v), a, b)` is one call per value. */
+function expandCols(item: SelectItem, call: Call, scope: Scope): ExplicitItem[] {
+  const [selector, ...values] = call.args;
+  const items = values.flatMap((written, at) =>
+    withoutStar(written, scope).map((value) => {
+      const alias = item.alias ?? call.aliases?.[at + 1];
+      const name = alias ?? scope.find(value)?.name ?? printExpression(value);
+      const single = { ...call, args: [selector!, value], aliases: [undefined, undefined] };
+      return explicit({ ...item, alias }, single, name, false);
+    }),
+  );
+  if (item.alias === undefined || items.length === 1) return items;
+  throw invalidOperation(
+    'multi-columns selection does not support alias column name',
+    'name each value, as in cols(max(v), ts as a, v as b)',
+  );
 }
 
 /** Results of arithmetic and of aggregates, as opposed to values that a selector or a scalar function passes on. */

@@ -8,6 +8,7 @@ import { MAX_TIME } from '../types/all-time.ts';
 import { BOOL, TIMESTAMP } from '../scalar/value-types.ts';
 import { bindAggregateCall } from './aggregate-call.ts';
 import type { Aggregation } from './aggregation.ts';
+import { bindCols } from './cols.ts';
 import type { BindContext, Site } from './context.ts';
 import type { ExplicitSelect } from './explicit-select.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
@@ -215,6 +216,7 @@ export class SelectBinder {
   }
 
   #ofCall(call: Call, aliases: Aliases): Expr | undefined {
+    if (call.name === 'cols') return this.#ofCols(call, aliases);
     const definition = definitionOf(call);
     if (definition === undefined) return undefined;
     const { aggregation } = this;
@@ -223,16 +225,25 @@ export class SelectBinder {
     if (call.args.some(hasAggregate))
       throw invalidOperation('not support column types', 'aggregates cannot be nested');
     if (this.#scope.members.length === 0) return undefined;
-    const site: Site = this.#site('illegal column name', (part) =>
-      this.#ofRows(part, site, aliases),
-    );
-    const bound = bindAggregateCall(call, site);
+    const bound = bindAggregateCall(call, this.#arguments(aliases));
     this.usesTime ||= definition.needsTime === true;
     if (aggregation !== undefined) return aggregation.call(bound);
     const { joinWindow } = this;
     if (joinWindow !== undefined)
       return this.windows.addSeries(call, bound, [joinWindow.row], joinWindow.time);
     return this.windows.addSeries(call, bound, this.partitionKeys, this.#scope.time!.expr);
+  }
+
+  #ofCols(call: Call, aliases: Aliases): Expr {
+    const bound = bindCols(call, this.#arguments(aliases));
+    // Its selector has made the select an aggregate.
+    return this.aggregation!.call(bound);
+  }
+
+  /** The site of an aggregate's arguments. */
+  #arguments(aliases: Aliases): Site {
+    const site: Site = this.#site('illegal column name', (part) => this.#ofRows(part, site, aliases));
+    return site;
   }
 
   /** `diff(max(x)) … interval(1d)`: a series over the windows of each group. */

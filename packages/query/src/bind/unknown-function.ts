@@ -27,7 +27,7 @@ const REPLACEMENTS: ReadonlyMap<string, string> = new Map(
 export function explainUnknownFunction(name: string): string {
   if (findWindowFunction(name) !== undefined)
     return `${name} is a window function: write ${name}(...) over (order by ...)`;
-  if (findFunction(name) !== undefined)
+  if (findFunction(name) !== undefined || name === 'cols')
     return `${name} is an aggregate, which is not allowed here: use it in having or in an outer query`;
   const instead = REPLACEMENTS.get(name);
   return `there is no function ${name}${instead === undefined ? '' : `; ${instead} may do`}`;

@@ -30,6 +30,7 @@ import { mode } from './mode.ts';
 import { percentile, percentileNearest } from './percentile.ts';
 import { rate } from './rate.ts';
 import { sample, tail, unique, uniqueWithNull } from './row-subsets.ts';
+import { valueAtFirst, valueAtLast, valueAtLeast } from './row-value.ts';
 import { spread } from './spread.ts';
 import { statecount, stateduration } from './state-series.ts';
 import { stddev, stddevSamp, varPop, varSamp } from './stddev.ts';
@@ -102,6 +103,9 @@ export const functionForms: readonly FunctionDefinition[] = [
   sumDistinct,
   tolerantIncrease,
   uniqueWithNull,
+  valueAtFirst,
+  valueAtLast,
+  valueAtLeast,
 ];
 
 const byName = new Map<string, FunctionDefinition>(

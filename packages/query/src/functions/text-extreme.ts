@@ -8,29 +8,21 @@ import { stringVector } from './cells.ts';
 /** The heap that a small Uint8Array takes besides its content. */
 const ARRAY_BYTES = 100;
 
-/** Negative, 0 or positive as the row sorts before, with or after `other[start, end)`. */
-function compare(
-  { bytes, offsets }: StrVector,
-  row: number,
-  other: Uint8Array,
-  start: number,
-  end: number,
-): number {
-  const rowEnd = offsets[row + 1]!;
-  let i = offsets[row]!;
-  let j = start;
-  for (; i < rowEnd && j < end; i++, j++) if (bytes[i] !== other[j]) return bytes[i]! - other[j]!;
-  return rowEnd - i - (end - j);
-}
+/** Where the part that is compared begins, in a string that begins at `start`. */
+type KeyStart = (bytes: Uint8Array, start: number) => number;
+
+const WHOLE: KeyStart = (_, start) => start;
 
 export class TextExtreme implements Aggregator {
   readonly #direction: number;
+  readonly #keyStart: KeyStart;
   readonly #values: (Uint8Array | undefined)[] = [];
   #times: Float64Array = new Float64Array(0);
   #origins: Int32Array = new Int32Array(0);
   #heldBytes = 0;
 
-  constructor(isMax: boolean) {
+  constructor(isMax: boolean, keyStart = WHOLE) {
+    this.#keyStart = keyStart;
     this.#direction = isMax ? 1 : -1;
   }
 
@@ -47,7 +39,7 @@ export class TextExtreme implements Aggregator {
     let best = -1;
     for (let i = from; i < to; i++) {
       if (isNullString(input, i)) continue;
-      if (best < 0 || direction * compare(input, i, bytes, offsets[best]!, offsets[best + 1]!) > 0)
+      if (best < 0 || direction * this.#compare(input, i, bytes, offsets[best]!, offsets[best + 1]!) > 0)
         best = i;
     }
     if (best < 0 || !this.#take(slot, input, best)) return;
@@ -60,7 +52,7 @@ export class TextExtreme implements Aggregator {
   }
 
   partial(slots: number): Vector[] {
-    return [this.result(slots), { kind: 'f64', data: this.times(slots), nullCount: -1 }];
+    return [stringVector(this.#values, slots), { kind: 'f64', data: this.times(slots), nullCount: -1 }];
   }
 
   merge(slot: number, [values, times]: readonly Vector[], row: number, origin: number): boolean {
@@ -91,10 +83,19 @@ export class TextExtreme implements Aggregator {
     return this.#heldBytes;
   }
 
+  /** Negative, 0 or positive as the row sorts before, with or after `other[start, end)`. */
+  #compare({ bytes, offsets }: StrVector, row: number, other: Uint8Array, start: number, end: number): number {
+    const rowEnd = offsets[row + 1]!;
+    let i = this.#keyStart(bytes, offsets[row]!);
+    let j = this.#keyStart(other, start);
+    for (; i < rowEnd && j < end; i++, j++) if (bytes[i] !== other[j]) return bytes[i]! - other[j]!;
+    return rowEnd - i - (end - j);
+  }
+
   /** Keeps a copy of the row if it is better than the slot's value. */
   #take(slot: number, vector: StrVector, row: number): boolean {
     const old = this.#values[slot];
-    if (old !== undefined && this.#direction * compare(vector, row, old, 0, old.length) <= 0)
+    if (old !== undefined && this.#direction * this.#compare(vector, row, old, 0, old.length) <= 0)
       return false;
     const value = new Uint8Array(
       vector.bytes.subarray(vector.offsets[row], vector.offsets[row + 1]),

@@ -5,9 +5,10 @@
 import { isNullString, SqlType, type Vector } from '@tdnode/common';
 import { isNull, wideValue } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
+import { FORM_AT, VALUE_AT, ValueForm } from '../functions/row-value.ts';
 import { LENGTH_BYTES } from '../functions/string-agg.ts';
 import { asText, textType } from './cast.ts';
-import type { ScalarFunction, ValueType } from './scalar-function.ts';
+import type { Argument, ScalarFunction, ValueType } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 import { NCHAR_WIDTH } from './texts.ts';
 import { isNumber } from './value-types.ts';
@@ -50,10 +51,7 @@ const keyedText: ScalarFunction = {
   strictIn: 'none',
   trend: 'none',
   neverFails: true,
-  result: (args) => ({
-    type: SqlType.VARBINARY,
-    bytes: args.reduce((sum, arg) => sum + 2 * maxBytes(textType(arg)) + LENGTH_BYTES, 0),
-  }),
+  result: packedType,
   evaluate([value, ...keys], rows) {
     const { from, to } = rows;
     const texts = asText(value!, rows);
@@ -66,13 +64,68 @@ const keyedText: ScalarFunction = {
       scratch.writeUInt32LE(texts.offsets[row + 1]! - texts.offsets[row]!);
       builder.append(scratch, 0, LENGTH_BYTES);
       builder.append(texts.bytes, texts.offsets[row]!, texts.offsets[row + 1]!);
-      for (let k = 0; k < keys.length; k += 2)
-        appendKey(builder, keys[k]!.vector, row, keys[k + 1]!.constant === 1 ? 0xff : 0);
+      appendKeys(builder, keys, row);
       builder.end();
     }
     return builder.finish();
   },
 };
+
+/** Takes a selector's argument, a value, and sort keys as above. See `functions/row-value.ts`. */
+const rowValue: ScalarFunction = {
+  name: 'row value',
+  arity: [2, Infinity],
+  roles: ['value'],
+  strictIn: 'none',
+  trend: 'none',
+  neverFails: true,
+  result: (args) => packedType(args.slice(1)),
+  evaluate([selected, value, ...keys], { from, to }) {
+    const builder = new TextBuilder(from, to, (to - from) * 32);
+    for (let row = from; row < to; row++) {
+      if (isNull(selected!.vector, row)) {
+        builder.endNull();
+        continue;
+      }
+      appendValue(builder, value!.vector, row);
+      appendKeys(builder, keys, row);
+      builder.end();
+    }
+    return builder.finish();
+  },
+};
+
+function appendValue(builder: TextBuilder, vector: Vector, row: number): void {
+  if (isNull(vector, row)) {
+    appendHeader(builder, ValueForm.null, 0);
+  } else if (vector.kind === 'str') {
+    const { bytes, offsets } = vector;
+    appendHeader(builder, ValueForm.bytes, offsets[row + 1]! - offsets[row]!);
+    builder.append(bytes, offsets[row]!, offsets[row + 1]!);
+  } else if (vector.kind === 'f64') {
+    appendHeader(builder, ValueForm.double, scratch.length);
+    builder.append(scratch, 0, scratch.writeDoubleLE(vector.data[row]!));
+  } else {
+    appendHeader(builder, vector.unsigned ? ValueForm.unsigned : ValueForm.signed, scratch.length);
+    builder.append(scratch, 0, scratch.writeBigInt64LE(vector.data[row]!));
+  }
+}
+
+function appendHeader(builder: TextBuilder, form: number, length: number): void {
+  scratch.writeUInt32LE(length);
+  scratch[FORM_AT] = form;
+  builder.append(scratch, 0, VALUE_AT);
+}
+
+function appendKeys(builder: TextBuilder, keys: readonly Argument[], row: number): void {
+  for (let k = 0; k < keys.length; k += 2)
+    appendKey(builder, keys[k]!.vector, row, keys[k + 1]!.constant === 1 ? 0xff : 0);
+}
+
+function packedType(args: readonly ValueType[]): ValueType {
+  const bytes = args.reduce((sum, arg) => sum + 2 * maxBytes(textType(arg)) + LENGTH_BYTES, 0);
+  return { type: SqlType.VARBINARY, bytes };
+}
 
 function maxBytes({ type, bytes }: ValueType): number {
   return type === SqlType.NCHAR ? bytes * NCHAR_WIDTH : bytes;
@@ -104,4 +157,4 @@ function appendDouble(builder: TextBuilder, value: number, mask: number): void {
   for (let i = 0; i < 8; i++) builder.appendByte(scratch[i]! ^ (value < 0 ? ~mask : mask));
 }
 
-export const packingFunctions: readonly ScalarFunction[] = [numberPair, keyedText];
+export const packingFunctions: readonly ScalarFunction[] = [numberPair, keyedText, rowValue];

@@ -289,6 +289,8 @@ export interface Call extends Span {
   readonly kind: 'call';
   readonly name: string;
   readonly args: readonly Expression[];
+  /** By argument, the names in `cols(max(v), ts as peak)`. */
+  readonly aliases?: readonly (string | undefined)[];
   /** `f(distinct x)`. */
   readonly distinct?: true;
   /** `f(x ignore nulls)`. */

@@ -3,6 +3,7 @@ import type { Call, Expression } from '../ast/query.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseBy, parseOrderItem } from './keys.ts';
+import { parseName } from './name.ts';
 
 type Parse = (cursor: Cursor) => Expression;
 
@@ -12,10 +13,10 @@ export interface Operands {
   readonly comparison: Parse;
 }
 
-type Parts = Pick<Call, 'name' | 'args' | 'distinct'>;
+type Parts = Pick<Call, 'name' | 'args' | 'distinct' | 'aliases'>;
 type NextArgument = (form?: keyof Operands) => Expression;
 
-/** call ::= ID '(' ('*' | 'distinct'? expression, … | extract | position | substring | trim)? order? nulls? ')' nulls? */
+/** call ::= ID '(' ('*' | 'distinct'? expression, … | extract | position | substring | trim | cols)? order? nulls? ')' nulls? */
 export function parseCall(cursor: Cursor, name: string, start: number, operands: Operands): Call {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   let height = -1;
@@ -32,8 +33,9 @@ export function parseCall(cursor: Cursor, name: string, start: number, operands:
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
   const ignoresNulls = isInside ?? parseNullTreatment(cursor);
   cursor.setHeight(height + 1);
-  const { args, distinct } = parts;
+  const { args, distinct, aliases } = parts;
   let call: Call = { kind: 'call', name: parts.name, args, start, end: cursor.previousEnd };
+  if (aliases !== undefined) call = { ...call, aliases };
   if (distinct) call = { ...call, distinct };
   if (within !== undefined) call = { ...call, within };
   return ignoresNulls === true ? { ...call, ignoresNulls } : call;
@@ -41,6 +43,7 @@ export function parseCall(cursor: Cursor, name: string, start: number, operands:
 
 function parseParts(cursor: Cursor, name: string, next: NextArgument): Parts {
   const { start, end } = cursor;
+  if (name === 'cols') return parseCols(cursor, next);
   if (name === 'extract') return parseExtract(cursor, next);
   if (cursor.optional(TokenKind.STAR))
     return { name, args: [{ kind: 'star', table: undefined, start, end }] };
@@ -54,6 +57,20 @@ function parseParts(cursor: Cursor, name: string, next: NextArgument): Parts {
     if (cursor.optionalKeyword('for')) args.push(next());
   } else while (cursor.optional(TokenKind.COMMA)) args.push(next());
   return { name, args, ...distinct };
+}
+
+/** cols ::= expression (',' ('*' | expression ('as'? name)?))* */
+function parseCols(cursor: Cursor, next: NextArgument): Parts {
+  const args = [next()];
+  const aliases: (string | undefined)[] = [undefined];
+  while (cursor.optional(TokenKind.COMMA)) {
+    const { start, end } = cursor;
+    const isStar = cursor.optional(TokenKind.STAR);
+    args.push(isStar ? { kind: 'star', table: undefined, start, end } : next());
+    const hasAlias = !isStar && (cursor.optionalKeyword('as') || cursor.atName());
+    aliases.push(hasAlias ? parseName(cursor, 'an alias') : undefined);
+  }
+  return { name: 'cols', args, aliases };
 }
 
 /** extract ::= word 'from' expression */

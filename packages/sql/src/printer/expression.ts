@@ -87,13 +87,19 @@ export function printExpression(expression: Expression): string {
   }
 }
 
-function printCall({ name, distinct, args, ignoresNulls, within, filter, over }: Call): string {
+function printArguments({ name, args, aliases }: Call): string {
   const [first, ...others] = args;
   // `position(a in b)`: its first argument ends before `in`.
-  const list =
-    name === 'position' && first !== undefined
-      ? `${printAt(first, Level.COMPARISON)}, ${printList(others)}`
-      : printList(args);
+  if (name === 'position' && first !== undefined)
+    return `${printAt(first, Level.COMPARISON)}, ${printList(others)}`;
+  if (aliases === undefined) return printList(args);
+  const suffixes = aliases.map((alias) => (alias === undefined ? '' : ` as ${printName(alias)}`));
+  return args.map((arg, at) => printExpression(arg) + suffixes[at]!).join(', ');
+}
+
+function printCall(call: Call): string {
+  const { name, distinct, ignoresNulls, within, filter, over } = call;
+  const list = printArguments(call);
   let text = `${name}(${distinct ? 'distinct ' : ''}${list}${ignoresNulls ? ' ignore nulls' : ''})`;
   if (within !== undefined)
     text += ` within group (order by ${within.map((item) => printOrderItem(item)).join(', ')})`;

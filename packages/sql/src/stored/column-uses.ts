@@ -74,7 +74,7 @@ class Resolver<Column> {
       for (const { from } of scopes) use ??= this.#find(from, part.table, part.name);
       const isAlias = (): boolean =>
         scopes[0]!.items.some(
-          ({ alias, expression }) => expression !== whole && isNamed(alias, part.name),
+          ({ alias, expression }) => expression !== whole && (isNamed(alias, part.name) || isNamedByCols(expression, part.name)),
         );
       this.uses.push(use ?? (isAlias() ? [] : undefined));
       return false;
@@ -105,6 +105,7 @@ class Resolver<Column> {
     this.#results.set(branch, known);
     if (known.has(name)) return known.get(name);
     const uses = branch.items.map(({ expression, alias, text }) => {
+      if (alias === undefined && isNamedByCols(expression, name)) return [];
       const star = expandedStar(expression);
       const own = alias ?? (expression.kind === 'column' ? expression.name : text);
       if (star === undefined) return isNamed(own, name) ? [] : undefined;
@@ -129,6 +130,13 @@ function union<Column>(uses: readonly ColumnUse<Column>[]): ColumnUse<Column> {
 
 function isNamed(alias: string | undefined, name: string): boolean {
   return alias === name || alias?.toLowerCase() === name;
+}
+
+/** Whether the item is a call of `cols` with a result of this name. */
+function isNamedByCols(item: Expression, name: string): boolean {
+  if (item.kind !== 'call' || item.aliases === undefined) return false;
+  const { args, aliases } = item;
+  return args.some((arg, at) => isNamed(aliases[at] ?? (arg.kind === 'column' ? arg.name : undefined), name));
 }
 
 function hasOrdinal({ orderBy, groupBy, partitionBy, distinctOn = [] }: SelectBranch): boolean {
