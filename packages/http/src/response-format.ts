@@ -10,24 +10,28 @@ export type ResponseFormatChoice = 'auto' | '2' | '3';
 /**
  * Returns the response format for a request. Its `response_format` overrides `choice`. With
  * `auto`, it is 3 for recognized TDengine 3 clients.
- *
- * Most of their drivers put `req_id` in the URL. JDBC-RESTful does not, yet it needs format 3: it
- * reads types by name, and yields NULL for numeric type codes. Its requests differ from the 2.x
- * driver's only by a space in `Accept-Encoding`, because the older driver leaves that header to
- * Apache HttpClient, which writes `gzip,deflate`.
  */
 export function responseFormatOf(
-  { headers, url = '' }: Pick<IncomingMessage, 'headers' | 'url'>,
+  request: Pick<IncomingMessage, 'headers' | 'url'>,
   choice: ResponseFormatChoice = 'auto',
 ): ResponseFormat {
+  const { url = '' } = request;
   const requested = url.includes('response_format=')
     ? /[?&]response_format=([23])(?:&|$)/u.exec(url)
     : null;
   if (requested !== null) return requested[1] === '3' ? 3 : 2;
   if (choice !== 'auto') return choice === '3' ? 3 : 2;
-  if (url.includes('req_id=')) return 3;
-  const isDriver =
-    headers['accept-encoding'] === 'gzip, deflate' &&
+  return isTdengine3Driver(request) ? 3 : 2;
+}
+
+/**
+ * Most of TDengine 3's drivers put `req_id` in the URL. JDBC-RESTful does not, yet it needs format 3:
+ * it reads types by name, and yields NULL for numeric type codes. Its requests differ from the 2.x
+ * driver's only by a space in `Accept-Encoding`, because the older driver leaves that header to
+ * Apache HttpClient, which writes `gzip,deflate`.
+ */
+export function isTdengine3Driver({ headers, url = '' }: Pick<IncomingMessage, 'headers' | 'url'>): boolean {
+  if (url.includes('req_id=')) return true;
+  return headers['accept-encoding'] === 'gzip, deflate' &&
     headers['user-agent']?.startsWith('Apache-HttpClient/') === true;
-  return isDriver ? 3 : 2;
 }

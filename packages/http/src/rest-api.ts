@@ -16,7 +16,7 @@ import { applyTdengine3Names, recordedText, type SqlService } from '@tdnode/taos
 import { asTaosError, sendError3, sendText } from './responses.ts';
 import type { Authenticator } from './authentication.ts';
 import { BufferPool } from './buffer-pool.ts';
-import { responseFormatOf, type ResponseFormatChoice } from './response-format.ts';
+import { isTdengine3Driver, responseFormatOf, type ResponseFormatChoice } from './response-format.ts';
 import { HEARTBEAT, runPanelQueries, readPanelQueries } from './grafana/panel-queries.ts';
 import { JSON_TYPE, affectedResponse, affectedResponse3, noticeResponse } from './json/envelope.ts';
 import { rowFormatOf } from './negotiation.ts';
@@ -37,6 +37,10 @@ export interface RestApiOptions {
   readonly zone: () => TimeZone;
   /** restfulRowLimit. */
   readonly rowLimit: number;
+  /** restfulDriverRowLimit. Default: none. */
+  readonly driverRowLimit?: number;
+  /** Every client of format 3 counts as a TDengine 3 driver, even if it is not recognized. */
+  readonly assumesDrivers?: boolean;
   /** restfulDialect. Default: auto. */
   readonly responseFormat?: ResponseFormatChoice;
   /** maxSQLLength, bytes. */
@@ -100,7 +104,7 @@ export class RestApi {
   }
 
   async #runSql(request: WebRequest, form: TimeForm): Promise<undefined> {
-    const { service, responseFormat: choice, recordSql } = this.#options;
+    const { service, responseFormat: choice, recordSql, assumesDrivers = false } = this.#options;
     const { raw, response } = request;
     const db = raw.url === '/rest/sql' ? undefined : argumentsOf(request, 1)[0];
     const sql = await request.body();
@@ -128,6 +132,7 @@ export class RestApi {
       request,
       result,
       format instanceof Promise ? await format : format,
+      responseFormat === 3 && (assumesDrivers || isTdengine3Driver(raw)),
     );
     if (sending !== undefined) await sending;
     return undefined;
@@ -167,11 +172,16 @@ export class RestApi {
     { raw, response }: WebRequest,
     result: RowsResult,
     format: RowFormat,
+    isDriver: boolean,
   ): Promise<void> | undefined {
-    const { rowLimit, logger, stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options;
+    const { rowLimit, driverRowLimit = Infinity } = this.#options;
+    const jsonLimit = isDriver ? driverRowLimit : rowLimit;
+    const { logger, stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options;
     const stream = new RowStream(response, this.#pool, format, {
       // Clients stream CSV and Arrow, whereas they load JSON into memory.
-      rowLimit: format.contentType === JSON_TYPE ? rowLimit : Infinity,
+      rowLimit: format.contentType === JSON_TYPE ? jsonLimit : Infinity,
+      // No driver reads the mark of a truncated result.
+      failsAtLimit: isDriver,
       gzip: wantsGzip(raw.headers['accept-encoding']),
       stallTimeoutMs,
     });

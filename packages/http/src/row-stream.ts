@@ -5,6 +5,7 @@ import { createGzip, gzip } from 'node:zlib';
 import {
   WARNING_HEADER,
   freeBuffers,
+  invalidOperation,
   isTimeSliceOver,
   systemClock,
   warningHeaderOf,
@@ -21,6 +22,8 @@ const STEP_CELLS = 1024;
 const SHORT_CELLS = 4096;
 /** A body up to this size fits TCP's initial window, so compressing it would only delay it. */
 const SHORT_BYTES = 8 * 1024;
+/** A response that may exceed the row limit is held back up to this size, so that its error can be sent. */
+const HELD_BYTES = 2 * 1024 * 1024;
 /** Space for `],"rows":…}`. */
 const SUFFIX_BYTES = 64;
 /** Fast rather than small: rows compress well at any level. */
@@ -30,6 +33,8 @@ const gzipWhole = promisify(gzip);
 /** The row limit and transport settings of a `RowStream`. */
 export interface RowStreamOptions {
   readonly rowLimit: number;
+  /** More rows are an error, instead of being cut. */
+  readonly failsAtLimit: boolean;
   readonly gzip: boolean;
   /** A client that reads nothing for this long is disconnected. */
   readonly stallTimeoutMs: number;
@@ -93,14 +98,20 @@ export class RowStream {
   }
 
   async #sendAll(batches: RowsResult['batches']): Promise<void> {
+    const { rowLimit, failsAtLimit } = this.#options;
     let sent = 0;
     let truncated = false;
     for await (const batch of batches) {
-      const rows = Math.min(batch.rows, this.#options.rowLimit - sent);
+      const rows = Math.min(batch.rows, rowLimit - sent);
+      truncated = rows < batch.rows;
+      if (truncated && failsAtLimit)
+        throw invalidOperation(
+          `the result has more than ${rowLimit} rows`,
+          'add a limit, or set restfulDriverRowLimit in taos.cfg, which otherwise follows restfulRowLimit',
+        );
       this.#format.begin(batch);
       await this.#putRows(rows, Math.ceil(STEP_CELLS / batch.columns.length));
       sent += rows;
-      truncated = rows < batch.rows;
       if (truncated || this.#response.destroyed) break;
       if (batch.memory !== undefined) freeBuffers([batch.memory]);
     }
@@ -119,10 +130,25 @@ export class RowStream {
         if (isTimeSliceOver(systemClock.monotonic())) await yieldToEventLoop();
         continue;
       }
+      if (this.#holdsBack()) {
+        this.#grow(2 * this.#buffer.length);
+        continue;
+      }
       await this.#writeOut();
       const need = format.nextRowBytes();
       if (need > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(need);
     }
+  }
+
+  #holdsBack(): boolean {
+    const { rowLimit, failsAtLimit } = this.#options;
+    return failsAtLimit && rowLimit < Infinity && !this.hasBegun && this.#buffer.length < HELD_BYTES;
+  }
+
+  #grow(bytes: number): void {
+    const larger = Buffer.allocUnsafeSlow(bytes);
+    this.#buffer.copy(larger, 0, 0, this.#used);
+    this.#buffer = larger;
   }
 
   #freeBytes(): number {
@@ -131,11 +157,7 @@ export class RowStream {
 
   #put(part: string | Uint8Array): void {
     const need = typeof part === 'string' ? 3 * part.length : part.length;
-    if (need > this.#freeBytes()) {
-      const larger = Buffer.allocUnsafeSlow(this.#used + need + SUFFIX_BYTES);
-      this.#buffer.copy(larger, 0, 0, this.#used);
-      this.#buffer = larger;
-    }
+    if (need > this.#freeBytes()) this.#grow(this.#used + need + SUFFIX_BYTES);
     if (typeof part === 'string') this.#used += this.#buffer.write(part, this.#used);
     else {
       this.#buffer.set(part, this.#used);

@@ -1,6 +1,7 @@
 /** Derives coordinator and REST settings from taos.cfg. They are the same in every HTTP thread. */
 import {
   ReloadableRemotes,
+  SCHEMALESS_TIME,
   systemClock,
   listenAddress,
   type Config,
@@ -34,6 +35,7 @@ export function coordinatorSettings(
     clock: systemClock,
     logger,
     dialect: config.sqlDialect === 3 ? 3 : 2,
+    saysVarchar: config.compatibleWith === 3,
     version: config.version,
     maxSqlLength: config.maxSQLLength,
     keepColumnName: config.keepColumnName === 1,
@@ -44,6 +46,7 @@ export function coordinatorSettings(
       checkPipe(statement, { environment, targets: remotes.of('pipeTarget') }, account),
     points: {
       createsDatabases: config.smlAutoCreateDB === 1,
+      timeName: config.compatibleWith === 3 ? SCHEMALESS_TIME : 'ts',
       maxSeries: config.smlMaxSeries,
       logger,
     },
@@ -62,6 +65,8 @@ export function restSettings(
   return {
     ...listenAddress(config.listenHost, config.serverPort + REST_OFFSET),
     rowLimit: config.restfulRowLimit,
+    driverRowLimit: config.restfulDriverRowLimit || Infinity,
+    assumesDrivers: config.compatibleWith === 3,
     responseFormat: responseFormatOf(config),
     tls: restTls(config, tls),
     maxSqlLength: config.maxSQLLength,

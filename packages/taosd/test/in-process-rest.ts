@@ -18,9 +18,9 @@ export class InProcessRest {
 
   /** An empty server at this build's feature level. */
   static async open(
-    settings: Partial<Pick<Config, 'timezone' | 'sqlDialect'>> = {},
+    settings: Partial<Config> = {},
   ): Promise<InProcessRest> {
-    const config = { ...defaultConfig(), timezone: 'UTC', restfulRowLimit: 100_000, ...settings };
+    const config = { ...defaultConfig(settings), restfulRowLimit: 100_000, ...settings };
     const fs = new MemoryFileSystem();
     fs.makeFolder('/data');
     const clock = new ManualClock(Date.now());

@@ -100,7 +100,7 @@ export function parseConfig(
     if (name === 'dataDir') dataDirs.push({ ...place, ...dataDirOf(line, content) });
   }
   const set = new Set(entries.map(({ name }) => name));
-  return { config: withDerivedDefaults(values, host), problems, set, entries, dataDirs };
+  return { config: withDerivedDefaults(values, set, host), problems, set, entries, dataDirs };
 }
 
 /** The configuration of an empty file with some values replaced: for tests and tools. */
@@ -109,6 +109,7 @@ export function defaultConfig(overrides: Partial<Config> = {}, host?: HostDefaul
   Object.assign(values, overrides);
   return withDerivedDefaults(
     values,
+    new Set(Object.keys(overrides)),
     host ?? { fqdn: 'localhost', timezone: 'UTC', locale: 'C.UTF-8' },
   );
 }
@@ -192,7 +193,13 @@ function tableDefaults(): Values {
  * Fills in the defaults that depend on the host or on other parameters, and adds the port to
  * `firstEp` and `secondEp` if they have none.
  */
-function withDerivedDefaults(values: Values, host: HostDefaults): Config {
+function withDerivedDefaults(values: Values, set: ReadonlySet<string>, host: HostDefaults): Config {
+  if (values.compatibleWith === 3) {
+    if (!set.has('sqlDialect')) values.sqlDialect = 3;
+    if (!set.has('restfulDialect')) values.restfulDialect = '3';
+  }
+  if (set.has('restfulRowLimit') && !set.has('restfulDriverRowLimit'))
+    values.restfulDriverRowLimit = values.restfulRowLimit;
   values.fqdn ||= host.fqdn;
   values.timezone ||= host.timezone;
   values.locale ||= host.locale;

@@ -19,7 +19,7 @@ import {
 import type { Subscription, SubscriptionSource } from '../feed/feed-types.ts';
 import { openSubscription, type SubscriptionStart } from '../feed/subscription.ts';
 import { FairSemaphore } from '../merge/fair-semaphore.ts';
-import { withTdengine3Names } from './tdengine3-names.ts';
+import { withTdengine3Names, withVarchar } from './tdengine3-names.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
 import { mayRead, writeCheckOf } from '../access/rights.ts';
 import type { RequestContext, SqlResult } from '../sql-service.ts';
@@ -158,7 +158,9 @@ export class StatementRunner {
         ? queries.execute(statement, text, session, context)
         : this.#dispatcher.execute(statement, text, session, context));
       audit?.recordStatement(statement, text, context);
-      const result = withTdengine3Names(statement, executed);
+      const saysVarchar = dialect === 3 && this.#options.saysVarchar === true;
+      const named = withTdengine3Names(statement, executed);
+      const result = saysVarchar ? withVarchar(statement, named) : named;
       const hasDialect = result.kind !== 'rows' || (result.dialect ?? 2) === dialect;
       return observed.reportResult(hasDialect ? result : { ...result, dialect });
     } catch (error) {

@@ -75,7 +75,7 @@ export class RestTransport implements Transport {
       const call = request(
         {
           ...restAddress(endPoint),
-          path: `${path}?dialect=2`,
+          path: `${path}?dialect=2&response_format=2`,
           method: 'POST',
           agent: this.#agent,
           headers: {

@@ -47,6 +47,11 @@ export class RestClient {
       throw invalid((error as Error).message);
     }
     if (!(body instanceof Map)) throw invalid('the response is no JSON object');
+    // A TDnode that answers in TDengine 3's format by default can be asked for the other.
+    if (!this.isTdnode && body.has('code') && !body.has('status')) {
+      this.isTdnode = true;
+      return this.query(sql);
+    }
     const status = textOf(body.get('status'));
     if (status === 'error')
       throw new TaosError(Number(textOf(body.get('code'))), textOf(body.get('desc')), {
@@ -75,7 +80,7 @@ export class RestClient {
         const { statusCode, body } = await this.#pool.request({
           method: 'POST',
           // TDengine 2 has no parameters. The first query, which tells the two apart, is the same in both dialects.
-          path: this.#url.pathname + (this.isTdnode ? '?dialect=2' : ''),
+          path: this.#url.pathname + (this.isTdnode ? '?dialect=2&response_format=2' : ''),
           headers: { authorization: this.#authorization },
           body: sql,
         });

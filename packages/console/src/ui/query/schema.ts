@@ -21,7 +21,7 @@ export interface ColumnInfo {
 /** Maximum tables listed; the rest are reachable through a filter. */
 export const MAX_LISTED = 100;
 
-const LENGTHS: ReadonlySet<unknown> = new Set(['BINARY', 'NCHAR', 'VARBINARY']);
+const LENGTHS: ReadonlySet<unknown> = new Set(['BINARY', 'NCHAR', 'VARBINARY', 'VARCHAR']);
 
 /** Returns the supertables, then up to `MAX_LISTED` normal tables. */
 export async function tablesOf(session: Session, db: string): Promise<TableInfo[]> {

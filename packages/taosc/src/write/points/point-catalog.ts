@@ -22,6 +22,7 @@ import type { PointDatabase } from './point-database.ts';
 import type { NewSeries } from './schema-growth.ts';
 import { childTableName } from './series-key.ts';
 import { isTableName, supertableOf, type Supertable } from './supertable.ts';
+import type { SchemaRules } from './schema-draft.ts';
 
 /**
  * The options, other than `keep`, of a database that a protocol creates. As senders of these
@@ -37,6 +38,7 @@ export interface PointEnvironment extends SeriesEnvironment {
   readonly invalidator: CacheInvalidator;
   readonly logger: Logger;
   readonly maxSeries: number;
+  readonly timeName?: string;
   /** Whether a write creates the database that it names. */
   readonly createsDatabases: boolean;
 }
@@ -80,6 +82,11 @@ export class PointCatalog {
     this.#environment = environment;
     this.#db = db;
     this.#session = session;
+  }
+
+  get schemaRules(): SchemaRules {
+    const { timeName = 'ts' } = this.#environment;
+    return { timeName };
   }
 
   /** Looks the database up, and creates it if that is allowed; throws TaosError. */

@@ -157,6 +157,7 @@ export class PointSource implements WriteSource<PointsWritten> {
     const { failedStatements } = this.#catalog;
     const context: GrowthContext = {
       table: printTableName({ db: meta.name, name: rows.name }),
+      rules: this.#catalog.schemaRules,
       keyOf: (one) => {
         const key = series.uids[one] === 0 ? newSeries.get(one) : undefined;
         return key && (this.#catalog.refusalOf(one, key) ?? key);

@@ -21,6 +21,8 @@ export interface PointSettings {
   readonly createsDatabases: boolean;
   /** smlMaxSeries: child tables that a database may have before new series are refused. */
   readonly maxSeries: number;
+  /** The time column of new supertables. Default: `ts`. */
+  readonly timeName?: string;
   readonly logger: Logger;
 }
 

@@ -24,6 +24,12 @@ export interface Need extends ColumnShape {
   readonly role: Role;
 }
 
+/** What the server's settings decide of a schema. */
+export interface SchemaRules {
+  /** The time column of a new supertable, unless a field or tag has that name. */
+  readonly timeName: string;
+}
+
 /** The maximum length of a string, in its type's unit: characters for NCHAR, otherwise bytes. */
 const LONGEST = { field: 16_000, tag: 4000 } as const;
 
@@ -38,6 +44,7 @@ const PLACEHOLDER: ColumnShape = { name: PLACEHOLDER_TAG, type: SqlType.NCHAR, b
 export class SchemaDraft {
   readonly #measurement: string;
   readonly #stored: Supertable;
+  readonly #rules: SchemaRules;
   /** By the names that points use. */
   readonly #changes = {
     field: new Map<string, ColumnShape>(),
@@ -46,10 +53,11 @@ export class SchemaDraft {
   readonly #names: Set<string>;
   #size: SchemaSize;
 
-  constructor(measurement: string, stored: Supertable) {
+  constructor(measurement: string, stored: Supertable, rules: SchemaRules) {
     const { columns, tags } = stored.schema;
     this.#measurement = measurement;
     this.#stored = stored;
+    this.#rules = rules;
     this.#names = new Set([PLACEHOLDER_TAG, ...[...columns, ...tags].map(({ name }) => name)]);
     this.#size = schemaSize({ columns: columns.length === 0 ? [TIME] : columns, tags });
   }
@@ -104,7 +112,7 @@ export class SchemaDraft {
         .map((action) => `alter table ${table} ${action}`);
     }
     if (columns.length === 0) return [];
-    let time = ['ts', '_ts', '_time'].find((name) => !this.#names.has(name)) ?? '__time';
+    let time = [this.#rules.timeName, '_ts', '_time'].find((name) => !this.#names.has(name)) ?? '__time';
     while (this.#names.has(time)) time = `_${time}`;
     const shape = {
       columns: [{ ...TIME, name: time }, ...columns],

@@ -2,7 +2,7 @@
 import { SqlType, isStringType, typeWidth, hasLength, type TagValue } from '@tdnode/common';
 import type { FieldColumn } from '../rows/field-column.ts';
 import type { PointRows } from './point-batch.ts';
-import { SchemaDraft, type Need } from './schema-draft.ts';
+import { SchemaDraft, type Need, type SchemaRules } from './schema-draft.ts';
 import type { SeriesKey } from './series-key.ts';
 import { tagValuesOf } from './supertable.ts';
 
@@ -25,6 +25,7 @@ export interface Growth {
 export interface GrowthContext {
   /** The supertable's name as SQL. */
   readonly table: string;
+  readonly rules: SchemaRules;
   /**
    * Returns the key of a series that has no table yet, undefined if it has one, or a reason for
    * refusing its rows.
@@ -49,7 +50,7 @@ function mayNeedGrowth({ filled, column, maxTextBytes }: FieldColumn): boolean {
  * one whose changes would exceed a limit is marked as refused, and later rows still get their
  * columns.
  */
-export function planGrowth(rows: PointRows, { table, keyOf, frozenReason }: GrowthContext): Growth {
+export function planGrowth(rows: PointRows, { table, rules, keyOf, frozenReason }: GrowthContext): Growth {
   const stored = rows.stored!;
   let draft: SchemaDraft | undefined;
   const growing = rows.fields.filter(mayNeedGrowth);
@@ -68,7 +69,7 @@ export function planGrowth(rows: PointRows, { table, keyOf, frozenReason }: Grow
       admitted.set(series, { series, key, tags });
       continue;
     }
-    draft ??= new SchemaDraft(rows.name, stored);
+    draft ??= new SchemaDraft(rows.name, stored, rules);
     const needs = fieldNeeds(growing, row, draft);
     if (typeof key === 'object' && tags === undefined) addTagNeeds(needs, key, draft);
     const problem = needs.length === 0 ? undefined : (frozenReason ?? draft.admit(needs));
