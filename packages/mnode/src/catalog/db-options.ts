@@ -136,6 +136,14 @@ function impliedQuorum(
   return dialect !== 2 ? 2 : Math.max(before.quorum, configured.quorum);
 }
 
+function notAlterable({ name, start }: Option): TaosError {
+  const names = name === 'days' ? 'duration (days)' : name;
+  return syntaxError(
+    `${names} is fixed when a database is created: create another, and copy the rows with insert ... select or taosdump`,
+    start,
+  );
+}
+
 function changed(before: DbOptions, changes: Changes): DbOptions {
   const after: Mutable<DbOptions> = { ...before, ...changes };
   if (after.alteredUpdate === after.update) delete after.alteredUpdate;
@@ -157,8 +165,8 @@ function readOptions(written: readonly Option[], alter: boolean): Changes {
       changes.precision = readPrecision(option);
     } else {
       const rule = Object.hasOwn(rules, option.name) ? rules[option.name]! : undefined;
-      if (rule === undefined || (alter && !rule.alter))
-        throw syntaxError(`unknown option ${option.name}`, option.start);
+      if (alter && (option.name === 'precision' || rule?.alter === false)) throw notAlterable(option);
+      if (rule === undefined) throw syntaxError(`unknown option ${option.name}`, option.start);
       const value = int32(option);
       const outside = value < rule.min || value > rule.max;
       if (outside && rule.clientName !== undefined) throw clientRefusal(rule, value);

@@ -297,10 +297,15 @@ export function addDuration(
   const ticks = durationTicks(signed.amount, signed.unit, context.precision);
   if (ticks !== ticks)
     return { reason: `'${signed.unit}' is not a valid unit for a timestamp offset in an insert` };
-  if (!Number.isSafeInteger(ticks)) return { reason: 'duration too long' };
-  if (typeof time === 'number' && Number.isSafeInteger(time + ticks))
+  if (!Number.isSafeInteger(signed.amount)) return { reason: 'duration too long' };
+  const isExact = Number.isSafeInteger(ticks);
+  if (isExact && typeof time === 'number' && Number.isSafeInteger(time + ticks))
     return { value: time + ticks };
-  const exact = BigInt(time as number | bigint) + BigInt(ticks);
+  // From 105 days on, a double cannot hold every number of nanoseconds.
+  const offset = isExact
+    ? BigInt(ticks)
+    : BigInt(signed.amount) * BigInt(durationTicks(1, signed.unit, context.precision));
+  const exact = BigInt(time as number | bigint) + offset;
   return BigInt.asIntN(64, exact) === exact
     ? { value: narrow(exact) }
     : { reason: 'invalid timestamp' };

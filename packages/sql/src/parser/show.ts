@@ -116,6 +116,8 @@ export function parseShow(cursor: Cursor): ShowStatement {
 /** tags ::= ('tags' | 'table' 'tags' (item (',' item)*)?) 'from' (tableName | name 'from' name) */
 function parseShowTags(cursor: Cursor, start: number): ShowTags {
   const isPerTable = cursor.optionalKeyword('table');
+  if (cursor.atWord('distributed'))
+    cursor.fail('tags (for disk use, select from information_schema.ins_stable_disk_usage)');
   cursor.expect(Keyword.tags, 'tags (or write show tables)');
   let items: ShowTags['items'];
   if (isPerTable) items = cursor.atKeyword('from') ? [] : cursor.list(parseTagItem);

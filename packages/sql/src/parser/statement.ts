@@ -19,7 +19,7 @@ import { parseAlterInflow, parseDropInflow } from './inflow.ts';
 import { atSubquery } from './lookahead.ts';
 import { integerOf, parseName, parseTableName } from './name.ts';
 import { parseExplainBalance, parseOperation } from './operations.ts';
-import { expectedStatement } from './other-dialects.ts';
+import { expectedStatement, withObjectHint } from './other-dialects.ts';
 import { parseGrant, parseRevoke } from './rights.ts';
 import { parseAlterRollup, parseCreateRollup, parseDropRollup } from './rollup.ts';
 import { parseSelectStatement } from './select.ts';
@@ -168,6 +168,7 @@ function parseCreate(cursor: Cursor): Statement {
   const { kind } = cursor;
   const isToken = cursor.atWord('token');
   const isAlert = cursor.atWord('alert');
+  const word = cursor.text();
   cursor.next();
   if (isToken) return token.parseCreateToken(cursor, start);
   if (isAlert) return parseCreateAlert(cursor, start);
@@ -191,7 +192,7 @@ function parseCreate(cursor: Cursor): Statement {
     default:
       return cursor.failAt(
         start,
-        'create table, stable, view, database, topic, user, account or dnode',
+        withObjectHint('create table, stable, view, database, topic, user, account or dnode', word),
       );
   }
 }
@@ -246,6 +247,7 @@ function parseDrop(cursor: Cursor): Statement {
   const isGroup = cursor.atWord('consumer');
   const isToken = cursor.atWord('token');
   const isAlert = cursor.atWord('alert');
+  const word = cursor.text();
   cursor.next();
   if (isToken) return token.parseDropToken(cursor, start);
   if (isAlert) return parseDropAlert(cursor, start);
@@ -273,7 +275,7 @@ function parseDrop(cursor: Cursor): Statement {
     default:
       return cursor.failAt(
         start,
-        'drop table, stable, view, database, topic, user, account, dnode or vgroup',
+        withObjectHint('drop table, stable, view, database, topic, user, account, dnode or vgroup', word),
       );
   }
 }
