@@ -150,7 +150,9 @@ export { daysAhead, updateOf, type DbOptions } from './types/db-options.ts';
 export {
   COLUMNS_MAX,
   COLUMN_NAME_MAX,
+  NARROW_ROW_BYTES_MAX,
   ROW_BYTES_MAX,
+  TAG_BYTES_MAX,
   SCHEMALESS_TIME,
   TABLE_COMMENT_MAX,
   TABLE_NAME_MAX,

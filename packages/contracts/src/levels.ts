@@ -105,6 +105,8 @@ export const Level = {
   counterTolerance: 37,
   /** The functions behind `cols()`, in vnodes. */
   cols: 37,
+  /** Schemas whose rows have more than 16 KiB. */
+  wideRows: 37,
   /** Vnodes report the disk use of each supertable. */
   diskUsage: 37,
   /** An alert rule can be paused. */

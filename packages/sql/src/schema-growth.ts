@@ -5,6 +5,7 @@
 import {
   COLUMNS_MAX,
   ROW_BYTES_MAX,
+  TAG_BYTES_MAX,
   SqlType,
   TAGS_MAX,
   declaredType,
@@ -105,18 +106,18 @@ export function schemaSize({ columns, tags }: TableShape): SchemaSize {
 }
 
 /** Describes the first of the mnode's limits that a schema exceeds. A field is a column other than the timestamp. */
-export function exceededLimit(size: SchemaSize): string | undefined {
+export function exceededLimit(size: SchemaSize, rowBytesMax = ROW_BYTES_MAX): string | undefined {
   if (size.hasJsonTag && size.tags > 1) return 'a JSON tag must be the only tag';
   if (size.tags > TAGS_MAX) return `at most ${TAGS_MAX} tags`;
   if (size.columns + size.tags > COLUMNS_MAX)
     return `at most ${COLUMNS_MAX - 1} fields and tags together`;
-  if (size.columnBytes > ROW_BYTES_MAX) return tooWide('fields', size.columnBytes);
-  if (size.tagBytes > ROW_BYTES_MAX) return tooWide('tags', size.tagBytes);
+  if (size.columnBytes > rowBytesMax) return tooWide('fields', size.columnBytes, rowBytesMax);
+  if (size.tagBytes > TAG_BYTES_MAX) return tooWide('tags', size.tagBytes, TAG_BYTES_MAX);
   return undefined;
 }
 
-function tooWide(what: string, bytes: number): string {
-  return `its ${what} would take ${bytes} bytes, and ${ROW_BYTES_MAX} are allowed`;
+function tooWide(what: string, bytes: number, max: number): string {
+  return `its ${what} would take ${bytes} bytes, and ${max} are allowed`;
 }
 
 /** The statement that creates `table`, a quoted name. With tags it is a supertable. */

@@ -1,9 +1,13 @@
-/** The limits of TDengine 2.1.2 on names, columns and tags. */
+/** The limits on names, columns and tags. */
 import type { Column } from './schema.ts';
 import { SqlType, isStringType } from './sql-type.ts';
 
-/** The maximum bytes of a row, and separately of all tags together. */
-export const ROW_BYTES_MAX = 16_384;
+/** The maximum bytes of a row. The length of its longest string still fits 16 bits. */
+export const ROW_BYTES_MAX = 65_536;
+/** The same in TDengine 2.1.2, and below the feature level `wideRows`. A longer row is called wide. */
+export const NARROW_ROW_BYTES_MAX = 16_384;
+/** The maximum bytes of all tags together. */
+export const TAG_BYTES_MAX = 16_384;
 /** The maximum number of columns and tags of a table together. */
 export const COLUMNS_MAX = 1024;
 /** The maximum number of tags of a supertable. */

@@ -17,7 +17,7 @@ import { qualifiedName, quoteName, type TableName } from './table-schema.ts';
 import { findTime } from './time-columns.ts';
 
 const MIN_STRING_BYTES = 16;
-/** A little under the limit of a row, and of all tags. */
+/** A little under the limit of a row in dialect 2, and of all tags. */
 const MAX_STRING_BYTES = 16_000;
 const UNIT_DIGITS = { s: 0, ms: 3, us: 6, ns: 9, excel: 3 } as const;
 

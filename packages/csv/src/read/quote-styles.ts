@@ -30,7 +30,7 @@ export const BROKEN_QUOTES = '\udc00';
 
 /**
  * A quote that is still open after this many characters counts as unclosed, since a value has at
- * most 16 KiB.
+ * most 64 KiB.
  */
 const MAX_QUOTED = 1 << 17;
 const RFC_QUOTED = /"[^"]*(?:""[^"]*)*"(?!")/y;

@@ -3,7 +3,7 @@ import { retryAfterSplit } from '@tdnode/client';
 import {
   COLUMNS_MAX,
   ErrorCode,
-  ROW_BYTES_MAX,
+  TAG_BYTES_MAX,
   SqlType,
   TAGS_MAX,
   TaosError,
@@ -52,6 +52,7 @@ import { checkTableOptions, checkTimestampTags, optionRecords } from './table-op
 import { requireTable, awaitDelivery } from './tables.ts';
 import { tagConverter, type TagConverter } from './tag-literal.ts';
 import { lengthened, widened } from './widen-column.ts';
+import { rowLimitOf } from './row-limit.ts';
 
 /** The altered schema, and the columns of the statement's result. */
 interface SchemaChange {
@@ -83,6 +84,9 @@ export async function alterTable(
   if (action.kind === 'addTag') checkTimestampTags(context, action.columns, session);
   const entry = db.schemaByUid.get(table.schemaUid)!;
   const change = changeSchema(context, action, entry);
+  const limit = rowLimitOf(context, session, entry.schema.columns);
+  if (rowBytes(change.columns) > limit.bytes)
+    throw invalidOperation('column length too long', `${change.resultColumns[0]!.name}: ${limit.text}`);
   if ('name' in action) protectStored(context, table, action, session);
   if (action.kind === 'modifyColumn')
     protectResults(context, table, change.resultColumns[0]!, session);
@@ -224,8 +228,6 @@ function addColumn(definitions: readonly ColumnDefinition[], entry: SchemaState)
   if (!isColumnName(definition)) throw invalidOperation('invalid column name', definition.name);
   const bytes = declaredLength(definition, type);
   if (bytes <= 0) throw invalidOperation('invalid column length', definition.name);
-  if (rowBytes(schema.columns) + widthInRow(type, bytes) > ROW_BYTES_MAX)
-    throw invalidOperation('column length too long', definition.name);
   if (isNamed(schema, definition.name))
     throw invalidOperation('duplicated column names', definition.name);
   if (schema.columns.length + schema.tags.length >= COLUMNS_MAX)
@@ -272,8 +274,6 @@ function modifyColumn(
   const column = widened(context, columns[index]!, definitions[0]!);
   checkHints(column, definitions[0]!.hints);
   const after = columns.with(index, column);
-  if (rowBytes(after) > ROW_BYTES_MAX)
-    throw invalidOperation('column length too long', column.name);
   return { ...unchanged(entry), columns: after, resultColumns: [column] };
 }
 
@@ -285,7 +285,7 @@ function modifyTag(definitions: readonly ColumnDefinition[], entry: SchemaState)
   const tag = lengthened(tags[index]!, definitions[0]!);
   refuseTagHints(definitions[0]!);
   const after = tags.with(index, tag);
-  if (rowBytes(after) > ROW_BYTES_MAX) throw invalidOperation('tag length too long', tag.name);
+  if (rowBytes(after) > TAG_BYTES_MAX) throw invalidOperation('tag length too long', tag.name);
   return { ...unchanged(entry), tags: after, resultColumns: [tag] };
 }
 
@@ -295,7 +295,7 @@ function addTag(definitions: readonly ColumnDefinition[], entry: SchemaState): S
   const tag = defineTag(definitions[0]!, entry.nextTagId);
   checkJsonTag([...schema.tags, tag]);
   if (schema.tags.length >= TAGS_MAX) throw invalidOperation('too many tags');
-  if (rowBytes(schema.tags) + widthInRow(tag.type, tag.bytes) > ROW_BYTES_MAX)
+  if (rowBytes(schema.tags) + widthInRow(tag.type, tag.bytes) > TAG_BYTES_MAX)
     throw invalidOperation('tag length too long', tag.name);
   if (isNamed(schema, tag.name)) throw invalidOperation('duplicated column names', tag.name);
   return {

@@ -2,7 +2,7 @@
 import {
   COLUMNS_MAX,
   COLUMN_NAME_MAX,
-  ROW_BYTES_MAX,
+  TAG_BYTES_MAX,
   TAGS_MAX,
   isPseudoColumn,
   rowBytes,
@@ -20,9 +20,10 @@ import {
 } from '@tdnode/common';
 import { isIdentifier, type ColumnDefinition } from '@tdnode/sql';
 import { checkHints } from './column-hints.ts';
+import type { RowLimit } from './row-limit.ts';
 
-/** Maximum size of one string value, including its length prefix. */
-const STRING_BYTES_MAX = ROW_BYTES_MAX - 8;
+/** One string, with its length prefix, must leave this much of a row or of the tags. */
+const TIME_BYTES = 8;
 
 const types = new Map(Object.values(SqlType).map((type) => [typeName(type).toLowerCase(), type]));
 
@@ -98,7 +99,8 @@ export function isColumnName({ name, quoted }: Pick<ColumnDefinition, 'name' | '
  * Validates the columns of a new table or supertable and assigns ids from 1. Throws
  * TSC_INVALID_OPERATION.
  */
-export function defineColumns(definitions: readonly ColumnDefinition[]): Column[] {
+export function defineColumns(definitions: readonly ColumnDefinition[], limit: RowLimit): Column[] {
+  const stringBytesMax = limit.bytes - TIME_BYTES;
   if (definitions.length < 2 || definitions.length > COLUMNS_MAX)
     throw invalidOperation('illegal number of columns');
   if (typeOf(definitions[0]!) !== SqlType.TIMESTAMP)
@@ -111,10 +113,10 @@ export function defineColumns(definitions: readonly ColumnDefinition[]): Column[
   for (const definition of definitions) {
     const type = columnTypeOf(definition);
     const bytes = declaredLength(definition, type);
-    if (bytes <= 0 || (isStringType(type) && widthInRow(type, bytes) > STRING_BYTES_MAX)) {
+    if (bytes <= 0 || (isStringType(type) && widthInRow(type, bytes) > stringBytesMax)) {
       throw invalidOperation(
         'invalid binary/nchar column length',
-        `${definition.name}: binary(n) and varbinary(n) hold up to ${STRING_BYTES_MAX - 2} bytes, nchar(n) a quarter as many characters`,
+        `${definition.name}: binary(n) and varbinary(n) hold up to ${stringBytesMax - 2} bytes, nchar(n) a quarter as many characters; ${limit.text}`,
       );
     }
     if (!isColumnName(definition)) throw invalidOperation('invalid column name', definition.name);
@@ -125,17 +127,17 @@ export function defineColumns(definitions: readonly ColumnDefinition[]): Column[
     const twice = columns.find(({ name }, i) => columns.findIndex((one) => one.name === name) < i);
     throw invalidOperation('duplicated column names', twice?.name);
   }
-  if (rowBytes(columns) > ROW_BYTES_MAX)
+  if (rowBytes(columns) > limit.bytes)
     throw invalidOperation(
       'row length exceeds max length',
-      `${rowBytes(columns)} bytes, ${ROW_BYTES_MAX} allowed`,
+      `${rowBytes(columns)} bytes; ${limit.text}`,
     );
   return columns;
 }
 
 /**
  * Validates the tags of a new supertable and assigns ids from 1. Throws TSC_INVALID_OPERATION, or
- * MND_INVALID_CREATE_TABLE_MSG if a single tag exceeds `STRING_BYTES_MAX`.
+ * MND_INVALID_CREATE_TABLE_MSG if a single tag is too long.
  */
 export function defineTags(
   definitions: readonly ColumnDefinition[],
@@ -150,7 +152,7 @@ export function defineTags(
   for (const definition of definitions) {
     const tag = defineTag(definition, tags.length + 1);
     if (names.has(tag.name)) throw invalidOperation('duplicated column names', tag.name);
-    if (isStringType(tag.type) && widthInRow(tag.type, tag.bytes) > STRING_BYTES_MAX)
+    if (isStringType(tag.type) && widthInRow(tag.type, tag.bytes) > TAG_BYTES_MAX - TIME_BYTES)
       tooWide ??= tag;
     names.add(tag.name);
     tags.push(tag);
@@ -161,7 +163,7 @@ export function defineTags(
       detail: `tag ${tooWide.name} is too long`,
     });
   }
-  if (rowBytes(tags) > ROW_BYTES_MAX) throw invalidOperation('tag length too long');
+  if (rowBytes(tags) > TAG_BYTES_MAX) throw invalidOperation('tag length too long');
   return tags;
 }
 

@@ -31,6 +31,7 @@ import { emptyResult } from './cluster.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
 import { checkTableName, createSupertable, createTable, tableMeta } from './tables.ts';
+import { WIDEST_ROW } from './row-limit.ts';
 
 /**
  * Creates a continuous query. The coordinator has filled in the columns and tags. An existing table
@@ -112,7 +113,7 @@ function resultTable(db: DbState, statement: CreateStream): number | undefined {
   if (meta?.kind !== kind || db.streams.has(meta.uid)) return undefined;
   if (statement.origin !== undefined) return meta.uid;
   const { schema } = meta;
-  const columns = defineColumns(statement.columns!);
+  const columns = defineColumns(statement.columns!, WIDEST_ROW);
   const tags = statement.tags === undefined ? [] : defineTags(statement.tags, columns);
   const hasColumns =
     schema.columns.length === columns.length &&

@@ -26,6 +26,7 @@ import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
 import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
 import { checkTableOptions, checkTimestampTags, optionRecords } from './table-options.ts';
+import { rowLimitOf } from './row-limit.ts';
 
 /** The longest name of a table. */
 export const NAME_BYTES_MAX = 192;
@@ -63,7 +64,7 @@ export async function createSupertable(
 ): Promise<AdminResult> {
   const { name } = statement.table;
   checkTableName(name);
-  const columns = defineColumns(statement.columns);
+  const columns = defineColumns(statement.columns, rowLimitOf(context, session));
   checkTimestampTags(context, statement.tags, session);
   const tags = defineTags(statement.tags, columns);
   checkTableOptions(context, statement, { name, isSupertable: true, columns });
@@ -96,7 +97,7 @@ export async function createTable(
 ): Promise<AdminResult> {
   const { name } = statement.table;
   checkTableName(name);
-  const columns = defineColumns(statement.columns);
+  const columns = defineColumns(statement.columns, rowLimitOf(context, session));
   checkTableOptions(context, statement, { name, isSupertable: false, columns });
   const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;

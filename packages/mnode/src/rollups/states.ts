@@ -1,7 +1,7 @@
 /** The states that a rollup stores for its functions, their columns, and the select that computes them. Pure. */
 import {
   COLUMNS_MAX,
-  ROW_BYTES_MAX,
+  NARROW_ROW_BYTES_MAX,
   SqlType,
   invalidOperation,
   isFloatType,
@@ -92,10 +92,10 @@ export function stateColumns(
     const { type, bytes } = resultOf(state.name, argumentOf(sourceColumns, state));
     columns.push({ name: `s${at}`, type, bytes, colId: columns.length + 1 });
   }
-  if (columns.length > COLUMNS_MAX || rowBytes(columns) > ROW_BYTES_MAX)
+  if (columns.length > COLUMNS_MAX || rowBytes(columns) > NARROW_ROW_BYTES_MAX)
     throw invalidOperation(
       'row length exceeds max length',
-      `rollup ${rollup} would need ${columns.length} columns of ${rowBytes(columns)} bytes, and the limits are ${COLUMNS_MAX} and ${ROW_BYTES_MAX}`,
+      `rollup ${rollup} would need ${columns.length} columns of ${rowBytes(columns)} bytes, and the limits are ${COLUMNS_MAX} and ${NARROW_ROW_BYTES_MAX}`,
     );
   return columns;
 }

@@ -3,7 +3,7 @@
  * value. It changes nothing in the cluster.
  */
 import type { ClusterClient } from '@tdnode/client';
-import { ROW_BYTES_MAX, isStringType, rowBytes, type Precision } from '@tdnode/common';
+import { ROW_BYTES_MAX, TAG_BYTES_MAX, isStringType, rowBytes, type Precision } from '@tdnode/common';
 import { planSchemaGrowth, printName, printTableName } from '@tdnode/sql';
 import type { ColumnDef } from '../format/cell.ts';
 import { Progress } from '../report/progress.ts';
@@ -110,8 +110,8 @@ async function planSchema(
     widensNumbers: false,
   });
   const grown = {
-    columns: grow(table.columns, match.columns, rows.needed),
-    tags: grow(table.tags, match.tags, tags.needed),
+    columns: grow(table.columns, match.columns, rows.needed, ROW_BYTES_MAX),
+    tags: grow(table.tags, match.tags, tags.needed, TAG_BYTES_MAX),
   };
   conflicts.push(...rows.misfits, ...tags.misfits);
   const growth = planSchemaGrowth(table, grown);
@@ -158,6 +158,7 @@ function grow(
   present: readonly ColumnDef[],
   matches: readonly ColumnMatch[],
   needed: readonly ColumnDef[],
+  maxBytes: number,
 ): readonly ColumnDef[] {
   const withWidths = (isDeclared: boolean): ColumnDef[] => {
     const columns = [...present];
@@ -170,5 +171,5 @@ function grow(
     return columns;
   };
   const generous = withWidths(true);
-  return rowBytes(generous) <= ROW_BYTES_MAX ? generous : withWidths(false);
+  return rowBytes(generous) <= maxBytes ? generous : withWidths(false);
 }

@@ -20,6 +20,7 @@ import type { RowSource } from '../segment/segment-types.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
 import { allRuns, rowSourceOf, type StoredRun } from '../segment/table-runs.ts';
 import { clipRanges, firstReaching } from '../time-ranges.ts';
+import { blockRowsFor } from '../segment/segment-writer.ts';
 
 /** Rows to process between yields. Each table counts as `TABLE_ROWS` extra rows. */
 const STEP_ROWS = 2048;
@@ -150,7 +151,7 @@ class Merge {
    */
   *#copyOrMerge(tid: number, columns: readonly ColumnKind[]): Generator<void, void> {
     const { blockRows, shortRows } = this.#output.sizes;
-    const minRows = Math.max(shortRows, blockRows / 2);
+    const minRows = Math.max(shortRows, blockRowsFor(columns, blockRows) / 2);
     const runs = this.#runs.toSorted((a, b) => a.tsFirst - b.tsFirst);
     /** The runs from `next` on are not written yet. Those before the current one end at `to`. */
     let next = 0;
@@ -178,7 +179,7 @@ class Merge {
     end: number,
   ): Generator<void, void> {
     const { files, duplicates, scratches } = this.#input;
-    const { blockRows } = this.#output.sizes;
+    const blockRows = blockRowsFor(columns, this.#output.sizes.blockRows);
     const { kinds, colIds, types } = valueColumns(columns);
     const layouts = [...new Set(runs.map(({ block }) => block.layout))];
     const schemaVersion = Math.max(...layouts.map((layout) => layout.schemaVersion));

@@ -19,6 +19,7 @@ import type { ColumnKind } from '../segment/layouts.ts';
 import type { RowSource } from '../segment/segment-types.ts';
 import type { SegmentOutput } from './output.ts';
 import type { FlushStep } from './plan.ts';
+import { blockRowsFor } from '../segment/segment-writer.ts';
 
 /** The input and settings of a flush. */
 export interface FlushInput {
@@ -92,7 +93,7 @@ class PartitionFlush {
   *#writeTable(tid: number): Generator<void, void> {
     const { memtable, duplicates } = this.#input;
     this.#writeBatch();
-    const size = { rows: this.#output.sizes.blockRows, keepsRuns: false };
+    const size = { rows: blockRowsFor(this.#columns, this.#output.sizes.blockRows), keepsRuns: false };
     const lane = memLane(memtable.pool, memtable.runs(tid, duplicates), this.#spec(), size);
     for (let piece = lane.next(); piece !== undefined; piece = lane.next()) {
       this.#output.addRows(tid, this.#sourceOf(piece), 0, piece.rows);

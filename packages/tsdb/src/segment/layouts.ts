@@ -15,6 +15,8 @@ import { recordBytes } from './segment-format.ts';
 export interface ColumnKind {
   readonly colId: number;
   readonly type: SqlType;
+  /** The declared width, if the column is from a schema. Files do not store it. */
+  readonly bytes?: number;
 }
 
 /** The columns of a block. */

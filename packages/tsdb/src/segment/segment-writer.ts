@@ -6,7 +6,7 @@
  * Rows must come ascending by table and time. Nothing is readable before `finish` has returned, and
  * after any error the file must be aborted.
  */
-import { MAX_BATCH_ROWS, assert, type FileSystem } from '@tdnode/common';
+import { MAX_BATCH_ROWS, NARROW_ROW_BYTES_MAX, assert, widthInRow, type FileSystem } from '@tdnode/common';
 import { BlockWriter } from './block-writer.ts';
 import type { ColumnKind } from './layouts.ts';
 import { MAX_BLOCK_ROWS } from './segment-types.ts';
@@ -55,6 +55,16 @@ export interface SegmentWriterOptions extends Partial<BlockSizes> {
 export function blockSizes(options: { minRows: number; maxRows: number }): BlockSizes {
   const blockRows = Math.min(options.maxRows, MAX_BATCH_ROWS);
   return { blockRows, shortRows: Math.min(blockRows, Math.max(options.minRows, blockRows / 8)) };
+}
+
+/** At most 32 MiB, and yet no short run. */
+const WIDE_BLOCK_ROWS = 512;
+
+/** The rows of a full block with these columns: `blockRows`, or fewer if the rows are wide. */
+export function blockRowsFor(columns: readonly ColumnKind[], blockRows: number): number {
+  let rowBytes = 0;
+  for (const { type, bytes = 0 } of columns) rowBytes += widthInRow(type, bytes);
+  return rowBytes > NARROW_ROW_BYTES_MAX ? Math.min(blockRows, WIDE_BLOCK_ROWS) : blockRows;
 }
 
 /** A segment file under construction: add rows, then `finish` or `abort`. */

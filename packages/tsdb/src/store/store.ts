@@ -41,7 +41,7 @@ import { MemTable } from '../memtable/memtable.ts';
 import { PartitionSpan } from '../partition.ts';
 import { PageCache } from '../segment/page-cache.ts';
 import type { SegmentFormat } from '../segment/segment-types.ts';
-import { blockSizes } from '../segment/segment-writer.ts';
+import { blockRowsFor, blockSizes } from '../segment/segment-writer.ts';
 import type { UsageByOwner } from '../usage/file-usage.ts';
 import { UsageMeter } from '../usage/usage-meter.ts';
 import { Background, type JobKind } from './background.ts';
@@ -578,12 +578,14 @@ export class Store {
     const { files } = sources;
     const options = { duplicates: this.#duplicates, rows: blockSizes(this.#db).blockRows };
     lanes.push(...memtableLanes(sources, tid, spec, options));
+    // Only overlapping lanes are gathered into new blocks.
+    const columns = lanes.length > 1 ? this.#options.columnsOf(tid) : undefined;
     files.retain();
     const onClose = (): void => this.#releaseFiles(files);
     try {
       return new MergeCursor(lanes, spec, {
         duplicates: this.#duplicates,
-        blockRows: MAX_BATCH_ROWS,
+        blockRows: columns === undefined ? MAX_BATCH_ROWS : blockRowsFor(columns, MAX_BATCH_ROWS),
         coalesceBelow: 0,
         scratches,
         onClose,

@@ -1,12 +1,6 @@
 /** The lookups and DDL for a write of points: its database, supertables and child tables. */
-import { ErrorCode, TaosError, type Logger } from '@tdnode/common';
-import {
-  NO_TAG_HASH,
-  tagHashOf,
-  type DbMeta,
-  type SeriesGroup,
-  type Session,
-} from '@tdnode/contracts';
+import { ErrorCode, NARROW_ROW_BYTES_MAX, ROW_BYTES_MAX, TaosError, type Logger } from '@tdnode/common';
+import { Level, NO_TAG_HASH, tagHashOf, type DbMeta, type SeriesGroup, type Session } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import type { CacheInvalidator } from '../../catalog/cache-invalidator.ts';
 import {
@@ -86,7 +80,8 @@ export class PointCatalog {
 
   get schemaRules(): SchemaRules {
     const { timeName = 'ts' } = this.#environment;
-    return { timeName };
+    const isWide = this.#environment.featureLevel() >= Level.wideRows;
+    return { timeName, rowBytesMax: isWide ? ROW_BYTES_MAX : NARROW_ROW_BYTES_MAX };
   }
 
   /** Looks the database up, and creates it if that is allowed; throws TaosError. */
@@ -141,8 +136,10 @@ export class PointCatalog {
    * other errors are thrown.
    */
   async runDdl(statements: readonly string[]): Promise<void> {
+    // Dialect 2 has no wide rows.
+    const session: Session = { ...this.#session, dialect: 3 };
     for (const statement of statements) {
-      const refusal = await tryDdl(statement, this.#session, this.#environment.mnode);
+      const refusal = await tryDdl(statement, session, this.#environment.mnode);
       if (refusal !== undefined) this.failedStatements.set(statement, `${statement}: ${refusal}`);
     }
   }

@@ -1,8 +1,8 @@
 /** A supertable's schema while it grows to hold a request, kept within the limits that the mnode enforces. Pure. */
 import {
   COLUMN_NAME_MAX,
-  ROW_BYTES_MAX,
   SqlType,
+  TAG_BYTES_MAX,
   isPseudoColumn,
   isStringType,
   rowBytes,
@@ -24,14 +24,15 @@ export interface Need extends ColumnShape {
   readonly role: Role;
 }
 
-/** What the server's settings decide of a schema. */
+/** What the settings and the feature level decide of a schema. */
 export interface SchemaRules {
   /** The time column of a new supertable, unless a field or tag has that name. */
   readonly timeName: string;
+  readonly rowBytesMax: number;
 }
 
 /** The maximum length of a string, in its type's unit: characters for NCHAR, otherwise bytes. */
-const LONGEST = { field: 16_000, tag: 4000 } as const;
+const LONGEST = { field: 65_000, tag: 4000 } as const;
 
 /** A new supertable has this column, and this tag unless it gets others. */
 const TIME: ColumnShape = { name: 'ts', type: SqlType.TIMESTAMP, bytes: 8 };
@@ -137,7 +138,7 @@ export class SchemaDraft {
       return `the name of ${role} ${JSON.stringify(name)} has a control character`;
     if (need.bytes > LONGEST[role])
       return `${what} is longer than ${LONGEST[role]} ${need.type === SqlType.NCHAR ? 'characters' : 'bytes'}`;
-    const limit = exceededLimit({ ...size, tags: Math.max(size.tags, 1) });
+    const limit = exceededLimit({ ...size, tags: Math.max(size.tags, 1) }, this.#rules.rowBytesMax);
     return limit && `"${this.#measurement}" has no room for ${what}: ${limit}`;
   }
 
@@ -152,8 +153,9 @@ export class SchemaDraft {
         ? { ...change, bytes: Math.min(paddedLength(change.bytes), LONGEST[role]) }
         : change,
     );
-    const bytes = role === 'field' ? this.#size.columnBytes : this.#size.tagBytes;
-    return bytes + rowBytes(padded) - rowBytes(exact) <= ROW_BYTES_MAX ? padded : exact;
+    const { columnBytes, tagBytes } = this.#size;
+    const room = role === 'field' ? this.#rules.rowBytesMax - columnBytes : TAG_BYTES_MAX - tagBytes;
+    return rowBytes(padded) - rowBytes(exact) <= room ? padded : exact;
   }
 }
 
