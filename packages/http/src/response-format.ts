@@ -30,8 +30,13 @@ export function responseFormatOf(
  * driver's only by a space in `Accept-Encoding`, because the older driver leaves that header to
  * Apache HttpClient, which writes `gzip,deflate`.
  */
-export function isTdengine3Driver({ headers, url = '' }: Pick<IncomingMessage, 'headers' | 'url'>): boolean {
+export function isTdengine3Driver({
+  headers,
+  url = '',
+}: Pick<IncomingMessage, 'headers' | 'url'>): boolean {
   if (url.includes('req_id=')) return true;
-  return headers['accept-encoding'] === 'gzip, deflate' &&
-    headers['user-agent']?.startsWith('Apache-HttpClient/') === true;
+  return (
+    headers['accept-encoding'] === 'gzip, deflate' &&
+    headers['user-agent']?.startsWith('Apache-HttpClient/') === true
+  );
 }

@@ -16,7 +16,11 @@ import { applyTdengine3Names, recordedText, type SqlService } from '@tdnode/taos
 import { asTaosError, sendError3, sendText } from './responses.ts';
 import type { Authenticator } from './authentication.ts';
 import { BufferPool } from './buffer-pool.ts';
-import { isTdengine3Driver, responseFormatOf, type ResponseFormatChoice } from './response-format.ts';
+import {
+  isTdengine3Driver,
+  responseFormatOf,
+  type ResponseFormatChoice,
+} from './response-format.ts';
 import { HEARTBEAT, runPanelQueries, readPanelQueries } from './grafana/panel-queries.ts';
 import { JSON_TYPE, affectedResponse, affectedResponse3, noticeResponse } from './json/envelope.ts';
 import { rowFormatOf } from './negotiation.ts';

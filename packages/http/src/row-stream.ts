@@ -142,7 +142,9 @@ export class RowStream {
 
   #holdsBack(): boolean {
     const { rowLimit, failsAtLimit } = this.#options;
-    return failsAtLimit && rowLimit < Infinity && !this.hasBegun && this.#buffer.length < HELD_BYTES;
+    return (
+      failsAtLimit && rowLimit < Infinity && !this.hasBegun && this.#buffer.length < HELD_BYTES
+    );
   }
 
   #grow(bytes: number): void {

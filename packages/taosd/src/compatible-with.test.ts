@@ -12,7 +12,9 @@ async function start(lines: string) {
   const ask = (sql: string, parameters = '') => server.sql(sql, `/rest/sql?${parameters}`);
   const rows = Array.from({ length: ROWS }, (_, i) => `(now + ${i}a, 'x', null)`).join('');
   await ask('create database d');
-  await ask("create table d.t (ts timestamp, `a BINARY(1)` varchar(8), b varbinary(4)) comment 'BINARY'");
+  await ask(
+    "create table d.t (ts timestamp, `a BINARY(1)` varchar(8), b varbinary(4)) comment 'BINARY'",
+  );
   await ask(`insert into d.t values ${rows}`);
   return ask;
 }
@@ -27,7 +29,11 @@ test('the switch selects dialect, format and type names, and lifts the row limit
     column_meta: [['count(*)', 'BIGINT', 8]],
     data: [[0]],
   });
-  expect((await ask('describe d.t')).data.map((row) => row[1])).toEqual(['TIMESTAMP', 'VARCHAR', 'VARBINARY']);
+  expect((await ask('describe d.t')).data.map((row) => row[1])).toEqual([
+    'TIMESTAMP',
+    'VARCHAR',
+    'VARBINARY',
+  ]);
   expect((await ask('describe d.t', 'dialect=2')).data[1][1]).toBe('BINARY');
   expect((await ask('show create table d.t')).data[0][1]).toBe(
     "create table t (ts TIMESTAMP,`a BINARY(1)` VARCHAR(8),b VARBINARY(4)) COMMENT 'BINARY'",
@@ -36,7 +42,10 @@ test('the switch selects dialect, format and type names, and lifts the row limit
 });
 
 test('it changes only defaults', () => {
-  expect(configOf('sqlDialect 2\ncompatibleWith 3\nrestfulDialect auto')).toMatchObject({ sqlDialect: 2, restfulDialect: 'auto' });
+  expect(configOf('sqlDialect 2\ncompatibleWith 3\nrestfulDialect auto')).toMatchObject({
+    sqlDialect: 2,
+    restfulDialect: 'auto',
+  });
   expect(configOf('restfulDriverRowLimit 0\nrestfulRowLimit 5').restfulDriverRowLimit).toBe(0);
 });
 
@@ -54,5 +63,7 @@ test('a configured row limit is an error for a driver', async () => {
     code: 512,
     desc: expect.stringContaining('more than 10240 rows'),
   });
-  await expect(ask(`select ts, '${'x'.repeat(400)}' from d.t`, DRIVER)).rejects.toThrow(/terminated|aborted|closed/);
+  await expect(ask(`select ts, '${'x'.repeat(400)}' from d.t`, DRIVER)).rejects.toThrow(
+    /terminated|aborted|closed/,
+  );
 });

@@ -196,6 +196,6 @@ test('stored statements run with arguments that a new one may not have', async (
     await run(`restore statement as ${create}`);
   }
   await run('insert into q (ts, x) values (now, 7)');
-  await server.advance(180_000);
+  for (let minute = 0; minute < 3; minute++) await server.advance(60_000);
   expect(await server.sql('select total from r')).toEqual([[7]]);
 });

@@ -17,9 +17,7 @@ export class InProcessRest {
   readonly #port: number;
 
   /** An empty server at this build's feature level. */
-  static async open(
-    settings: Partial<Config> = {},
-  ): Promise<InProcessRest> {
+  static async open(settings: Partial<Config> = {}): Promise<InProcessRest> {
     const config = { ...defaultConfig(settings), restfulRowLimit: 100_000, ...settings };
     const fs = new MemoryFileSystem();
     fs.makeFolder('/data');

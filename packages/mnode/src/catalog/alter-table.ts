@@ -86,7 +86,10 @@ export async function alterTable(
   const change = changeSchema(context, action, entry);
   const limit = rowLimitOf(context, session, entry.schema.columns);
   if (rowBytes(change.columns) > limit.bytes)
-    throw invalidOperation('column length too long', `${change.resultColumns[0]!.name}: ${limit.text}`);
+    throw invalidOperation(
+      'column length too long',
+      `${change.resultColumns[0]!.name}: ${limit.text}`,
+    );
   if ('name' in action) protectStored(context, table, action, session);
   if (action.kind === 'modifyColumn')
     protectResults(context, table, change.resultColumns[0]!, session);
@@ -285,7 +288,11 @@ function modifyTag(definitions: readonly ColumnDefinition[], entry: SchemaState)
   const tag = lengthened(tags[index]!, definitions[0]!);
   refuseTagHints(definitions[0]!);
   const after = tags.with(index, tag);
-  if (rowBytes(after) > TAG_BYTES_MAX) throw invalidOperation('tag length too long', tag.name);
+  if (rowBytes(after) > TAG_BYTES_MAX)
+    throw invalidOperation(
+      'tag length too long',
+      `${tag.name}: all tags may have ${TAG_BYTES_MAX} bytes`,
+    );
   return { ...unchanged(entry), tags: after, resultColumns: [tag] };
 }
 
@@ -296,7 +303,10 @@ function addTag(definitions: readonly ColumnDefinition[], entry: SchemaState): S
   checkJsonTag([...schema.tags, tag]);
   if (schema.tags.length >= TAGS_MAX) throw invalidOperation('too many tags');
   if (rowBytes(schema.tags) + widthInRow(tag.type, tag.bytes) > TAG_BYTES_MAX)
-    throw invalidOperation('tag length too long', tag.name);
+    throw invalidOperation(
+      'tag length too long',
+      `${tag.name}: all tags may have ${TAG_BYTES_MAX} bytes`,
+    );
   if (isNamed(schema, tag.name)) throw invalidOperation('duplicated column names', tag.name);
   return {
     ...unchanged(entry),

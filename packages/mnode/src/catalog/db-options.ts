@@ -165,7 +165,7 @@ function readOptions(written: readonly Option[], alter: boolean): Changes {
       changes.precision = readPrecision(option);
     } else {
       const rule = Object.hasOwn(rules, option.name) ? rules[option.name]! : undefined;
-      if (alter && (option.name === 'precision' || rule?.alter === false)) throw notAlterable(option);
+      if (alter && rule?.alter === false) throw notAlterable(option);
       if (rule === undefined) throw syntaxError(`unknown option ${option.name}`, option.start);
       const value = int32(option);
       const outside = value < rule.min || value > rule.max;

@@ -1,6 +1,7 @@
 import { NARROW_ROW_BYTES_MAX, ROW_BYTES_MAX, rowBytes, type Column } from '@tdnode/common';
 import { Level, type Session } from '@tdnode/contracts';
-import { hasLevel, type Context } from '../context.ts';
+import { stateOf, type Context } from '../context.ts';
+import { levelInForce } from '../sdb/state.ts';
 
 /** The bytes that a row may have. */
 export interface RowLimit {
@@ -9,13 +10,20 @@ export interface RowLimit {
   readonly text: string;
 }
 
-export const WIDEST_ROW: RowLimit = { bytes: ROW_BYTES_MAX, text: `a row may have ${ROW_BYTES_MAX} bytes` };
+export const WIDEST_ROW: RowLimit = {
+  bytes: ROW_BYTES_MAX,
+  text: `a row may have ${ROW_BYTES_MAX} bytes`,
+};
 
 /** Dialect 2 keeps the limit of TDengine 2.1, unless the table's `existing` columns exceed it. */
-export function rowLimitOf(context: Context, { dialect }: Session, existing: readonly Column[] = []): RowLimit {
+export function rowLimitOf(
+  context: Context,
+  { dialect }: Session,
+  existing: readonly Column[] = [],
+): RowLimit {
   if (rowBytes(existing) > NARROW_ROW_BYTES_MAX) return WIDEST_ROW;
   if (dialect === 2) return narrowLimit('in dialect 3');
-  if (hasLevel(context, Level.wideRows)) return WIDEST_ROW;
+  if (levelInForce(stateOf(context)) >= Level.wideRows) return WIDEST_ROW;
   return narrowLimit(`once the cluster has feature level ${Level.wideRows}`);
 }
 

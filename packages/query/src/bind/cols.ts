@@ -26,7 +26,12 @@ export function bindCols({ args, filter, within, ignoresNulls }: Call, site: Sit
     case 'first':
     case 'last': {
       const input = exprs.call('row value', [selected, value]);
-      return { definition: name === 'first' ? valueAtFirst : valueAtLast, input, parameters, result };
+      return {
+        definition: name === 'first' ? valueAtFirst : valueAtLast,
+        input,
+        parameters,
+        result,
+      };
     }
     case 'min':
     case 'max': {

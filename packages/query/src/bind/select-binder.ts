@@ -242,7 +242,9 @@ export class SelectBinder {
 
   /** The site of an aggregate's arguments. */
   #arguments(aliases: Aliases): Site {
-    const site: Site = this.#site('illegal column name', (part) => this.#ofRows(part, site, aliases));
+    const site: Site = this.#site('illegal column name', (part) =>
+      this.#ofRows(part, site, aliases),
+    );
     return site;
   }
 

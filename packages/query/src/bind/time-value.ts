@@ -1,5 +1,11 @@
 /** Evaluates time literals in conditions: strings, ticks and `now`, plus or minus durations. */
-import { addMonths, durationTicks, invalidOperation, ticksOfStored, type TaosError } from '@tdnode/common';
+import {
+  addMonths,
+  durationTicks,
+  invalidOperation,
+  ticksOfStored,
+  type TaosError,
+} from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import { ticksOfText, WITHOUT_SECONDS } from '../scalar/times.ts';
 import { foldNumber } from './constant.ts';
@@ -54,7 +60,10 @@ function chainText(expression: Expression): string {
 
 /** The error for a string in the place of a time. */
 export function notATimestamp(text: string): TaosError {
-  return invalidOperation('invalid timestamp', `'${text}' is not a timestamp such as '2026-03-29 08:00:00'`);
+  return invalidOperation(
+    'invalid timestamp',
+    `'${text}' is not a timestamp such as '2026-03-29 08:00:00'`,
+  );
 }
 
 function literalTicks(

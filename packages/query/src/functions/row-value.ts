@@ -21,7 +21,8 @@ export const FORM_AT = 4;
 export const VALUE_AT = 5;
 
 function keysAt(bytes: Uint8Array, at: number): number {
-  const length = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+  const length =
+    bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
   return at + VALUE_AT + length;
 }
 

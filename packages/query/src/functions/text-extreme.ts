@@ -39,7 +39,10 @@ export class TextExtreme implements Aggregator {
     let best = -1;
     for (let i = from; i < to; i++) {
       if (isNullString(input, i)) continue;
-      if (best < 0 || direction * this.#compare(input, i, bytes, offsets[best]!, offsets[best + 1]!) > 0)
+      if (
+        best < 0 ||
+        direction * this.#compare(input, i, bytes, offsets[best]!, offsets[best + 1]!) > 0
+      )
         best = i;
     }
     if (best < 0 || !this.#take(slot, input, best)) return;
@@ -52,7 +55,10 @@ export class TextExtreme implements Aggregator {
   }
 
   partial(slots: number): Vector[] {
-    return [stringVector(this.#values, slots), { kind: 'f64', data: this.times(slots), nullCount: -1 }];
+    return [
+      stringVector(this.#values, slots),
+      { kind: 'f64', data: this.times(slots), nullCount: -1 },
+    ];
   }
 
   merge(slot: number, [values, times]: readonly Vector[], row: number, origin: number): boolean {
@@ -84,7 +90,13 @@ export class TextExtreme implements Aggregator {
   }
 
   /** Negative, 0 or positive as the row sorts before, with or after `other[start, end)`. */
-  #compare({ bytes, offsets }: StrVector, row: number, other: Uint8Array, start: number, end: number): number {
+  #compare(
+    { bytes, offsets }: StrVector,
+    row: number,
+    other: Uint8Array,
+    start: number,
+    end: number,
+  ): number {
     const rowEnd = offsets[row + 1]!;
     let i = this.#keyStart(bytes, offsets[row]!);
     let j = this.#keyStart(other, start);

@@ -16,7 +16,13 @@ import type { Precision, TimeZone, Vector } from '@tdnode/common';
 import { isNull, valueOf } from '../functions/cells.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { literalChoice, literalOf } from './literals.ts';
-import type { Argument, ArgumentType, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
+import type {
+  Argument,
+  ArgumentType,
+  Evaluation,
+  ScalarFunction,
+  ValueType,
+} from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 import { BIGINT, isNumber, isText, isTime, TIMESTAMP } from './value-types.ts';
 
@@ -39,7 +45,11 @@ export function ticksOfText(
   return ticksOfLiteral(`${date} ${time}:00${offset}`, precision, zone);
 }
 
-function ticksOfLiteral(text: string, precision: Precision, zone: TimeZone): number | bigint | undefined {
+function ticksOfLiteral(
+  text: string,
+  precision: Precision,
+  zone: TimeZone,
+): number | bigint | undefined {
   if (precision === 'ns') return parseNanoseconds(text, zone);
   const ticks = parseTimestamp(text, precision, zone);
   return ticks === ticks ? ticks : undefined;

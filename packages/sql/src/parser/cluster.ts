@@ -14,7 +14,9 @@ export function parseCreateDnode(cursor: Cursor, start: number): ast.CreateDnode
 export function parseDropDnode(cursor: Cursor, start: number): ast.DropDnode {
   const dnode = parseWord(cursor, 'an end point or the id of a dnode').text;
   if (cursor.atWord('force') || cursor.atWord('unsafe'))
-    cursor.fail('the end of the statement (drop dnode also drops an offline dnode, and drop vgroup gives up a vgroup that is lost with it)');
+    cursor.fail(
+      'the end of the statement (drop dnode also drops an offline dnode, and drop vgroup gives up a vgroup that is lost with it)',
+    );
   return { kind: 'dropDnode', dnode, start, end: cursor.previousEnd };
 }
 

@@ -260,7 +260,9 @@ export function parseColumnList(cursor: Cursor): ColumnDefinition[] {
     columns.push(parseColumn(one));
     if (hasKey && columns.length === 1) skipKeyConstraints(one);
     if (one.atWord('composite') || one.atWord('primary'))
-      one.fail('a comma or ) (the timestamp is the only key, and there is no composite key: make a second key a tag)');
+      one.fail(
+        'a comma or ) (the timestamp is the only key, and there is no composite key: make a second key a tag)',
+      );
     if (one.kind !== TokenKind.COMMA && one.kind !== TokenKind.RIGHT_PAREN)
       one.fail(
         'a comma or ) (a column has a name, a type, and only the options encode, compress and level)',

@@ -275,7 +275,10 @@ function parseDrop(cursor: Cursor): Statement {
     default:
       return cursor.failAt(
         start,
-        withObjectHint('drop table, stable, view, database, topic, user, account, dnode or vgroup', word),
+        withObjectHint(
+          'drop table, stable, view, database, topic, user, account, dnode or vgroup',
+          word,
+        ),
       );
   }
 }

@@ -74,7 +74,9 @@ class Resolver<Column> {
       for (const { from } of scopes) use ??= this.#find(from, part.table, part.name);
       const isAlias = (): boolean =>
         scopes[0]!.items.some(
-          ({ alias, expression }) => expression !== whole && (isNamed(alias, part.name) || isNamedByCols(expression, part.name)),
+          ({ alias, expression }) =>
+            expression !== whole &&
+            (isNamed(alias, part.name) || isNamedByCols(expression, part.name)),
         );
       this.uses.push(use ?? (isAlias() ? [] : undefined));
       return false;
@@ -136,7 +138,9 @@ function isNamed(alias: string | undefined, name: string): boolean {
 function isNamedByCols(item: Expression, name: string): boolean {
   if (item.kind !== 'call' || item.aliases === undefined) return false;
   const { args, aliases } = item;
-  return args.some((arg, at) => isNamed(aliases[at] ?? (arg.kind === 'column' ? arg.name : undefined), name));
+  return args.some((arg, at) =>
+    isNamed(aliases[at] ?? (arg.kind === 'column' ? arg.name : undefined), name),
+  );
 }
 
 function hasOrdinal({ orderBy, groupBy, partitionBy, distinctOn = [] }: SelectBranch): boolean {

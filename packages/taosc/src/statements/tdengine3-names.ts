@@ -53,5 +53,7 @@ export function withVarchar({ kind }: Statement, result: SqlResult): SqlResult {
 
 function renamed(definition: Uint8Array): Uint8Array {
   const text = Buffer.from(definition).toString();
-  return Buffer.from(text.replaceAll(BINARY_OR_QUOTED, (part) => (part === 'BINARY' ? 'VARCHAR' : part)));
+  return Buffer.from(
+    text.replaceAll(BINARY_OR_QUOTED, (part) => (part === 'BINARY' ? 'VARCHAR' : part)),
+  );
 }

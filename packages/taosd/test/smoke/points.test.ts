@@ -139,10 +139,10 @@ describe('schema growth', () => {
     [`m,a=1 ${long(65)}=1`, 'is longer than 64 bytes'],
     [`m,${long(65)}=1 v=1`, 'is longer than 64 bytes'],
     [`m,a=${long(4001)} v=1`, 'tag "a" is longer than 4000 characters'],
-    [`m,a=1 s="${long(16_001)}"`, 'field "s" is longer than 16000 bytes'],
+    [`m,a=1 s="${long(65_001)}"`, 'field "s" is longer than 65000 bytes'],
     [
-      `m,a=1 s="${long(9000)}",t="${long(9000)}"`,
-      'no room for field "t": its fields would take 18020 bytes',
+      `m,a=1 s="${long(33_000)}",t="${long(33_000)}"`,
+      'no room for field "t": its fields would take 66020 bytes',
     ],
     [`m,a=1 ${many(1023, (i) => `f${i}=1`).join()}`, 'at most 1023 fields and tags'],
     [`m,${many(129, (i) => `t${i}=1`).join()} v=1`, 'at most 128 tags'],
@@ -163,13 +163,13 @@ describe('schema growth', () => {
   test('strings that fit a row are stored, together or one after the other', async () => {
     expect(
       await write(
-        `both a="${long(8180)}",b="${long(8180)}"`,
-        `apart a="${long(8100)}"`,
+        `both a="${long(32_756)}",b="${long(32_756)}"`,
+        `apart a="${long(32_700)}"`,
         `tags,${many(100, (i) => `t${i}=${long(33)}`).join()} v=1`,
       ),
     ).toEqual([]);
-    expect(await write(`apart b="${long(8100)}"`)).toEqual([]);
-    expect(await sql('select length(a), length(b) from d.apart')).toEqual([[8100, 8100]]);
+    expect(await write(`apart b="${long(32_700)}"`)).toEqual([]);
+    expect(await sql('select length(a), length(b) from d.apart')).toEqual([[32_700, 32_700]]);
   });
 
   test('a tag and a field may have one name, or a name that SQL reserves', async () => {

@@ -19,7 +19,8 @@ const folder = fs.mkdtempSync(path.join(tmpdir(), 'dialects-'));
 let taosd: Taosd;
 beforeAll(async () => {
   taosd = await startTaosd({
-    sqlDialect: 3,
+    compatibleWith: 3,
+    restfulDialect: 'auto',
     timezone: 'Asia/Shanghai',
     maxFirstStreamCompDelay: 1000,
     retryStreamCompDelay: 200,
@@ -254,6 +255,17 @@ test('taosdemo and the protocol endpoints are not affected by sqlDialect', async
   expect(await response.json()).toMatchObject({
     results: [{ series: [{ tags: { k: 'a' }, values: [[T, 1]] }] }],
   });
+});
+
+test('a schemaless table has the time column _ts, and rows of 64 KiB survive a dump', async () => {
+  const text = 'x'.repeat(65_000);
+  await post('/write?db=wide&precision=ms', `m,k=a s="${text}" ${T}`);
+  await tool('taosdump', '-o', 'wide', 'wide');
+  await run('drop database wide');
+  await tool('taosdump', '-i', 'wide');
+  expect((await run('describe wide.m')).map(([name]) => name)).toEqual(['_ts', 's', 'k']);
+  expect(await run('select s from wide.m')).toEqual([[text]]);
+  await run('drop database wide');
 });
 
 test('continuous queries and users keep their dialect over a restart, a dump and a restore', async () => {

@@ -3,7 +3,13 @@
  * value. It changes nothing in the cluster.
  */
 import type { ClusterClient } from '@tdnode/client';
-import { ROW_BYTES_MAX, TAG_BYTES_MAX, isStringType, rowBytes, type Precision } from '@tdnode/common';
+import {
+  ROW_BYTES_MAX,
+  TAG_BYTES_MAX,
+  isStringType,
+  rowBytes,
+  type Precision,
+} from '@tdnode/common';
 import { planSchemaGrowth, printName, printTableName } from '@tdnode/sql';
 import type { ColumnDef } from '../format/cell.ts';
 import { Progress } from '../report/progress.ts';

@@ -93,7 +93,10 @@ class PartitionFlush {
   *#writeTable(tid: number): Generator<void, void> {
     const { memtable, duplicates } = this.#input;
     this.#writeBatch();
-    const size = { rows: blockRowsFor(this.#columns, this.#output.sizes.blockRows), keepsRuns: false };
+    const size = {
+      rows: blockRowsFor(this.#columns, this.#output.sizes.blockRows),
+      keepsRuns: false,
+    };
     const lane = memLane(memtable.pool, memtable.runs(tid, duplicates), this.#spec(), size);
     for (let piece = lane.next(); piece !== undefined; piece = lane.next()) {
       this.#output.addRows(tid, this.#sourceOf(piece), 0, piece.rows);

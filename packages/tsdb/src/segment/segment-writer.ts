@@ -6,7 +6,13 @@
  * Rows must come ascending by table and time. Nothing is readable before `finish` has returned, and
  * after any error the file must be aborted.
  */
-import { MAX_BATCH_ROWS, NARROW_ROW_BYTES_MAX, assert, widthInRow, type FileSystem } from '@tdnode/common';
+import {
+  MAX_BATCH_ROWS,
+  NARROW_ROW_BYTES_MAX,
+  assert,
+  widthInRow,
+  type FileSystem,
+} from '@tdnode/common';
 import { BlockWriter } from './block-writer.ts';
 import type { ColumnKind } from './layouts.ts';
 import { MAX_BLOCK_ROWS } from './segment-types.ts';

@@ -263,10 +263,18 @@ export const serviceParameters = {
     'server',
     'Maximum number of rows in a JSON response of REST. Further rows are omitted and the response has `"truncated":true`. CSV and Arrow responses are never truncated.',
   ),
-  restfulDriverRowLimit: int32(0, 0, 10000000, 'server',
+  restfulDriverRowLimit: int32(
+    0,
+    0,
+    10000000,
+    'server',
     'Replaces restfulRowLimit for TDengine 3 drivers, which would not notice a truncated result: a longer one fails. 0: no limit. Default: restfulRowLimit if taos.cfg sets it.',
   ),
-  compatibleWith: int32(2, 2, 3, 'server',
+  compatibleWith: int32(
+    2,
+    2,
+    3,
+    'server',
     'The version of TDengine that applications expect. With 3, sqlDialect and restfulDialect default to 3, every client of that format counts as a TDengine 3 driver, dialect 3 calls BINARY columns VARCHAR, and new schemaless tables name their time `_ts`.',
   ),
   restfulDialect: text(

@@ -1,6 +1,19 @@
 /** The lookups and DDL for a write of points: its database, supertables and child tables. */
-import { ErrorCode, NARROW_ROW_BYTES_MAX, ROW_BYTES_MAX, TaosError, type Logger } from '@tdnode/common';
-import { Level, NO_TAG_HASH, tagHashOf, type DbMeta, type SeriesGroup, type Session } from '@tdnode/contracts';
+import {
+  ErrorCode,
+  NARROW_ROW_BYTES_MAX,
+  ROW_BYTES_MAX,
+  TaosError,
+  type Logger,
+} from '@tdnode/common';
+import {
+  Level,
+  NO_TAG_HASH,
+  tagHashOf,
+  type DbMeta,
+  type SeriesGroup,
+  type Session,
+} from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import type { CacheInvalidator } from '../../catalog/cache-invalidator.ts';
 import {

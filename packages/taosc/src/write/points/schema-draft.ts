@@ -113,7 +113,8 @@ export class SchemaDraft {
         .map((action) => `alter table ${table} ${action}`);
     }
     if (columns.length === 0) return [];
-    let time = [this.#rules.timeName, '_ts', '_time'].find((name) => !this.#names.has(name)) ?? '__time';
+    let time =
+      [this.#rules.timeName, '_ts', '_time'].find((name) => !this.#names.has(name)) ?? '__time';
     while (this.#names.has(time)) time = `_${time}`;
     const shape = {
       columns: [{ ...TIME, name: time }, ...columns],
@@ -154,7 +155,8 @@ export class SchemaDraft {
         : change,
     );
     const { columnBytes, tagBytes } = this.#size;
-    const room = role === 'field' ? this.#rules.rowBytesMax - columnBytes : TAG_BYTES_MAX - tagBytes;
+    const room =
+      role === 'field' ? this.#rules.rowBytesMax - columnBytes : TAG_BYTES_MAX - tagBytes;
     return rowBytes(padded) - rowBytes(exact) <= room ? padded : exact;
   }
 }

@@ -50,7 +50,10 @@ function mayNeedGrowth({ filled, column, maxTextBytes }: FieldColumn): boolean {
  * one whose changes would exceed a limit is marked as refused, and later rows still get their
  * columns.
  */
-export function planGrowth(rows: PointRows, { table, rules, keyOf, frozenReason }: GrowthContext): Growth {
+export function planGrowth(
+  rows: PointRows,
+  { table, rules, keyOf, frozenReason }: GrowthContext,
+): Growth {
   const stored = rows.stored!;
   let draft: SchemaDraft | undefined;
   const growing = rows.fields.filter(mayNeedGrowth);
