@@ -127,6 +127,8 @@ export const Level = {
   retentionCutoff: 37,
   /** A source's client id is stored, it can be altered, and a drop ends its session. */
   sourceSessions: 37,
+  /** Joins in parentheses in stored statements. */
+  enclosedJoins: 37,
   /** The mnode stores the cluster's settings. */
   clusterSettings: 37,
   /** Stored statements in the dialects of PostgreSQL, and its functions in vnodes. */

@@ -5,7 +5,13 @@ export { spellingsOf } from './dialect/dialect-2-conditions.ts';
 export { PlanCache } from './plan/plan-cache.ts';
 export { planInSteps, planSelect } from './plan/plan-select.ts';
 export type { ResultRows } from './plan/plan-steps.ts';
-export type { Listing, PlanColumn, PlanEnvironment, PlanTable } from './types/metadata.ts';
+export type {
+  ListedColumn,
+  Listing,
+  PlanColumn,
+  PlanEnvironment,
+  PlanTable,
+} from './types/metadata.ts';
 export { isPassedThrough, partsOfPlan, targetsOfPlan } from './physical/nodes.ts';
 export type { PlanTarget, QueryPlan } from './physical/nodes.ts';
 export { windowCutter } from './operators/window.ts';

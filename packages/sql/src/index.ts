@@ -40,7 +40,13 @@ export * from './schema-growth.ts';
 export { InsertParser } from './insert/insert-parser.ts';
 export type { InsertContext } from './insert/insert-parser.ts';
 export { isInsertSelect } from './insert/insert-select.ts';
-export { awaitsSelect, namesIn, outlineOf, soleCondition } from './parser/outline.ts';
+export {
+  awaitsSelect,
+  hasEnclosedJoin,
+  namesIn,
+  outlineOf,
+  soleCondition,
+} from './parser/outline.ts';
 export {
   addDuration,
   convertInserted,

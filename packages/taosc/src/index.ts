@@ -75,4 +75,4 @@ export { requireStreamRights } from './access/rights.ts';
 export { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select/select.ts';
 export { convertTag } from './write/rows/conversion.ts';
 export { listViews } from './views/list-views.ts';
-export { findCatalogTable } from './system/postgres/pg-catalog.ts';
+export { findCatalogTable, type CatalogEntry } from './system/postgres/pg-catalog.ts';

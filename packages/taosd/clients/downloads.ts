@@ -23,6 +23,8 @@ const fromNpm = [
   'node-red@4.1.18',
   'prometheus-remote-write@0.5.1',
   'prometheus-query@3.5.1',
+  'sequelize@6.37.8',
+  'pg@8.23.1', // Sequelize's driver
   'snappy@7.4.4', // undeclared dependency of prometheus-remote-write
   '@opentelemetry/sdk-metrics@2.12.1',
   '@opentelemetry/exporter-metrics-otlp-proto@0.223.2',

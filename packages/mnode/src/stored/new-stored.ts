@@ -1,6 +1,6 @@
-import { checkStoredLength, type Session, type StoredStatement } from '@tdnode/contracts';
-import type { CreateStored } from '@tdnode/sql';
-import { requireSuperRight, requireUser, type Context } from '../context.ts';
+import { checkStoredLength, Level, type Session, type StoredStatement } from '@tdnode/contracts';
+import { hasEnclosedJoin, type CreateStored } from '@tdnode/sql';
+import { requireLevel, requireSuperRight, requireUser, type Context } from '../context.ts';
 
 /**
  * Returns the stored form of a `create` statement that was parsed from `text`. A continuous query
@@ -15,6 +15,8 @@ export function newStored(
   const { start, end } = statement.kind === 'createStream' ? statement.select : statement;
   const sql = text.slice(start, end);
   checkStoredLength(sql);
+  if (hasEnclosedJoin(sql))
+    requireLevel(context, Level.enclosedJoins, 'a stored join in parentheses');
   const now = context.clock.now();
   const { owner: user = session.user, created = now } = statement.origin ?? {};
   if (user !== session.user) requireSuperRight(context, session);

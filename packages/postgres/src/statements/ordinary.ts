@@ -24,6 +24,7 @@ import { translateStatement } from '../translate/translate.ts';
 import { parameterType } from '../types/parameters.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { withStoredTypes } from './column-types.ts';
+import { ownTablesIn } from './own-tables.ts';
 import { publicSchemaOf } from './public-schema.ts';
 import { warnOfRepeat } from './repeat-warning.ts';
 import { fillerOf, type SelectFiller } from './select-filler.ts';
@@ -210,6 +211,7 @@ class OrdinaryStatement implements PreparedStatement {
       dialect: host.dialect,
       database: host.database,
       publicSchema,
+      ownTables: this.#mayNamePublic ? await ownTablesIn(this.#text, host) : [],
       settings,
       hasPlaceholder,
       precision: this.#options.precision,

@@ -1,7 +1,8 @@
 /** Arrays, which TDnode has no type for. Those whose items are in the statement are taken apart before planning. */
 import type { Call, Comparison, Expression } from '@tdnode/sql';
 import { textArrayItems } from '../types/arrays.ts';
-import { castOf, identifiersOf } from './casts.ts';
+import { castOf } from './casts.ts';
+import { identifiersOf } from './catalog-objects.ts';
 import { checkCall } from './functions.ts';
 import {
   binary,

@@ -2,19 +2,12 @@
 import { nativeType, type Cast, type Expression, type StringLiteral } from '@tdnode/sql';
 import { timeOfText } from '../types/times.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
-import { lookUp } from './functions.ts';
+import { OBJECT_TYPES, objectColumn, objectName } from './catalog-objects.ts';
 import { intervalText, intervalValue } from './intervals.ts';
-import { castTo, invalidInput, literal, literalText } from './nodes.ts';
+import { invalidInput, literal, literalText } from './nodes.ts';
 import type { Scope } from './scope.ts';
 import { asCondition, asNumber } from './untyped.ts';
 
-/** The types of oids that are written as names. */
-const OBJECT_TYPES: ReadonlySet<string> = new Set([
-  'regclass',
-  'regnamespace',
-  'regrole',
-  'regtype',
-]);
 const INTEGER_BITS = new Map(Object.entries({ tinyint: 8n, smallint: 16n, int: 32n, bigint: 64n }));
 
 /** Translates a cast to anything but an array. */
@@ -86,43 +79,4 @@ function checkRange(value: Expression, type: string): void {
       `${text} is out of range for ${type}`,
       { position: value.start },
     );
-}
-
-/**
- * The name that a cast such as `x::regclass` shows in a result or as text. Everywhere else it is an
- * oid. Undefined for any other expression.
- */
-export function objectName(expression: Expression, scope: Scope): Expression | undefined {
-  if (expression.kind !== 'cast' || !OBJECT_TYPES.has(expression.type)) return undefined;
-  return objectColumn('name', expression.type, scope.translate(expression.operand), scope);
-}
-
-function objectColumn(
-  column: 'oid' | 'name',
-  type: string,
-  key: Expression,
-  scope: Scope,
-): Expression {
-  if (key.kind === 'null') return key;
-  const { publicSchema } = scope.session;
-  const text =
-    key.kind === 'string' ? literal(objectKey(key.value, publicSchema), key) : castTo('nchar', key);
-  return scope.expand(lookUp(column, `_${type}`, 'spelling'), [text]);
-}
-
-function objectKey(written: string, publicSchema = 'public'): string {
-  const parts = identifiersOf(written);
-  return (parts[0] === 'public' ? parts.with(0, publicSchema) : parts).join('.');
-}
-
-/** The parts of a name such as `Power."My table"`, as the catalog has them. */
-export function identifiersOf(written: string): string[] {
-  const parts = [...written.matchAll(/"((?:[^"]|"")*)"?|[^."]+/g)].filter(
-    ([all]) => all.trim() !== '',
-  );
-  return parts.map(([bare, quoted]) =>
-    quoted === undefined
-      ? bare.trim().replaceAll(/[A-Z]+/g, (letters) => letters.toLowerCase())
-      : quoted.replaceAll('""', '"'),
-  );
 }

@@ -9,6 +9,7 @@ import {
 } from '@tdnode/sql';
 import { translateArrayUse } from './arrays.ts';
 import { translateCast } from './casts.ts';
+import { asComparedWith } from './catalog-objects.ts';
 import { checkExtract, translateDateArithmetic } from './dates.ts';
 import { translateCall } from './functions.ts';
 import { intervalText, isInterval, shiftedBy } from './intervals.ts';
@@ -120,6 +121,12 @@ function translateBinary(expression: Binary, scope: Scope): Expression {
     op === 'and' || op === 'or' ? asCondition : ARITHMETIC.has(op) ? asNumber : unchanged;
   const left = convert(scope.translate(expression.left));
   const right = convert(comparedWith(left, written, scope));
+  if (op === '=' || op === '<>')
+    return {
+      ...expression,
+      left: asComparedWith(left, right, scope),
+      right: asComparedWith(right, left, scope),
+    };
   if (op === '^') return { kind: 'call', name: 'power', args: [left, right], start, end };
   if (op !== 'like' && op !== 'ilike') return { kind: 'binary', op, left, right, start, end };
   if (right.kind === 'null') return castTo('bool', right);
@@ -135,7 +142,7 @@ function comparedWith(operand: Expression, other: Expression, scope: Scope): Exp
     return value;
   const { publicSchema } = scope.session;
   const member = scope.members.findLast(({ alias }) => (operand.table ?? alias) === alias);
-  if (publicSchema === undefined || member?.isCatalog !== true) return value;
+  if (publicSchema === undefined || member?.catalogColumns === undefined) return value;
   if (value.value === '^(public)$') return literal(`^\\Q${publicSchema}\\E$`, value);
   return value.value === 'public' ? literal(publicSchema, value) : value;
 }

@@ -1,6 +1,7 @@
 /** What the parts of the translation share. */
 import type { Precision, SqlDialect } from '@tdnode/common';
 import type { ColumnReference, Expression } from '@tdnode/sql';
+import type { CatalogEntry } from '@tdnode/taosc';
 
 /** The session that a statement is translated for. */
 export interface TranslationSession {
@@ -9,6 +10,8 @@ export interface TranslationSession {
   readonly database: string | undefined;
   /** The database that the schema `public` stands for. */
   readonly publicSchema: string | undefined;
+  /** Tables of the current database that hide those of the catalog. */
+  readonly ownTables?: readonly string[];
   readonly settings: () => ReadonlyMap<string, string>;
   /** Of a select without a table. Default: milliseconds, unless a time in it needs microseconds. */
   readonly precision?: Precision | undefined;
@@ -22,7 +25,8 @@ export type ArrayValue = readonly Expression[] | null;
 /** An item of a `from` clause, with those of its columns whose value is a known array or NULL. */
 export interface Member {
   readonly alias: string | undefined;
-  readonly isCatalog: boolean;
+  /** Undefined unless it is a table of the catalog. */
+  readonly catalogColumns: CatalogEntry['columns'] | undefined;
   readonly arrays: ReadonlyMap<string, ArrayValue>;
 }
 

@@ -17,9 +17,9 @@ import {
   type SelectStatement,
   type Span,
 } from '@tdnode/sql';
-import { findCatalogTable } from '@tdnode/taosc';
+import { findCatalogTable, type CatalogEntry } from '@tdnode/taosc';
 import { arrayOf } from './arrays.ts';
-import { objectName } from './casts.ts';
+import { objectName } from './catalog-objects.ts';
 import { defaultAlias } from './column-names.ts';
 import { arrayText, isArray } from './joined-arrays.ts';
 import { castTo, joinConditions, literal } from './nodes.ts';
@@ -68,14 +68,14 @@ export function withTypedNulls(select: SelectStatement): SelectStatement {
 }
 
 /** Whether an untranslated select reads objects that TDnode does not have, and so returns no row. */
-export function isAlwaysEmpty({ branches }: SelectStatement): boolean {
+export function isAlwaysEmpty({ branches }: SelectStatement, scope: Scope): boolean {
   const aggregates = (part: Expression): boolean =>
     hasAggregate(part) || someExpression(part, isArray);
   return branches.every((branch) => {
     const [first, ...others] = branch.from;
     return (
       first?.kind === 'table' &&
-      findCatalogTable(first.db, first.name)?.isAlwaysEmpty === true &&
+      catalogEntryOf(first, scope)?.isAlwaysEmpty === true &&
       others.every(({ join }) => join?.side !== 'right' && join?.side !== 'full') &&
       branch.having === undefined &&
       !expressionsOf(branch).some(aggregates)
@@ -201,7 +201,10 @@ function withSources(
     const { node, arrays } = translateSource(item, scope);
     scope = scope.within({
       alias: item.alias ?? (item.kind === 'table' ? item.name : undefined),
-      isCatalog: node.kind === 'table' && node.db === 'pg_catalog',
+      catalogColumns:
+        node.kind === 'table' && node.db === 'pg_catalog'
+          ? findCatalogTable(node.db, node.name)?.columns
+          : undefined,
       // Beside an outer join, only NULL is the same in every row.
       arrays: hasOuterJoin ? new Map([...arrays].filter(([, value]) => value === null)) : arrays,
     });
@@ -219,25 +222,51 @@ function translateSource(item: FromItem, scope: Scope): Translated<FromItem> {
   };
 }
 
+function catalogEntryOf({ db, name }: FromTable, { session }: Scope): CatalogEntry | undefined {
+  const isHidden = db === undefined && session.ownTables?.includes(name) === true;
+  return isHidden ? undefined : findCatalogTable(db, name);
+}
+
 function translateTable(table: FromTable, scope: Scope): Translated<FromItem> {
   const { db, name, alias = name, join } = table;
   const { session } = scope;
-  if (name === 'pg_settings' && (db ?? 'pg_catalog') === 'pg_catalog') {
-    const rows = Array.from(session.settings(), (row) => row.map((text) => literal(text, table)));
-    scope.charge(rows.flat());
-    return {
-      node: { ...sourceOfRows(['name', 'setting'], rows, table), alias, ...(join && { join }) },
-      arrays: NO_ARRAYS,
-    };
-  }
-  const found = findCatalogTable(db, name);
+  const found = catalogEntryOf(table, scope);
   if (found === undefined)
     return {
       node: db === 'public' ? { ...table, db: session.publicSchema } : table,
       arrays: NO_ARRAYS,
     };
+  const arrayColumns = found.columns.filter(({ kind }) => kind === 'array');
+  const source =
+    name === 'pg_settings'
+      ? settingsSource(found, table, scope)
+      : { ...table, db: 'pg_catalog', name: found.name };
   return {
-    node: { ...table, db: 'pg_catalog', name: found.name, alias },
-    arrays: new Map(found.arrayColumns.map((column) => [column, null])),
+    node: { ...source, alias, ...(join && { join }) },
+    arrays: new Map(arrayColumns.map((column) => [column.name, null])),
+  };
+}
+
+/** `pg_settings` has the session's names and values, and NULL in its other columns. */
+function settingsSource({ columns }: CatalogEntry, span: Span, scope: Scope): FromItem {
+  const { start, end } = span;
+  const known = ['name', 'setting'];
+  const rows = Array.from(scope.session.settings(), (row) =>
+    row.map((text) => literal(text, span)),
+  );
+  scope.charge(rows.flat());
+  const all = allFrom(sourceOfRows(known, rows, span));
+  const others = columns
+    .slice(known.length)
+    .map(({ name, kind }) =>
+      itemOf(scope.expand(`null::${kind === 'array' ? 'text' : kind}`, []), name, span),
+    );
+  const branches = [{ ...all, items: [...all.items, ...others] }];
+  return {
+    kind: 'subquery',
+    select: { kind: 'select', branches, start, end },
+    alias: undefined,
+    start,
+    end,
   };
 }

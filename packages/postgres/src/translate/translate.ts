@@ -57,7 +57,7 @@ class Translator implements Scope {
       this.charge([argument]);
       return argument;
     }
-    if (expression.kind === 'subquery' && isAlwaysEmpty(expression.select))
+    if (expression.kind === 'subquery' && isAlwaysEmpty(expression.select, this))
       return literal(null, expression);
     const node = translateNode(expression, this);
     if (node.kind === 'cast' && node.type === 'timestamp' && node.operand.kind === 'string')

@@ -123,7 +123,9 @@ function bindListing(
     name: field.name,
     visibility: 'listed' as const,
   }));
-  return { node, scope: new Scope([resultMember(node, results, qualifier, false)]) };
+  const member = resultMember(node, results, qualifier, false);
+  const star = member.star.filter((_, i) => columns[i]!.isHidden !== true);
+  return { node, scope: new Scope([{ ...member, star }]) };
 }
 
 function bindSubquery(

@@ -42,21 +42,24 @@ export function bindFrom(select: SelectBranch, context: BindContext): BoundFrom 
       (join.mode === undefined && (join.side === 'inner' || join.side === 'cross')),
   );
   let on: Expression | undefined;
-  const joinedTo = (left: Relation, at: number): Relation => {
-    const clause = from[at]!.join ?? CROSS;
-    if (areInner && clause.on !== undefined) on = both(on, clause.on);
-    return bindJoin(left, sources[at]!, areInner ? { ...clause, on: undefined } : clause, context);
-  };
-  let relation = sources[0]!;
-  for (let at = 1; at < from.length; at++) {
-    const end = areInner ? at : ownJoinsEnd(from, sources, at);
-    if (end === at) relation = joinedTo(relation, at);
-    else {
-      let part = sources[at]!;
-      while (at < end) part = joinedTo(part, ++at);
-      relation = bindJoin(relation, part, CROSS, context);
+  const joinOf = (first: number, last: number): Relation => {
+    let left = sources[first]!;
+    for (let at = first + 1; at <= last;) {
+      const clause = from[at]!.join ?? CROSS;
+      const isPlain = areInner || from[at]!.join !== undefined;
+      const end = isPlain ? at + (clause.sources ?? 1) - 1 : ownJoinsEnd(from, sources, at);
+      if (areInner && clause.on !== undefined) on = both(on, clause.on);
+      left = bindJoin(
+        left,
+        joinOf(at, end),
+        areInner ? { ...clause, on: undefined } : clause,
+        context,
+      );
+      at = end + 1;
     }
-  }
+    return left;
+  };
+  const relation = joinOf(0, from.length - 1);
   return { node: relation.node, scope: relation.scope, on };
 }
 
@@ -81,7 +84,6 @@ function ownJoinsEnd(
   sources: readonly Relation[],
   first: number,
 ): number {
-  if (from[first]!.join !== undefined) return first;
   const clauses: JoinClause[] = [];
   for (
     let next = from[first + 1]?.join;
@@ -91,8 +93,8 @@ function ownJoinsEnd(
     clauses.push(next);
   const scopeOf = (count: number): Scope =>
     new Scope(sources.slice(first, first + count).flatMap(({ scope }) => scope.members));
-  const isOwn = ({ on, using }: JoinClause, i: number): boolean => {
-    const [before, scope] = [scopeOf(i + 1), scopeOf(i + 2)];
+  const isOwn = ({ on, using, sources: count = 1 }: JoinClause, i: number): boolean => {
+    const [before, scope] = [scopeOf(i + 1), scopeOf(i + 1 + count)];
     const isForeign = (part: Expression): boolean => part.kind === 'column' && !scope.has(part);
     return (
       using.every((name) => before.has(columnNamed(name, NOWHERE))) &&
@@ -141,7 +143,7 @@ function bindJoin(
   const scope = new Scope(members, undefined, [
     ...merged,
     ...left.scope.merged.filter(({ name }) => !using.includes(name)),
-    ...right.scope.merged,
+    ...right.scope.merged.filter(({ name }) => !using.includes(name)),
   ]);
   const site: Site = {
     ...plainSite(context, scope, 'illegal column name'),

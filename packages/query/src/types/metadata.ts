@@ -27,9 +27,15 @@ export interface PlanTable {
   readonly schema: Schema;
 }
 
+/** A column of a virtual table. */
+export interface ListedColumn extends PlanColumn {
+  /** `*` leaves it out. */
+  readonly isHidden?: true;
+}
+
 /** A virtual table, whose rows are known at planning time. */
 export interface Listing {
-  readonly columns: readonly PlanColumn[];
+  readonly columns: readonly ListedColumn[];
   /** Times are ms since 1970. */
   readonly rows: readonly (readonly (number | string | null)[])[];
 }

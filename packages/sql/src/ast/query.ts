@@ -124,6 +124,8 @@ export interface JoinClause {
   readonly using: readonly string[];
   /** `window_offset(from, to)`: durations, possibly signed. */
   readonly offsets: readonly Expression[];
+  /** In `join (b join c)`: the number of items in the parentheses, of which this clause's is the first. */
+  readonly sources?: number;
   /** `jlimit`: the most matches of one row. */
   readonly limit: number | undefined;
 }

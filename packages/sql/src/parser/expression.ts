@@ -22,7 +22,7 @@ import { parseCall } from './call.ts';
 import { parseCase, parseCast, parseType } from './conversion.ts';
 import { parseDuration, parseIntervalLiteral } from './duration.ts';
 import { atSignedSubject, atSubquery } from './lookahead.ts';
-import { parseLabel, takeQuotedName } from './name.ts';
+import { databaseOfSchema, parseLabel, takeQuotedName } from './name.ts';
 
 /**
  * The most `and` and `or` operators in one statement, since each condition is evaluated for every
@@ -508,7 +508,9 @@ function parseReferenceOrCall(cursor: Cursor): Expression {
     countOperation(cursor);
     return parseCase(cursor, start, parseExpression);
   }
-  if (cursor.kind === TokenKind.LEFT_PAREN && !isQuoted) {
+  // PostgreSQL's functions may be quoted, but internal ones must stay out of reach.
+  const mayBeCalled = !isQuoted || (cursor.postgres !== undefined && /^[a-z][a-z\d_]*$/.test(name));
+  if (cursor.kind === TokenKind.LEFT_PAREN && mayBeCalled) {
     countOperation(cursor);
     if (name === 'cast') return parseCast(cursor, start, parseExpression);
     if (name === 'try_cast') return { ...parseCast(cursor, start, parseExpression), isTry: true };
@@ -528,6 +530,7 @@ function parseQualified(
   cursor: Cursor,
   owner: { readonly db?: string; readonly table: string },
   start: number,
+  mayHaveCatalog = cursor.postgres !== undefined,
 ): Expression {
   if (cursor.optional(TokenKind.STAR))
     return { kind: 'star', ...owner, start, end: cursor.previousEnd };
@@ -535,6 +538,10 @@ function parseQualified(
   const name = takeReferenceName(cursor);
   if (owner.db === undefined && cursor.optional(TokenKind.DOT))
     return parseQualified(cursor, { db: owner.table, table: name }, start);
+  if (mayHaveCatalog && cursor.optional(TokenKind.DOT)) {
+    const db = databaseOfSchema(owner.db!, owner.table);
+    return parseQualified(cursor, { db, table: name }, start, false);
+  }
   return { kind: 'column', ...owner, name, start, end: cursor.previousEnd };
 }
 

@@ -1,6 +1,6 @@
 /** Productions for the `from` clause: tables, subqueries, common table expressions and joins. */
 import { invalidOperation } from '@tdnode/common';
-import { selectOfRows } from '../ast/branch.ts';
+import { allFrom, selectOfRows } from '../ast/branch.ts';
 import type * as ast from '../ast/query.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
@@ -8,6 +8,7 @@ import { skipFunctionSchema } from '../postgres/expression.ts';
 import type { CommonTable, Cursor } from './cursor.ts';
 import { parseExpression } from './expression.ts';
 import { atFetch } from './limit.ts';
+import { atEnclosedJoin } from './lookahead.ts';
 import { parseName, parseSigned, parseReadTableName } from './name.ts';
 import { atWindow } from './windows.ts';
 
@@ -20,16 +21,40 @@ const MAX_SOURCES = 256;
 const MAX_INLINED_LENGTH = 1_048_576;
 const MAX_INLINED_DEPTH = 48;
 
-/** from ::= source (',' source | joinType 'join' source joinCondition)* */
+/** from ::= joins (',' joins)* */
 export function parseFrom(cursor: Cursor): ast.FromItem[] {
-  const from = [parseSource(cursor)];
-  for (;;) {
-    if (from.length > MAX_SOURCES)
-      throw invalidOperation('too many tables in from clause', `at most ${MAX_SOURCES}`);
-    if (cursor.optional(TokenKind.COMMA)) from.push(parseSource(cursor));
-    else if (atJoin(cursor)) from.push(parseJoin(cursor));
-    else return from;
-  }
+  const from = parseJoins(cursor);
+  while (cursor.optional(TokenKind.COMMA)) append(from, parseJoins(cursor));
+  return from;
+}
+
+/** joins ::= operand (joinType 'join' operand joinCondition)* */
+function parseJoins(cursor: Cursor): ast.FromItem[] {
+  const items = parseOperand(cursor);
+  while (atJoin(cursor)) append(items, parseJoin(cursor));
+  return items;
+}
+
+function append(items: ast.FromItem[], more: readonly ast.FromItem[]): void {
+  if (items.push(...more) > MAX_SOURCES)
+    throw invalidOperation('too many tables in from clause', `at most ${MAX_SOURCES}`);
+}
+
+/** operand ::= source | '(' joins ')' (alias names?)? — with an alias, it is `(select * from joins) alias` */
+function parseOperand(cursor: Cursor): ast.FromItem[] {
+  if (!atEnclosedJoin(cursor)) return [parseSource(cursor)];
+  const { start } = cursor;
+  cursor.next();
+  const from = cursor.nested(parseJoins);
+  cursor.expect(TokenKind.RIGHT_PAREN, ')');
+  const alias = parseAlias(cursor);
+  if (alias === undefined) return from;
+  const names = cursor.kind === TokenKind.LEFT_PAREN && { columns: cursor.listInParens(parseName) };
+  const span = { start, end: cursor.previousEnd };
+  const branches = [{ ...allFrom(from[0]!), from }];
+  return [
+    { kind: 'subquery', select: { kind: 'select', branches, ...span }, alias, ...names, ...span },
+  ];
 }
 
 const SIDES = ['inner', 'left', 'right', 'full', 'cross'] as const;
@@ -53,7 +78,7 @@ function takeOneOf<T extends string>(cursor: Cursor, words: readonly T[]): T | u
  * joinType ::= 'asof'? ('inner' | 'left' | 'right' | 'full' | 'cross')? ('outer' | 'semi' | 'anti' | 'asof' | 'window')?
  * joinCondition ::= ('on' expression | 'using' names)? ('window_offset' '(' offset ',' offset ')')? ('jlimit' signed)?
  */
-function parseJoin(cursor: Cursor): ast.FromItem {
+function parseJoin(cursor: Cursor): ast.FromItem[] {
   const { start } = cursor;
   const early = takeOneOf(cursor, ['asof']);
   const side = takeOneOf(cursor, SIDES) ?? 'inner';
@@ -62,7 +87,7 @@ function parseJoin(cursor: Cursor): ast.FromItem {
   cursor.expectKeyword('join');
   const isOneSided = side === 'left' || side === 'right' || (side === 'inner' && mode === 'asof');
   if (mode !== undefined && !isOneSided) cursor.failAt(start, `a left or right ${mode} join`);
-  const source = parseSource(cursor);
+  const items = parseOperand(cursor);
   const isOfTime = mode === 'asof' || mode === 'window';
   let on: ast.Expression | undefined;
   let using: readonly string[] = [];
@@ -77,7 +102,9 @@ function parseJoin(cursor: Cursor): ast.FromItem {
     offsets = cursor.listInParens(parseExpression);
   }
   const limit = isOfTime && takeOneOf(cursor, ['jlimit']) ? parseSigned(cursor) : undefined;
-  return { ...source, join: { side, mode, on, using, offsets, limit } };
+  const enclosed = items.length > 1 && { sources: items.length };
+  const join = { side, mode, on, using, offsets, limit, ...enclosed };
+  return items.with(0, { ...items[0]!, join });
 }
 
 /** source ::= tableName alias? | ('(' query ')' | call) (alias names?)? — `f(x) a` is `(select f(x) a) a` */

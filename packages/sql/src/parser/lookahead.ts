@@ -1,4 +1,4 @@
-/** The decisions in expressions that take more than two tokens of lookahead. */
+/** The decisions that take more than two tokens of lookahead. */
 import { Keyword } from '../lexer/keyword.ts';
 import type { Lexer } from '../lexer/lexer.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
@@ -61,6 +61,26 @@ export function atSubquery(cursor: Cursor): boolean {
   after.advance();
   skip(after);
   return QUERY_WORDS.has(wordOf(after));
+}
+
+/** In a `from` clause: whether the parentheses that begin here enclose a join, and not a query. */
+export function atEnclosedJoin(cursor: Cursor): boolean {
+  if (cursor.kind !== TokenKind.LEFT_PAREN) return false;
+  const lexer = cursor.forkLexer();
+  const isAt = (kind: number): boolean => lexer.kind === kind;
+  let depth = 0;
+  for (; isAt(TokenKind.LEFT_PAREN); depth++) lexer.advance();
+  // From the innermost parentheses outwards, as in `((select …) a join b)`.
+  for (; depth > 0; depth--) {
+    let isQuery = false;
+    for (; !isAt(TokenKind.RIGHT_PAREN); skip(lexer)) {
+      isQuery ||= isAt(Keyword.select);
+      if (isOver(lexer) || (isQuery && depth === 1)) return false;
+      if (!isQuery && isAt(Keyword.join)) return true;
+    }
+    lexer.advance();
+  }
+  return false;
 }
 
 /** After the word `case`, at a sign: whether this is `case -a when …`, and not a sum with a column named case. */

@@ -96,7 +96,15 @@ export function parseReadTableName(cursor: Cursor): TableName {
     return { kind: 'tableName', db, name, start, end };
   }
   const name = parseAfterDot(cursor, first === 'information_schema');
-  return { kind: 'tableName', db: first, name, start, end: cursor.previousEnd };
+  if (!cursor.postgres || !cursor.optional(TokenKind.DOT))
+    return { kind: 'tableName', db: first, name, start, end: cursor.previousEnd };
+  const db = databaseOfSchema(first, name);
+  return { kind: 'tableName', db, name: parseLabel(cursor), start, end: cursor.previousEnd };
+}
+
+/** The database in PostgreSQL's `catalog.schema.table`. Every catalog has all databases as its schemas. */
+export function databaseOfSchema(catalog: string, schema: string): string {
+  return schema === 'public' ? catalog : schema;
 }
 
 /** tableName of a new table. Rejects a name that `insert` could not refer to. */

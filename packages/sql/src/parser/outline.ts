@@ -75,6 +75,17 @@ export function namesIn(sql: string): ReadonlySet<string> {
   return names;
 }
 
+/** Whether the text has a join in parentheses of its own. */
+export function hasEnclosedJoin(sql: string): boolean {
+  const isQueryAtDepth = [true];
+  for (const { kind, depth } of tokensOf(sql)) {
+    if (kind === TokenKind.LEFT_PAREN) isQueryAtDepth[depth + 1] = false;
+    if (kind === Keyword.select) isQueryAtDepth[depth] = true;
+    if (kind === Keyword.join && isQueryAtDepth[depth] === false) return true;
+  }
+  return false;
+}
+
 /** `db . table as alias` */
 const TABLE_TOKENS = 5;
 

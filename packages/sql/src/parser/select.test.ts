@@ -13,6 +13,7 @@ test.each([
   '(select a from t order by a limit 1) union all (select a from u) order by a desc nulls last',
   'with x(n) as (select 1), y as (select n from x) select * from y, x as z',
   'select distinct on (g) a from t window w as (partition by g) qualify rank() over (w order by a) = 1',
+  'select * from a left join (b join (c cross join d) on b.k = c.k) on a.k = b.k join e using (k)',
   "select 1 from t where sum(a) filter (where b) over (order by ts range between interval '1 hour' preceding and unbounded following) > 0",
   'select 1 from a left asof join b on a.ts >= b.ts jlimit 2 right window join c window_offset(-1s, 1s) full join d using (k, l) cross join e',
   'select 1 from t where a in (select b from u) and not exists (select 1 from v) or a > (select 1)',

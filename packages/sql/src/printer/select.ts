@@ -34,7 +34,7 @@ function printBranch(branch: ast.SelectBranch): string {
     branch.distinctOn && `distinct on (${branch.distinctOn.map(printKey).join(', ')})`,
     branch.tagsOnly && 'tags',
     branch.items.map(printItem).join(', '),
-    branch.from.length > 0 && `from ${branch.from.map(printFrom).join('')}`,
+    branch.from.length > 0 && `from ${printFrom(branch.from)}`,
     branch.where && `where ${printExpression(branch.where)}`,
     branch.window && printWindow(branch.window),
     branch.fill && printFill(branch.fill),
@@ -62,14 +62,30 @@ function printAlias(alias: string): string {
   return isIdentifier(alias) && alias === alias.toLowerCase() ? alias : quote(alias);
 }
 
-function printFrom(item: ast.FromItem, position: number): string {
-  const source = joined([
+/** The join clause of the first item is the caller's. */
+function printFrom(items: readonly ast.FromItem[]): string {
+  let text = printSource(items[0]!);
+  for (let at = 1; at < items.length;) {
+    const { join } = items[at]!;
+    const count = join?.sources ?? 1;
+    const operand =
+      count === 1 ? printSource(items[at]!) : `(${printFrom(items.slice(at, at + count))})`;
+    text += join === undefined ? `, ${operand}` : printJoin(join, operand);
+    at += count;
+  }
+  return text;
+}
+
+function printSource(item: ast.FromItem): string {
+  return joined([
     item.kind === 'table' ? printTableName(item) : `(${printSelect(item.select)})`,
     item.alias !== undefined && `as ${printName(item.alias)}`,
     item.kind === 'subquery' && item.columns && printNames(item.columns),
   ]);
-  if (item.join === undefined) return position === 0 ? source : `, ${source}`;
-  const { side, mode, on, using, offsets, limit } = item.join;
+}
+
+function printJoin(join: ast.JoinClause, source: string): string {
+  const { side, mode, on, using, offsets, limit } = join;
   return ` ${joined([
     side !== 'inner' && side,
     mode,

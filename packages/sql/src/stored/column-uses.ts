@@ -59,7 +59,9 @@ class Resolver<Column> {
       for (const [at, item] of branch.from.entries()) {
         if (item.kind === 'subquery') this.visit(item.select, outer, item.columns !== undefined);
         for (const name of item.join?.using ?? [])
-          this.uses.push(this.#find(branch.from.slice(0, at + 1), undefined, name));
+          this.uses.push(
+            this.#find(branch.from.slice(0, at + (item.join?.sources ?? 1)), undefined, name),
+          );
       }
       for (const expression of [...expressionsOf(branch), ...(branch === branches[0] ? keys : [])])
         this.#visitExpression(expression, [branch, ...outer]);

@@ -14,10 +14,9 @@ import { pgCatalog } from './postgres/pg-catalog.ts';
 import { standardTables } from './standard-tables.ts';
 import type { Cell, Scan, SystemTable } from './system-table.ts';
 
-const DATABASES: ReadonlyMap<string, ReadonlyMap<string, SystemTable>> = new Map<
-  string,
-  ReadonlyMap<string, SystemTable>
->([
+type Tables = Pick<ReadonlyMap<string, SystemTable>, 'get'>;
+
+const DATABASES: ReadonlyMap<string, Tables> = new Map<string, Tables>([
   ['pg_catalog', pgCatalog],
   [
     'information_schema',

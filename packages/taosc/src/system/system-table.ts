@@ -4,7 +4,7 @@
  */
 import { SqlType, yieldToEventLoop, vectorValue, type Vector } from '@tdnode/common';
 import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
-import type { PlanColumn } from '@tdnode/query';
+import type { ListedColumn, PlanColumn } from '@tdnode/query';
 import { printName, type SelectStatement } from '@tdnode/sql';
 import type { Narrowing } from './narrowing.ts';
 
@@ -40,7 +40,7 @@ export interface Scan {
 }
 
 /** A column. `from` is its key in the source rows. */
-export interface SystemColumn extends PlanColumn {
+export interface SystemColumn extends ListedColumn {
   readonly from: string;
   /** Its value in a row that lacks it. Default: NULL. */
   readonly fallback?: Cell;

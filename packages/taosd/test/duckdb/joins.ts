@@ -80,7 +80,7 @@ function equality({ dice }: Maker, [a, b]: Pair): Sql {
   return dice.chance(0.3) ? respelled(text, `${b.td} = ${a.td}`) : text;
 }
 
-/** A join whose sides the rewritten query may exchange. A join cannot be the right side of another. */
+/** A join whose sides the rewritten query may exchange. */
 function exchanged(
   { dice }: Maker,
   text: Sql,
@@ -89,8 +89,8 @@ function exchanged(
   kind: string,
   suffix: string,
 ): Sql & { readonly isJoin: true } {
-  const other = `${right.td} ${kind} join ${left.td}${suffix}`;
-  return { ...(!left.isJoin && dice.chance(0.6) ? respelled(text, other) : text), isJoin: true };
+  const other = `${right.td} ${kind} join ${left.isJoin ? `(${left.td})` : left.td}${suffix}`;
+  return { ...(dice.chance(0.6) ? respelled(text, other) : text), isJoin: true };
 }
 
 function isJoinedOnTime(left: Relation, right: Relation, pairs: readonly Pair[]): boolean {

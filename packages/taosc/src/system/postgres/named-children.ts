@@ -11,7 +11,6 @@ import {
   type SelectStatement,
 } from '@tdnode/sql';
 import type { Scan } from '../system-table.ts';
-import { oidOf } from './catalog-table.ts';
 
 /** `_key` is the column by which casts to `regclass` look up a name. */
 const NAME_COLUMNS: ReadonlySet<string> = new Set(['relname', 'table_name', 'tablename', '_key']);
@@ -32,13 +31,12 @@ export function namedChildren({ statement, mnode }: Scan): (db: string) => Promi
       (name) => name !== '' && Buffer.byteLength(name) <= TABLE_NAME_MAX,
     );
     const tables = names.length === 0 ? [] : await mnode.tables(db, names);
-    const children = names.filter((_, i) => tables[i]?.kind === 'child');
-    for (const name of children) remember(oidOf('relation', db, name), name);
-    return children;
+    return names.filter((_, i) => tables[i]?.kind === 'child');
   };
 }
 
-function remember(oid: number, name: string): void {
+/** Lets later queries find a child table by its oid. */
+export function rememberChild(oid: number, name: string): void {
   remembered.delete(oid);
   remembered.set(oid, Buffer.from(name).toString()); // a slice would retain its statement
   if (remembered.size > MAX_REMEMBERED) remembered.delete(remembered.keys().next().value!);

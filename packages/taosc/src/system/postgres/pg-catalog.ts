@@ -1,34 +1,64 @@
-/**
- * `pg_catalog`: the part of PostgreSQL's catalog that its clients read. Names that begin with `_`
- * are not PostgreSQL's, and serve the translation of its syntax.
- */
-import type { Row, Scan } from '../system-table.ts';
-import { absentObjects } from './absent-objects.ts';
-import { catalogTable, oidOf, type CatalogTable } from './catalog-table.ts';
-import { clusterObjects, rolePages, schemaPages, typeRows } from './cluster-objects.ts';
-import { relationTables } from './relation-tables.ts';
-import { perRelation } from './relations.ts';
+/** `pg_catalog`: PostgreSQL 15's catalog. A declared table is empty unless it gets its rows here. */
+import type { Row, Scan, SystemTable } from '../system-table.ts';
+import { databasePages, rolePages, schemaPages, tablespacePages } from './cluster-objects.ts';
+import { columnsOf, STANDARD_PREFIX, type CatalogColumn } from './declarations.ts';
+import {
+  attributeRows,
+  classRows,
+  commentPages,
+  standardColumnRows,
+  standardTableRows,
+  standardViewRows,
+  tableRows,
+  viewRows,
+} from './relation-tables.ts';
+import { perRelation, type Relation } from './relations.ts';
+import { relationSpellings, roleSpellings, schemaSpellings, typeSpellings } from './spellings.ts';
+import { functionRows, typeRows } from './types.ts';
+import { wantedRelations } from './wanted-relations.ts';
 
-/** A table for a cast such as `::regclass` has a row for each way to write an object. */
-const SPELLINGS = { oid: 'oid', text: 'name spelling', long: 'definition' };
-
-/** By name. */
-export const pgCatalog: ReadonlyMap<string, CatalogTable> = new Map([
-  ...Object.entries(absentObjects).map(([name, columns]) => [name, catalogTable(columns)] as const),
-  ...Object.entries({
-    ...clusterObjects,
-    ...relationTables,
-    _regclass: catalogTable(SPELLINGS, relationSpellings),
-    _regnamespace: catalogTable(SPELLINGS, (scan) => spellingsIn(schemaPages(scan), 'nspname')),
-    _regrole: catalogTable(SPELLINGS, (scan) => spellingsIn(rolePages(scan), 'rolname')),
-    _regtype: catalogTable(SPELLINGS, () => spellingsIn([typeRows()], '_sql_name', 'typname')),
+const PAGES: ReadonlyMap<string, SystemTable['pages']> = new Map(
+  Object.entries<SystemTable['pages']>({
+    _regclass: relationSpellings,
+    _regnamespace: schemaSpellings,
+    _regrole: roleSpellings,
+    _regtype: typeSpellings,
+    _standard_columns: perWantedRelation('_standard_columns', standardColumnRows),
+    _standard_information_schema_catalog_name: ({ session }) => [[{ catalog_name: session.db }]],
+    _standard_schemata: schemaPages,
+    _standard_tables: perRelation(standardTableRows),
+    _standard_views: perRelation(standardViewRows),
+    pg_attribute: perWantedRelation('pg_attribute', attributeRows),
+    pg_class: perRelation(classRows),
+    pg_database: databasePages,
+    pg_description: commentPages,
+    pg_namespace: schemaPages,
+    pg_proc: () => [functionRows()],
+    pg_roles: rolePages,
+    pg_stat_all_tables: perRelation(tableRows),
+    pg_stat_user_tables: perRelation(tableRows),
+    pg_statio_all_tables: perRelation(tableRows),
+    pg_statio_user_tables: perRelation(tableRows),
+    pg_tables: perRelation(tableRows),
+    pg_tablespace: tablespacePages,
+    pg_type: () => [typeRows()],
+    pg_user: rolePages,
+    pg_views: perRelation(viewRows),
   }),
-]);
+);
+
+/** The tables by name. */
+export const pgCatalog = {
+  get(name: string): SystemTable | undefined {
+    const columns = columnsOf(name);
+    return columns && { columns, pages: PAGES.get(name) ?? (() => []), isPruned: true };
+  },
+};
 
 /** What is known of a table before it is read. */
 export interface CatalogEntry {
   readonly name: string;
-  readonly arrayColumns: readonly string[];
+  readonly columns: readonly CatalogColumn[];
   readonly isAlwaysEmpty: boolean;
 }
 
@@ -39,47 +69,23 @@ export function findCatalogTable(
 ): CatalogEntry | undefined {
   const isOwn = db === 'pg_catalog' || (db === undefined && written.startsWith('pg_'));
   if (!isOwn && db !== 'information_schema') return undefined;
-  const name = isOwn ? written : `_standard_${written}`;
-  const table = pgCatalog.get(name);
-  return table && { name, arrayColumns: table.arrayColumns, isAlwaysEmpty: name in absentObjects };
+  const name = isOwn ? written : STANDARD_PREFIX + written;
+  const columns = columnsOf(name);
+  return columns && { name, columns, isAlwaysEmpty: isAlwaysEmpty(name) };
 }
 
-function spelled({ oid, name, definition }: Row, spellings: readonly Row[string][]): Row[] {
-  return Array.from(new Set([String(oid), ...spellings]), (spelling) => ({
-    oid,
-    name,
-    definition,
-    spelling,
-  }));
+/** The rows of `pg_settings` come from the session, when its statement is translated. */
+function isAlwaysEmpty(table: string): boolean {
+  return !PAGES.has(table) && table !== 'pg_settings';
 }
 
-async function* spellingsIn(
-  pages: AsyncIterable<Row[]> | Row[][],
-  name: string,
-  other = name,
-): AsyncGenerator<Row[]> {
-  for await (const rows of pages)
-    yield rows.flatMap((row) =>
-      spelled({ oid: row['oid'], name: row[name] }, [row[name], row[other]]),
-    );
-}
-
-async function* relationSpellings(scan: Scan): AsyncGenerator<readonly Row[]> {
-  for (const name of pgCatalog.keys())
-    if (name.startsWith('pg_'))
-      yield spelled({ oid: oidOf('relation', 'pg_catalog', name), name }, [
-        name,
-        `pg_catalog.${name}`,
-      ]);
-  yield* perRelation(({ oid, db, name, definition }) => {
-    const parts = db === scan.session.db && !pgCatalog.has(name) ? [name] : [db, name];
-    return spelled({ oid, name: parts.map(quoted).join('.'), definition }, [
-      parts.join('.'),
-      `${db}.${name}`,
-    ]);
-  })(scan);
-}
-
-function quoted(name: string): string {
-  return /^[a-z_][a-z\d_]*$/.test(name) ? name : `"${name.replaceAll('"', '""')}"`;
+/** Like `perRelation`, for rows that are costly to make. */
+function perWantedRelation(
+  table: string,
+  rowsOf: (relation: Relation, scan: Scan) => Promise<readonly Row[]>,
+): SystemTable['pages'] {
+  return (scan) => {
+    const isWanted = wantedRelations(scan.statement, table, isAlwaysEmpty);
+    return perRelation((relation) => (isWanted(relation) ? rowsOf(relation, scan) : []))(scan);
+  };
 }

@@ -1,140 +1,97 @@
-/** The tables of `pg_catalog`, and of PostgreSQL's `information_schema`, that describe relations. */
-import { isTextType, postgresTypeOf, postgresTypmod, SqlType } from '@tdnode/common';
+/** The rows of `pg_catalog`, and of PostgreSQL's `information_schema`, that describe relations. */
+import { isTextType, postgresTypeOf, postgresTypmod, SqlType, tableKey } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
-import { conjunctsOf, printName, printStatement, type SelectStatement } from '@tdnode/sql';
-import { databasesOf, extended, shown, type Row, type Scan } from '../system-table.ts';
-import { catalogTable, oidOf, type CatalogTable } from './catalog-table.ts';
+import { printName } from '@tdnode/sql';
+import { databasesOf, shown, type Row, type Scan } from '../system-table.ts';
+import { oidOf } from './oids.ts';
 import { perRelation, type Relation } from './relations.ts';
+import { layoutOf } from './types.ts';
 
-const NAMES = 'table_catalog table_schema table_name';
+/** Its row in `pg_class`. */
+export async function classRows(relation: Relation, { session, needs }: Scan): Promise<Row[]> {
+  const { oid, schemaOid, db, name, owner, definition } = relation;
+  const isTable = definition === undefined;
+  return [
+    {
+      oid,
+      relname: name,
+      relnamespace: schemaOid,
+      relowner: oidOf('role', owner),
+      relkind: isTable ? 'r' : 'v',
+      // A list of relations is not worth planning every view.
+      relnatts: isTable && needs('relnatts') ? (await relation.columns()).length : 0,
+      relpersistence: 'p',
+      relispopulated: 1,
+      relreplident: 'd',
+      reltuples: -1,
+      _is_visible: Number(db === session.db),
+    },
+  ];
+}
 
-/** By name. Those of `information_schema` have the prefix `_standard_`. */
-export const relationTables: Readonly<Record<string, CatalogTable>> = {
-  pg_class: catalogTable(
+/** A table's row in `pg_tables`, and in the views of statistics. */
+export function tableRows({ oid, db, name, owner, definition }: Relation): Row[] {
+  if (definition !== undefined) return [];
+  return [{ schemaname: db, tablename: name, tableowner: owner, relid: oid, relname: name }];
+}
+
+/** A view's row in `pg_views`. */
+export function viewRows({ db, name, owner, definition }: Relation): Row[] {
+  if (definition === undefined) return [];
+  return [{ schemaname: db, viewname: name, viewowner: owner, definition }];
+}
+
+/** Its row in `information_schema.tables`. */
+export function standardTableRows(relation: Relation, scan: Scan): Row[] {
+  const isTable = relation.definition === undefined;
+  return [
     {
-      oid: 'oid relnamespace reltype reloftype relowner relam relfilenode reltablespace reltoastrelid',
-      text: 'relname relpartbound',
-      char: 'relkind relpersistence relreplident',
-      int: 'relpages reltuples relchecks',
-      bool: `relhasindex relisshared relhasrules relhastriggers relhassubclass relrowsecurity
-        relforcerowsecurity relispartition _is_visible`,
-      array: 'relacl reloptions',
+      ...namesOf(relation, scan),
+      table_type: isTable ? 'BASE TABLE' : 'VIEW',
+      is_insertable_into: isTable ? 'YES' : 'NO',
+      is_typed: 'NO',
     },
-    perRelation(({ oid, db, name, owner, definition }, { session }) => [
-      {
-        oid,
-        relname: name,
-        relnamespace: oidOf('schema', db),
-        relowner: oidOf('role', owner),
-        relkind: definition === undefined ? 'r' : 'v',
-        relpersistence: 'p',
-        relreplident: 'd',
-        reltuples: -1,
-        _is_visible: Number(db === session.db),
-      },
-    ]),
-  ),
-  pg_attribute: catalogTable(
+  ];
+}
+
+/** A view's row in `information_schema.views`. */
+export function standardViewRows(relation: Relation, scan: Scan): Row[] {
+  if (relation.definition === undefined) return [];
+  return [
     {
-      oid: 'attrelid atttypid attcollation',
-      text: 'attname',
-      char: 'attstorage attcompression attidentity attgenerated',
-      int: 'attnum attlen atttypmod attndims attstattarget attinhcount',
-      bool: 'attnotnull atthasdef attisdropped attislocal',
-      array: 'attacl attoptions attfdwoptions',
+      ...namesOf(relation, scan),
+      view_definition: relation.definition,
+      check_option: 'NONE',
+      is_updatable: 'NO',
+      is_insertable_into: 'NO',
+      is_trigger_updatable: 'NO',
+      is_trigger_deletable: 'NO',
+      is_trigger_insertable_into: 'NO',
     },
-    attributePages,
-  ),
-  pg_description: catalogTable(
-    { oid: 'objoid classoid', int: 'objsubid', long: 'description' },
-    commentPages,
-  ),
-  pg_tables: catalogTable(
-    {
-      text: 'schemaname tablename tableowner tablespace',
-      bool: 'hasindexes hasrules hastriggers rowsecurity',
-    },
-    perRelation(({ db, name, owner, definition }) =>
-      definition === undefined ? [{ schemaname: db, tablename: name, tableowner: owner }] : [],
-    ),
-  ),
-  pg_views: catalogTable(
-    { text: 'schemaname viewname viewowner', long: 'definition' },
-    perRelation(({ db, name, owner, definition }) =>
-      definition === undefined
-        ? []
-        : [{ schemaname: db, viewname: name, viewowner: owner, definition }],
-    ),
-  ),
-  _standard_tables: catalogTable(
-    { text: `${NAMES} table_type is_insertable_into` },
-    perRelation((relation, scan) => {
-      const isTable = relation.definition === undefined;
-      return [
-        {
-          ...namesOf(relation, scan),
-          table_type: isTable ? 'BASE TABLE' : 'VIEW',
-          is_insertable_into: isTable ? 'YES' : 'NO',
-        },
-      ];
+  ];
+}
+
+/** Its rows in `information_schema.columns`. */
+export async function standardColumnRows(relation: Relation, scan: Scan): Promise<Row[]> {
+  return (await relation.columns()).map((column, i) =>
+    Object.assign(namesOf(relation, scan), typeOf(column), {
+      column_name: column.name,
+      ordinal_position: i + 1,
+      is_nullable: isKey(relation, i) ? 'NO' : 'YES',
+      udt_catalog: scan.session.db,
+      dtd_identifier: String(i + 1),
+      is_self_referencing: 'NO',
+      is_identity: 'NO',
+      identity_cycle: 'NO',
+      is_generated: 'NEVER',
+      is_updatable: relation.definition === undefined ? 'YES' : 'NO',
     }),
-  ),
-  _standard_views: catalogTable(
-    { text: NAMES, long: 'view_definition' },
-    perRelation((relation, scan) =>
-      relation.definition === undefined
-        ? []
-        : [{ ...namesOf(relation, scan), view_definition: relation.definition }],
-    ),
-  ),
-  _standard_columns: catalogTable(
-    {
-      text: `${NAMES} column_name column_default is_nullable data_type udt_schema udt_name`,
-      optional:
-        'ordinal_position character_maximum_length numeric_precision numeric_scale datetime_precision',
-    },
-    perRelation(async (relation, scan) =>
-      (await relation.columns()).map((column, i) =>
-        Object.assign(namesOf(relation, scan), typeOf(column), {
-          column_name: column.name,
-          ordinal_position: i + 1,
-          is_nullable: isKey(relation, i) ? 'NO' : 'YES',
-        }),
-      ),
-    ),
-  ),
-};
-
-function attributePages(scan: Scan): AsyncGenerator<readonly Row[]> {
-  const only = onlyRelationOf(scan.statement);
-  return perRelation(async (relation) =>
-    (only ?? relation.oid) === relation.oid ? attributesOf(relation) : [],
-  )(scan);
+  );
 }
 
-/** The oid in `where attrelid = …`, if that restricts the query's only use of `pg_attribute`. */
-function onlyRelationOf(select: SelectStatement): number | undefined {
-  const { from, where } = select.branches[0]!;
-  const table = from.find((item) => item.kind === 'table' && item.name === 'pg_attribute');
-  if (table === undefined || printStatement(select).split('pg_attribute').length > 2)
-    return undefined;
-  for (const part of conjunctsOf(where)) {
-    if (part.kind !== 'binary' || part.op !== '=') continue;
-    const { left, right } = part;
-    if (
-      left.kind !== 'column' ||
-      left.name !== 'attrelid' ||
-      (left.table ?? table.alias) !== table.alias
-    )
-      continue;
-    if (right.kind === 'string') return Number(right.value);
-    if (right.kind === 'number') return Number(right.text);
-  }
-  return undefined;
-}
-
-async function attributesOf(relation: Relation): Promise<Row[]> {
+/** Its rows in `pg_attribute`. */
+export async function attributeRows(relation: Relation): Promise<Row[]> {
   return (await relation.columns()).map(({ name, type, bytes }, i) => ({
     attrelid: relation.oid,
     attname: name,
@@ -143,6 +100,9 @@ async function attributesOf(relation: Relation): Promise<Row[]> {
     attlen: postgresTypeOf(type).length,
     atttypmod: postgresTypmod(type, bytes),
     attnotnull: Number(isKey(relation, i)),
+    attbyval: Number(layoutOf(postgresTypeOf(type)).isByValue),
+    attalign: layoutOf(postgresTypeOf(type)).alignment,
+    attcacheoff: -1,
     attstorage: 'p',
     attstattarget: -1,
     attislocal: 1,
@@ -175,19 +135,23 @@ function typeOf({ type, bytes }: PlanColumn): Row {
     udt_name: name,
     character_maximum_length: isTextType(type) ? bytes : null,
     numeric_precision: PRECISIONS[name],
+    numeric_precision_radix: name === 'numeric' ? 10 : name in PRECISIONS ? 2 : null,
     numeric_scale: name in PRECISIONS && !name.startsWith('float') ? 0 : null,
     datetime_precision: type === SqlType.TIMESTAMP ? 6 : null,
   };
 }
 
-/** An older mnode has no comments, and cannot list them. */
-async function* commentPages(scan: Scan): AsyncGenerator<Row[]> {
+/** The rows of `pg_description`. An older mnode has no comments, and cannot list them. */
+export async function* commentPages(scan: Scan): AsyncGenerator<readonly Row[]> {
   if (scan.featureLevel() < Level.tableComments) return;
-  const classoid = oidOf('relation', 'pg_catalog', 'pg_class');
+  const comments = new Map<string, Row[string]>();
   for (const db of await databasesOf(scan))
-    yield* extended(shown(scan, `show ${printName(db)}.comments`), (row) => ({
-      objoid: oidOf('relation', db, String(row['table_name'])),
-      classoid,
-      description: row['comment'],
-    }));
+    for await (const rows of shown(scan, `show ${printName(db)}.comments`))
+      for (const row of rows) comments.set(tableKey(db, String(row['table_name'])), row['comment']);
+  if (comments.size === 0) return;
+  const classoid = oidOf('relation', 'pg_catalog', 'pg_class');
+  yield* perRelation(({ oid, db, name }) => {
+    const description = comments.get(tableKey(db, name));
+    return description === undefined ? [] : [{ objoid: oid, classoid, description }];
+  })(scan);
 }

@@ -3,12 +3,13 @@ import { Level, type TableMeta } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
 import { printName } from '@tdnode/sql';
 import { databasesOf, shown, type Row, type Scan } from '../system-table.ts';
-import { oidOf } from './catalog-table.ts';
-import { namedChildren } from './named-children.ts';
+import { namedChildren, rememberChild } from './named-children.ts';
+import { oidOf, RelationOids } from './oids.ts';
 
 /** A supertable, table or view. */
 export interface Relation {
   readonly oid: number;
+  readonly schemaOid: number;
   readonly db: string;
   readonly name: string;
   readonly owner: string;
@@ -34,8 +35,9 @@ export function perRelation(
 async function* relationPages(scan: Scan): AsyncGenerator<Relation[]> {
   // An older mnode can list ordinary tables only together with child tables.
   const normal = scan.featureLevel() < Level.showNormalTables ? '' : 'normal';
-  const childrenIn = namedChildren(scan);
-  for (const db of await databasesOf({ ...scan, narrowing: scan.narrowing.bySchema() })) {
+  const oids = new RelationOids();
+  const databases = await databasesOf({ ...scan, narrowing: scan.narrowing.bySchema() });
+  for (const db of databases) {
     for (const list of [`${printName(db)}.stables`, `${normal} ${printName(db)}.tables`])
       for await (const rows of shown(scan, `show ${list}`))
         yield tablesNamed(
@@ -43,11 +45,13 @@ async function* relationPages(scan: Scan): AsyncGenerator<Relation[]> {
           rows
             .filter((row) => (row['stable_name'] ?? '') === '')
             .map((row) => String(row['table_name'] ?? row['name'])),
+          oids,
           scan,
         );
-    yield tablesNamed(db, await childrenIn(db), scan);
+    const schemaOid = oidOf('schema', db);
     yield (await scan.views(db)).map(({ name, owner, select, columns }) => ({
-      oid: oidOf('relation', db, name),
+      oid: oids.take(db, name),
+      schemaOid,
       db,
       name,
       owner,
@@ -55,13 +59,27 @@ async function* relationPages(scan: Scan): AsyncGenerator<Relation[]> {
       columns,
     }));
   }
+  // These differ between queries, so they come last, where they cannot take another's oid.
+  const childrenIn = namedChildren(scan);
+  for (const db of databases) {
+    const children = tablesNamed(db, await childrenIn(db), oids, scan);
+    for (const { oid, name } of children) rememberChild(oid, name);
+    yield children;
+  }
 }
 
 /** Their schemas are fetched together, when the first is needed. */
-function tablesNamed(db: string, names: readonly string[], { mnode }: Scan): Relation[] {
+function tablesNamed(
+  db: string,
+  names: readonly string[],
+  oids: RelationOids,
+  { mnode }: Scan,
+): Relation[] {
   let fetched: Promise<readonly (TableMeta | undefined)[]> | undefined;
+  const schemaOid = oidOf('schema', db);
   return names.map((name, i) => ({
-    oid: oidOf('relation', db, name),
+    oid: oids.take(db, name),
+    schemaOid,
     db,
     name,
     owner: OWNER,

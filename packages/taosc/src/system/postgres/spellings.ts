@@ -1,0 +1,69 @@
+/** The rows of the tables for casts such as `::regclass`: one for each way to write an object. */
+import { mayAccess } from '@tdnode/common';
+import type { Row, Scan } from '../system-table.ts';
+import { rolePages, schemaPages } from './cluster-objects.ts';
+import { catalogNames, columnsOf } from './declarations.ts';
+import { oidOf } from './oids.ts';
+import { perRelation } from './relations.ts';
+import { typeRows } from './types.ts';
+
+let catalogSpellings: readonly Row[] | undefined;
+
+/** The rows of `_regclass`. */
+export async function* relationSpellings(scan: Scan): AsyncGenerator<readonly Row[]> {
+  yield (catalogSpellings ??= catalogNames().flatMap((name) =>
+    spelled({ oid: oidOf('relation', 'pg_catalog', name), name, may_read: 1 }, [
+      name,
+      `pg_catalog.${name}`,
+    ]),
+  ));
+  const rightsOn = await rightsOf(scan);
+  yield* perRelation(({ oid, db, name, definition }) => {
+    const parts = db === scan.session.db && columnsOf(name) === undefined ? [name] : [db, name];
+    const row = { oid, name: parts.map(quoted).join('.'), definition, ...rightsOn(db) };
+    return spelled(row, [parts.join('.'), `${db}.${name}`]);
+  })(scan);
+}
+
+/** The rows of `_regnamespace`. */
+export async function* schemaSpellings(scan: Scan): AsyncGenerator<Row[]> {
+  const rightsOn = await rightsOf(scan);
+  for await (const rows of schemaPages(scan))
+    yield rows.flatMap(({ oid, nspname: name }) =>
+      spelled({ oid, name, ...rightsOn(String(name)) }, [name]),
+    );
+}
+
+/** The rows of `_regrole`. */
+export async function* roleSpellings(scan: Scan): AsyncGenerator<Row[]> {
+  for await (const rows of rolePages(scan))
+    yield rows.flatMap(({ oid, rolname: name }) => spelled({ oid, name }, [name]));
+}
+
+/** The rows of `_regtype`. */
+export function typeSpellings(): Row[][] {
+  return typeRows().map(({ oid, _sql_name: name, typname }) =>
+    spelled({ oid, name }, [name, typname, `pg_catalog.${typname}`]),
+  );
+}
+
+/** Returns a function that gives the user's rights on a database, if the query reads them. */
+async function rightsOf({ mnode, session, needs }: Scan): Promise<(db: string) => Row> {
+  if (!needs('may_read') && !needs('may_write')) return () => ({});
+  const user = await mnode.user(session.user);
+  return (db) => ({
+    may_read: Number(mayAccess(user, { db, right: 'read' })),
+    may_write: Number(mayAccess(user, { db, right: 'write' })),
+  });
+}
+
+function spelled(row: Row, spellings: readonly Row[string][]): Row[] {
+  return Array.from(new Set([String(row['oid']), ...spellings]), (spelling) => ({
+    ...row,
+    spelling,
+  }));
+}
+
+function quoted(name: string): string {
+  return /^[a-z_][a-z\d_]*$/.test(name) ? name : `"${name.replaceAll('"', '""')}"`;
+}
