@@ -144,6 +144,7 @@ export {
   civilMonth,
   civilYear,
   daysFromCivil,
+  lastDayOf,
 } from './time/civil.ts';
 export { DEFAULT_PASSWORD, ROOT_USER } from './types/root-account.ts';
 export { daysAhead, updateOf, type DbOptions } from './types/db-options.ts';

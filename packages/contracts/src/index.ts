@@ -54,7 +54,6 @@ export {
   tagValue,
   tagValues,
   uids as uidList,
-  sqlDialect,
 } from './values.ts';
 export type { StoredJob } from './records/jobs.ts';
 export type { FeedKeep, ResultColumn } from './values.ts';

@@ -80,7 +80,7 @@ export { OPEN_TYPE, ParameterTypes } from './postgres/parameter-types.ts';
 export { splitStatements, type StatementText } from './postgres/split-statements.ts';
 export { nativeType } from './postgres/type-name.ts';
 export { allFrom, selectOfRows } from './ast/branch.ts';
-export { durationOfText } from './lexer/duration.ts';
+export { durationOfInterval, durationOfText } from './lexer/duration.ts';
 export { POSTGRES_RESERVED } from './lexer/keyword.ts';
 export { TokenKind } from './lexer/token-kind.ts';
 export { Cursor } from './parser/cursor.ts';

@@ -1,6 +1,6 @@
 /**
  * SQL `like`: `%` matches any sequence, `_` one byte or one UTF-8 character, and ASCII letters
- * match regardless of case.
+ * match regardless of case, except in PostgreSQL's dialect.
  *
  * A backslash is an ordinary character here. The parser turns dialect 3's `\%` and `\_` into two
  * Unicode noncharacters, so a parsed pattern means the same wherever it is sent or printed.
@@ -10,6 +10,8 @@ import { invalidOperation } from '../errors/taos-error.ts';
 
 const PERCENT = 37;
 const UNDERSCORE = 95;
+/** From an ASCII capital to its small letter. */
+const CASE_SHIFT = 32;
 const LITERAL_PERCENT = '\uFDD0';
 const LITERAL_UNDERSCORE = '\uFDD1';
 /** The UTF-8 length of each of these noncharacters. */
@@ -60,7 +62,13 @@ export interface LikeText {
  * instead of a byte. A mismatch backtracks to the most recent `%`. If that happens much, as in
  * repetitive text, all positions are tried at once instead. The work is counted.
  */
-export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boolean): boolean {
+export function matchesLike(
+  pattern: Uint8Array,
+  text: LikeText,
+  characters: boolean,
+  letters: 'any case' | 'exact' = 'any case',
+): boolean {
+  const shift = letters === 'exact' ? 0 : CASE_SHIFT;
   const { bytes, to } = text;
   const stepAt = (at: number): number =>
     characters ? Math.min(to, at + characterBytes(bytes[at]!)) : at + 1;
@@ -82,7 +90,7 @@ export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boo
       p++;
       continue;
     }
-    if (lower(wanted) === lower(bytes[at]!)) {
+    if (lower(wanted, shift) === lower(bytes[at]!, shift)) {
       at++;
       p++;
       continue;
@@ -98,7 +106,7 @@ export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boo
       countWork(retries);
       if ((retriesLeft -= retries) < 0) {
         if (!characters || bytes.subarray(text.from, to).every((byte) => byte < 0x80))
-          return matchesAtOnce(pattern, text);
+          return matchesAtOnce(pattern, text, shift);
         retriesLeft = Infinity;
       }
     }
@@ -114,7 +122,7 @@ export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boo
  * Matches by the shift-and method, with `_` as one byte: bit `i` of the state says that the text so
  * far matches the first `i` positions of the pattern. One step takes 32 positions.
  */
-function matchesAtOnce(pattern: Uint8Array, { bytes, from, to }: LikeText): boolean {
+function matchesAtOnce(pattern: Uint8Array, { bytes, from, to }: LikeText, shift: number): boolean {
   const words = (pattern.length >> 5) + 1;
   countWork((to - from + 256) * words);
   const accepts = new Int32Array(256 * words);
@@ -131,12 +139,12 @@ function matchesAtOnce(pattern: Uint8Array, { bytes, from, to }: LikeText): bool
     const escaped = wanted === 0xef ? escapedWildcardAt(pattern, p) : -1;
     if (wanted === PERCENT) loops[word]! |= bit;
     else if (wanted === UNDERSCORE) any[word]! |= bit;
-    else accepts[(escaped < 0 ? lower(wanted) : escaped) * words + word]! |= bit;
+    else accepts[(escaped < 0 ? lower(wanted, shift) : escaped) * words + word]! |= bit;
     if (escaped >= 0) p += LITERAL_BYTES - 1;
   }
   state[0] = 1;
   for (let at = from; at < to; at++) {
-    const row = lower(bytes[at]!) * words;
+    const row = lower(bytes[at]!, shift) * words;
     for (let word = 0, carry = 0; word < words; word++) {
       const bits = state[word]!;
       state[word] =
@@ -153,8 +161,8 @@ function escapedWildcardAt(pattern: Uint8Array, p: number): number {
   return pattern[p + 2] === 0x90 ? PERCENT : pattern[p + 2] === 0x91 ? UNDERSCORE : -1;
 }
 
-function lower(byte: number): number {
-  return byte >= 65 && byte <= 90 ? byte + 32 : byte;
+function lower(byte: number, shift: number): number {
+  return byte >= 65 && byte <= 90 ? byte + shift : byte;
 }
 
 /** Length of a UTF-8 character by its first byte. */

@@ -1,4 +1,5 @@
 /** PostgreSQL's types, as its protocol announces them and its catalog lists them. */
+import type { LogicalType } from './logical-type.ts';
 import { SqlType, isTextType } from './sql-type.ts';
 
 /** A row of `pg_type`. */
@@ -32,6 +33,7 @@ const table = {
   bpchar: [1042, 1014, -1, 'character', 'S'],
   varchar: [1043, 1015, -1, 'character varying', 'S'],
   date: [1082, 1182, 4, 'date', 'D'],
+  time: [1083, 1183, 8, 'time without time zone', 'D'],
   timestamp: [1114, 1115, 8, 'timestamp without time zone', 'D'],
   timestamptz: [1184, 1185, 8, 'timestamp with time zone', 'D'],
   interval: [1186, 1187, 16, 'interval', 'T'],
@@ -78,9 +80,10 @@ const names: { readonly [T in SqlType]: PostgresTypeName } = {
   [SqlType.VARBINARY]: 'bytea',
 };
 
-/** The narrowest PostgreSQL type that holds all values of a type. */
-export function postgresTypeOf(type: SqlType): PostgresType {
-  return postgresTypes[names[type]];
+/** The narrowest PostgreSQL type that holds all values of a type. A numeric has that of its storage. */
+export function postgresTypeOf(type: SqlType, logical?: LogicalType): PostgresType {
+  const isStored = logical === undefined || logical === 'numeric' || logical === 'unknown';
+  return postgresTypes[isStored ? names[type] : logical];
 }
 
 /** PostgreSQL adds the size of a value's header to a type modifier. */

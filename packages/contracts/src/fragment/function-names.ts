@@ -20,7 +20,12 @@ export const scalarName = nameFrom({
     timetruncate, to_char, to_iso8601, to_json, to_timestamp, to_unixtimestamp, trim, trunc,
     truncate, upper, week, weekday, weekofyear, year, |, ||, ~`),
   [Level.conversionFunctions]: names(`epoch time, keyed text, lenient cast, may hold, number pair`),
-  [Level.cols]: names(`row value`),
+  // A level has one entry, so this is also that of `cols`.
+  [Level.postgresDialect]: names(`
+    pg %, pg *, pg +, pg -, pg /, pg age, pg as, pg clock, pg decimal, pg difference, pg instant,
+    pg interval, pg interval *, pg interval +, pg interval /, pg interval adjust, pg interval field,
+    pg interval ticks, pg like, pg local, pg make date, pg make time, pg narrow, pg read, pg shift,
+    pg write, row value`),
 });
 
 /** From this level on, vnodes can compute any expression. */

@@ -28,7 +28,9 @@ export async function copyTo(
     const format = copy.format.name === 'binary' ? 'binary' : 'text';
     const zone = timeZone(host.context(signal).timezone!);
     const encoders = columns.map((column) =>
-      column.type === SqlType.TIMESTAMP && (column.precision ?? precision) === 'ns'
+      column.type === SqlType.TIMESTAMP &&
+      column.logical === undefined &&
+      (column.precision ?? precision) === 'ns'
         ? new NanosecondEncoder(column, zone, format)
         : new ValueEncoder(column, precision, zone, format),
     );

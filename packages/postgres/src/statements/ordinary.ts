@@ -1,6 +1,5 @@
 /** Selects, DDL and TDnode's other statements: each is parsed, translated and passed to the coordinator. */
 import {
-  POSTGRES_DIALECT,
   TaosError,
   assert,
   invalidOperation,
@@ -9,7 +8,6 @@ import {
   type StopSignal,
 } from '@tdnode/common';
 import {
-  isCreateStored,
   parseStatement,
   printStatement,
   type Parameter,
@@ -234,11 +232,7 @@ class OrdinaryStatement implements PreparedStatement {
     const text =
       statement.kind === 'delete' || statement.kind === 'update' ? printed(statement) : this.#text;
     if (RUN_AS_TREES.has(statement.kind)) return service.executeParsed(statement, text, context);
-    const dialect =
-      this.#host.dialect === POSTGRES_DIALECT && isCreateStored(statement) ? POSTGRES_DIALECT : 3;
-    return service
-      .execute(Buffer.from(printed(statement)), { ...context, dialect })
-      .catch(withoutPosition);
+    return service.execute(Buffer.from(printed(statement)), context).catch(withoutPosition);
   }
 }
 

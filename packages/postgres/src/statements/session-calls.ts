@@ -2,9 +2,10 @@
  * The functions that act on the session. Each must run exactly once, so it must be a whole item of a
  * select that has nothing but items.
  */
+import { invalidInput } from '@tdnode/query';
 import type { Call, Expression, ParameterTypes, SelectItem, SelectStatement } from '@tdnode/sql';
 import { checkCall } from '../translate/functions.ts';
-import { castTo, invalidInput, literal, refusal, requireText } from '../translate/nodes.ts';
+import { castTo, literal, refusal, requireText } from '../translate/nodes.ts';
 import { boolOf } from '../types/parameters.ts';
 import type { StatementHost } from './statement.ts';
 
@@ -77,6 +78,6 @@ function setConfig(call: Call, host: StatementHost): Promise<string> {
   });
   if (name === undefined) throw refusal('set_config needs the name of a setting', call);
   const isLocal = boolOf(local ?? 'false');
-  if (isLocal === undefined) throw invalidInput({ value: local!, start: call.start }, 'boolean');
+  if (isLocal === undefined) throw invalidInput(local!, 'boolean');
   return host.assign(name.toLowerCase(), value, isLocal);
 }

@@ -1,5 +1,5 @@
 /** What the protocol needs to know about statements. Nothing here knows of messages. */
-import type { Account, SqlDialect, StopSignal } from '@tdnode/common';
+import type { Account, LogicalType, SqlDialect, StopSignal } from '@tdnode/common';
 import type { Parameter, ParameterTypes } from '@tdnode/sql';
 import type { DataService, QueryResult, RequestContext } from '@tdnode/taosc';
 import type { SqlState } from '../wire/errors.ts';
@@ -27,6 +27,7 @@ export interface StatementHost {
 
 /** A column of a result. */
 export type ShapeColumn = QueryResult['columns'][number] & {
+  readonly logical?: LogicalType | undefined;
   /** The strings are PostgreSQL's array text (`{a,b}`), announced as `text[]`. */
   readonly isArray?: true;
 };

@@ -10,14 +10,11 @@ import {
 import { translateArrayUse } from './arrays.ts';
 import { translateCast } from './casts.ts';
 import { asComparedWith } from './catalog-objects.ts';
-import { checkExtract, translateDateArithmetic } from './dates.ts';
 import { translateCall } from './functions.ts';
-import { intervalText, isInterval, shiftedBy } from './intervals.ts';
 import { arrayText, arrayToString, isArray } from './joined-arrays.ts';
 import { castTo, literal, refusal } from './nodes.ts';
 import type { Scope } from './scope.ts';
 import { returnsRows, rowsOf } from './set-functions.ts';
-import { asCondition, asNumber, withNumbers } from './untyped.ts';
 
 /** The catalog's columns of schema names. */
 const SCHEMA_COLUMNS: ReadonlySet<string> = new Set([
@@ -25,19 +22,6 @@ const SCHEMA_COLUMNS: ReadonlySet<string> = new Set([
   'schema_name',
   'schemaname',
   'table_schema',
-]);
-
-const ARITHMETIC: ReadonlySet<string> = new Set([
-  '+',
-  '-',
-  '*',
-  '/',
-  '%',
-  '^',
-  '&',
-  '|',
-  '<<',
-  '>>',
 ]);
 
 /** Translates an expression and, through the scope, its parts. */
@@ -54,13 +38,6 @@ export function translateNode(expression: Expression, scope: Scope): Expression 
         : expression;
     case 'string':
       return { ...expression, isValue: true };
-    case 'unary': {
-      const operand = scope.translate(expression.operand);
-      return {
-        ...expression,
-        operand: expression.op === 'not' ? asCondition(operand) : asNumber(operand),
-      };
-    }
     case 'column':
     case 'star':
       return withSchema(expression, scope);
@@ -69,7 +46,7 @@ export function translateNode(expression: Expression, scope: Scope): Expression 
         ? arrayText(expression.operand, scope)
         : translateCast(expression, scope);
     case 'binary':
-      return translateDateArithmetic(expression, scope) ?? translateBinary(expression, scope);
+      return translateBinary(expression, scope);
     case 'call':
       return translateAnyCall(expression, scope);
     case 'in': {
@@ -94,7 +71,6 @@ function withSchema(reference: ColumnReference | Star, { session }: Scope): Expr
 }
 
 function translateAnyCall(call: Call, scope: Scope): Expression {
-  if (call.name === 'extract' || call.name === 'date_part') checkExtract(call.args);
   if (call.name === 'array_to_string') return arrayToString(call, scope);
   if (call.name === '~') {
     const text = scope.translate(call.args[0]!);
@@ -109,18 +85,14 @@ function translateAnyCall(call: Call, scope: Scope): Expression {
   }
   return (
     translateArrayUse(call, scope) ??
-    translateCall(withNumbers(mapParts(call, (part) => scope.translate(part)) as Call), scope)
+    translateCall(mapParts(call, (part) => scope.translate(part)) as Call, scope)
   );
 }
 
 function translateBinary(expression: Binary, scope: Scope): Expression {
   const { op, right: written, start, end } = expression;
-  if ((op === '+' || op === '-') && isInterval(written))
-    return translateShift(expression.left, op, written, scope);
-  const convert =
-    op === 'and' || op === 'or' ? asCondition : ARITHMETIC.has(op) ? asNumber : unchanged;
-  const left = convert(scope.translate(expression.left));
-  const right = convert(comparedWith(left, written, scope));
+  const left = scope.translate(expression.left);
+  const right = comparedWith(left, written, scope);
   if (op === '=' || op === '<>')
     return {
       ...expression,
@@ -145,22 +117,4 @@ function comparedWith(operand: Expression, other: Expression, scope: Scope): Exp
   if (publicSchema === undefined || member?.catalogColumns === undefined) return value;
   if (value.value === '^(public)$') return literal(`^\\Q${publicSchema}\\E$`, value);
   return value.value === 'public' ? literal(publicSchema, value) : value;
-}
-
-function unchanged(expression: Expression): Expression {
-  return expression;
-}
-
-function translateShift(
-  time: Expression,
-  op: '+' | '-',
-  interval: Expression,
-  scope: Scope,
-): Expression {
-  const text = intervalText(interval, scope);
-  const isUnknown =
-    text === null || (time.kind === 'string' && scope.session.hasPlaceholder?.(time));
-  return isUnknown
-    ? castTo('timestamp', literal(null, time))
-    : shiftedBy(scope.translate(time), op, text, interval);
 }

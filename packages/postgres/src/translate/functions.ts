@@ -1,4 +1,5 @@
 /** PostgreSQL's functions and operators, as expressions over TDnode's functions and the catalog. */
+import { POSTGRES_0_3_DIALECT } from '@tdnode/common';
 import { POSTGRES_RESERVED, type Call, type Expression } from '@tdnode/sql';
 import { pathItem } from '../session/search-path.ts';
 import { CATALOG_TEMPLATES, translateCatalogCall } from './catalog-functions.ts';
@@ -24,9 +25,7 @@ const TEMPLATES: ReadonlyMap<string, readonly [least: number, most: number, temp
       current_database: [0, 0, 'database()'],
       current_role: [0, 0, 'current_user()'],
       current_schema: [0, 0, 'database()'],
-      date_bin: [3, 3, 'time_bucket(_1, _2, _3)'],
-      extract: [2, 2, 'date_part(_1, _2)'],
-      localtimestamp: [0, 0, 'now()'],
+      extract: [2, 2, 'pg_extract(_1, _2)'],
       octet_length: [1, 1, 'length(_1::binary)'],
       quote_ident: [
         1,
@@ -36,10 +35,20 @@ const TEMPLATES: ReadonlyMap<string, readonly [least: number, most: number, temp
       quote_literal: [1, 1, "'''' || replace(_1::text, '''', '''''') || ''''"],
       session_user: [0, 0, 'current_user()'],
       statement_timestamp: [0, 0, 'now()'],
+      transaction_timestamp: [0, 0, 'now()'],
       user: [0, 0, 'current_user()'],
       version: [0, 0, "'PostgreSQL ' || current_setting('server_version') || ' on TDnode'"],
     } as const),
   );
+
+/** With the results of release 0.3.0, these are other names for TDnode's functions. */
+const TEMPLATES_0_3: typeof TEMPLATES = new Map(
+  Object.entries({
+    date_bin: [3, 3, 'time_bucket(_1, _2, _3)'],
+    extract: [2, 2, 'date_part(_1, _2)'],
+    localtimestamp: [0, 0, 'now()'],
+  } as const),
+);
 
 /** Throws TaosError unless a scalar call has such a number of arguments, and no clauses. */
 export function checkCall(call: Call, least: number, most: number): void {
@@ -56,7 +65,9 @@ export function checkCall(call: Call, least: number, most: number): void {
 /** Translates a call whose arguments are translated. TDnode's own functions stay as they are. */
 export function translateCall(call: Call, scope: Scope): Expression {
   const { name, args } = call;
-  const definition = TEMPLATES.get(name);
+  const older =
+    scope.session.dialect === POSTGRES_0_3_DIALECT ? TEMPLATES_0_3.get(name) : undefined;
+  const definition = older ?? TEMPLATES.get(name);
   if (definition !== undefined) {
     checkCall(call, definition[0], definition[1]);
     return scope.expand(definition[2], args);

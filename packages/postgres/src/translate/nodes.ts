@@ -1,5 +1,5 @@
 /** Builds and reads the nodes of translated trees. A new node has the span of the one that it replaces. */
-import type { BinaryOperator, Expression, Span, StringLiteral } from '@tdnode/sql';
+import type { BinaryOperator, Expression, Span } from '@tdnode/sql';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 
 /** The literal of a string, an integer, a boolean or NULL. */
@@ -81,16 +81,4 @@ export function requireInteger(argument: Expression, what: string): number | nul
 /** The error for an expression that cannot be translated. */
 export function refusal(message: string, { start }: Span): PostgresError {
   return new PostgresError(SqlState.featureNotSupported, message, { position: start });
-}
-
-/** The error for a string that is no value of its type. */
-export function invalidInput(
-  { value, start }: Pick<StringLiteral, 'value' | 'start'>,
-  type: string,
-): PostgresError {
-  return new PostgresError(
-    SqlState.invalidTextRepresentation,
-    `'${value}' is not a valid ${type}`,
-    { position: start },
-  );
 }

@@ -35,7 +35,7 @@ function translated(sql: string, parameters: Parameter[] = []) {
 function plain(tree: unknown): unknown {
   return JSON.parse(JSON.stringify(tree), function (this: { kind?: string }, key, value: unknown) {
     const isSource =
-      /^(?:start|end|isValue|isBound|precision)$/u.test(key) ||
+      /^(?:start|end|isValue|isBound|keepsLogicalTypes|precision)$/u.test(key) ||
       (key === 'text' && this.kind !== 'number');
     return isSource ? undefined : value;
   });
@@ -54,7 +54,6 @@ test('a translated select is the same after it is stored as text', () => {
 test.each([
   ['a repeated number', `select 1 in (${'$1,'.repeat(1000)}1)`],
   ['a repeated array', `select ${'cardinality($2),'.repeat(1000)}1`],
-  ['a chain of intervals', `select a${`+interval '${'1 mon 1 day '.repeat(10)}'`.repeat(500)}`],
   ['nested lookups', `select a${'::regclass::text'.repeat(100)}`],
 ])('%s is refused as too large', (_, sql) => {
   const parameters: Parameter[] = [

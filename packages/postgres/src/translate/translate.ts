@@ -1,7 +1,8 @@
 /**
- * Translates a tree in PostgreSQL's syntax to one of dialect 3, which can be planned, and printed as
+ * Translates a tree in PostgreSQL's syntax to one in TDnode's, which can be planned, and printed as
  * text that every dnode reads. Pure.
  */
+import { POSTGRES_DIALECT } from '@tdnode/common';
 import {
   parseStatement,
   printStatement,
@@ -21,7 +22,7 @@ const templates = new Map<string, Expression>();
 /** What has been found in the whole statement so far. */
 interface Totals {
   readonly size: TreeSize;
-  /** Whether a time would lose digits in milliseconds. */
+  /** Whether a select without a table needs microseconds, as all of PostgreSQL's times have. */
   hasMicroseconds: boolean;
 }
 
@@ -60,7 +61,7 @@ class Translator implements Scope {
     if (expression.kind === 'subquery' && isAlwaysEmpty(expression.select, this))
       return literal(null, expression);
     const node = translateNode(expression, this);
-    if (node.kind === 'cast' && node.type === 'timestamp' && node.operand.kind === 'string')
+    if (node.kind === 'cast' && node.type.startsWith('timestamp') && node.operand.kind === 'string')
       this.#totals.hasMicroseconds ||= /\.\d{3,5}[1-9]/.test(node.operand.value);
     if (!('select' in expression)) return this.#totals.size.checkHeight(node);
     const select = translateSelect(expression.select, this).node;
@@ -80,11 +81,16 @@ class Translator implements Scope {
 
 /** Throws TaosError for what has no equivalent. */
 export function translateStatement(statement: Statement, session: TranslationSession): Statement {
-  const totals = { size: new TreeSize(), hasMicroseconds: false };
+  const totals = { size: new TreeSize(), hasMicroseconds: session.dialect === POSTGRES_DIALECT };
   const translated = translatePart(statement, '', new Translator(session, totals)) as Statement;
   const { precision = totals.hasMicroseconds ? 'us' : undefined } = session;
   if (translated.kind !== 'select') return translated;
-  return withTypedNulls(precision === undefined ? translated : { ...translated, precision });
+  return withTypedNulls({
+    ...translated,
+    ...(precision && { precision }),
+    // The values of an insert are computed for its table.
+    ...(session.precision === undefined && { keepsLogicalTypes: true }),
+  });
 }
 
 /** Finds the selects, conditions and table names of any statement, so that no kind can be forgotten. */

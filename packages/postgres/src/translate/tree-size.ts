@@ -32,7 +32,7 @@ export class TreeSize {
     if (this.#characters <= MAX_HEIGHT || this.#heightOf(tree) <= MAX_HEIGHT) return tree;
     throw invalidOperation(
       'statement too large',
-      `with its functions and intervals written out, an expression has more than ${MAX_HEIGHT} levels`,
+      `with its functions written out, an expression has more than ${MAX_HEIGHT} levels`,
     );
   }
 

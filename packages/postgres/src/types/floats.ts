@@ -6,7 +6,8 @@
  * gives it 9 or 17 digits before the point. The result is the roundest integer that is nearer to
  * that product than half the gap between two floats.
  */
-import { POWERS_OF_TEN, shortestFloat } from '@tdnode/common';
+import { POWERS_OF_TEN } from '@tdnode/common';
+import { floatText } from '@tdnode/query';
 import { putDigits } from './integers.ts';
 
 const ZERO = 48;
@@ -39,7 +40,7 @@ export function putFloatText(
   const size = Math.abs(value);
   if (size === 0) return putDigits(out, at, 0, 1);
   if (size < 1e-4 || size >= (isSingle ? 1e6 : 1e15))
-    return at + out.write(extremeText(size, isSingle), at, 'latin1');
+    return at + out.write(floatText(size, isSingle), at, 'latin1');
 
   const bit = ((high >> 20) & 0x7ff) - 1023;
   let exponent = (bit * 1233) >> 12; // 1233 / 4096 is log₁₀ 2
@@ -94,10 +95,4 @@ function putFixed(out: Buffer, at: number, upper: number, lower: number, exponen
   out[point] = POINT;
   while (out[end - 1] === ZERO) end--;
   return end === point + 1 ? point : end;
-}
-
-function extremeText(size: number, isSingle: boolean): string {
-  const shortest = isSingle ? Number(shortestFloat(size)) : size;
-  if (shortest === 1e-4) return '0.0001';
-  return shortest.toExponential().replace(/(?<=e[+-])(?=\d$)/, '0');
 }

@@ -68,7 +68,8 @@ const decoders: { readonly [N in PostgresTypeName]: Decoder } = {
     text: (value) => timeOfText(value, 'timestamptz'),
     binary: (bytes) => `${timeOfMicros(bytes.readBigInt64BE())}+00`,
   },
-  // The parser checks the text, like that of an interval literal.
+  // The binder checks the text of these two, like that of a literal.
+  time: { ...text, binary: (bytes) => timeOfMicros(bytes.readBigInt64BE()).split(' ')[1] },
   interval: { ...text, type: 'interval', binary: intervalOfBinary },
   uuid: { type: 'text', text: uuidOf, binary: (bytes) => uuidOf(bytes.toString('hex')) },
   jsonb: { ...text, binary: (bytes) => (bytes[0] === 1 ? textOf(bytes.subarray(1)) : undefined) },

@@ -18,6 +18,7 @@ import {
   type TimeZone,
   type Vector,
 } from '@tdnode/common';
+import { Interval, isTemporal, postgresTexts } from '@tdnode/query';
 import type { ShapeColumn } from '../statements/statement.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { putBinaryArray } from './arrays.ts';
@@ -32,6 +33,9 @@ export const NULL_VALUE = -1;
 /** Binary times count from 2000-01-01, this many microseconds after 1970. */
 export const EPOCH_US = 946_684_800_000_000;
 
+const US_PER_DAY = 86_400e6;
+/** Beyond this, milliseconds are not exact. */
+const MAX_TIME_US = Number.MAX_SAFE_INTEGER * 1000;
 /** The longest number, and also the header of a binary array or the `\x` of a `bytea`. */
 const MAX_NUMBER_BYTES = 24;
 /** Longer strings are faster to copy with one call. */
@@ -40,6 +44,7 @@ const HEX = Buffer.from('0123456789abcdef');
 const NO_VECTOR = f64Vector(new Float64Array(0));
 const NO_HALVES = new Int32Array(0);
 
+const interval = new Interval();
 const double = new Float64Array(1);
 const single = new Float32Array(double.buffer);
 const bits = new Int32Array(double.buffer);
@@ -57,8 +62,8 @@ export function announcedType(column: ShapeColumn): {
 }
 
 /** The type of a column, or of its arrays' items. */
-function typeOf({ type, isArray }: ShapeColumn): PostgresType {
-  return isArray ? postgresTypes.text : postgresTypeOf(type);
+function typeOf({ type, logical, isArray }: ShapeColumn): PostgresType {
+  return isArray ? postgresTypes.text : postgresTypeOf(type, logical);
 }
 
 /** Writes the values of one column. Call `bind` for each batch, and then `put` for its rows. */
@@ -70,6 +75,8 @@ export class ValueEncoder {
   readonly #precision: Precision;
   /** Set for timestamps in text. */
   readonly #formatter: TimestampFormatter | undefined;
+  /** Set for dates, local times and intervals in text, which are converted a batch at a time. */
+  readonly #toTexts: ((vector: Vector, rows: number) => Vector) | undefined;
   #vector: Vector = NO_VECTOR;
   /** The low and the high half of each value of an `i64` vector. */
   #halves: Int32Array = NO_HALVES;
@@ -83,7 +90,10 @@ export class ValueEncoder {
     this.#isBinary = format === 'binary';
     this.#isArray = column.isArray === true;
     this.#precision = column.precision ?? precision;
-    if (column.type === SqlType.TIMESTAMP && format === 'text')
+    if (isTemporal(column) && format === 'text')
+      this.#toTexts = (vector, to) =>
+        postgresTexts(vector, column, { from: 0, to, precision: this.#precision, zone });
+    else if (column.type === SqlType.TIMESTAMP && format === 'text')
       this.#formatter = new TimestampFormatter(
         zone,
         this.#precision === 'ms' ? 'ms' : 'us',
@@ -92,16 +102,16 @@ export class ValueEncoder {
   }
 
   /** Selects a vector, and returns the space that `put` needs for all its rows together. */
-  bind(vector: Vector, rows: number): number {
+  bind(values: Vector, rows: number): number {
+    const vector = this.#toTexts?.(values, rows) ?? values;
     this.#vector = vector;
     if (vector.kind === 'i64')
       this.#halves = new Int32Array(vector.data.buffer, vector.data.byteOffset, rows * 2);
     if (vector.kind !== 'str')
       return rows * (this.#formatter === undefined ? MAX_NUMBER_BYTES : MAX_TIMESTAMP_BYTES);
+    const isPacked = this.#isBinary && (this.#isArray || this.#type.name === 'interval');
     this.#isVerbatim =
-      this.#type.name === 'bytea'
-        ? this.#isBinary
-        : !(this.#isArray && this.#isBinary) && isValidText(vector, rows);
+      this.#type.name === 'bytea' ? this.#isBinary : !isPacked && isValidText(vector, rows);
     const bytes = vector.offsets[rows]! - vector.offsets[0]!;
     return this.#isVerbatim ? bytes : bytes * 4 + rows * MAX_NUMBER_BYTES;
   }
@@ -139,14 +149,15 @@ export class ValueEncoder {
 
   #putInteger(out: Buffer, at: number, high: number, low: number, row: number): number {
     const { name } = this.#type;
-    if (name === 'timestamptz') return this.#putTime(out, at, high, low, row);
+    if (name === 'timestamptz' || name === 'timestamp' || name === 'date')
+      return this.#putTime(out, at, high, low, row);
     if (name === 'bool') {
       out[at] = (this.#isBinary ? '\0\x01' : 'ft').charCodeAt(low === 0 ? 0 : 1);
       return at + 1;
     }
     if (!this.#isBinary) return putIntegerText(out, at, high, low, name === 'numeric');
     if (name === 'numeric') return putNumeric(out, at, high, low);
-    if (name === 'int8') return putInt32(out, putInt32(out, at, high), low);
+    if (name === 'int8' || name === 'time') return putInt32(out, putInt32(out, at, high), low);
     assert(name === 'int4' || name === 'int2', "a vector has its column's type");
     if (high !== low >> 31 || (name === 'int2' && high !== low >> 15)) throw this.#outOfRange(row);
     return name === 'int4' ? putInt32(out, at, low) : putInt16(out, at, low);
@@ -160,9 +171,14 @@ export class ValueEncoder {
       lower = Math.floor(((high - upper * 1000) * TWO_32 + lower) / 1000);
     }
     const ticks = upper * TWO_32 + lower;
-    if (Math.abs(ticks) > Number.MAX_SAFE_INTEGER) throw this.#outOfRange(row);
-    if (this.#formatter !== undefined) return this.#formatter.write(out, at, ticks);
     const scale = this.#precision === 'ms' ? 1000 : 1;
+    if (Math.abs(ticks) * scale > MAX_TIME_US) throw this.#outOfRange(row);
+    if (this.#formatter !== undefined)
+      return Number.isSafeInteger(ticks)
+        ? this.#formatter.write(out, at, ticks)
+        : this.#formatter.writeWide(out, at, (BigInt(upper) << 32n) + BigInt(lower));
+    if (this.#type.name === 'date')
+      return putInt32(out, at, Math.round((ticks * scale - EPOCH_US) / US_PER_DAY));
     const micros = lower * scale - EPOCH_US;
     at = putInt32(out, at, (upper * scale + Math.floor(micros / TWO_32)) | 0);
     return putInt32(out, at, micros | 0);
@@ -177,6 +193,7 @@ export class ValueEncoder {
       return at + to - from;
     }
     if (this.#type.name === 'bytea') return putHex(out, at, bytes, from, to);
+    if (this.#type.name === 'interval') return putInterval(out, at, interval.unpack(bytes, from));
     const text = exactText(bytes.subarray(from, to)).replaceAll('\0', '\ufffd');
     return this.#isArray && this.#isBinary
       ? putBinaryArray(out, at, text)
@@ -189,6 +206,11 @@ export class ValueEncoder {
       `${String(vectorValue(this.#vector, row))} in column "${this.#columnName}" is out of range for type ${this.#type.sqlName}`,
     );
   }
+}
+
+function putInterval(out: Buffer, at: number, { months, days, micros }: Interval): number {
+  at = putInt32(out, putInt32(out, at, Math.floor(micros / TWO_32)), micros | 0);
+  return putInt32(out, putInt32(out, at, days), months);
 }
 
 function putHex(out: Buffer, at: number, bytes: Uint8Array, from: number, to: number): number {

@@ -13,6 +13,7 @@ export const SqlState = {
   numericValueOutOfRange: '22003',
   invalidDatetimeFormat: '22007',
   datetimeFieldOverflow: '22008',
+  divisionByZero: '22012',
   characterNotInRepertoire: '22021',
   invalidParameterValue: '22023',
   invalidTextRepresentation: '22P02',
@@ -158,11 +159,25 @@ const byCode = new Map<number, SqlState>(
   ),
 );
 
+/** Invalid statements share one code, and their messages end in a reason. */
+const BY_REASON: ReadonlyMap<string, SqlState> = new Map([
+  ['division by zero', SqlState.divisionByZero],
+  ['illegal column name', SqlState.undefinedColumn],
+  ['integer out of range', SqlState.numericValueOutOfRange],
+  ['invalid column name', SqlState.undefinedColumn],
+  ['invalid input syntax', SqlState.invalidTextRepresentation],
+  ['invalid timestamp', SqlState.invalidDatetimeFormat],
+  ['timestamp out of range', SqlState.datetimeFieldOverflow],
+  ['value out of range', SqlState.numericValueOutOfRange],
+]);
+
 function sqlStateOf({ code, message, detail = '' }: TaosError): SqlState {
-  // These two share their code with all other invalid statements.
-  if (/: (?:invalid|illegal) column name$/.test(message)) return SqlState.undefinedColumn;
-  if (detail.startsWith('there is no function ')) return SqlState.undefinedFunction;
-  return byCode.get(code) ?? SqlState.objectNotInPrerequisiteState;
+  if (/^there is no (?:function|operator) /.test(detail)) return SqlState.undefinedFunction;
+  return (
+    BY_REASON.get(message.split(': ').at(-1)!) ??
+    byCode.get(code) ??
+    SqlState.objectNotInPrerequisiteState
+  );
 }
 
 /** The fields of an ErrorResponse or a NoticeResponse. */

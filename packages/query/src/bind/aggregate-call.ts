@@ -2,15 +2,15 @@
  * Binds calls of aggregate and series functions: the function, its input and its constant
  * parameters.
  */
-import { invalidOperation, syntaxError } from '@tdnode/common';
+import { SqlType, invalidOperation, syntaxError } from '@tdnode/common';
 import type { Call, Expression } from '@tdnode/sql';
 import type { FunctionDefinition } from '../functions/aggregator.ts';
 import { tolerantIncrease } from '../functions/consecutive.ts';
 import { findFunction } from '../functions/table.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
-import { BIGINT, NULL } from '../scalar/value-types.ts';
-import { foldNumber } from './constant.ts';
+import { BIGINT, NULL, isTemporal, typeOf } from '../scalar/value-types.ts';
+import { asNumberLiteral, foldNumber } from './constant.ts';
 import type { Site } from './context.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
 import { bindParameters, checkCount } from './parameters.ts';
@@ -29,7 +29,7 @@ export interface BoundCall {
 
 /** Binds a call of a function in `functions/table.ts`; `site` is that of its arguments. */
 export function bindAggregateCall(written: Call, site: Site): BoundCall {
-  const call = withoutWithinGroup(written);
+  const call = withoutWithinGroup(written, site);
   const { context, scope } = site;
   const { keepsNullRows } = context.dialect;
   const definition = formOf(call, keepsNullRows);
@@ -50,9 +50,26 @@ export function bindAggregateCall(written: Call, site: Site): BoundCall {
   const first = bindArgument(argument, definition, site);
   const input = withFilter(first && packed(first, call, definition, site), call, site);
   const parameters = bindParameters(definition, constants, context.environment);
-  const { type, bytes } = (definition.packs === undefined ? input : first) ?? BIGINT;
+  const given = (definition.packs === undefined ? input : first) ?? BIGINT;
   const keepsFrom = keepsNullRows ? definition.keepsFrom?.(parameters) : undefined;
-  return { definition, input, parameters, result: definition.result(type, bytes), keepsFrom };
+  return { definition, input, parameters, result: resultOf(definition, given), keepsFrom };
+}
+
+/** A function that returns one of its values keeps their logical type. */
+function resultOf(definition: FunctionDefinition, given: ValueType): ValueType {
+  const result = definition.result(given.type, given.bytes);
+  if (given.logical === undefined) return result;
+  const ofText = definition.accepts(SqlType.BINARY, false)
+    ? definition.result(SqlType.BINARY, 1)
+    : undefined;
+  if (definition.isSelector || ofText?.type === SqlType.BINARY)
+    return result.type === given.type ? typeOf({ ...result, logical: given.logical }) : result;
+  // What also takes strings only counts its values. Any other function would compute with their storage.
+  if (ofText !== undefined || !isTemporal(given)) return result;
+  throw invalidOperation(
+    'not support column types',
+    `${definition.name} does not take the type ${given.logical}`,
+  );
 }
 
 function formOf({ name, distinct, args }: Call, keepsNullRows: boolean): FunctionDefinition {
@@ -78,7 +95,7 @@ function packed(
   const { packs, doc } = definition;
   if (packs === 'keyed text') {
     const keys = (within ?? [])
-      .flatMap((item) => sortKeysOf(item, bindExpression(item.expression, site), exprs))
+      .flatMap((item) => sortKeysOf(item, bindExpression(item.expression, site), site.context))
       .flatMap(({ expr, descending }) => [expr, exprs.boolean(descending)]);
     return exprs.call(packs, [first, ...keys]);
   }
@@ -90,12 +107,15 @@ function packed(
 }
 
 /** `percentile_cont(0.9) within group (order by x)` is `percentile(x, 90)`. */
-function withoutWithinGroup(call: Call): Call {
+function withoutWithinGroup(call: Call, { context }: Site): Call {
   if (call.name !== 'percentile_cont') return call;
   const { within: keys, ...plain } = call;
   const { args, start, end } = call;
   const within = keys?.length === 1 ? keys[0] : undefined;
-  const share = args.length === 1 ? Number(foldNumber(args[0]!)?.value) : NaN;
+  const share =
+    args.length === 1
+      ? Number(foldNumber(asNumberLiteral(args[0]!, context.environment))?.value)
+      : NaN;
   if (within === undefined || !(share >= 0 && share <= 1))
     throw invalidOperation(
       'invalid parameters',

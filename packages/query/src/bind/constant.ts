@@ -1,5 +1,8 @@
 /** Constant folding of numeric literals and arithmetic on them, following TDengine's rules. */
+import { isPostgresDialect } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
+import { isIntegerText, isNumberText } from '../scalar/postgres/read-value.ts';
+import type { PlanEnvironment } from '../types/metadata.ts';
 
 /** A folded number. Integers beyond ±2⁵³ are bigints. */
 export interface Constant {
@@ -75,4 +78,18 @@ function foldBinary(op: string, left: Constant, right: Constant): Constant | und
     default:
       return undefined;
   }
+}
+
+/** For PostgreSQL's clients, a string is a number where a function's constant must be one. */
+export function asNumberLiteral(argument: Expression, { dialect }: PlanEnvironment): Expression {
+  if (argument.kind !== 'string' || !isPostgresDialect(dialect) || !isNumberText(argument.value))
+    return argument;
+  const { value, start, end } = argument;
+  return {
+    kind: 'number',
+    form: isIntegerText(value) ? 'integer' : 'float',
+    text: value.trim(),
+    start,
+    end,
+  };
 }

@@ -1,9 +1,9 @@
 /** Types shared by the parts of the binder. */
-import type { Expression, SelectStatement } from '@tdnode/sql';
+import type { Expression, SelectBranch, SelectStatement } from '@tdnode/sql';
 import type { Expr, Exprs, Field } from '../logical/expr.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
-import type { Dialect, Visibility } from './explicit-select.ts';
+import type { ExplicitSelect, Visibility } from './explicit-select.ts';
 import type { PlanReuse } from './plan-reuse.ts';
 import type { Scope } from './scope.ts';
 import type { SubqueryValues } from './subquery-values.ts';
@@ -18,6 +18,63 @@ export interface BindContext {
   readonly subqueryValues: SubqueryValues | undefined;
   /** Binds a subquery. Its `where` may use the names of `outer`. */
   readonly bindQuery: (select: SelectStatement, outer?: Scope) => BoundQuery;
+}
+
+/** The rules of a dialect that has logical types, for the clauses that compare or combine values. They throw TaosError. */
+export interface Typing {
+  /** The operands of a comparison, converted to one type. */
+  readonly comparable: (
+    op: string,
+    a: Expr,
+    b: Expr,
+    context: BindContext,
+  ) => readonly [Expr, Expr];
+  /** The values in their common type. */
+  readonly unified: (values: readonly Expr[], context: BindContext) => readonly Expr[];
+  /** Restates a condition on input rows, so that the planner sees the time range that it implies. */
+  readonly withTimeBounds: (condition: Expr, context: BindContext) => readonly Expr[];
+  /** `timeTicks` for the plan cache; undefined if the time needs the binder. */
+  readonly writtenTicks: (
+    time: Expression,
+    environment: PlanEnvironment,
+  ) => number | bigint | undefined;
+}
+
+/** How a dialect reads a statement. */
+export interface Dialect {
+  /**
+   * Rewrites a select whose items are expanded and whose keys are resolved to expressions. Throws
+   * TaosError.
+   */
+  readonly explicit: (select: ExplicitSelect, scope: Scope) => ExplicitSelect;
+  /** The `where` of `explicit(select)`, which is all that the plan cache and `delete` need. */
+  readonly where: (
+    select: Pick<SelectBranch, 'where' | 'groupBy'>,
+    scope: Scope,
+  ) => Expression | undefined;
+  /** The same for the condition of a join. */
+  readonly condition: (condition: Expression, scope: Scope) => Expression;
+  /** Binds an expression that has a meaning of its own in the dialect; undefined for any other. */
+  readonly expression?: (expression: Expression, site: Site) => Expr | undefined;
+  /** Without it, expressions have only storage types. */
+  readonly typing?: Typing;
+  /** NULL sorts after all values, unless `order by` places it. */
+  readonly hasNullsHigh: boolean;
+  /** Arithmetic on integers gives integers, not doubles. */
+  readonly hasExactIntegers: boolean;
+  /** Strings and BOOL are numbers where a number is expected; see `conversions.ts`. */
+  readonly convertsOperands: boolean;
+  /** `order by` and `limit` after `union all` belong to its last select. */
+  readonly arrangesLastBranch: boolean;
+  /** The shortest `interval` and `sliding`. */
+  readonly minWindowTicks: number;
+  /** `fill(linear)` skips and fills the NULLs of windows that have a row. */
+  readonly interpolatesNulls: boolean;
+  /** `diff`, `statecount`, `stateduration` and `unique` return rows of NULL. */
+  readonly keepsNullRows: boolean;
+  readonly hasTailNewestFirst: boolean;
+  /** Over a window join, functions such as `csum` start again for each left row. */
+  readonly hasSeriesPerLeftRow: boolean;
 }
 
 /** A query as a logical plan. */

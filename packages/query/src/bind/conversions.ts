@@ -1,4 +1,4 @@
-/** The conversions that dialect 3 makes without a cast. In dialect 2 each of these returns its input. */
+/** The conversions that dialects make without a cast. In dialect 2 each of these returns its input. */
 import { isTextType, SqlType } from '@tdnode/common';
 import { isNumeric } from '../functions/types.ts';
 import type { Expr } from '../logical/expr.ts';
@@ -60,4 +60,19 @@ export function asResults(
 /** An operand of a bit operator. */
 export function asInteger(value: Expr, context: BindContext): Expr {
   return asNumber(value, context, BIGINT);
+}
+
+/** The operands of a comparison that a clause makes, such as `using` or `in (select …)`. */
+export function comparable(
+  op: string,
+  a: Expr,
+  b: Expr,
+  context: BindContext,
+): readonly [Expr, Expr] {
+  return context.dialect.typing?.comparable(op, a, b, context) ?? [a, b];
+}
+
+/** The values that a clause puts into one column. */
+export function unified(values: readonly Expr[], context: BindContext): readonly Expr[] {
+  return context.dialect.typing?.unified(values, context) ?? values;
 }

@@ -4,10 +4,7 @@
  */
 import { invalidOperation } from '@tdnode/common';
 import type { Expression, LimitClause, OrderItem, SelectBranch, SelectItem } from '@tdnode/sql';
-import type { Expr } from '../logical/expr.ts';
 import type { RowLimit } from '../types/metadata.ts';
-import type { Site } from './context.ts';
-import type { Scope } from './scope.ts';
 
 /**
  * `listed`: the column is in the select list. The others were added by the dialect, so ordinals in
@@ -34,39 +31,6 @@ export interface ExplicitSelect extends SelectBranch {
   readonly dropsEmptyRows: boolean;
   /** The select is a subquery in an expression, which TDengine 2.1 does not support. */
   readonly isValue: boolean;
-}
-
-/** How a dialect reads a statement. */
-export interface Dialect {
-  /**
-   * Rewrites a select whose items are expanded and whose keys are resolved to expressions. Throws
-   * TaosError.
-   */
-  readonly explicit: (select: ExplicitSelect, scope: Scope) => ExplicitSelect;
-  /** The `where` of `explicit(select)`, which is all that the plan cache and `delete` need. */
-  readonly where: (
-    select: Pick<SelectBranch, 'where' | 'groupBy'>,
-    scope: Scope,
-  ) => Expression | undefined;
-  /** The same for the condition of a join. */
-  readonly condition: (condition: Expression, scope: Scope) => Expression;
-  /** Binds an expression that has a meaning of its own in the dialect; undefined for any other. */
-  readonly expression?: (expression: Expression, site: Site) => Expr | undefined;
-  /** Arithmetic on integers gives integers, not doubles. */
-  readonly hasExactIntegers: boolean;
-  /** Strings and BOOL are numbers where a number is expected; see `conversions.ts`. */
-  readonly convertsOperands: boolean;
-  /** `order by` and `limit` after `union all` belong to its last select. */
-  readonly arrangesLastBranch: boolean;
-  /** The shortest `interval` and `sliding`. */
-  readonly minWindowTicks: number;
-  /** `fill(linear)` skips and fills the NULLs of windows that have a row. */
-  readonly interpolatesNulls: boolean;
-  /** `diff`, `statecount`, `stateduration` and `unique` return rows of NULL. */
-  readonly keepsNullRows: boolean;
-  readonly hasTailNewestFirst: boolean;
-  /** Over a window join, functions such as `csum` start again for each left row. */
-  readonly hasSeriesPerLeftRow: boolean;
 }
 
 /** Converts a limit clause. A negative limit means no limit. */

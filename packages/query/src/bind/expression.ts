@@ -26,7 +26,7 @@ import type {
 import { findFunction } from '../functions/table.ts';
 import { isNumeric } from '../functions/types.ts';
 import { conjunctsOf } from '../logical/expr.ts';
-import type { Expr } from '../logical/expr.ts';
+import type { Expr, Exprs } from '../logical/expr.ts';
 import { MIRRORED, timeConstant } from '../logical/ranges.ts';
 import { castType, textType } from '../scalar/cast.ts';
 import { literalText } from '../scalar/literals.ts';
@@ -55,8 +55,15 @@ const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
 
 /** Binds an expression. Throws TaosError if it is invalid. */
 export function bindExpression(expression: Expression, site: Site): Expr {
-  const special = site.special(expression) ?? site.context.dialect.expression?.(expression, site);
-  if (special !== undefined) return special;
+  return (
+    site.special(expression) ??
+    site.context.dialect.expression?.(expression, site) ??
+    bindCommonExpression(expression, site)
+  );
+}
+
+/** Binds the top node of an expression as the dialects of TDengine do. */
+export function bindCommonExpression(expression: Expression, site: Site): Expr {
   const { context } = site;
   const { exprs } = context;
   switch (expression.kind) {
@@ -127,7 +134,14 @@ export function bindConjuncts(
   const conjuncts = conjunctsOf(bound);
   if (!conjuncts.every(isCondition))
     throw invalidOperation('invalid expression', `${clause} requires conditions`);
-  return conjuncts.filter((one) => one.kind !== 'constant' || one.value !== 1);
+  const { typing } = site.context.dialect;
+  // After an aggregate, a restated condition might no longer match the keys of the groups.
+  const isOfRows = clause === 'where' || clause === 'on';
+  const all =
+    typing && isOfRows
+      ? conjuncts.flatMap((one) => typing.withTimeBounds(one, site.context))
+      : conjuncts;
+  return all.filter((one) => one.kind !== 'constant' || one.value !== 1);
 }
 
 /** Ticks of a duration of fixed length. */
@@ -350,14 +364,14 @@ function bindIn({ operand, items }: InList, site: Site): Expr {
       item.kind === 'constant' ? [] : compared('=', value, item, context),
     ),
   ];
-  const anyOf = (some: readonly Expr[]): Expr =>
-    some.length === 1
-      ? some[0]!
-      : exprs.call('or', [
-          anyOf(some.slice(0, some.length >> 1)),
-          anyOf(some.slice(some.length >> 1)),
-        ]);
-  return anyOf(tests);
+  return anyOf(tests, exprs);
+}
+
+/** The disjunction as a balanced tree. */
+export function anyOf(tests: readonly Expr[], exprs: Exprs): Expr {
+  if (tests.length <= 1) return tests[0] ?? exprs.boolean(false);
+  const half = tests.length >> 1;
+  return exprs.call('or', [anyOf(tests.slice(0, half), exprs), anyOf(tests.slice(half), exprs)]);
 }
 
 /** PostgreSQL's names of types. */

@@ -27,6 +27,7 @@ import type { FillMethod, FillRange } from '../types/metadata.ts';
 import { varbinaryLiteral } from '../scalar/cast.ts';
 import { foldNumber } from './constant.ts';
 import type { BindContext } from './context.ts';
+import { isTemporal } from '../scalar/value-types.ts';
 
 /** The most windows that a query may fill, as in TDengine. */
 export const WINDOWS_MAX = 1_000_000;
@@ -129,7 +130,7 @@ export class Filling {
       if (part.kind === 'call' && part.name === 'is null') return undefined;
       const { values } = options;
       // A value that was written for a column of another type must not fail here.
-      const isNumeric = values.length > 0 && !isStringType(part.type);
+      const isNumeric = values.length > 0 && !isStringType(part.type) && !isTemporal(part);
       return this.#byExpr.get(part) ?? this.#add(part, isNumeric ? values.at(-1) : undefined);
     });
     this.liftCondition = exprs.mapper(
@@ -176,6 +177,11 @@ export class Filling {
     // Companions of a selector are filled with NULL.
     const isCompanion = this.#aggregate.companions.some((companion) => companion.field === expr);
     const mode = isCompanion ? 'null' : this.#method;
+    if (mode === 'value' && written !== undefined && written.kind !== 'null' && isTemporal(expr))
+      throw invalidOperation(
+        'invalid parameters',
+        `fill has no value of type ${expr.logical}: fill with null, and use coalesce in an outer query`,
+      );
     const value = mode === 'value' && written !== undefined ? fillValue(written, expr.type) : null;
     this.#outputs.push({ field, expr });
     this.#filled.set(field, { mode, value });

@@ -11,6 +11,7 @@ import type { Listing, PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { BindContext, ResultField } from './context.ts';
 import { Scope } from './scope.ts';
 import type { ScopeColumn, ScopeMember } from './scope.ts';
+import { withStorageTypes } from './storage-types.ts';
 
 /** A plan node and the scope through which a select refers to its columns. */
 export interface Relation<Node extends LogicalNode = LogicalNode> {
@@ -133,7 +134,10 @@ function bindSubquery(
   context: BindContext,
   isJoined: boolean,
 ): Relation {
-  const { node, columns } = context.bindQuery(select);
+  const query = context.bindQuery(select);
+  // A view may have types that its reader's dialect lacks.
+  const { node, columns } =
+    context.dialect.typing === undefined ? withStorageTypes(query, context) : query;
   if (names.length > columns.length)
     throw invalidOperation(
       'invalid column name',

@@ -10,6 +10,7 @@ import {
 } from '@tdnode/sql';
 import { joined } from '../logical/nodes.ts';
 import { plainSite, type BindContext, type Site } from './context.ts';
+import { comparable, unified } from './conversions.ts';
 import { bindConjuncts } from './expression.ts';
 import { bindSource, withPresence, type Relation } from './from.ts';
 import { Scope, type ScopeColumn } from './scope.ts';
@@ -137,7 +138,8 @@ function bindJoin(
     ),
   );
   const merged = pairs.map(([a, b]): ScopeColumn => {
-    if (side === 'full') return { ...a!, expr: exprs.call('coalesce', [a!.expr, b!.expr]) };
+    if (side === 'full')
+      return { ...a!, expr: exprs.call('coalesce', unified([a!.expr, b!.expr], context)) };
     return side === 'right' ? b! : a!;
   });
   const scope = new Scope(members, undefined, [
@@ -150,12 +152,7 @@ function bindJoin(
     special: (part) => ('select' in part ? constantOfSubquery(part, site) : undefined),
   };
   const conditions = [
-    ...pairs.map((pair) =>
-      exprs.call(
-        '=',
-        pair.map(({ expr }) => expr),
-      ),
-    ),
+    ...pairs.map(([a, b]) => exprs.call('=', comparable('=', a!.expr, b!.expr, context))),
     ...bindConjuncts(on && dialect.condition(on, scope), site, 'on'),
   ];
   // A right join is a left join with the inputs swapped.

@@ -23,6 +23,7 @@ import { bindExpression, ticksOfDuration } from './expression.ts';
 import { WINDOWS_MAX, fillValue, type FillOptions } from './fill.ts';
 import { Scope } from './scope.ts';
 import { monthsOf } from './time-window.ts';
+import { inStorageType } from './storage-types.ts';
 
 type Points = NonNullable<Interpolation['points']> & Pick<Interpolation, 'clock'>;
 
@@ -81,7 +82,9 @@ export function windowOfPoints({ step }: Points, { environment }: BindContext): 
 
 function timeOf(expression: Expression, context: BindContext): number {
   const site = plainSite(context, new Scope([]), 'invalid timestamp');
-  const bound = literalBeside(expression, TIMESTAMP, context) ?? bindExpression(expression, site);
+  const bound =
+    literalBeside(expression, TIMESTAMP, context) ??
+    inStorageType(bindExpression(expression, site), context);
   const time = bound.kind === 'constant' ? constantBeside(bound, TIMESTAMP, context) : bound;
   if (time.kind !== 'constant' || time.value === null || time.value instanceof Uint8Array)
     throw invalidOperation('invalid timestamp', 'range takes constant times');

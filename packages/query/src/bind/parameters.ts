@@ -5,7 +5,7 @@ import { durationTicks, invalidOperation } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import type { FunctionDefinition, ParameterKind } from '../functions/aggregator.ts';
 import { STATE_OPERATORS } from '../functions/state-series.ts';
-import { foldNumber } from './constant.ts';
+import { asNumberLiteral, foldNumber } from './constant.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 
 /**
@@ -49,7 +49,7 @@ function parameterOf(
   if (kind === 'duration') return ticksOf(argument, environment);
   if (kind === 'operator') return operatorOf(argument);
   if (kind === 'algorithm') return algorithmOf(argument);
-  const constant = foldNumber(argument);
+  const constant = foldNumber(asNumberLiteral(argument, environment));
   const value = constant === undefined ? NaN : Number(constant.value);
   switch (kind) {
     case 'entries':

@@ -14,9 +14,9 @@ import {
   UBIGINT,
 } from '../scalar/value-types.ts';
 import { plainSite } from './context.ts';
-import type { BindContext, BoundQuery } from './context.ts';
+import type { BindContext, BoundQuery, Dialect } from './context.ts';
+import { unified } from './conversions.ts';
 import { rowLimitOf } from './explicit-select.ts';
-import type { Dialect } from './explicit-select.ts';
 import { bindExpression } from './expression.ts';
 import { resultMember } from './from.ts';
 import { PlanReuse } from './plan-reuse.ts';
@@ -146,7 +146,7 @@ function combined(
 function setOperation(
   { name, all }: SetOperator,
   queries: readonly BoundQuery[],
-  { exprs }: BindContext,
+  context: BindContext,
 ): BoundQuery {
   const [first] = queries as readonly [BoundQuery];
   const other = queries.find(({ columns }) => columns.length !== first.columns.length);
@@ -155,8 +155,14 @@ function setOperation(
       'columns in select clause not identical',
       `one select has ${first.columns.length} columns, another has ${other.columns.length}`,
     );
-  const types = first.columns.map((_, i) =>
-    queries.map(({ node, columns: own }) => literalOf(node, own[i]!.field) ?? own[i]!.field),
+  const values = first.columns.map((_, i) =>
+    unified(
+      queries.map((query) => valueAt(query, i)),
+      context,
+    ),
+  );
+  const types = values.map((column) =>
+    column.map((value, at) => literalOf(queries[at]!.node, value) ?? value),
   );
   const columns = first.columns.map((column, i) => {
     const type = commonType(types[i]!);
@@ -168,9 +174,9 @@ function setOperation(
     return { ...column, field: newField(column.name, type) };
   });
   const fields = columns.map(({ field }) => field);
-  const inputs = queries.map(({ node, columns: own }) => ({
+  const inputs = queries.map(({ node }, at) => ({
     node,
-    columns: own.map(({ field }, i) => converted(field, fields[i]!, types[i]!, exprs)),
+    columns: fields.map((field, i) => converted(values[i]![at]!, field, types[i]!, context.exprs)),
   }));
   return {
     node: { kind: 'set', operator: name, all, fields, inputs },
@@ -178,6 +184,13 @@ function setOperation(
     correlation: [],
     onlyRow: undefined,
   };
+}
+
+/** A column of a query or, if it lists a string that has no type yet, that string. */
+function valueAt({ node, columns }: BoundQuery, position: number): Expr {
+  const { field } = columns[position]!;
+  const literal = literalOf(node, field);
+  return literal?.logical === 'unknown' ? literal : field;
 }
 
 /** The literal that a select lists as this field. */
@@ -228,7 +241,7 @@ function arranged(
     const expr = at === undefined ? bindExpression(item.expression, site) : columns[at]?.field;
     if (expr === undefined)
       throw invalidOperation('invalid column name', `the result has no column ${at! + 1}`);
-    return sortKeysOf(item, expr, context.exprs);
+    return sortKeysOf(item, expr, context);
   });
   return { ...query, node: limited(sorted(node, keys), [], rowLimitOf(limit)) };
 }

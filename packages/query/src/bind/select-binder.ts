@@ -116,9 +116,7 @@ export class SelectBinder {
   }
 
   order(items: readonly OrderItem[]): SortKey[] {
-    return items.flatMap((item) =>
-      sortKeysOf(item, this.orderKey(item.expression), this.#context.exprs),
-    );
+    return items.flatMap((item) => sortKeysOf(item, this.orderKey(item.expression), this.#context));
   }
 
   #once(expression: Expression, bind: () => Expr): Expr {

@@ -30,7 +30,11 @@ export class SubqueryValues {
    * The value of the expression; undefined if it must become a join. A scalar subquery is a field
    * until `inline` replaces it, so that it is compared as a column is, not converted as a literal.
    */
-  bind(expression: Subquery | InSubquery, operand: () => Expr, exprs: Exprs): Expr | undefined {
+  bind(
+    expression: Subquery | InSubquery,
+    operands: (value: Expr) => readonly [Expr, Expr],
+    exprs: Exprs,
+  ): Expr | undefined {
     const result = this.#results.get(expression.select);
     if (result === undefined) return undefined;
     const { type, values } = result;
@@ -40,11 +44,16 @@ export class SubqueryValues {
       this.#constants.push({ field, expr: exprs.constant(values[0] ?? null, type) });
       return field;
     }
-    const left = operand();
-    const test = exprs.call(expression.op, [left, field]);
+    const [left, right] = operands(field);
+    const test = exprs.call(expression.op, [left, right]);
     const constants = [...new Set(values.map((value) => exprs.constant(value, type)))];
     if (constants.length === 0) return exprs.boolean(false);
-    if (expression.op === '=' && constants.length > 1 && haveSameKeys(left, type))
+    if (
+      expression.op === '=' &&
+      constants.length > 1 &&
+      right === field &&
+      haveSameKeys(left, type)
+    )
       return exprs.call('in', [left, ...constants]);
     if (constants.length > MAX_COMPARED) return undefined;
     return constants

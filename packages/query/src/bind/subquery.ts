@@ -8,6 +8,7 @@ import { aggregated, joined, limited } from '../logical/nodes.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
 import { BOOL, NULL } from '../scalar/value-types.ts';
 import type { BoundQuery, OnlyRow, Site } from './context.ts';
+import { comparable } from './conversions.ts';
 import { dependentJoin, unsupportedCorrelation } from './dependent-join.ts';
 import { bindExpression } from './expression.ts';
 
@@ -61,12 +62,7 @@ export class Subqueries {
     if (query.isDependent) throw unsupportedCorrelation();
     const test =
       expression.kind === 'inSubquery'
-        ? this.#lift(
-            exprs.call(expression.op, [
-              bindExpression(expression.operand, site),
-              onlyColumn(query),
-            ]),
-          )
+        ? this.#lift(exprs.call(expression.op, operandsOf(expression, onlyColumn(query), site)))
         : undefined;
     if (test !== undefined) this.ties.push(test);
     const right = condition === undefined ? decidingRows(expression, query, exprs) : query.node;
@@ -104,8 +100,16 @@ export function constantOfSubquery(
 /** The value of a subquery that has been run before planning; undefined for any other. */
 function knownValueOf(expression: Subquery | InSubquery, site: Site): Expr | undefined {
   const { exprs, subqueryValues } = site.context;
-  const operand = (): Expr => bindExpression((expression as InSubquery).operand, site);
-  return subqueryValues?.bind(expression, operand, exprs);
+  return subqueryValues?.bind(
+    expression,
+    (value) => operandsOf(expression as InSubquery, value, site),
+    exprs,
+  );
+}
+
+/** The two sides of `operand op any (select value)`. */
+function operandsOf({ op, operand }: InSubquery, value: Expr, site: Site): readonly [Expr, Expr] {
+  return comparable(op, bindExpression(operand, site), value, site.context);
 }
 
 /** The constant of `(select 5)`. */
@@ -155,10 +159,7 @@ function valueOfRow(
   const { exprs } = site.context;
   const [result, otherwise] =
     expression.kind === 'inSubquery'
-      ? [
-          exprs.call(expression.op, [bindExpression(expression.operand, site), value]),
-          exprs.boolean(false),
-        ]
+      ? [exprs.call(expression.op, operandsOf(expression, value, site)), exprs.boolean(false)]
       : [value, exprs.constant(null, NULL)];
   return exists === exprs.boolean(true) ? result : exprs.call('case', [exists, result, otherwise]);
 }

@@ -3,18 +3,20 @@
  * each partition in time order.
  */
 import { invalidOperation, SqlType } from '@tdnode/common';
-import type { Call, FrameBound, NamedWindow, Over } from '@tdnode/sql';
+import type { Call, Expression, FrameBound, NamedWindow, Over } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
 import { isOnNumberLine } from '../functions/types.ts';
 import { newField } from '../logical/expr.ts';
 import type { Expr, Field } from '../logical/expr.ts';
 import type { LogicalNode, SortKey, WindowCall } from '../logical/nodes.ts';
-import type { Frame } from '../types/metadata.ts';
+import type { Frame, PlanEnvironment } from '../types/metadata.ts';
+import { changesClocks } from '../scalar/postgres/zones.ts';
 import { findScalar } from '../scalar/table.ts';
 import { findWindowFunction } from '../window/functions.ts';
 import { bindAggregateCall } from './aggregate-call.ts';
 import type { BoundCall } from './aggregate-call.ts';
-import { foldNumber } from './constant.ts';
+import { asNumberLiteral, foldNumber } from './constant.ts';
+import { unified } from './conversions.ts';
 import type { Site } from './context.ts';
 import { bindExpression, ticksOfDuration } from './expression.ts';
 import { sortKeysOf } from './sort-keys.ts';
@@ -57,7 +59,7 @@ export class WindowCalls {
     const layout = {
       partitionBy: partitionBy.map((key) => lift(bindExpression(key, site))),
       orderBy: orderBy.flatMap((item) =>
-        sortKeysOf(item, lift(bindExpression(item.expression, site)), site.context.exprs),
+        sortKeysOf(item, lift(bindExpression(item.expression, site)), site.context),
       ),
       dropsEmptyRows: false,
     };
@@ -154,7 +156,7 @@ function bindFunction(call: Call, lastKey: Expr | undefined, site: Site): Window
   const { name } = call;
   const own = findWindowFunction(name);
   if (own !== undefined) {
-    const args = call.args.map((argument) => bindExpression(argument, site));
+    const args = bindOwnArguments(call, site);
     const bound =
       (call.distinct ?? call.filter ?? call.within) === undefined
         ? own.bind(args, call.ignoresNulls === true)
@@ -191,6 +193,33 @@ function bindFunction(call: Call, lastKey: Expr | undefined, site: Site): Window
   return callOf(bound);
 }
 
+/** The arguments of a function such as `lag`: a value, a count, and a default for the value. */
+function bindOwnArguments({ name, args }: Call, site: Site): readonly Expr[] {
+  const { context } = site;
+  const countAt = name === 'ntile' ? 0 : 1;
+  const bound = args.map((argument, i) =>
+    bindExpression(i === countAt ? asNumberLiteral(argument, context.environment) : argument, site),
+  );
+  if (bound.length !== 3) return bound;
+  const [value, fallback] = unified([bound[0]!, bound[2]!], context);
+  return [value!, bound[1]!, fallback!];
+}
+
+/** A frame has a fixed length in ticks, which not every range of PostgreSQL has. */
+function checkTypedRange(offset: Expression, key: Expr, { timeZone }: PlanEnvironment): void {
+  if (key.logical === 'time' || (key.logical === 'date' && offset.kind !== 'duration'))
+    throw invalidOperation(
+      'invalid parameters',
+      `this range is not supported over the type ${key.logical}`,
+    );
+  const hasDays = offset.kind === 'duration' && (offset.unit === 'd' || offset.unit === 'w');
+  if (hasDays && key.logical === undefined && changesClocks(timeZone))
+    throw invalidOperation(
+      'invalid parameters',
+      `days differ in length in ${timeZone.name}: give the range in hours, or order by ts::timestamp`,
+    );
+}
+
 /** `key`: the only sort key, if there is just one. */
 function bindFrame(
   { unit, from, to }: NonNullable<Over['frame']>,
@@ -215,6 +244,8 @@ function bindFrame(
         'invalid parameters',
         'a range with an offset needs one sort key, a number or a time',
       );
+    if (unit === 'range' && context.dialect.typing !== undefined)
+      checkTypedRange(offset, key!, context.environment);
     return sign * size + 0;
   };
   const frame = { unit, from: offsetOf(from), to: offsetOf(to) };

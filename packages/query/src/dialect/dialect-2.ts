@@ -4,7 +4,8 @@
  */
 import { invalidOperation } from '@tdnode/common';
 import { someExpression } from '@tdnode/sql';
-import type { Dialect, ExplicitSelect } from '../bind/explicit-select.ts';
+import type { Dialect } from '../bind/context.ts';
+import type { ExplicitSelect } from '../bind/explicit-select.ts';
 import { isTagOrName } from '../bind/scope.ts';
 import type { Scope } from '../bind/scope.ts';
 import { callsOf, isAggregated, windowPartOf } from '../bind/syntax.ts';
@@ -32,6 +33,7 @@ export const dialect2: Dialect = {
   hasExactIntegers: false,
   convertsOperands: false,
   arrangesLastBranch: true,
+  hasNullsHigh: false,
   minWindowTicks: 10,
   interpolatesNulls: false,
   keepsNullRows: false,

@@ -1,5 +1,6 @@
 /** Dialect 3: standard SQL semantics, as in TDengine 3. */
-import type { Dialect, ExplicitSelect } from '../bind/explicit-select.ts';
+import type { Dialect } from '../bind/context.ts';
+import type { ExplicitSelect } from '../bind/explicit-select.ts';
 import type { Scope } from '../bind/scope.ts';
 import { isAggregated, mentionsColumns } from '../bind/syntax.ts';
 import { usesOnlyTags, withLimits, withSeriesPartitions } from './shared.ts';
@@ -19,6 +20,7 @@ export const dialect3: Dialect = {
   hasExactIntegers: true,
   convertsOperands: true,
   arrangesLastBranch: false,
+  hasNullsHigh: false,
   minWindowTicks: 1,
   interpolatesNulls: true,
   keepsNullRows: true,

@@ -1,6 +1,6 @@
 /** The dialects by number. */
 import { POSTGRES_0_3_DIALECT, POSTGRES_DIALECT, type SqlDialect } from '@tdnode/common';
-import type { Dialect } from '../bind/explicit-select.ts';
+import type { Dialect } from '../bind/context.ts';
 import { dialect2 } from './dialect-2.ts';
 import { dialect3 } from './dialect-3.ts';
 import { postgres, postgres03 } from './postgres/dialect.ts';

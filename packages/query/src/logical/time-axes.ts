@@ -84,9 +84,12 @@ function ofFirstTime(node: LogicalNode): TimeAxis[] {
   return time === undefined ? [] : [axisOf(time, fieldsOf(node))];
 }
 
-/** The first timestamp column of a node that does not pass on a tag. */
+/** The first timestamp column of a node that holds instants, and does not pass on a tag. */
 export function firstTimeOf(node: LogicalNode): Field | undefined {
-  return fieldsOf(node).find((field) => field.type === SqlType.TIMESTAMP && !isTag(node, field));
+  return fieldsOf(node).find(
+    (field) =>
+      field.type === SqlType.TIMESTAMP && field.logical === undefined && !isTag(node, field),
+  );
 }
 
 /** Whether a field of the node passes on a tag or a table's name. */

@@ -87,7 +87,7 @@ export class PlanCache {
       groupBy,
       filter:
         added === undefined
-          ? new PreparedFilter(branch.where, relation, fragment.scan.columns)
+          ? new PreparedFilter(branch.where, relation, fragment.scan.columns, DIALECTS[dialect])
           : undefined,
       settings: { precision, dialect, timeZone },
     });

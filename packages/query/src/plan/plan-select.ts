@@ -4,6 +4,7 @@ import type { SelectStatement } from '@tdnode/sql';
 import type { BindContext, ResultField } from '../bind/context.ts';
 import { PlanReuse } from '../bind/plan-reuse.ts';
 import { bindContext, bindInSteps } from '../bind/query.ts';
+import { withStorageTypes } from '../bind/storage-types.ts';
 import { SubqueryValues } from '../bind/subquery-values.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
 import { conjunctsOf, type Expr } from '../logical/expr.ts';
@@ -69,7 +70,8 @@ function* stepsOf(
     return planned(yield* arranged(node, wanted), wanted);
   };
   if (values !== undefined && !isPlain) yield* runSubqueries(select, context, values, planOf);
-  const query = yield* bindInSteps(select, context);
+  const bound = yield* bindInSteps(select, context);
+  const query = select.keepsLogicalTypes ? bound : withStorageTypes(bound, context);
   const columns = query.columns.map(planColumnOf);
   const fields = query.columns.map(({ field }) => field);
   const { node } = query;
@@ -102,7 +104,11 @@ function isReusable(root: LogicalNode, { reuse, exprs }: BindContext): boolean {
   return filter.size === reuse.where.length && reuse.where.every((one) => filter.has(one));
 }
 
-function planColumnOf({ name, field: { type, bytes }, isComputed }: ResultField): PlanColumn {
-  const column = { name, type, bytes: Math.max(1, bytes) };
+function planColumnOf({
+  name,
+  field: { type, bytes, logical },
+  isComputed,
+}: ResultField): PlanColumn {
+  const column = { name, type, bytes: Math.max(1, bytes), ...(logical && { logical }) };
   return isComputed ? { isComputed: true, ...column } : column;
 }

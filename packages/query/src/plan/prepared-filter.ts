@@ -1,12 +1,12 @@
 /**
  * Prepares the where clause of a cached plan, so that each run only converts its literals. That
- * covers comparisons of a column with a literal of its own kind, joined by `and` and `or`, which
- * mean the same in both dialects.
+ * covers comparisons of a column with a literal of its own kind, joined by `and` and `or`.
  */
 import { SqlType, isTextType, sqlTypes } from '@tdnode/common';
 import type { Condition, Operand, ScanColumn, Test } from '@tdnode/contracts';
 import type { Binary, Expression, InList } from '@tdnode/sql';
 import { utf8Of } from '../bind/comparison.ts';
+import type { Dialect, Typing } from '../bind/context.ts';
 import type { Relation } from '../bind/from.ts';
 import { timeTicks } from '../bind/time-value.ts';
 import type { Expr } from '../logical/expr.ts';
@@ -27,6 +27,7 @@ const COMPARISONS: ReadonlySet<string> = new Set(['=', '<', '<=', '>', '>=']);
 /** The filter of the selects of one shape, whose trees share their column references. */
 export class PreparedFilter {
   readonly #subjects = new Map<Expression, Subject>();
+  readonly #typing: Typing | undefined;
   #from = MIN_TIME;
   #to = MAX_TIME;
 
@@ -35,7 +36,9 @@ export class PreparedFilter {
     where: Expression | undefined,
     { scope, node }: Relation<ScanNode>,
     read: readonly ScanColumn[],
+    { typing }: Dialect,
   ) {
+    this.#typing = typing;
     const resolve = (part: Expression): void => {
       if (part.kind === 'binary') [part.left, part.right].forEach(resolve);
       if (part.kind === 'between' || part.kind === 'in') resolve(part.operand);
@@ -112,12 +115,14 @@ export class PreparedFilter {
     if (subject === undefined || !COMPARISONS.has(op)) return false;
     const { expr, operand } = subject;
     if (operand !== undefined) {
-      const test = testOf(expr, op, literal);
+      const test = testOf(expr, op, literal, this.#typing === undefined);
       if (test !== undefined) parts.push({ kind: 'test', operand, test });
       return test !== undefined;
     }
     if (environment === undefined || !isTime(literal)) return false;
-    const { low, high } = comparisonRange(expr, op, timeTicks(literal, environment));
+    const ticks = (this.#typing?.writtenTicks ?? timeTicks)(literal, environment);
+    if (ticks === undefined) return false;
+    const { low, high } = comparisonRange(expr, op, ticks);
     this.#from = Math.max(this.#from, storedOf(low, environment.precision));
     this.#to = Math.min(this.#to, storedOf(high, environment.precision));
     return true;
@@ -133,7 +138,8 @@ function isTime(literal: Expression): boolean {
   return (op === '+' || op === '-') && right.kind === 'duration' && isTime(left);
 }
 
-function testOf(expr: Expr, op: string, literal: Expression): Test | undefined {
+/** `isRounded`: beside a FLOAT, a number is the FLOAT that it would be stored as. */
+function testOf(expr: Expr, op: string, literal: Expression, isRounded: boolean): Test | undefined {
   const { type } = expr;
   if (literal.kind === 'string' && op === '=' && isTextType(type))
     return { kind: 'text', bytes: utf8Of(literal.value), negated: false };
@@ -141,7 +147,7 @@ function testOf(expr: Expr, op: string, literal: Expression): Test | undefined {
   const isNumeric = family === 'signed' || family === 'unsigned' || family === 'float';
   const value = literal.kind === 'number' && isNumeric ? Number(literal.text) : NaN;
   if (!(value <= Number.MAX_SAFE_INTEGER)) return undefined;
-  const stored = type === SqlType.FLOAT ? Math.fround(value) : value;
+  const stored = type === SqlType.FLOAT && isRounded ? Math.fround(value) : value;
   const { low, high } = comparisonRange(expr, op, stored);
   return { kind: 'range', low, high, negated: false };
 }

@@ -5,6 +5,7 @@ import type { LogicalNode } from '../logical/nodes.ts';
 import { boundTimeJoin } from './bound-time-join.ts';
 import { boundWindows } from './bound-windows.ts';
 import { chooseMergeJoin } from './choose-merge-join.ts';
+import { dropNullKeys } from './drop-null-keys.ts';
 import { filterIntoJoin, pushJoinCondition } from './filter-into-join.ts';
 import { filterIntoScan } from './filter-into-scan.ts';
 import { liftProjection } from './lift-projection.ts';
@@ -32,9 +33,9 @@ const RULES: Rules = {
   ],
   project: [liftProjection],
   aggregate: [liftProjection],
-  window: [liftProjection],
+  window: [liftProjection, dropNullKeys],
   join: [pushJoinCondition, chooseMergeJoin],
-  sort: [liftProjection, removeSort, sortIntoScan, sortIntoAggregate, sortIntoJoin],
+  sort: [liftProjection, dropNullKeys, removeSort, sortIntoScan, sortIntoAggregate, sortIntoJoin],
   limit: [liftProjection, limitIntoInput],
 };
 
@@ -42,7 +43,7 @@ const RULES: Rules = {
 export const FILTER_RULES: Rules = {
   ...RULES,
   join: RULES.join!.filter((rule) => rule !== chooseMergeJoin),
-  sort: [liftProjection],
+  sort: [liftProjection, dropNullKeys],
 };
 
 /**

@@ -143,7 +143,7 @@ const EXACT_DIGITS = 15;
 const [MINUS, POINT, ZERO] = [45, 46, 48];
 
 /** Reads a short string such as `-12.5` without decoding it; NaN for any other. */
-function plainDecimal(texts: StrVector, row: number): number {
+export function plainDecimal(texts: StrVector, row: number): number {
   const { bytes, offsets } = texts;
   const start = offsets[row]!;
   const end = offsets[row + 1]!;

@@ -22,6 +22,7 @@ import {
   isInteger,
   isNullLiteral,
   isNumber,
+  isTemporal,
   isText,
   isTime,
   TIMESTAMP,
@@ -34,6 +35,7 @@ const [LESS, EQUAL, GREATER, UNKNOWN] = [0, 1, 2, 3];
 /** Beside a timestamp, strings and integers are times. Beside a string, numbers and JSON values are strings. */
 export function unifiedType(args: readonly ArgumentType[]): ValueType | undefined {
   const known = args.filter((arg) => !isNullLiteral(arg));
+  if (known.some(isTemporal)) return commonType(known);
   if (known.some(isTime)) {
     if (!known.every((arg) => isTime(arg) || isText(arg) || isInteger(arg))) return undefined;
     for (const { value } of known) checkTime(value);

@@ -62,6 +62,16 @@ const remainder: Operation = {
   isSafe: () => true,
 };
 
+const quotient: Operation = {
+  symbol: '/',
+  doubles(x, y, out, from) {
+    for (let i = from; i < out.length; i++)
+      out[i] = y[i] === 0 ? NaN : Math.trunc(x[i]! / y[i]!) + 0;
+  },
+  exact: (x, y) => (y === 0n ? null : x / y),
+  isSafe: () => true,
+};
+
 function bitwise(symbol: '&' | '|' | '^'): Operation {
   // x | y is (x & y) | (x ^ y), so two masks select the operator without a branch in the loop.
   const common = symbol === '^' ? 0 : -1;
@@ -239,10 +249,19 @@ export function integerRemainder(args: readonly Argument[], evaluation: Evaluati
 
 const modulo = binary('integer %', remainder, 'repeating');
 
+/** By symbol. Only PostgreSQL's operator divides integers. */
+export const EXACT_OPERATORS = {
+  '+': binary('integer +', add, 'monotonic'),
+  '-': binary('integer -', subtract, 'monotonic', false),
+  '*': binary('integer *', multiply, 'monotonic'),
+  '/': binary('integer /', quotient, 'none'),
+  '%': modulo,
+} as const;
+
 export const integerOperators: readonly ScalarFunction[] = [
-  binary('integer +', add, 'monotonic'),
-  binary('integer -', subtract, 'monotonic', false),
-  binary('integer *', multiply, 'monotonic'),
+  EXACT_OPERATORS['+'],
+  EXACT_OPERATORS['-'],
+  EXACT_OPERATORS['*'],
   modulo,
   negative,
   binary('&', bitwise('&'), 'none'),

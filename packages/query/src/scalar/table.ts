@@ -9,6 +9,12 @@ import { withJson } from './json-comparisons.ts';
 import { jsonFunctions } from './json.ts';
 import { mathematics } from './mathematics.ts';
 import { packingFunctions } from './packing.ts';
+import { checkedArithmetic } from './postgres/checked-arithmetic.ts';
+import { exactLike } from './postgres/exact-like.ts';
+import { intervalFunctions } from './postgres/interval-functions.ts';
+import { readStrings } from './postgres/read-value.ts';
+import { timeArithmetic } from './postgres/time-arithmetic.ts';
+import { writeValues } from './postgres/write-value.ts';
 import { rand } from './rand.ts';
 import { regexpMatches } from './re2.ts';
 import type { ScalarFunction } from './scalar-function.ts';
@@ -43,6 +49,12 @@ export const allScalars: readonly ScalarFunction[] = [
   ...arithmeticOperators,
   ...integerOperators,
   ...packingFunctions,
+  ...checkedArithmetic,
+  ...intervalFunctions,
+  ...timeArithmetic,
+  exactLike,
+  readStrings,
+  writeValues,
 ];
 const byName = new Map<string, ScalarFunction>(
   allScalars.flatMap((one) =>

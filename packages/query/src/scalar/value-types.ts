@@ -39,8 +39,17 @@ export function areUnsigned(args: readonly ArgumentType[]): boolean {
 }
 
 /** The type of an argument without its literal value, which must not leak into the result type. */
-export function typeOf({ type, bytes }: ValueType): ValueType {
-  return { type, bytes };
+export function typeOf({ type, bytes, logical }: ValueType): ValueType {
+  return logical === undefined || logical === 'unknown'
+    ? { type, bytes }
+    : { type, bytes, logical };
+}
+
+/** Whether it is a date, time or interval, whose storage type alone would give its values another meaning. */
+export function isTemporal({ logical }: Pick<ValueType, 'logical'>): boolean {
+  return (
+    logical === 'date' || logical === 'timestamp' || logical === 'time' || logical === 'interval'
+  );
 }
 
 export function isText(value: ValueType): boolean {
@@ -61,7 +70,10 @@ export function commonType(values: readonly ArgumentType[]): ValueType | undefin
   const [first, ...more] = known;
   if (first === undefined) return NULL;
   const bytes = Math.max(...known.map((value) => value.bytes));
-  if (more.every((value) => value.type === first.type)) return { type: first.type, bytes };
+  const isOneLogical = more.every((value) => value.logical === first.logical);
+  if (!isOneLogical && known.some(isTemporal)) return undefined;
+  if (more.every((value) => value.type === first.type))
+    return typeOf({ type: first.type, bytes, logical: isOneLogical ? first.logical : undefined });
   if (known.every(isText)) return { type: SqlType.NCHAR, bytes };
   if (!known.every((value) => isNumber(value) || isBool(value))) return undefined;
   const hasWide = known.some(({ type }) => type === SqlType.UBIGINT);

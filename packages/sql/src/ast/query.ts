@@ -22,6 +22,8 @@ export interface SelectStatement extends Span {
   readonly shape?: object;
   /** The precision of its times if it reads no stored table. Default: milliseconds. */
   readonly precision?: Precision;
+  /** Its reader knows logical types. Otherwise the result has only storage types. */
+  readonly keepsLogicalTypes?: true;
   /** Set by `expandViews` on every select that is part of a view. */
   readonly view?: ViewSettings;
 }

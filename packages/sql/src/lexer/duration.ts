@@ -83,6 +83,13 @@ export function durationOfText(text: string): ReturnType<typeof integerDuration>
   return total;
 }
 
+/** The same, unless it would turn days into hours, which are different things to PostgreSQL. */
+export function durationOfInterval(text: string): ReturnType<typeof integerDuration> {
+  const duration = durationOfText(text);
+  const hasDays = /(?<![a-z])[dw]/i.test(text);
+  return hasDays && duration?.unit !== 'd' && duration?.unit !== 'w' ? undefined : duration;
+}
+
 type Duration = NonNullable<ReturnType<typeof integerDuration>>;
 
 function sumOf(a: Duration, b: Duration): Duration | undefined {

@@ -6,6 +6,7 @@ import { asNumberIfOpen } from '../postgres/bound-value.ts';
 import type { Cursor } from './cursor.ts';
 import { parseBy, parseOrderItem } from './keys.ts';
 import { parseName } from './name.ts';
+import { asDuration } from './duration.ts';
 
 type Parse = (cursor: Cursor) => Expression;
 
@@ -91,7 +92,7 @@ function parseBound(cursor: Cursor, parseExpression: Parse): FrameBound {
   let offset: FrameBound['offset'];
   if (cursor.atWord('unbounded')) cursor.next();
   else {
-    const written = asNumberIfOpen(parseExpression(cursor), 'int8', cursor);
+    const written = asDuration(asNumberIfOpen(parseExpression(cursor), 'int8', cursor), cursor);
     if (written.kind !== 'number' && written.kind !== 'duration')
       cursor.failAt(start, 'unbounded, current row, a number or a duration');
     offset = written;

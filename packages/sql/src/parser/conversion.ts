@@ -23,7 +23,7 @@ export function parseCast(cursor: Cursor, start: number, parseExpression: Parse)
 export function parseType(cursor: Cursor): Pick<Cast, 'type' | 'length'> {
   if (cursor.postgres) return parsePostgresType(cursor);
   const { start } = cursor;
-  const type = parseName(cursor, 'a type');
+  const type = cursor.optionalKeyword('interval') ? 'interval' : parseName(cursor, 'a type');
   if (cursor.optionalKeyword('unsigned')) return { type: `${type} unsigned`, length: undefined };
   if (type === 'double') cursor.optionalKeyword('precision');
   if (!cursor.optional(TokenKind.LEFT_PAREN)) return { type, length: undefined };

@@ -1,6 +1,11 @@
 /** Productions for durations: `10s`, `'10s'` and `interval '1 day'`. */
 import type { DurationLiteral, DurationUnit, Expression } from '../ast/query.ts';
-import { durationOfText, unitOfWord, integerDuration } from '../lexer/duration.ts';
+import {
+  durationOfInterval,
+  durationOfText,
+  unitOfWord,
+  integerDuration,
+} from '../lexer/duration.ts';
 import { dequote } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { takeParameter } from '../postgres/bound-value.ts';
@@ -44,10 +49,19 @@ export function parseIntervalLiteral(cursor: Cursor): Expression {
     text += cursor.text();
     cursor.next();
   }
-  if (!cursor.postgres || durationOfText(text) !== undefined) return spelled(cursor, text, start);
+  if (!cursor.postgres || durationOfInterval(text) !== undefined)
+    return spelled(cursor, text, start);
   const end = cursor.previousEnd;
   const operand: Expression = { kind: 'string', value: text, start, end };
   return { kind: 'cast', operand, type: 'interval', length: undefined, start, end };
+}
+
+/** Where only a duration can stand, PostgreSQL's other forms of an interval are one too. */
+export function asDuration(written: Expression, cursor: Cursor): Expression {
+  const text = written.kind === 'cast' && written.type === 'interval' ? written.operand : written;
+  return cursor.postgres && text.kind === 'string'
+    ? spelled(cursor, text.value, written.start)
+    : written;
 }
 
 function spelled(cursor: Cursor, text: string, start: number): DurationLiteral {

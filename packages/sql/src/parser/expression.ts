@@ -142,9 +142,22 @@ function parseProduct(cursor: Cursor): Expression {
   return parseRun(cursor, cursor.postgres ? parsePower : parsePostfix, productOperator);
 }
 
-/** power ::= postfix ('^' postfix)* — in PostgreSQL's syntax, where `^` is not a bit operator */
+/** power ::= zoned ('^' zoned)* — in PostgreSQL's syntax, where `^` is not a bit operator */
 function parsePower(cursor: Cursor): Expression {
-  return parseRun(cursor, parsePostfix, (at) => (otherOperator(at) === '^' ? '^' : undefined));
+  return parseRun(cursor, parseZoned, (at) => (otherOperator(at) === '^' ? '^' : undefined));
+}
+
+/** zoned ::= postfix ('at' 'time' 'zone' postfix)* */
+function parseZoned(cursor: Cursor): Expression {
+  let time = parsePostfix(cursor);
+  while (cursor.atWord('at') && cursor.peek().word === 'time') {
+    const { height } = cursor;
+    for (const word of ['at', 'time', 'zone']) cursor.expectWord(word);
+    time = callOf(cursor, 'timezone', [parsePostfix(cursor), time], time.start);
+    countOperation(cursor);
+    cursor.setHeight(Math.max(height, cursor.height) + 1);
+  }
+  return time;
 }
 
 /** postfix ::= primary ('::' type | '->' primary)* */

@@ -27,7 +27,7 @@ export interface CommonProductions {
 const BARE_FUNCTIONS =
   /^(?:current_(?:catalog|role|schema|user)|localtimestamp|(?:session_)?user)$/;
 const TYPED_LITERALS =
-  /^(?:bool(?:ean)?|bytea|date|float[48]|int(?:[248]|eger)?|numeric|text|timestamp(?:tz)?)$/;
+  /^(?:bool(?:ean)?|bytea|date|float[48]|int(?:[248]|eger)?|numeric|text|time(?:stamp)?(?:tz)?)$/;
 const BYTEWISE_COLLATIONS: ReadonlySet<string> = new Set(['default', 'C', 'POSIX']);
 
 /** A call that ends with the previous token. */
@@ -109,8 +109,6 @@ export function parsePostgresSuffix(
     cursor.next();
     return callOf(cursor, '->>', [operand, common.primary(cursor)], start);
   }
-  if (cursor.atWord('at') && cursor.peek().word === 'time')
-    cursor.fail('an operator (in place of at time zone, use set time zone)');
   if (!cursor.optionalWord('collate')) return undefined;
   if (cursor.optionalWord('pg_catalog')) cursor.expect(TokenKind.DOT, '.');
   const nameStart = cursor.start;

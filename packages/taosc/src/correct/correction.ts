@@ -1,5 +1,5 @@
 /** What `update` and `delete` share: their table, one value of `now`, and the selects that they run. */
-import type { Account } from '@tdnode/common';
+import { POSTGRES_0_3_DIALECT, type Account } from '@tdnode/common';
 import { storedTable, type PlanTable } from '@tdnode/query';
 import {
   printExpression,
@@ -44,9 +44,11 @@ export async function openCorrection(
   const all = parseSelect(`select * from ${printTableName(name)}`);
   const planEnvironment = await planEnvironmentOf(all, session, environment);
   const table = storedTable(name, planEnvironment);
+  const comparesStringsAsNumbers =
+    session.dialect === 3 || session.dialect === POSTGRES_0_3_DIALECT;
   return {
     table,
-    where: session.dialect !== 2 ? narrowedForStrings(where, table) : where,
+    where: comparesStringsAsNumbers ? narrowedForStrings(where, table) : where,
     session,
     environment,
     planEnvironment,

@@ -1,9 +1,11 @@
 /** `update t set … where …`, of columns or of tags. */
 import {
   ErrorCode,
+  POSTGRES_DIALECT,
   SqlType,
   invalidOperation,
   isTextType,
+  sqlTypes,
   vectorValue,
   type Column,
   type TagValue,
@@ -25,6 +27,11 @@ import { MatchColumn, applyToMatches, matchedTable } from './matches.ts';
 
 type NewValues = ReadonlyMap<Column, Expression>;
 
+/** By the family of the column's type. Its width is checked when the value is stored. */
+const ASSIGNMENT_CASTS: ReadonlyMap<string, string> = new Map(
+  Object.entries({ signed: 'bigint', unsigned: 'bigint unsigned', string: 'nchar' }),
+);
+
 /** Returns the number of updated rows or, for tags, tables. Throws TaosError. */
 export async function executeUpdate(statement: Update, correction: Correction): Promise<number> {
   const { columns, tags } = correction.table.schema;
@@ -40,7 +47,7 @@ export async function executeUpdate(statement: Update, correction: Correction): 
   return correctRows(correction, columns.slice(1), values);
 }
 
-function bindAssignments({ assignments }: Update, { table }: Correction): NewValues {
+function bindAssignments({ assignments }: Update, { table, session }: Correction): NewValues {
   const { columns, tags } = table.schema;
   const byName = new Map([...columns, ...tags].map((one) => [one.name, one]));
   const values = new Map<Column, Expression>();
@@ -55,9 +62,27 @@ function bindAssignments({ assignments }: Update, { table }: Correction): NewVal
       );
     if (values.has(target))
       throw invalidOperation('duplicated column name', `"${name}" is set twice`);
-    values.set(target, checkedValue(target, expression));
+    const value = checkedValue(target, expression);
+    values.set(
+      target,
+      session.dialect === POSTGRES_DIALECT ? withAssignmentCast(target, value) : value,
+    );
   }
   return values;
+}
+
+/** PostgreSQL assigns by its casts, which round fractions and print times in their own way. */
+function withAssignmentCast({ type }: Column, operand: Expression): Expression {
+  const name = ASSIGNMENT_CASTS.get(sqlTypes[type].family);
+  if (name === undefined || operand.kind === 'string' || operand.kind === 'null') return operand;
+  return {
+    kind: 'cast',
+    operand,
+    type: name,
+    length: undefined,
+    start: operand.start,
+    end: operand.end,
+  };
 }
 
 /** Refuses the slips that are valid expressions, and keeps a number for a string as it was written. */

@@ -1,11 +1,11 @@
-import { requireRepresentable } from '@tdnode/codec';
 import { syntaxError } from '@tdnode/common';
-import { sqlDialect, type MnodeService, type Session } from '@tdnode/contracts';
+import type { MnodeService, Session } from '@tdnode/contracts';
 import { isCreateStored, type Statement } from '@tdnode/sql';
 import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
 import { PartialFailure } from './partial-failure.ts';
 import { createStream } from './create-stream.ts';
+import { storedDialect } from './stored-dialect.ts';
 import { planSource } from '../feed/feed-source.ts';
 import { executeLongStatement, type LongStatement } from './long-statements.ts';
 import { requirePassword, requireRights } from '../access/rights.ts';
@@ -50,8 +50,11 @@ export class Dispatcher {
     const session: ZonedSession = isRestored ? { ...clientSession, isStored: true } : clientSession;
     const { mnode } = this.#options;
     const { environment, queries, sessions } = this.#parts;
-    if (isCreateStored(statement))
-      requireRepresentable(sqlDialect, session.dialect, this.#options.featureLevel());
+    if (isCreateStored(statement)) {
+      const dialect = storedDialect(statement, session.dialect, this.#options.featureLevel());
+      if (dialect !== session.dialect)
+        return this.execute(statement, text, { ...session, dialect }, context);
+    }
     switch (statement.kind) {
       case 'select':
       case 'explain':

@@ -1,8 +1,17 @@
 /** The dialects of PostgreSQL's clients. TDnode's own clauses mean what they do in dialect 3. */
-import type { Dialect } from '../../bind/explicit-select.ts';
+import type { Dialect } from '../../bind/context.ts';
 import { dialect3 } from '../dialect-3.ts';
+import { unified } from './coercion.ts';
+import { comparable } from './comparisons.ts';
 import { bindPostgresExpression } from './expression.ts';
+import { bindAsIn03 } from './release-0.3.ts';
+import { withTimeBounds, writtenTicks } from './time-conditions.ts';
 
-export const postgres: Dialect = { ...dialect3, expression: bindPostgresExpression };
+export const postgres: Dialect = {
+  ...dialect3,
+  expression: bindPostgresExpression,
+  typing: { comparable, unified, withTimeBounds, writtenTicks },
+  hasNullsHigh: true,
+};
 
-export const postgres03: Dialect = dialect3;
+export const postgres03: Dialect = { ...dialect3, expression: bindAsIn03 };

@@ -1,0 +1,82 @@
+/** The constants that literals stand for. */
+import { SqlType } from '@tdnode/common';
+import type { DurationLiteral, NumberLiteral } from '@tdnode/sql';
+import { typeOfNumber, utf8Of } from '../../bind/comparison.ts';
+import { foldNumber } from '../../bind/constant.ts';
+import type { BindContext } from '../../bind/context.ts';
+import type { Expr, Exprs } from '../../logical/expr.ts';
+import { literalText } from '../../scalar/literals.ts';
+import { integerIn } from '../../scalar/postgres/checked-arithmetic.ts';
+import { Interval, intervalOverflow } from '../../scalar/postgres/interval.ts';
+import { addUnits, unitNamed } from '../../scalar/postgres/read-interval.ts';
+import { isIntegerText } from '../../scalar/postgres/read-value.ts';
+import { BIGINT, DOUBLE, INT, INTERVAL, NUMERIC } from '../../scalar/value-types.ts';
+import { coerced } from './coercion.ts';
+
+/** A string whose place has yet to give it a type. */
+export function untypedConstant(text: string, { exprs }: BindContext): Expr {
+  const bytes = utf8Of(text);
+  return exprs.constant(bytes, {
+    type: SqlType.BINARY,
+    bytes: Math.max(1, bytes.length),
+    logical: 'unknown',
+  });
+}
+
+/** The text of such a string; undefined for any other value. */
+export function untypedText(value: Expr): string | undefined {
+  const isUntyped =
+    value.kind === 'constant' && value.logical === 'unknown' && value.value !== null;
+  return isUntyped ? literalText(value.value) : undefined;
+}
+
+/** Reads a string without a type as the integer or fraction that it spells. Other values stay. */
+export function asAnyNumber(value: Expr, context: BindContext): Expr {
+  if (value.logical !== 'unknown') return value;
+  const text = untypedText(value) ?? '';
+  return (
+    (isIntegerText(text) ? integerConstant(BigInt(text), context.exprs) : undefined) ??
+    coerced(value, DOUBLE, context)
+  );
+}
+
+/** An `int4` or `int8` if it fits, and otherwise a numeric. A parameter keeps the type that it was sent in. */
+export function numberConstant(literal: NumberLiteral, sign: '' | '-', context: BindContext): Expr {
+  const { form, text, isBound } = literal;
+  if (form !== 'float') {
+    const size = foldNumber(literal)!.value;
+    const value = sign === '-' && size !== 0 ? -size : size;
+    if (!isBound && integerIn(SqlType.INT, value) !== undefined)
+      return context.exprs.constant(value, INT);
+    const wide = integerConstant(value, context.exprs);
+    if (wide !== undefined) return wide;
+  }
+  // A numeric has no negative zero.
+  const signed = Number(text) === 0 ? text : sign + text;
+  return coerced(untypedConstant(signed, context), isBound ? DOUBLE : NUMERIC, context);
+}
+
+/** Undefined beyond 64 bits. */
+function integerConstant(value: number | bigint, exprs: Exprs): Expr | undefined {
+  const type = typeof value === 'bigint' ? typeOfNumber(value) : BIGINT;
+  const held = integerIn(type.type, value);
+  return held === undefined ? undefined : exprs.constant(held, type);
+}
+
+/** Undefined for nanoseconds, which no interval holds. */
+export function intervalOfDuration({ amount, unit }: DurationLiteral): Interval | undefined {
+  const name = unitNamed(unit);
+  return name && addUnits(new Interval(), amount, name);
+}
+
+/** Throws TaosError if it is out of range. */
+export function intervalConstant(interval: Interval, exprs: Exprs): Expr {
+  if (!interval.isInRange) throw intervalOverflow(interval)();
+  return exprs.constant(interval.pack(), INTERVAL);
+}
+
+/** The value of a constant interval; undefined for NULL and any other expression. */
+export function knownInterval(value: Expr): Interval | undefined {
+  const isKnown = value.kind === 'constant' && value.logical === 'interval' && value.value !== null;
+  return isKnown ? new Interval().unpack(value.value as Uint8Array) : undefined;
+}

@@ -1,0 +1,229 @@
+/** Functions that make intervals, scale them and take them apart. */
+import { asNumbers } from '../../functions/ranges.ts';
+import { floorMod, ticksPerMs, timestampsOf } from '../instants.ts';
+import { badArgument, literalText } from '../literals.ts';
+import type { ScalarFunction } from '../scalar-function.ts';
+import { roundToEven } from './checked-arithmetic.ts';
+import { divisionByZero } from './data-errors.ts';
+import { INTERNAL } from './internal.ts';
+import {
+  DAYS_PER_MONTH,
+  Interval,
+  US_PER_DAY,
+  US_PER_HOUR,
+  US_PER_MINUTE,
+  US_PER_SECOND,
+  intervalRows,
+} from './interval.ts';
+
+const SECONDS_PER_DAY = 86_400;
+const DAYS_PER_YEAR = 365.25;
+
+/** The fields of `extract`, and with a space in their names those that only the binder asks for. */
+export const INTERVAL_FIELDS: ReadonlyMap<string, (interval: Interval) => number> = new Map(
+  Object.entries<(interval: Interval) => number>({
+    microsecond: ({ micros }) => micros % US_PER_MINUTE,
+    millisecond: ({ micros }) => (micros % US_PER_MINUTE) / 1000,
+    second: ({ micros }) => (micros % US_PER_MINUTE) / US_PER_SECOND,
+    minute: ({ micros }) => Math.trunc(micros / US_PER_MINUTE) % 60,
+    hour: ({ micros }) => Math.trunc(micros / US_PER_HOUR),
+    day: ({ days }) => days,
+    month: ({ months }) => months % 12,
+    quarter: ({ months }) => Math.trunc((months % 12) / 3) + 1,
+    year: ({ months }) => Math.trunc(months / 12),
+    decade: ({ months }) => Math.trunc(months / 120),
+    century: ({ months }) => Math.trunc(months / 1200),
+    millennium: ({ months }) => Math.trunc(months / 12_000),
+    epoch({ months, days, micros }) {
+      const ofMonths = Math.trunc(months / 12) * DAYS_PER_YEAR + (months % 12) * DAYS_PER_MONTH;
+      return ((ofMonths + days) * US_PER_DAY + micros) / US_PER_SECOND;
+    },
+    'all months': ({ months }) => months,
+    'all micros': ({ micros }) => micros,
+    'time of day': ({ micros }) => floorMod(micros, US_PER_DAY),
+  }),
+);
+
+type Adjustment = (interval: Interval) => void;
+
+function toMicros(unit: number): Adjustment {
+  return (interval) => (interval.micros -= interval.micros % unit);
+}
+
+function toMonths(unit: number): Adjustment {
+  return (interval) => interval.set(interval.months - (interval.months % unit), 0, 0);
+}
+
+/** Counts 24 hours as a day, and gives days and hours the same sign. */
+export function justifyHours(interval: Interval): void {
+  const rest = floorMod(interval.micros, US_PER_DAY);
+  const days = interval.days + (interval.micros - rest) / US_PER_DAY;
+  if (days < 0 && rest > 0) interval.set(interval.months, days + 1, rest - US_PER_DAY);
+  else interval.set(interval.months, days, rest);
+}
+
+function justifyDays(interval: Interval): void {
+  const days = interval.months * DAYS_PER_MONTH + interval.days;
+  interval.set(Math.trunc(days / DAYS_PER_MONTH), days % DAYS_PER_MONTH, interval.micros);
+}
+
+/** The units of `date_trunc`, and the `justify` functions. */
+export const INTERVAL_ADJUSTMENTS: ReadonlyMap<string, Adjustment> = new Map(
+  Object.entries<Adjustment>({
+    microsecond: toMicros(1),
+    millisecond: toMicros(1000),
+    second: toMicros(US_PER_SECOND),
+    minute: toMicros(US_PER_MINUTE),
+    hour: toMicros(US_PER_HOUR),
+    day: (interval) => (interval.micros = 0),
+    month: toMonths(1),
+    quarter: toMonths(3),
+    year: toMonths(12),
+    decade: toMonths(120),
+    century: toMonths(1200),
+    millennium: toMonths(12_000),
+    justify_hours: justifyHours,
+    justify_days: justifyDays,
+    justify_interval(interval) {
+      interval.set(0, interval.months * DAYS_PER_MONTH + interval.days, interval.micros);
+      justifyHours(interval);
+      justifyDays(interval);
+    },
+  }),
+);
+
+/** From months, days and microseconds. */
+const make: ScalarFunction = {
+  ...INTERNAL,
+  name: 'pg interval',
+  arity: [3, 3],
+  trend: 'none',
+  evaluate(args, evaluation) {
+    const [months, days, micros] = args.map(({ vector }) =>
+      asNumbers(vector, evaluation.from, evaluation.to),
+    );
+    return intervalRows(evaluation, (result, row) => {
+      result.set(months![row]!, days![row]!, roundToEven(micros![row]!));
+      return !Number.isNaN(result.length);
+    });
+  },
+};
+
+const field: ScalarFunction = {
+  ...INTERNAL,
+  name: 'pg interval field',
+  arity: [2, 2],
+  trend: 'none',
+  neverFails: true,
+  evaluate([intervals, name], { from, to }) {
+    const read = INTERVAL_FIELDS.get(literalText(name!.constant!))!;
+    const { vector } = intervals!;
+    const interval = new Interval();
+    const data = new Float64Array(to);
+    for (let row = from; row < to; row++)
+      data[row] = interval.load(vector, row) ? read(interval) + 0 : NaN;
+    return { kind: 'f64', data, nullCount: -1 };
+  },
+};
+
+/** Only an interval of millions of years could overflow, and plans disregard that. */
+const adjust: ScalarFunction = {
+  ...INTERNAL,
+  name: 'pg interval adjust',
+  arity: [2, 2],
+  trend: 'none',
+  neverFails: true,
+  evaluate([intervals, name], evaluation) {
+    const apply = INTERVAL_ADJUSTMENTS.get(literalText(name!.constant!))!;
+    return intervalRows(evaluation, (result, row) => {
+      if (!result.load(intervals!.vector, row)) return false;
+      apply(result);
+      return true;
+    });
+  },
+};
+
+const add: ScalarFunction = {
+  ...INTERNAL,
+  name: 'pg interval +',
+  arity: [2, 2],
+  trend: 'none',
+  evaluate([a, b], evaluation) {
+    const other = new Interval();
+    return intervalRows(evaluation, (sum, row) => {
+      if (!sum.load(a!.vector, row) || !other.load(b!.vector, row)) return false;
+      sum.set(sum.months + other.months, sum.days + other.days, sum.micros + other.micros);
+      return true;
+    });
+  },
+};
+
+function toSixPlaces(value: number): number {
+  return roundToEven(value * 1e6) / 1e6;
+}
+
+/** Sets scaled fields. The fraction of a month becomes days, and that of a day becomes time. */
+function setScaled(result: Interval, months: number, days: number, micros: number): void {
+  const spareDays = toSixPlaces((months % 1) * DAYS_PER_MONTH);
+  const spareSeconds = toSixPlaces(((days % 1) + (spareDays % 1)) * SECONDS_PER_DAY);
+  result.set(
+    Math.trunc(months),
+    Math.trunc(days) + Math.trunc(spareDays) + Math.trunc(spareSeconds / SECONDS_PER_DAY),
+    roundToEven(micros + (spareSeconds % SECONDS_PER_DAY) * US_PER_SECOND),
+  );
+}
+
+function scale(op: '*' | '/'): ScalarFunction {
+  return {
+    ...INTERNAL,
+    name: `pg interval ${op}`,
+    arity: [2, 2],
+    trend: 'none',
+    evaluate([intervals, numbers], evaluation) {
+      const factors = asNumbers(numbers!.vector, evaluation.from, evaluation.to);
+      return intervalRows(evaluation, (result, row) => {
+        const by = factors[row]!;
+        if (by !== by || !result.load(intervals!.vector, row)) return false;
+        const { months, days, micros } = result;
+        if (op === '*') setScaled(result, months * by, days * by, micros * by);
+        else if (by === 0) evaluation.fail(row, divisionByZero);
+        else setScaled(result, months / by, days / by, micros / by);
+        return true;
+      });
+    },
+  };
+}
+
+/** The length in ticks, which is how TDnode's functions and tables hold a duration. */
+const toTicks: ScalarFunction = {
+  ...INTERNAL,
+  name: 'pg interval ticks',
+  arity: [1, 1],
+  trend: 'none',
+  evaluate([intervals], evaluation) {
+    const { from, to } = evaluation;
+    const perMs = ticksPerMs(evaluation);
+    const interval = new Interval();
+    const ms = new Float64Array(to).fill(NaN);
+    const ticks = new Float64Array(to);
+    for (let row = from; row < to; row++) {
+      if (!interval.load(intervals!.vector, row)) continue;
+      if (interval.months !== 0)
+        evaluation.fail(row, () => badArgument('months and years have no fixed length'));
+      const micros = perMs === 1 ? interval.length - (interval.length % 1000) : interval.length;
+      ms[row] = Math.floor(micros / 1000);
+      ticks[row] = (floorMod(micros, 1000) * perMs) / 1000;
+    }
+    return timestampsOf('an interval', { ms, ticks }, evaluation);
+  },
+};
+
+export const intervalFunctions: readonly ScalarFunction[] = [
+  make,
+  field,
+  adjust,
+  add,
+  scale('*'),
+  scale('/'),
+  toTicks,
+];

@@ -1,0 +1,120 @@
+/**
+ * PostgreSQL's intervals, and their packed form: the length in whole days and remaining
+ * microseconds, with 30 days to a month, and then the months and the days as they were given.
+ */
+import { isNullString, type TaosError, type Vector } from '@tdnode/common';
+import { floorMod } from '../instants.ts';
+import type { Evaluation } from '../scalar-function.ts';
+import { TextBuilder } from '../text-builder.ts';
+import { INTERVAL } from '../value-types.ts';
+import { outOfRange } from './data-errors.ts';
+
+export const US_PER_SECOND = 1e6;
+export const US_PER_MINUTE = 60e6;
+export const US_PER_HOUR = 3600e6;
+export const US_PER_DAY = 86_400e6;
+export const DAYS_PER_MONTH = 30;
+
+/** Where each number starts in the packed form. */
+const [LENGTH_AT, REST_AT, MONTHS_AT, DAYS_AT] = [0, 5, 10, 14];
+/** Added to the length, so that negative ones sort first. */
+const LENGTH_BIAS = 2 ** 39;
+const TWO_32 = 2 ** 32;
+
+/** One interval. A loop reuses it for all rows. */
+export class Interval {
+  months = 0;
+  days = 0;
+  micros = 0;
+
+  /** Whether the packed form holds it exactly. The microseconds reach 285 years. */
+  get isInRange(): boolean {
+    const { months, days, micros } = this;
+    return (months | 0) === months && (days | 0) === days && Number.isSafeInteger(micros);
+  }
+
+  /** Its length in microseconds, by which intervals are compared. */
+  get length(): number {
+    return (this.months * DAYS_PER_MONTH + this.days) * US_PER_DAY + this.micros;
+  }
+
+  set(months: number, days: number, micros: number): this {
+    this.months = months + 0;
+    this.days = days + 0;
+    this.micros = micros + 0;
+    return this;
+  }
+
+  /** Takes the value of a row; false if that is NULL. */
+  load(vector: Vector, row: number): boolean {
+    if (vector.kind !== 'str' || isNullString(vector, row)) return false;
+    this.unpack(vector.bytes, vector.offsets[row]);
+    return true;
+  }
+
+  unpack(bytes: Uint8Array, at = 0): this {
+    const months = int32At(bytes, at + MONTHS_AT);
+    const days = int32At(bytes, at + DAYS_AT);
+    const length = uint40At(bytes, at + LENGTH_AT) - LENGTH_BIAS;
+    const daysInMicros = length - months * DAYS_PER_MONTH - days;
+    return this.set(months, days, daysInMicros * US_PER_DAY + uint40At(bytes, at + REST_AT));
+  }
+
+  /** It must be in range. */
+  pack(bytes = new Uint8Array(INTERVAL.bytes)): Uint8Array {
+    const { months, days, micros } = this;
+    const rest = floorMod(micros, US_PER_DAY);
+    const length = months * DAYS_PER_MONTH + days + (micros - rest) / US_PER_DAY;
+    putUint40(bytes, LENGTH_AT, length + LENGTH_BIAS);
+    putUint40(bytes, REST_AT, rest);
+    putInt32(bytes, MONTHS_AT, months);
+    putInt32(bytes, DAYS_AT, days);
+    return bytes;
+  }
+}
+
+/** An interval for each row. `compute` sets it, or returns false for NULL. */
+export function intervalRows(
+  { from, to, fail }: Evaluation,
+  compute: (result: Interval, row: number) => boolean,
+): Vector {
+  const builder = new TextBuilder(from, to, (to - from) * INTERVAL.bytes);
+  const result = new Interval();
+  const packed = new Uint8Array(INTERVAL.bytes);
+  for (let row = from; row < to; row++) {
+    const hasValue = compute(result, row);
+    if (hasValue && result.isInRange) {
+      builder.append(result.pack(packed), 0, packed.length);
+      builder.end();
+      continue;
+    }
+    if (hasValue) fail(row, intervalOverflow(result));
+    builder.endNull();
+  }
+  return builder.finish();
+}
+
+/** The failure for an interval that is not in range. */
+export function intervalOverflow({ months, days, micros }: Interval): () => TaosError {
+  return () => outOfRange(`${months} months ${days} days ${micros} microseconds`, 'interval');
+}
+
+function int32At(bytes: Uint8Array, at: number): number {
+  return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
+}
+
+function uint40At(bytes: Uint8Array, at: number): number {
+  return bytes[at]! * TWO_32 + (int32At(bytes, at + 1) >>> 0);
+}
+
+function putInt32(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value >> 24;
+  bytes[at + 1] = value >> 16;
+  bytes[at + 2] = value >> 8;
+  bytes[at + 3] = value;
+}
+
+function putUint40(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = Math.floor(value / TWO_32);
+  putInt32(bytes, at + 1, value | 0);
+}

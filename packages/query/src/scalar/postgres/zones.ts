@@ -1,0 +1,64 @@
+/** Time zones as PostgreSQL names and applies them. */
+import {
+  clockShiftMs,
+  findZone,
+  invalidOperation,
+  localToUtcMs,
+  timeZone,
+  type TaosError,
+  type TimeZone,
+} from '@tdnode/common';
+
+/** Hours east of Greenwich. An abbreviation has one offset all year, also where a zone has that name. */
+const ABBREVIATIONS: ReadonlyMap<string, number> = new Map(
+  Object.entries({
+    pst: -8,
+    pdt: -7,
+    mst: -7,
+    mdt: -6,
+    cst: -6,
+    cdt: -5,
+    est: -5,
+    edt: -4,
+    bst: 1,
+    cet: 1,
+    cest: 2,
+    eet: 2,
+    eest: 3,
+    jst: 9,
+  }),
+);
+
+const SAMPLED_HALF_YEARS = 60;
+
+/** The zone of a name such as `Europe/Berlin`, `CET` or `UTC+8`; undefined if it is unknown. */
+export function zoneNamed(name: string): TimeZone | undefined {
+  if (/^(?:utc|gmt|z|zulu)$/i.test(name)) return timeZone('UTC');
+  const hoursEast = ABBREVIATIONS.get(name.toLowerCase());
+  if (hoursEast !== undefined) return timeZone(`UTC${-hoursEast}`);
+  // A bare offset counts west, as in POSIX.
+  if (/^[+-]?\d\d?(?::\d\d)?$/.test(name)) return findZone(`UTC${name}`);
+  // Any other plain word may be an abbreviation that PostgreSQL reads differently.
+  const zone = /^[a-z<]/i.test(name) && /[/\d]/.test(name) ? findZone(name) : undefined;
+  return zone?.name === name ? zone : undefined;
+}
+
+export function unknownZone(name: string): TaosError {
+  return invalidOperation(
+    'invalid parameters',
+    `'${name}' is not a time zone such as 'Europe/Berlin'`,
+  );
+}
+
+/** The instant of a local time. Of a time that occurs twice, PostgreSQL takes the later one. */
+export function instantMs(zone: TimeZone, localMs: number): number {
+  return localToUtcMs(zone, localMs) + Math.max(0, clockShiftMs(zone, localMs));
+}
+
+/** Whether the zone's offset has differed between the seasons or years of this century. */
+export function changesClocks(zone: TimeZone): boolean {
+  const offsets = Array.from({ length: SAMPLED_HALF_YEARS }, (_, i) =>
+    zone.offsetMs(Date.UTC(2000, i * 6)),
+  );
+  return new Set(offsets).size > 1;
+}
