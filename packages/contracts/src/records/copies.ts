@@ -28,6 +28,8 @@ const copiedField = struct({
   isDropped: bool,
   /** Whether it may have values from before it became this copy, which a comparison must keep. */
   isReused: bool,
+  /** For a column that is known to have been reused, the last stored time that may have such a value. */
+  historyEnd: optional(f64),
 });
 export type CopiedField = TypeOf<typeof copiedField>;
 
@@ -38,6 +40,8 @@ export const copy = struct({
   schemaUid: f64,
   sourceId: f64,
   sourceName: string,
+  /** The source's earlier names for it, each with the ms since 1970 at which the next one arrived. */
+  formerNames: optional(list(struct({ name: string, until: f64 }))),
   /** Whether the pipe has dropped it, and so may undrop it. */
   isDropped: bool,
   /** A child table has neither. */

@@ -65,11 +65,21 @@ export const pipeNotes = struct({
   differences: list(struct({ schema: string, detail: string, version: f64 })),
   /** A repair that has not ended. */
   repair: maybe(struct({ mode: repairMode, version: f64 })),
+  /** Per supertable or normal table, the time of the latest drop that can no longer be undone. */
+  purges: list(struct({ schema: string, droppedAt: f64 })),
+  /** The point in time of the latest restore, or 0. */
+  restoredTo: f64,
 });
 export type PipeNotes = TypeOf<typeof pipeNotes>;
 
 /** Those of a new pipe. */
-export const NO_PIPE_NOTES: PipeNotes = { hasIds: false, differences: [], repair: undefined };
+export const NO_PIPE_NOTES: PipeNotes = {
+  hasIds: false,
+  differences: [],
+  repair: undefined,
+  purges: [],
+  restoredTo: 0,
+};
 
 const level = { since: Level.pipes };
 

@@ -31,7 +31,8 @@ const match = union({
   /** The pipe has dropped its copy, which had the name `lastName`. */
   dropped: variant(2, { lastName: string, copy, holder }),
   missing: variant(3, {}),
-  conflict: variant(4, { reason: string }),
+  /** If it has a `holder`, it ends once that is known to exist at the source. */
+  conflict: variant(4, { reason: string, holder }),
 });
 export type CopyMatch = TypeOf<typeof match>;
 
@@ -47,6 +48,8 @@ const matchRequest = struct({
   isMirror: bool,
   /** Whether a copy that the pipe has dropped also matches by name, since a restore changes uids. */
   isRestored: bool,
+  /** Set if the source may have forgotten its renames since a time, except of the tables with the uids `kept`. */
+  forgotten: maybe(struct({ since: f64, kept: list(f64) })),
 });
 export type CopyMatchRequest = TypeOf<typeof matchRequest>;
 

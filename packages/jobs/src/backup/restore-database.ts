@@ -15,6 +15,7 @@ import {
 } from '@tdnode/common';
 import {
   Level,
+  NO_PIPE_NOTES,
   restoredInflow,
   keepDaysOf,
   type AlertRule,
@@ -437,6 +438,21 @@ export class DatabaseRestore implements RestorePart {
     });
   }
 
+  /** Tells the database's pipes which renames the restored tables have missed. */
+  #pipeNoteRecords(): SdbRecord[] {
+    const { point, name: db, target } = this.#order;
+    if (this.#level < Level.pipeIds) return [];
+    const restored = this.#statements()
+      .filter(({ obstacle }) => obstacle === undefined)
+      .map(({ kind, uid }) => ({ kind, uid: this.#uids.get(uid)! }));
+    return [...restored, ...(target?.transfers.values() ?? [])]
+      .filter(({ kind }) => kind === 'pipe')
+      .map(({ uid }) => {
+        const old = target?.feed.pipeNotes.get(uid) ?? NO_PIPE_NOTES;
+        return { kind: 'putPipeNotes', db, uid, notes: { ...old, restoredTo: point.time } };
+      });
+  }
+
   /** In another cluster a rule is paused, so that a rehearsal notifies nobody. */
   #alertRule(entry: StoredEntry): AlertRule {
     const { db, backup } = this.#order.point;
@@ -490,6 +506,7 @@ export class DatabaseRestore implements RestorePart {
       ...this.#expiryRecords(created),
       ...(target === undefined ? feedRecords(db, this.#feed) : []),
       ...this.#statementRecords(),
+      ...this.#pipeNoteRecords(),
     ];
   }
 }

@@ -19,7 +19,7 @@ import { vgroupOf, type DbState, type VgroupState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { dropLossRecords, measureSources, type RowRanges } from '../streams/loss-records.ts';
 import { done } from './databases.ts';
-import { softDropRecord } from './soft-drop.ts';
+import { finalDropNotes, softDropRecord } from './soft-drop.ts';
 import { refuseView, tableMeta } from './tables.ts';
 
 /** A commit is applied without a pause. */
@@ -96,7 +96,7 @@ export async function dropAll(
     const db = stateOf(context).dbs.get(name)!;
     protectRollups(db, tables);
     const finalUids = context.config.dropGraceMs === 0 ? tables.map(({ uid }) => uid) : [];
-    records.push(...stateDropRecords(db, finalUids));
+    records.push(...stateDropRecords(db, finalUids), ...finalDropNotes(context, db, tables));
   }
   const commands: VgroupCommand[] = [];
   for (const [vgroup, { name: db }] of emptied) {

@@ -1,5 +1,8 @@
-import type { SdbRecord } from '@tdnode/contracts';
-import type { Context } from '../context.ts';
+import type { SdbRecord, TableMeta } from '@tdnode/contracts';
+import { stateOf, type Context } from '../context.ts';
+import { purgeNoteRecords } from '../pipes/pipe-notes.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { levelInForce } from '../sdb/state.ts';
 
 /**
  * Returns the record for a reversible drop of a table or supertable or, without `table`, of the
@@ -14,4 +17,18 @@ export function softDropRecord(
   if (config.dropGraceMs === 0) return undefined;
   const { name = '', uid: id = sdb.version + 1 } = table ?? {};
   return { kind: 'softDrop', db, id, name, droppedAt: clock.now() };
+}
+
+/** If `dropGrace` is 0, tells a database's pipes that those of the tables which are its own are purged. */
+export function finalDropNotes(
+  context: Context,
+  db: DbState,
+  tables: readonly TableMeta[],
+): SdbRecord[] {
+  if (context.config.dropGraceMs > 0) return [];
+  const droppedAt = context.clock.now();
+  const purges = tables
+    .filter((table) => table.db === db.name)
+    .map(({ name, stableName = name }) => ({ schema: stableName, droppedAt }));
+  return purgeNoteRecords(db, levelInForce(stateOf(context)), purges);
 }

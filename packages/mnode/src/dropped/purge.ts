@@ -1,10 +1,18 @@
 /** Makes drops irreversible: on request, when `dropGrace` has passed, and when a disk is full. */
 import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
-import { Level, type AdminResult, type Dropped, type Session } from '@tdnode/contracts';
+import {
+  Level,
+  type AdminResult,
+  type Dropped,
+  type SdbRecord,
+  type Session,
+} from '@tdnode/contracts';
 import type { Purge } from '@tdnode/sql';
 import { isShortOfSpace } from '../balance/score.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { marksRecord } from '../delivery/marks.ts';
+import { schemaNameOf } from '../pipes/dropped-tables.ts';
+import { purgeNoteRecords } from '../pipes/pipe-notes.ts';
 import { stateDropRecords } from '../rollups/state-tables.ts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import { droppedIn } from '../sdb/dropped.ts';
@@ -127,7 +135,13 @@ async function purge(
     db === undefined ? [...vgIds] : [...db.dropped.keys()].filter((id) => id < 0).map((id) => -id);
   const ids = entries.map(({ id }) => id);
   const states = db === undefined ? [] : stateDropRecords(db, ids);
-  await commit(context, [{ kind: 'purge', db: db?.name ?? '', ids }, ...states, ...marks]);
+  const notes = db === undefined ? [] : noteRecords(context, db, entries);
+  await commit(context, [
+    { kind: 'purge', db: db?.name ?? '', ids },
+    ...states,
+    ...notes,
+    ...marks,
+  ]);
   const names = entries.slice(0, NAMED).map(({ name }) => (db ? `${db.name}.${name}` : name));
   const more = entries.length > NAMED ? ` and ${entries.length - NAMED} more` : '';
   context.logger[reason === 'a disk is full' ? 'warn' : 'info'](
@@ -136,6 +150,13 @@ async function purge(
   );
   for (const vgId of closed) if (db?.dropped.has(-vgId) !== true) await removeVnodes(context, vgId);
   if (db !== undefined) await removeHiddenVgroups(context, db);
+}
+
+function noteRecords(context: Context, db: DbState, entries: readonly Dropped[]): SdbRecord[] {
+  const purges = entries
+    .filter(({ tables }) => tables > 0)
+    .map((entry) => ({ schema: schemaNameOf(db, entry), droppedAt: entry.droppedAt }));
+  return purgeNoteRecords(db, levelInForce(stateOf(context)), purges);
 }
 
 /** Adds the dropped rollups of these tables, whose states must not outlast a purge of their source. */

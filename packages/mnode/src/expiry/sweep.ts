@@ -7,7 +7,7 @@ import {
 } from '@tdnode/common';
 import { NO_STREAM_OWNER, type DroppedTable, type SdbRecord } from '@tdnode/contracts';
 import { isTransferKind } from '@tdnode/sql';
-import { softDropRecord } from '../catalog/soft-drop.ts';
+import { finalDropNotes, softDropRecord } from '../catalog/soft-drop.ts';
 import { findVgroup, unavailabilityOf, type VgroupPlace } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { tableMeta } from '../catalog/tables.ts';
@@ -180,8 +180,9 @@ export class Sweep {
       if (undoable === undefined) records.push({ kind: 'dropTables', db, tables: [table] });
       else records.push({ kind: 'setTtl', db, uid, days: 0, setAt: 0 }, undoable);
     }
+    const withRows = metas.filter(({ uid }) => ttls.has(uid));
     this.#hasDropped = true;
-    await commit(context, records);
+    await commit(context, [...records, ...finalDropNotes(context, this.#db, withRows)]);
     const names = tables.slice(0, NAMED).map(({ name }) => name);
     const more = tables.length > NAMED ? ` and ${tables.length - NAMED} more` : '';
     context.logger.info('MND', `dropped expired tables of ${db}: ${names.join(', ')}${more}`);

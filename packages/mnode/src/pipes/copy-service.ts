@@ -1,6 +1,7 @@
 /** The handlers of `copyCalls`. */
 import {
   NO_SOURCE_ID,
+  asideSuffix,
   type CopyListing,
   type RequestOf,
   type SdbRecord,
@@ -11,7 +12,8 @@ import { dbByName } from '../catalog/databases.ts';
 import { commit, type Context } from '../context.ts';
 import { undropByUid } from '../dropped/undrop.ts';
 import { copySetOf, putCopiesRecords } from '../sdb/copies.ts';
-import type { DbState } from '../sdb/db-state.ts';
+import { userSupertables, type DbState } from '../sdb/db-state.ts';
+import { withFormerNames } from './former-names.ts';
 import { listTables } from './list-tables.ts';
 import { matchCopies } from './match-copies.ts';
 import { Ownership } from './ownership.ts';
@@ -37,10 +39,23 @@ export function copyService(
     putCopies: async (change) => {
       const db = named(change.db);
       const released = change.copies.map(({ uid }) => uid);
-      const takeovers = new Ownership(db, change.owner).predecessors.map(
-        ({ owner }): SdbRecord => ({ kind: 'putCopies', db: db.name, owner, released, copies: [] }),
+      const ownership = new Ownership(db, change.owner);
+      const now = context.clock.now();
+      const copies = change.copies.map((one) =>
+        withFormerNames(one, ownership.copyOf(one.uid), now),
       );
-      await commit(context, [...purgedRecords(db), ...takeovers, { kind: 'putCopies', ...change }]);
+      const takeovers = ownership.predecessors.map(({ owner }): SdbRecord => ({
+        kind: 'putCopies',
+        db: db.name,
+        owner,
+        released,
+        copies: [],
+      }));
+      await commit(context, [
+        ...purgedRecords(db),
+        ...takeovers,
+        { kind: 'putCopies', ...change, copies },
+      ]);
     },
     forgetSourceIds: async ({ db, owner }) => {
       const { byUid } = copySetOf(named(db).feed.copies, owner);
@@ -65,21 +80,32 @@ function listCopies(
   };
   const entryOf = ({ uid, name }: { readonly uid: number; readonly name: string }) => {
     const copy = ownership.copyOf(uid);
+    if (copy === undefined) return { name, copy };
     // A predecessor's ids mean other tables at this source.
-    const isInherited = copy !== undefined && !ownership.own.byUid.has(uid);
-    return { name, copy: isInherited ? { ...copy, sourceId: NO_SOURCE_ID } : copy };
+    if (!ownership.own.byUid.has(uid)) return { name, copy: { ...copy, sourceId: NO_SOURCE_ID } };
+    const last = ownership.own.bySourceName.get(copy.sourceName) ?? copy;
+    if (last === copy || last.isDropped) return { name, copy };
+    // The source has given its name to another table, for which it must not be taken.
+    return { name, copy: { ...copy, sourceName: copy.sourceName + asideSuffix(uid) } };
   };
   const page = listTables(db, schema, after, PAGE_TABLES);
   const last = page.schemas.at(-1);
+  const filled = page.schemas
+    .filter(({ uid }) => !db.streams.has(uid))
+    .map((one) => ({
+      ...entryOf(one),
+      isSupertable: db.supertables.has(one.name),
+      tables: one.tables.filter(mayBeOwn).map(entryOf),
+    }))
+    .filter(({ tables }) => tables.length > 0);
+  // The first page also has the supertables, since the sender may have no table in them.
+  const supertables = (after.uid === 0 ? userSupertables(db) : [])
+    .filter(
+      ({ uid, name }) => name === (schema ?? name) && ownership.copyOf(uid)?.isDropped === false,
+    )
+    .map((one) => ({ ...entryOf(one), isSupertable: true, tables: [] }));
   return {
-    schemas: page.schemas
-      .filter(({ uid }) => !db.streams.has(uid))
-      .map((one) => ({
-        ...entryOf(one),
-        isSupertable: db.supertables.has(one.name),
-        tables: one.tables.filter(mayBeOwn).map(entryOf),
-      }))
-      .filter(({ tables }) => tables.length > 0),
+    schemas: [...supertables, ...filled],
     cursor: last === undefined ? after : { schemaUid: last.uid, uid: last.tables.at(-1)!.uid },
     remaining: page.remaining,
   };

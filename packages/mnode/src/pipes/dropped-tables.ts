@@ -11,12 +11,18 @@ export function droppedSince(
   { schema, time }: RequestOf<typeof pipeCalls.droppedSince>,
 ): SourceTable[] {
   return [...db.dropped.values()]
-    .filter(({ what, name, droppedAt, stableUid }) => {
-      const own = (db.schemaByUid.get(stableUid) ?? db.dropped.get(stableUid))?.name ?? name;
+    .filter((entry) => {
+      const { what, droppedAt } = entry;
+      const own = schemaNameOf(db, entry);
       const isCopied = what !== 'vgroup' && !isStateTableName(own) && own === (schema ?? own);
       return isCopied && droppedAt >= time;
     })
     .map(({ id, name }) => ({ name, uid: id }));
+}
+
+/** The name of a dropped child table's supertable, or else the entry's own. */
+export function schemaNameOf(db: DbState, { name, stableUid }: Dropped): string {
+  return (db.schemaByUid.get(stableUid) ?? db.dropped.get(stableUid))?.name ?? name;
 }
 
 /** Describes those of the tables that are dropped, oldest drop first. A supertable stands for all its tables. */

@@ -11,6 +11,7 @@ import {
 import { tableMeta } from '../catalog/tables.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { currentNames, uidOfName } from './current-names.ts';
+import { forgottenRenames } from './former-names.ts';
 import { Ownership } from './ownership.ts';
 
 /** The kind of table that is looked for: child tables of the supertable with this uid, or a schema. */
@@ -41,6 +42,8 @@ class Matcher {
   readonly #prefix: string;
   /** For a restored source, the copies that the pipe has dropped last, by the source's names. */
   readonly #dropped = new Map<string, Copy>();
+  /** By their former names, the copies whose renames the source may have forgotten. */
+  readonly #renamed = new Map<string, Copy>();
 
   constructor(db: DbState, ownership: Ownership, request: CopyMatchRequest, role: Role) {
     this.#db = db;
@@ -52,6 +55,8 @@ class Matcher {
       const copy = ownership.own.byUid.get(uid);
       if (copy?.isDropped === true && this.#hasRole(copy)) this.#dropped.set(copy.sourceName, copy);
     }
+    for (const [name, copy] of forgottenRenames(ownership, request))
+      if (this.#hasRole(copy)) this.#renamed.set(name, copy);
   }
 
   match(tables: readonly SourceTable[]): (CopyMatch | undefined)[] {
@@ -83,9 +88,12 @@ class Matcher {
 
   #matchOf(table: SourceTable, names: ReadonlyMap<number, string>): CopyMatch {
     const copy = this.#copyOf(table);
+    const isBound = copy?.sourceId === (table.uid ?? NO_SOURCE_ID);
+    const renamed = isBound ? undefined : this.#renamed.get(table.name);
+    // Going by its name could double its rows, or mix them with another table's.
+    if (renamed !== undefined) return forgottenRename(renamed);
     if (copy === undefined) return this.#byName(table);
     const name = names.get(copy.uid);
-    const isBound = copy.sourceId === (table.uid ?? NO_SOURCE_ID);
     if (name !== undefined && this.#hasRole(copy))
       return isBound ? this.#found(table, name, copy) : { kind: 'unbound', name, copy };
     const dropped = this.#db.dropped.get(copy.uid);
@@ -109,8 +117,7 @@ class Matcher {
   #byName(table: SourceTable): CopyMatch {
     const name = this.#prefix + table.name;
     const uid = uidOfName(this.#db, name);
-    const isOwn = uid !== undefined && this.#ownership.copyOf(uid)?.sourceName === table.name;
-    const renamed = isOwn ? undefined : this.#renamedCopy(table);
+    const renamed = this.#renamedCopy(table);
     if (renamed !== undefined) return renamed;
     if (uid === undefined) {
       const copy = this.#dropped.get(table.name);
@@ -125,7 +132,7 @@ class Matcher {
     return this.#foreignConflict(uid, name) ?? { kind: 'unbound', name };
   }
 
-  /** The copy of an earlier table of this name, if the target calls it something else. */
+  /** The copy of the last table of this name, if the target calls it something else. */
   #renamedCopy(table: SourceTable): CopyMatch | undefined {
     const { own, predecessors } = this.#ownership;
     for (const set of [own, ...predecessors]) {
@@ -133,6 +140,7 @@ class Matcher {
       if (copy === undefined || copy.isDropped || !this.#hasRole(copy)) continue;
       const { uid } = copy;
       const name = currentNames(this.#db, [{ uid, name: this.#prefix + table.name }]).get(uid);
+      if (name === this.#prefix + table.name) return undefined;
       if (name === undefined || name.endsWith(asideSuffix(uid))) continue;
       const isHeld = set === own && table.uid !== undefined && copy.sourceId !== NO_SOURCE_ID;
       return { kind: 'unbound', name, copy, ...(isHeld && { holder: copy }) };
@@ -171,4 +179,11 @@ class Matcher {
 
 function conflict(reason: string): CopyMatch {
   return { kind: 'conflict', reason };
+}
+
+function forgottenRename(holder: Copy): CopyMatch {
+  const cause = `the source has gone back in time, and a table of this name was renamed to ${holder.sourceName}`;
+  const remedy =
+    'repeat that rename if this is the table; repair pipe matches by the present names';
+  return { kind: 'conflict', reason: `${cause}: ${remedy}`, holder };
 }

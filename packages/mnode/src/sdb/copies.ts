@@ -11,6 +11,8 @@ export interface CopySet {
   readonly bySource: Map<number | string, Copy>;
   /** The copy that was last recorded with each source name. */
   readonly bySourceName: Map<string, Copy>;
+  /** Those with former names. */
+  readonly renamed: Set<Copy>;
 }
 
 /** By `ownerKey`. */
@@ -29,6 +31,7 @@ export function copySetOf(sets: CopySets, owner: CopyOwner): CopySet {
       byUid: new Map(),
       bySource: new Map(),
       bySourceName: new Map(),
+      renamed: new Set(),
     }
   );
 }
@@ -44,6 +47,7 @@ export function applyCopies(
     remove(set, set.byUid.get(copy.uid));
     remove(set, set.bySource.get(sourceKey(copy)));
     set.bySourceName.set(copy.sourceName, copy);
+    if (copy.formerNames !== undefined) set.renamed.add(copy);
     set.byUid.set(copy.uid, copy);
     set.bySource.set(sourceKey(copy), copy);
   }
@@ -79,9 +83,10 @@ function sourceKey({ sourceId, sourceName }: Copy): number | string {
   return sourceId === NO_SOURCE_ID ? sourceName : sourceId;
 }
 
-function remove({ byUid, bySource, bySourceName }: CopySet, copy: Copy | undefined): void {
+function remove({ byUid, bySource, bySourceName, renamed }: CopySet, copy: Copy | undefined): void {
   if (copy === undefined) return;
   if (bySourceName.get(copy.sourceName) === copy) bySourceName.delete(copy.sourceName);
+  renamed.delete(copy);
   byUid.delete(copy.uid);
   bySource.delete(sourceKey(copy));
 }

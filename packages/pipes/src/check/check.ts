@@ -4,6 +4,7 @@ import type { SourceTable, TableCursor } from '@tdnode/contracts';
 import { sliceBatch } from '@tdnode/query';
 import type { Group } from '@tdnode/taosc';
 import { digestSpans, timesOf } from '../local/digest.ts';
+import type { Layout } from '../protocol/calls.ts';
 import { tableOfSpan } from '../protocol/tables.ts';
 import { changesOf, differencesOf, type Difference } from '../sender/differences.ts';
 import { pagesOf, type Page } from '../sender/pages.ts';
@@ -147,9 +148,9 @@ export class Check {
       for (const conflict of await this.#pipe.define(group, { mode: 'check' }))
         findings.push({
           table: conflict,
-          verdict: 'differs',
+          verdict: conflict.kind === 'superset' ? 'superset' : 'differs',
           text: conflict.reason,
-          isFault: true,
+          isFault: conflict.kind !== 'superset' || this.#pipe.withDeletes,
         });
     return findings;
   }
@@ -177,19 +178,22 @@ export class Check {
           text: 'rows were overwritten during the check',
           isFault: false,
         });
-    for (const { spans } of await changesOf(
-      pipe,
-      layout,
-      found.filter((one) => !isChanging(one)),
-    ))
-      for (const span of spans)
-        findings.push({
-          table: tableOfSpan(span),
-          verdict: 'differs',
-          text: 'rows have other values',
-          isFault: true,
-        });
-    return findings;
+    const steady = found.filter((one) => one.changed !== undefined && !isChanging(one));
+    return [...findings, ...(await this.#valueFindings(layout, steady))];
+  }
+
+  /** For spans of which some rows have other values at the target. */
+  async #valueFindings(layout: Layout, differences: readonly Difference[]): Promise<Finding[]> {
+    const changes = await changesOf(this.#pipe, layout, differences);
+    const wrong = new Set(changes.flatMap(({ spans }) => spans.map(({ table }) => table)));
+    return differences.map(({ span }) => {
+      const table = tableOfSpan(span);
+      if (wrong.has(table.name))
+        return { table, verdict: 'differs', text: 'rows have other values', isFault: true };
+      const text =
+        'the target has values where the source has NULL, in a column that may have been added again';
+      return { table, verdict: 'superset', text, isFault: this.#pipe.withDeletes };
+    });
   }
 
   /** The missing and extra rows of a span, as far as the source's own later changes do not explain them. */

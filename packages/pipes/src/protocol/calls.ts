@@ -57,6 +57,8 @@ export const BLOCK_TABLES = 10_000;
 /** The limit of the spans in a call. */
 export const SPANS_MAX = 4096;
 
+const SUPERTABLES_MAX = 100_000;
+
 const name = text(256);
 const reason = text(8192);
 
@@ -113,8 +115,9 @@ const conflict = struct({
    * - `misnamed`: it takes rows, but a rename was refused.
    * - `shared`: it takes rows, but another source writes it too.
    * - `differs`: it takes rows, but has kept another value of a tag.
+   * - `superset`: a check has found the value of an earlier tag where the source has NULL.
    */
-  kind: added(oneOf('stopped', 'missing', 'held', 'misnamed', 'shared', 'differs')),
+  kind: added(oneOf('stopped', 'missing', 'held', 'misnamed', 'shared', 'differs', 'superset')),
   holder: added(struct({ name, uid: f64 })),
 });
 export type Conflict = TypeOf<typeof conflict>;
@@ -184,7 +187,7 @@ const status = struct({
   update: count,
   keepDays: count,
   /** The supertables with a shorter retention. */
-  keeps: list(struct({ name, days: count }), 100_000),
+  keeps: list(struct({ name, days: count }), SUPERTABLES_MAX),
   /** When each pipe that copies from it was created. */
   pipesCreated: list(f64, 10_000),
   run: f64,
@@ -211,9 +214,13 @@ const definition = struct({
   onlyExisting: added(bool),
   /** Whether a table may be one whose drop was copied, under the uid that a restore has given it. */
   isRestored: added(bool),
-  /** Whether the source has dropped these tables, so that their names may be others' by now. Nothing is renamed. */
+  /** The source may have forgotten its renames since these ms since 1970. */
+  restoredTo: added(f64),
+  /** Whether a repair is making both ends equal, so that reused columns and tags need no more care. */
+  endsHistory: added(bool),
+  /** Whether the source has dropped these tables, so that they take no name away from another. */
   isDropped: added(bool),
-  /** The answers to conflicts of the kind `held`: whether the source still has those tables. */
+  /** The answers to conflicts with a `holder`: whether the source still has those tables. */
   holders: added(list(struct({ uid: f64, exists: bool }), 2 * GROUP_ENTRIES)),
 });
 export type Definition = TypeOf<typeof definition>;
@@ -236,7 +243,7 @@ export type ListedTable = TypeOf<typeof listedTable>;
 const listing = struct({
   schemas: list(
     struct({ ...table, isSupertable: bool, tables: list(listedTable, BLOCK_TABLES) }),
-    BLOCK_TABLES,
+    BLOCK_TABLES + SUPERTABLES_MAX,
   ),
   /** Omitted after the last table. */
   next: optional(tableCursor),
@@ -246,8 +253,8 @@ const description = struct({
   /** The sender's columns and tags, with the target's types and without ids. */
   layout,
   tables: taggedTables,
-  /** The names of the columns that may have values which are not from the sender's. */
-  reused: list(name, COLUMNS_MAX),
+  /** The columns that may have values which are not from the sender's, up to a stored time. */
+  reused: list(struct({ name, until: f64 }), COLUMNS_MAX),
 });
 export type Description = TypeOf<typeof description>;
 

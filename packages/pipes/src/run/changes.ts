@@ -4,7 +4,7 @@ import { positionsOf, type FeedEvent, type SourceTable } from '@tdnode/contracts
 import type { Group } from '@tdnode/taosc';
 import { filterBlock } from '../protocol/blocks.ts';
 import type { Block } from '../protocol/calls.ts';
-import { NO_TIMES } from '../sender/backlog.ts';
+import { ALL_TIMES, NO_TIMES } from '../sender/backlog.ts';
 import type { DefineOptions } from '../sender/pipe.ts';
 import { fatesOf, groupsOf, listTables } from '../sender/source-tables.ts';
 import type { FeedPart } from './pipe-feed.ts';
@@ -13,6 +13,8 @@ import { sendRows } from './send-rows.ts';
 
 /** For a table that should have a copy. If it has none, its earlier rows are needed too. */
 const EXISTING: DefineOptions = { mode: 'fill', onlyExisting: true };
+
+const ALTERATIONS = ['renamed', 'undropped', 'schemaChanged', 'tagChanged'] as const;
 
 /** Its calls must not overlap. Each can be repeated after a failure. */
 export class Changes {
@@ -34,6 +36,7 @@ export class Changes {
     for await (const group of groupsOf(this.#state.pipe, tablesOf(events, 'schemaChanged')))
       await this.#alter(group);
     await this.#setTags(events);
+    await this.#markAlteredAndDropped(events);
     this.#markUnsent(part);
     this.#noteDeletes(part);
     await sendRows(this.#state, await this.#sendable(blocks), 'feed');
@@ -93,13 +96,24 @@ export class Changes {
         changes.filter(({ colId }) => colId === tag),
         { ...EXISTING, newerTags: [tag] },
       );
-    if (this.#state.pipe.withDeletes) return undefined;
-    // The copy of a dropped table stays, and needs its last values.
-    const fates = await fatesOf(this.#state.pipe, changes);
-    for (const table of changes)
-      if (fates.get(table.uid)?.kind === 'gone')
-        this.#state.mark({ table, state: 'suspect', range: NO_TIMES });
     return undefined;
+  }
+
+  /** The copy of a dropped table stays, and needs its last names, schema and tag values. */
+  async #markAlteredAndDropped(events: readonly FeedEvent[]): Promise<void> {
+    if (this.#state.pipe.withDeletes) return;
+    const altered = ALTERATIONS.flatMap((kind) => tablesOf(events, kind));
+    const fates = await fatesOf(this.#state.pipe, altered);
+    const undropped = new Set(tablesOf(events, 'undropped'));
+    for (const table of altered) {
+      if (fates.get(table.uid!)?.kind !== 'gone') continue;
+      // A successor may have taken its copy, so that it needs a new one.
+      this.#state.mark({
+        table,
+        state: 'suspect',
+        range: undropped.has(table) ? ALL_TIMES : NO_TIMES,
+      });
+    }
   }
 
   /** The feed lacks the rows of purged tables and, without ids, those of dropped ones. */

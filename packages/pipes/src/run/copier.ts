@@ -59,7 +59,15 @@ export class Copier {
       isDropped = false,
     } = comparison;
     const mode = remedy === 'overwrite' || remedy === 'mirror' ? 'overwrite' : 'fill';
-    const conflicts = await this.#define(group, { mode, isRestored, isDropped });
+    // By a repair, the user has said that the present names are right.
+    const mayHaveOldNames = state.progress.isBehind && comparison.remedy === undefined;
+    const conflicts = await this.#define(group, {
+      mode,
+      isRestored,
+      isDropped,
+      endsHistory: handlesExtraRows(remedy),
+      ...(mayHaveOldNames && { restoredTo: state.pipe.notes.restoredTo }),
+    });
     for (const conflict of conflicts) {
       // Nobody can alter a dropped table, so its conflict would hold up the lag until the purge.
       if (isDropped && stopsRows(conflict)) state.markLost(conflict);

@@ -23,9 +23,9 @@ export class Refill {
     const { pipe } = this.#state;
     const copies = await this.#open();
     for await (const listed of listTarget(pipe))
-      for (const some of inGroups(listed.tables)) {
+      for (const some of listed.tables.length === 0 ? [[]] : inGroups(listed.tables)) {
         const described = await pipe.target.describe({ layout: listed.layout, tables: some });
-        if (described === undefined || described.tables.length === 0) continue; // dropped meanwhile
+        if (described === undefined || (some.length > 0 && described.tables.length === 0)) continue; // dropped meanwhile
         const layout = byName(described.layout);
         const tables = layout.isSupertable
           ? described.tables.map(({ name, tags }) => ({ name, tags }))

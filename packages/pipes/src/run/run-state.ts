@@ -86,6 +86,18 @@ export class RunState {
     const schema = onlyChildrenOf ?? this.pipe.supertable;
     for (const table of await environment.mnode.feed.droppedSince({ db, schema, time }))
       if (table.name !== onlyChildrenOf) this.mark({ table, state: 'due' });
+    // In this order, a table that is purged meanwhile is found at least once.
+    await this.pipe.refresh();
+    const { notes, scope } = this.pipe;
+    const purge = notes.purges.find(
+      (one) =>
+        one.droppedAt >= time &&
+        one.schema === (schema ?? one.schema) &&
+        scope.includes(one.schema),
+    );
+    if (purge === undefined) return;
+    const problem = `${purge.schema}: a table was purged, and may have had rows that were not sent; repair pipe accepts the loss`;
+    this.mark({ table: { name: '' }, state: 'lost', problem });
   }
 
   /** Keeps the pipe from saying `running` until a whole check has ended. */

@@ -68,7 +68,7 @@ export async function differencesOf(
 
 /**
  * Returns the spans in which the target has other values than the source's, in pages that have the
- * columns concerned. A reused column is compared apart, and only where the source has a value.
+ * columns concerned. A reused column is compared apart, without the NULLs in its history.
  */
 export async function changesOf(
   pipe: Pipe,
@@ -79,14 +79,16 @@ export async function changesOf(
   if (page.spans.length === 0) return [];
   const described = pipe.hasIds ? await pipe.target.describe({ layout, tables: [] }) : undefined;
   const values = layout.columns.map((_, i) => i).slice(1);
-  const reused = values.filter((i) => described?.reused.includes(layout.columns[i]!.name));
+  const historyEnd = (i: number): number | undefined =>
+    described?.reused.find(({ name }) => name === layout.columns[i]!.name)?.until;
+  const reused = values.filter((i) => historyEnd(i) !== undefined);
   if (reused.length === 0) return [page];
   const parts = [
     withColumns(
       page,
       values.filter((i) => !reused.includes(i)),
     ),
-    ...reused.map((i) => withoutNulls(withColumns(page, [i]))),
+    ...reused.map((i) => withoutNulls(withColumns(page, [i]), historyEnd(i)!)),
   ];
   const changes: Page[] = [];
   for (const part of parts) changes.push(await withOtherValues(part, pipe.target.digest));
@@ -130,9 +132,12 @@ function withColumns({ layout, spans }: Page, positions: readonly number[]): Pag
 }
 
 /** For a page with one column besides the timestamp. */
-function withoutNulls({ layout, spans }: Page): Page {
+function withoutNulls({ layout, spans }: Page, until: number): Page {
   const filled = spans.flatMap((span) => {
-    const rows = rowsOf(span).filter((row) => vectorValue(span.batch.columns[1]!, row) !== null);
+    const times = timesOf(span.batch);
+    const rows = rowsOf(span).filter(
+      (row) => times[row]! > until || vectorValue(span.batch.columns[1]!, row) !== null,
+    );
     return rows.length === 0 ? [] : spanAround(span, takeBatch(span.batch, rows));
   });
   return { layout, spans: filled };

@@ -18,7 +18,7 @@ export interface ExtraTable extends ListedTable {
   readonly rows: number;
 }
 
-/** Lists the tables that may be copies of the source's: all, or those of one supertable. */
+/** Lists the tables that may be copies of the source's: all, or those of one supertable. Each copied supertable comes first without tables. */
 export async function* listTarget(pipe: Pipe, only?: SourceTable): AsyncGenerator<TargetTables> {
   const supertable = only ?? (await ownSupertable(pipe));
   let after: TableCursor | undefined = FIRST_TABLE;
@@ -26,7 +26,8 @@ export async function* listTarget(pipe: Pipe, only?: SourceTable): AsyncGenerato
     const page = await pipe.target.list({ supertable, after });
     for (const schema of page.schemas) {
       const tables = schema.tables.filter(({ name }) => pipe.scope.includes(schema.name, name));
-      if (tables.length > 0) yield { layout: bareLayout(schema), tables };
+      const isSupertable = schema.tables.length === 0 && pipe.scope.includes(schema.name);
+      if (tables.length > 0 || isSupertable) yield { layout: bareLayout(schema), tables };
     }
     after = page.next;
   }

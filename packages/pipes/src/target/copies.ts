@@ -11,7 +11,7 @@ import {
   type TableMeta,
 } from '@tdnode/contracts';
 import type { TableAccess, TableReader } from '@tdnode/taosc';
-import type { Conflict, Layout, Sender } from '../protocol/calls.ts';
+import type { Conflict, Definition, Layout, Sender } from '../protocol/calls.ts';
 import { tableOf } from '../protocol/tables.ts';
 
 /** A table of the target. */
@@ -53,10 +53,11 @@ export class Copies {
   async match(
     layout: Layout,
     tables: readonly SourceTable[],
-    isRestored = false,
+    { isRestored = false, restoredTo, holders = [] }: Partial<Definition> = {},
   ): Promise<CopyMatches> {
     const { isSupertable } = layout;
     const children = isSupertable ? tables : [];
+    const kept = holders.flatMap(({ uid, exists }) => (exists ? uid : []));
     const found = this.hasOwners
       ? await this.tables.copies.matchCopies({
           ...this.owned,
@@ -66,6 +67,7 @@ export class Copies {
           // Release 0.3.0 does not say, and may write whatever it could before.
           isMirror: this.sender.isMirror ?? true,
           isRestored,
+          forgotten: restoredTo === undefined ? undefined : { since: restoredTo, kept },
         })
       : await this.#matchByName(layout, children);
     return isSupertable ? found : { ...found, tables: tables.map(() => found.schema) };
@@ -163,8 +165,15 @@ export function conflictOf(
 
 /** Why a table that has no copy takes no rows. */
 export function withoutCopy(table: SourceTable, match?: CopyMatch): Conflict {
-  if (match?.kind === 'conflict') return conflictOf(table, 'stopped', match.reason);
-  return conflictOf(table, 'missing', 'the target does not have it');
+  if (match?.kind !== 'conflict')
+    return conflictOf(table, 'missing', 'the target does not have it');
+  const { reason, holder } = match;
+  return { ...conflictOf(table, 'stopped', reason), ...(holder && { holder: originalOf(holder) }) };
+}
+
+/** The source's table that a copy was made of. */
+export function originalOf({ sourceName, sourceId }: Copy): Required<SourceTable> {
+  return { name: sourceName, uid: sourceId };
 }
 
 /** The conflict of a table that another source writes too. */

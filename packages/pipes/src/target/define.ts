@@ -18,6 +18,7 @@ import {
   type Copies,
   type TaggedTable,
 } from './copies.ts';
+import { withoutHistory } from './field-history.ts';
 import { knownOf } from './fields.ts';
 import { isMisplaced, obstacleOf, place } from './place.ts';
 import { SchemaCopy } from './schema-copy.ts';
@@ -54,7 +55,7 @@ class Definer {
   /** Returns the supertable or normal table, unless it can take no rows. */
   async defineSchema(): Promise<TableMeta | undefined> {
     const copies = this.#copies;
-    const { layout, mode, isDropped = false } = this.#request;
+    const { layout, mode, isDropped = false, endsHistory = false } = this.#request;
     let matches = await this.#match([]);
     if (this.#isStopped(layout, obstacleOf(copies, layout, matches.schema, this.#request)))
       return undefined;
@@ -64,15 +65,19 @@ class Definer {
       matches = await this.#match([]);
     }
     let schema = new SchemaCopy(copies, layout, matches);
-    if (mode !== 'check' && !isDropped && schema.hasRenames) {
+    // A dropped table may be using the copy of its successor, whose names are the newer.
+    const hasLastNames = !isDropped || matches.schema.kind === 'copy';
+    if (mode !== 'check' && hasLastNames && schema.hasRenames) {
       this.#note(layout, await schema.rename());
       schema = new SchemaCopy(copies, layout, await this.#match([]));
     }
     // After a refused rename the old names stay on record, so that the next call tries again.
-    const isCurrent = !this.conflicts.has(layout) && !isDropped;
+    const isCurrent =
+      !this.conflicts.has(layout) && hasLastNames && !this.#keepsName(layout, matches.schema);
+    const adjust = (copy: Copy): Copy => (endsHistory ? withoutHistory(copy) : copy);
     const state = await (mode === 'check'
       ? schema.compare()
-      : schema.grow({ creates: true, isCurrent }));
+      : schema.grow({ creates: true, isCurrent, adjust }));
     if (state.kind !== 'fits') {
       this.#note(layout, schema.conflictOf(state));
       return undefined;
@@ -144,8 +149,16 @@ class Definer {
       return undefined;
     const isRecorded =
       match.kind === 'copy' && match.copy.sourceName === table.name && !match.copy.isDropped;
-    if (match.kind === 'copy' && this.#request.isDropped === true) return undefined; // it has kept its name
-    return isRecorded ? undefined : copyOf(meta, table, match);
+    return isRecorded || this.#keepsName(table, match) ? undefined : copyOf(meta, table, match);
+  }
+
+  /** Whether the copy of a dropped table has an earlier name, because another has its last one. */
+  #keepsName(table: SourceTable, match: CopyMatch): boolean {
+    return (
+      this.#request.isDropped === true &&
+      match.kind === 'copy' &&
+      isMisplaced(this.#copies, table, match)
+    );
   }
 
   async #create(supertable: TableMeta, missing: ReadonlyMap<Child, TagValues>): Promise<Copy[]> {
@@ -185,6 +198,7 @@ class Definer {
     const { mode, newerTags = [] } = this.#request;
     const overwrites = mode === 'overwrite' && this.conflicts.get(table)?.kind !== 'shared';
     const tags = new Map<number, TagValue>();
+    let earlier: Conflict | undefined;
     for (const { tag, own, sent } of differingTags(copy, wanted)) {
       const field = known.find(({ colId }) => colId === tag.colId);
       const isNewer =
@@ -192,7 +206,12 @@ class Definer {
           ? mode === 'overwrite'
           : newerTags.some((id) => id === field?.sourceId);
       // The value is that of an earlier tag of this name, which only the target still has.
-      if (sent === null && field?.isReused === true && !isNewer) continue;
+      if (sent === null && field?.isReused === true && !isNewer) {
+        const reason = `the target has a value where the source has NULL, in tag ${tag.name}, which may have been added again`;
+        if (mode === 'check' && table.uid !== undefined)
+          earlier = conflictOf(table, 'superset', reason);
+        continue;
+      }
       // Outside a circle, a NULL may be newer than the value of a restored source.
       const isUnset =
         own === null && (field === undefined || this.#copies.sender.isMirror !== false);
@@ -200,12 +219,12 @@ class Definer {
       else if (!this.conflicts.has(table))
         this.#note(table, conflictOf(table, 'differs', `tag ${tag.name} differs`));
     }
+    if (!this.conflicts.has(table)) this.#note(table, earlier);
     return { table: copy.meta, tags };
   }
 
   #match(tables: readonly SourceTable[]): Promise<CopyMatches> {
-    const { layout, isRestored } = this.#request;
-    return this.#copies.match(layout, tables, isRestored);
+    return this.#copies.match(this.#request.layout, tables, this.#request);
   }
 
   /** Notes the conflict, if there is one, and returns whether it ends the work on the table. */

@@ -6,6 +6,10 @@ import { asideName, followsSource } from './names.ts';
 
 const COLUMN_NAME_BYTES = 64;
 
+/** The `historyEnd` of a field that has just been reused. */
+export const UNMEASURED = Infinity;
+const REUSED = { isReused: true, historyEnd: UNMEASURED } as const;
+
 /** The columns of both ends, or their tags. */
 export interface Fields {
   readonly sent: readonly PipeColumn[];
@@ -78,12 +82,13 @@ export function planRenames(fields: Fields, others: readonly CopiedField[]): Ren
 
 /**
  * What is known once the table has grown to `grown`. `isCurrent` says that `sent` is the source's
- * whole schema as it is now, and that its renames have been dealt with.
+ * whole schema as it is now, and that its renames have been dealt with. With `isMirror`, the
+ * source has its columns from this table, and so also their earlier values.
  */
 export function knownAfter(
   fields: Fields,
   grown: readonly Column[],
-  isCurrent: boolean,
+  { isCurrent, isMirror }: { readonly isCurrent: boolean; readonly isMirror: boolean },
 ): CopiedField[] {
   const { sent, own, known } = fields;
   const after = new Map<CopiedField | PipeColumn, CopiedField>();
@@ -100,24 +105,24 @@ export function knownAfter(
       // A column of an earlier table of this name, which this one has added later.
       const isAdded =
         sourceId !== field.sourceId && known.some((one) => one.sourceId !== NO_SOURCE_ID);
-      const isReused = field.isReused || isAdded;
       after.set(field, {
         ...field,
         sourceId,
-        isReused,
+        ...(isAdded && REUSED),
         ...(isCurrent && { sourceName: column.name, isDropped: false }),
       });
       continue;
     }
     // Ids are consecutive unless a column was dropped, which may have had this name.
-    const mayBeAddedAgain = sourceId > (sent[0]!.colId ?? 0) + position;
+    const mayBeAddedAgain = !isMirror && sourceId > (sent[0]!.colId ?? 0) + position;
+    const existed = own.some(({ name }) => name === column.name);
     after.set(column, {
       colId: grown.find(({ name }) => name === column.name)!.colId,
       sourceId,
       sourceName: column.name,
       isDropped: false,
-      isReused:
-        own.some(({ name }) => name === column.name) && (known.length > 0 || mayBeAddedAgain),
+      isReused: existed && mayBeAddedAgain,
+      ...(existed && known.length > 0 && REUSED),
     });
   }
   return [...after.values()];

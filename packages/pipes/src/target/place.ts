@@ -4,7 +4,7 @@ import type { Copy, CopyMatch, SourceTable } from '@tdnode/contracts';
 import { printName, printTableName } from '@tdnode/sql';
 import { permanentReason } from '@tdnode/taosc';
 import type { Conflict, Definition } from '../protocol/calls.ts';
-import { conflictOf, withoutCopy, type Copies } from './copies.ts';
+import { conflictOf, originalOf, withoutCopy, type Copies } from './copies.ts';
 import { asideName, followsSource } from './names.ts';
 
 type Placed = SourceTable & { readonly isSupertable?: boolean };
@@ -19,6 +19,9 @@ export function isMisplaced(copies: Copies, table: Placed, match: CopyMatch | un
 }
 
 function hasGivenName(copies: Copies, table: Placed, name: string, copy: Copy): boolean {
+  // It has kept a former name while its plants disagreed, and this rename may settle that.
+  const isRenamed = table.isSupertable === true && table.name !== copy.sourceName;
+  if (isRenamed && copy.formerNames?.some((former) => former.name === name) === true) return true;
   return followsSource(name, copy.uid, copies.givenName({ ...table, name: copy.sourceName }));
 }
 
@@ -50,7 +53,7 @@ export async function place(
   if (match === undefined || match.kind === 'missing' || match.kind === 'conflict')
     return undefined;
   if (!isMisplaced(copies, table, match)) return undefined;
-  if (match.kind === 'copy' && isDropped) return undefined;
+  if (match.kind === 'copy' && isDropped && match.holder !== undefined) return undefined;
   // The other plants' queries and tables need the name, until they have renamed theirs too.
   if (match.kind === 'copy' && !(await isAgreed(copies, match.copy, table))) return undefined;
   const name = copies.givenName(table);
@@ -63,7 +66,7 @@ export async function place(
     if (answer === undefined)
       return {
         ...conflictOf(table, 'held', `the target's ${name} is the copy of an earlier table`),
-        holder: { name: holder.sourceName, uid: holder.sourceId },
+        holder: originalOf(holder),
       };
     // A table that was created again, or restored, continues the copy of its predecessor.
     // The last rows of the predecessor belong there too.
@@ -75,8 +78,12 @@ export async function place(
   if (match.kind === 'dropped')
     refusal ??= await undrop(copies, match.copy, hasChosenName ? match.lastName : name);
   if (match.kind === 'copy') refusal ??= await rename(copies, match.name, name);
-  if (refusal === undefined) return undefined;
-  return conflictOf(table, match.kind === 'copy' ? 'misnamed' : 'stopped', `the target ${refusal}`);
+  if (refusal !== undefined)
+    return conflictOf(table, match.kind === 'copy' ? 'misnamed' : 'stopped', `the target ${refusal}`);
+  // At once, or after a cancelled request the new name would count as a user's choice.
+  if (match.kind !== 'unbound' && match.copy.sourceName !== table.name)
+    await copies.record([{ ...match.copy, sourceName: table.name }]);
+  return undefined;
 }
 
 async function isAgreed(copies: Copies, { uid }: Copy, table: Placed): Promise<boolean> {

@@ -101,8 +101,8 @@ export async function describe(
         ? { ...table, tags: positions.map((at) => own.tags[at]!) }
         : [];
     }),
-    reused: columns.known.flatMap(({ isReused, isDropped, sourceName }) =>
-      isReused && !isDropped ? sourceName : [],
+    reused: columns.known.flatMap(({ isReused, isDropped, sourceName, historyEnd = Infinity }) =>
+      isReused && !isDropped ? { name: sourceName, until: historyEnd } : [],
     ),
   };
 }

@@ -11,11 +11,15 @@ import { planSchemaGrowth, printName } from '@tdnode/sql';
 import type { SchemaState, WantedTable } from '@tdnode/taosc';
 import type { Conflict, Layout } from '../protocol/calls.ts';
 import { conflictOf, copyOf, isTooLong, withoutCopy, type Copies } from './copies.ts';
+import { withMeasuredHistory } from './field-history.ts';
 import { knownAfter, planRenames, withOwnNames, type Fields, type Rename } from './fields.ts';
 import { withPipeTag } from './pipe-tag.ts';
 
 const ROLES = ['column', 'tag'] as const;
 type Role = (typeof ROLES)[number];
+
+type Unfit = Exclude<SchemaState, { kind: 'fits' }>;
+type Grown = Extract<SchemaState, { kind: 'fits' }> & { readonly copy: Copy };
 
 /** It describes the target as it was when it was matched. */
 export class SchemaCopy {
@@ -83,19 +87,24 @@ export class SchemaCopy {
   async grow(options: {
     readonly creates: boolean;
     readonly isCurrent: boolean;
-  }): Promise<SchemaState> {
+    /** Changes the record before it is stored. */
+    readonly adjust: (copy: Copy) => Copy;
+  }): Promise<Grown | Unfit> {
     const copies = this.#copies;
     const state =
       this.#evidentState() ?? (await copies.tables.ensureSchema(this.#wanted(), options));
     if (state.kind !== 'fits') return state;
-    const copy = this.#recordOf(state.meta, options.isCurrent);
+    const matched = this.#recordOf(state.meta, options.isCurrent);
+    const copy = options.adjust(
+      await withMeasuredHistory(copies, state.meta, this.#known, matched),
+    );
     const isRecorded = this.#matches.schema.kind === 'copy' && isDeepStrictEqual(copy, this.#known);
     if (!isRecorded) await copies.record([copy]);
-    return state;
+    return { ...state, copy };
   }
 
   /** Why a table in this state cannot take rows. */
-  conflictOf(state: Exclude<SchemaState, { kind: 'fits' }>): Conflict {
+  conflictOf(state: Unfit): Conflict {
     const layout = this.#layout;
     if (state.kind === 'conflict') return conflictOf(layout, 'stopped', state.reason);
     if (state.meta === undefined) return withoutCopy(layout);
@@ -110,11 +119,13 @@ export class SchemaCopy {
 
   #recordOf(meta: TableMeta, isCurrent: boolean): Copy {
     const { schema } = this.#matches;
+    const facts = { isCurrent, isMirror: this.#copies.sender.isMirror === true };
     return {
+      ...this.#known,
       ...copyOf(meta, this.#layout, schema),
       ...(schema.kind === 'copy' && !isCurrent && { sourceName: schema.copy.sourceName }),
-      columns: knownAfter(this.fields('column'), meta.schema.columns, isCurrent),
-      tags: knownAfter(this.fields('tag'), meta.schema.tags, isCurrent),
+      columns: knownAfter(this.fields('column'), meta.schema.columns, facts),
+      tags: knownAfter(this.fields('tag'), meta.schema.tags, facts),
     };
   }
 

@@ -1,7 +1,7 @@
 /** The handlers of `targetCalls`. */
 import { retryAfterSplit } from '@tdnode/client';
 import { freeBatch, type DbOptions } from '@tdnode/common';
-import type { InflowStatus } from '@tdnode/contracts';
+import { inflowKeyOf, type InflowStatus } from '@tdnode/contracts';
 import type { DataService } from '@tdnode/taosc';
 import type { Block, TargetService, TargetStatus } from '../protocol/calls.ts';
 import { pipeError } from '../protocol/pipe-error.ts';
@@ -18,8 +18,8 @@ export function targetService(
 ): TargetService {
   const { database, sender } = copies;
   const { inflows } = copies.tables;
-  const { id, pipe, prefix, run } = sender;
-  const key = { db: database.name, key: JSON.stringify([id, pipe, prefix]) };
+  const { pipe, run } = sender;
+  const key = { db: database.name, key: inflowKeyOf(sender) };
 
   const current = (status: InflowStatus): InflowStatus => {
     if (status.run === run && run > 0) return status;

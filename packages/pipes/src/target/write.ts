@@ -10,9 +10,11 @@ import {
 import { withTicks } from '@tdnode/query';
 import { printTableName } from '@tdnode/sql';
 import { isPermanent, type DataService } from '@tdnode/taosc';
+import { timesOf } from '../local/digest.ts';
 import { filterBlock } from '../protocol/blocks.ts';
 import type { Block, Conflict, Layout, Written } from '../protocol/calls.ts';
 import { copyOf, sharedConflict, withoutCopy, type Copies } from './copies.ts';
+import { historyEndsOf, withLateHistory } from './field-history.ts';
 import { SchemaCopy } from './schema-copy.ts';
 
 /** The values of the option `update`. */
@@ -33,6 +35,8 @@ interface Bound {
   readonly schema: TableMeta;
   /** Under the target's names. */
   readonly columns: Layout['columns'];
+  /** For each column, the time up to which a NULL erases nothing, if that concerns any row. */
+  readonly historyEnds: readonly number[] | undefined;
   /** The target's names of those of the block's tables that take rows. */
   readonly names: Map<SourceTable, string>;
 }
@@ -70,9 +74,19 @@ async function bind(
     match === undefined || match.kind === 'copy' || (match.kind === 'unbound' && !hasIds);
   if (!takesRows(matches.schema)) return void conflicts.push(withoutCopy(layout, matches.schema));
   const schema = new SchemaCopy(copies, layout, matches);
-  const state = await schema.grow({ creates: false, isCurrent: false });
+  const state = await schema.grow({
+    creates: false,
+    isCurrent: false,
+    adjust: (copy) => withLateHistory(copy, block),
+  });
   if (state.kind !== 'fits') return void conflicts.push(schema.conflictOf(state));
-  const bound: Bound = { block, schema: state.meta, columns: schema.own.columns, names: new Map() };
+  const bound: Bound = {
+    block,
+    schema: state.meta,
+    columns: schema.own.columns,
+    historyEnds: historyEndsOf(state.copy, block),
+    names: new Map(),
+  };
   const unbound: SourceTable[] = [];
   for (const [i, table] of tables.entries()) {
     const match = matches.tables[i];
@@ -122,17 +136,19 @@ async function store(
   const mode = ready[0]?.block.mode;
   const rule = ruleOf(target, ready);
   const keepsValuesAtNull = mode === undefined && sender.update === MERGES_VALUES;
-  const sets = ready.map(({ block, schema, columns, names }): RowSet => {
+  const sets = ready.map(({ block, schema, columns, historyEnds, names }): RowSet => {
     const { tables, batch } = filterBlock(block, (table) => names.has(table));
+    const times = timesOf(batch);
+    const keptUntil = keepsValuesAtNull ? columns.map(() => Infinity) : historyEnds;
     return {
       db: database.name,
       schemaUid: schema.uid,
       columns,
       tables: tables.map((table) => ({ name: names.get(table)!, rows: table.rows, tags: [] })),
       batch: options.precision === 'ns' ? withTicks(batch, columns) : batch,
-      ...(keepsValuesAtNull && {
+      ...(keptUntil !== undefined && {
         isOmitted: (column: number, row: number) =>
-          vectorValue(batch.columns[column]!, row) === null,
+          times[row]! <= keptUntil[column]! && vectorValue(batch.columns[column]!, row) === null,
       }),
     };
   });
@@ -173,8 +189,9 @@ function ruleOf(
   // It also counts the discarded rows, which the sender wants to know of.
   if (wanted === KEEPS_FIRST) return 'ignore';
   if (wanted !== options.update) return 'overwrite';
-  const hasOwnColumns = ready.some(
-    ({ schema, columns }) => schema.schema.columns.length > columns.length,
+  const hasOwnValues = ready.some(
+    ({ schema, columns, historyEnds }) =>
+      historyEnds !== undefined || schema.schema.columns.length > columns.length,
   );
-  return wanted === REPLACES_ROWS && hasOwnColumns ? 'overwrite' : undefined;
+  return wanted === REPLACES_ROWS && hasOwnValues ? 'overwrite' : undefined;
 }

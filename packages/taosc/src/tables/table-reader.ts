@@ -4,10 +4,12 @@ import {
   TaosError,
   decodeOwnBatch,
   exactText,
+  timeArithmetic,
   vectorValue,
   type Account,
   type Batch,
   type Column,
+  type F64Vector,
   type Schema,
   type StrVector,
   type TagValue,
@@ -146,6 +148,41 @@ export class TableReader {
       for (const run of tableRuns(batch.columns.at(-1) as StrVector, batch.rows))
         yield { table: run.table, batch: sliceBatch(values, run.from, run.to), whole: batch };
     }
+  }
+
+  /**
+   * The last stored time in a supertable or normal table; -Infinity if it has no rows.
+   * Its dropped tables may come back, and are taken to reach the present.
+   */
+  async newestTime(name: string): Promise<number> {
+    const { mnode, clock } = this.#environment;
+    const dropped = await mnode.feed.droppedSince({ db: this.name, schema: name, time: 0 });
+    let newest = -Infinity;
+    for await (const { database, layout, tables } of this.groups([name])) {
+      if (dropped.length > 0)
+        newest = timeArithmetic(database.options.precision).fromMs(Math.ceil(clock.now()));
+      const fragment: Fragment = {
+        ...wholeRowsFragment(layout.uid, { ...layout, columns: layout.columns.slice(0, 1) }),
+        ...this.#selection({ database, layout, tables }),
+        filter: undefined,
+        descending: true,
+        tableLimit: 1,
+      };
+      const vgroups = database.vgroups.filter(
+        ({ vgId }) => layout.isSupertable || vgId === tables[0]!.vgId,
+      );
+      for await (const frame of framesOf(
+        fragment,
+        { ...database, vgroups },
+        this.#environment,
+        this.account,
+      )) {
+        const { rows, columns } = decodeOwnBatch(frame);
+        for (const time of (columns[0] as F64Vector).data.subarray(0, rows))
+          newest = Math.max(newest, time);
+      }
+    }
+    return newest;
   }
 
   #selection({ layout, tables }: Group): Pick<Fragment, 'tables' | 'filter' | 'memoryBudgetBytes'> {

@@ -191,12 +191,76 @@ describe.concurrent('a pipe', () => {
         'update a set v = 8 where v = 7',
         create,
       );
-      await settles('equal');
+      await settles('superset');
       await untilPipe(plant, db, { rows: 1 });
       expect(await column(`v, w, note from a where ts = ${T}`)).toEqual([8, 70, 9]);
       await end();
     },
   );
+
+  test.each([
+    ['reused', 1, '', 'running'],
+    ['reused_deletes', 0, 'with deletes', 'degraded'],
+  ])(
+    'keeps and reports the earlier values of what was added again: %s',
+    async (db, update, clause, status) => {
+      const { here, paused, settles, repair, column, end } = await begin(db, clause, {
+        options: `update ${update}`,
+      });
+      await here('alter stable m add tag g int', 'alter table a set tag g = 7');
+      await settles('equal');
+      await here('alter stable m drop tag g', 'alter stable m add tag g int');
+      await settles('superset', status);
+      await paused('alter stable m drop column w', 'alter stable m add column w int');
+      await here('alter table a set tag g = 8', `insert into a values (${T + 2}, 3, 30)`);
+      await settles('superset', status);
+      await here(
+        'update a set v = v + 10 where v > 0',
+        'update a set w = null where w = 30',
+        `insert into a (ts, v) values (${T}, 11)`,
+      );
+      await settles('superset', status);
+      expect(await column('v, w from a')).toEqual([0, 5, 11, 10, 12, 20, 13, null]);
+      await repair('with deletes');
+      expect(await column('w from a')).toEqual([5, null, null, null]);
+      await end();
+    },
+  );
+
+  test('of a restored plant stops the tables whose renames it has forgotten', async () => {
+    const { here, paused, settles, degraded, repair, column, end } = await begin('forgot', NORTH);
+    const swap = ['a rename to x', 'b rename to a', 'x rename to b'].map(
+      (one) => `alter table ${one}`,
+    );
+    const restore = () =>
+      here('drop database forgot', 'restore database forgot', 'resume pipe forgot');
+    const rows = () => column('tbname, sum(v) from m group by tbname order by 1');
+    await here(`insert into b using m tags (1) values (${T + 2}, 40, 0)`);
+    await settles('equal');
+    await paused(...swap);
+    await settles('equal');
+    await here('backup database forgot', 'alter table a rename to c');
+    await settles('equal');
+    await restore();
+    await degraded(
+      'a is stopped: the source has gone back in time, and a table of this name was renamed to c',
+    );
+    await here('alter table a rename to c', `insert into c values (${T + 3}, 500, 0)`);
+    await untilPipe(plant, 'forgot', { status: 'running' });
+    await settles('equal');
+    expect(await rows()).toEqual(['n_b', 3, 'n_c', 540]);
+
+    await here('alter table c rename to a', 'check pipe forgot', 'backup database forgot');
+    await paused(...swap);
+    await settles('equal');
+    await restore();
+    await degraded('the source has gone back in time');
+    await paused(...swap);
+    await degraded('the source has gone back in time');
+    await repair();
+    expect(await rows()).toEqual(['n_a', 3, 'n_b', 540]);
+    await end();
+  });
 
   test.each([
     ['forward', '', 'superset', [1, 2, 3], 1],
@@ -233,12 +297,13 @@ describe.concurrent('a pipe', () => {
     const texts = Array.from({ length: 60 }, (_, i) => `'${String(i).repeat(8000)}'`);
     await here(
       'create table notes (ts timestamp, t binary(16000))',
+      'create table unused (ts timestamp, v int) tags (t int)',
       ...[0, 100, 200].map(
         (at) =>
           `insert into notes values ${texts.map((text, i) => `(${T + at + i}, ${text})`).join('')}`,
       ),
     );
-    await settles('equal,equal');
+    await settles('equal,equal,equal');
     await there(
       'alter stable m add column own int',
       `insert into s_a using m tags (1, 's') (ts) values (${T})`,
@@ -250,7 +315,7 @@ describe.concurrent('a pipe', () => {
     const before = await contents();
     await here('drop database refilled', 'create database refilled keep 30', create);
     await settles('superset,superset', 'degraded');
-    await repair('from target', 'equal,equal');
+    await repair('from target', 'equal,equal,equal');
     expect(await contents()).toEqual(before);
     await end();
   });
@@ -287,9 +352,24 @@ describe.concurrent('a pipe', () => {
     await settles('superset,superset');
     expect(await column('v from b')).toEqual([3, 4, 5]);
     expect(await column('t, v from k')).toEqual([8, 9]);
+    await paused('alter table a rename to z', 'drop table z');
+    await settles('superset,superset');
+    expect(await column('v from z')).toEqual([0, 1, 2]);
     await paused(batch(6), 'drop table b', 'purge table b');
     await degraded('was purged before all its rows were sent');
     await repair('', 'superset,superset');
+    await end();
+  });
+
+  test('reports a purge that it has not read in the feed', async () => {
+    const { here, there, degraded, repair, end } = await begin('unread');
+    await here('pause pipe unread', `insert into b using m tags (2) values (${T}, 3, 0)`);
+    await here('drop table b', 'purge table b');
+    // As after a gap, the pipe then skips the feed.
+    await there('drop database unread', 'create database unread');
+    await here('resume pipe unread');
+    await degraded('m: a table was purged');
+    await repair();
     await end();
   });
 

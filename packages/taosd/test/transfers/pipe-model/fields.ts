@@ -136,5 +136,5 @@ export async function dropField(history: History, plant: Plant): Promise<void> {
     await use(history, plant, schema, field);
   }
   // After a further rename, the centre might never see that the name was used again.
-  await history.settle();
+  await history.settleAndRepair();
 }

@@ -3,7 +3,8 @@
  * At each quiet point (`history.ts`), both ends must hold exactly what the model does, `check pipe`
  * must give the model's verdicts, and a pipe must be `degraded` if and only if the model has a cause.
  *
- * TDNODE_SEED is the first seed, and TDNODE_CASES their number. A failure prints its statements.
+ * TDNODE_SEED is the first seed, or a list of them, and TDNODE_CASES how many run from each.
+ * A failure prints its statements.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -49,8 +50,9 @@ import {
 } from './tables.ts';
 
 const LANES = 8;
-const FIRST_SEED = Number(process.env['TDNODE_SEED'] ?? 0);
+const FIRST_SEEDS = (process.env['TDNODE_SEED'] ?? '0').split(',').map(Number);
 const CASES = Number(process.env['TDNODE_CASES'] ?? (isFull ? 4 * LANES : LANES));
+const SEEDS = FIRST_SEEDS.flatMap((first) => Array.from({ length: CASES }, (_, i) => first + i));
 const ROUNDS = 3;
 const STEPS_PER_ROUND = 5;
 const LIMIT_MS_PER_HISTORY = 600_000;
@@ -172,9 +174,9 @@ async function openLanes(): Promise<Lane[]> {
 
 test(
   'a copy is right, or its pipe says why not',
-  { timeout: Math.ceil(CASES / LANES) * LIMIT_MS_PER_HISTORY },
+  { timeout: Math.ceil(SEEDS.length / LANES) * LIMIT_MS_PER_HISTORY },
   async () => {
-    const seeds = Array.from({ length: CASES }, (_, i) => FIRST_SEED + i).values();
+    const seeds = SEEDS.values();
     const failures: string[] = [];
     const drive = async (lane: Lane): Promise<void> => {
       for (const seed of seeds) {

@@ -138,6 +138,8 @@ export class Plant extends Site {
       for (const schema of this.liveSchemas) this.#fetchTypes(schema);
       for (const table of this.liveTables) this.fetchTable(table);
     }
+    for (const { fields } of mode === '' ? [] : this.liveSchemas)
+      for (const field of fields) field.isReused = false;
     for (const table of this.liveTables) this.sendTable(table);
     if (mode !== 'with deletes') return;
     for (const table of this.leftOver) this.copyOf(table).isDropped = true;
@@ -155,12 +157,7 @@ export class Plant extends Site {
   fetchTable(table: Table): void {
     const copy = this.copyOf(table);
     const fetched = (cells: Cells): Cells =>
-      new Map(
-        table.schema.fields.map(({ id, isReused }) => [
-          id,
-          isReused ? UNKNOWN : (cells.get(id) ?? null),
-        ]),
-      );
+      new Map(table.schema.fields.map(({ id }) => [id, cells.get(id) ?? null]));
     table.tags = fetched(copy.tags);
     for (const [slot, row] of copy.rows) if (this.keeps(slot)) table.rows.set(slot, fetched(row));
   }
@@ -170,7 +167,7 @@ export class Plant extends Site {
     const tables = this.tablesOf(schema);
     if (tables.some((table) => this.#differs(table))) return 'differs';
     const hasExtra =
-      tables.some((table) => this.#extraSlots(table).length > 0) ||
+      tables.some((table) => this.#extraSlots(table).length > 0 || this.#hasEarlierValues(table)) ||
       this.leftOver.some((table) => table.schema === schema);
     return hasExtra ? 'superset' : 'equal';
   }
@@ -181,6 +178,20 @@ export class Plant extends Site {
     return [...table.rows].some(
       ([slot, row]) =>
         this.centre.keeps(slot) && !isCopied(columnsOf(table.schema), row, copy.rows.get(slot)),
+    );
+  }
+
+  /** Whether the copy has values from before a field was added again. */
+  #hasEarlierValues(table: Table): boolean {
+    const copy = this.copyOf(table);
+    const reused = table.schema.fields.filter(({ isReused }) => isReused);
+    const hasMore = (cells: Cells, copied: Cells | undefined): boolean =>
+      reused.some(
+        ({ id }) => (cells.get(id) ?? null) === null && (copied?.get(id) ?? null) !== null,
+      );
+    return (
+      hasMore(table.tags, copy.tags) ||
+      [...table.rows].some(([slot, row]) => hasMore(row, copy.rows.get(slot)))
     );
   }
 

@@ -3,7 +3,6 @@ import type { History } from './history.ts';
 import { Plant } from './plant.ts';
 import {
   SLOTS,
-  UNKNOWN,
   columnsOf,
   literal,
   namesOf,
@@ -79,10 +78,6 @@ export async function updateColumn(
     if (slot < from) continue;
     row.set(field.id, value);
     sender?.sendRow(table, slot);
-    // A known limit: the row travels whole, so it may lose its value in a column that was added again.
-    const copy = sender?.copyOf(table).rows.get(slot);
-    for (const { id, isReused } of columnsOf(table.schema))
-      if (isReused && (row.get(id) ?? UNKNOWN) === UNKNOWN) copy?.set(id, UNKNOWN);
   }
 }
 
