@@ -35,6 +35,7 @@ import {
   levelInForce,
   placeableDnodes,
   requireFreeDbName,
+  restoredCopyRecords,
   restoredTransfer,
   schemaChange,
   commentRecords,
@@ -438,6 +439,18 @@ export class DatabaseRestore implements RestorePart {
     });
   }
 
+  #copyRecords(target: DbState): SdbRecord[] {
+    const { point, selection } = this.#order;
+    const supertables = [...this.#schemas]
+      .filter(([, { isStable }]) => isStable)
+      .map(([old, { uid, name }]) => ({ oldUid: old.uid, uid, schemaUid: uid, name }));
+    const tables = selection.tables.map((old) => {
+      const { uid, name, schema } = this.#renumbered(old);
+      return { oldUid: old.uid, uid, schemaUid: schema.uid, name };
+    });
+    return restoredCopyRecords(target, point.db, [...supertables, ...tables]);
+  }
+
   /** Tells the database's pipes which renames the restored tables have missed. */
   #pipeNoteRecords(): SdbRecord[] {
     const { point, name: db, target } = this.#order;
@@ -504,7 +517,7 @@ export class DatabaseRestore implements RestorePart {
       { kind: 'putTables', db, rows },
       ...this.#commentRecords(),
       ...this.#expiryRecords(created),
-      ...(target === undefined ? feedRecords(db, this.#feed) : []),
+      ...(target === undefined ? feedRecords(db, this.#feed) : this.#copyRecords(target)),
       ...this.#statementRecords(),
       ...this.#pipeNoteRecords(),
     ];

@@ -136,5 +136,5 @@ test('nor does version 2', () => {
     (call) =>
       `${call.name} ${requestShape(call.request).describe(level)} ${call.response.describe(level)}`,
   );
-  expect(sha(calls.join())).toMatchInlineSnapshot(`"b312c1886f625f74"`);
+  expect(sha(calls.join())).toMatchInlineSnapshot(`"e09ac9f3796f6913"`);
 });

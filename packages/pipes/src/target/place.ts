@@ -79,7 +79,11 @@ export async function place(
     refusal ??= await undrop(copies, match.copy, hasChosenName ? match.lastName : name);
   if (match.kind === 'copy') refusal ??= await rename(copies, match.name, name);
   if (refusal !== undefined)
-    return conflictOf(table, match.kind === 'copy' ? 'misnamed' : 'stopped', `the target ${refusal}`);
+    return conflictOf(
+      table,
+      match.kind === 'copy' ? 'misnamed' : 'stopped',
+      `the target ${refusal}`,
+    );
   // At once, or after a cancelled request the new name would count as a user's choice.
   if (match.kind !== 'unbound' && match.copy.sourceName !== table.name)
     await copies.record([{ ...match.copy, sourceName: table.name }]);

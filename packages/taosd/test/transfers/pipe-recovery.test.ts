@@ -322,7 +322,7 @@ describe.concurrent('a pipe', () => {
 
   test('stops a table that the centre has dropped, and counts it as lag', async () => {
     const { here, there, settles, degraded, column, end } = await begin('mistake');
-    await there('backup database mistake');
+    await there('alter table a rename to mine', 'backup database mistake');
     for (const [i, undo] of ['undrop stable m', 'restore stable mistake.m'].entries()) {
       await there('drop stable m');
       await here(`insert into a values (${T + 2 + i}, ${3 + i}, 0)`);
