@@ -5,6 +5,7 @@
 import type { Vector } from '@tdnode/common';
 import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
 import { isNull } from '../functions/cells.ts';
+import { findFunction } from '../functions/table.ts';
 import type { Scan, ScanBlock, ScanTable } from '../scan.ts';
 import { inputOf, type AggregateRun } from './aggregate-run.ts';
 
@@ -26,7 +27,7 @@ export function readNewestRow(run: AggregateRun, table: ScanTable, scan: Scan): 
   newest.ts[0] = row.ts;
   const valueOf = ({ input }: FunctionCall): Vector =>
     input === TIME_INPUT ? times : row.columns[input]!;
-  for (const call of calls) if (call.name !== 'last_row' && isNull(valueOf(call), 0)) return false;
+  for (const call of calls) if (isNull(valueOf(call), 0) && !findFunction(call.name)!.seesNull) return false;
   const slot = run.slot(run.groupOf(table), 0);
   const origin = run.originOf(table);
   for (let i = 0; i < calls.length; i++)
@@ -37,7 +38,7 @@ export function readNewestRow(run: AggregateRun, table: ScanTable, scan: Scan): 
 /** Whether every call has found its row of this table in the block just read. */
 export function hasFoundAllRows(run: AggregateRun, block: ScanBlock): boolean {
   for (const call of run.calls) {
-    if (call.name === 'last_row' || call.input === TIME_INPUT) continue;
+    if (call.input === TIME_INPUT || findFunction(call.name)!.seesNull) continue;
     const stats = block.stats(call.input);
     if (
       stats !== undefined

@@ -1,4 +1,12 @@
-import { batchRows, type Batch, type Claim, type TagValue, type Vector } from '@tdnode/common';
+import {
+  batchRows,
+  isStringType,
+  rowBytes,
+  type Batch,
+  type Claim,
+  type TagValue,
+  type Vector,
+} from '@tdnode/common';
 import { grown, grownInts, grownLength } from '../functions/aggregator.ts';
 import type { Aggregator } from '../functions/aggregator.ts';
 import { valueOf } from '../functions/cells.ts';
@@ -120,6 +128,17 @@ export class AggregateMerger implements SlotStates {
     return this.groups.byteSize + this.#grownSlots * this.#stateBytes;
   }
 
+  /** A string of the result is a key or a retained value, so those tell how long the rows are. */
+  #batchRows(columns: readonly PlanColumn[]): number {
+    const declared = rowBytes(columns.filter(({ type }) => isStringType(type)));
+    if (declared === 0) return batchRows(columns.length);
+    const { slots, count, textBytes } = this.groups;
+    return batchRows(
+      columns.length,
+      Math.min(declared, this.#heldBytes / slots + textBytes / count),
+    );
+  }
+
   /** Bytes of the values that are retained beyond the fixed state per slot. */
   get #heldBytes(): number {
     let bytes = this.#companions.length * this.#shape.companions.length * COMPANION_BYTES;
@@ -205,7 +224,7 @@ export class AggregateMerger implements SlotStates {
     });
     if (isLong) yield undefined;
     const { outputs, order, dropsEmptyRows } = this.#merge;
-    const size = batchRows(columns.length);
+    const size = this.#batchRows(columns);
     const take = (rows: readonly number[]): Batch => {
       const numbers = new Uint32Array(rows);
       return {

@@ -1,4 +1,4 @@
-import { SqlType, batchRows, encodeBatch } from '@tdnode/common';
+import { SqlType, batchBytes, batchRows, encodeBatch } from '@tdnode/common';
 import type { Batch, TagValue, Vector } from '@tdnode/common';
 import type { AggregateFragment, GroupKey } from '@tdnode/contracts';
 import { ColumnBuilder } from '../column-builder.ts';
@@ -48,7 +48,9 @@ export function* partialBatches(
   const origins = selector?.origins?.(slots);
   const times = selector?.times?.(slots);
   const slotOf = (row: number): number => (entrySlots === undefined ? row : entrySlots[row]!);
-  const size = batchRows(groupBy.length + states.length + companions.length + 3);
+  const stateBytes = batchBytes({ rows, columns: states }) / Math.max(1, rows);
+  const keyBytes = groups.textBytes / groups.count;
+  const size = batchRows(groupBy.length + companions.length + 3, stateBytes + keyBytes);
   for (let from = 0; from < rows; from += size) {
     const to = Math.min(rows, from + size);
     const column = (type: SqlType, valueAt: (row: number) => TagValue): Vector => {

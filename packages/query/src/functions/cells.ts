@@ -4,12 +4,16 @@ import { grown } from './aggregator.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
 
 const MIN_I64 = -(2n ** 63n);
+/** Shorter strings are not counted, so that they cost no bookkeeping per block. */
+const LONG_BYTES = 256;
 
 /**
  * One value of any SQL type per slot, as selectors need. Numbers are in a Float64Array, the rare
  * 64-bit integers beyond ±2⁵³ also in a map, and strings are copied bytes.
  */
 export class Cells {
+  /** The size of the long strings. */
+  heldBytes = 0;
   readonly #type: SqlType;
   readonly #isString: boolean;
   #numbers = NO_DOUBLES;
@@ -55,9 +59,11 @@ export class Cells {
       case 'i64':
         return this.setNumber(slot, wideValue(vector.data[row]!, vector.unsigned));
       case 'str':
+        this.heldBytes -= longBytes(this.#bytes[slot]);
         this.#bytes[slot] = isNullString(vector, row)
           ? undefined
           : vector.bytes.slice(vector.offsets[row], vector.offsets[row + 1]);
+        this.heldBytes += longBytes(this.#bytes[slot]);
     }
   }
 
@@ -84,6 +90,10 @@ export class Cells {
     }
     return { kind: 'i64', data, unsigned, nullCount: -1 };
   }
+}
+
+function longBytes(value: Uint8Array | undefined): number {
+  return value === undefined || value.length < LONG_BYTES ? 0 : value.length;
 }
 
 const MAX_EXACT = 2n ** 53n;

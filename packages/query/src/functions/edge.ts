@@ -1,4 +1,4 @@
-import type { Vector } from '@tdnode/common';
+import { isStringType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown, grownInts, type Aggregator, type RowRange } from './aggregator.ts';
@@ -13,6 +13,8 @@ export type EdgeRule = 'first' | 'last' | 'last_row';
  * time and origin of its row.
  */
 export class Edge implements Aggregator {
+  /** Numbers have a fixed state. */
+  readonly heldBytes?: () => number;
   readonly #rule: EdgeRule;
   /** Among rows with the same time, keep the largest value instead of the first one seen. */
   readonly #prefersMax: boolean;
@@ -25,6 +27,7 @@ export class Edge implements Aggregator {
     this.#rule = rule;
     this.#prefersMax = prefersMax;
     this.#values = new Cells(call.type);
+    if (isStringType(call.type)) this.heldBytes = () => this.#values.heldBytes;
   }
 
   grow(slots: number): void {

@@ -137,3 +137,23 @@ test('a requested compaction frees the space of dropped tables and reports its b
   expect(model.store.stats()).toMatchObject({ fileRows: 3, compactionBacklog: 0 });
   expect(rowsOf(model, 300)).toHaveLength(3);
 });
+
+test('blocks of wide rows stay short when they are flushed, merged and compacted', () => {
+  const disk = new MemoryFileSystem();
+  disk.makeFolder('/v');
+  const wide = [{ ...column(2, SqlType.BINARY), bytes: 60_000 }];
+  const all = [column(1, SqlType.TIMESTAMP), ...wide];
+  const model = new StoreModel(disk, new ManualClock(BASE), { ...testOptions, maxRows: 4096 }, all);
+  const longestBlock = (): number => {
+    const cursor = model.store.cursor(1, model.spec(wide, -Infinity, Infinity, false));
+    return Math.max(...readAll(cursor, wide).map((block) => block.length));
+  };
+  for (let file = 0; file < 4; file++) {
+    const rows = Array.from({ length: 600 }, (_, i) => ({ ts: BASE + 4 * i + file, values: [null] }));
+    model.write({ columns: wide, segments: [{ tid: 1, rows }] });
+    model.store.flush();
+    expect(longestBlock()).toBe(512);
+  }
+  join(model);
+  expect(longestBlock()).toBe(512);
+});
