@@ -27,7 +27,8 @@ export function readNewestRow(run: AggregateRun, table: ScanTable, scan: Scan): 
   newest.ts[0] = row.ts;
   const valueOf = ({ input }: FunctionCall): Vector =>
     input === TIME_INPUT ? times : row.columns[input]!;
-  for (const call of calls) if (isNull(valueOf(call), 0) && !findFunction(call.name)!.seesNull) return false;
+  for (const call of calls)
+    if (isNull(valueOf(call), 0) && !findFunction(call.name)!.seesNull) return false;
   const slot = run.slot(run.groupOf(table), 0);
   const origin = run.originOf(table);
   for (let i = 0; i < calls.length; i++)

@@ -120,7 +120,7 @@ function lengthOf(unit: Argument | undefined): number {
 
 function unitMisuse(unit: ArgumentType | undefined, leastTicks: number): string | undefined {
   if (typeof unit?.value !== 'number') return undefined;
-  if (Number.isInteger(unit.value) && unit.value >= leastTicks) return undefined;
+  if (unit.value >= leastTicks) return undefined;
   return `the unit is ${unit.value} ticks of the database's precision; use a duration such as 1s`;
 }
 

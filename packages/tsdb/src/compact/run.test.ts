@@ -149,7 +149,10 @@ test('blocks of wide rows stay short when they are flushed, merged and compacted
     return Math.max(...readAll(cursor, wide).map((block) => block.length));
   };
   for (let file = 0; file < 4; file++) {
-    const rows = Array.from({ length: 600 }, (_, i) => ({ ts: BASE + 4 * i + file, values: [null] }));
+    const rows = Array.from({ length: 600 }, (_, i) => ({
+      ts: BASE + 4 * i + file,
+      values: [null],
+    }));
     model.write({ columns: wide, segments: [{ tid: 1, rows }] });
     model.store.flush();
     expect(longestBlock()).toBe(512);
