@@ -49,7 +49,8 @@ export function* partialBatches(
   const times = selector?.times?.(slots);
   const slotOf = (row: number): number => (entrySlots === undefined ? row : entrySlots[row]!);
   const stateBytes = batchBytes({ rows, columns: states }) / Math.max(1, rows);
-  const keyBytes = groups.textBytes / groups.count;
+  const hasColumnKey = groupBy.some(({ kind }) => kind === 'column');
+  const keyBytes = hasColumnKey ? groups.textBytes / groups.count : 0;
   const size = batchRows(groupBy.length + companions.length + 3, stateBytes + keyBytes);
   for (let from = 0; from < rows; from += size) {
     const to = Math.min(rows, from + size);

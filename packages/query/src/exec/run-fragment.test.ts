@@ -55,7 +55,8 @@ test.each([
   expect(scan.openCursors).toBe(0);
 });
 
-const wide = Array.from({ length: 500 }, (_, i) => `a > ${2000 + i}`).join(' or ');
+/** Plain ranges would become one lookup. */
+const wide = Array.from({ length: 250 }, (_, i) => `a > ${2000 + i} and a <> 5000`).join(' or ');
 
 test.each([
   'select count(*) from st where $',
