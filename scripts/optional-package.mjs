@@ -18,7 +18,8 @@ export async function optionalPackage({ name, entry }, options) {
   const library = await build({
     ...alone,
     banner: {
-      js: "'use strict';const outer = require;module.exports = (shared) => {const module = {}, require = (id) => shared[id] ?? outer(id);",
+      // The package's top-level names share this scope, and none of them has a dollar sign.
+      js: "'use strict';const $outer = require;module.exports = ($shared) => {const module = {}, require = (id) => $shared[id] ?? $outer(id);",
     },
     footer: { js: 'return module.exports;};' },
   });

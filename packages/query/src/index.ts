@@ -3,7 +3,7 @@ export type { BlockCursor, RunBatch, Scan, ScanSpec, ScanTable, TagTest } from '
 export { TABLE_NAME } from './scan.ts';
 export { spellingsOf } from './dialect/dialect-2-conditions.ts';
 export { PlanCache } from './plan/plan-cache.ts';
-export { planInSteps, planSelect } from './plan/plan-select.ts';
+export { describeInSteps, planInSteps, planSelect } from './plan/plan-select.ts';
 export type { ResultRows } from './plan/plan-steps.ts';
 export type {
   ListedColumn,
@@ -52,3 +52,4 @@ export { Interval } from './scalar/postgres/interval.ts';
 export { readBoolean, readValue } from './scalar/postgres/read-value.ts';
 export { floatText, postgresTexts } from './scalar/postgres/write-value.ts';
 export { isTemporal } from './scalar/value-types.ts';
+export type { PlanSteps } from './plan/plan-steps.ts';

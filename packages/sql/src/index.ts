@@ -22,6 +22,7 @@ export {
   partsOf,
   someExpression,
 } from './ast/map-parts.ts';
+export { MAX_CACHED_LENGTH, TreeShapes } from './parse-cache/shapes.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
 export { skipsRollups, tablesOf } from './access/tables-of.ts';

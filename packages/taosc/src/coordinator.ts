@@ -19,7 +19,7 @@ import type {
   UserMeta,
 } from '@tdnode/contracts';
 import { PlanCache, QueryMemory } from '@tdnode/query';
-import type { SelectStatement, Statement } from '@tdnode/sql';
+import type { ParameterTypes, Statement } from '@tdnode/sql';
 import type { AlertRows } from './alerts/plan-alert.ts';
 import { Catalog } from './catalog/catalog.ts';
 import type { DataService, QueryResult, ResultShape, WriteContext } from './data-service.ts';
@@ -31,6 +31,7 @@ import type {
   SubscriptionSource,
 } from './feed/feed-types.ts';
 import type { SubscriptionStart } from './feed/subscription.ts';
+import type { Describable } from './select/described-select.ts';
 import type { SupertableRead } from './select/read-supertables.ts';
 import { RunningWork } from './sessions/running-work.ts';
 import type { SelectEnvironment } from './select/select.ts';
@@ -154,14 +155,15 @@ export class Coordinator implements DataService {
     return result;
   }
 
-  async describeSelect(
-    select: SelectStatement,
+  async describe(
+    statement: Describable,
+    types: ParameterTypes,
     text: string,
     context: RequestContext,
   ): Promise<ResultShape> {
     const { sessions, queries } = this.#parts;
     const session = sessions.open(context, await sessions.dialectOf(context));
-    return queries.describe(select, text, session, context);
+    return queries.describe(statement, types, text, session, context);
   }
 
   readSupertables(read: SupertableRead, context: RequestContext): Promise<void> {

@@ -12,7 +12,7 @@ import type {
   UserMeta,
 } from '@tdnode/contracts';
 import type { QueryMemory } from '@tdnode/query';
-import type { SelectStatement, Statement } from '@tdnode/sql';
+import type { ParameterTypes, Statement } from '@tdnode/sql';
 import type { Catalog } from './catalog/catalog.ts';
 import type {
   Consumer,
@@ -21,6 +21,7 @@ import type {
   SubscriptionSource,
 } from './feed/feed-types.ts';
 import type { SubscriptionStart } from './feed/subscription.ts';
+import type { Describable } from './select/described-select.ts';
 import type { SupertableRead } from './select/read-supertables.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult, SqlService } from './sql-service.ts';
 import type { TableAccess, TableCaller } from './tables/table-access.ts';
@@ -65,9 +66,10 @@ export interface DataService extends SqlService {
    * is only listed and logged; for any other statement it must parse to the tree.
    */
   executeParsed(statement: Statement, text: string, context: RequestContext): Promise<SqlResult>;
-  /** Plans a select without running it. */
-  describeSelect(
-    select: SelectStatement,
+  /** Binds a statement without running it, and infers the open `types` of its parameters. */
+  describe(
+    statement: Describable,
+    types: ParameterTypes,
     text: string,
     context: RequestContext,
   ): Promise<ResultShape>;

@@ -76,3 +76,4 @@ export { executeSelect, planEnvironmentOf, type SelectEnvironment } from './sele
 export { convertTag } from './write/rows/conversion.ts';
 export { listViews } from './views/list-views.ts';
 export { findCatalogTable, type CatalogEntry } from './system/postgres/pg-catalog.ts';
+export { EXPLAIN_COLUMNS } from './select/explain.ts';

@@ -95,9 +95,24 @@ test('node-postgres', async () => {
   expect((await client.query({ ...query, values: [row.ts, 0, 5] })).rows).toEqual([]);
 });
 
-test.each(['psycopg2', 'psycopg', 'sqlalchemy'])('%s', async (client) => {
+test.each(['psycopg2', 'psycopg', 'sqlalchemy', 'asyncpg', 'pandas'])('%s', async (client) => {
   const words = [source('drivers.py'), client, taosd.postgresUrl('plant')];
   expect(await outputOf(PYTHON, words)).toBe('passed\n');
+});
+
+test('pgx', async () => {
+  const output = await outputOf('go', ['run', source('pgx.go'), taosd.postgresUrl('scratch')]);
+  expect(output.trim().split('\n')).toEqual([
+    'CREATE TABLE',
+    'INSERT 0 1',
+    "[2025-01-01 00:00:00 +0000 UTC -1 0.1 true it's [92 120 52 49 0]]",
+    '[10]',
+    '[20]',
+    '[2]',
+    'UPDATE 2',
+    'DELETE 1',
+    '[3 5]',
+  ]);
 });
 
 test('JDBC', async () => {

@@ -23,6 +23,9 @@ export const PYTHON = '/usr/bin/python3';
 const variables = {
   ...process.env,
   CLASSPATH: '/usr/share/java/postgresql.jar',
+  // Debian's Go packages are not modules.
+  GO111MODULE: 'off',
+  GOPATH: '/usr/share/gocode',
   LD_LIBRARY_PATH: path.join(debian, 'usr/lib/x86_64-linux-gnu'),
   PYTHONPATH: path.join(debian, 'usr/lib/python3/dist-packages'),
 };

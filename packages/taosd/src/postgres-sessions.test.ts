@@ -91,10 +91,13 @@ test.each(['common', 'syntax', 'writes', 'parameters'])(
   },
 );
 
-test.each(['own', 'own-writes', 'catalog'])("TDnode's own replies: %s", async (name) => {
-  const { file, text } = dialogue(name);
-  await expect(await runDialogue(text, await open())).toMatchFileSnapshot(file);
-});
+test.each(['own', 'own-writes', 'own-parameters', 'catalog'])(
+  "TDnode's own replies: %s",
+  async (name) => {
+    const { file, text } = dialogue(name);
+    await expect(await runDialogue(text, await open())).toMatchFileSnapshot(file);
+  },
+);
 
 test('startup parameters and options are the defaults of the session', async () => {
   const client = await open({

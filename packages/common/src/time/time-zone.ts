@@ -5,6 +5,8 @@ export interface TimeZone {
    * sign: eight hours east).
    */
   readonly name: string;
+  /** A local time that occurs twice is the later instant, as in PostgreSQL. */
+  readonly prefersLater?: true;
   /** Returns local time minus UTC at `epochMs`. */
   offsetMs(epochMs: number): number;
 }

@@ -49,14 +49,14 @@ export function findZone(name: string | null | undefined): TimeZone | undefined 
 
 /**
  * Converts a local time (in ms, as if it were UTC) to epoch ms. An ambiguous time gives the earlier
- * instant, and a skipped time uses the offset from before the transition.
+ * instant by default, and a skipped time uses the offset from before the transition.
  */
 export function localToUtcMs(zone: TimeZone, localMs: number): number {
   const before = zone.offsetMs(localMs - MS_PER_DAY);
   const after = zone.offsetMs(localMs + MS_PER_DAY);
   const early = localMs - before;
   if (before === after && zone.offsetMs(early) === before) return early;
-  if (zone.offsetMs(early) === before) return early;
+  if (!zone.prefersLater && zone.offsetMs(early) === before) return early;
   const late = localMs - after;
   return zone.offsetMs(late) === after ? late : early;
 }

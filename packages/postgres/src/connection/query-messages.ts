@@ -1,13 +1,7 @@
-import {
-  POSTGRES_DIALECT,
-  StopController,
-  TaosError,
-  postgresTypes,
-  type Claim,
-} from '@tdnode/common';
-import { OPEN_TYPE, ParameterTypes, splitStatements, type StatementText } from '@tdnode/sql';
+import { StopController, TaosError, postgresTypes, type Claim } from '@tdnode/common';
+import { OPEN_TYPE, splitStatements, type StatementText } from '@tdnode/sql';
 import { inSlices } from '../insert/steps.ts';
-import { Portal, SYNTAX_BYTES, type ParsedStatement } from '../session/portal.ts';
+import { Portal, SYNTAX_BYTES, parameterTypesOf, type ParsedStatement } from '../session/portal.ts';
 import type { Session } from '../session/session.ts';
 import { prepare } from '../statements/prepare.ts';
 import type { ResultShape } from '../statements/statement.ts';
@@ -183,15 +177,12 @@ export class QueryMessages {
   /** Returns the columns. The first call fixes the parameters' types, since the client encodes by them. */
   async #infer(statement: ParsedStatement): Promise<ResultShape | undefined> {
     this.#subject = statement;
-    const types = new ParameterTypes(statement.declaredOids);
+    const types = parameterTypesOf(statement, this.#session.dialect);
     const signal = new StopController();
     const shape = await this.#executor.supervise(signal, async () =>
       statement.prepared?.describe(types, signal),
     );
-    statement.inferredOids ??=
-      this.#session.dialect === POSTGRES_DIALECT
-        ? types.oids
-        : onlyBytes(types.oids, statement.declaredOids);
+    statement.inferredOids ??= types.oids;
     return shape;
   }
 
@@ -228,13 +219,11 @@ export class QueryMessages {
       return this.#executor.execute(portal, execute.limit, 'always');
     }
     this.#session.requireUsable(portal.statement.prepared);
-    this.#executor.describe(portal, await this.#executor.supervise(portal, () => portal.shape()));
+    this.#executor.describe(
+      portal,
+      await this.#executor.supervise(portal, () => portal.shape(this.#session.dialect)),
+    );
   }
-}
-
-/** Programs for 0.3.0 pass strings, which drivers send only as `text`. But as that, bytes would be changed. */
-function onlyBytes(inferred: readonly number[], declared: readonly number[]): number[] {
-  return inferred.map((oid, i) => (oid === postgresTypes.bytea.oid ? oid : declared[i]!));
 }
 
 function noParameter(number: number): PostgresError {

@@ -4,7 +4,6 @@ import {
   assert,
   postgresTypeOf,
   systemClock,
-  timeZone,
   type Claim,
   type Column,
   type StopSignal,
@@ -13,7 +12,7 @@ import {
 import { RepeatedTimes, TABLES_PER_WRITE, type WriteTarget } from '@tdnode/taosc';
 import type { ColumnInput } from '../insert/column-input.ts';
 import { NULL } from '../insert/input-forms.ts';
-import { RowBuilder, VALUE_BYTES } from '../insert/row-builder.ts';
+import { RowBuilder, VALUE_BYTES, inputZoneOf } from '../insert/row-builder.ts';
 import { inSlices, reworded } from '../insert/steps.ts';
 import { Targets, columnsOf } from '../insert/target.ts';
 import { warnOfRepeat } from '../statements/repeat-warning.ts';
@@ -72,8 +71,7 @@ class Loader {
     host: StatementHost,
     signal: StopSignal,
   ) {
-    const { timezone } = host.context(signal);
-    const zone = timeZone(timezone!);
+    const zone = inputZoneOf(host.context(signal));
     const names = columns.map(({ name }) => name);
     this.#host = host;
     this.#signal = signal;

@@ -1,6 +1,6 @@
 /** Checks the options of a COPY by PostgreSQL's rules, which keep the data unambiguous. */
 import { syntaxError } from '@tdnode/common';
-import { boolOf } from '../types/parameters.ts';
+import { readBoolean } from '@tdnode/query';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import type { ColumnChoice, CopyFormat, TextFormat } from './format.ts';
 
@@ -94,7 +94,7 @@ function textOf(
 function headerOf(option: CopyOption | undefined, direction: Direction): TextFormat['header'] {
   if (option === undefined) return false;
   const word = option.text?.toLowerCase() ?? (option.columns === undefined ? 'true' : '');
-  const truth = boolOf(word);
+  const truth = readBoolean(word);
   if (truth !== undefined) return truth;
   if (word === 'match' && direction === 'from') return word;
   throw wrongValue(option, direction === 'from' ? 'true, false or match' : 'true or false');

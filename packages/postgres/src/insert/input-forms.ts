@@ -1,7 +1,8 @@
 /** Rewrites the spellings that PostgreSQL accepts for a type, and TDnode's literals do not have. */
 import { sqlTypes, type Precision, type SqlType } from '@tdnode/common';
+import { readBoolean } from '@tdnode/query';
 import type { Literal } from '@tdnode/sql';
-import { boolOf, byteaOfText } from '../types/parameters.ts';
+import { byteaOfText } from '../types/parameters.ts';
 import { timeOfText } from '../types/times.ts';
 
 /** A literal without a position. */
@@ -24,7 +25,7 @@ export function constantOfText(
   const word = text.trim();
   switch (sqlTypes[type].family) {
     case 'bool': {
-      const truth = boolOf(word);
+      const truth = readBoolean(word);
       return truth === undefined ? undefined : { form: 'bool', text: String(truth) };
     }
     case 'float':

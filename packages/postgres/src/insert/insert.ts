@@ -1,7 +1,6 @@
 /** `insert … values`, as one typed write. Every value is checked before any is stored. */
 import {
   systemClock,
-  timeZone,
   vectorValue,
   type Claim,
   type StopSignal,
@@ -11,14 +10,15 @@ import type { RowSet } from '@tdnode/contracts';
 import { withValues, type Expression, type Parameter } from '@tdnode/sql';
 import { RepeatedTimes } from '@tdnode/taosc';
 import { warnOfRepeat } from '../statements/repeat-warning.ts';
-import type { StatementHost } from '../statements/statement.ts';
+import type { Outcome, Rows, StatementHost } from '../statements/statement.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { ColumnInput, type Computed } from './column-input.ts';
 import { computeValues, type ByPrecision, type Execution } from './computed-values.ts';
 import { directValue } from './direct-values.ts';
 import { isDefault, type InsertClause, type InsertValues } from './parse-insert.ts';
 import { resolveClauses, type ResolvedClause } from './resolve-clauses.ts';
-import { RowBuilder } from './row-builder.ts';
+import type { Returned } from './returning.ts';
+import { RowBuilder, VALUE_BYTES, inputZoneOf } from './row-builder.ts';
 import { inSlices, reworded } from './steps.ts';
 import { Targets } from './target.ts';
 
@@ -32,13 +32,13 @@ interface BoundClause {
   readonly tags: readonly ColumnInput[];
 }
 
-/** Runs the statement, and returns its number of rows. Rejects with TaosError. */
+/** Runs the statement. Rejects with TaosError. */
 export async function insertValues(
   insert: InsertValues,
   parameters: readonly Parameter[],
   host: StatementHost,
   signal: StopSignal,
-): Promise<number> {
+): Promise<Outcome> {
   const memory = host.account.claim();
   const { text, tables } = insert;
   const execution = { text, parameters, host, signal, memory, nowMs: systemClock.now() };
@@ -53,7 +53,7 @@ async function write(
   insert: InsertValues,
   targets: Targets,
   execution: Execution,
-): Promise<number> {
+): Promise<Outcome> {
   const { text, rule, conflict } = insert;
   const { parameters, host, signal, memory } = execution;
   memory.set(parameters.length === 0 ? 0 : text.length * SYNTAX_BYTES);
@@ -72,13 +72,27 @@ async function write(
       SqlState.cardinalityViolation,
       `do update cannot affect a row a second time: several rows for "${repeated}" have the same timestamp`,
     );
+  const { returned } = resolved[0]!;
+  const result = returned && resultOf(returned, bound[0]!.builder, memory);
   const { rows, discarded = 0 } = await host.service.writeRows(
     { sets, isPartial: false, nullErases: true, rule },
     { user: host.user, signal },
   );
   // A statement with a rule has said what is to become of duplicates.
   if (rule === undefined) warnOfRepeat(repeated, host);
-  return rows - discarded;
+  const tag = `INSERT 0 ${rows - discarded}`;
+  return result === undefined ? { kind: 'done', tag } : { kind: 'rows', result, tag };
+}
+
+function resultOf(
+  { sources, columns, precision }: Returned,
+  builder: RowBuilder,
+  memory: Claim,
+): Rows {
+  const { rows } = builder;
+  memory.set(memory.bytes + sources.length * rows * VALUE_BYTES);
+  const batch = { rows, columns: sources.map((column) => builder.vectorOf(column)) };
+  return { kind: 'rows', columns, precision, batches: [batch] };
 }
 
 function tableWithRepeat(
@@ -96,7 +110,7 @@ function* bind(
   resolved: readonly ResolvedClause[],
   { parameters, host, signal, memory, nowMs }: Execution,
 ): Generator<void, { bound: BoundClause[]; toCompute: ByPrecision }> {
-  const moment = { zone: timeZone(host.context(signal).timezone!), nowMs };
+  const moment = { zone: inputZoneOf(host.context(signal)), nowMs };
   const bound: BoundClause[] = [];
   const toCompute: ByPrecision = { ms: [], us: [], ns: [] };
   const used = { arrayItems: 0 };

@@ -1,7 +1,7 @@
 /**
  * The grammar of an INSERT. Commas between rows are optional, as in TDengine.
  *
- *   insert ::= 'insert' rule 'into' (clause+ | table names? query) conflict?
+ *   insert ::= 'insert' rule 'into' (clause+ | table names? query) conflict? returning?
  *   clause ::= table ('using' table names? 'tags' row)? names? 'values' row (','? row)*
  *   row    ::= '(' (expression | 'default'), … ')'
  */
@@ -17,6 +17,7 @@ import {
   type TableName,
 } from '@tdnode/sql';
 import { atConflict, parseConflict, type OnConflict } from './on-conflict.ts';
+import { parseReturning, type ReturnedItem } from './returning.ts';
 import { parseNames, unsupported } from './syntax.ts';
 
 /** `insert … values`. */
@@ -28,6 +29,7 @@ export interface InsertValues {
   readonly tables: readonly TableName[];
   /** From `insert or` or `on conflict`. */
   readonly rule: DuplicateRule | undefined;
+  readonly returning: readonly ReturnedItem[] | undefined;
   readonly conflict: OnConflict | undefined;
 }
 
@@ -87,9 +89,24 @@ export function* parseInsert(text: string): Generator<void, InsertValues | Inser
     } while (cursor.optional(TokenKind.COMMA) || cursor.kind === TokenKind.LEFT_PAREN);
     clauses.push({ table, using, columns, rows });
   } while (cursor.kind !== TokenKind.END && !cursor.atWord('on') && !cursor.atWord('returning'));
-  const conflict = parseEnd(cursor, rule);
   const tables = clauses.flatMap(tablesOf);
-  return { kind: 'values', text, clauses, tables, rule: conflict?.rule ?? rule, conflict };
+  return { kind: 'values', text, clauses, tables, ...parseAfterValues(cursor, clauses, rule) };
+}
+
+function parseAfterValues(
+  cursor: Cursor,
+  clauses: readonly InsertClause[],
+  written: DuplicateRule | undefined,
+): Pick<InsertValues, 'rule' | 'conflict' | 'returning'> {
+  const conflict = optionalConflict(cursor, written);
+  const rule = conflict?.rule ?? written;
+  if (cursor.atWord('returning') && rule === 'ignore')
+    throw unsupported(cursor, 'returning with ignored duplicates', 'use the number of rows');
+  if (cursor.atWord('returning') && clauses.length > 1)
+    throw unsupported(cursor, 'returning from several tables', 'insert into one');
+  const returning = parseReturning(cursor, clauses[0]!.table.name);
+  cursor.expect(TokenKind.END, 'the end of the statement');
+  return { rule, conflict, returning };
 }
 
 /** A child table has the schema of its supertable, whose database it may spell in another way. */
@@ -107,20 +124,18 @@ function atQuery(cursor: Cursor): boolean {
 
 function parseAfterQuery(cursor: Cursor, rule: DuplicateRule | undefined): OnConflict | undefined {
   while (cursor.kind !== TokenKind.END && !atConflict(cursor)) cursor.next();
-  const conflict = parseEnd(cursor, rule);
+  const conflict = optionalConflict(cursor, rule);
+  cursor.expect(TokenKind.END, 'the end of the statement');
   // It must fail if two rows have one key, but a query's first rows are stored before the last are known.
   if (conflict?.rule === 'overwrite')
     throw unsupported(conflict, 'do update after a query', 'use insert or replace');
   return conflict;
 }
 
-function parseEnd(cursor: Cursor, rule: DuplicateRule | undefined): OnConflict | undefined {
+function optionalConflict(cursor: Cursor, rule: DuplicateRule | undefined): OnConflict | undefined {
   const conflict = cursor.atWord('on') ? parseConflict(cursor) : undefined;
   if (conflict !== undefined && rule !== undefined)
     throw syntaxError('insert or ignore and insert or replace take no on conflict', conflict.start);
-  if (cursor.atWord('returning'))
-    throw unsupported(cursor, 'returning', 'an insert returns only its number of rows');
-  cursor.expect(TokenKind.END, 'the end of the statement');
   return conflict;
 }
 

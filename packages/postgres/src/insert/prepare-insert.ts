@@ -2,7 +2,7 @@
 import { postgresTypeOf, type Column, type StopSignal } from '@tdnode/common';
 import { inferFromCast, type Expression, type ParameterTypes } from '@tdnode/sql';
 import { prepareOrdinary } from '../statements/ordinary.ts';
-import type { PreparedStatement, StatementHost } from '../statements/statement.ts';
+import type { PreparedStatement, ResultShape, StatementHost } from '../statements/statement.ts';
 import { describeValues } from './computed-values.ts';
 import { insertValues } from './insert.ts';
 import { checkConflict } from './on-conflict.ts';
@@ -19,11 +19,8 @@ export function* prepareInsert(
   if (insert.kind === 'query') return prepareQuery(insert, host);
   return {
     isWrite: true,
-    describe: (types, signal) => inferTypes(insert, types, host, signal),
-    async execute(parameters, signal) {
-      const rows = await insertValues(insert, parameters, host, signal);
-      return { kind: 'done', tag: `INSERT 0 ${rows}` };
-    },
+    describe: (types, signal) => describe(insert, types, host, signal),
+    execute: (parameters, signal) => insertValues(insert, parameters, host, signal),
   };
 }
 
@@ -43,13 +40,13 @@ function prepareQuery(insert: InsertQuery, host: StatementHost): PreparedStateme
 }
 
 /** A parameter that is a whole value has the type of its column. */
-async function inferTypes(
+async function describe(
   insert: InsertValues,
   types: ParameterTypes,
   host: StatementHost,
   signal: StopSignal,
-): Promise<undefined> {
-  if (types.isComplete) return;
+): Promise<ResultShape | undefined> {
+  if (types.isComplete && insert.returning === undefined) return undefined;
   const resolved = await Targets.use(insert.tables, host, (targets) =>
     resolveClauses(insert, targets, host, signal),
   );
@@ -65,4 +62,5 @@ async function inferTypes(
     for (const row of clause.rows) inferRow(row, columns);
   }
   if (!types.isComplete) await describeValues(computed, types, { text: insert.text, host, signal });
+  return resolved[0]!.returned;
 }

@@ -4,7 +4,8 @@ import type { WriteTarget } from '@tdnode/taosc';
 import type { StatementHost } from '../statements/statement.ts';
 import { checkConflict } from './on-conflict.ts';
 import type { InsertClause, InsertValues } from './parse-insert.ts';
-import { columnsOf, pickColumns, type Targets } from './target.ts';
+import { resolveReturning, type Returned } from './returning.ts';
+import { TBNAME, columnsOf, pickColumns, type Targets } from './target.ts';
 
 /** A clause with the table, columns and tags that its values go to. */
 export interface ResolvedClause {
@@ -12,11 +13,12 @@ export interface ResolvedClause {
   readonly target: WriteTarget;
   readonly columns: readonly Column[];
   readonly tags: readonly Column[];
+  readonly returned: Returned | undefined;
 }
 
 /** Matches the values of an INSERT with columns and tags. Rejects with TaosError. */
 export async function resolveClauses(
-  { clauses, conflict }: InsertValues,
+  { clauses, conflict, rule, returning }: InsertValues,
   targets: Targets,
   { account }: StatementHost,
   signal: StopSignal,
@@ -35,7 +37,10 @@ export async function resolveClauses(
     checkCount(using?.tags ?? [], tags);
     for (const row of rows) checkCount(row, columns);
     if (conflict !== undefined) checkConflict(conflict, target, columns);
-    resolved.push({ clause, target, columns, tags });
+    const isKnown = (column: Column): boolean =>
+      columns.includes(column) || (rule !== 'overwrite' && column !== TBNAME);
+    const returned = returning && resolveReturning(returning, target, isKnown);
+    resolved.push({ clause, target, columns, tags, returned });
   }
   return resolved;
 }

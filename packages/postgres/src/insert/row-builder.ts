@@ -1,7 +1,14 @@
-import type { Column, TagValue, TimeZone } from '@tdnode/common';
+import {
+  POSTGRES_DIALECT,
+  timeZone,
+  type Column,
+  type TagValue,
+  type TimeZone,
+  type Vector,
+} from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { ColumnBuilder } from '@tdnode/query';
-import { ResultMapping, TimeLimits, type WriteTarget } from '@tdnode/taosc';
+import { ResultMapping, TimeLimits, type RequestContext, type WriteTarget } from '@tdnode/taosc';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { childNames } from './child-names.ts';
 import { ColumnInput } from './column-input.ts';
@@ -11,6 +18,13 @@ import { TBNAME } from './target.ts';
 export interface Moment {
   readonly zone: TimeZone;
   readonly nowMs: number;
+}
+
+/** The zone in which a session's writes read local times: as its queries do. */
+export function inputZoneOf({ timezone, dialect }: RequestContext): TimeZone {
+  const zone = timeZone(timezone!);
+  if (dialect !== POSTGRES_DIALECT) return zone;
+  return { name: zone.name, offsetMs: (ms) => zone.offsetMs(ms), prefersLater: true };
 }
 
 /** Values are held twice while they are grouped by table, and strings in buffers that double. */
@@ -85,6 +99,15 @@ export class RowBuilder {
     if (typeof value === 'number') return builder.appendNumber(value);
     if (value instanceof Uint8Array) this.#stringBytes += value.length;
     builder.appendValue(value, 1);
+  }
+
+  /** The values of a column in the order in which they were appended; NULL if it has no input. */
+  vectorOf(column: Column): Vector {
+    const index = this.inputs.findIndex((input) => input.column === column);
+    if (index >= 0) return this.#builders[index]!.finish();
+    const nulls = new ColumnBuilder(this.rows, column.type);
+    nulls.appendValue(null, this.rows);
+    return nulls.finish();
   }
 
   /** Returns the rows, of which there must be one. It yields where the caller can pause. */

@@ -1,6 +1,7 @@
-import { StopController, type Account } from '@tdnode/common';
-import { ParameterTypes, type Parameter } from '@tdnode/sql';
+import { POSTGRES_DIALECT, StopController, type Account, type SqlDialect } from '@tdnode/common';
+import { OPEN_TYPE, ParameterTypes, type Parameter } from '@tdnode/sql';
 import type { Outcome, PreparedStatement, ResultShape } from '../statements/statement.ts';
+import { requireType } from '../types/parameters.ts';
 import type { Format } from '../types/value-encoder.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { RowSource } from './row-source.ts';
@@ -50,11 +51,10 @@ export class Portal extends StopController {
   }
 
   /** The columns, found without starting it. */
-  async shape(): Promise<ResultShape | undefined> {
+  async shape(dialect: SqlDialect): Promise<ResultShape | undefined> {
     const { outcome, statement } = this;
     if (outcome !== undefined) return outcome.kind === 'rows' ? outcome.result : undefined;
-    const types = new ParameterTypes(statement.inferredOids ?? statement.declaredOids);
-    return statement.prepared?.describe(types, this);
+    return statement.prepared?.describe(parameterTypesOf(statement, dialect), this);
   }
 
   /** Executes the statement, which is not empty. */
@@ -71,6 +71,14 @@ export class Portal extends StopController {
     this.abort(CLOSED);
     return closed;
   }
+}
+
+/** The types with which a description of the statement starts. Throws PostgresError if one is not supported. */
+export function parameterTypesOf(statement: ParsedStatement, dialect: SqlDialect): ParameterTypes {
+  const oids = statement.inferredOids ?? statement.declaredOids;
+  for (const oid of oids) if (oid !== OPEN_TYPE) requireType(oid);
+  // Programs for 0.3.0 pass strings, which drivers send only as `text`. But as that, bytes would be changed.
+  return new ParameterTypes(oids, dialect === POSTGRES_DIALECT ? undefined : 'bytea');
 }
 
 /** The memory that a value takes. */

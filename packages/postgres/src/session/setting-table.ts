@@ -1,6 +1,6 @@
 /** The settings of a session, and the values that TDnode honours. */
 import { COLUMN_NAME_MAX } from '@tdnode/common';
-import { boolOf } from '../types/parameters.ts';
+import { readBoolean } from '@tdnode/query';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { zoneSetting } from './zone-setting.ts';
 
@@ -32,7 +32,7 @@ const UNIT_MS = { d: 86_400_000, h: 3_600_000, min: 60_000, s: 1000, ms: 1 };
 const anyText: Domain = { read: (text) => text, expected: 'text' };
 
 const bool: Domain = {
-  read: (text) => (boolOf(text) === undefined ? undefined : boolOf(text) ? 'on' : 'off'),
+  read: (text) => (readBoolean(text) === undefined ? undefined : readBoolean(text) ? 'on' : 'off'),
   expected: 'on or off',
 };
 

@@ -1,5 +1,12 @@
 /** Turns PostgreSQL's types in `create table` and `alter table` into those that TDnode stores. */
-import { POSTGRES_DIALECT, SqlType, rowBytes, ticksPerSecond, widthInRow } from '@tdnode/common';
+import {
+  NARROW_ROW_BYTES_MAX,
+  POSTGRES_DIALECT,
+  SqlType,
+  rowBytes,
+  ticksPerSecond,
+  widthInRow,
+} from '@tdnode/common';
 import { nativeType, type ColumnDefinition, type Statement, type TableName } from '@tdnode/sql';
 import { Targets } from '../insert/target.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
@@ -9,8 +16,6 @@ type Columns = readonly ColumnDefinition[];
 
 /** The width of `text` and `bytea`, if the row has room. */
 const OPEN_WIDTH = 4096;
-/** What a row, or a table's tags, may take at every feature level. */
-const SHARED_BYTES = 16_384;
 const WIDEST_NUMBER_BYTES = 8;
 /** The bits of `float(n)` in four and in eight bytes. */
 const SINGLE_BITS = 24;
@@ -69,7 +74,10 @@ function isOpen({ type, length }: ColumnType): boolean {
 
 /** Strings without a length share the free bytes, and leave a share for later columns. */
 function withWidths(columns: Columns, usedBytes: number): Columns {
-  const free = columns.reduce((rest, column) => rest - mostBytes(column), SHARED_BYTES - usedBytes);
+  const free = columns.reduce(
+    (rest, column) => rest - mostBytes(column),
+    NARROW_ROW_BYTES_MAX - usedBytes,
+  );
   const shares = columns.filter(isOpen).length + 1;
   let length = OPEN_WIDTH;
   while (length > 1 && length * shares > free) length /= 2;

@@ -14,19 +14,18 @@ import {
   type ParameterTypes,
   type Statement,
 } from '@tdnode/sql';
-import type { SqlResult } from '@tdnode/taosc';
+import { EXPLAIN_COLUMNS, type SqlResult } from '@tdnode/taosc';
 import { Targets } from '../insert/target.ts';
 import { isArray } from '../translate/joined-arrays.ts';
 import type { TranslationSession } from '../translate/scope.ts';
 import { translateStatement } from '../translate/translate.ts';
-import { parameterType } from '../types/parameters.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { withStoredTypes } from './column-types.ts';
 import { ownTablesIn } from './own-tables.ts';
+import { inferFromColumns } from './describe-write.ts';
+import { ParsedText } from './parsed-text.ts';
 import { publicSchemaOf } from './public-schema.ts';
 import { warnOfRepeat } from './repeat-warning.ts';
-import { fillerOf, type SelectFiller } from './select-filler.ts';
-import { withShape } from './select-shapes.ts';
 import { describeSessionCalls, hasSessionCalls, runSessionCalls } from './session-calls.ts';
 import type { Outcome, PreparedStatement, ResultShape, StatementHost } from './statement.ts';
 import { withInputForms } from './update-values.ts';
@@ -56,20 +55,6 @@ const READS_ROWS = /^(?:select|show|describe|explain|subscribe)/;
 const READS =
   /^(?:\(|(?:select|with|values|show|desc|describe|explain|use|check|kill|reset|verify|subscribe)\b)/i;
 
-/** A value of each type, for a statement that is only described. */
-const PLACEHOLDERS: { readonly [Type in Parameter['type']]: Parameter } = {
-  null: { type: 'null' },
-  unknown: { type: 'unknown', text: '1', isPlaceholder: true },
-  text: { type: 'text', text: '1', isPlaceholder: true },
-  integer: { type: 'integer', text: '1' },
-  float: { type: 'float', text: '1' },
-  bool: { type: 'bool', text: 't' },
-  timestamp: { type: 'timestamp', text: '2000-01-01' },
-  interval: { type: 'interval', text: '1s', isPlaceholder: true },
-  bytes: { type: 'bytes', text: '\\x' },
-  array: { type: 'array', items: [] },
-};
-
 /** What a statement gets from the INSERT that it belongs to. */
 export interface OrdinaryOptions {
   /** Of a select without a table. */
@@ -89,70 +74,49 @@ export function prepareOrdinary(
 
 class OrdinaryStatement implements PreparedStatement {
   readonly isWrite: boolean;
-  readonly #text: string;
+  readonly #parsed: ParsedText;
   readonly #host: StatementHost;
   readonly #options: OrdinaryOptions;
-  /** Without the values of its parameters. */
-  readonly #written: Statement;
   /** Whether the schema `public` may be named, also by a parameter in a query of the catalog. */
   readonly #mayNamePublic: boolean;
-  /** From the second execution on, while the session's settings stay the same. */
-  #last:
-    | { readonly settings: object; readonly written: Statement; readonly fill: SelectFiller }
-    | undefined;
-  #hasRun = false;
 
   constructor(text: string, host: StatementHost, options: OrdinaryOptions) {
     this.#options = options;
-    this.#written = parseStatement(text, { postgres: { parameters: [] } });
+    this.#parsed = ParsedText.of(text);
     this.isWrite = !READS.test(text);
-    this.#text = text;
     this.#host = host;
     this.#mayNamePublic = /public|pg_|information_schema|reg[cn]/i.test(text);
   }
 
   async describe(types: ParameterTypes, signal: StopSignal): Promise<ResultShape | undefined> {
-    const text = this.#text;
-    const written = parseStatement(text, {
-      postgres: { parameters: types.oids.map((oid) => PLACEHOLDERS[parameterType(oid)]) },
-    });
-    if (UNDESCRIBED.has(written.kind))
+    const { text, tree } = this.#parsed;
+    if (UNDESCRIBED.has(tree.kind))
       throw new PostgresError(
         SqlState.featureNotSupported,
         'this statement cannot be described before it runs: send it as a simple query',
       );
-    if (!READS_ROWS.test(written.kind)) return undefined;
-    const plain =
-      written.kind === 'select' && hasSessionCalls(written)
-        ? await describeSessionCalls(written, types)
-        : written;
-    const statement = await this.#translate(plain, ({ start, end }) =>
-      /\$\d/.test(text.slice(start, end)),
-    );
-    if (statement.kind === 'select') {
-      const { columns, precision } = await this.#host.service.describeSelect(
-        statement,
-        text,
-        this.#host.context(signal),
-      );
-      return withArrays({ columns, precision }, written);
-    }
-    const result = await this.#run(
-      statement.kind === 'explain' ? { ...statement, analyze: false } : statement,
-      signal,
-    );
-    if (result.kind !== 'rows') return undefined;
-    if (Symbol.asyncIterator in result.batches)
-      await result.batches[Symbol.asyncIterator]().return?.();
-    return { columns: result.columns, precision: result.precision };
+    this.#checkParameters(types.oids.length);
+    if (!READS_ROWS.test(tree.kind) && types.isComplete) return undefined;
+    const written =
+      types.oids.length === 0
+        ? tree
+        : parseStatement(text, { postgres: { parameters: [], types } });
+    const plain = hasSessionCalls(written) ? await describeSessionCalls(written, types) : written;
+    const session = { ...(await this.#session()), parameterTypes: types };
+    const shape = await this.#shapeOf(translateStatement(plain, session), types, signal);
+    return shape && withArrays(shape, written);
   }
 
   async execute(parameters: readonly Parameter[], signal: StopSignal): Promise<Outcome> {
-    const last = this.#last;
-    const filled = last?.settings === this.#host.settings() ? last.fill(parameters) : undefined;
-    const { written, statement } = filled
-      ? { written: last!.written, statement: filled }
-      : await this.#bind(parameters);
+    const parsed = this.#parsed;
+    this.#checkParameters(parameters.length);
+    const session = await this.#session();
+    // Whether a parameter is an array shows only in the tree with values.
+    const needsValues = hasSessionCalls(parsed.tree) || selectsParameter(parsed.tree);
+    const written = needsValues ? parsed.bound(parameters) : parsed.tree;
+    const statement = hasSessionCalls(written)
+      ? translateStatement(await runSessionCalls(written, this.#host), session)
+      : parsed.translated(parameters, session);
     const result = await this.#run(
       this.isWrite ? await this.#completed(statement) : statement,
       signal,
@@ -171,55 +135,65 @@ class OrdinaryStatement implements PreparedStatement {
     return { kind: 'done', tag: tagOf(statement, result.rows) };
   }
 
-  async #bind(
-    parameters: readonly Parameter[],
-  ): Promise<{ readonly written: Statement; readonly statement: Statement }> {
-    const written =
-      parameters.length === 0
-        ? this.#written
-        : parseStatement(this.#text, { postgres: { parameters } });
-    if (parameters.length > 0 && !RUN_AS_TREES.has(written.kind))
+  #checkParameters(count: number): void {
+    if (count > 0 && !RUN_AS_TREES.has(this.#parsed.tree.kind))
       throw invalidOperation(
         'invalid parameters',
         'only queries, insert, update and delete take parameters',
       );
-    const plain =
-      written.kind === 'select' && hasSessionCalls(written)
-        ? await runSessionCalls(written, this.#host)
-        : written;
-    const translated = await this.#translate(plain);
-    if (translated.kind !== 'select') return { written, statement: translated };
-    const statement = withShape(translated);
-    const fill =
-      this.#hasRun && !this.#mayNamePublic && fillerOf(statement, this.#text, parameters);
-    if (fill) this.#last = { settings: this.#host.settings(), written, fill };
-    this.#hasRun = true;
-    return { written, statement };
   }
 
-  async #translate(
-    written: Statement,
-    hasPlaceholder?: TranslationSession['hasPlaceholder'],
-  ): Promise<Statement> {
+  async #shapeOf(
+    statement: Statement,
+    types: ParameterTypes,
+    signal: StopSignal,
+  ): Promise<ResultShape | undefined> {
+    const host = this.#host;
+    const { kind } = statement;
+    if (kind === 'update' || kind === 'insertSelect')
+      await inferFromColumns(statement, types, host);
+    const bound = kind === 'explain' || kind === 'insertSelect' ? statement.select : statement;
+    if (bound.kind === 'select' || bound.kind === 'update' || bound.kind === 'delete') {
+      const shape = await host.service.describe(
+        bound,
+        types,
+        this.#parsed.text,
+        host.context(signal),
+      );
+      if (kind === 'explain') return { ...shape, columns: EXPLAIN_COLUMNS };
+      return kind === 'select' ? shape : undefined;
+    }
+    // The others, such as `show`, have no effects.
+    const result = await this.#run(statement, signal);
+    if (result.kind !== 'rows') return undefined;
+    if (Symbol.asyncIterator in result.batches)
+      await result.batches[Symbol.asyncIterator]().return?.();
+    return { columns: result.columns, precision: result.precision };
+  }
+
+  async #session(): Promise<TranslationSession> {
     const host = this.#host;
     const publicSchema = this.#mayNamePublic ? await publicSchemaOf(host) : undefined;
     const settings = (): ReadonlyMap<string, string> => host.settings();
-    return translateStatement(written, {
+    return {
       pid: host.pid,
       dialect: host.dialect,
       database: host.database,
       publicSchema,
-      ownTables: this.#mayNamePublic ? await ownTablesIn(this.#text, host) : [],
+      ownTables: this.#mayNamePublic ? await ownTablesIn(this.#parsed.text, host) : [],
       settings,
-      hasPlaceholder,
       precision: this.#options.precision,
-    });
+    };
   }
 
   /** Adds what the translation of a write cannot know. */
   async #completed(statement: Statement): Promise<Statement> {
     if (statement.kind === 'update')
-      return withInputForms(statement, await Targets.current(statement.table, this.#host));
+      return withInputForms(
+        statement,
+        await Targets.current(statement.table, this.#host),
+        this.#host.dialect,
+      );
     if (statement.kind !== 'insertSelect') return withStoredTypes(statement, this.#host);
     const { rule = statement.rule } = this.#options;
     return rule === undefined ? { ...statement, reportsRepeats: true } : { ...statement, rule };
@@ -230,7 +204,9 @@ class OrdinaryStatement implements PreparedStatement {
     const context = this.#host.context(signal);
     // The audit log must show the values of a delete or update.
     const text =
-      statement.kind === 'delete' || statement.kind === 'update' ? printed(statement) : this.#text;
+      statement.kind === 'delete' || statement.kind === 'update'
+        ? printed(statement)
+        : this.#parsed.text;
     if (RUN_AS_TREES.has(statement.kind)) return service.executeParsed(statement, text, context);
     return service.execute(Buffer.from(printed(statement)), context).catch(withoutPosition);
   }
@@ -249,6 +225,11 @@ function withoutPosition(error: unknown): never {
     error.message,
     error.detail === undefined ? {} : { detail: error.detail },
   );
+}
+
+function selectsParameter(statement: Statement): boolean {
+  if (statement.kind !== 'select') return false;
+  return statement.branches[0]!.items.some(({ expression }) => expression.kind === 'parameter');
 }
 
 /** Marks the columns that are selected as arrays. */

@@ -2,11 +2,18 @@
  * The functions that act on the session. Each must run exactly once, so it must be a whole item of a
  * select that has nothing but items.
  */
+import { readBoolean } from '@tdnode/query';
 import { invalidInput } from '@tdnode/query';
-import type { Call, Expression, ParameterTypes, SelectItem, SelectStatement } from '@tdnode/sql';
+import type {
+  Call,
+  Expression,
+  ParameterTypes,
+  SelectItem,
+  SelectStatement,
+  Statement,
+} from '@tdnode/sql';
 import { checkCall } from '../translate/functions.ts';
 import { castTo, literal, refusal, requireText } from '../translate/nodes.ts';
-import { boolOf } from '../types/parameters.ts';
 import type { StatementHost } from './statement.ts';
 
 interface SessionFunction {
@@ -20,8 +27,10 @@ const FUNCTIONS = new Map<string, SessionFunction>([
   ['pg_advisory_unlock_all', { argumentTypes: [], run: () => '' }],
 ]);
 
-/** Whether the select has such calls. Throws PostgresError if it might not have exactly one row. */
-export function hasSessionCalls({ branches, tail }: SelectStatement): boolean {
+/** Whether it is a select with such calls. Throws PostgresError if it might not have exactly one row. */
+export function hasSessionCalls(statement: Statement): statement is SelectStatement {
+  if (statement.kind !== 'select') return false;
+  const { branches, tail } = statement;
   const { items, from, where, having, limit } = branches[0]!;
   const call = items.map(({ expression }) => expression).find(isSessionCall);
   if (call === undefined) return false;
@@ -77,7 +86,7 @@ function setConfig(call: Call, host: StatementHost): Promise<string> {
     return requireText(isTyped ? argument.operand : argument, call.name) ?? undefined;
   });
   if (name === undefined) throw refusal('set_config needs the name of a setting', call);
-  const isLocal = boolOf(local ?? 'false');
+  const isLocal = readBoolean(local ?? 'false');
   if (isLocal === undefined) throw invalidInput(local!, 'boolean');
   return host.assign(name.toLowerCase(), value, isLocal);
 }

@@ -1,18 +1,33 @@
-import { typeName, type Precision, type SqlType } from '@tdnode/common';
+import {
+  POSTGRES_DIALECT,
+  SqlType,
+  typeName,
+  type Precision,
+  type SqlDialect,
+} from '@tdnode/common';
 import type { Expression, Update } from '@tdnode/sql';
 import type { WriteTarget } from '@tdnode/taosc';
 import { constantOfText } from '../insert/input-forms.ts';
+import { castTo } from '../translate/nodes.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 
 /** Reads the strings that an `update` assigns as `insert` does, such as `'f'` for a BOOL. Pure. */
-export function withInputForms(statement: Update, { schema, options }: WriteTarget): Update {
+export function withInputForms(
+  statement: Update,
+  { schema, options }: WriteTarget,
+  dialect: SqlDialect,
+): Update {
   const { columns, tags } = schema;
   const types = new Map([...columns, ...tags].map(({ name, type }) => [name, type]));
   const assignments = statement.assignments.map(({ name, expression }) => {
     const type = types.get(name);
     // The coordinator refuses an unknown name.
     if (type === undefined) return { name, expression };
-    return { name, expression: inputValue(expression, type, options.precision) };
+    const value = inputValue(expression, type, options.precision);
+    // The cast chooses as PostgreSQL does between the instants of a local time that occurs twice.
+    const isTime =
+      dialect === POSTGRES_DIALECT && type === SqlType.TIMESTAMP && value.kind === 'string';
+    return { name, expression: isTime ? castTo('timestamptz', value) : value };
   });
   return { ...statement, assignments };
 }

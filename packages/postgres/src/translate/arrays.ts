@@ -7,6 +7,7 @@ import { checkCall } from './functions.ts';
 import {
   binary,
   castTo,
+  hasParameter,
   joinConditions,
   literal,
   literalText,
@@ -29,16 +30,22 @@ export function arrayOf(expression: Expression, scope: Scope): ArrayValue | unde
   if (expression.kind !== 'call') return undefined;
   if (expression.name === 'array[]') return expression.args.map((item) => scope.translate(item));
   const texts = textsOf(expression, scope);
-  return texts && texts.map((text) => literal(text, expression));
+  return (
+    texts &&
+    texts.map((text) =>
+      text === null ? castTo('nchar', literal(null, expression)) : literal(text, expression),
+    )
+  );
 }
 
-function textsOf(call: Call, scope: Scope): readonly string[] | null | undefined {
+function textsOf(call: Call, scope: Scope): readonly (string | null)[] | null | undefined {
   const { name, args } = call;
   if (name !== 'current_schemas' && name !== 'parse_ident' && name !== 'string_to_array')
     return undefined;
   const count = name === 'string_to_array' ? 2 : 1;
   checkCall(call, count, count);
   const [first = null, separator] = args.map((arg) => requireText(scope.translate(arg), name));
+  if (hasParameter(call)) return [null];
   if (first === null) return null;
   if (first.length > MAX_SPLIT_LENGTH)
     throw refusal(`${name} takes at most ${MAX_SPLIT_LENGTH} characters`, call);
@@ -73,8 +80,9 @@ function operandArray(expression: Expression, scope: Scope): ArrayValue | undefi
       return null;
     case 'column':
       return arrayInColumn(expression, scope);
+    case 'parameter':
+      return [{ ...expression, isItem: true }];
     case 'string':
-      if (scope.session.hasPlaceholder?.(expression)) return [expression];
       scope.charge([expression]);
       return textArrayItems(expression.value).map((item) => literal(item, expression));
     default:
@@ -106,6 +114,7 @@ export function translateArrayUse(call: Call, scope: Scope): Expression | undefi
     case 'array_upper': {
       checkCall(call, 2, 2);
       const length = requireArray(args[0]!, scope)?.length ?? 0;
+      if (hasParameter(call)) return literal(0, call);
       if (length === 0 || requireInteger(scope.translate(args[1]!), name) !== 1)
         return literal(null, call);
       return literal(name === 'array_lower' ? 1 : length, call);
@@ -128,6 +137,7 @@ function anyOf(op: Comparison, operand: Expression, items: ArrayValue, scope: Sc
 
 function itemAt(items: ArrayValue, index: Expression): Expression {
   if (items === null || items.length === 0) return literal(null, index);
+  if (hasParameter(items[0]!) && !hasParameter(index)) return items[0]!;
   if (literalText(index) !== undefined)
     return items[(requireInteger(index, 'a subscript') ?? 0) - 1] ?? literal(null, index);
   const branches = items.map((result, i) => ({ when: literal(i + 1, index), result }));

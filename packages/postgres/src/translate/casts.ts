@@ -3,6 +3,7 @@ import { POSTGRES_DIALECT } from '@tdnode/common';
 import {
   durationOfInterval,
   durationOfText,
+  inferFromCast,
   nativeType,
   type Cast,
   type Expression,
@@ -14,7 +15,9 @@ import type { Scope } from './scope.ts';
 const MICROSECOND_DIGITS = 6;
 
 /** Translates a cast to anything but an array. */
-export function translateCast(cast: Cast, scope: Scope): Expression {
+export function translateCast(written: Cast, scope: Scope): Expression {
+  const sentAs = scope.session.dialect === POSTGRES_DIALECT ? written.sentAs : undefined;
+  const cast = sentAs === undefined ? written : { ...written, type: sentAs };
   const named = nativeType(cast.type) === 'nchar' ? objectName(cast.operand, scope) : undefined;
   return castOf(cast, named ?? scope.translate(cast.operand), scope);
 }
@@ -26,12 +29,18 @@ export function castOf(cast: Cast, operand: Expression, scope: Scope): Expressio
   const isCharacter =
     /^char(?:acter)?$/.test(cast.type) && scope.session.dialect === POSTGRES_DIALECT;
   const length = cast.length ?? (isCharacter ? 1 : undefined);
+  if (operand.kind === 'parameter') {
+    const types = scope.session.parameterTypes!;
+    inferFromCast({ ...cast, operand }, types);
+    // Like the strings below.
+    if (type === 'json') return scope.expand('to_json(_1)', [operand]);
+    const isText = type === 'nchar' && nativeType(types.get(operand) ?? 'text') === type;
+    if (isText || type === 'uuid') return operand;
+  }
   if (OBJECT_TYPES.has(type)) return objectColumn('oid', type, operand, scope);
   if (type === 'regproc') return scope.expand("replace(_1, 'pg_catalog.', '')", [operand]);
   if (operand.kind === 'bool' && type === 'bool') return operand;
   if (operand.kind === 'string' && length === undefined) {
-    if (scope.session.hasPlaceholder?.(operand) && /^(?:time|date)/.test(type))
-      return castOf(cast, literal(null, cast), scope);
     if (type === 'nchar' || type === 'uuid') return literal(operand.value, cast);
     if (type === 'json') return scope.expand('to_json(_1)', [operand]);
     // TDnode's own functions and the plan cache read durations.

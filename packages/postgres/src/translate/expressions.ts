@@ -1,4 +1,5 @@
 /** Translates one node of an expression. Subqueries and template arguments are the translator's. */
+import { POSTGRES_DIALECT } from '@tdnode/common';
 import {
   mapParts,
   type Binary,
@@ -33,6 +34,8 @@ export function translateNode(expression: Expression, scope: Scope): Expression 
     );
   switch (expression.kind) {
     case 'number':
+      if (expression.isBound && scope.session.dialect !== POSTGRES_DIALECT)
+        return { ...expression, sentAs: undefined };
       return expression.text.endsWith('.')
         ? { ...expression, text: `${expression.text}0` }
         : expression;

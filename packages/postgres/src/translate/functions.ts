@@ -3,7 +3,7 @@ import { POSTGRES_0_3_DIALECT } from '@tdnode/common';
 import { POSTGRES_RESERVED, type Call, type Expression } from '@tdnode/sql';
 import { pathItem } from '../session/search-path.ts';
 import { CATALOG_TEMPLATES, translateCatalogCall } from './catalog-functions.ts';
-import { binary, castTo, literal, refusal, requireText } from './nodes.ts';
+import { binary, castTo, hasParameter, literal, refusal, requireText } from './nodes.ts';
 import type { Scope } from './scope.ts';
 
 const IS_BARE = `_1 ~ '^[a-z_][a-z0-9_]*$' and _1 not in ('${POSTGRES_RESERVED.join("', '")}')`;
@@ -78,24 +78,18 @@ export function translateCall(call: Call, scope: Scope): Expression {
   if (name === 'current_setting') return currentSetting(call, scope);
   if (name === '~' || name === '~*') return regexTest(call);
   if (name === 'btrim') return { ...call, name: 'trim' };
-  const isUnitUnknown =
-    /^date_(?:part|trunc)$|^time_bucket$/.test(name) &&
-    args[0]?.kind === 'string' &&
-    scope.session.hasPlaceholder?.(args[0]);
-  return isUnitUnknown
-    ? { ...call, args: args.with(0, literal(name === 'time_bucket' ? '1 day' : 'day', call)) }
-    : call;
+  return call;
 }
 
 function currentSetting(call: Call, { session }: Scope): Expression {
   checkCall(call, 1, 2);
+  if (hasParameter(call)) return castTo('nchar', literal(null, call));
   const [name, mayBeMissing] = call.args.map((arg) => requireText(arg, call.name));
   // Clients compare the path with the catalog, which has no schema public.
   if (name === 'search_path' && session.database !== undefined)
     return literal(pathItem(session.database), call);
   const value = session.settings().get(name?.toLowerCase() ?? '');
-  if (value !== undefined || mayBeMissing === 't' || session.hasPlaceholder?.(call))
-    return literal(value ?? null, call);
+  if (value !== undefined || mayBeMissing === 't') return literal(value ?? null, call);
   throw refusal(`there is no setting ${name}`, call);
 }
 

@@ -1,5 +1,5 @@
 /** Builds and reads the nodes of translated trees. A new node has the span of the one that it replaces. */
-import type { BinaryOperator, Expression, Span } from '@tdnode/sql';
+import { someExpression, type BinaryOperator, type Expression, type Span } from '@tdnode/sql';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 
 /** The literal of a string, an integer, a boolean or NULL. */
@@ -63,8 +63,14 @@ export function literalText(expression: Expression): string | null | undefined {
   }
 }
 
-/** The text of an argument that must be a literal. `what` names its function. */
+/** Whether its value is unknown, because the statement is only described. */
+export function hasParameter(expression: Expression): boolean {
+  return someExpression(expression, ({ kind }) => kind === 'parameter');
+}
+
+/** The text of an argument that must be a literal; null if it has no value. `what` names its function. */
 export function requireText(argument: Expression, what: string): string | null {
+  if (hasParameter(argument)) return null;
   const text = literalText(argument);
   if (text === undefined) throw refusal(`${what} takes only literals and parameters`, argument);
   return text;

@@ -1,6 +1,6 @@
 /** What the parts of the translation share. */
 import type { Precision, SqlDialect } from '@tdnode/common';
-import type { ColumnReference, Expression } from '@tdnode/sql';
+import type { ColumnReference, Expression, ParameterTypes } from '@tdnode/sql';
 import type { CatalogEntry } from '@tdnode/taosc';
 
 /** The session that a statement is translated for. */
@@ -15,8 +15,8 @@ export interface TranslationSession {
   readonly settings: () => ReadonlyMap<string, string>;
   /** Of a select without a table. Default: milliseconds, unless a time in it needs microseconds. */
   readonly precision?: Precision | undefined;
-  /** Set if only the result's columns are wanted: whether a parameter is written in an expression. */
-  readonly hasPlaceholder?: ((expression: Expression) => boolean) | undefined;
+  /** Set if the statement is only described, so that its parameters have no values. */
+  readonly parameterTypes?: ParameterTypes | undefined;
 }
 
 /** The translated items of an array, or null. No table stores arrays, so they are known before planning. */

@@ -2,7 +2,6 @@
 import { hasAggregate } from '@tdnode/query';
 import {
   allFrom,
-  conjunctsOf,
   expressionsOf,
   mapClauses,
   printExpression,
@@ -22,7 +21,7 @@ import { arrayOf } from './arrays.ts';
 import { objectName } from './catalog-objects.ts';
 import { defaultAlias } from './column-names.ts';
 import { arrayText, isArray } from './joined-arrays.ts';
-import { castTo, joinConditions, literal } from './nodes.ts';
+import { castTo, literal } from './nodes.ts';
 import { arrayInColumn, type ArrayValue, type Member, type Scope } from './scope.ts';
 import { returnsRows, rowsOf } from './set-functions.ts';
 
@@ -85,12 +84,7 @@ export function isAlwaysEmpty({ branches }: SelectStatement, scope: Scope): bool
 
 function translateBranch(written: SelectBranch, outer: Scope): Translated<SelectBranch> {
   const { branch, scope } = withSources(written, outer);
-  const { hasPlaceholder } = scope.session;
-  const described = hasPlaceholder && {
-    where: without(branch.where, hasPlaceholder),
-    having: without(branch.having, hasPlaceholder),
-  };
-  const clauses = mapClauses({ ...branch, ...described }, (part) => scope.translate(part));
+  const clauses = mapClauses(branch, (part) => scope.translate(part));
   const isEmpty = hasNoRows(branch);
   const arrays = new Map<string, ArrayValue>();
   const items = branch.items.map((item) => {
@@ -112,15 +106,6 @@ function translateBranch(written: SelectBranch, outer: Scope): Translated<Select
     branch.from.length === 0 && (where ?? branch.having ?? branch.groupBy[0]) !== undefined;
   const from = needsRow ? [sourceOfRows(['_one'], [[literal(1, branch)]], branch)] : clauses.from;
   return { node: { ...clauses, items, from, where }, arrays };
-}
-
-/** Parameters in conditions do not affect the columns, and a placeholder might not fit them. */
-function without(
-  condition: Expression | undefined,
-  isLeftOut: (part: Expression) => boolean,
-): Expression | undefined {
-  const kept = conjunctsOf(condition).filter((part) => !isLeftOut(part));
-  return kept.length === 0 ? undefined : joinConditions('and', kept);
 }
 
 /** A function among the items that returns rows is refused unless it returns none. */

@@ -2,7 +2,7 @@
 import { POSTGRES_RESERVED, type Call, type Expression } from '@tdnode/sql';
 import { requireArray } from './arrays.ts';
 import { checkCall } from './functions.ts';
-import { literal, refusal, requireInteger } from './nodes.ts';
+import { castTo, hasParameter, literal, refusal, requireInteger } from './nodes.ts';
 import type { Scope } from './scope.ts';
 
 /** Each row is planned as a select. */
@@ -13,7 +13,7 @@ const FUNCTIONS: ReadonlyMap<string, (call: Call, scope: Scope) => readonly Expr
     generate_series: series,
     generate_subscripts: (call: Call, scope: Scope) => {
       const items = itemsOf(call, 2, scope);
-      return requireInteger(scope.translate(call.args[1]!), call.name) === 1
+      return hasParameter(call) || requireInteger(scope.translate(call.args[1]!), call.name) === 1
         ? items.map((_, i) => literal(i + 1, call))
         : [];
     },
@@ -45,12 +45,13 @@ function itemsOf(call: Call, argumentCount: number, scope: Scope): readonly Expr
 
 function series(call: Call, scope: Scope): readonly Expression[] {
   checkCall(call, 2, 3);
+  if (hasParameter(call)) return [castTo('int', literal(null, call))];
   const [from = null, to = null, step = 1] = call.args.map((arg) =>
     requireInteger(scope.translate(arg), call.name),
   );
   if (from === null || to === null || step === null) return [];
   if (step === 0) throw refusal('the step of generate_series is 0', call);
-  const length = scope.session.hasPlaceholder?.(call) ? 1 : Math.floor((to - from) / step) + 1;
+  const length = Math.floor((to - from) / step) + 1;
   checkCount(length, call);
   return Array.from({ length }, (_, i) => literal(from + i * step, call));
 }

@@ -70,8 +70,7 @@ class Translator implements Scope {
 
   expand(template: string, args: readonly Expression[]): Expression {
     if (!templates.has(template)) templates.set(template, parseTemplate(template));
-    const session = { ...this.session, hasPlaceholder: undefined };
-    return new Translator(session, this.#totals, [], args).translate(templates.get(template)!);
+    return new Translator(this.session, this.#totals, [], args).translate(templates.get(template)!);
   }
 
   charge(expressions: readonly Expression[]): void {
@@ -91,6 +90,13 @@ export function translateStatement(statement: Statement, session: TranslationSes
     // The values of an insert are computed for its table.
     ...(session.precision === undefined && { keepsLogicalTypes: true }),
   });
+}
+
+/** Translates the where clause of a select from one stored table. Throws TaosError. */
+export function translateCondition(condition: Expression, session: TranslationSession): Expression {
+  return new Translator(session, { size: new TreeSize(), hasMicroseconds: false }).translate(
+    condition,
+  );
 }
 
 /** Finds the selects, conditions and table names of any statement, so that no kind can be forgotten. */

@@ -5,6 +5,7 @@ import {
   type PostgresType,
   type PostgresTypeName,
 } from '@tdnode/common';
+import { readBoolean } from '@tdnode/query';
 import { OPEN_TYPE, type Parameter } from '@tdnode/sql';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { strictText } from '../wire/message-body.ts';
@@ -32,7 +33,7 @@ const decoders: { readonly [N in PostgresTypeName]: Decoder } = {
   bool: {
     type: 'bool',
     text(value) {
-      const truth = boolOf(value);
+      const truth = readBoolean(value);
       return truth === undefined ? undefined : truth ? 't' : 'f';
     },
     binary: (bytes) => (bytes[0] === 0 ? 'f' : 't'),
@@ -69,7 +70,11 @@ const decoders: { readonly [N in PostgresTypeName]: Decoder } = {
     binary: (bytes) => `${timeOfMicros(bytes.readBigInt64BE())}+00`,
   },
   // The binder checks the text of these two, like that of a literal.
-  time: { ...text, binary: (bytes) => timeOfMicros(bytes.readBigInt64BE()).split(' ')[1] },
+  time: {
+    ...text,
+    type: 'time',
+    binary: (bytes) => timeOfMicros(bytes.readBigInt64BE()).split(' ')[1],
+  },
   interval: { ...text, type: 'interval', binary: intervalOfBinary },
   uuid: { type: 'text', text: uuidOf, binary: (bytes) => uuidOf(bytes.toString('hex')) },
   jsonb: { ...text, binary: (bytes) => (bytes[0] === 1 ? textOf(bytes.subarray(1)) : undefined) },
@@ -86,24 +91,16 @@ export function declaredType(oid: number): number {
   return oid === UNKNOWN_OID ? OPEN_TYPE : oid;
 }
 
-/** The type of the values of a parameter. Throws PostgresError if it is not supported. */
-export function parameterType(oid: number): Parameter['type'] {
-  if (oid === OPEN_TYPE) return 'unknown';
-  const type = typeOf(oid);
-  return oid === type.oid ? decoders[type.name].type : 'array';
-}
-
 /** Decodes one value. Throws PostgresError. */
 export function decodeParameter(oid: number, format: Format, bytes: Buffer | null): Parameter {
-  if (bytes === null)
-    return postgresTypeByOid(oid) ? { type: 'null', of: parameterType(oid) } : NULL;
+  if (bytes === null) return nullOf(oid);
   if (oid === OPEN_TYPE) return { type: 'unknown', text: textOf(bytes) };
-  const type = typeOf(oid);
+  const type = requireType(oid);
   if (oid === type.oid) return decodeValue(type, format === 'text' ? textOf(bytes) : bytes);
   const items = format === 'text' ? textArrayItems(textOf(bytes)) : binaryArrayItems(bytes, type);
   return {
     type: 'array',
-    items: items.map((item) => (item === null ? NULL : decodeValue(type, item))),
+    items: items.map((item) => (item === null ? nullOf(type.oid) : decodeValue(type, item))),
   };
 }
 
@@ -124,14 +121,14 @@ export function decodeInferred(oid: number, format: Format, bytes: Buffer | null
     : parameterOf(type.name, decoded);
 }
 
-/** Reads PostgreSQL's spellings of true and false. */
-export function boolOf(value: string): boolean | undefined {
-  const word = value.trim().toLowerCase();
-  if (/^(?:t|tr|true?|y|yes?|on|1)$/.test(word)) return true;
-  return /^(?:f|fal?|false?|no?|off?|0)$/.test(word) ? false : undefined;
+function nullOf(oid: number): Parameter {
+  const type = postgresTypeByOid(oid);
+  if (type?.oid !== oid) return NULL;
+  return { type: 'null', of: decoders[type.name].type, sentAs: type.name };
 }
 
-function typeOf(oid: number): PostgresType {
+/** The type, or that of an array's items. Throws PostgresError if it is not supported. */
+export function requireType(oid: number): PostgresType {
   const type = postgresTypeByOid(oid);
   if (type !== undefined) return type;
   throw new PostgresError(
@@ -162,7 +159,7 @@ function decodeValue({ name, sqlName, length }: PostgresType, value: string | Bu
 function parameterOf(name: PostgresTypeName, decoded: string): Parameter {
   // A double would round an unsigned 64-bit integer, for which clients have no other type.
   const isInteger = name === 'numeric' && wholeNumber(decoded) !== undefined;
-  return { type: isInteger ? 'integer' : decoders[name].type, text: decoded };
+  return { type: isInteger ? 'integer' : decoders[name].type, text: decoded, sentAs: name };
 }
 
 function textOf(bytes: Buffer): string {

@@ -10,6 +10,7 @@ import type { ValueType } from '../scalar/scalar-function.ts';
 import { BIGINT, BOOL, DOUBLE, TIMESTAMP, isNullLiteral } from '../scalar/value-types.ts';
 import { foldNumber, hasFraction } from './constant.ts';
 import type { BindContext } from './context.ts';
+import { isOpenParameter, lacksValue, parameterAs } from './open-parameters.ts';
 import { refuseBareDate, timeTicks } from './time-value.ts';
 
 const encoder = new TextEncoder();
@@ -80,6 +81,11 @@ export function constantBeside(
   const { type } = other;
   const { exprs } = context;
   const { value } = constant;
+  // A member of a JSON tag is compared with values of any type.
+  if (lacksValue(constant, context) && type !== SqlType.JSON) {
+    parameterAs(constant, other, context);
+    return exprs.constant(null, literalTypeBeside(other));
+  }
   if (value === null || constant.type === SqlType.JSON || constant.type === SqlType.VARBINARY)
     return constant;
   if (type === SqlType.VARBINARY) return varbinaryConstant(constant, context);
@@ -114,6 +120,13 @@ export function constantBeside(
   return text === undefined ? constant : exprs.constant(number, typeOfNumber(number));
 }
 
+/** The type that `constantBeside` gives a string that spells a value of this type. */
+export function literalTypeBeside(other: ValueType): ValueType {
+  const { family } = sqlTypes[other.type];
+  if (family === 'signed' || family === 'unsigned') return BIGINT;
+  return family === 'float' ? DOUBLE : other;
+}
+
 /** Gives the parameters without a type that of the first other value. */
 export function asAlternatives(
   values: readonly Expr[],
@@ -121,7 +134,7 @@ export function asAlternatives(
   context: BindContext,
 ): readonly Expr[] {
   const isUntyped = (i: number): boolean =>
-    written[i]?.kind === 'string' && written[i].isUntyped === true;
+    (written[i]?.kind === 'string' && written[i].isUntyped === true) || isOpenParameter(values[i]!);
   const typed = values.find((value, i) => !isUntyped(i) && !isNullLiteral(value));
   return values.map((value, i) =>
     typed && isUntyped(i) && value.kind === 'constant'

@@ -3,6 +3,7 @@ import { isPostgresDialect } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import { isIntegerText, isNumberText } from '../scalar/postgres/read-value.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
+import { hasParametersOf } from './open-parameters.ts';
 
 /** A folded number. Integers beyond ±2⁵³ are bigints. */
 export interface Constant {
@@ -81,10 +82,19 @@ function foldBinary(op: string, left: Constant, right: Constant): Constant | und
 }
 
 /** For PostgreSQL's clients, a string is a number where a function's constant must be one. */
-export function asNumberLiteral(argument: Expression, { dialect }: PlanEnvironment): Expression {
+export function asNumberLiteral(
+  argument: Expression,
+  environment: PlanEnvironment,
+  type: 'int4' | 'float8' = 'float8',
+): Expression {
+  const { dialect } = environment;
+  const { start, end } = argument;
+  // The statement is only described, and the result's type does not depend on the number.
+  if (hasParametersOf(type, argument, environment))
+    return { kind: 'number', form: 'integer', text: '1', start, end };
   if (argument.kind !== 'string' || !isPostgresDialect(dialect) || !isNumberText(argument.value))
     return argument;
-  const { value, start, end } = argument;
+  const { value } = argument;
   return {
     kind: 'number',
     form: isIntegerText(value) ? 'integer' : 'float',

@@ -31,7 +31,7 @@ import { MIRRORED, timeConstant } from '../logical/ranges.ts';
 import { castType, textType } from '../scalar/cast.ts';
 import { literalText } from '../scalar/literals.ts';
 import { findScalar } from '../scalar/table.ts';
-import { BIGINT, DOUBLE, isNumber, NULL, TIMESTAMP } from '../scalar/value-types.ts';
+import { BIGINT, BOOL, DOUBLE, isNumber, NULL, TIMESTAMP } from '../scalar/value-types.ts';
 import { bindArguments } from './arguments.ts';
 import {
   asAlternatives,
@@ -46,6 +46,7 @@ import type { BindContext, Site } from './context.ts';
 import { asCondition, asInteger, asNumber, asResults, comparedWith } from './conversions.ts';
 import { explainUnknownFunction } from './unknown-function.ts';
 import { ARITHMETIC_REASON, bareInvalid } from './refuse.ts';
+import { isOpenParameter, lacksValue, parameterAs } from './open-parameters.ts';
 import { sessionValue } from './session-values.ts';
 import { mentionsColumns } from './syntax.ts';
 
@@ -124,7 +125,7 @@ export function bindConjuncts(
 ): Expr[] {
   if (condition === undefined) return [];
   const { exprs, subqueryValues } = site.context;
-  const written = bindExpression(condition, site);
+  const written = parameterAs(bindExpression(condition, site), BOOL, site.context);
   const bound = subqueryValues?.inline(written, exprs) ?? written;
   const isCondition = (expr: Expr): boolean =>
     expr.type === SqlType.BOOL &&
@@ -239,7 +240,8 @@ function bindArithmetic(expression: Binary, site: Site): Expr {
   const isMoved = right.kind === 'duration' && (op === '+' || op === '-');
   const writtenTime =
     isMoved && left.kind === 'string' ? literalBeside(left, TIMESTAMP, context) : undefined;
-  const first = writtenTime ?? bindExpression(left, site);
+  const bound = writtenTime ?? bindExpression(left, site);
+  const first = isMoved ? parameterAs(bound, TIMESTAMP, context) : bound;
   if (isMoved && isCalendarUnit(right.unit) && first.type === SqlType.TIMESTAMP) {
     const months = right.amount * (right.unit === 'y' ? 12 : 1) * (op === '+' ? 1 : -1);
     return context.exprs.call('add months', [first, context.exprs.constant(months, BIGINT)]);
@@ -280,6 +282,7 @@ function bindPattern(op: 'like' | 'match', expression: Binary, site: Site): Expr
   const pattern =
     literalBeside(right, { type: SqlType.BINARY, bytes: 1 }, context) ??
     bindExpression(right, site);
+  if (lacksValue(pattern, context)) return context.exprs.constant(null, BOOL);
   if (pattern.kind !== 'constant' || !(pattern.value instanceof Uint8Array))
     throw invalidOperation('invalid parameters', `${op} requires a string`);
   if (findScalar(op)?.result([text, pattern]) === undefined)
@@ -321,7 +324,10 @@ function bindCompared(left: Expression, right: Expression, site: Site): [Expr, E
   if (first !== undefined && first.kind !== 'constant')
     return [first, bindBeside(right, first, site)];
   const second = bindExpression(right, site);
-  const isSecondTyped = second.kind !== 'constant' || second.type === SqlType.TIMESTAMP;
+  const isSecondTyped =
+    second.kind !== 'constant' ||
+    second.type === SqlType.TIMESTAMP ||
+    (first !== undefined && isOpenParameter(first));
   if (first === undefined || isSecondTyped) return [bindBeside(left, second, site), second];
   return [first, bindBeside(right, first, site)];
 }
@@ -334,7 +340,12 @@ function isLookUp(part: Expression): boolean {
 /** Binds an expression that is compared with `other`. */
 function bindBeside(expression: Expression, other: Expr, site: Site): Expr {
   const { context } = site;
-  if (other.kind === 'constant' && other.value === null) return bindExpression(expression, site);
+  if (
+    other.kind === 'constant' &&
+    other.value === null &&
+    (isOpenParameter(other) || !lacksValue(other, context))
+  )
+    return bindExpression(expression, site);
   const keepsNumbers = context.dialect.convertsOperands && isTextType(other.type);
   const literal =
     keepsNumbers && expression.kind !== 'bool'

@@ -21,6 +21,7 @@ import { constantBeside, literalBeside } from './comparison.ts';
 import { plainSite, type BindContext } from './context.ts';
 import { bindExpression, ticksOfDuration } from './expression.ts';
 import { WINDOWS_MAX, fillValue, type FillOptions } from './fill.ts';
+import { lacksValue } from './open-parameters.ts';
 import { Scope } from './scope.ts';
 import { monthsOf } from './time-window.ts';
 import { inStorageType } from './storage-types.ts';
@@ -37,7 +38,9 @@ export function bindPoints(
   context: BindContext,
 ): Points | undefined {
   if (range === undefined && every === undefined) return undefined;
-  const [from, to = from, surplus] = range?.map((time) => timeOf(time, context)) ?? [];
+  const times = range?.map((time) => timeOf(time, context)) ?? [];
+  // The columns of a statement that is described do not depend on its range.
+  const [from, to = from, surplus] = times.includes(NaN) ? times.fill(0) : times;
   if (
     from === undefined ||
     to === undefined ||
@@ -80,12 +83,14 @@ export function windowOfPoints({ step }: Points, { environment }: BindContext): 
   return { kind: 'fixed', width: step, step, phase: 0, precision: environment.precision };
 }
 
+/** NaN for a parameter without a value. */
 function timeOf(expression: Expression, context: BindContext): number {
   const site = plainSite(context, new Scope([]), 'invalid timestamp');
   const bound =
     literalBeside(expression, TIMESTAMP, context) ??
     inStorageType(bindExpression(expression, site), context);
   const time = bound.kind === 'constant' ? constantBeside(bound, TIMESTAMP, context) : bound;
+  if (lacksValue(time, context)) return NaN;
   if (time.kind !== 'constant' || time.value === null || time.value instanceof Uint8Array)
     throw invalidOperation('invalid timestamp', 'range takes constant times');
   return storedOf(

@@ -1,11 +1,12 @@
 /**
  * Validates the constant arguments that follow a function's column, and converts them to numbers.
  */
-import { durationTicks, invalidOperation } from '@tdnode/common';
+import { assert, durationTicks, invalidOperation, type PostgresTypeName } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import type { FunctionDefinition, ParameterKind } from '../functions/aggregator.ts';
 import { STATE_OPERATORS } from '../functions/state-series.ts';
 import { asNumberLiteral, foldNumber } from './constant.ts';
+import { hasParametersOf } from './open-parameters.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 
 /**
@@ -14,6 +15,20 @@ import type { PlanEnvironment } from '../types/metadata.ts';
  */
 const MAX_ENTRIES = 100;
 const MAX_ROWS = 1000;
+
+/** The type of a statement's parameter in the place of such an argument. */
+const PARAMETER_TYPES: Readonly<Record<ParameterKind, PostgresTypeName>> = {
+  algorithm: 'text',
+  duration: 'interval',
+  entries: 'int4',
+  flag: 'int4',
+  number: 'float8',
+  operator: 'text',
+  percent: 'float8',
+  rows: 'int4',
+  skipped: 'int4',
+  text: 'text',
+};
 
 /** Throws if a call has too many or too few constant arguments. */
 export function checkCount(
@@ -30,6 +45,11 @@ export function bindParameters(
   args: readonly Expression[],
   environment: PlanEnvironment,
 ): readonly number[] {
+  const open = args.filter((arg, i) =>
+    hasParametersOf(PARAMETER_TYPES[parameters[i]!], arg, environment),
+  );
+  // The statement is only described, and the result's type does not depend on these.
+  if (open.length > 0) return [];
   if (parse !== undefined) return parse(args.map((arg) => literalOf(arg, doc.usage)));
   return args.map((arg, i) => parameterOf(parameters[i]!, arg, environment));
 }
@@ -47,6 +67,7 @@ function parameterOf(
   environment: PlanEnvironment,
 ): number {
   if (kind === 'duration') return ticksOf(argument, environment);
+  assert(kind !== 'text', 'a function parses its own texts');
   if (kind === 'operator') return operatorOf(argument);
   if (kind === 'algorithm') return algorithmOf(argument);
   const constant = foldNumber(asNumberLiteral(argument, environment));

@@ -9,6 +9,7 @@ import { axesReadBy, timeAxesOf } from '../logical/time-axes.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import type { AsofOperator, TimeMatch } from '../types/time-match.ts';
 import type { BindContext } from './context.ts';
+import { hasParametersOf } from './open-parameters.ts';
 import { ticksOfDuration } from './expression.ts';
 import type { Relation } from './from.ts';
 
@@ -180,6 +181,8 @@ function windowMatch(offsets: readonly Expression[], context: BindContext): Time
     if (offset.kind !== 'unary' || (offset.op !== '-' && offset.op !== '+')) return NaN;
     return offset.op === '-' ? 0 - ticksOf(offset.operand) : ticksOf(offset.operand);
   };
+  const open = offsets.filter((one) => hasParametersOf('interval', one, context.environment));
+  if (open.length > 0) return { kind: 'window', from: 0, to: 0 };
   const [from = NaN, to = NaN] = offsets.map(ticksOf);
   if (offsets.length !== 2 || !(from <= to))
     throw invalidOperation(

@@ -198,7 +198,10 @@ function bindOwnArguments({ name, args }: Call, site: Site): readonly Expr[] {
   const { context } = site;
   const countAt = name === 'ntile' ? 0 : 1;
   const bound = args.map((argument, i) =>
-    bindExpression(i === countAt ? asNumberLiteral(argument, context.environment) : argument, site),
+    bindExpression(
+      i === countAt ? asNumberLiteral(argument, context.environment, 'int4') : argument,
+      site,
+    ),
   );
   if (bound.length !== 3) return bound;
   const [value, fallback] = unified([bound[0]!, bound[2]!], context);

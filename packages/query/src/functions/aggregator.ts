@@ -108,7 +108,9 @@ export type ParameterKind =
   | 'flag'
   | 'duration'
   | 'operator'
-  | 'algorithm';
+  | 'algorithm'
+  /** Any string, for a function that has `parse`. */
+  | 'text';
 
 /** A function's entry in the SQL reference. */
 export interface FunctionDoc {

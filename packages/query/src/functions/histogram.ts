@@ -131,7 +131,7 @@ export const histogram: FunctionDefinition = {
   isSelector: false,
   family: 'entries',
   isExpandable: false,
-  parameters: ['number', 'number', 'flag'],
+  parameters: ['text', 'text', 'flag'],
   optional: 1,
   parse([kind = '', description = '', normalized = 0]) {
     const edges = edgesOf(typeof kind === 'string' ? kind.toLowerCase() : kind, description);

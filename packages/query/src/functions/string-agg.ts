@@ -123,7 +123,7 @@ export const stringAgg: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   packs: 'keyed text',
-  parameters: ['number'],
+  parameters: ['text'],
   optional: 1,
   parse([separator = ',']) {
     if (typeof separator === 'string' && Buffer.byteLength(separator) <= MAX_SEPARATOR_BYTES)

@@ -17,6 +17,7 @@ import {
   type Step,
 } from '@tdnode/contracts';
 import { keyOf, type Key } from '../functions/value-key.ts';
+import type { ParameterReference } from '@tdnode/sql';
 import { constantValue } from '../scalar/evaluate.ts';
 import { plannedName } from '../scalar/json-comparisons.ts';
 import type { ScalarFunction, ValueType } from '../scalar/scalar-function.ts';
@@ -38,6 +39,8 @@ export interface Constant extends ValueType {
   readonly kind: 'constant';
   readonly id: number;
   readonly value: TagValue;
+  /** See `bind/open-parameters.ts`. */
+  readonly parameter?: ParameterReference;
 }
 
 /** A scalar function or an operator. */
@@ -106,6 +109,7 @@ export class Exprs {
    */
   readonly #constants = new Map<Key | null, Constant[]>();
   readonly #calls = new Map<number, InternedCall[]>();
+  #parameters: Constant[] | undefined;
   /** Calls over constants that fail. They stay calls, since no row may reach them. */
   #failed: Set<Expr> | undefined;
   #weakened: Set<Expr> | undefined;
@@ -140,6 +144,13 @@ export class Exprs {
     const constant: Constant = { kind: 'constant', id: ++lastId, type, bytes, logical, value };
     known.push(constant);
     return constant;
+  }
+
+  /** A string without a type or a value, which remembers the parameter that it stands for. */
+  openParameter(parameter: ParameterReference): Expr {
+    const untyped = this.constant(null, { type: SqlType.BINARY, bytes: 1, logical: 'unknown' });
+    const known = (this.#parameters ??= []);
+    return (known[parameter.index] ??= { ...(untyped as Constant), id: ++lastId, parameter });
   }
 
   boolean(value: boolean): Expr {

@@ -1,6 +1,6 @@
 /** From statement to plan: run subqueries, bind, arrange joins, rewrite, lower. */
 import { boundedSteps, countWork } from '@tdnode/common';
-import type { SelectStatement } from '@tdnode/sql';
+import type { ParameterTypes, SelectStatement } from '@tdnode/sql';
 import type { BindContext, ResultField } from '../bind/context.ts';
 import { PlanReuse } from '../bind/plan-reuse.ts';
 import { bindContext, bindInSteps } from '../bind/query.ts';
@@ -41,6 +41,17 @@ export function planInSteps(
 ): PlanSteps<QueryPlan> {
   const steps = stepsOf(select, environment, new SubqueryValues());
   return boundedSteps('planning a select', steps, maxUnits);
+}
+
+/** Binds a SELECT whose parameters have no values, infers their open `types`, and returns its columns. */
+export function* describeInSteps(
+  select: SelectStatement,
+  types: ParameterTypes,
+  environment: PlanEnvironment,
+): PlanSteps<Pick<QueryPlan, 'columns' | 'precision'>> {
+  const context = bindContext({ ...environment, parameterTypes: types }, DIALECTS);
+  const { columns } = yield* boundedSteps('describing a select', bindInSteps(select, context));
+  return { columns: columns.map(planColumnOf), precision: environment.precision };
 }
 
 function* stepsOf(

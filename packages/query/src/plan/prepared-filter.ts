@@ -4,7 +4,7 @@
  */
 import { SqlType, isTextType, sqlTypes } from '@tdnode/common';
 import type { Condition, Operand, ScanColumn, Test } from '@tdnode/contracts';
-import type { Binary, Expression, InList } from '@tdnode/sql';
+import type { Binary, Cast, Expression, InList } from '@tdnode/sql';
 import { utf8Of } from '../bind/comparison.ts';
 import type { Dialect, Typing } from '../bind/context.ts';
 import type { Relation } from '../bind/from.ts';
@@ -24,9 +24,9 @@ interface Subject {
 
 const COMPARISONS: ReadonlySet<string> = new Set(['=', '<', '<=', '>', '>=']);
 
-/** The filter of the selects of one shape, whose trees share their column references. */
+/** The filter of the selects of one shape. */
 export class PreparedFilter {
-  readonly #subjects = new Map<Expression, Subject>();
+  readonly #subjects = new Map<string, Subject>();
   readonly #typing: Typing | undefined;
   #from = MIN_TIME;
   #to = MAX_TIME;
@@ -42,15 +42,16 @@ export class PreparedFilter {
     const resolve = (part: Expression): void => {
       if (part.kind === 'binary') [part.left, part.right].forEach(resolve);
       if (part.kind === 'between' || part.kind === 'in') resolve(part.operand);
-      const expr = part.kind === 'column' ? scope.find(part)?.expr : undefined;
+      if (part.kind !== 'column') return;
+      const expr = scope.find(part)?.expr;
       const source = expr && node.sources.get(expr);
       if (expr === undefined || source === undefined) return;
-      if (source.kind === 'time') this.#subjects.set(part, { expr, operand: undefined });
+      if (source.kind === 'time') this.#subjects.set(part.name, { expr, operand: undefined });
       if (source.kind === 'tag')
-        this.#subjects.set(part, { expr, operand: { source: 'tag', colId: source.colId } });
+        this.#subjects.set(part.name, { expr, operand: { source: 'tag', colId: source.colId } });
       if (source.kind !== 'column') return;
       const index = read.findIndex(({ colId }) => colId === source.colId);
-      if (index >= 0) this.#subjects.set(part, { expr, operand: { source: 'column', index } });
+      if (index >= 0) this.#subjects.set(part.name, { expr, operand: { source: 'column', index } });
     };
     if (where !== undefined) resolve(where);
   }
@@ -96,8 +97,12 @@ export class PreparedFilter {
     return true;
   }
 
+  #subjectOf(column: Expression): Subject | undefined {
+    return column.kind === 'column' ? this.#subjects.get(column.name) : undefined;
+  }
+
   #addList({ operand, items }: InList, parts: Condition[]): boolean {
-    const isTag = this.#subjects.get(operand)?.operand?.source === 'tag';
+    const isTag = this.#subjectOf(operand)?.operand?.source === 'tag';
     if (!isTag || items.length === 0 || items.length >= MAX_LOOKUPS) return false;
     const alternatives: Condition[] = [];
     parts.push({ kind: 'or', parts: alternatives });
@@ -111,7 +116,7 @@ export class PreparedFilter {
     parts: Condition[],
     environment?: PlanEnvironment,
   ): boolean {
-    const subject = this.#subjects.get(column);
+    const subject = this.#subjectOf(column);
     if (subject === undefined || !COMPARISONS.has(op)) return false;
     const { expr, operand } = subject;
     if (operand !== undefined) {
@@ -119,14 +124,21 @@ export class PreparedFilter {
       if (test !== undefined) parts.push({ kind: 'test', operand, test });
       return test !== undefined;
     }
-    if (environment === undefined || !isTime(literal)) return false;
-    const ticks = (this.#typing?.writtenTicks ?? timeTicks)(literal, environment);
+    const time = isSentInstant(literal) ? literal.operand : literal;
+    if (environment === undefined || !isTime(time)) return false;
+    const ticks = (this.#typing?.writtenTicks ?? timeTicks)(time, environment);
     if (ticks === undefined) return false;
     const { low, high } = comparisonRange(expr, op, ticks);
     this.#from = Math.max(this.#from, storedOf(low, environment.precision));
     this.#to = Math.min(this.#to, storedOf(high, environment.precision));
     return true;
   }
+}
+
+/** Whether it is a parameter with a time in UTC, whose text every dialect reads alike. */
+function isSentInstant(literal: Expression): literal is Cast {
+  if (literal.kind !== 'cast' || literal.sentAs !== 'timestamptz') return false;
+  return literal.operand.kind === 'string' && literal.operand.value.endsWith('+00');
 }
 
 /** Whether it is a date, a number of ticks or `now`, plus or minus durations. */

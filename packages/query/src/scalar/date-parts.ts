@@ -114,7 +114,7 @@ const datePart: ScalarFunction = {
   neverFails: true,
   result([unit, time]) {
     if (!isTextType(unit!.type) || !isTimeLike(time!)) return undefined;
-    if (unit!.value === undefined) return DOUBLE;
+    if (unit!.value === undefined) return BIGINT;
     return findUnit('date_part', PARTS, unit!.value) === PARTS.epoch ? DOUBLE : BIGINT;
   },
   evaluate([unit, time], evaluation) {

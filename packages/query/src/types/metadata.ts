@@ -11,6 +11,7 @@ import type {
   TableKind,
   TimeZone,
 } from '@tdnode/common';
+import type { ParameterTypes } from '@tdnode/sql';
 import type { FillMode, TimeRange } from '@tdnode/contracts';
 
 /** A table or supertable as the mnode describes it. */
@@ -42,6 +43,8 @@ export interface Listing {
 
 /** Everything a plan depends on besides the statement. */
 export interface PlanEnvironment {
+  /** Set if the statement is only described, so that its parameters have no values. */
+  readonly parameterTypes?: ParameterTypes;
   /**
    * Looks up a table; undefined if it does not exist. An undefined `db` means the session's
    * database.

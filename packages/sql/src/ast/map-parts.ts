@@ -1,5 +1,12 @@
 /** Walking and rebuilding expressions. The select of a subquery is not a part of the expression around it. */
-import type { Call, Expression, Over, SelectBranch, WindowClause } from './query.ts';
+import type {
+  Call,
+  Expression,
+  Over,
+  ParameterReference,
+  SelectBranch,
+  WindowClause,
+} from './query.ts';
 
 /** A copy of the expression with each direct child replaced by `of(child)`. */
 export function mapParts(expression: Expression, of: (part: Expression) => Expression): Expression {
@@ -39,6 +46,15 @@ export function mapParts(expression: Expression, of: (part: Expression) => Expre
     default:
       return expression;
   }
+}
+
+/** A copy of the expression with each parameter, at any depth, replaced by `of(parameter)`. */
+export function mapParameters(
+  expression: Expression,
+  of: (parameter: ParameterReference) => Expression,
+): Expression {
+  const map: Mapping = (part) => (part.kind === 'parameter' ? of(part) : mapParts(part, map));
+  return map(expression);
 }
 
 function mapCall(call: Call, of: (part: Expression) => Expression): Call {

@@ -3,7 +3,7 @@
  * readonly unions with `kind`. Names are in catalog form, and other strings as written. An optional
  * property is absent unless its syntax is used.
  */
-import type { Precision, SqlDialect } from '@tdnode/common';
+import type { PostgresTypeName, Precision, SqlDialect } from '@tdnode/common';
 import type { Span } from './span.ts';
 
 /** One or more selects joined by set operators. Common table expressions are already inlined as subqueries. */
@@ -15,7 +15,7 @@ export interface SelectStatement extends Span {
   /** The clauses after a parenthesized last branch. */
   readonly tail?: Pick<SelectBranch, 'orderBy' | 'limit'>;
   /**
-   * Set by `ParseCache`: the same object for all selects that differ only in literals of their
+   * Set by `ParseCache` or `TreeShapes`: the same object for all selects that differ only in literals of their
    * where clause and in the trailing digits of their table's name. Such a select reads one table
    * and has no subquery.
    */
@@ -225,6 +225,8 @@ export interface NumberLiteral extends Span {
   readonly text: string;
   /** It is a parameter, so its type must not depend on its value. */
   readonly isBound?: true;
+  /** That type, if the dialect tells it from the others of its `form`. */
+  readonly sentAs?: PostgresTypeName | undefined;
 }
 
 /** `'…'` or `"…"`. `value` has doubled quotes and escapes resolved as in TDengine. */
@@ -422,6 +424,8 @@ export interface Cast extends Span {
   readonly kind: 'cast';
   /** Written as `try_cast`. */
   readonly isTry?: true;
+  /** It spells a parameter of this type, such as `date`, for which 0.3.0's results use `type`. */
+  readonly sentAs?: PostgresTypeName | undefined;
   readonly operand: Expression;
   readonly type: string;
   readonly length: number | undefined;

@@ -3,9 +3,8 @@ import type { ParseOptions } from '../parser/cursor.ts';
 import { parseStatement } from '../parser/statement.ts';
 import { SelectTemplate } from './select-template.ts';
 import { PlainLiterals } from './plain-literals.ts';
+import { MAX_CACHED_LENGTH, plainSelectOf } from './shapes.ts';
 
-/** Longer statements are not cached. */
-const MAX_SQL_LENGTH = 2048;
 /** The size of the direct-mapped cache, a power of two. On a collision the later select wins. */
 const SLOTS = 1024;
 
@@ -27,15 +26,15 @@ export class ParseCache {
    */
   parse(text: string, options?: Pick<ParseOptions, 'dialect'>): Statement {
     const literals = this.#literals;
-    if (text.length > MAX_SQL_LENGTH || !mayBeSelect(text) || !literals.find(text))
+    if (text.length > MAX_CACHED_LENGTH || !mayBeSelect(text) || !literals.find(text))
       return parseStatement(text, options);
     const { hash } = literals;
     const slot = hash & (SLOTS - 1);
     const tree = this.#templates[slot]?.instantiate(text, literals);
     if (tree !== undefined) return tree;
     const statement = parseStatement(text, options);
-    const template =
-      this.#seen[slot] === hash ? SelectTemplate.of(text, statement, literals) : undefined;
+    const plain = this.#seen[slot] === hash ? plainSelectOf(statement) : undefined;
+    const template = plain && new SelectTemplate(text, plain, literals);
     if (template !== undefined) this.#templates[slot] = template;
     this.#seen[slot] = hash;
     return template?.instantiate(text, literals) ?? statement;

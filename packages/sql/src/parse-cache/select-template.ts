@@ -1,8 +1,14 @@
-import { expressionsOf, mapParts, someExpression } from '../ast/map-parts.ts';
-import type { Expression, FromTable, SelectBranch, SelectStatement } from '../ast/query.ts';
-import type { Statement } from '../ast/statement.ts';
+import { mapParameters } from '../ast/map-parts.ts';
+import type {
+  Expression,
+  FromTable,
+  ParameterReference,
+  SelectBranch,
+  SelectStatement,
+} from '../ast/query.ts';
 import { isDigit } from '../lexer/characters.ts';
 import type { PlainLiterals } from './plain-literals.ts';
+import { namesItsTable, withParameters, type PlainSelect } from './shapes.ts';
 
 /**
  * A parsed select that serves as a template for others, which differ only in literals of the where
@@ -23,41 +29,21 @@ export class SelectTemplate {
   /** The text before each variable literal, and after the last. */
   readonly #between: readonly string[];
 
-  /**
-   * Creates a template. Undefined unless the statement is a single select of one table, without
-   * subqueries.
-   */
-  static of(
-    text: string,
-    statement: Statement,
-    literals: PlainLiterals,
-  ): SelectTemplate | undefined {
-    if (statement.kind !== 'select') return undefined;
-    const [branch, ...others] = statement.branches;
-    const [from, ...more] = branch?.from ?? [];
-    if (branch === undefined || from?.kind !== 'table' || others.length + more.length > 0)
-      return undefined;
-    const hasSubquery = (part: Expression): boolean =>
-      someExpression(part, (one) => 'select' in one);
-    if (statement.tail !== undefined || expressionsOf(branch).some(hasSubquery)) return undefined;
-    return new SelectTemplate(text, { select: statement, branch, from }, literals);
-  }
-
-  private constructor(
-    text: string,
-    { select, branch, from }: TemplateTree,
-    literals: PlainLiterals,
-  ) {
+  constructor(text: string, { select, branch, from }: PlainSelect, literals: PlainLiterals) {
     this.#select = { ...select, shape: this };
-    this.#branch = branch;
     this.#from = from;
     this.#count = literals.count;
     const { starts, ends, count } = literals;
-    const { starts: written, hasQualifiers } = partsOf(branch);
-    const tableEnd = from.alias === undefined && !hasQualifiers ? from.end : 0;
+    const inWhere = new Set<number>();
+    const indexOf = ({ start }: Expression): number => {
+      const index = starts.subarray(0, count).indexOf(start);
+      inWhere.add(index);
+      return index;
+    };
+    this.#branch = { ...branch, where: branch.where && withParameters(branch.where, indexOf) };
+    const tableEnd = from.alias === undefined && !namesItsTable(branch) ? from.end : 0;
     this.#variableLiterals = Array.from({ length: count }, (_, i) => i).filter(
-      (i) =>
-        written.has(starts[i]!) || (ends[i] === tableEnd && isDigit(text.charCodeAt(starts[i]!))),
+      (i) => inWhere.has(i) || (ends[i] === tableEnd && isDigit(text.charCodeAt(starts[i]!))),
     );
     this.#starts = this.#variableLiterals.map((i) => starts[i]!);
     this.#areNumbers = this.#starts.map((start) => isDigit(text.charCodeAt(start)));
@@ -73,7 +59,8 @@ export class SelectTemplate {
     if (!this.#matches(text, literals)) return undefined;
     if (this.#variableLiterals.length === 0) return this.#select;
     const { where } = this.#branch;
-    const filled = where && this.#fill(where, text, literals);
+    const filled =
+      where && mapParameters(where, (parameter) => literalAt(parameter, text, literals));
     const branch = { ...this.#branch, from: [this.#fromOf(text, literals)], where: filled };
     return { ...this.#select, branches: [branch] };
   }
@@ -102,41 +89,17 @@ export class SelectTemplate {
     const rest = this.#between.at(-1)!;
     return at + rest.length === text.length && text.endsWith(rest);
   }
-
-  #fill(expression: Expression, text: string, literals: PlainLiterals): Expression {
-    if (expression.kind !== 'number' && expression.kind !== 'string')
-      return mapParts(expression, (part) => this.#fill(part, text, literals));
-    const { start, end } = expression;
-    const literal = this.#variableLiterals[this.#starts.indexOf(start)];
-    if (literal === undefined) return expression;
-    const from = literals.starts[literal]!;
-    const to = literals.ends[literal]!;
-    return expression.kind === 'number'
-      ? { kind: 'number', form: expression.form, text: text.slice(from, to), start, end }
-      : { kind: 'string', value: text.slice(from + 1, to - 1), start, end };
-  }
 }
 
-interface TemplateTree {
-  readonly select: SelectStatement;
-  readonly branch: SelectBranch;
-  readonly from: FromTable;
-}
-
-/** The start positions of the literals in the where clause, and whether any column is qualified. */
-function partsOf(branch: SelectBranch): {
-  readonly starts: ReadonlySet<number>;
-  readonly hasQualifiers: boolean;
-} {
-  const starts = new Set<number>();
-  let hasQualifiers = false;
-  const visit = (part: Expression): Expression => {
-    if (part.kind === 'number' || part.kind === 'string') starts.add(part.start);
-    if (part.kind === 'column' || part.kind === 'star') hasQualifiers ||= part.table !== undefined;
-    return mapParts(part, visit);
-  };
-  for (const expression of expressionsOf(branch)) visit(expression);
-  starts.clear(); // that pass was only for qualifiers
-  if (branch.where !== undefined) visit(branch.where);
-  return { starts, hasQualifiers };
+/** A parameter's index is that of its plain literal. */
+function literalAt(
+  { index, start, end }: ParameterReference,
+  text: string,
+  { starts, ends }: PlainLiterals,
+): Expression {
+  const from = starts[index]!;
+  const to = ends[index]!;
+  return isDigit(text.charCodeAt(from))
+    ? { kind: 'number', form: 'integer', text: text.slice(from, to), start, end }
+    : { kind: 'string', value: text.slice(from + 1, to - 1), start, end };
 }

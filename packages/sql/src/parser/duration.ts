@@ -22,8 +22,7 @@ export function parseDuration(cursor: Cursor): DurationLiteral {
   if (cursor.kind === TokenKind.PARAMETER) {
     const parameter = takeParameter(cursor, 'interval');
     // A tree without values is only described, and no type depends on the length.
-    if (parameter === undefined || 'isPlaceholder' in parameter)
-      return spelled(cursor, '1d', start);
+    if (parameter === undefined) return spelled(cursor, '1d', start);
     return spelled(cursor, 'text' in parameter ? parameter.text : '', start);
   }
   if (cursor.optional(TokenKind.STRING)) return spelled(cursor, dequote(text), start);

@@ -1,6 +1,6 @@
 /** Productions for `$n`. A bound value enters the tree as a literal node, and is never read as SQL. */
 import { invalidOperation, syntaxError, type PostgresTypeName } from '@tdnode/common';
-import { mapParts } from '../ast/map-parts.ts';
+import { mapParameters } from '../ast/map-parts.ts';
 import type { Expression, ParameterReference } from '../ast/query.ts';
 import type { Span } from '../ast/span.ts';
 import type { Cursor } from '../parser/cursor.ts';
@@ -20,6 +20,7 @@ const CASTS: { readonly [Type in Parameter['type']]?: string } = {
   timestamp: 'timestamptz',
   interval: 'interval',
   bytes: 'bytea',
+  time: 'time',
 };
 
 /** Consumes a PARAMETER that is a count or a duration of a clause. Undefined if it has no value. */
@@ -46,7 +47,11 @@ export function asNumberIfOpen(
 
 /** PARAMETER as an expression. */
 export function parseParameter(cursor: Cursor): Expression {
-  return withValues(parseReference(cursor), cursor.postgres!.parameters, cursor);
+  const { parameters, types } = cursor.postgres!;
+  const reference = parseReference(cursor);
+  if (types?.isArray(reference) !== true) return withValues(reference, parameters, cursor);
+  const { start, end } = reference;
+  return { kind: 'call', name: 'array[]', args: [{ ...reference, isItem: true }], start, end };
 }
 
 /**
@@ -58,14 +63,17 @@ export function withValues(
   parameters: readonly Parameter[],
   used: { arrayItems: number },
 ): Expression {
-  if (expression.kind !== 'parameter')
-    return mapParts(expression, (part) => withValues(part, parameters, used));
-  const parameter = parameters[expression.index];
-  if (parameter === undefined) return expression;
-  if (parameter.type === 'array') used.arrayItems += parameter.items.length;
-  if (used.arrayItems > MAX_ARRAY_ITEMS)
-    throw invalidOperation('invalid parameters', `arrays have more than ${MAX_ARRAY_ITEMS} items`);
-  return literalOf(parameter, expression);
+  return mapParameters(expression, (reference) => {
+    const parameter = parameters[reference.index];
+    if (parameter === undefined) return reference;
+    if (parameter.type === 'array') used.arrayItems += parameter.items.length;
+    if (used.arrayItems > MAX_ARRAY_ITEMS)
+      throw invalidOperation(
+        'invalid parameters',
+        `arrays have more than ${MAX_ARRAY_ITEMS} items`,
+      );
+    return literalOf(parameter, reference);
+  });
 }
 
 /** Gives the parameter of `$1::type` that type. Returns whether the expression has this form. */
@@ -93,7 +101,7 @@ function literalOf(parameter: Parameter, span: Span): Expression {
     const operand: Expression = { kind: 'null', start, end };
     return type === undefined
       ? operand
-      : { kind: 'cast', operand, type, length: undefined, start, end };
+      : { kind: 'cast', operand, type, length: undefined, sentAs: parameter.sentAs, start, end };
   }
   if (parameter.type === 'array') {
     const args = parameter.items.map((item) => literalOf(item, span));
@@ -107,7 +115,15 @@ function literalOf(parameter: Parameter, span: Span): Expression {
   const isNumber = (type === 'integer' || type === 'float') && text.length <= MAX_NUMBER_LENGTH;
   const parts = isNumber ? NUMBER.exec(text) : null;
   if (parts === null)
-    return { kind: 'cast', operand, type: CASTS[type]!, length: undefined, start, end };
+    return {
+      kind: 'cast',
+      operand,
+      type: CASTS[type]!,
+      length: undefined,
+      sentAs: parameter.sentAs,
+      start,
+      end,
+    };
   const isWhole = (parts[3] ?? parts[4]) === undefined;
   const form = type === 'integer' && isWhole ? 'integer' : 'float';
   const number: Expression = {
@@ -115,6 +131,7 @@ function literalOf(parameter: Parameter, span: Span): Expression {
     form,
     text: form === 'float' && isWhole ? `${parts[2]}.0` : parts[2]!,
     isBound: true,
+    sentAs: parameter.sentAs,
     start,
     end,
   };

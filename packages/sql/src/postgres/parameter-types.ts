@@ -12,8 +12,11 @@ export const OPEN_TYPE = 0;
  */
 export class ParameterTypes {
   readonly oids: number[];
+  readonly #only: PostgresTypeName | undefined;
 
-  constructor(declared: readonly number[]) {
+  /** With `only`, no other type is inferred. */
+  constructor(declared: readonly number[], only?: PostgresTypeName) {
+    this.#only = only;
     this.oids = [...declared];
   }
 
@@ -33,7 +36,7 @@ export class ParameterTypes {
 
   /** Does nothing if the parameter has a type. */
   infer({ index, isItem }: Reference, name: PostgresTypeName): void {
-    if (this.oids[index] !== OPEN_TYPE) return;
+    if (this.oids[index] !== OPEN_TYPE || name !== (this.#only ?? name)) return;
     const { oid, arrayOid } = postgresTypes[name];
     this.oids[index] = isItem ? arrayOid : oid;
   }

@@ -30,7 +30,9 @@ export function fillPlaceholders(
   let filled = '';
   let from = 0;
   positions.forEach((position, i) => {
-    filled += sql.slice(from, position) + printLiteral(values[i]!);
+    // After a minus, the sign of a negative number would begin a comment.
+    const gap = sql[position - 1] === '-' ? ' ' : '';
+    filled += sql.slice(from, position) + gap + printLiteral(values[i]!);
     from = position + 1;
   });
   return filled + sql.slice(from);

@@ -33,6 +33,13 @@ describe('a prepared insert', () => {
   });
 });
 
+test('a negative value after a minus begins no comment', () => {
+  const filled = fillPlaceholders('delete from t where v < 5-? and w = 1', [
+    { form: 'integer', text: '-1' },
+  ]);
+  expect(filled).toBe('delete from t where v < 5- -1 and w = 1');
+});
+
 test('values replace ?, except in strings, names and comments', () => {
   const sql = "select '?', `?` from t -- ?\n where a = ? and s = ?";
   expect(placeholdersOf(sql)).toHaveLength(2);

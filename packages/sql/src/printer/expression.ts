@@ -2,7 +2,16 @@
  * Prints expressions, with parentheses only where the grammar needs them. A chain of `and` or `or`
  * gets none, whatever its grouping, because the parser rebalances it.
  */
-import type { Binary, Call, Case, Expression, FrameBound, OrderItem, Over } from '../ast/query.ts';
+import type {
+  Binary,
+  Call,
+  Case,
+  Expression,
+  FrameBound,
+  NumberLiteral,
+  OrderItem,
+  Over,
+} from '../ast/query.ts';
 import { quote, quoteEscaped } from '../lexer/quoted.ts';
 import { printName } from './name.ts';
 
@@ -50,11 +59,25 @@ const levels: { readonly [Op in Binary['op']]: number } = {
   '%': Level.PRODUCT,
 };
 
+/** The types of parameters that compute otherwise than a literal of their value would. */
+const NUMBER_CASTS: ReadonlyMap<NumberLiteral['sentAs'], string> = new Map([
+  ['int8', 'bigint'],
+  ['float4', 'float'],
+  ['float8', 'double'],
+  ['numeric', 'numeric'],
+]);
+
+function printNumber({ text, sentAs }: NumberLiteral): string {
+  const type = NUMBER_CASTS.get(sentAs);
+  const isPlain = type === undefined || (sentAs === 'int8' && Number(text) > 2 ** 31);
+  return isPlain ? text : `cast(${text} as ${type})`;
+}
+
 /** The expression as SQL that parses to the same tree. */
 export function printExpression(expression: Expression): string {
   switch (expression.kind) {
     case 'number':
-      return expression.text;
+      return printNumber(expression);
     case 'string':
       return quoteEscaped(expression.value);
     case 'bool':

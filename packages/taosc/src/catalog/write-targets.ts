@@ -46,6 +46,7 @@ export async function loadTargets(
   return database && tables.map((table) => targetOf(table, database.options));
 }
 
+/** A table of the mnode as a target. */
 export function targetOf(table: TableMeta, options: DbOptions): WriteTarget {
   const { db, name, schema, schemaUid } = table;
   return { db, name, schema, schemaUid, isSupertable: table.kind === 'stable', options };

@@ -11,6 +11,7 @@ import {
   type Listing,
   type PlanEnvironment,
   type PlanTable,
+  type PlanSteps,
   type QueryPlan,
   type ResultRows,
 } from '@tdnode/query';
@@ -25,7 +26,7 @@ const BYTES_PER_UNIT = 1 / 2;
 export type RunForPlanner = (plan: QueryPlan) => Promise<ResultRows | undefined>;
 
 /** Plans a select at the account's expense. Throws TaosError if a step exceeds `maxStepUnits`. */
-export async function planInSlices(
+export function planInSlices(
   statement: SelectStatement,
   environment: PlanEnvironment,
   account: Account,
@@ -34,7 +35,15 @@ export async function planInSlices(
     maxStepUnits,
   }: { readonly run?: RunForPlanner; readonly maxStepUnits?: number | undefined } = {},
 ): Promise<QueryPlan> {
-  const steps = planInSteps(statement, environment, maxStepUnits);
+  return runInSlices(planInSteps(statement, environment, maxStepUnits), account, run);
+}
+
+/** Runs the planner's steps at the account's expense. */
+export async function runInSlices<T>(
+  steps: PlanSteps<T>,
+  account: Account,
+  run?: RunForPlanner,
+): Promise<T> {
   const memory = account.claim();
   let results: (ResultRows | undefined)[] | undefined;
   for (let units = 0; ;) {

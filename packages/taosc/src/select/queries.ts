@@ -1,14 +1,23 @@
 import { requireAccess } from '@tdnode/common';
-import type { Explain, SelectStatement, Subscribe } from '@tdnode/sql';
+import { describeInSteps } from '@tdnode/query';
+import {
+  tablesOf,
+  type Explain,
+  type ParameterTypes,
+  type SelectStatement,
+  type Subscribe,
+} from '@tdnode/sql';
 import type { ResultShape } from '../data-service.ts';
 import { StatementQuarantine } from '../sessions/statement-quarantine.ts';
 import { executeSubscribe } from '../feed/live-result.ts';
 import { killable } from '../sessions/killable.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
+import { runInSlices } from '../merge/planning.ts';
+import { describedSelect, type Describable } from './described-select.ts';
 import { readSupertables, type SupertableRead } from './read-supertables.ts';
 import { requireRights } from '../access/rights.ts';
 import type { RunningWork, RunningQuery } from '../sessions/running-work.ts';
-import { executeExplain, executeSelect, planOnly, type SelectEnvironment } from './select.ts';
+import { executeExplain, executeSelect, resolveSelect, type SelectEnvironment } from './select.ts';
 import type { RequestContext, SqlResult } from '../sql-service.ts';
 import type { CoordinatorOptions } from '../coordinator-options.ts';
 import { clientOf, type ZonedSession } from '../sessions/sessions.ts';
@@ -65,15 +74,30 @@ export class Queries {
   }
 
   async describe(
-    select: SelectStatement,
+    written: Describable,
+    types: ParameterTypes,
     text: string,
     session: ZonedSession,
     context: RequestContext,
   ): Promise<ResultShape> {
-    await requireRights(select, session, this.#options.mnode);
+    const select = describedSelect(written);
+    // Whoever may change a table may also learn its types, but not those of a subquery's tables.
+    await requireRights(
+      tablesOf(select).length === 1 ? written : select,
+      session,
+      this.#options.mnode,
+    );
     const query = this.begin(text, context, true);
     try {
-      return await planOnly(select, session, this.#environment, query.account);
+      const { account } = query;
+      const { statement, planEnvironment } = await resolveSelect(
+        select,
+        session,
+        { ...this.#environment, needsOnlyColumns: true },
+        account,
+      );
+      account.resume();
+      return await runInSlices(describeInSteps(statement, types, planEnvironment), account);
     } finally {
       query.finish();
     }

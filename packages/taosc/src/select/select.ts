@@ -65,6 +65,8 @@ export interface SelectEnvironment extends MetadataSource {
   ) => Promise<readonly ListedView[]>;
   /** Whether selects also read the expired rows that have not been removed, as continuous queries do. */
   readonly readsExpired?: boolean;
+  /** The select is only described, so system tables need no rows. */
+  readonly needsOnlyColumns?: true;
   /** The plan cache. Without it, every select is planned. */
   readonly plans?: PlanCache;
 }

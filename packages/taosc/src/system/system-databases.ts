@@ -35,6 +35,7 @@ export interface ListingEnvironment extends Pick<
   'mnode' | 'vnodes' | 'views' | 'featureLevel'
 > {
   readonly memoryBudgetBytes: number;
+  readonly needsOnlyColumns?: true;
 }
 
 /** Whether this is the name of a system database. */
@@ -50,13 +51,12 @@ export async function readListing(
   { db, name }: { readonly db: string; readonly name: string },
   statement: SelectStatement,
   session: Session,
-  { mnode, vnodes, views, featureLevel, memoryBudgetBytes }: ListingEnvironment,
+  { mnode, vnodes, views, featureLevel, memoryBudgetBytes, needsOnlyColumns }: ListingEnvironment,
   account: Account,
 ): Promise<Listing | undefined> {
   const table = DATABASES.get(db)?.get(name);
   if (table === undefined) return undefined;
   const sql = printStatement(statement);
-  const narrowing = new Narrowing(soleCondition(sql));
   const used = namesIn(sql);
   const needs = (column: string): boolean => used.has(column) || used.has('*');
   const memory = new QueryMemory(memoryBudgetBytes, account);
@@ -64,6 +64,9 @@ export async function readListing(
   const columns = table.columns.filter(
     (column, i) => !table.isPruned || i === 0 || needs(column.name),
   );
+  const listed = columns.map(({ from: _from, fallback: _fallback, ...column }) => column);
+  if (needsOnlyColumns) return { columns: listed, rows };
+  const narrowing = new Narrowing(soleCondition(sql));
   const scan = { mnode, vnodes, views, featureLevel, session, statement, narrowing, needs };
   for await (const page of table.pages(scan)) {
     let bytes = 0;
@@ -81,10 +84,7 @@ export async function readListing(
       );
     if (account.isDue()) await account.pause();
   }
-  return {
-    columns: columns.map(({ from: _from, fallback: _fallback, ...column }) => column),
-    rows,
-  };
+  return { columns: listed, rows };
 }
 
 function bytesOf(cells: readonly Cell[]): number {

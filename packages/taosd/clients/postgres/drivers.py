@@ -1,5 +1,7 @@
 """Checks a Python client against the rows of docs/connect/psql.md: drivers.py <client> <url>."""
+import asyncio
 import io
+import logging
 import sys
 from datetime import datetime, timedelta, timezone
 from unittest import TestCase
@@ -64,6 +66,46 @@ def check_sqlalchemy(sqlalchemy):
     meters = sqlalchemy.Table("meters", sqlalchemy.MetaData(), autoload_with=engine)
     with engine.connect() as connection:
         equal(connection.execute(meters.select().order_by(meters.c.ts).limit(1)).all(), [(START, 10, 219, "hall")])
+
+
+def check_asyncpg(asyncpg):
+    async def check():
+        async with asyncpg.create_pool(url, min_size=1, max_size=1) as pool:
+            await pool.execute("create table scratch.pooled (ts timestamptz, n bigint, x float, b bool, s text, y bytea)")
+            await pool.executemany("insert into scratch.pooled values ($1, $2, $3, $4, $5, $6)", ROWS)
+            rows = await pool.fetch("select * from scratch.pooled where ts >= $1 order by ts limit $2", START, 5)
+            equal([tuple(row) for row in rows], ROWS)
+            matching = "select ts from scratch.pooled where n = $1 and x = $2 and b = $3 and s = $4 and y = $5"
+            equal(await pool.fetchval(matching, *ROWS[0][1:]), START)
+            equal(await pool.fetchval("select count(*) from meters where location = any($1)", ["hall", "yard"]), 3)
+            hours = await pool.fetch("select avg(current) from meters interval($1)", timedelta(hours=1))
+            equal([row[0] for row in hours], [10.5, 12])
+            async with pool.acquire() as connection, connection.transaction():
+                await connection.execute("set lock_timeout = 5")
+                cursor = connection.cursor("select voltage from d1 where voltage > $1", 219, prefetch=1)
+                equal([row[0] async for row in cursor], [220, 221])
+                pid = connection.get_server_pid()
+            # The pool has reset its connection, and not replaced it.
+            equal(tuple(await pool.fetchrow("select pg_backend_pid(), current_setting('lock_timeout')")), (pid, "0"))
+
+    asyncio.run(check())
+
+
+def check_pandas(pandas):
+    engine = __import__("sqlalchemy").create_engine(url)
+    times = pandas.DatetimeIndex([START, START + timedelta(hours=1)], name="ts")
+    frame = pandas.DataFrame({"n": [1, 2], "x": [1234567.891, None], "b": [True, False], "s": ["温度", None]}, times)
+    for mode in ["fail", "replace"]:
+        equal(frame.to_sql("frame", engine, schema="scratch", if_exists=mode), 2)
+        pandas.testing.assert_frame_equal(pandas.read_sql_table("frame", engine, "scratch", "ts"), frame)
+    devices = pandas.DataFrame({"ts": START, "device": ["a", "b", "c"], "x": [1.5, 2.5, None]})
+    with TestCase().assertLogs("sqlalchemy.dialects.postgresql", logging.INFO) as logs:
+        devices.to_sql("flat", engine, schema="scratch", index=False)
+    equal("as tags" in logs.output[0], True)
+    engine.execute("create table scratch.tagged (ts timestamptz, x float) tags (device text)")
+    devices.to_sql("tagged", engine, schema="scratch", index=False, if_exists="append")
+    stored = pandas.read_sql_query("select ts, device, x from scratch.tagged order by device", engine)
+    pandas.testing.assert_frame_equal(stored, devices)
 
 
 globals()[f"check_{client}"](__import__(client))

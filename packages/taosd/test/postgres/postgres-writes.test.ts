@@ -142,7 +142,7 @@ describe('insert', () => {
     ['empty (ts, ts) values (now, now)', '42701', 'twice'],
     ['empty (ts, x) values (now, 1)', '42703', '"x"'],
     ['empty (ts) values (now) nosuch values (now)', '42P01', 'nosuch'],
-    ['empty (ts) values (now) returning ts', '0A000', 'returning'],
+    ['empty (ts) values (now) returning i + 1', '0A000', 'returning'],
     ['empty (ts) values (now) on conflict (i) do nothing', '42P10', 'is (ts), not (i)'],
     ['st (ts, v) values (now, 1)', '23502', 'supertable'],
     ["st (tbname, ts) values ('empty', now)", '42000', 'another supertable'],

@@ -2,6 +2,7 @@
 import { SqlType, invalidOperation, isFloatType, sqlTypes } from '@tdnode/common';
 import { textConstant } from '../../bind/comparison.ts';
 import type { BindContext } from '../../bind/context.ts';
+import { isOpenParameter, parameterAs } from '../../bind/open-parameters.ts';
 import { inStorageType } from '../../bind/storage-types.ts';
 import type { Constant, Expr, Exprs } from '../../logical/expr.ts';
 import { timeConstant } from '../../logical/ranges.ts';
@@ -43,6 +44,7 @@ const DAYS_FROM_TODAY: ReadonlyMap<string, number> = new Map(
  */
 export function coerced(value: Expr, wanted: ValueType, context: BindContext): Expr {
   const type = typeOf(wanted);
+  if (isOpenParameter(value)) return parameterAs(value, type, context);
   if (value.kind === 'constant' && isOpen(value)) return literalAs(value, type, context);
   // A subquery's column that lists NULL.
   if (isNullLiteral(value)) return context.exprs.constant(null, type);

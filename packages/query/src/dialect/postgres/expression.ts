@@ -19,6 +19,7 @@ import {
 } from './literals.ts';
 import { bindNative, bindNativeCall, isPlainCall } from './native.ts';
 import { arithmetic, bitwise, negated } from './operators.ts';
+import { bindParameter } from './parameters.ts';
 import { TIME_FUNCTIONS } from './time-functions.ts';
 import { categoryOf, isOpen, isWhole, noOperator, widestType } from './type-rules.ts';
 
@@ -31,6 +32,8 @@ export function bindPostgresExpression(expression: Expression, site: Site): Expr
       return numberConstant(expression, '', context);
     case 'string':
       return untypedConstant(expression.value, context);
+    case 'parameter':
+      return bindParameter(expression, context);
     case 'duration': {
       const interval = intervalOfDuration(expression);
       return interval && intervalConstant(interval, exprs);

@@ -4,6 +4,7 @@ import type { DurationLiteral, NumberLiteral } from '@tdnode/sql';
 import { typeOfNumber, utf8Of } from '../../bind/comparison.ts';
 import { foldNumber } from '../../bind/constant.ts';
 import type { BindContext } from '../../bind/context.ts';
+import { isOpenParameter } from '../../bind/open-parameters.ts';
 import type { Expr, Exprs } from '../../logical/expr.ts';
 import { literalText } from '../../scalar/literals.ts';
 import { integerIn } from '../../scalar/postgres/checked-arithmetic.ts';
@@ -12,6 +13,7 @@ import { addUnits, unitNamed } from '../../scalar/postgres/read-interval.ts';
 import { isIntegerText } from '../../scalar/postgres/read-value.ts';
 import { BIGINT, DOUBLE, INT, INTERVAL, NUMERIC } from '../../scalar/value-types.ts';
 import { coerced } from './coercion.ts';
+import { PARAMETER_TYPES, anyNumberType } from './parameters.ts';
 
 /** A string whose place has yet to give it a type. */
 export function untypedConstant(text: string, { exprs }: BindContext): Expr {
@@ -33,6 +35,7 @@ export function untypedText(value: Expr): string | undefined {
 /** Reads a string without a type as the integer or fraction that it spells. Other values stay. */
 export function asAnyNumber(value: Expr, context: BindContext): Expr {
   if (value.logical !== 'unknown') return value;
+  if (isOpenParameter(value)) return coerced(value, anyNumberType(context), context);
   const text = untypedText(value) ?? '';
   return (
     (isIntegerText(text) ? integerConstant(BigInt(text), context.exprs) : undefined) ??
@@ -42,18 +45,25 @@ export function asAnyNumber(value: Expr, context: BindContext): Expr {
 
 /** An `int4` or `int8` if it fits, and otherwise a numeric. A parameter keeps the type that it was sent in. */
 export function numberConstant(literal: NumberLiteral, sign: '' | '-', context: BindContext): Expr {
-  const { form, text, isBound } = literal;
-  if (form !== 'float') {
+  const { form, text, sentAs } = literal;
+  const sent = sentAs && PARAMETER_TYPES[sentAs];
+  // A numeric is an integer only where a double would round it.
+  const isInteger = form !== 'float' && (sent !== NUMERIC || !Number.isSafeInteger(Number(text)));
+  if (isInteger) {
     const size = foldNumber(literal)!.value;
     const value = sign === '-' && size !== 0 ? -size : size;
-    if (!isBound && integerIn(SqlType.INT, value) !== undefined)
-      return context.exprs.constant(value, INT);
+    const narrow = sent === undefined || sent === NUMERIC ? INT : sent;
+    if (integerIn(narrow.type, value) !== undefined) return context.exprs.constant(value, narrow);
     const wide = integerConstant(value, context.exprs);
     if (wide !== undefined) return wide;
   }
   // A numeric has no negative zero.
   const signed = Number(text) === 0 ? text : sign + text;
-  return coerced(untypedConstant(signed, context), isBound ? DOUBLE : NUMERIC, context);
+  return coerced(
+    untypedConstant(signed, context),
+    isInteger ? NUMERIC : (sent ?? NUMERIC),
+    context,
+  );
 }
 
 /** Undefined beyond 64 bits. */

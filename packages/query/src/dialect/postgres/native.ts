@@ -3,12 +3,14 @@ import type { Call, Expression } from '@tdnode/sql';
 import { textConstant } from '../../bind/comparison.ts';
 import type { BindContext, Site } from '../../bind/context.ts';
 import { bindCommonExpression } from '../../bind/expression.ts';
+import { lacksValue } from '../../bind/open-parameters.ts';
 import { inStorageType } from '../../bind/storage-types.ts';
 import type { Expr } from '../../logical/expr.ts';
 import { isNumberText } from '../../scalar/postgres/read-value.ts';
 import { roleAt, type ScalarFunction } from '../../scalar/scalar-function.ts';
 import { findScalar } from '../../scalar/table.ts';
 import { asAnyNumber, knownInterval, untypedText } from './literals.ts';
+import { describedCall } from './parameters.ts';
 
 /** `values` are those of the expression's `parts`, which are not bound again. */
 export function bindNative(
@@ -37,7 +39,10 @@ export function bindNativeCall(call: Call, values: readonly Expr[], site: Site):
   const args = values.map((value, i) =>
     roleAt(definition, i) === 'width' ? asWidth(value, context) : inStorageType(value, context),
   );
-  return bindNative(call, call.args, withNumbers(definition, args, context), site);
+  const described = args.some((arg) => lacksValue(arg, context))
+    ? describedCall(definition, args, context)
+    : undefined;
+  return described ?? bindNative(call, call.args, withNumbers(definition, args, context), site);
 }
 
 /** An interval as the width of a bucket: ticks or, with months, text. */

@@ -6,6 +6,7 @@ import { SqlType, invalidOperation, isCalendarUnit } from '@tdnode/common';
 import { someExpression, type Binary, type Cast, type Expression, type Unary } from '@tdnode/sql';
 import type { BindContext, Site } from '../../bind/context.ts';
 import { bindExpression } from '../../bind/expression.ts';
+import { lacksValue } from '../../bind/open-parameters.ts';
 import { inStorageType } from '../../bind/storage-types.ts';
 import { asNumber } from '../../bind/conversions.ts';
 import { bareName } from '../../bind/syntax.ts';
@@ -22,6 +23,7 @@ import {
   untypedConstant,
 } from './literals.ts';
 import { bindNative, bindNativeCall, isPlainCall } from './native.ts';
+import { bindParameter } from './parameters.ts';
 import { TIME_FUNCTIONS } from './time-functions.ts';
 import { timeArithmetic } from './time-operators.ts';
 import { categoryOf, isOpen, isWhole } from './type-rules.ts';
@@ -32,6 +34,8 @@ const TAKES_NUMBERS = /^(?:[-+*/%&|~]|<<|>>)$/;
 export function bindAsIn03(expression: Expression, site: Site): Expr | undefined {
   const { context } = site;
   switch (expression.kind) {
+    case 'parameter':
+      return bindParameter(expression, context);
     case 'unary':
       return bindOperator(expression, [expression.operand], site);
     case 'binary':
@@ -96,7 +100,7 @@ function bindOperator(
   const isLogical = op === 'and' || op === 'or' || op === 'not';
   // Before a duration, a string is a time.
   const isShift = (op === '+' || op === '-') && operands[1]?.kind === 'duration';
-  const strings = operands.filter(({ kind }) => kind === 'string');
+  const strings = operands.filter(({ kind }) => kind === 'string' || kind === 'parameter');
   if (strings.length === 0 || isShift || !(isLogical || TAKES_NUMBERS.test(op))) return undefined;
   const values = strings
     .map((string) => bindOperand(string, site))
@@ -110,6 +114,7 @@ function bindCast(cast: Cast, site: Site): Expr {
   const { type: name, length, operand } = cast;
   const value = bindOperand(operand, site);
   if (name === 'time') throw needsPostgresResults('the type time');
+  if (name === 'interval' && lacksValue(value, context)) return exprs.constant(null, INTERVAL);
   if (name === 'interval')
     return operand.kind === 'duration' ? value : coerced(value, INTERVAL, context);
   if (name === 'numeric') {

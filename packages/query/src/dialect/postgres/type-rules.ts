@@ -36,8 +36,8 @@ export type Category =
 /** The binder works out the width. */
 export const TEXT: ValueType = { type: SqlType.NCHAR, bytes: 1 };
 export const WHOLE_NUMERIC: ValueType = { ...BIGINT, logical: 'numeric' };
-const SMALLINT: ValueType = { type: SqlType.SMALLINT, bytes: 2 };
-const FLOAT: ValueType = { type: SqlType.FLOAT, bytes: 4 };
+export const SMALLINT: ValueType = { type: SqlType.SMALLINT, bytes: 2 };
+export const FLOAT: ValueType = { type: SqlType.FLOAT, bytes: 4 };
 
 export function categoryOf(value: ValueType): Category {
   const { type, logical } = value;

@@ -1,0 +1,147 @@
+import type { SqlDialect } from '@tdnode/common';
+import {
+  MAX_CACHED_LENGTH,
+  TreeShapes,
+  parseStatement,
+  withValues,
+  type Parameter,
+  type SelectStatement,
+  type Statement,
+} from '@tdnode/sql';
+import type { TranslationSession } from '../translate/scope.ts';
+import { translateCondition, translateStatement } from '../translate/translate.ts';
+import { detached } from './words.ts';
+
+const MAX_SHARED_TEXTS = 256;
+/** Longer values must not stay in memory. */
+const MAX_KEPT_VALUE_LENGTH = 256;
+
+/** A translated select that has a shape, without its where clause, and what it was translated for. */
+interface Template {
+  readonly select: SelectStatement;
+  readonly dialect: SqlDialect;
+  readonly types: readonly string[];
+  /** The values of the parameters that are used outside the where clause. */
+  readonly fixed: ReadonlyMap<number, string>;
+}
+
+/** The parts of a session that do not tie a template to it. */
+const NEUTRAL: ReadonlySet<keyof TranslationSession> = new Set([
+  'dialect',
+  'precision',
+  'ownTables',
+]);
+
+const shared = new Map<string, ParsedText>();
+const shapes = new TreeShapes();
+
+/**
+ * A statement's tree with parameters, from which the tree of each run is made. Sessions share it,
+ * because many drivers prepare a statement again for every run.
+ */
+export class ParsedText {
+  readonly text: string;
+  readonly tree: Statement;
+  #template: Template | undefined;
+  #hasRun = false;
+
+  /** Throws TaosError. */
+  static of(text: string): ParsedText {
+    const mayRecur = text.length <= MAX_CACHED_LENGTH && text.includes('$1');
+    if (!mayRecur) return new ParsedText(text);
+    let parsed = shared.get(text);
+    if (parsed === undefined) {
+      parsed = new ParsedText(detached(text));
+      if (shared.size === MAX_SHARED_TEXTS) shared.clear();
+      shared.set(parsed.text, parsed);
+    }
+    return parsed;
+  }
+
+  private constructor(text: string) {
+    this.text = text;
+    this.tree = parseStatement(text, { postgres: { parameters: [] } });
+  }
+
+  /** The tree with values. Those of clauses such as `limit` are no nodes, so only the parser can put them in. */
+  bound(parameters: readonly Parameter[]): Statement {
+    if (parameters.length === 0) return this.tree;
+    return parseStatement(this.text, { postgres: { parameters } });
+  }
+
+  /** The tree that the coordinator runs. Throws TaosError. */
+  translated(parameters: readonly Parameter[], session: TranslationSession): Statement {
+    const template = this.#template;
+    if (template === undefined || !fits(template, parameters, session))
+      return this.#translateWhole(parameters, session);
+    const { select } = template;
+    const written = (this.tree as SelectStatement).branches[0]!.where;
+    if (written === undefined) return select;
+    const where = translateCondition(withValues(written, parameters, { arrayItems: 0 }), session);
+    return { ...select, branches: [{ ...select.branches[0]!, where }] };
+  }
+
+  #translateWhole(parameters: readonly Parameter[], session: TranslationSession): Statement {
+    // Most texts run only once.
+    if (!this.#hasRun) {
+      this.#hasRun = true;
+      return shapes.assign(translateStatement(this.bound(parameters), session));
+    }
+    let readsSession = (session.ownTables?.length ?? 0) > 0;
+    const watched = new Proxy(session, {
+      get(_, name: keyof TranslationSession) {
+        readsSession ||= !NEUTRAL.has(name);
+        return session[name];
+      },
+    });
+    const statement = shapes.assign(translateStatement(this.bound(parameters), watched));
+    if (statement.kind === 'select' && statement.shape !== undefined && !readsSession)
+      this.#remember(statement, parameters, session);
+    return statement;
+  }
+
+  #remember(
+    select: SelectStatement,
+    parameters: readonly Parameter[],
+    { dialect }: TranslationSession,
+  ): void {
+    const branch = select.branches[0]!;
+    const [from] = branch.from;
+    // Such a condition is not a translation of the written one alone.
+    const isRewritten = branch.where?.kind === 'bool' || from?.db === 'pg_catalog';
+    // NULL and arrays change the form of a condition.
+    const texts = parameters.map((parameter) => ('text' in parameter ? parameter.text : undefined));
+    if (isRewritten || texts.includes(undefined)) return;
+    const { start = 0, end = 0 } = (this.tree as SelectStatement).branches[0]!.where ?? {};
+    const fixed = new Map<number, string>();
+    for (const { index: position, 1: number } of this.text.matchAll(/\$(\d+)/g)) {
+      const index = Number(number) - 1;
+      const text = texts[index];
+      if (text === undefined || (position >= start && position < end)) continue;
+      if (text.length > MAX_KEPT_VALUE_LENGTH) return;
+      fixed.set(index, text);
+    }
+    this.#template = {
+      select: { ...select, branches: [{ ...branch, where: undefined }] },
+      dialect,
+      types: parameters.map(typeOf),
+      fixed,
+    };
+  }
+}
+
+function typeOf(parameter: Parameter): string {
+  return ('sentAs' in parameter ? parameter.sentAs : undefined) ?? parameter.type;
+}
+
+function fits(
+  { dialect, types, fixed }: Template,
+  parameters: readonly Parameter[],
+  session: TranslationSession,
+): boolean {
+  const fitsAt = (parameter: Parameter, i: number): boolean =>
+    typeOf(parameter) === types[i] &&
+    'text' in parameter &&
+    parameter.text === (fixed.get(i) ?? parameter.text);
+  return dialect === session.dialect && parameters.every(fitsAt);
+}
