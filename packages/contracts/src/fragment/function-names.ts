@@ -22,10 +22,16 @@ export const scalarName = nameFrom({
   [Level.conversionFunctions]: names(`epoch time, keyed text, lenient cast, may hold, number pair`),
   // A level has one entry, so this is also that of `cols`.
   [Level.postgresDialect]: names(`
-    pg %, pg *, pg +, pg -, pg /, pg age, pg as, pg clock, pg decimal, pg difference, pg instant,
-    pg interval, pg interval *, pg interval +, pg interval /, pg interval adjust, pg interval field,
-    pg interval ticks, pg like, pg local, pg make date, pg make time, pg narrow, pg read, pg shift,
-    pg write, row value`),
+    pg %, pg *, pg +, pg -, pg /, pg acos, pg acosh, pg age, pg as, pg ascii, pg asin, pg asinh,
+    pg atanh, pg cbrt, pg chr, pg clock, pg concat_ws, pg cosh, pg cot, pg decimal,
+    pg difference, pg exp, pg gcd, pg greatest, pg hex, pg initcap, pg instant, pg interval,
+    pg interval *, pg interval +, pg interval /, pg interval adjust, pg interval field,
+    pg interval ticks, pg lcm, pg least, pg like, pg ln, pg local, pg log, pg log10, pg lpad,
+    pg ltrim, pg make date, pg make time, pg md5, pg narrow, pg number to_char, pg octet_length,
+    pg power, pg quote_ident, pg quote_literal, pg read, pg regexp_count, pg regexp_like,
+    pg regexp_replace, pg regexp_substr, pg reverse, pg round, pg round even, pg rpad, pg rtrim,
+    pg shift, pg sinh, pg split_part, pg sqrt, pg substr, pg tanh, pg time to_char, pg to_hex,
+    pg translate, pg trunc, pg width_bucket, pg write, row value`),
 });
 
 /** From this level on, vnodes can compute any expression. */
@@ -44,5 +50,7 @@ export const aggregateName = nameFrom({
     unique with null`),
   // A level has one entry, so this is also that of `counterTolerance` and `cols`.
   [Level.rollups]: names(`
-    first_time, increase with tolerance, last_time, value at first, value at last, value at least`),
+    first_time, increase with tolerance, last_time, percentile_disc, regr_avgx, regr_avgy,
+    regr_count, regr_intercept, regr_r2, regr_slope, regr_sxx, regr_sxy, regr_syy,
+    value at first, value at last, value at least`),
 });

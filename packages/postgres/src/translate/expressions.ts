@@ -82,7 +82,7 @@ function translateAnyCall(call: Call, scope: Scope): Expression {
       scope,
     );
   }
-  if (returnsRows(call)) {
+  if (returnsRows(call, scope)) {
     if (rowsOf(call, scope).length === 0) return literal(null, call);
     throw refusal(`${call.name} returns rows: use it in the from clause`, call);
   }

@@ -20,19 +20,11 @@ const TEMPLATES: ReadonlyMap<string, readonly [least: number, most: number, temp
       '~~*': [2, 2, '_1 ilike _2'],
       _array_item: [1, 1, ARRAY_ITEM],
       _text: [1, 1, '_1::text'],
-      character_length: [1, 1, 'char_length(_1)'],
       current_catalog: [0, 0, 'database()'],
       current_database: [0, 0, 'database()'],
       current_role: [0, 0, 'current_user()'],
       current_schema: [0, 0, 'database()'],
       extract: [2, 2, 'pg_extract(_1, _2)'],
-      octet_length: [1, 1, 'length(_1::binary)'],
-      quote_ident: [
-        1,
-        1,
-        `case when ${IS_BARE} then _1 else '"' || replace(_1, '"', '""') || '"' end`,
-      ],
-      quote_literal: [1, 1, "'''' || replace(_1::text, '''', '''''') || ''''"],
       session_user: [0, 0, 'current_user()'],
       statement_timestamp: [0, 0, 'now()'],
       transaction_timestamp: [0, 0, 'now()'],
@@ -47,6 +39,14 @@ const TEMPLATES_0_3: typeof TEMPLATES = new Map(
     date_bin: [3, 3, 'time_bucket(_1, _2, _3)'],
     extract: [2, 2, 'date_part(_1, _2)'],
     localtimestamp: [0, 0, 'now()'],
+    character_length: [1, 1, 'char_length(_1)'],
+    octet_length: [1, 1, 'length(_1::binary)'],
+    quote_ident: [
+      1,
+      1,
+      `case when ${IS_BARE} then _1 else '"' || replace(_1, '"', '""') || '"' end`,
+    ],
+    quote_literal: [1, 1, "'''' || replace(_1::text, '''', '''''') || ''''"],
   } as const),
 );
 
@@ -76,7 +76,7 @@ export function translateCall(call: Call, scope: Scope): Expression {
   if (ofCatalog !== undefined) return ofCatalog;
   if (name === 'pg_backend_pid') return literal(scope.session.pid, call);
   if (name === 'current_setting') return currentSetting(call, scope);
-  if (name === '~' || name === '~*') return regexTest(call);
+  if (name === '~' || name === '~*') return regexTest(call, scope);
   if (name === 'btrim') return { ...call, name: 'trim' };
   return call;
 }
@@ -93,10 +93,16 @@ function currentSetting(call: Call, { session }: Scope): Expression {
   throw refusal(`there is no setting ${name}`, call);
 }
 
-/** In PostgreSQL, `.` matches a line feed too. */
-function regexTest(call: Call): Expression {
+function regexTest(call: Call, { session }: Scope): Expression {
+  if (session.dialect !== POSTGRES_0_3_DIALECT)
+    return {
+      ...call,
+      name: 'regexp_like',
+      args: [...call.args, literal(call.name === '~*' ? 'i' : 'c', call)],
+    };
   const [text, pattern] = call.args;
   if (pattern!.kind === 'null') return castTo('bool', pattern!);
+  // In PostgreSQL, `.` matches a line feed too.
   const flags = call.name === '~*' ? '(?is)' : '(?s)';
   return {
     ...call,

@@ -85,7 +85,7 @@ export function isAlwaysEmpty({ branches }: SelectStatement, scope: Scope): bool
 function translateBranch(written: SelectBranch, outer: Scope): Translated<SelectBranch> {
   const { branch, scope } = withSources(written, outer);
   const clauses = mapClauses(branch, (part) => scope.translate(part));
-  const isEmpty = hasNoRows(branch);
+  const isEmpty = hasNoRows(branch, scope);
   const arrays = new Map<string, ArrayValue>();
   const items = branch.items.map((item) => {
     const value = valueOfItem(item.expression, scope);
@@ -109,8 +109,10 @@ function translateBranch(written: SelectBranch, outer: Scope): Translated<Select
 }
 
 /** A function among the items that returns rows is refused unless it returns none. */
-function hasNoRows({ items }: SelectBranch): boolean {
-  return items.some(({ expression }) => someExpression(expression, returnsRows));
+function hasNoRows({ items }: SelectBranch, scope: Scope): boolean {
+  return items.some(({ expression }) =>
+    someExpression(expression, (part) => returnsRows(part, scope)),
+  );
 }
 
 function valueOfItem(expression: Expression, scope: Scope): Expression {
@@ -164,7 +166,7 @@ function withSources(
   outer: Scope,
 ): { readonly branch: SelectBranch; readonly scope: Scope } {
   const { expression, alias } = branch.items[0]!;
-  if (branch.from.length === 0 && branch.items.length === 1 && returnsRows(expression)) {
+  if (branch.from.length === 0 && branch.items.length === 1 && returnsRows(expression, outer)) {
     const call = expression as Call;
     const values = rowsOf(call, outer);
     outer.charge(values);

@@ -1,4 +1,5 @@
 /** Functions that return rows. Their arguments are known before planning, so they become `values`. */
+import { POSTGRES_DIALECT } from '@tdnode/common';
 import { POSTGRES_RESERVED, type Call, type Expression } from '@tdnode/sql';
 import { requireArray } from './arrays.ts';
 import { checkCall } from './functions.ts';
@@ -26,9 +27,10 @@ const FUNCTIONS: ReadonlyMap<string, (call: Call, scope: Scope) => readonly Expr
   }),
 );
 
-/** Whether an expression is the call of such a function. */
-export function returnsRows(expression: Expression): boolean {
-  return expression.kind === 'call' && FUNCTIONS.has(expression.name);
+/** Whether an expression is the call of such a function. PostgreSQL's dialect has its own `generate_series`. */
+export function returnsRows(expression: Expression, { session }: Scope): boolean {
+  if (expression.kind !== 'call' || !FUNCTIONS.has(expression.name)) return false;
+  return expression.name !== 'generate_series' || session.dialect !== POSTGRES_DIALECT;
 }
 
 /** The translated value of each row. */

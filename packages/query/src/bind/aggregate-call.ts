@@ -11,24 +11,18 @@ import type { Expr } from '../logical/expr.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
 import { BIGINT, NULL, isTemporal, typeOf } from '../scalar/value-types.ts';
 import { asNumberLiteral, foldNumber } from './constant.ts';
-import type { Site } from './context.ts';
+import type { BoundCall, Site } from './context.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
 import { bindParameters, checkCount } from './parameters.ts';
 import { sortKeysOf } from './sort-keys.ts';
 
-/** A call with its arguments bound. */
-export interface BoundCall {
-  readonly definition: FunctionDefinition;
-  /** Undefined for `count(*)`. */
-  readonly input: Expr | undefined;
-  readonly parameters: readonly number[];
-  readonly result: ValueType;
-  /** For series functions: see `WindowNode.keepsFrom`. */
-  readonly keepsFrom?: number | undefined;
+/** Binds a call of a function in `functions/table.ts`; `site` is that of its arguments. */
+export function bindAggregateCall(call: Call, site: Site): BoundCall {
+  return (site.context.dialect.aggregate ?? bindPlainCall)(call, site);
 }
 
-/** Binds a call of a function in `functions/table.ts`; `site` is that of its arguments. */
-export function bindAggregateCall(written: Call, site: Site): BoundCall {
+/** The same with the meaning that the name has in that table. */
+export function bindPlainCall(written: Call, site: Site): BoundCall {
   const call = withoutWithinGroup(written, site);
   const { context, scope } = site;
   const { keepsNullRows } = context.dialect;
@@ -106,26 +100,40 @@ function packed(
   return exprs.call(packs, [first, bindArgument(args[1], definition, site)!]);
 }
 
-/** `percentile_cont(0.9) within group (order by x)` is `percentile(x, 90)`. */
+/** Makes the key of `within group` an argument: `percentile_cont(0.9)` of x is `percentile(x, 90)`. */
 function withoutWithinGroup(call: Call, { context }: Site): Call {
-  if (call.name !== 'percentile_cont') return call;
+  const { name, args, start, end } = call;
+  const isMode = name === 'mode' && args.length === 0;
+  if (!isMode && name !== 'percentile_cont' && name !== 'percentile_disc') return call;
   const { within: keys, ...plain } = call;
-  const { args, start, end } = call;
-  const within = keys?.length === 1 ? keys[0] : undefined;
+  const key = keys?.length === 1 ? keys[0] : undefined;
+  if (isMode) {
+    if (key?.descending === false) return { ...plain, args: [key.expression] };
+    throw invalidOperation('invalid parameters', `usage: ${findFunction(name)!.doc.usage}`);
+  }
   const share =
     args.length === 1
       ? Number(foldNumber(asNumberLiteral(args[0]!, context.environment))?.value)
       : NaN;
-  if (within === undefined || !(share >= 0 && share <= 1))
+  if (key === undefined || !(share >= 0 && share <= 1))
     throw invalidOperation(
       'invalid parameters',
-      'usage: percentile_cont(0.5) within group (order by x), with a fraction from 0 to 1',
+      `usage: ${name}(0.5) within group (order by x), with a fraction from 0 to 1`,
     );
-  const text = String((within.descending ? 1 - share : share) * 100);
+  const { expression, descending } = key;
+  const literal = (n: number): Expression => ({
+    kind: 'number',
+    form: 'float',
+    text: String(n),
+    start,
+    end,
+  });
+  if (name === 'percentile_disc')
+    return { ...plain, args: [expression, literal(share), literal(Number(descending))] };
   return {
     ...plain,
     name: 'percentile',
-    args: [within.expression, { kind: 'number', form: 'float', text, start, end }],
+    args: [expression, literal((descending ? 1 - share : share) * 100)],
   };
 }
 

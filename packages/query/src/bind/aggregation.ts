@@ -15,7 +15,7 @@ import type {
 } from '../logical/nodes.ts';
 import { findFunction } from '../functions/table.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
-import type { BoundCall } from './aggregate-call.ts';
+import type { BoundCall } from './context.ts';
 import { bareInvalid, MIXED_UP } from './refuse.ts';
 
 /** The keys and window of an aggregate, known before any call is bound. */

@@ -2,8 +2,8 @@ import { invalidOperation } from '@tdnode/common';
 import type { Call } from '@tdnode/sql';
 import { valueAtFirst, valueAtLast, valueAtLeast } from '../functions/row-value.ts';
 import { typeOf } from '../scalar/value-types.ts';
-import { bindAggregateCall, type BoundCall } from './aggregate-call.ts';
-import type { Site } from './context.ts';
+import { bindAggregateCall } from './aggregate-call.ts';
+import type { BoundCall, Site } from './context.ts';
 import { bindExpression } from './expression.ts';
 import { definitionOf } from './syntax.ts';
 

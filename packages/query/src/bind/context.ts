@@ -1,7 +1,9 @@
 /** Types shared by the parts of the binder. */
-import type { Expression, SelectBranch, SelectStatement } from '@tdnode/sql';
+import type { Call, Expression, SelectBranch, SelectStatement } from '@tdnode/sql';
+import type { FunctionDefinition } from '../functions/aggregator.ts';
 import type { Expr, Exprs, Field } from '../logical/expr.ts';
-import type { LogicalNode } from '../logical/nodes.ts';
+import type { AggregateNode, LogicalNode } from '../logical/nodes.ts';
+import type { ValueType } from '../scalar/scalar-function.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 import type { ExplicitSelect, Visibility } from './explicit-select.ts';
 import type { PlanReuse } from './plan-reuse.ts';
@@ -56,6 +58,11 @@ export interface Dialect {
   readonly condition: (condition: Expression, scope: Scope) => Expression;
   /** Binds an expression that has a meaning of its own in the dialect; undefined for any other. */
   readonly expression?: (expression: Expression, site: Site) => Expr | undefined;
+  /** Restates a select before its items are expanded. */
+  readonly written?: (select: SelectBranch, scope: Scope) => SelectBranch;
+  /** Binds the calls of aggregates, if not all have their plain meaning. */
+  readonly aggregate?: (call: Call, site: Site) => BoundCall;
+  readonly addedRows?: () => AddedRows;
   /** Without it, expressions have only storage types. */
   readonly typing?: Typing;
   /** NULL sorts after all values, unless `order by` places it. */
@@ -99,6 +106,34 @@ export interface OnlyRow {
    */
   readonly value: Expr;
   readonly exists: Expr;
+}
+
+/** An aggregate's call with its arguments bound. */
+export interface BoundCall {
+  readonly definition: FunctionDefinition;
+  /** Undefined for `count(*)`. */
+  readonly input: Expr | undefined;
+  readonly parameters: readonly number[];
+  readonly result: ValueType;
+  /** For series functions: see `WindowNode.keepsFrom`. */
+  readonly keepsFrom?: number | undefined;
+}
+
+/** Collects the calls of one select that add rows to its result. */
+export interface AddedRows {
+  readonly isEmpty: boolean;
+  /** Undefined for any other call. `lift` is given where the call may be an item. */
+  bind(call: Call, site: Site, lift?: (expr: Expr) => Expr): Expr | undefined;
+  /** Adds the groups that are missing within the range of `where`, if a call asks for that. */
+  fill(aggregate: AggregateNode, where: readonly Expr[]): FilledGroups | undefined;
+  /** Adds the other rows, before the result is ordered. */
+  finish(input: LogicalNode): LogicalNode;
+}
+
+export interface FilledGroups {
+  readonly node: LogicalNode;
+  /** Restates an expression over the aggregate in terms of `node`. */
+  readonly lift: (expr: Expr) => Expr;
 }
 
 /** One column of a query's result. */

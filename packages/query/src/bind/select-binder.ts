@@ -9,7 +9,7 @@ import { BOOL, TIMESTAMP } from '../scalar/value-types.ts';
 import { bindAggregateCall } from './aggregate-call.ts';
 import type { Aggregation } from './aggregation.ts';
 import { bindCols } from './cols.ts';
-import type { BindContext, Site } from './context.ts';
+import type { AddedRows, BindContext, Site } from './context.ts';
 import type { ExplicitSelect } from './explicit-select.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
 import { itemOfKey } from './items.ts';
@@ -42,9 +42,10 @@ const POINT_COLUMNS: ReadonlySet<string | undefined> = new Set([
 export class SelectBinder {
   /** The site of expressions over the input rows. */
   readonly rows: Site;
-  readonly rowSubqueries = new Subqueries();
+  readonly rowSubqueries: Subqueries;
   readonly resultSubqueries = new Subqueries((expr) => this.lift(expr));
   readonly windows: WindowCalls;
+  readonly added: AddedRows | undefined;
   /** Set before result expressions are bound: the aggregate, the keys of `partition by`, and the time range of `where`. */
   aggregation: Aggregation | undefined;
   partitionKeys: readonly Expr[] = [];
@@ -64,6 +65,8 @@ export class SelectBinder {
     this.#scope = scope;
     this.#context = context;
     this.windows = new WindowCalls(select.namedWindows);
+    this.added = context.dialect.addedRows?.();
+    this.rowSubqueries = new Subqueries((expr) => expr, select.where);
     this.rows = this.#site('invalid column name', (part) => this.#ofRows(part, this.rows, 'none'));
   }
 
@@ -135,7 +138,10 @@ export class SelectBinder {
       if ('select' in part)
         return this.rowSubqueries.known(part) ?? this.resultSubqueries.bind(part, site);
       if (part.kind !== 'call') return undefined;
-      if (part.over === undefined) return this.#ofCall(part, aliases);
+      if (part.over === undefined) {
+        const lift = allowsWindows ? (expr: Expr) => this.lift(expr) : undefined;
+        return this.added?.bind(part, site, lift) ?? this.#ofCall(part, aliases);
+      }
       if (!allowsWindows) return undefined;
       return this.windows.bind(
         part,
@@ -149,6 +155,7 @@ export class SelectBinder {
 
   #ofRows(part: Expression, site: Site, aliases: Aliases): Expr | undefined {
     if ('select' in part) return this.rowSubqueries.bind(part, site);
+    if (part.kind === 'call') return this.added?.bind(part, site);
     if (part.kind !== 'column' || aliases === 'none' || this.#scope.has(part)) return undefined;
     const aliased = this.#aliased(part);
     return aliased && bindExpression(aliased, this.rows);

@@ -9,11 +9,12 @@ import type { Expr, Exprs, Field, Named } from '../logical/expr.ts';
 import { aggregated, filtered, limited, NO_LIMIT, sorted } from '../logical/nodes.ts';
 import type { AggregateNode, LogicalNode, SortKey } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
+import type { TimeAxis } from '../logical/time-axes.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { BindContext, BoundQuery, ResultField } from './context.ts';
 import { unsupportedCorrelation } from './dependent-join.ts';
 import { rowLimitOf } from './explicit-select.ts';
-import type { ExplicitItem } from './explicit-select.ts';
+import type { ExplicitItem, ExplicitSelect } from './explicit-select.ts';
 import { Filling, fillOptionsOf, fillRangeOf } from './fill.ts';
 import type { Relation } from './from.ts';
 import {
@@ -25,7 +26,7 @@ import {
 } from './grouping.ts';
 import type { SelectParts } from './grouping.ts';
 import { expandedSelect } from './items.ts';
-import { bindFrom } from './join.ts';
+import { bindFrom, type BoundFrom } from './join.ts';
 import { hasOneRow, onlyRowOf } from './only-row.ts';
 import type { Scope } from './scope.ts';
 import { SelectBinder } from './select-binder.ts';
@@ -47,17 +48,10 @@ interface Results {
 
 /** Binds a select; its `where` may use the names of `outer`. Throws TaosError. */
 export function bindSelect(branch: SelectBranch, context: BindContext, outer?: Scope): BoundQuery {
-  const { environment, exprs, dialect } = context;
+  const { exprs, dialect } = context;
   const from = bindFrom(branch, context);
-  const { scope, on } = from;
-  const written =
-    on === undefined
-      ? branch
-      : { ...branch, where: branch.where === undefined ? on : both(on, branch.where) };
-  const axis = scope.table === undefined ? chooseTimeAxis(written, from, context) : undefined;
-  if (scope.table === undefined) scope.useTime(axis?.time);
-  const expanded = expandedSelect(written, scope, environment.keepColumnName, outer !== undefined);
-  const select = dialect.explicit(expanded, scope);
+  const { scope } = from;
+  const { select, axis } = explicitOver(from, branch, context, outer !== undefined);
   const binder = new SelectBinder(select, scope, context);
   const parts: SelectParts = { select, from, binder, context };
   const where = context.reuse.rebound(() => bindWhere(select.where, binder.rows, outer));
@@ -111,9 +105,31 @@ export function bindSelect(branch: SelectBranch, context: BindContext, outer?: S
       correlation: correlation.conditions,
       onlyRow: onlyRowOf(parts, aggregate, items[0]!, having),
     };
-  const filled = bindFill(parts, aggregate, { ...results, having }, correlation.keys);
+  const filled =
+    fillGaps(parts, aggregate, results, where) ??
+    bindFill(parts, aggregate, { ...results, having }, correlation.keys);
   const groups = filtered(binder.resultSubqueries.pending()(filled.node), filled.having, exprs);
   return finish(parts, filled.windows(groups), filled.results, correlation);
+}
+
+/** Chooses the time of the rows, and lets the dialect restate the select. */
+function explicitOver(
+  from: BoundFrom,
+  branch: SelectBranch,
+  context: BindContext,
+  isValue: boolean,
+): { readonly select: ExplicitSelect; readonly axis: TimeAxis | undefined } {
+  const { environment, dialect } = context;
+  const { scope, on } = from;
+  const whole =
+    on === undefined
+      ? branch
+      : { ...branch, where: branch.where === undefined ? on : both(on, branch.where) };
+  const written = dialect.written?.(whole, scope) ?? whole;
+  const axis = scope.table === undefined ? chooseTimeAxis(written, from, context) : undefined;
+  if (scope.table === undefined) scope.useTime(axis?.time);
+  const expanded = expandedSelect(written, scope, environment.keepColumnName, isValue);
+  return { select: dialect.explicit(expanded, scope), axis };
 }
 
 function inputsOf({ keys, companions, calls }: AggregateNode): Expr[] {
@@ -178,6 +194,7 @@ function correlationOf(
   { select, from, binder, context }: SelectParts,
 ): Correlation {
   if (where.correlated.length === 0) return { keys: [], kept: [], conditions: [] };
+  if (binder.added?.isEmpty === false) throw unsupportedCorrelation();
   const isLimited =
     (select.limit ?? select.slimit ?? select.groupLimit ?? select.distinctOn) !== undefined;
   if (binder.aggregation === undefined && binder.windows.isEmpty && !isLimited) {
@@ -205,17 +222,42 @@ function correlationOf(
   };
 }
 
+/** The groups with those that filling adds, and the later stages in terms of them. */
+interface Filled {
+  readonly node: LogicalNode;
+  readonly having: readonly Expr[];
+  readonly results: Results;
+  readonly windows: (below: LogicalNode) => LogicalNode;
+}
+
+function fillGaps(
+  { select, binder }: SelectParts,
+  aggregate: AggregateNode,
+  results: Results,
+  where: BoundWhere,
+): Filled | undefined {
+  const gaps = binder.added?.fill(aggregate, where.conditions);
+  if (gaps === undefined) return undefined;
+  if (select.having !== undefined || binder.resultSubqueries.ties.length > 0)
+    throw invalidOperation(
+      'invalid expression',
+      'filled gaps can be tested only in an outer query, not by having or a subquery',
+    );
+  const { node, lift } = gaps;
+  return {
+    node,
+    having: [],
+    results: mapResults(results, lift),
+    windows: binder.windows.finish(lift, []),
+  };
+}
+
 function bindFill(
   { select, binder, context }: SelectParts,
   aggregate: AggregateNode,
   { having, ...results }: Results & { readonly having: readonly Expr[] },
   outerKeys: readonly Expr[],
-): {
-  readonly node: LogicalNode;
-  readonly having: readonly Expr[];
-  readonly results: Results;
-  readonly windows: (below: LogicalNode) => LogicalNode;
-} {
+): Filled {
   const options = fillOptionsOf(select.fill);
   const { window, interp } = aggregate;
   if (
@@ -279,9 +321,10 @@ function finish(
   results: Results,
   correlation: Correlation,
 ): BoundQuery {
-  const { select, from, context } = parts;
+  const { select, from, binder, context } = parts;
   const { exprs } = context;
-  const ordered = sorted(filtered(input, results.qualify, exprs), results.groupOrder);
+  const rows = binder.added?.finish(input) ?? input;
+  const ordered = sorted(filtered(rows, results.qualify, exprs), results.groupOrder);
   const cut = limited(
     ordered,
     [...correlation.keys, ...results.limitKeys],

@@ -2,7 +2,7 @@
 import { invalidOperation } from '@tdnode/common';
 import type { Expression, InSubquery, Subquery } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
-import { newField } from '../logical/expr.ts';
+import { conjunctsOf, newField } from '../logical/expr.ts';
 import type { Expr, Exprs, Field } from '../logical/expr.ts';
 import { aggregated, joined, limited } from '../logical/nodes.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
@@ -11,17 +11,20 @@ import type { BoundQuery, OnlyRow, Site } from './context.ts';
 import { comparable } from './conversions.ts';
 import { dependentJoin, unsupportedCorrelation } from './dependent-join.ts';
 import { bindExpression } from './expression.ts';
+import { conjunctsIn, fieldsOfRow } from './syntax.ts';
 
 /** The subqueries of one stage of a select: before its aggregate, or after it. */
 export class Subqueries {
   /** The conditions and tests by which they depend on this stage's rows. */
   readonly ties: Expr[] = [];
   readonly #lift: (expr: Expr) => Expr;
+  readonly #where: Expression | undefined;
   readonly #values = new Map<Expression, Expr>();
   #joins: ((left: LogicalNode) => LogicalNode)[] = [];
 
   /** `lift` restates an expression over the select's input in terms of this stage's rows. */
-  constructor(lift: (expr: Expr) => Expr = (expr) => expr) {
+  constructor(lift: (expr: Expr) => Expr = (expr) => expr, where?: Expression) {
+    this.#where = where;
     this.#lift = lift;
   }
 
@@ -61,13 +64,17 @@ export class Subqueries {
     if (expression.kind === 'subquery') return this.#bindScalar(query, condition, site);
     if (query.isDependent) throw unsupportedCorrelation();
     const test =
-      expression.kind === 'inSubquery'
-        ? this.#lift(exprs.call(expression.op, operandsOf(expression, onlyColumn(query), site)))
-        : undefined;
+      expression.kind === 'inSubquery' ? this.#lift(testOf(expression, query, site)) : undefined;
     if (test !== undefined) this.ties.push(test);
     const right = condition === undefined ? decidingRows(expression, query, exprs) : query.node;
-    const mark = { field: newField('exists', BOOL), test };
-    this.#joins.push((left) => ({ ...joined('mark', left, right, condition), mark }));
+    // Where NULL counts as false, the fields of a row value can be keys of the join.
+    const hasKeys =
+      expression.kind === 'inSubquery' &&
+      fieldsOfRow(expression.operand) !== undefined &&
+      conjunctsIn(this.#where).includes(expression);
+    const on = hasKeys ? exprs.and([...conjunctsOf(condition), test!]) : condition;
+    const mark = { field: newField('exists', BOOL), test: hasKeys ? undefined : test };
+    this.#joins.push((left) => ({ ...joined('mark', left, right, on), mark }));
     return mark.field;
   }
 
@@ -105,6 +112,23 @@ function knownValueOf(expression: Subquery | InSubquery, site: Site): Expr | und
     (value) => operandsOf(expression as InSubquery, value, site),
     exprs,
   );
+}
+
+/** The comparison of the operand with one row of the subquery. */
+function testOf(expression: InSubquery, query: BoundQuery, site: Site): Expr {
+  const { exprs } = site.context;
+  const { op } = expression;
+  const fields = fieldsOfRow(expression.operand);
+  if (fields === undefined) return exprs.call(op, operandsOf(expression, onlyColumn(query), site));
+  if (op !== '=' || fields.length !== query.columns.length)
+    throw invalidOperation(
+      'invalid expression',
+      `a row of ${fields.length} values takes in, and a subquery of as many columns`,
+    );
+  const tests = fields.map((operand, i) =>
+    exprs.call(op, operandsOf({ ...expression, operand }, query.columns[i]!.field, site)),
+  );
+  return exprs.and(tests)!;
 }
 
 /** The two sides of `operand op any (select value)`. */

@@ -98,3 +98,9 @@ export function conjunctsIn(condition: Expression | undefined): Expression[] {
   }
   return conjuncts;
 }
+
+/** The fields of a row value, which the parser writes as a call of `row`. */
+export function fieldsOfRow(expression: Expression): readonly Expression[] | undefined {
+  const isRow = expression.kind === 'call' && expression.name === 'row';
+  return isRow && expression.args.length > 0 ? expression.args : undefined;
+}

@@ -17,6 +17,7 @@ import { UNITS_PER_ROW, type PlanHost, type RunningHost } from './plan-host.ts';
 import { QueryMemory } from './query-memory.ts';
 import { rowStepOf } from './row-steps.ts';
 import type { RowStep } from './row-steps.ts';
+import { SequenceStep } from './sequence.ts';
 import { compareSets } from './set-operation.ts';
 import { withTicks } from './result-ticks.ts';
 
@@ -68,6 +69,8 @@ function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Ro
     case 'filter':
     case 'project':
       return stepped(rowStepOf(node, host.memory), read(node.input), host);
+    case 'sequence':
+      return stepped(new SequenceStep(node), read(node.input), host);
     case 'fill':
       return runFill(node, read(node.input), host);
     case 'sort': {

@@ -137,5 +137,8 @@ function define(
 
 export const bitAnd = define('bit', 'and', 'The bits that are set in all integers, in 64 bits.');
 export const bitOr = define('bit', 'or', 'The bits that are set in any integer, in 64 bits.');
-export const boolAnd = define('bool', 'and', 'Whether all values are true.');
+export const boolAnd: FunctionDefinition = {
+  ...define('bool', 'and', 'Whether all values are true.'),
+  aliases: ['every'],
+};
 export const boolOr = define('bool', 'or', 'Whether any value is true.');

@@ -1,6 +1,7 @@
 /**
- * Correlation and covariance. The input is a `number pair`. The state is the count, both means, and
- * the sums of squares and products of deviations, which merge as those of `stddev` do.
+ * Correlation, covariance and linear regression. The input is a `number pair` of y and x. The state
+ * is the count, both means, and the sums of squares and products of deviations, which merge as
+ * those of `stddev` do.
  */
 import { SqlType, type F64Vector, type Vector } from '@tdnode/common';
 import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
@@ -8,16 +9,20 @@ import { isNull } from './cells.ts';
 import { isNumeric } from './types.ts';
 
 /** The columns of a state. */
-const [COUNT, MEAN_X, MEAN_Y, XX, YY, XY, COLUMNS] = [0, 1, 2, 3, 4, 5, 6];
+const [COUNT, MEAN_Y, MEAN_X, YY, XX, XY, COLUMNS] = [0, 1, 2, 3, 4, 5, 6];
+
+type Sums = Readonly<Record<'count' | 'meanX' | 'meanY' | 'xx' | 'yy' | 'xy', number>>;
 
 /** NaN if the measure is undefined. */
-type Measure = (count: number, xx: number, yy: number, xy: number) => number;
+type Measure = (sums: Sums) => number;
 
 class Moments implements Aggregator {
   readonly #measure: Measure;
+  readonly #ofNoRows: number;
   #state: Float64Array[] = Array.from({ length: COLUMNS }, () => new Float64Array(0));
 
-  constructor(measure: Measure) {
+  constructor(measure: Measure, ofNoRows: number) {
+    this.#ofNoRows = ofNoRows;
     this.#measure = measure;
   }
 
@@ -30,8 +35,8 @@ class Moments implements Aggregator {
     const view = new DataView(input.bytes.buffer, input.bytes.byteOffset);
     for (let row = from; row < to; row++) {
       if (isNull(input, row)) continue;
-      const x = view.getFloat64(input.offsets[row]!, true);
-      const y = view.getFloat64(input.offsets[row]! + 8, true);
+      const y = view.getFloat64(input.offsets[row]!, true);
+      const x = view.getFloat64(input.offsets[row]! + 8, true);
       if (x === x && y === y) this.#addPoint(slot, 1, x, y);
     }
   }
@@ -49,7 +54,7 @@ class Moments implements Aggregator {
     const count = other[COUNT]!.data[row]!;
     if (count === 0) return false;
     this.#addPoint(slot, count, other[MEAN_X]!.data[row]!, other[MEAN_Y]!.data[row]!);
-    for (let at = XX; at <= XY; at++) this.#state[at]![slot]! += other[at]!.data[row]!;
+    for (let at = YY; at <= XY; at++) this.#state[at]![slot]! += other[at]!.data[row]!;
     return false;
   }
 
@@ -60,7 +65,16 @@ class Moments implements Aggregator {
   result(slots: number): Vector {
     const state = this.#state;
     const data = state[COUNT]!.subarray(0, slots).map((count, slot) =>
-      this.#measure(count, state[XX]![slot]!, state[YY]![slot]!, state[XY]![slot]!),
+      count === 0
+        ? this.#ofNoRows
+        : this.#measure({
+            count,
+            meanX: state[MEAN_X]![slot]!,
+            meanY: state[MEAN_Y]![slot]!,
+            xx: state[XX]![slot]!,
+            yy: state[YY]![slot]!,
+            xy: state[XY]![slot]!,
+          }),
     );
     return { kind: 'f64', data, nullCount: -1 };
   }
@@ -81,7 +95,12 @@ class Moments implements Aggregator {
   }
 }
 
-function define(name: string, description: string, measure: Measure): FunctionDefinition {
+function define(
+  name: string,
+  description: string,
+  measure: Measure,
+  ofNoRows: 0 | null = null,
+): FunctionDefinition {
   return {
     name,
     isSelector: false,
@@ -92,11 +111,11 @@ function define(name: string, description: string, measure: Measure): FunctionDe
     onSupertables: 'yes',
     order: 'mixed',
     seesNull: false,
-    ofNoRows: null,
+    ofNoRows,
     carries: false,
     splits: 'no',
     doc: {
-      usage: `${name}(x, y)`,
+      usage: `${name}(y, x)`,
       description: `${description} Only rows with both values count.`,
       statistics: 'none',
       example: `select round(${name}(a, f), 3) from t1`,
@@ -104,14 +123,14 @@ function define(name: string, description: string, measure: Measure): FunctionDe
     partialColumns: COLUMNS,
     accepts: isNumeric,
     result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
-    create: () => new Moments(measure),
+    create: () => new Moments(measure, ofNoRows ?? NaN),
   };
 }
 
 export const corr = define(
   'corr',
   "Pearson's correlation coefficient; NULL if either value is constant.",
-  (_, xx, yy, xy) => {
+  ({ xx, yy, xy }) => {
     const scale = Math.sqrt(xx) * Math.sqrt(yy);
     return scale > 0 && scale < Infinity ? Math.max(-1, Math.min(1, xy / scale)) : NaN;
   },
@@ -119,10 +138,36 @@ export const corr = define(
 export const covarPop = define(
   'covar_pop',
   'Population covariance.',
-  (count, _xx, _yy, xy) => xy / count,
+  ({ count, xy }) => xy / count,
 );
 export const covarSamp = define(
   'covar_samp',
   'Sample covariance; NULL for a single row.',
-  (count, _xx, _yy, xy) => (count > 1 ? xy / (count - 1) : NaN),
+  ({ count, xy }) => (count > 1 ? xy / (count - 1) : NaN),
 );
+
+function slopeOf({ xx, xy }: Sums): number {
+  return xx === 0 ? NaN : xy / xx;
+}
+
+/** By name ascending. */
+export const regressions: readonly FunctionDefinition[] = [
+  define('regr_avgx', 'Mean of x.', ({ meanX }) => meanX),
+  define('regr_avgy', 'Mean of y.', ({ meanY }) => meanY),
+  {
+    ...define('regr_count', 'Number of rows.', ({ count }) => count, 0),
+    result: () => ({ type: SqlType.BIGINT, bytes: 8 }),
+  },
+  define(
+    'regr_intercept',
+    'y of the least-squares line at x = 0.',
+    (sums) => sums.meanY - sums.meanX * slopeOf(sums),
+  ),
+  define('regr_r2', 'Square of the correlation coefficient; 1 if only y is constant.', (sums) =>
+    sums.yy === 0 && sums.xx > 0 ? 1 : (slopeOf(sums) * sums.xy) / sums.yy,
+  ),
+  define('regr_slope', 'Slope of the least-squares line; NULL if x is constant.', slopeOf),
+  define('regr_sxx', 'Sum of the squared deviations of x.', ({ xx }) => xx),
+  define('regr_sxy', 'Sum of the products of the deviations.', ({ xy }) => xy),
+  define('regr_syy', 'Sum of the squared deviations of y.', ({ yy }) => yy),
+];

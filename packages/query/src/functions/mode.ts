@@ -3,19 +3,23 @@
  * value.
  */
 import type { SqlType, Vector } from '@tdnode/common';
-import type { FunctionCall } from '@tdnode/contracts';
 import { ColumnBuilder } from '../column-builder.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { stringVector, valueOf } from './cells.ts';
 import { keyBytes, keyOf, decodeKey, valueOfKey, encodeKey, type Key } from './value-key.ts';
 
-class Mode implements Aggregator {
+type Choice = (counts: ReadonlyMap<Key, number>) => Key | undefined;
+
+/** Counts each value, and chooses one of them at the end. */
+export class ValueCounts implements Aggregator {
+  readonly #choose: Choice;
   readonly #type: SqlType;
   readonly #counts: Map<Key, number>[] = [];
   #held = 0;
 
-  constructor(call: FunctionCall) {
-    this.#type = call.type;
+  constructor(type: SqlType, choose: Choice) {
+    this.#type = type;
+    this.#choose = choose;
   }
 
   grow(slots: number): void {
@@ -64,7 +68,7 @@ class Mode implements Aggregator {
   result(slots: number): Vector {
     const builder = new ColumnBuilder(slots, this.#type);
     for (let slot = 0; slot < slots; slot++) {
-      const key = mostFrequent(this.#counts[slot]!);
+      const key = this.#choose(this.#counts[slot]!);
       builder.appendValue(key === undefined ? null : valueOfKey(key), 1);
     }
     return builder.finish();
@@ -99,7 +103,7 @@ export const mode: FunctionDefinition = {
   carries: true,
   splits: 'no',
   doc: {
-    usage: 'mode(column)',
+    usage: 'mode(column), mode() within group (order by column)',
     description: 'Most frequent value; the smallest one in a tie.',
     statistics: 'none',
     example: 'select mode(s) from st',
@@ -107,5 +111,5 @@ export const mode: FunctionDefinition = {
   partialColumns: 1,
   accepts: () => true,
   result: (type, bytes) => ({ type, bytes }),
-  create: (call) => new Mode(call),
+  create: ({ type }) => new ValueCounts(type, mostFrequent),
 };

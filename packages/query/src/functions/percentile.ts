@@ -3,7 +3,6 @@
  * retained until the end, within the query's memory budget.
  */
 import { SqlType, type Vector } from '@tdnode/common';
-import type { FunctionCall } from '@tdnode/contracts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { stringVector } from './cells.ts';
 import { neighbours } from './order-statistic.ts';
@@ -11,16 +10,15 @@ import { asNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { ValueLists, bytesOf, numbersOf } from './value-lists.ts';
 
-class Percentile implements Aggregator {
-  readonly #percent: number;
-  readonly #isNearest: boolean;
+/** Keeps all values, and computes one number from them at the end. */
+export class Percentile implements Aggregator {
+  readonly #percentile: (values: Float64Array) => number;
   readonly #isWhole: boolean;
   readonly #lists = new ValueLists();
 
-  constructor(call: FunctionCall, isNearest: boolean) {
-    this.#percent = call.parameters[0]!;
-    this.#isNearest = isNearest;
-    this.#isWhole = call.isWhole;
+  constructor(isWhole: boolean, percentileOf: (values: Float64Array) => number) {
+    this.#percentile = percentileOf;
+    this.#isWhole = isWhole;
   }
 
   grow(slots: number): void {
@@ -75,17 +73,18 @@ class Percentile implements Aggregator {
     if (!isResult || values.length === 0) return bytesOf(values);
     return bytesOf(new Float64Array([this.#percentile(values)]));
   }
+}
 
-  #percentile(values: Float64Array): number {
-    if (this.#isNearest) {
-      const nearest = Math.floor((values.length * this.#percent) / 100 + 0.5);
-      return nearest === 0 ? NaN : neighbours(values, nearest - 1)[0];
-    }
-    const place = (this.#percent / 100) * (values.length - 1);
-    const rank = Math.floor(place);
-    const [low, high] = neighbours(values, rank);
-    return low + (high - low) * (place - rank);
-  }
+function nearest(values: Float64Array, percent: number): number {
+  const position = Math.floor((values.length * percent) / 100 + 0.5);
+  return position === 0 ? NaN : neighbours(values, position - 1)[0];
+}
+
+function interpolated(values: Float64Array, percent: number): number {
+  const place = (percent / 100) * (values.length - 1);
+  const rank = Math.floor(place);
+  const [low, high] = neighbours(values, rank);
+  return low + (high - low) * (place - rank);
 }
 
 export const percentile: FunctionDefinition = {
@@ -111,7 +110,8 @@ export const percentile: FunctionDefinition = {
   partialColumns: 1,
   accepts: isNumeric,
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
-  create: (call) => new Percentile(call, false),
+  create: (call) =>
+    new Percentile(call.isWhole, (values) => interpolated(values, call.parameters[0]!)),
 };
 
 export const percentileNearest: FunctionDefinition = {
@@ -128,5 +128,5 @@ export const percentileNearest: FunctionDefinition = {
   },
   // The result cannot be sent in place of a slot's values: the rank of a single value can round to
   // 0.
-  create: (call) => new Percentile({ ...call, isWhole: false }, true),
+  create: (call) => new Percentile(false, (values) => nearest(values, call.parameters[0]!)),
 };

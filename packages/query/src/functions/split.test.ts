@@ -46,6 +46,7 @@ const cases: [string, readonly SqlType[]][] = [
   ['top', [...numeric, ...wide]],
   ['bottom', [...numeric, ...wide]],
   ['percentile', numeric],
+  ['percentile_disc', [SqlType.FLOAT, ...wide, SqlType.BINARY]],
   ['apercentile', numeric],
   ['leastsquares', [SqlType.TINYINT, SqlType.FLOAT]],
   ['twa', [SqlType.TINYINT, SqlType.FLOAT, SqlType.DOUBLE]],
@@ -126,7 +127,8 @@ function callOf(name: string, type: SqlType): FunctionCall {
     name,
     input: 0,
     type,
-    parameters: name === 'histogram' ? [0, -10, 0, 10, 1000] : [3, 1],
+    parameters:
+      name === 'histogram' ? [0, -10, 0, 10, 1000] : [name === 'percentile_disc' ? 0.3 : 3, 1],
     ticksPerSecond: 1000,
     isWhole: false,
     tracksRow: false,

@@ -6,7 +6,7 @@ import { bitAnd, bitOr, boolAnd, boolOr } from './bits.ts';
 import { bottom } from './bottom.ts';
 import { increase, timeInState, tolerantIncrease, twaStep } from './consecutive.ts';
 import { count } from './count.ts';
-import { corr, covarPop, covarSamp } from './covariance.ts';
+import { corr, covarPop, covarSamp, regressions } from './covariance.ts';
 import { csum } from './csum.ts';
 import { derivative } from './derivative.ts';
 import { diff } from './diff.ts';
@@ -27,6 +27,7 @@ import { max } from './max.ts';
 import { median } from './median.ts';
 import { min } from './min.ts';
 import { mode } from './mode.ts';
+import { percentileDisc } from './percentile-disc.ts';
 import { percentile, percentileNearest } from './percentile.ts';
 import { rate } from './rate.ts';
 import { sample, tail, unique, uniqueWithNull } from './row-subsets.ts';
@@ -76,8 +77,10 @@ export const allFunctions: readonly FunctionDefinition[] = [
   min,
   mode,
   percentile,
+  percentileDisc,
   percentileNearest,
   rate,
+  ...regressions,
   sample,
   spread,
   statecount,

@@ -345,6 +345,11 @@ function resultOf(name: string, args: readonly Expr[]): ValueType {
       'not support column types',
       `${name} does not accept these argument types`,
     );
+  return checkTextWidth(name, result);
+}
+
+/** Returns the type of a function's result. Throws TaosError if it is too long a string. */
+export function checkTextWidth(name: string, result: ValueType): ValueType {
   if (isText(result) && result.bytes > MAX_TEXT_BYTES)
     throw invalidOperation(
       'invalid parameters',

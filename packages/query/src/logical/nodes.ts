@@ -31,6 +31,7 @@ export type LogicalNode =
   | AggregateNode
   | WindowNode
   | FillNode
+  | SequenceNode
   | JoinNode
   | SortNode
   | LimitNode
@@ -158,6 +159,17 @@ export interface WindowCall {
   readonly args: readonly Expr[];
   readonly parameters: readonly number[];
   readonly frame: Frame;
+}
+
+/** Repeats each row for every value of `field` from `start` up or down to `stop`. */
+export interface SequenceNode {
+  readonly kind: 'sequence';
+  readonly input: LogicalNode;
+  readonly field: Field;
+  readonly start: Expr;
+  readonly stop: Expr;
+  /** An amount to add, or the next value as an expression that reads only `field`. */
+  readonly step: { readonly amount: Expr } | { readonly next: Expr };
 }
 
 /** Adds a row for each missing window of each group. Its input has each group's windows together and ascending. */

@@ -22,6 +22,8 @@ export function fieldsOf(node: LogicalNode): Field[] {
       const fields = [...keys, ...calls, ...companions].map(({ field }) => field);
       return window === undefined ? fields : [...fields, window.start, window.end];
     }
+    case 'sequence':
+      return [...fieldsOf(node.input), node.field];
     case 'window':
       return [...fieldsOf(node.input), ...node.calls.map(({ field }) => field)];
     case 'join': {
@@ -112,6 +114,8 @@ export function orderOf(node: LogicalNode): RowOrder {
       const hasOneMatch = node.merge !== undefined && isUniqueBy(node.right, node.merge.right);
       return hasOneMatch ? order : { ...order, isUnique: false };
     }
+    case 'sequence':
+      return { ...orderOf(node.input), isUnique: false };
     case 'fill': {
       const { groups, keys, isUnique } = orderOf(node.input);
       return { groups, keys, isUnique };

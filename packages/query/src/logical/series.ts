@@ -33,6 +33,7 @@ export function storedRowsOf(node: LogicalNode): StoredRows | undefined {
     case 'values':
     case 'aggregate':
     case 'fill':
+    case 'sequence':
     case 'set':
       return undefined;
   }
@@ -74,6 +75,7 @@ function carry(node: LogicalNode, search: Search): WithSeries {
     case 'filter':
     case 'sort':
     case 'limit':
+    case 'sequence':
     case 'window': {
       const { node: input, series } = carry(node.input, search);
       return { node: { ...node, input }, series };

@@ -2,7 +2,7 @@
 import { conjunctsOf, type Expr, type Exprs } from './expr.ts';
 import { joinKeysOf } from './join-keys.ts';
 import { joinPeriodsOf } from './join-periods.ts';
-import type { AggregateNode, JoinNode, LogicalNode, ScanNode } from './nodes.ts';
+import type { AggregateNode, JoinNode, LogicalNode, ScanNode, SequenceNode } from './nodes.ts';
 import { fieldOfScan, isPerTable } from './properties.ts';
 import { isNotNullOf, withinRange } from './ranges.ts';
 import { splitByTime } from './time-range.ts';
@@ -54,6 +54,8 @@ export function expectedRows(
     case 'window':
     case 'fill':
       return rowsOf(node.input);
+    case 'sequence':
+      return rowsOf(node.input) * lengthOf(node);
     case 'limit': {
       const { input, keys, rows } = node;
       const groups = keys.length === 0 ? 1 : rowsOf(input) / TABLE_ROWS + 1;
@@ -66,6 +68,12 @@ export function expectedRows(
     case 'set':
       return node.inputs.reduce((sum, input) => sum + rowsOf(input.node), 0);
   }
+}
+
+function lengthOf({ start, stop, step }: SequenceNode): number {
+  const numberOf = (expr: Expr): number => (expr.kind === 'constant' ? Number(expr.value) : NaN);
+  const steps = 'amount' in step ? (numberOf(stop) - numberOf(start)) / numberOf(step.amount) : NaN;
+  return Number.isFinite(steps) ? Math.max(0, steps + 1) : GROUP_ROWS;
 }
 
 function groupsOf({ input, keys, window }: AggregateNode, rows: number): number {

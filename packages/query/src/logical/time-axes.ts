@@ -62,6 +62,7 @@ function derived(node: LogicalNode, exprs: Exprs): readonly TimeAxis[] {
     case 'values':
     case 'aggregate':
     case 'fill':
+    case 'sequence':
     case 'set':
       return ofFirstTime(node);
   }

@@ -63,6 +63,8 @@ function operatorText(node: PhysicalNode): string {
       );
       return `Limit ${counts.join(', ')}${node.keys.length === 0 ? '' : `, by ${namesOf(node.input, node.keys)}`}`;
     }
+    case 'sequence':
+      return `Sequence of ${node.columns.at(-1)!.name}`;
     case 'fill': {
       const modes = new Set(
         node.roles.flatMap((role) => (role.kind === 'filled' ? [role.mode] : [])),

@@ -13,6 +13,7 @@ import type {
   LogicalNode,
   ProjectNode,
   ScanNode,
+  SequenceNode,
   SetNode,
   ValuesNode,
   WindowNode,
@@ -82,6 +83,8 @@ function lower(node: LogicalNode, wanted: readonly Expr[], lowering: Lowering): 
       return overFields(wanted, exprs, (fields) => lowerAggregate(node, fields, lowering));
     case 'window':
       return lowerWindow(node, wanted, lowering);
+    case 'sequence':
+      return lowerSequence(node, wanted, lowering);
     case 'fill':
       return lowerFill(node, wanted, lowering);
     case 'join':
@@ -117,6 +120,29 @@ function lowerValues({ fields: all, rows }: ValuesNode, fields: readonly Expr[])
     rows: rows.map((row) => places.map((at) => row[at] ?? null)),
     columns: columnsOf(fields),
   };
+}
+
+function lowerSequence(
+  node: SequenceNode,
+  wanted: readonly Expr[],
+  lowering: Lowering,
+): PhysicalNode {
+  const { field, step } = node;
+  const { exprs } = lowering;
+  const passed = fieldsIn(wanted).filter((one) => one !== field);
+  const layout = new Layout(passed);
+  const result = new Layout([...passed, field]);
+  const sequence: PhysicalNode = {
+    kind: 'sequence',
+    shown: passed.map((_, i) => i),
+    start: layout.add(node.start),
+    stop: layout.add(node.stop),
+    step:
+      'amount' in step ? layout.add(step.amount) : new Layout([field]).program(step.next, exprs),
+    input: lowering.lower(node.input, layout.exprs),
+    columns: columnsOf(result.exprs),
+  };
+  return projected(sequence, result, wanted, exprs);
 }
 
 function lowerProject(

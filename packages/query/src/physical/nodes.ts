@@ -34,6 +34,7 @@ export type PhysicalNode =
   | Project
   | Limit
   | Fill
+  | Sequence
   | Sort
   | Aggregate
   | WindowFunctions
@@ -95,6 +96,16 @@ export type AggregateOutput =
 export interface Values extends Operator {
   readonly kind: 'values';
   readonly rows: readonly (readonly (TagValue | string)[])[];
+}
+
+/** See `SequenceNode`. The value follows the input columns `shown`. */
+export interface Sequence extends UnaryOperator {
+  readonly kind: 'sequence';
+  readonly shown: readonly number[];
+  readonly start: number;
+  readonly stop: number;
+  /** The column of the amount, or the program of the next value. */
+  readonly step: number | Program;
 }
 
 /** In programs of operators, the colId of a column is its position in the input. */

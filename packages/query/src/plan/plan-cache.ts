@@ -76,7 +76,8 @@ export class PlanCache {
     if (plan.isReusable !== true || (fragment?.kind !== 'rows' && fragment?.kind !== 'aggregate'))
       return;
     const relation = bindTable(from, environment);
-    const select = expandedSelect(branch, relation.scope, environment.keepColumnName, false);
+    const written = DIALECTS[environment.dialect].written?.(branch, relation.scope) ?? branch;
+    const select = expandedSelect(written, relation.scope, environment.keepColumnName, false);
     const groupBy = isSeries(select) ? [] : select.groupBy;
     const { precision, dialect, timeZone } = environment;
     const added = DIALECTS[dialect].where({ where: undefined, groupBy }, relation.scope);

@@ -12,6 +12,7 @@ import type { BindContext, BoundQuery } from '../bind/context.ts';
 import { Scope } from '../bind/scope.ts';
 import { decidingRows, firstRows, literalOf, onlyColumn } from '../bind/subquery.ts';
 import type { SubqueryValues } from '../bind/subquery-values.ts';
+import { fieldsOfRow } from '../bind/syntax.ts';
 import type { PlanOf, PlanSteps } from './plan-steps.ts';
 
 /** A subquery of `in` with more rows stays a join. */
@@ -54,7 +55,8 @@ function collect(
       someExpression(clause, (part: Expression) => {
         if (!('select' in part)) return false;
         collect(part.select, found, seen);
-        if (isCondition) found.set(part.select, part);
+        const isOfRows = part.kind === 'inSubquery' && fieldsOfRow(part.operand) !== undefined;
+        if (isCondition && !isOfRows) found.set(part.select, part);
         return false;
       });
     }

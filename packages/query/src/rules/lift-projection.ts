@@ -49,6 +49,7 @@ export const liftProjection: Rule = (node, exprs) => {
       };
     }
     case 'fill':
+    case 'sequence':
       return undefined;
   }
 };

@@ -179,6 +179,29 @@ const nullif: ScalarFunction = {
   },
 };
 
+function extremeOf(better: number, skipsNull: boolean): ScalarFunction['evaluate'] {
+  return (args, evaluation) => {
+    const { from, to } = evaluation;
+    const vectors = unified(args, evaluation);
+    const chosen = new Uint32Array(to);
+    for (let at = 1; at < vectors.length; at++) {
+      const vector = vectors[at]!;
+      for (let i = from; i < to; i++) {
+        const order = orderOf(vector, vectors[chosen[i]!]!, i);
+        if (order === better || (order === UNKNOWN && isNull(vector, i) !== skipsNull))
+          chosen[i] = at;
+      }
+    }
+    return pick(vectors, chosen, evaluation, args);
+  };
+}
+
+/** PostgreSQL's form, which skips NULL. */
+function skippingNull(name: string, better: number): ScalarFunction {
+  const { doc: _, ...plain } = extreme(name, better, '');
+  return { ...plain, strictIn: 'none', trend: 'none', evaluate: extremeOf(better, true) };
+}
+
 function extreme(name: string, better: number, description: string): ScalarFunction {
   return {
     name,
@@ -194,19 +217,7 @@ function extreme(name: string, better: number, description: string): ScalarFunct
     neverFails: (args) => !areMixedIntegers(args),
     result: (args) =>
       args.some(({ type }) => type === SqlType.JSON) ? undefined : unifiedType(args),
-    evaluate(args, evaluation) {
-      const { from, to } = evaluation;
-      const vectors = unified(args, evaluation);
-      const chosen = new Uint32Array(to);
-      for (let at = 1; at < vectors.length; at++) {
-        const vector = vectors[at]!;
-        for (let i = from; i < to; i++) {
-          const order = orderOf(vector, vectors[chosen[i]!]!, i);
-          if (order === better || (order === UNKNOWN && isNull(vector, i))) chosen[i] = at;
-        }
-      }
-      return pick(vectors, chosen, evaluation, args);
-    },
+    evaluate: extremeOf(better, false),
   };
 }
 
@@ -217,4 +228,6 @@ export const conditionals: readonly ScalarFunction[] = [
   nullif,
   extreme('greatest', GREATER, 'The largest argument.'),
   extreme('least', LESS, 'The smallest argument.'),
+  skippingNull('pg greatest', GREATER),
+  skippingNull('pg least', LESS),
 ];

@@ -198,7 +198,7 @@ const log: ScalarFunction = {
 };
 
 /** Bases 2 and 10 use their own functions, which are exact for powers of the base. */
-function logarithm(x: number, base: number): number {
+export function logarithm(x: number, base: number): number {
   if (base === 2) return Math.log2(x);
   return base === 10 ? Math.log10(x) : Math.log(x) / Math.log(base);
 }
@@ -309,7 +309,7 @@ const sign: ScalarFunction = {
 };
 
 /** Parsed, because `10 ** n` is not always the nearest double. */
-const POWERS_OF_TEN = Float64Array.from({ length: 309 }, (_, n) => Number(`1e${n}`));
+export const POWERS_OF_TEN = Float64Array.from({ length: 309 }, (_, n) => Number(`1e${n}`));
 
 /**
  * Truncates the decimal form of a number: 0.29 keeps both digits, although its double is slightly

@@ -96,7 +96,8 @@ const SHORT_BYTES = 8;
 /** For each prefix of the string that is searched for, the longest shorter prefix that ends it. */
 let borders = new Int32Array(0);
 
-function loadAll(operands: readonly Operand[], row: number): boolean {
+/** Moves the operands to a row; false if any is NULL there. */
+export function loadAll(operands: readonly Operand[], row: number): boolean {
   for (let i = 0; i < operands.length; i++) if (!operands[i]!.load(row)) return false;
   return true;
 }

@@ -127,7 +127,7 @@ function packedType(args: readonly ValueType[]): ValueType {
   return { type: SqlType.VARBINARY, bytes };
 }
 
-function maxBytes({ type, bytes }: ValueType): number {
+export function maxBytes({ type, bytes }: ValueType): number {
   return type === SqlType.NCHAR ? bytes * NCHAR_WIDTH : bytes;
 }
 

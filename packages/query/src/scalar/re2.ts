@@ -14,10 +14,15 @@ const COMPILE_UNITS = 200;
 export interface Re2Pattern {
   /** Whether some part of the text matches. */
   test(text: string): boolean;
+  /** The matches that do not overlap. Each is valid until the next is taken. */
+  matches(text: string): Iterable<Re2Match>;
+  readonly groups: number;
 }
 
-/** Throws 512 for a pattern that is invalid or too large. */
-export function compileRe2(pattern: string): Re2Pattern {
+export type Re2Match = Pick<ReturnType<RE2JS['matcher']>, 'start' | 'end' | 'group' | 'groupCount'>;
+
+/** Throws 512 for a pattern that is invalid or too large. `isLongest`: of two alternatives, the longer match wins. */
+export function compileRe2(pattern: string, isLongest = false): Re2Pattern {
   const refuse = (why: string): Error =>
     invalidOperation(
       'invalid regular expression',
@@ -27,7 +32,7 @@ export function compileRe2(pattern: string): Re2Pattern {
     throw refuse(`longer than ${MAX_PATTERN_BYTES} bytes`);
   let compiled: RE2JS;
   try {
-    compiled = RE2JS.compile(pattern);
+    compiled = RE2JS.compile(pattern, isLongest ? RE2JS.LONGEST_MATCH : 0);
   } catch (error) {
     throw error instanceof RE2JSException ? refuse(error.message) : error;
   }
@@ -40,6 +45,18 @@ export function compileRe2(pattern: string): Re2Pattern {
       countWork(text.length * (1 + size / 2));
       return compiled.test(text);
     },
+    *matches(text) {
+      const matcher = compiled.matcher(text);
+      for (let from = 0; from <= text.length;) {
+        // Each search may read to the end.
+        countWork((text.length - from) * (1 + size / 2));
+        if (!matcher.find(from)) return;
+        yield matcher;
+        from = matcher.end();
+        if (from === matcher.start()) from += (text.codePointAt(from) ?? 0) > 0xffff ? 2 : 1;
+      }
+    },
+    groups: compiled.groupCount(),
   };
 }
 

@@ -79,6 +79,16 @@ const substringIndex = part(
   },
 );
 
+/** Writes the n-th field between delimiters. */
+export const writeField: RowWriter = (builder, text, delimiter, { integer: n }) => {
+  const delimiters = delimiter.length === 0 ? 0 : text.count(delimiter);
+  const skipped = n < 0 ? delimiters + 1 + n : n - 1;
+  if (skipped < 0 || skipped > delimiters) return;
+  let start = text.start;
+  for (let i = 0; i < skipped; i++) start = text.find(delimiter, start) + delimiter.length;
+  builder.append(text.bytes, start, skipped < delimiters ? text.find(delimiter, start) : text.end);
+};
+
 const splitPart = part(
   'split_part',
   [isText, isNumber],
@@ -88,18 +98,7 @@ const splitPart = part(
       'The n-th field between delimiters, counted from the end for a negative n. Empty if there is no such field.',
     example: "select split_part('plant.line.motor', '.', 2) from t1 limit 1",
   },
-  (builder, text, delimiter, { integer: n }) => {
-    const delimiters = delimiter.length === 0 ? 0 : text.count(delimiter);
-    const skipped = n < 0 ? delimiters + 1 + n : n - 1;
-    if (skipped < 0 || skipped > delimiters) return;
-    let start = text.start;
-    for (let i = 0; i < skipped; i++) start = text.find(delimiter, start) + delimiter.length;
-    builder.append(
-      text.bytes,
-      start,
-      skipped < delimiters ? text.find(delimiter, start) : text.end,
-    );
-  },
+  writeField,
 );
 
 function trim(name: 'trim' | 'ltrim' | 'rtrim', where: string): ScalarFunction {

@@ -12,8 +12,13 @@ import { packingFunctions } from './packing.ts';
 import { checkedArithmetic } from './postgres/checked-arithmetic.ts';
 import { exactLike } from './postgres/exact-like.ts';
 import { intervalFunctions } from './postgres/interval-functions.ts';
+import { postgresNumberFunctions } from './postgres/number-functions.ts';
+import { numberToChar } from './postgres/number-to-char.ts';
 import { readStrings } from './postgres/read-value.ts';
+import { postgresRegexes } from './postgres/regexes.ts';
+import { postgresStrings } from './postgres/strings.ts';
 import { timeArithmetic } from './postgres/time-arithmetic.ts';
+import { timeToChar } from './postgres/time-to-char.ts';
 import { writeValues } from './postgres/write-value.ts';
 import { rand } from './rand.ts';
 import { regexpMatches } from './re2.ts';
@@ -52,6 +57,11 @@ export const allScalars: readonly ScalarFunction[] = [
   ...checkedArithmetic,
   ...intervalFunctions,
   ...timeArithmetic,
+  ...postgresNumberFunctions,
+  ...postgresRegexes,
+  ...postgresStrings,
+  numberToChar,
+  timeToChar,
   exactLike,
   readStrings,
   writeValues,

@@ -4,6 +4,9 @@ import { isNullString } from '@tdnode/common';
 const [MINUS, ZERO] = [45, 48];
 /** Up to this many bytes, a loop copies faster than `set`, which needs a view. */
 const LOOP_BYTES = 64;
+/** The most UTF-8 bytes per UTF-16 code unit. */
+const UNIT_BYTES = 3;
+const encoder = new TextEncoder();
 
 /**
  * Builds a string vector row by row from byte ranges. Rows before `from` are left empty and must
@@ -35,6 +38,19 @@ export class TextBuilder {
     if (to - from > LOOP_BYTES) bytes.set(source.subarray(from, to), this.#length);
     else for (let i = from, at = this.#length; i < to; i++, at++) bytes[at] = source[i]!;
     this.#length = end;
+  }
+
+  appendString(text: string): void {
+    const most = this.#length + text.length * UNIT_BYTES;
+    if (most > this.#bytes.length) this.#grow(most);
+    let at = 0;
+    for (; at < text.length && text.charCodeAt(at) < 0x80; at++)
+      this.#bytes[this.#length++] = text.charCodeAt(at);
+    if (at < text.length)
+      this.#length += encoder.encodeInto(
+        text.slice(at),
+        this.#bytes.subarray(this.#length),
+      ).written;
   }
 
   /** Repeats the last `length` bytes until they stand `count` times. */

@@ -18,7 +18,7 @@ import { characters, joinedType, NCHAR_WIDTH } from './texts.ts';
 import { BIGINT, isNullLiteral, isNumber, isText, NULL } from './value-types.ts';
 
 /** The longest result of `replace` and `repeat`, unless their input is longer: a block holds thousands of them. */
-const MAX_GROWN_BYTES = 16_384;
+export const MAX_GROWN_BYTES = 16_384;
 
 /** The type of a text that grows by at most this factor. */
 function grownType(text: ValueType, factor: number): ValueType {

@@ -16,7 +16,7 @@ const sameText = ([text]: readonly ValueType[]): ValueType | undefined =>
   isText(text!) ? typeOf(text!) : undefined;
 
 /** Whether the byte is a UTF-8 continuation byte. */
-function isContinuation(byte: number): boolean {
+export function isContinuation(byte: number): boolean {
   return (byte & 0xc0) === 0x80;
 }
 
@@ -101,6 +101,12 @@ export function joinedType(args: readonly ValueType[]): ValueType | undefined {
   return { type, bytes: args.reduce((sum, { bytes }) => sum + bytes, 0) };
 }
 
+/** The same if the first argument stands between the others. */
+export function separatedType(args: readonly ValueType[]): ValueType | undefined {
+  const joined = joinedType(args);
+  return joined && { ...joined, bytes: joined.bytes + (args.length - 3) * args[0]!.bytes };
+}
+
 /** Concatenates strings, with `separator` between them. NULL if any is NULL. */
 function join(
   texts: readonly Argument[],
@@ -152,10 +158,7 @@ const concatWs: ScalarFunction = {
   strictIn: 'all',
   trend: 'none',
   neverFails: true,
-  result: (args) => {
-    const joined = joinedType(args);
-    return joined && { ...joined, bytes: joined.bytes + (args.length - 3) * args[0]!.bytes };
-  },
+  result: separatedType,
   evaluate: ([separator, ...texts], evaluation) => join(texts, separator, evaluation),
 };
 

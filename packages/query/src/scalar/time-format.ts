@@ -39,9 +39,9 @@ export type FormatItem =
 type Pattern = Exclude<FormatItem, { kind: 'text' }>;
 
 const encoder = new TextEncoder();
-const MONTHS =
+export const MONTHS =
   'January February March April May June July August September October November December';
-const DAYS = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday';
+export const DAYS = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday';
 
 const upper = (text: string): string => text.toUpperCase();
 const lower = (text: string): string => text.toLowerCase();

@@ -16,7 +16,7 @@ export interface Operands {
 type Parts = Pick<Call, 'name' | 'args' | 'distinct' | 'aliases'>;
 type NextArgument = (form?: keyof Operands) => Expression;
 
-/** call ::= ID '(' ('*' | 'distinct'? expression, … | extract | position | substring | trim | cols)? order? nulls? ')' nulls? */
+/** call ::= ID '(' ('*' | 'distinct'? expression, … | extract | position | substring | overlay | trim | cols)? order? nulls? ')' nulls? */
 export function parseCall(cursor: Cursor, name: string, start: number, operands: Operands): Call {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   let height = -1;
@@ -41,6 +41,9 @@ export function parseCall(cursor: Cursor, name: string, start: number, operands:
   return ignoresNulls === true ? { ...call, ignoresNulls } : call;
 }
 
+/** The functions whose last arguments may be written `from start for length`. */
+const TAKES_RANGE: ReadonlySet<string> = new Set(['substring', 'substr', 'overlay']);
+
 function parseParts(cursor: Cursor, name: string, next: NextArgument): Parts {
   const { start, end } = cursor;
   if (name === 'cols') return parseCols(cursor, next);
@@ -51,8 +54,11 @@ function parseParts(cursor: Cursor, name: string, next: NextArgument): Parts {
   if (cursor.kind === TokenKind.RIGHT_PAREN) return { name, args: [], ...distinct };
   if (name === 'trim') return { ...parseTrim(cursor, next), ...distinct };
   const args = [next(name === 'position' ? 'comparison' : 'expression')];
+  if (name === 'overlay' && cursor.optionalWord('placing')) args.push(next());
   if (name === 'position' && cursor.optionalKeyword('in')) args.push(next());
-  else if ((name === 'substring' || name === 'substr') && cursor.optionalKeyword('from')) {
+  else if (name === 'substring' && cursor.optionalKeyword('for'))
+    args.push({ kind: 'number', form: 'integer', text: '1', start, end }, next());
+  else if (TAKES_RANGE.has(name) && cursor.optionalKeyword('from')) {
     args.push(next());
     if (cursor.optionalKeyword('for')) args.push(next());
   } else while (cursor.optional(TokenKind.COMMA)) args.push(next());

@@ -478,8 +478,23 @@ function parseParens(cursor: Cursor): Expression {
   const start = cursor.start;
   cursor.next();
   const inner = cursor.nested(parseExpression);
+  if (cursor.postgres && cursor.kind === TokenKind.COMMA) return parseRow(cursor, inner, start);
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
   return { ...inner, start, end: cursor.previousEnd };
+}
+
+/** row ::= '(' expression (',' expression)+ ')' — continues after the first field */
+function parseRow(cursor: Cursor, first: Expression, start: number): Expression {
+  const fields = [first];
+  let { height } = cursor;
+  while (cursor.optional(TokenKind.COMMA)) {
+    countOperation(cursor);
+    fields.push(cursor.nested(parseExpression));
+    height = Math.max(height, cursor.height);
+  }
+  cursor.expect(TokenKind.RIGHT_PAREN, ')');
+  cursor.setHeight(height + 1);
+  return callOf(cursor, 'row', fields, start);
 }
 
 /** ('+' | '-' | '~') postfix */

@@ -18,6 +18,7 @@ import {
   untypedConstant,
 } from './literals.ts';
 import { bindNative, bindNativeCall, isPlainCall } from './native.ts';
+import { withoutRowValues } from './row-values.ts';
 import { arithmetic, bitwise, negated } from './operators.ts';
 import { bindParameter } from './parameters.ts';
 import { TIME_FUNCTIONS } from './time-functions.ts';
@@ -27,6 +28,8 @@ import { categoryOf, isOpen, isWhole, noOperator, widestType } from './type-rule
 export function bindPostgresExpression(expression: Expression, site: Site): Expr | undefined {
   const { context } = site;
   const { exprs } = context;
+  const ofFields = withoutRowValues(expression);
+  if (ofFields !== undefined) return bindExpression(ofFields, site);
   switch (expression.kind) {
     case 'number':
       return numberConstant(expression, '', context);

@@ -1,8 +1,55 @@
 /** The scalar functions whose names PostgreSQL has. */
 import type { BindContext } from '../../bind/context.ts';
 import type { Expr } from '../../logical/expr.ts';
+import { commonType, INT } from '../../scalar/value-types.ts';
+import { unified } from './coercion.ts';
+import { FORMAT_FUNCTIONS } from './format-functions.ts';
+import { NUMBER_FUNCTIONS } from './number-functions.ts';
+import { REGEX_FUNCTIONS } from './regex-functions.ts';
+import { noSuchForm, type Form } from './signatures.ts';
+import { TEXT_FUNCTIONS } from './text-functions.ts';
 
 /** Binds a call. Undefined leaves it to TDnode's function of that name. Throws TaosError. */
 export type PostgresFunction = (args: readonly Expr[], context: BindContext) => Expr | undefined;
 
-export const POSTGRES_FUNCTIONS: ReadonlyMap<string, PostgresFunction> = new Map();
+function extreme(name: string): Form {
+  return (args, context) => {
+    if (args.length === 0) return undefined;
+    const values = unified(args, context);
+    const type = commonType(values);
+    return type && context.exprs.call(name, values, type);
+  };
+}
+
+function countOf(countsNulls: boolean): Form {
+  return (args, { exprs }) => {
+    const flags = args
+      .map((arg) => (countsNulls ? exprs.call('is null', [arg]) : exprs.isNotNull(arg)))
+      .map((flag) => exprs.call('cast', [flag], INT));
+    if (flags.length === 0 || flags.length > MAX_ARGUMENTS) return undefined;
+    return flags.reduce((sum, flag) => exprs.call('pg +', [sum, flag], INT));
+  };
+}
+
+/** As in PostgreSQL. */
+const MAX_ARGUMENTS = 100;
+
+export const POSTGRES_FUNCTIONS: ReadonlyMap<string, PostgresFunction> = new Map(
+  Object.entries({
+    ...FORMAT_FUNCTIONS,
+    ...NUMBER_FUNCTIONS,
+    ...REGEX_FUNCTIONS,
+    ...TEXT_FUNCTIONS,
+    greatest: extreme('pg greatest'),
+    least: extreme('pg least'),
+    num_nonnulls: countOf(false),
+    num_nulls: countOf(true),
+  }).map(([name, bind]) => [
+    name,
+    (args, context) => {
+      const bound = bind(args, context);
+      if (bound === undefined) throw noSuchForm(name, args);
+      return bound;
+    },
+  ]),
+);

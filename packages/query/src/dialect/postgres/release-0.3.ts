@@ -15,6 +15,7 @@ import { findScalar } from '../../scalar/table.ts';
 import { BIGINT, BOOL, DATE, INTERVAL, TIMESTAMP } from '../../scalar/value-types.ts';
 import { coercedBy, typeNamed } from './casts.ts';
 import { coerced } from './coercion.ts';
+import { POSTGRES_FUNCTIONS } from './functions.ts';
 import {
   asAnyNumber,
   intervalConstant,
@@ -24,6 +25,7 @@ import {
 } from './literals.ts';
 import { bindNative, bindNativeCall, isPlainCall } from './native.ts';
 import { bindParameter } from './parameters.ts';
+import { withoutRowValues } from './row-values.ts';
 import { TIME_FUNCTIONS } from './time-functions.ts';
 import { timeArithmetic } from './time-operators.ts';
 import { categoryOf, isOpen, isWhole } from './type-rules.ts';
@@ -33,6 +35,8 @@ const TAKES_NUMBERS = /^(?:[-+*/%&|~]|<<|>>)$/;
 /** Undefined for the expressions that mean what they do in dialect 3. */
 export function bindAsIn03(expression: Expression, site: Site): Expr | undefined {
   const { context } = site;
+  const ofFields = withoutRowValues(expression);
+  if (ofFields !== undefined) return bindExpression(ofFields, site);
   switch (expression.kind) {
     case 'parameter':
       return bindParameter(expression, context);
@@ -48,9 +52,18 @@ export function bindAsIn03(expression: Expression, site: Site): Expr | undefined
     case 'call': {
       const { name, args } = expression;
       const isNative = findScalar(name) !== undefined;
-      if (!isNative && args.length > 0 && TIME_FUNCTIONS.has(name))
+      if (
+        !isNative &&
+        args.length > 0 &&
+        (TIME_FUNCTIONS.has(name) || name === 'time_bucket_gapfill')
+      )
         throw needsPostgresResults(name);
-      if (!isNative || !isPlainCall(expression)) return undefined;
+      if (!isPlainCall(expression)) return undefined;
+      if (!isNative)
+        return POSTGRES_FUNCTIONS.get(name)?.(
+          args.map((arg) => bindOperand(arg, site)),
+          context,
+        );
       if (name === 'date_part') refuseFieldOfDifference(args);
       return bindNativeCall(
         expression,

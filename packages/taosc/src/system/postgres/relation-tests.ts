@@ -80,8 +80,9 @@ function equality(a: Expression, b: Expression, row: KnownRow): RelationTest {
   return (relation) => FACT_VALUES[fact](relation).some(isEqual);
 }
 
-/** The `name` in `case when … then name else '"' || … end`, which is the translation of `quote_ident`. */
+/** The argument of `quote_ident`, which with the results of 0.3.0 is `case when … then name else '"' || … end`. */
 function quotedName(expression: Expression): Expression | undefined {
+  if (expression.kind === 'call' && expression.name === 'quote_ident') return expression.args[0];
   if (expression.kind !== 'case' || expression.branches.length !== 1) return undefined;
   let first = expression.otherwise;
   while (first?.kind === 'binary' && first.op === '||') first = first.left;

@@ -1,0 +1,89 @@
+/** Where PostgreSQL's and TimescaleDB's aggregates differ from TDnode's of the same name. */
+import { invalidOperation, SqlType } from '@tdnode/common';
+import {
+  someExpression,
+  type Call,
+  type Expression,
+  type SelectBranch,
+  type SelectItem,
+} from '@tdnode/sql';
+import { bindPlainCall } from '../../bind/aggregate-call.ts';
+import { bindCols } from '../../bind/cols.ts';
+import type { BoundCall, Site } from '../../bind/context.ts';
+import type { Scope } from '../../bind/scope.ts';
+import { isIntegral } from '../../functions/types.ts';
+import { orderItem } from '../shared.ts';
+
+const OF_SAMPLE: ReadonlyMap<string, string> = new Map([
+  ['stddev', 'stddev_samp'],
+  ['variance', 'var_samp'],
+]);
+
+/** Of integers and decimals, these give a `numeric`. */
+const STATISTICS = /^(?:sum|avg|(?:stddev|var)_(?:pop|samp))$/u;
+
+export function bindPostgresAggregate(written: Call, site: Site): BoundCall {
+  const call = restated(written, site.scope);
+  if (call.name === 'cols') return bindCols(call, site);
+  const bound = bindPlainCall(call, site);
+  const { input, result } = bound;
+  if (input === undefined || !STATISTICS.test(call.name)) return bound;
+  const isSmallSum = call.name === 'sum' && input.bytes < 8 && input.type !== SqlType.UINT;
+  const isDecimal = input.logical === 'numeric' || (isIntegral(input.type) && !isSmallSum);
+  return isDecimal ? { ...bound, result: { ...result, logical: 'numeric' } } : bound;
+}
+
+function restated(call: Call, scope: Scope): Call {
+  const { name, args, distinct, within } = call;
+  if (isKeyedEdge(call)) return byKey(call, scope);
+  // PostgreSQL finds distinct values by sorting, and programs rely on that order.
+  if (name === 'string_agg' && distinct && within === undefined && args[0] !== undefined)
+    return { ...call, within: [orderItem(args[0], false)] };
+  return OF_SAMPLE.has(name) ? { ...call, name: OF_SAMPLE.get(name)! } : call;
+}
+
+/** `first(value, key)` or `last(value, key)`. A number in second place is TDnode's flag. */
+function isKeyedEdge({ name, args }: Call): boolean {
+  return (name === 'first' || name === 'last') && args.length === 2 && args[1]!.kind !== 'number';
+}
+
+function byKey(call: Call, scope: Scope): Call {
+  const [value, key] = call.args as [Expression, Expression];
+  const { name, start, end, over: _, ...clauses } = call;
+  const isStoredTime = scope.table !== undefined && scope.find(key)?.role === 'time';
+  // Vnodes find a table's newest row without a scan.
+  if (
+    name === 'last' &&
+    isStoredTime &&
+    value.kind === 'column' &&
+    (call.filter ?? call.over) === undefined
+  )
+    return { ...call, name: 'last_row', args: [value] };
+  const selector: Call = {
+    ...clauses,
+    name: name === 'last' ? 'max' : 'min',
+    args: [key],
+    start,
+    end,
+  };
+  return { kind: 'call', name: 'cols', args: [selector, value], start, end };
+}
+
+export function withPostgresItems(select: SelectBranch, scope: Scope): SelectBranch {
+  return { ...select, items: select.items.map((item) => restatedItem(item, scope)) };
+}
+
+/** Without an alias or a time, `last(a, b)` stays TDnode's two columns. */
+function restatedItem(item: SelectItem, scope: Scope): SelectItem {
+  const { expression, alias } = item;
+  if (someExpression(expression, (part) => part.kind === 'call' && part.name === 'regexp_matches'))
+    throw invalidOperation(
+      'invalid function',
+      'regexp_matches returns arrays: use regexp_like or regexp_substr',
+    );
+  if (expression.kind !== 'call' || expression.over !== undefined || !isKeyedEdge(expression))
+    return item;
+  const isByTime = scope.find(expression.args[1]!)?.expr.type === SqlType.TIMESTAMP;
+  if (alias === undefined && !isByTime) return item;
+  return { ...item, expression: byKey(expression, scope), alias: alias ?? expression.name };
+}

@@ -1,0 +1,116 @@
+/** Binds PostgreSQL's functions of regular expressions. */
+import { textConstant } from '../../bind/comparison.ts';
+import type { BindContext } from '../../bind/context.ts';
+import type { Expr } from '../../logical/expr.ts';
+import { badArgument } from '../../scalar/literals.ts';
+import { maxBytes } from '../../scalar/packing.ts';
+import { compileRegex } from '../../scalar/postgres/regexes.ts';
+import type { ValueType } from '../../scalar/scalar-function.ts';
+import { BOOL, INT } from '../../scalar/value-types.ts';
+import { form, integer, text, type Form } from './signatures.ts';
+import { constantText } from './time-arguments.ts';
+import { grownText } from './text-results.ts';
+
+interface Search {
+  readonly value: Expr;
+  readonly pattern: Expr;
+  readonly flags: string | undefined;
+  /** The further arguments, given the number of groups in the pattern. */
+  readonly others?: (groups: number) => readonly Expr[];
+}
+
+function bindSearch(name: string, search: Search, type: ValueType, context: BindContext): Expr {
+  const { value, pattern, flags, others } = search;
+  const source = constantText(pattern, 'a regular expression', context);
+  if (source === undefined || flags === undefined) return context.exprs.constant(null, type);
+  const { groups } = compileRegex(source, flags, type !== BOOL);
+  const args = [value, pattern, textConstant(flags, context), ...(others?.(groups) ?? [])];
+  return context.exprs.call(name, args, type);
+}
+
+function flagsOf(flags: Expr | undefined, context: BindContext): string | undefined {
+  return flags === undefined
+    ? ''
+    : constantText(flags, 'the flags of a regular expression', context);
+}
+
+/** A constant in this range, whose start is the default. */
+function option(
+  value: Expr | undefined,
+  what: string,
+  [least, most]: readonly [number, number],
+  { exprs }: BindContext,
+): Expr {
+  if (value === undefined) return exprs.constant(least, INT);
+  const given = value.kind === 'constant' ? Number(value.value ?? NaN) : NaN;
+  if (given >= least && given <= most) return value;
+  throw badArgument(
+    `${what} must be ${least === most ? least : `a constant of at least ${least}`}`,
+  );
+}
+
+function like(context: BindContext, value: Expr, pattern: Expr, flags?: Expr): Expr {
+  return bindSearch(
+    'pg regexp_like',
+    { value, pattern, flags: flagsOf(flags, context) },
+    BOOL,
+    context,
+  );
+}
+
+function count(context: BindContext, value: Expr, pattern: Expr, start?: Expr, flags?: Expr): Expr {
+  option(start, 'the start of regexp_count', [1, 1], context);
+  return bindSearch(
+    'pg regexp_count',
+    { value, pattern, flags: flagsOf(flags, context) },
+    INT,
+    context,
+  );
+}
+
+function substr(context: BindContext, value: Expr, pattern: Expr, ...options: Expr[]): Expr {
+  const [start, n, flags, group] = options;
+  option(start, 'the start of regexp_substr', [1, 1], context);
+  const others = (groups: number): Expr[] => {
+    // Without groups, the first one is the whole match.
+    const isWhole = groups === 0 && group?.kind === 'constant' && group.value === 1;
+    return [
+      option(n, 'the number of a match', [1, Infinity], context),
+      option(isWhole ? undefined : group, 'the number of a group', [0, Infinity], context),
+    ];
+  };
+  return bindSearch(
+    'pg regexp_substr',
+    { value, pattern, flags: flagsOf(flags, context), others },
+    value,
+    context,
+  );
+}
+
+function replace(
+  context: BindContext,
+  value: Expr,
+  pattern: Expr,
+  fresh: Expr,
+  written?: Expr,
+): Expr {
+  const all = flagsOf(written, context);
+  const flags = all?.replaceAll('g', '');
+  const others = (): Expr[] => [fresh, context.exprs.boolean(flags !== all)];
+  const type = grownText(value, (maxBytes(value) + 1) * (maxBytes(fresh) + 1));
+  return bindSearch('pg regexp_replace', { value, pattern, flags, others }, type, context);
+}
+
+/** `substring(text from pattern)`: the first group, or else the whole match. */
+export const regexSubstring: Form = form([text, text], (context, value, pattern) => {
+  const others = (groups: number): Expr[] =>
+    [1, Math.min(1, groups)].map((n) => context.exprs.constant(n, INT));
+  return bindSearch('pg regexp_substr', { value, pattern, flags: '', others }, value, context);
+});
+
+export const REGEX_FUNCTIONS: Readonly<Record<string, Form>> = {
+  regexp_count: form([text, text, integer, text], count, 2),
+  regexp_like: form([text, text, text], like, 1),
+  regexp_replace: form([text, text, text, text], replace, 1),
+  regexp_substr: form([text, text, integer, integer, text, integer], substr, 4),
+};

@@ -1,0 +1,79 @@
+/** Replays the selects whose results a real PostgreSQL has recorded; see clients/postgres-results.test.ts. */
+import { silentLogger } from '@tdnode/common';
+import { createPostgresServer } from '@tdnode/postgres';
+import { RunningWork } from '@tdnode/taosc';
+import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
+import { beforeAll, expect, test } from 'vitest';
+import { setupOf } from '../test/postgres/generated-selects.ts';
+import { judge, MAX_UNEQUAL_SHARE, outcomeOf, recording } from '../test/postgres/outcomes.ts';
+import { WireClient } from '../test/postgres/wire-client.ts';
+import { Server } from '../test/stream-server.ts';
+
+let client: WireClient;
+
+beforeAll(async () => {
+  const clock = new ManualClock(Date.UTC(2025, 0, 1));
+  const work = new RunningWork(clock);
+  const fs = new MemoryFileSystem();
+  fs.makeFolder('/data');
+  const server = await Server.open(fs, clock);
+  await server.enableBuildLevel();
+  await server.sql('create database d vgroups 2');
+  const listener = createPostgresServer({
+    port: 0,
+    host: '127.0.0.1',
+    maxConnections: 1,
+    certificate: undefined,
+    isTlsRequired: false,
+    service: server.newCoordinator({ work }),
+    work,
+    logger: silentLogger,
+  });
+  client = await WireClient.open(await listener.listen(), { database: 'd' });
+  for (const sql of setupOf('tdnode')) await client.rows(sql);
+  return async () => {
+    client.socket.destroy();
+    await listener.close();
+    await server.close();
+  };
+});
+
+test("functions have PostgreSQL's results, and fail where it does", async () => {
+  const { cases, selects } = recording('functions');
+  const { same, different, refused, lenient } = await judge(client, cases);
+  expect([...different, ...refused, ...lenient]).toEqual([]);
+  expect(same).toHaveLength(selects.length);
+});
+
+test("generated selects have PostgreSQL's results, or are refused", async () => {
+  const { cases } = recording('generated');
+  const { different, refused, lenient } = await judge(client, cases);
+  expect(different).toEqual([]);
+  for (const some of [refused, lenient])
+    expect(some.length, some.join('\n')).toBeLessThan(cases.length * MAX_UNEQUAL_SHARE);
+});
+
+test.each([
+  ["select to_char(1, 'RN')", 'has RN'],
+  ["select to_char(ts, 'TZ') from m", 'no abbreviation of Europe/Berlin'],
+  ['select to_char(ts, s) from m', 'must be a constant'],
+  ["select regexp_matches('ab', 'a')", 'returns arrays'],
+  [String.raw`select substring('a12' from '.*?(\d+)')`, 'mixes non-greedy'],
+  ["select regexp_like('a', 'a', 'x')", 'the flag x'],
+  ["select lpad('a', 2000000000)", 'more than 16384 bytes'],
+  ["select regexp_replace(repeat('a', 200), '', repeat('b', 200), 'g')", 'more than 16384 bytes'],
+  ['select mode() within group (order by n desc) from m', 'usage: mode'],
+  ['select generate_series(1, 2), generate_series(1, 3)', 'one function that adds rows'],
+  ['select (1, 2)', 'a row value can only be compared'],
+])('%s is refused', async (sql, cause) => {
+  expect(await outcomeOf(client, sql)).toContain(cause);
+});
+
+test('a view keeps the meaning of these functions', async () => {
+  const select = `select i, lpad(rtrim(s, '21'), 7, '*') as p, stddev(n) over () as d, s ~* '^P' as r
+    from m, generate_series(1, 2) i where (n, g) in ((7, 1), (12, i + 1))`;
+  await client.rows(`create view kept as ${select}`);
+  const rows = await client.rows(`${select} order by 1, 2`);
+  expect(rows).toHaveLength(5);
+  expect(await client.rows('select * from kept order by 1, 2')).toEqual(rows);
+});
