@@ -9,7 +9,7 @@ import { sql } from '../test/cluster-harness.ts';
 import { WITH_POSTGRES, startTaosd, type Taosd } from '../test/harness.ts';
 import { blocksOf, type Snippet } from './pages.ts';
 import { MODELLED, expandMacros } from './postgres/modelled.ts';
-import { PYTHON, folder, outputOf, outputOfSnippet, start } from './program.ts';
+import { PYTHON, folder, outputOf, outputOfModule, outputOfSnippet, start } from './program.ts';
 
 let taosd: Taosd;
 
@@ -132,6 +132,46 @@ test('JDBC', async () => {
     'foreign keys []',
     expect.stringMatching(/^types .*timestamptz/u),
   ]);
+});
+
+test('psqlODBC', async () => {
+  const output = await outputOf(PYTHON, [source('odbc.py'), String(taosd.postgresPort)]);
+  expect(output.trim().split('\n')).toEqual([
+    "[('high', 'VIEW'), ('meters', 'TABLE')]",
+    "[('ts', 'timestamptz', 0), ('current', 'float8', 1), ('voltage', 'int4', 1), ('location', 'varchar', 1)]",
+    "['ts', 'voltage']",
+    '[] [] [] [] []',
+    'True',
+  ]);
+});
+
+test('Sequelize', async () => {
+  const output = await outputOfModule(`
+    import { DataTypes, Op, Sequelize } from 'sequelize';
+    const sequelize = new Sequelize('${taosd.postgresUrl('scratch')}', { logging: false });
+    const columns = { ts: { type: DataTypes.DATE, primaryKey: true }, x: DataTypes.DOUBLE, note: DataTypes.STRING };
+    const Reading = sequelize.define('Reading', columns, { timestamps: false });
+    await Reading.sync();
+    await Reading.sync();
+    const at = (second) => new Date(Date.UTC(2025, 0, 1, 0, 0, second));
+    const first = await Reading.create({ ts: at(0), x: 0.5, note: "it's" });
+    await Reading.bulkCreate([{ ts: at(1), x: 1.5 }, { ts: at(2), x: 2.5 }]);
+    await first.update({ x: 0.25 });
+    await Reading.destroy({ where: { ts: { [Op.gt]: at(1) } } });
+    const schema = sequelize.getQueryInterface();
+    console.log(JSON.stringify({
+      found: await Reading.findAndCountAll({ where: { x: { [Op.lt]: 9 } }, order: ['ts'], limit: 1 }),
+      tables: await schema.showAllTables(),
+      columns: await schema.describeTable('Readings'),
+      references: await schema.getForeignKeyReferencesForTable('Readings'),
+    }));
+    await sequelize.close();`);
+  expect(JSON.parse(output)).toMatchObject({
+    found: { count: 2, rows: [{ ts: '2025-01-01T00:00:00.000Z', x: 0.25, note: "it's" }] },
+    tables: expect.arrayContaining(['Readings']),
+    columns: { ts: { allowNull: false }, x: { type: 'DOUBLE PRECISION' } },
+    references: [],
+  });
 });
 
 test.each(MODELLED)('modelled on %s', async (_name, statement, output) => {

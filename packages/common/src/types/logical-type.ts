@@ -6,6 +6,7 @@
  *   time              BIGINT: microseconds since midnight
  *   interval          VARBINARY: months, days and microseconds, packed so that they sort by length
  *   numeric           DOUBLE or an integer type
+ *   oid               BIGINT
  *   unknown           BINARY: a string literal, until its place gives it a type
  */
-export type LogicalType = 'date' | 'timestamp' | 'time' | 'interval' | 'numeric' | 'unknown';
+export type LogicalType = 'date' | 'timestamp' | 'time' | 'interval' | 'numeric' | 'oid' | 'unknown';

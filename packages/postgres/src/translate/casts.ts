@@ -8,7 +8,7 @@ import {
   type Cast,
   type Expression,
 } from '@tdnode/sql';
-import { OBJECT_TYPES, objectColumn, objectName } from './catalog-objects.ts';
+import { OBJECT_TYPES, asOid, functionName, objectColumn, objectName } from './catalog-objects.ts';
 import { literal } from './nodes.ts';
 import type { Scope } from './scope.ts';
 
@@ -38,7 +38,11 @@ export function castOf(cast: Cast, operand: Expression, scope: Scope): Expressio
     if (isText || type === 'uuid') return operand;
   }
   if (OBJECT_TYPES.has(type)) return objectColumn('oid', type, operand, scope);
-  if (type === 'regproc') return scope.expand("replace(_1, 'pg_catalog.', '')", [operand]);
+  if (type === 'regproc') return functionName(operand, scope);
+  if (cast.type === 'oid') {
+    const own = scope.session.dialect === POSTGRES_DIALECT ? cast.type : type;
+    return { ...cast, operand: asOid(operand, scope), type: own };
+  }
   if (operand.kind === 'bool' && type === 'bool') return operand;
   if (operand.kind === 'string' && length === undefined) {
     if (type === 'nchar' || type === 'uuid') return literal(operand.value, cast);

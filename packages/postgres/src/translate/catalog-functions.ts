@@ -1,7 +1,7 @@
 /** PostgreSQL's functions that describe the objects of its catalog, as subqueries of `pg_catalog`. */
 import type { Call, Expression } from '@tdnode/sql';
 import { PostgresError, SqlState } from '../wire/errors.ts';
-import { lookUp, objectColumn } from './catalog-objects.ts';
+import { lookUp, objectColumn, relationSpelling } from './catalog-objects.ts';
 import { castTo, literal, refusal, requireText } from './nodes.ts';
 import type { Scope } from './scope.ts';
 
@@ -12,7 +12,7 @@ const MODIFIER = `case when _2 >= 4 and _1 = 1700 then '(' || ((_2 - 4) >> 16) |
 export const CATALOG_TEMPLATES = {
   format_type: [2, 2, `${lookUp('_sql_name', 'pg_type')} || ${MODIFIER}`],
   getdatabaseencoding: [0, 0, "current_setting('server_encoding')"],
-  obj_description: [1, 2, lookUp('description', 'pg_description', 'objoid')],
+  pg_char_to_encoding: [1, 1, "case upper(_1) when 'UTF8' then 6 end"],
   pg_client_encoding: [0, 0, "current_setting('client_encoding')"],
   pg_encoding_to_char: [1, 1, "case _1 when 6 then 'UTF8' end"],
   pg_function_is_visible: [1, 1, lookUp('true', 'pg_proc')],
@@ -66,10 +66,18 @@ export function translateCatalogCall(call: Call, scope: Scope): Expression | und
   if (ALWAYS_NULL.has(name) || (name === 'pg_size_pretty' && args[0]?.kind === 'null'))
     return literal(null, call);
   if (VISIBILITY_OF_ABSENT.test(name)) return castTo('bool', literal(null, call));
-  if (name === 'pg_get_viewdef' && (args.length === 1 || args.length === 2))
-    return objectColumn('definition', 'regclass', args[0]!, scope);
+  const hasObject = args.length === 1 || args.length === 2;
+  if (name === 'pg_get_viewdef' && hasObject) return objectColumn('definition', 'regclass', args[0]!, scope);
+  if (name === 'obj_description' && hasObject) return descriptionOf(args[0]!, scope);
   const type = PRIVILEGE_TESTS.get(name);
   return type === undefined ? undefined : privilegeTest(call, type, scope);
+}
+
+function descriptionOf(oid: Expression, scope: Scope): Expression {
+  const spelling = relationSpelling(oid);
+  if (spelling === undefined) return scope.expand(lookUp('description', 'pg_description', 'objoid'), [oid]);
+  const described = 'pg_description join pg_catalog._regclass on oid = objoid';
+  return scope.expand(lookUp('description', described, 'spelling'), [spelling]);
 }
 
 /** `has_…_privilege([user,] object, [column,] privileges)` is true if any of the privileges is held. */

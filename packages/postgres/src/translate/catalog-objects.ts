@@ -1,5 +1,5 @@
 /** Looks up objects of the catalog by their names and oids, as casts such as `::regclass` do. */
-import type { Expression } from '@tdnode/sql';
+import type { ColumnReference, Expression } from '@tdnode/sql';
 import { literal } from './nodes.ts';
 import type { Scope } from './scope.ts';
 
@@ -47,14 +47,29 @@ export function objectColumn(
   scope: Scope,
 ): Expression {
   if (key.kind === 'null') return key;
-  const spelling =
-    key.kind === 'string'
-      ? literal(objectKey(key.value, scope.session.publicSchema), key)
-      : scope.expand(type === 'regtype' || key.kind === 'number' ? '_1::text' : UNQUOTED, [key]);
-  return scope.expand(lookUp(value, `_${type}`, 'spelling'), [spelling]);
+  const spelling = spellingOf(type, key, scope);
+  const found = scope.expand(lookUp(value, `_${type}`, 'spelling'), [spelling]);
+  if (value === 'oid' && type === 'regclass') relationSpellings.set(found, spelling);
+  return found;
 }
 
-const UNQUOTED = `replace(_1::text, '"', '')`;
+/** The names from which the translations of `x::regclass` get their oids. */
+const relationSpellings = new WeakMap<Expression, Expression>();
+
+/**
+ * For a translated `x::regclass`, the text of `x`. A further look-up starts from that, since a
+ * subquery within a subquery could not read the columns in `x`.
+ */
+export function relationSpelling(oid: Expression): Expression | undefined {
+  return relationSpellings.get(oid.kind === 'cast' ? oid.operand : oid);
+}
+
+function spellingOf(type: string, key: Expression, scope: Scope): Expression {
+  if (key.kind === 'string') return literal(objectKey(key.value, scope.session.publicSchema), key);
+  // The quotes of the type "char" are part of its name.
+  if (type === 'regtype' || isOid(key, scope)) return scope.expand('_1::text', [key]);
+  return relationSpelling(key) ?? scope.expand(`replace(_1::text, '"', '')`, [key]);
+}
 
 function objectKey(written: string, publicSchema = 'public'): string {
   const parts = identifiersOf(written);
@@ -74,16 +89,30 @@ export function identifiersOf(written: string): string[] {
   );
 }
 
-/** A translated operand of a comparison. A `regproc` column holds a name, but equals an oid or a number. */
+/** `x::regproc` of a translated value. A `regproc` is held as the function's name. */
+export function functionName(value: Expression, scope: Scope): Expression {
+  const template = isOid(value, scope) ? lookUp('proname', 'pg_proc') : "replace(_1, 'pg_catalog.', '')";
+  return scope.expand(template, [value]);
+}
+
+/** A translated operand of a comparison: beside an oid, a `regproc` column is one too. */
 export function asComparedWith(operand: Expression, other: Expression, scope: Scope): Expression {
-  const kindOf = (expression: Expression): string | undefined => {
-    if (expression.kind !== 'column') return undefined;
-    return scope.members
-      .filter(({ alias }) => (expression.table ?? alias) === alias)
-      .flatMap(({ catalogColumns }) => catalogColumns ?? [])
-      .findLast(({ name }) => name === expression.name)?.kind;
-  };
-  if (operand.kind !== 'column' || kindOf(operand) !== 'regproc') return operand;
-  const isOid = other.kind === 'number' || kindOf(other) === 'oid';
-  return isOid ? { ...operand, name: `_${operand.name}` } : operand;
+  return isOid(other, scope) ? asOid(operand, scope) : operand;
+}
+
+/** The oid of a `regproc` column; any other value is unchanged. */
+export function asOid(value: Expression, scope: Scope): Expression {
+  const isFunction = value.kind === 'column' && kindOf(value, scope) === 'regproc';
+  return isFunction ? { ...value, name: `_${value.name}` } : value;
+}
+
+function isOid(value: Expression, scope: Scope): boolean {
+  return value.kind === 'number' || (value.kind === 'column' && kindOf(value, scope) === 'oid');
+}
+
+function kindOf({ table, name }: ColumnReference, { members }: Scope): string | undefined {
+  return members
+    .filter(({ alias }) => (table ?? alias) === alias)
+    .flatMap(({ catalogColumns }) => catalogColumns ?? [])
+    .findLast((column) => column.name === name)?.kind;
 }

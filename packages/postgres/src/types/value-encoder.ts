@@ -158,6 +158,10 @@ export class ValueEncoder {
     if (!this.#isBinary) return putIntegerText(out, at, high, low, name === 'numeric');
     if (name === 'numeric') return putNumeric(out, at, high, low);
     if (name === 'int8' || name === 'time') return putInt32(out, putInt32(out, at, high), low);
+    if (name === 'oid') {
+      if (high !== 0) throw this.#outOfRange(row);
+      return putInt32(out, at, low);
+    }
     assert(name === 'int4' || name === 'int2', "a vector has its column's type");
     if (high !== low >> 31 || (name === 'int2' && high !== low >> 15)) throw this.#outOfRange(row);
     return name === 'int4' ? putInt32(out, at, low) : putInt16(out, at, low);

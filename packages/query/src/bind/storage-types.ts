@@ -23,6 +23,7 @@ export function inStorageType(value: Expr, context: BindContext): Expr {
     case 'time':
       return exprs.call('pg write', [value, textConstant('time', context)], CLOCK_TEXT);
     case 'numeric':
+    case 'oid':
     case 'unknown':
     case undefined:
       return value;

@@ -1,7 +1,7 @@
 import { ErrorCode, timeZone, type Account } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
-import { printTableName } from '@tdnode/sql';
+import { printTableName, type SelectStatement } from '@tdnode/sql';
 import { planInSlices } from '../merge/planning.ts';
 import { codeOf } from '../sessions/observe.ts';
 import { parseSelect } from '../select/parse-select.ts';
@@ -17,12 +17,13 @@ export async function viewColumns(
   { user }: Session,
   environment: SelectEnvironment,
   account: Account,
+  reader?: Pick<SelectStatement, 'keepsLogicalTypes'>,
 ): Promise<readonly PlanColumn[]> {
   const { db, dialect, timezone } = view;
   const session = { user, db, dialect, timezone, zone: timeZone(timezone) };
   const describing = { ...environment, described: view };
   const { statement, planEnvironment } = await resolveSelect(
-    parseSelect(`select * from ${printTableName(view)}`),
+    { ...parseSelect(`select * from ${printTableName(view)}`), ...reader },
     session,
     describing,
     account,

@@ -19,13 +19,14 @@ import {
 import { coerced, labelled } from './coercion.ts';
 import { POSTGRES_FUNCTIONS } from './functions.ts';
 import { asAnyNumber, untypedText } from './literals.ts';
-import { TEXT, WHOLE_NUMERIC, categoryOf, isWhole } from './type-rules.ts';
+import { OID, TEXT, WHOLE_NUMERIC, categoryOf, isWhole } from './type-rules.ts';
 
 const OWN_TYPES: ReadonlyMap<string, ValueType> = new Map(
   Object.entries({
     date: DATE,
     interval: INTERVAL,
     numeric: NUMERIC,
+    oid: OID,
     text: TEXT,
     time: TIME,
     timestamp: LOCAL_TIMESTAMP,

@@ -38,6 +38,7 @@ export const TEXT: ValueType = { type: SqlType.NCHAR, bytes: 1 };
 export const WHOLE_NUMERIC: ValueType = { ...BIGINT, logical: 'numeric' };
 export const SMALLINT: ValueType = { type: SqlType.SMALLINT, bytes: 2 };
 export const FLOAT: ValueType = { type: SqlType.FLOAT, bytes: 4 };
+export const OID: ValueType = { ...BIGINT, logical: 'oid' };
 
 export function categoryOf(value: ValueType): Category {
   const { type, logical } = value;
@@ -83,6 +84,7 @@ function widestNumber(values: readonly ValueType[]): ValueType {
   if (!values.every(isWhole)) return NUMERIC;
   if (values.some(({ type }) => type === SqlType.UBIGINT)) return UBIGINT;
   if (values.some(isDecimal)) return WHOLE_NUMERIC;
+  if (values.some(({ logical }) => logical === 'oid')) return OID;
   const bytes = Math.max(...values.map(({ type }) => postgresTypeOf(type).length));
   return [SMALLINT, INT, BIGINT].find((type) => type.bytes === bytes)!;
 }

@@ -9,6 +9,7 @@ import type { SystemColumn } from '../system-table.ts';
 import { STANDARD_VIEWS } from './declared/standard.ts';
 import { CATALOG_TABLES } from './declared/tables.ts';
 import { CATALOG_VIEWS } from './declared/views.ts';
+import { oidOf } from './oids.ts';
 
 /** Begins the names of the tables of `information_schema`. */
 export const STANDARD_PREFIX = '_standard_';
@@ -25,7 +26,7 @@ const KINDS = {
   int4: { type: SqlType.INT, bytes: 4, fallback: 0 },
   int8: { type: SqlType.BIGINT, bytes: 8, fallback: 0 },
   long: { type: SqlType.BINARY, bytes: STORED_SQL_BYTES, fallback: null },
-  oid: { type: SqlType.BIGINT, bytes: 8, fallback: 0 },
+  oid: { type: SqlType.BIGINT, bytes: 8, logical: 'oid', fallback: 0 },
   /** A function's name. Its oid is in a column of the same name after `_`. */
   regproc: { type: SqlType.BINARY, bytes: 64, fallback: '-' },
   text: { type: SqlType.BINARY, bytes: 520, fallback: null },
@@ -79,6 +80,10 @@ export function columnsOf(table: string): readonly CatalogColumn[] | undefined {
     const column = columnOf(name, kind);
     return kind === 'regproc' ? [column, columnOf(`_${name}`, 'oid')] : [column];
   });
+  if (Object.hasOwn(CATALOG_TABLES, table)) {
+    const fallback = oidOf('relation', 'pg_catalog', table);
+    columns.push({ ...columnOf('tableoid', 'oid'), fallback, isHidden: true });
+  }
   parsed.set(table, columns);
   return columns;
 }

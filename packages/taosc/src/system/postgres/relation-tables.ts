@@ -1,5 +1,5 @@
 /** The rows of `pg_catalog`, and of PostgreSQL's `information_schema`, that describe relations. */
-import { isTextType, postgresTypeOf, postgresTypmod, SqlType, tableKey } from '@tdnode/common';
+import { isTextType, postgresTypeOf, postgresTypmod, tableKey } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
 import { printName } from '@tdnode/sql';
@@ -92,16 +92,16 @@ export async function standardColumnRows(relation: Relation, scan: Scan): Promis
 
 /** Its rows in `pg_attribute`. */
 export async function attributeRows(relation: Relation): Promise<Row[]> {
-  return (await relation.columns()).map(({ name, type, bytes }, i) => ({
+  return (await relation.columns()).map(({ name, type, bytes, logical }, i) => ({
     attrelid: relation.oid,
     attname: name,
     attnum: i + 1,
-    atttypid: postgresTypeOf(type).oid,
-    attlen: postgresTypeOf(type).length,
+    atttypid: postgresTypeOf(type, logical).oid,
+    attlen: postgresTypeOf(type, logical).length,
     atttypmod: postgresTypmod(type, bytes),
     attnotnull: Number(isKey(relation, i)),
-    attbyval: Number(layoutOf(postgresTypeOf(type)).isByValue),
-    attalign: layoutOf(postgresTypeOf(type)).alignment,
+    attbyval: Number(layoutOf(postgresTypeOf(type, logical)).isByValue),
+    attalign: layoutOf(postgresTypeOf(type, logical)).alignment,
     attcacheoff: -1,
     attstorage: 'p',
     attstattarget: -1,
@@ -127,8 +127,10 @@ const PRECISIONS: Readonly<Record<string, number>> = {
   numeric: 20,
 };
 
-function typeOf({ type, bytes }: PlanColumn): Row {
-  const { name, sqlName } = postgresTypeOf(type);
+const SECOND_DIGITS: Readonly<Record<string, number>> = { date: 0, interval: 6, time: 6, timestamp: 6, timestamptz: 6 };
+
+function typeOf({ type, bytes, logical }: PlanColumn): Row {
+  const { name, sqlName } = postgresTypeOf(type, logical);
   return {
     data_type: sqlName,
     udt_schema: 'pg_catalog',
@@ -137,7 +139,7 @@ function typeOf({ type, bytes }: PlanColumn): Row {
     numeric_precision: PRECISIONS[name],
     numeric_precision_radix: name === 'numeric' ? 10 : name in PRECISIONS ? 2 : null,
     numeric_scale: name in PRECISIONS && !name.startsWith('float') ? 0 : null,
-    datetime_precision: type === SqlType.TIMESTAMP ? 6 : null,
+    datetime_precision: SECOND_DIGITS[name],
   };
 }
 

@@ -56,7 +56,7 @@ async function* relationPages(scan: Scan): AsyncGenerator<Relation[]> {
       name,
       owner,
       definition: select,
-      columns,
+      columns: () => columns({ keepsLogicalTypes: true }),
     }));
   }
   // These differ between queries, so they come last, where they cannot take another's oid.
