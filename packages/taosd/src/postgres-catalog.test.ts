@@ -134,22 +134,33 @@ test("a user's table hides an empty one of the catalog", async () => {
 });
 
 test('the catalog has the types of the results of a view', async () => {
-  await root.query('create view other.days as select ts::date as day, now() - ts as age from other.base');
-  expect(await ask("select udt_name from information_schema.columns where table_name = 'days'")).toBe('date;interval');
+  await root.query(
+    'create view other.days as select ts::date as day, now() - ts as age from other.base',
+  );
+  expect(
+    await ask("select udt_name from information_schema.columns where table_name = 'days'"),
+  ).toBe('date;interval');
 });
 
 test('an oid has its own type, and four bytes', async () => {
-  const text = 'select oid, coalesce(typelem, 0) as item, tableoid::regclass from pg_type where oid = $1::oid';
+  const text =
+    'select oid, coalesce(typelem, 0) as item, tableoid::regclass from pg_type where oid = $1::oid';
   const query = { text, values: [16], binary: true };
   const { fields, rows } = await root.query(query);
   expect(fields.map(({ dataTypeID }) => dataTypeID)).toEqual([26, 26, 1043]);
   expect(rows).toEqual([{ oid: 16, item: 0, tableoid: 'pg_type' }]);
 });
 
-test("functions take objects whose names come from a row", async () => {
+test('functions take objects whose names come from a row', async () => {
   await root.query(`create table other."Noted" (ts timestamptz, n int) comment 'a note'`);
   const table = "(schemaname || '.' || quote_ident(tablename))::regclass";
-  expect(await ask(`select obj_description(${table}::oid, 'pg_class'), has_table_privilege(${table}, 'select')
-    from pg_tables where tablename = 'Noted'`)).toBe('a note,true');
-  expect(await ask("select f.oid::regproc from pg_proc f, pg_type where typreceive::oid = f.oid and typname = 'bool'")).toBe('boolrecv');
+  expect(
+    await ask(`select obj_description(${table}::oid, 'pg_class'), has_table_privilege(${table}, 'select')
+    from pg_tables where tablename = 'Noted'`),
+  ).toBe('a note,true');
+  expect(
+    await ask(
+      "select f.oid::regproc from pg_proc f, pg_type where typreceive::oid = f.oid and typname = 'bool'",
+    ),
+  ).toBe('boolrecv');
 });

@@ -9,4 +9,11 @@
  *   oid               BIGINT
  *   unknown           BINARY: a string literal, until its place gives it a type
  */
-export type LogicalType = 'date' | 'timestamp' | 'time' | 'interval' | 'numeric' | 'oid' | 'unknown';
+export type LogicalType =
+  | 'date'
+  | 'timestamp'
+  | 'time'
+  | 'interval'
+  | 'numeric'
+  | 'oid'
+  | 'unknown';

@@ -67,7 +67,8 @@ export function translateCatalogCall(call: Call, scope: Scope): Expression | und
     return literal(null, call);
   if (VISIBILITY_OF_ABSENT.test(name)) return castTo('bool', literal(null, call));
   const hasObject = args.length === 1 || args.length === 2;
-  if (name === 'pg_get_viewdef' && hasObject) return objectColumn('definition', 'regclass', args[0]!, scope);
+  if (name === 'pg_get_viewdef' && hasObject)
+    return objectColumn('definition', 'regclass', args[0]!, scope);
   if (name === 'obj_description' && hasObject) return descriptionOf(args[0]!, scope);
   const type = PRIVILEGE_TESTS.get(name);
   return type === undefined ? undefined : privilegeTest(call, type, scope);
@@ -75,7 +76,8 @@ export function translateCatalogCall(call: Call, scope: Scope): Expression | und
 
 function descriptionOf(oid: Expression, scope: Scope): Expression {
   const spelling = relationSpelling(oid);
-  if (spelling === undefined) return scope.expand(lookUp('description', 'pg_description', 'objoid'), [oid]);
+  if (spelling === undefined)
+    return scope.expand(lookUp('description', 'pg_description', 'objoid'), [oid]);
   const described = 'pg_description join pg_catalog._regclass on oid = objoid';
   return scope.expand(lookUp('description', described, 'spelling'), [spelling]);
 }

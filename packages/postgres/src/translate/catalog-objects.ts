@@ -91,7 +91,9 @@ export function identifiersOf(written: string): string[] {
 
 /** `x::regproc` of a translated value. A `regproc` is held as the function's name. */
 export function functionName(value: Expression, scope: Scope): Expression {
-  const template = isOid(value, scope) ? lookUp('proname', 'pg_proc') : "replace(_1, 'pg_catalog.', '')";
+  const template = isOid(value, scope)
+    ? lookUp('proname', 'pg_proc')
+    : "replace(_1, 'pg_catalog.', '')";
   return scope.expand(template, [value]);
 }
 

@@ -27,14 +27,18 @@ interface Inequality {
 /** All pairs of inequalities are compared, so only this many of each direction count. */
 const MAX_INEQUALITIES = 16;
 
+const [EARLIEST, LATEST] = sqlTypes[SqlType.BIGINT].range!;
+
 /** The periods that the join's condition implies. They do not replace it, since it may be stricter. */
 export function joinPeriodsOf(join: JoinNode, exprs: Exprs): JoinPeriods | undefined {
   if (join.near !== undefined) return undefined;
-  // The times are also computed for rows that the rest of the condition excludes.
-  const isSafe = (time: Expr): boolean => !canFail(time) && !isVolatile(time);
   const inequalities = conjunctsOf(join.condition)
+    .filter((part) => !isVolatile(part))
     .flatMap((part) => inequalitiesOf(part, join, exprs))
-    .filter(({ earlier, later }) => isSafe(earlier) && isSafe(later));
+    .map(({ earlier, later }) => ({
+      earlier: unlessFailing(earlier, EARLIEST, exprs),
+      later: unlessFailing(later, LATEST, exprs),
+    }));
   if (inequalities.length < 2) return undefined;
   const sideOf = sideFinder(join);
   const leading = (from: keyof JoinPeriods, to: keyof JoinPeriods): Inequality[] =>
@@ -50,6 +54,16 @@ export function joinPeriodsOf(join: JoinNode, exprs: Exprs): JoinPeriods | undef
   );
   // Two bounds of one time belong together.
   return choices.find(({ left, right }) => isInstant(left) || isInstant(right)) ?? choices[0];
+}
+
+/**
+ * Periods are computed for all rows, even those that the condition would never see. One that fails
+ * is therefore open, which leaves the error to the condition.
+ */
+function unlessFailing(time: Expr, ticks: bigint, exprs: Exprs): Expr {
+  if (!canFail(time)) return time;
+  const hasFailed = exprs.weakened(exprs.call('<>', [time, time]));
+  return exprs.call('case', [hasFailed, exprs.constant(ticks, TIMESTAMP), time], TIMESTAMP);
 }
 
 function isInstant({ start, end }: Period): boolean {
@@ -80,7 +94,7 @@ function ofComparison(low: Expr, high: Expr, exprs: Exprs): Inequality[] {
   if (duration.kind !== 'constant' || !isInteger(duration)) return [];
   // A longer duration could make the sum overflow.
   if (!Number.isSafeInteger(Number(duration.value))) return [];
-  const moved = (time: Expr): Expr => exprs.call('+', [time, duration]);
+  const moved = (time: Expr): Expr => exprs.call('+', [time, duration], TIMESTAMP);
   const isDistance = difference === low && low.kind === 'call' && low.name === 'abs';
   const [a, b] = subtractedTimes(isDistance ? low.args[0]! : difference);
   if (a === undefined || b === undefined) return [];
@@ -98,18 +112,17 @@ function ofOpenPeriod(alternatives: readonly Expr[], join: JoinNode, exprs: Expr
   const test = alternatives.find((one) => one.kind === 'call' && one.name === 'is null');
   if (alternatives.length !== 2 || test?.kind !== 'call') return [];
   const open = test.args[0]!;
-  const [least, greatest] = sqlTypes[SqlType.BIGINT].range!;
   const comparison = alternatives.find((one) => one !== test)!;
   // The condition also holds if both times are NULL.
   const orElse = (time: Expr, ticks: bigint): Expr =>
     isNeverNull(join.left, time) || isNeverNull(join.right, time)
       ? time
-      : exprs.call('coalesce', [time, exprs.constant(ticks, TIMESTAMP)]);
+      : exprs.call('coalesce', [time, exprs.constant(ticks, TIMESTAMP)], TIMESTAMP);
   return inequalitiesOf(comparison, join, exprs)
     .filter(({ earlier, later }) => earlier === open || later === open)
     .map(({ earlier, later }) => ({
-      earlier: orElse(earlier, least),
-      later: orElse(later, greatest),
+      earlier: orElse(earlier, EARLIEST),
+      later: orElse(later, LATEST),
     }));
 }
 

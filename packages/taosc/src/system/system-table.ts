@@ -23,7 +23,9 @@ export interface ListedView {
   /** The text after `as`. */
   readonly select: string;
   /** Plans the view. It has no columns while it is invalid, or the user may not read its tables. */
-  readonly columns: (reader?: Pick<SelectStatement, 'keepsLogicalTypes'>) => Promise<readonly PlanColumn[]>;
+  readonly columns: (
+    reader?: Pick<SelectStatement, 'keepsLogicalTypes'>,
+  ) => Promise<readonly PlanColumn[]>;
 }
 
 /** One read of a table. */

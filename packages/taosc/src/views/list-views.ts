@@ -36,7 +36,8 @@ export async function listViews(
         created: Number(row['create_time']),
         owner: String(row['owner']),
         select: view.sql.slice(parseView(view).select.start),
-        columns: (reader) => viewColumns(view, session, environment, account, reader).catch(noneIfUnreadable),
+        columns: (reader) =>
+          viewColumns(view, session, environment, account, reader).catch(noneIfUnreadable),
       });
       if (account.isDue()) await account.pause();
     }

@@ -127,7 +127,13 @@ const PRECISIONS: Readonly<Record<string, number>> = {
   numeric: 20,
 };
 
-const SECOND_DIGITS: Readonly<Record<string, number>> = { date: 0, interval: 6, time: 6, timestamp: 6, timestamptz: 6 };
+const SECOND_DIGITS: Readonly<Record<string, number>> = {
+  date: 0,
+  interval: 6,
+  time: 6,
+  timestamp: 6,
+  timestamptz: 6,
+};
 
 function typeOf({ type, bytes, logical }: PlanColumn): Row {
   const { name, sqlName } = postgresTypeOf(type, logical);
