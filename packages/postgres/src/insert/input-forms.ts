@@ -3,7 +3,7 @@ import { sqlTypes, type Precision, type SqlType } from '@tdnode/common';
 import { readBoolean } from '@tdnode/query';
 import type { Literal } from '@tdnode/sql';
 import { byteaOfText } from '../types/parameters.ts';
-import { timeOfText } from '../types/times.ts';
+import { USUAL_TIME, timeOfText } from '../types/times.ts';
 
 /** A literal without a position. */
 export type Constant = Pick<Literal, 'form' | 'text'>;
@@ -12,9 +12,6 @@ export const NULL: Constant = { form: 'null', text: 'null' };
 
 /** The digits of a time between 2001 and 2286. Another number may be in another unit, or a date. */
 const TICK_DIGITS: { readonly [P in Precision]: number } = { ms: 13, us: 16, ns: 19 };
-
-/** The form that drivers send, which needs no rewriting. */
-const USUAL_TIME = /^[\d-]{10}[ T]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::\d\d)?)?$/;
 
 /** The literal for a string in a column of this type. Undefined if it is known to be invalid. */
 export function constantOfText(

@@ -2,20 +2,24 @@
 import { postgresTypeOf, type Column, type StopSignal } from '@tdnode/common';
 import { inferFromCast, type Expression, type ParameterTypes } from '@tdnode/sql';
 import { prepareOrdinary } from '../statements/ordinary.ts';
+import { SharedTrees } from '../statements/shared-trees.ts';
 import type { PreparedStatement, ResultShape, StatementHost } from '../statements/statement.ts';
 import { describeValues } from './computed-values.ts';
 import { insertValues } from './insert.ts';
 import { checkConflict } from './on-conflict.ts';
 import { parseInsert, type InsertQuery, type InsertValues } from './parse-insert.ts';
 import { resolveClauses } from './resolve-clauses.ts';
+import { atOnce } from './steps.ts';
 import { Targets, columnsOf } from './target.ts';
+
+const shared = new SharedTrees<InsertValues | InsertQuery>();
 
 /** Parses an INSERT, and yields where the caller can pause. Throws TaosError. */
 export function* prepareInsert(
   text: string,
   host: StatementHost,
 ): Generator<void, PreparedStatement> {
-  const insert = yield* parseInsert(text);
+  const insert = shared.get(text, (own) => atOnce(parseInsert(own))) ?? (yield* parseInsert(text));
   if (insert.kind === 'query') return prepareQuery(insert, host);
   return {
     isWrite: true,

@@ -17,6 +17,14 @@ export async function inSlices<T>(
   }
 }
 
+/** Runs a short generator to its end. */
+export function atOnce<T>(steps: Generator<void, T>): T {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
 /** A TaosError with another message and position, and the same SQLSTATE. Other errors are unchanged. */
 export function reworded(
   error: unknown,

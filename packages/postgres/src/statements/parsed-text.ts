@@ -1,6 +1,5 @@
 import type { SqlDialect } from '@tdnode/common';
 import {
-  MAX_CACHED_LENGTH,
   TreeShapes,
   parseStatement,
   withValues,
@@ -10,9 +9,8 @@ import {
 } from '@tdnode/sql';
 import type { TranslationSession } from '../translate/scope.ts';
 import { translateCondition, translateStatement } from '../translate/translate.ts';
-import { detached } from './words.ts';
+import { SharedTrees } from './shared-trees.ts';
 
-const MAX_SHARED_TEXTS = 256;
 /** Longer values must not stay in memory. */
 const MAX_KEPT_VALUE_LENGTH = 256;
 
@@ -32,13 +30,10 @@ const NEUTRAL: ReadonlySet<keyof TranslationSession> = new Set([
   'ownTables',
 ]);
 
-const shared = new Map<string, ParsedText>();
+const shared = new SharedTrees<ParsedText>();
 const shapes = new TreeShapes();
 
-/**
- * A statement's tree with parameters, from which the tree of each run is made. Sessions share it,
- * because many drivers prepare a statement again for every run.
- */
+/** A statement's tree with parameters, from which the tree of each run is made, in any session. */
 export class ParsedText {
   readonly text: string;
   readonly tree: Statement;
@@ -47,15 +42,7 @@ export class ParsedText {
 
   /** Throws TaosError. */
   static of(text: string): ParsedText {
-    const mayRecur = text.length <= MAX_CACHED_LENGTH && text.includes('$1');
-    if (!mayRecur) return new ParsedText(text);
-    let parsed = shared.get(text);
-    if (parsed === undefined) {
-      parsed = new ParsedText(detached(text));
-      if (shared.size === MAX_SHARED_TEXTS) shared.clear();
-      shared.set(parsed.text, parsed);
-    }
-    return parsed;
+    return shared.get(text, (own) => new ParsedText(own)) ?? new ParsedText(text);
   }
 
   private constructor(text: string) {

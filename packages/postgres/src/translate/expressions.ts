@@ -40,7 +40,7 @@ export function translateNode(expression: Expression, scope: Scope): Expression 
         ? { ...expression, text: `${expression.text}0` }
         : expression;
     case 'string':
-      return { ...expression, isValue: true };
+      return expression.isValue ? expression : { isValue: true, ...expression };
     case 'column':
     case 'star':
       return withSchema(expression, scope);

@@ -57,7 +57,8 @@ export function translateSelect(
 /** Gives a bare NULL in a result the type of a string, which a parameter without a value has been described as. */
 export function withTypedNulls(select: SelectStatement): SelectStatement {
   const [branch, other] = select.branches;
-  if (other !== undefined) return select;
+  const hasNull = branch!.items.some(({ expression }) => expression.kind === 'null');
+  if (other !== undefined || !hasNull) return select;
   const items = branch!.items.map((item) =>
     item.expression.kind === 'null'
       ? itemOf(castTo('nchar', item.expression), item.alias, item)

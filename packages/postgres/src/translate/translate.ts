@@ -84,12 +84,9 @@ export function translateStatement(statement: Statement, session: TranslationSes
   const translated = translatePart(statement, '', new Translator(session, totals)) as Statement;
   const { precision = totals.hasMicroseconds ? 'us' : undefined } = session;
   if (translated.kind !== 'select') return translated;
-  return withTypedNulls({
-    ...translated,
-    ...(precision && { precision }),
-    // The values of an insert are computed for its table.
-    ...(session.precision === undefined && { keepsLogicalTypes: true }),
-  });
+  // The values of an insert are computed for its table.
+  const keepsLogicalTypes = session.precision === undefined || undefined;
+  return withTypedNulls({ precision, keepsLogicalTypes, ...translated });
 }
 
 /** Translates the where clause of a select from one stored table. Throws TaosError. */

@@ -10,7 +10,7 @@ import { OPEN_TYPE, type Parameter } from '@tdnode/sql';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { strictText } from '../wire/message-body.ts';
 import { binaryArrayItems, textArrayItems } from './arrays.ts';
-import { intervalOfBinary, timeOfMicros, timeOfText } from './times.ts';
+import { USUAL_TIME, intervalOfBinary, timeOfMicros, timeOfText } from './times.ts';
 import type { Format } from './value-encoder.ts';
 
 /** Both functions return a parameter's text, or undefined if the input is invalid. */
@@ -115,7 +115,8 @@ export function decodeInferred(oid: number, format: Format, bytes: Buffer | null
   if (decoder === text) return decodeParameter(OPEN_TYPE, format, bytes);
   if (format === 'binary') return decodeValue(type, bytes);
   const written = textOf(bytes);
-  const decoded = decoder.text(written);
+  const isUsual = type.name === 'timestamptz' && USUAL_TIME.test(written);
+  const decoded = isUsual ? written : decoder.text(written);
   return decoded === undefined
     ? { type: 'unknown', text: written }
     : parameterOf(type.name, decoded);

@@ -8,6 +8,9 @@ const ISO_TIME =
 const FIRST_MS = Date.parse('0001-01-01T00:00:00Z');
 const LAST_MS = Date.parse('9999-12-31T23:59:59.999Z');
 
+/** The form that drivers send, which needs no rewriting. */
+export const USUAL_TIME = /^[\d-]{10}[ T]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::\d\d)?)?$/;
+
 /** Reads an ISO 8601 time. As in PostgreSQL, the parts that the type lacks are ignored. */
 export function timeOfText(
   text: string,

@@ -97,6 +97,15 @@ export class PreparedFilter {
     return true;
   }
 
+  /** Whether it is a `timestamptz` parameter, whose cast reads it as the comparison would. */
+  #isSentInstant(literal: Expression): literal is Cast {
+    if (literal.kind !== 'cast' || literal.sentAs !== 'timestamptz') return false;
+    const { operand } = literal;
+    return (
+      operand.kind === 'string' && (this.#typing !== undefined || operand.value.endsWith('+00'))
+    );
+  }
+
   #subjectOf(column: Expression): Subject | undefined {
     return column.kind === 'column' ? this.#subjects.get(column.name) : undefined;
   }
@@ -124,7 +133,7 @@ export class PreparedFilter {
       if (test !== undefined) parts.push({ kind: 'test', operand, test });
       return test !== undefined;
     }
-    const time = isSentInstant(literal) ? literal.operand : literal;
+    const time = this.#isSentInstant(literal) ? literal.operand : literal;
     if (environment === undefined || !isTime(time)) return false;
     const ticks = (this.#typing?.writtenTicks ?? timeTicks)(time, environment);
     if (ticks === undefined) return false;
@@ -133,12 +142,6 @@ export class PreparedFilter {
     this.#to = Math.min(this.#to, storedOf(high, environment.precision));
     return true;
   }
-}
-
-/** Whether it is a parameter with a time in UTC, whose text every dialect reads alike. */
-function isSentInstant(literal: Expression): literal is Cast {
-  if (literal.kind !== 'cast' || literal.sentAs !== 'timestamptz') return false;
-  return literal.operand.kind === 'string' && literal.operand.value.endsWith('+00');
 }
 
 /** Whether it is a date, a number of ticks or `now`, plus or minus durations. */
@@ -150,6 +153,13 @@ function isTime(literal: Expression): boolean {
   return (op === '+' || op === '-') && right.kind === 'duration' && isTime(left);
 }
 
+/** The value of a number, or of a parameter without a type that spells one; otherwise NaN. */
+function plainNumber(literal: Expression): number {
+  if (literal.kind === 'number') return Number(literal.text);
+  const isUntyped = literal.kind === 'string' && literal.isUntyped === true;
+  return isUntyped && /^\d{1,15}(?:\.\d{1,15})?$/.test(literal.value) ? Number(literal.value) : NaN;
+}
+
 /** `isRounded`: beside a FLOAT, a number is the FLOAT that it would be stored as. */
 function testOf(expr: Expr, op: string, literal: Expression, isRounded: boolean): Test | undefined {
   const { type } = expr;
@@ -157,9 +167,10 @@ function testOf(expr: Expr, op: string, literal: Expression, isRounded: boolean)
     return { kind: 'text', bytes: utf8Of(literal.value), negated: false };
   const { family } = sqlTypes[type];
   const isNumeric = family === 'signed' || family === 'unsigned' || family === 'float';
-  const value = literal.kind === 'number' && isNumeric ? Number(literal.text) : NaN;
+  const value = isNumeric ? plainNumber(literal) : NaN;
   if (!(value <= Number.MAX_SAFE_INTEGER)) return undefined;
-  const stored = type === SqlType.FLOAT && isRounded ? Math.fround(value) : value;
+  const stored =
+    type === SqlType.FLOAT && (isRounded || literal.kind === 'string') ? Math.fround(value) : value;
   const { low, high } = comparisonRange(expr, op, stored);
   return { kind: 'range', low, high, negated: false };
 }

@@ -21,9 +21,9 @@ export interface SelectStatement extends Span {
    */
   readonly shape?: object;
   /** The precision of its times if it reads no stored table. Default: milliseconds. */
-  readonly precision?: Precision;
+  readonly precision?: Precision | undefined;
   /** Its reader knows logical types. Otherwise the result has only storage types. */
-  readonly keepsLogicalTypes?: true;
+  readonly keepsLogicalTypes?: true | undefined;
   /** Set by `expandViews` on every select that is part of a view. */
   readonly view?: ViewSettings;
 }

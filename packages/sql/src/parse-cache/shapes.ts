@@ -60,7 +60,7 @@ export class TreeShapes {
       shape = {};
       this.#byText.set(text, shape);
     }
-    return { ...plain.select, shape };
+    return { shape, ...plain.select };
   }
 }
 

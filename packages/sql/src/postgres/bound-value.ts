@@ -109,9 +109,10 @@ function literalOf(parameter: Parameter, span: Span): Expression {
   }
   const { type, text } = parameter;
   if (type === 'bool') return { kind: 'bool', value: text === 't', start, end };
-  const operand: Expression = { kind: 'string', value: text, start, end };
+  const operand: Expression = { kind: 'string', value: text, isValue: true, start, end };
   if (type === 'text') return operand;
-  if (type === 'unknown') return { kind: 'string', value: text, isUntyped: true, start, end };
+  if (type === 'unknown')
+    return { kind: 'string', value: text, isValue: true, isUntyped: true, start, end };
   const isNumber = (type === 'integer' || type === 'float') && text.length <= MAX_NUMBER_LENGTH;
   const parts = isNumber ? NUMBER.exec(text) : null;
   if (parts === null)
