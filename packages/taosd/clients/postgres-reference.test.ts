@@ -159,7 +159,7 @@ async function typeOf(client: WireClient, table: string, column: string): Promis
     .toString('hex');
 }
 
-test.each(['common', 'syntax', 'writes', 'parameters'])(
+test.each(['common', 'syntax', 'time-types', 'writes', 'parameters'])(
   'PostgreSQL gives the replies that are expected of TDnode: %s',
   async (name) => {
     const { file, text: script } = dialogue(name);

@@ -55,6 +55,8 @@ test(`${CASES} generated selects agree (seed ${SEED})`, async () => {
 });
 
 test.each([
+  ['operators', recording('operators').selects],
+  ['times', recording('times').selects],
   ['functions', recording('functions').selects],
   ['generated', generated(1, RECORDED_CASES)],
 ])('the recorded results are those of PostgreSQL: %s', async (name, selects) => {

@@ -38,12 +38,15 @@ beforeAll(async () => {
   };
 });
 
-test("functions have PostgreSQL's results, and fail where it does", async () => {
-  const { cases, selects } = recording('functions');
-  const { same, different, refused, lenient } = await judge(client, cases);
-  expect([...different, ...refused, ...lenient]).toEqual([]);
-  expect(same).toHaveLength(selects.length);
-});
+test.each(['functions', 'operators', 'times'])(
+  "%s have PostgreSQL's results, and fail where it does",
+  async (name) => {
+    const { cases, selects } = recording(name);
+    const { same, different, refused, lenient } = await judge(client, cases);
+    expect([...different, ...refused, ...lenient]).toEqual([]);
+    expect(same).toHaveLength(selects.length);
+  },
+);
 
 test("generated selects have PostgreSQL's results, or are refused", async () => {
   const { cases } = recording('generated');

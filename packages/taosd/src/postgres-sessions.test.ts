@@ -83,7 +83,7 @@ async function open(parameters: Record<string, string> = {}): Promise<WireClient
 
 const query = (sql: string): Buffer => message('Q', sql);
 
-test.each(['common', 'syntax', 'writes', 'parameters'])(
+test.each(['common', 'syntax', 'time-types', 'writes', 'parameters'])(
   'the replies are those of PostgreSQL: %s',
   async (name) => {
     const { text } = dialogue(name);
@@ -91,7 +91,7 @@ test.each(['common', 'syntax', 'writes', 'parameters'])(
   },
 );
 
-test.each(['own', 'own-writes', 'own-parameters', 'catalog'])(
+test.each(['own', 'own-results', 'own-writes', 'own-parameters', 'catalog'])(
   "TDnode's own replies: %s",
   async (name) => {
     const { file, text } = dialogue(name);

@@ -59,16 +59,17 @@ export interface LikeText {
 
 /**
  * Whether the text matches the pattern. With `characters`, `_` matches a whole UTF-8 character
- * instead of a byte. A mismatch backtracks to the most recent `%`. If that happens much, as in
+ * instead of a byte, and with `isExact` case counts.
+ * A mismatch backtracks to the most recent `%`. If that happens much, as in
  * repetitive text, all positions are tried at once instead. The work is counted.
  */
 export function matchesLike(
   pattern: Uint8Array,
   text: LikeText,
   characters: boolean,
-  letters: 'any case' | 'exact' = 'any case',
+  isExact = false,
 ): boolean {
-  const shift = letters === 'exact' ? 0 : CASE_SHIFT;
+  const shift = isExact ? 0 : CASE_SHIFT;
   const { bytes, to } = text;
   const stepAt = (at: number): number =>
     characters ? Math.min(to, at + characterBytes(bytes[at]!)) : at + 1;

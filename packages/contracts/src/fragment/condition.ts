@@ -6,6 +6,7 @@ import {
   f64,
   list,
   recursive,
+  since,
   string,
   union,
   variant,
@@ -13,6 +14,7 @@ import {
   type TypeOf,
   type UnionOf,
 } from '@tdnode/codec';
+import { Level } from '../levels.ts';
 import { tagValue } from '../values.ts';
 import { program } from './program.ts';
 
@@ -35,8 +37,12 @@ const test = union({
   /** Within `[low, high]`, or outside it if negated. NULL never passes. */
   range: variant(0, { low: bound, high: bound, negated: bool }),
   text: variant(1, { bytes: copiedBytes, negated: bool }),
-  /** `%` matches any sequence, and `_` one character (NCHAR) or byte (BINARY). Case-insensitive. */
-  like: variant(2, { pattern: copiedBytes, characters: bool }),
+  /** `%` matches any sequence, and `_` one character (NCHAR) or byte (BINARY). Case counts only with `isExact`. */
+  like: variant(2, {
+    pattern: copiedBytes,
+    characters: bool,
+    isExact: since(Level.postgresDialect, bool),
+  }),
   null: variant(3, { negated: bool }),
   names: variant(4, { names: list(string) }),
 });

@@ -52,5 +52,6 @@ export const aggregateName = nameFrom({
   [Level.rollups]: names(`
     first_time, increase with tolerance, last_time, percentile_disc, regr_avgx, regr_avgy,
     regr_count, regr_intercept, regr_r2, regr_slope, regr_sxx, regr_sxy, regr_syy,
+    pg interval avg, pg interval sum,
     value at first, value at last, value at least`),
 });

@@ -79,3 +79,9 @@ test('nothing is stored while an older release may return', async () => {
   state.featureLevel--;
   expect([await term(1, 'a', 'a', 'a'), state.settings]).toEqual([undefined, undefined]);
 });
+
+test('an upgraded cluster keeps the earlier results for PostgreSQL, whatever the default', async () => {
+  const { term } = clusterWith('postgresResults');
+  expect(await term(1, 'postgres', 'postgres', 'postgres')).toBe('0.3');
+  expect(await term(2, 'postgres', 'postgres', 'postgres')).toBe('0.3');
+});

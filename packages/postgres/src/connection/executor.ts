@@ -3,7 +3,7 @@ import type { Portal } from '../session/portal.ts';
 import type { Session } from '../session/session.ts';
 import { durationMs } from '../session/setting-table.ts';
 import type { Outcome, ResultShape } from '../statements/statement.ts';
-import { ValueEncoder } from '../types/value-encoder.ts';
+import { ValueEncoder, requireIntervalStyle } from '../types/value-encoder.ts';
 import { PostgresError, SqlState, StaleShapeError } from '../wire/errors.ts';
 import type { Channel } from './channel.ts';
 import { receiveCopy, sendCopy } from './copy-messages.ts';
@@ -137,6 +137,9 @@ export class Executor {
     const { account, current } = this.#session;
     const zone = timeZone(current.get('timezone'));
     const formats = formatsOf(portal.formats, columns.length, 'columns');
+    columns.forEach((column, i) =>
+      requireIntervalStyle(column, formats[i]!, current.get('intervalstyle')),
+    );
     const encoders = columns.map(
       (column, i) => new ValueEncoder(column, precision, zone, formats[i]!),
     );

@@ -7,7 +7,7 @@ import type {
   Rows,
   StatementHost,
 } from '../statements/statement.ts';
-import { ValueEncoder } from '../types/value-encoder.ts';
+import { ValueEncoder, requireIntervalStyle } from '../types/value-encoder.ts';
 import { NanosecondEncoder } from './nanosecond-encoder.ts';
 import type { CopyTo } from './parse-copy.ts';
 import { RecordWriter } from './record-writer.ts';
@@ -27,6 +27,8 @@ export async function copyTo(
   try {
     const format = copy.format.name === 'binary' ? 'binary' : 'text';
     const zone = timeZone(host.context(signal).timezone!);
+    for (const column of columns)
+      requireIntervalStyle(column, format, host.settings().get('intervalstyle')!);
     const encoders = columns.map((column) =>
       column.type === SqlType.TIMESTAMP &&
       column.logical === undefined &&

@@ -103,7 +103,7 @@ const reported: readonly Row[] = [
   ['default_transaction_read_only', 'off', bool],
   ['in_hot_standby', 'off'],
   ['integer_datetimes', 'on'],
-  // No result has the type interval.
+  // Drivers set it when they connect. A result with an interval needs the default.
   ['IntervalStyle', 'postgres', oneOf('postgres', 'postgres_verbose', 'iso_8601')],
   ['is_superuser', 'off'],
   ['server_encoding', 'UTF8'],

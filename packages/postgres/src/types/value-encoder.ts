@@ -61,6 +61,19 @@ export function announcedType(column: ShapeColumn): {
     : { oid: arrayOid, length: -1, typmod: -1 };
 }
 
+/** Throws PostgresError if a column would be sent in another `IntervalStyle` than the client has set. */
+export function requireIntervalStyle(
+  { name, logical }: ShapeColumn,
+  format: Format,
+  style: string,
+): void {
+  if (logical === 'interval' && format === 'text' && style !== 'postgres')
+    throw new PostgresError(
+      SqlState.featureNotSupported,
+      `the interval "${name}" cannot be sent in the style ${style}: set IntervalStyle = postgres`,
+    );
+}
+
 /** The type of a column, or of its arrays' items. */
 function typeOf({ type, logical, isArray }: ShapeColumn): PostgresType {
   return isArray ? postgresTypes.text : postgresTypeOf(type, logical);

@@ -15,6 +15,7 @@ import type { BoundCall, Site } from './context.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
 import { bindParameters, checkCount } from './parameters.ts';
 import { sortKeysOf } from './sort-keys.ts';
+import { comparedForm } from './equal-intervals.ts';
 
 /** Binds a call of a function in `functions/table.ts`; `site` is that of its arguments. */
 export function bindAggregateCall(call: Call, site: Site): BoundCall {
@@ -45,8 +46,17 @@ export function bindPlainCall(written: Call, site: Site): BoundCall {
   const input = withFilter(first && packed(first, call, definition, site), call, site);
   const parameters = bindParameters(definition, constants, context.environment);
   const given = (definition.packs === undefined ? input : first) ?? BIGINT;
+  const own = intervalForm(definition, given);
+  if (own !== undefined) return { definition: own, input, parameters, result: typeOf(given) };
   const keepsFrom = keepsNullRows ? definition.keepsFrom?.(parameters) : undefined;
   return { definition, input, parameters, result: resultOf(definition, given), keepsFrom };
+}
+
+function intervalForm(
+  { name }: FunctionDefinition,
+  { logical }: ValueType,
+): FunctionDefinition | undefined {
+  return logical === 'interval' ? findFunction(`pg interval ${name}`) : undefined;
 }
 
 /** A function that returns one of its values keeps their logical type. */
@@ -95,7 +105,8 @@ function packed(
   }
   if (within !== undefined)
     throw invalidOperation('invalid parameters', `${name} takes no order by`);
-  if (packs === undefined) return first;
+  if (packs === undefined)
+    return definition.name === 'count distinct' ? comparedForm(first, site.context) : first;
   if (args[1] === undefined) throw invalidOperation('invalid parameters', `usage: ${doc.usage}`);
   return exprs.call(packs, [first, bindArgument(args[1], definition, site)!]);
 }
@@ -167,7 +178,7 @@ function bindArgument(
   const input = bindExpression(argument, site);
   if (isCount && input.kind === 'constant' && input.value !== null) return undefined;
   const isTime = scope.times.some(({ expr }) => expr === input);
-  if (!definition.accepts(input.type, isTime))
+  if (!(intervalForm(definition, input) ?? definition).accepts(input.type, isTime))
     throw invalidOperation(
       definition.refusal?.(input.type) ?? 'not support column types',
       `${definition.name.split(' ')[0]} does not take ${input.kind === 'field' ? input.name : 'this expression'}`,

@@ -1,6 +1,7 @@
 /** Constant folding of numeric literals and arithmetic on them, following TDengine's rules. */
-import { isPostgresDialect } from '@tdnode/common';
+import { durationTicks, isPostgresDialect } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
+import { readInterval } from '../scalar/postgres/read-interval.ts';
 import { isIntegerText, isNumberText } from '../scalar/postgres/read-value.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 import { hasParametersOf } from './open-parameters.ts';
@@ -102,4 +103,16 @@ export function asNumberLiteral(
     start,
     end,
   };
+}
+
+/** For PostgreSQL's clients, the ticks of an interval without months, such as `'-00:30'`. NaN for anything else. */
+export function intervalTicks(
+  argument: Expression,
+  { dialect, precision }: PlanEnvironment,
+): number {
+  const text =
+    argument.kind === 'cast' && argument.type === 'interval' ? argument.operand : argument;
+  const interval =
+    text.kind === 'string' && isPostgresDialect(dialect) ? readInterval(text.value) : undefined;
+  return interval?.months === 0 ? durationTicks(interval.length, 'u', precision) : NaN;
 }

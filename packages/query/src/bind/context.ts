@@ -34,7 +34,7 @@ export interface Typing {
   /** The values in their common type. */
   readonly unified: (values: readonly Expr[], context: BindContext) => readonly Expr[];
   /** Restates a condition on input rows, so that the planner sees the time range that it implies. */
-  readonly withTimeBounds: (condition: Expr, context: BindContext) => readonly Expr[];
+  readonly withTimeBounds: (condition: Expr, context: BindContext) => Expr;
   /** `timeTicks` for the plan cache; undefined if the time needs the binder. */
   readonly writtenTicks: (
     time: Expression,

@@ -140,7 +140,7 @@ export function bindConjuncts(
   const isOfRows = clause === 'where' || clause === 'on';
   const all =
     typing && isOfRows
-      ? conjuncts.flatMap((one) => typing.withTimeBounds(one, site.context))
+      ? conjuncts.map((one) => typing.withTimeBounds(one, site.context))
       : conjuncts;
   return all.filter((one) => one.kind !== 'constant' || one.value !== 1);
 }

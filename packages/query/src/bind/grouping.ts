@@ -33,6 +33,7 @@ import type { Scope } from './scope.ts';
 import type { SelectBinder } from './select-binder.ts';
 import { requireKnownBounds, type SelectRange } from './time-range.ts';
 import { bindWindowShape } from './time-window.ts';
+import { withEqualIntervals } from './equal-intervals.ts';
 
 /** The state of one select during binding. */
 export interface SelectParts {
@@ -177,7 +178,8 @@ export function finishAggregation(
         : tags !== undefined && !interp.extends,
     interp,
   };
-  return lookBack === undefined ? aggregate : withLookBack(aggregate, lookBack, exprs);
+  const grouped = withEqualIntervals(aggregate, context);
+  return lookBack === undefined ? grouped : withLookBack(grouped, lookBack, exprs);
 }
 
 /** See `AggregateNode.followsTables`. */

@@ -5,7 +5,7 @@ import { assert, durationTicks, invalidOperation, type PostgresTypeName } from '
 import type { Expression } from '@tdnode/sql';
 import type { FunctionDefinition, ParameterKind } from '../functions/aggregator.ts';
 import { STATE_OPERATORS } from '../functions/state-series.ts';
-import { asNumberLiteral, foldNumber } from './constant.ts';
+import { asNumberLiteral, foldNumber, intervalTicks } from './constant.ts';
 import { hasParametersOf } from './open-parameters.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 
@@ -104,9 +104,11 @@ function outOfRange(min: number, max: number): Error {
   return invalidOperation('parameter is out of range [0, 100]', `from ${min} to ${max}`);
 }
 
-function ticksOf(argument: Expression, { precision }: PlanEnvironment): number {
+function ticksOf(argument: Expression, environment: PlanEnvironment): number {
   const ticks =
-    argument.kind === 'duration' ? durationTicks(argument.amount, argument.unit, precision) : NaN;
+    argument.kind === 'duration'
+      ? durationTicks(argument.amount, argument.unit, environment.precision)
+      : intervalTicks(argument, environment);
   if (ticks > 0) return ticks;
   throw invalidOperation('invalid parameters', 'a duration such as 1s, no shorter than a tick');
 }

@@ -25,6 +25,7 @@ import { bindSelect } from './select.ts';
 import type { SubqueryValues } from './subquery-values.ts';
 import { ordinalOf } from './syntax.ts';
 import { sortKeysOf } from './sort-keys.ts';
+import { withEqualIntervals } from './equal-intervals.ts';
 
 type Arrangement = Pick<SelectBranch, 'orderBy' | 'limit'>;
 
@@ -138,7 +139,7 @@ function combined(
     const following = between[i + 1];
     const endsDistinctRun = following?.name !== 'union' || following.all;
     if (operator.name === 'union' && !operator.all && endsDistinctRun)
-      run = [withoutDuplicates(united())];
+      run = [withoutDuplicates(united(), context)];
   }
   return united();
 }
@@ -170,6 +171,12 @@ function setOperation(
       throw invalidOperation(
         'columns in select clause not identical',
         `the values of ${column.name} have no common type`,
+      );
+    // These compare bytes, which differ between equal intervals.
+    if (type.logical === 'interval' && name !== 'union')
+      throw invalidOperation(
+        'not support column types',
+        `${name} does not take the interval ${column.name}: use extract(epoch from …)`,
       );
     return { ...column, field: newField(column.name, type) };
   });
@@ -215,13 +222,13 @@ function converted(value: Expr, wanted: ValueType, all: readonly Expr[], exprs: 
   return needsCast ? exprs.call('cast', [value], wanted) : value;
 }
 
-function withoutDuplicates(query: BoundQuery): BoundQuery {
+function withoutDuplicates(query: BoundQuery, context: BindContext): BoundQuery {
   const keys = query.columns.map(({ field }) => ({
     field: newField(field.name, field),
     expr: field,
   }));
   const columns = query.columns.map((column, i) => ({ ...column, field: keys[i]!.field }));
-  return { ...query, node: aggregated(query.node, keys, []), columns };
+  return { ...query, node: withEqualIntervals(aggregated(query.node, keys, []), context), columns };
 }
 
 /** `order by` and `limit` of a whole set operation, whose keys name result columns. */

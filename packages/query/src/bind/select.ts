@@ -5,7 +5,7 @@
 import { invalidOperation, SqlType } from '@tdnode/common';
 import type { SelectBranch } from '@tdnode/sql';
 import { fieldsIn, newField, readsOnly } from '../logical/expr.ts';
-import type { Expr, Exprs, Field, Named } from '../logical/expr.ts';
+import type { Expr, Field, Named } from '../logical/expr.ts';
 import { aggregated, filtered, limited, NO_LIMIT, sorted } from '../logical/nodes.ts';
 import type { AggregateNode, LogicalNode, SortKey } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
@@ -35,6 +35,7 @@ import { chooseTimeAxis } from './time-axis.ts';
 import { bindTimeRange, requireKnownBounds } from './time-range.ts';
 import { bindWhere } from './where.ts';
 import type { BoundWhere } from './where.ts';
+import { comparedForm, withEqualIntervals } from './equal-intervals.ts';
 
 /** The expressions that are evaluated after the aggregate. */
 interface Results {
@@ -167,13 +168,13 @@ function checkTagsOnly({ from, select }: SelectParts, used: readonly Expr[]): vo
     );
 }
 
-function bindResults({ select, binder }: SelectParts, items: readonly Expr[]): Results {
+function bindResults({ select, binder, context }: SelectParts, items: readonly Expr[]): Results {
   return {
     items,
     qualify: binder.conditions(select.qualify, 'qualify'),
     groupOrder: binder.order(select.groupOrder),
     limitKeys: select.limitKeys.map((key) => binder.lift(binder.key(key, 'invalid column name'))),
-    distinctOn: select.distinctOn?.map((key) => binder.orderKey(key)) ?? [],
+    distinctOn: select.distinctOn?.map((key) => comparedForm(binder.orderKey(key), context)) ?? [],
     orderBy: binder.order(select.orderBy),
   };
 }
@@ -332,7 +333,7 @@ function finish(
     rowLimitOf(select.slimit),
   );
   const distinct = select.distinct
-    ? distinctOf(cut, [...correlation.kept, ...results.items], from, exprs)
+    ? distinctOf(cut, [...correlation.kept, ...results.items], from, context)
     : undefined;
   const lift = distinct?.lift ?? ((expr: Expr): Expr => expr);
   let node = sorted(
@@ -364,14 +365,14 @@ function distinctOf(
   input: LogicalNode,
   values: readonly Expr[],
   from: Relation,
-  exprs: Exprs,
+  context: BindContext,
 ): { readonly node: LogicalNode; readonly lift: (expr: Expr) => Expr } {
   const fields = new Map<Expr, Field>(
     values.map((expr) => [expr, newField(expr.kind === 'field' ? expr.name : 'value', expr)]),
   );
   const keys = Array.from(fields, ([expr, field]) => ({ field, expr }));
   const node = { ...aggregated(input, keys, []), order: groupOrderOf([...fields.keys()], from) };
-  const map = exprs.mapper((part) => fields.get(part));
+  const map = context.exprs.mapper((part) => fields.get(part));
   const own = new Set(fields.values());
   const lift = (expr: Expr): Expr => {
     const lifted = map(expr);
@@ -382,7 +383,7 @@ function distinctOf(
       );
     return lifted;
   };
-  return { node, lift };
+  return { node: withEqualIntervals(node, context), lift };
 }
 
 function resultField({ name, visibility, isComputed }: ExplicitItem, expr: Expr): ResultField {

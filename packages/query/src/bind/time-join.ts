@@ -12,6 +12,7 @@ import type { BindContext } from './context.ts';
 import { hasParametersOf } from './open-parameters.ts';
 import { ticksOfDuration } from './expression.ts';
 import type { Relation } from './from.ts';
+import { intervalTicks } from './constant.ts';
 
 /** The most matches that `jlimit` may ask for, as in TDengine. */
 const MAX_MATCHES = 1024;
@@ -178,7 +179,8 @@ function toleranceOf(condition: Expr, later: Expr, earlier: Expr): number | unde
 function windowMatch(offsets: readonly Expression[], context: BindContext): TimeMatch {
   const ticksOf = (offset: Expression): number => {
     if (offset.kind === 'duration') return ticksOfDuration(offset, context);
-    if (offset.kind !== 'unary' || (offset.op !== '-' && offset.op !== '+')) return NaN;
+    if (offset.kind !== 'unary' || (offset.op !== '-' && offset.op !== '+'))
+      return intervalTicks(offset, context.environment);
     return offset.op === '-' ? 0 - ticksOf(offset.operand) : ticksOf(offset.operand);
   };
   const open = offsets.filter((one) => hasParametersOf('interval', one, context.environment));

@@ -21,6 +21,7 @@ import { bindExpression, ticksOfDuration } from './expression.ts';
 import { sortKeysOf } from './sort-keys.ts';
 import { explainUnknownFunction } from './unknown-function.ts';
 import { bareInvalid } from './refuse.ts';
+import { comparedForm } from './equal-intervals.ts';
 
 /** The partitions and their order. */
 interface Layout {
@@ -56,7 +57,9 @@ export class WindowCalls {
     if (known !== undefined) return known;
     const { partitionBy, orderBy, frame } = this.#resolved(over, 0);
     const layout = {
-      partitionBy: partitionBy.map((key) => lift(bindExpression(key, site))),
+      partitionBy: partitionBy.map((key) =>
+        comparedForm(lift(bindExpression(key, site)), site.context),
+      ),
       orderBy: orderBy.flatMap((item) =>
         sortKeysOf(item, lift(bindExpression(item.expression, site)), site.context),
       ),

@@ -18,6 +18,7 @@ import { first } from './first.ts';
 import { histogram } from './histogram.ts';
 import { hyperloglog } from './hyperloglog.ts';
 import { interp } from './interp.ts';
+import { intervalAvg, intervalSum } from './interval-sum.ts';
 import { irate } from './irate.ts';
 import { lastRow } from './last-row.ts';
 import { last } from './last.ts';
@@ -102,6 +103,8 @@ export const allFunctions: readonly FunctionDefinition[] = [
 /** Forms of these functions that the binder chooses. They have no entry in the reference. */
 export const functionForms: readonly FunctionDefinition[] = [
   avgDistinct,
+  intervalAvg,
+  intervalSum,
   stringAggDistinct,
   sumDistinct,
   tolerantIncrease,

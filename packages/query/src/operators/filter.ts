@@ -429,8 +429,8 @@ function textTest(test: Test): TextTest | undefined {
     return (bytes, from, to) => equalsText(wanted, bytes, from, to) !== negated;
   }
   if (test.kind !== 'like') return undefined;
-  const { pattern, characters } = test;
-  return (bytes, from, to) => matchesLike(pattern, { bytes, from, to }, characters);
+  const { pattern, characters, isExact } = test;
+  return (bytes, from, to) => matchesLike(pattern, { bytes, from, to }, characters, isExact);
 }
 
 function maskStrings(isWanted: TextTest, vector: StrVector, rows: MaskRows): void {

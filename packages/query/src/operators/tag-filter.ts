@@ -49,7 +49,7 @@ function testTable(operand: Operand, test: Test, table: ScanTable): boolean {
   if (operand.source === 'tag') return testTag(test, table.tag(operand.colId));
   if (test.kind === 'names') return namesOf(test).has(table.name);
   if (test.kind !== 'like') return false;
-  return matchText(test.pattern, encoder.encode(table.name), test.characters);
+  return matchText(test, encoder.encode(table.name));
 }
 
 /** Name lists as sets, so that each table costs one lookup. */
@@ -74,14 +74,17 @@ function testTag(test: Test, value: TagValue): boolean {
       if (!(value instanceof Uint8Array)) return false;
       return sameBytes(value, test.bytes) !== test.negated;
     case 'like':
-      return value instanceof Uint8Array && matchText(test.pattern, value, test.characters);
+      return value instanceof Uint8Array && matchText(test, value);
     case 'names':
       return false;
   }
 }
 
-function matchText(pattern: Uint8Array, bytes: Uint8Array, characters: boolean): boolean {
-  return matchesLike(pattern, { bytes, from: 0, to: bytes.length }, characters);
+function matchText(
+  { pattern, characters, isExact }: Extract<Test, { kind: 'like' }>,
+  bytes: Uint8Array,
+): boolean {
+  return matchesLike(pattern, { bytes, from: 0, to: bytes.length }, characters, isExact);
 }
 
 function sameBytes(a: Uint8Array, b: Uint8Array): boolean {

@@ -172,7 +172,7 @@ function testText(test: Test): string {
     case 'text':
       return `${not === '' ? '=' : '<>'} ${text(test.bytes)}`;
     case 'like':
-      return `like ${text(test.pattern)}`;
+      return `like ${text(test.pattern)}${test.isExact === true ? ' with case' : ''}`;
     case 'null':
       return `is ${not}null`;
     case 'names':

@@ -1,4 +1,5 @@
 /** A program as text, for `explain`. */
+import { SqlType } from '@tdnode/common';
 import type { Program, Step } from '@tdnode/contracts';
 
 /** Longer parts are cut: a step may be used many times, so the full text can grow exponentially. */
@@ -23,11 +24,13 @@ function stepText(step: Step, before: readonly string[], nameOf: (step: Input) =
       return step.kind;
     case 'constant': {
       const { value } = step;
+      if (value instanceof Uint8Array && step.type === SqlType.VARBINARY)
+        return `'\\x${Buffer.from(value).toString('hex')}'`;
       return value instanceof Uint8Array ? `'${new TextDecoder().decode(value)}'` : String(value);
     }
     case 'call': {
       const args = step.args.map((at) => before[at]!);
-      const name = step.name.replace(/^integer /, '');
+      const name = step.name.replace(/^integer |^pg (?=\W)/, '');
       const isOperator = args.length === 2 && /^(\W+|and|or|like|match)$/.test(name);
       return isOperator ? `(${args.join(` ${name} `)})` : `${name}(${args.join(', ')})`;
     }

@@ -73,8 +73,22 @@ function failingTests(
   };
   return [
     ...conjunctsOf(cheapPart(all)).map((one) => conditionOf(one, columns)),
-    isTrue(all, columns),
+    ofRowsOrTable(all, columns),
   ];
+}
+
+/** A table whose tags meet the condition without failing needs no look at its rows. */
+function ofRowsOrTable(condition: Expr, columns: FragmentColumns): Condition {
+  const { exprs } = columns;
+  const ofRows = isTrue(condition, columns);
+  if (!isPerTable(columns, condition)) return ofRows;
+  const mayBeUntrue = exprs.weakened(
+    exprs.call('is distinct from', [condition, exprs.boolean(true)]),
+  );
+  const holds = exprs.call('not', [mayBeUntrue]);
+  return exprs.runsInVnodes(holds)
+    ? { kind: 'or', parts: [conditionOf(holds, columns), ofRows] }
+    : ofRows;
 }
 
 function conditionOf(expr: Expr, columns: FragmentColumns): Condition {
@@ -182,6 +196,7 @@ function nameTestOf({ name }: Call, constants: readonly Expr[]): Condition | und
 }
 
 function likeTestOf(name: string, pattern: Uint8Array): Test | undefined {
+  if (name === 'pg like') return { kind: 'like', pattern, characters: true, isExact: true };
   if (name !== 'like' && name !== 'bytewise like') return undefined;
   return { kind: 'like', pattern, characters: name === 'like' };
 }

@@ -1,6 +1,7 @@
 /** Classes of argument types, and the types of results. */
 import { isFloatType, isUnsignedType, SqlType, isTextType } from '@tdnode/common';
 import { isIntegral, isNumeric } from '../functions/types.ts';
+import { INTERVAL_BYTES } from '../types/interval.ts';
 import type { ArgumentType, ValueType } from './scalar-function.ts';
 
 export const DOUBLE: ValueType = { type: SqlType.DOUBLE, bytes: 8 };
@@ -13,7 +14,11 @@ export const NUMERIC: ValueType = { ...DOUBLE, logical: 'numeric' };
 export const DATE: ValueType = { ...TIMESTAMP, logical: 'date' };
 export const LOCAL_TIMESTAMP: ValueType = { ...TIMESTAMP, logical: 'timestamp' };
 export const TIME: ValueType = { ...BIGINT, logical: 'time' };
-export const INTERVAL: ValueType = { type: SqlType.VARBINARY, bytes: 18, logical: 'interval' };
+export const INTERVAL: ValueType = {
+  type: SqlType.VARBINARY,
+  bytes: INTERVAL_BYTES,
+  logical: 'interval',
+};
 /** The type of the literal NULL, which is compatible with every type. */
 export const NULL: ValueType = { type: SqlType.BOOL, bytes: 0 };
 

@@ -86,6 +86,8 @@ export function durationOfText(text: string): ReturnType<typeof integerDuration>
 /** The same, unless it would turn days into hours, which are different things to PostgreSQL. */
 export function durationOfInterval(text: string): ReturnType<typeof integerDuration> {
   const duration = durationOfText(text);
+  // It also rounds a fraction to microseconds.
+  if (duration?.unit === 'b' && text.includes('.')) return undefined;
   const hasDays = /(?<![a-z])[dw]/i.test(text);
   return hasDays && duration?.unit !== 'd' && duration?.unit !== 'w' ? undefined : duration;
 }

@@ -46,6 +46,7 @@ const TAKES_RANGE: ReadonlySet<string> = new Set(['substring', 'substr', 'overla
 
 function parseParts(cursor: Cursor, name: string, next: NextArgument): Parts {
   const { start, end } = cursor;
+  if (name === 'make_interval' && cursor.postgres) return parseIntervalFields(cursor, next);
   if (name === 'cols') return parseCols(cursor, next);
   if (name === 'extract') return parseExtract(cursor, next);
   if (cursor.optional(TokenKind.STAR))
@@ -77,6 +78,28 @@ function parseCols(cursor: Cursor, next: NextArgument): Parts {
     aliases.push(hasAlias ? parseName(cursor, 'an alias') : undefined);
   }
   return { name: 'cols', args, aliases };
+}
+
+const INTERVAL_FIELDS = ['years', 'months', 'weeks', 'days', 'hours', 'mins', 'secs'];
+
+/** fields ::= ((name ('=>' | ':='))? expression), … — a field that is left out is 0 */
+function parseIntervalFields(cursor: Cursor, next: NextArgument): Parts {
+  const { start, end } = cursor;
+  const given: (Expression | undefined)[] = [];
+  const parseField = (): void => {
+    const lexer = cursor.forkLexer();
+    lexer.advance();
+    const isNamed = /^(?:=>|:=)$/.test(cursor.slice(lexer.start, lexer.start + 2));
+    const at = isNamed ? INTERVAL_FIELDS.indexOf(cursor.text().toLowerCase()) : given.length;
+    if (at < 0 || given[at] !== undefined)
+      cursor.fail(`one of ${INTERVAL_FIELDS.join(', ')}, each once`);
+    // The arrow is two tokens.
+    if (isNamed) for (let i = 0; i < 3; i++) cursor.next();
+    given[at] = next();
+  };
+  if (cursor.kind !== TokenKind.RIGHT_PAREN) cursor.list(parseField);
+  const zero: Expression = { kind: 'number', form: 'integer', text: '0', start, end };
+  return { name: 'make_interval', args: Array.from(given, (field) => field ?? zero) };
 }
 
 /** extract ::= word 'from' expression */

@@ -12,6 +12,8 @@ import { takeParameter } from '../postgres/bound-value.ts';
 import type { Cursor } from './cursor.ts';
 import { integerOf } from './name.ts';
 
+const FIELD = /^(?:year|month|day|hour|minute|second)$/;
+
 /**
  * duration ::= DURATION | STRING | PARAMETER — a fraction becomes an integer number of a smaller unit: `1.5s`
  * is `1500a`
@@ -44,8 +46,16 @@ export function parseIntervalLiteral(cursor: Cursor): Expression {
   cursor.next();
   let text = kind === TokenKind.STRING ? dequote(cursor.text()) : cursor.text();
   cursor.next();
-  if (/^[\d.]+$/.test(text) && unitOfWord(cursor.text().toLowerCase()) !== undefined) {
-    text += cursor.text();
+  const word = cursor.text().toLowerCase();
+  if (cursor.postgres && FIELD.test(word)) {
+    // PostgreSQL drops all that is smaller than the field, which is right here only for a number.
+    const [, whole, fraction = ''] =
+      /^([+-]?\d*)(\.\d*)?$/.exec(text) ??
+      cursor.fail('an operator (only a number takes a unit here)');
+    text = `${whole === '' ? '0' : whole}${word === 'second' ? fraction : ''} ${word}`;
+    cursor.next();
+  } else if (/^[\d.]+$/.test(text) && unitOfWord(word) !== undefined) {
+    text += word;
     cursor.next();
   }
   if (!cursor.postgres || durationOfInterval(text) !== undefined)

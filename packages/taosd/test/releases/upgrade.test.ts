@@ -301,6 +301,14 @@ async function readViewByScram(dnode: Taosd, round: number): Promise<unknown[]> 
   }
 }
 
+/** What a new PostgreSQL session gets for 5 / 2. */
+async function halfOfFive(dnode: Taosd): Promise<unknown> {
+  const client = new Client(dnode.postgresUrl('plant0'));
+  await client.connect();
+  const { rows } = await client.query('select 5 / 2 as half').finally(() => client.end());
+  return rows[0].half;
+}
+
 describe.each(releasesWith('transfers'))('release %s', (release) => {
   const backupSettings = ({ folder }: Fixture) => ({
     backupTarget: `file://${folder}/backups`,
@@ -340,6 +348,10 @@ describe.each(releasesWith('transfers'))('release %s', (release) => {
       await broker.publish(`sensors${round}/pump`, '{"v":8}');
       await untilValues(dnode, `centre${round}.readings`, [7, 8]);
     }
+
+    expect(await halfOfFive(dnode)).toBe(2.5);
+    await sql(dnode, "alter cluster postgresResults 'postgres'");
+    expect(await halfOfFive(dnode)).toBe(2);
 
     // A new backup shares encrypted files with those of the release.
     await sql(dnode, 'backup database plant0');

@@ -4,7 +4,7 @@ import type { BindContext } from '../../bind/context.ts';
 import type { Expr } from '../../logical/expr.ts';
 import { badArgument } from '../../scalar/literals.ts';
 import { INTERVAL_ADJUSTMENTS } from '../../scalar/postgres/interval-functions.ts';
-import { US_PER_DAY } from '../../scalar/postgres/interval.ts';
+import { US_PER_DAY } from '../../types/interval.ts';
 import { readInterval } from '../../scalar/postgres/read-interval.ts';
 import { INTERVAL, LOCAL_TIMESTAMP, TIMESTAMP, typeOf } from '../../scalar/value-types.ts';
 import { coerced, labelled } from './coercion.ts';

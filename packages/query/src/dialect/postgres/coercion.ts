@@ -8,7 +8,7 @@ import type { Constant, Expr, Exprs } from '../../logical/expr.ts';
 import { timeConstant } from '../../logical/ranges.ts';
 import { textType } from '../../scalar/cast.ts';
 import { literalText } from '../../scalar/literals.ts';
-import { Interval } from '../../scalar/postgres/interval.ts';
+import { Interval } from '../../types/interval.ts';
 import { readValue } from '../../scalar/postgres/read-value.ts';
 import type { ValueType } from '../../scalar/scalar-function.ts';
 import {

@@ -2,16 +2,24 @@
 import { SqlType, withEscape } from '@tdnode/common';
 import type { Binary } from '@tdnode/sql';
 import { constantBeside, textConstant } from '../../bind/comparison.ts';
-import type { BindContext, Site } from '../../bind/context.ts';
+import type { BindContext } from '../../bind/context.ts';
 import { anyOf } from '../../bind/expression.ts';
-import { isTagOrName } from '../../bind/scope.ts';
-import { comparedInterval } from '../../bind/sort-keys.ts';
+import { comparedForm } from '../../bind/equal-intervals.ts';
+import { inStorageType } from '../../bind/storage-types.ts';
 import type { Expr } from '../../logical/expr.ts';
 import { literalText } from '../../scalar/literals.ts';
 import { BOOL, INTERVAL, TIMESTAMP, isNullLiteral } from '../../scalar/value-types.ts';
 import { asText, coerced, labelled, unified } from './coercion.ts';
-import { asAnyNumber, untypedText } from './literals.ts';
-import { TEXT, categoryOf, isOpen, isWhole, noOperator, widestType } from './type-rules.ts';
+import { asAnyNumber, comparedTicks, untypedText } from './literals.ts';
+import {
+  TEXT,
+  categoryOf,
+  isOpen,
+  isWhole,
+  mayBeTicks,
+  noOperator,
+  widestType,
+} from './type-rules.ts';
 
 /** `a op b`. Throws TaosError if their types do not compare. */
 export function compared(op: string, a: Expr, b: Expr, context: BindContext): Expr {
@@ -36,8 +44,8 @@ export function comparable(
     categories.every((one) => one === 'interval' || one === 'time')
   )
     return [
-      comparedInterval(coerced(left, INTERVAL, context), context),
-      comparedInterval(coerced(right, INTERVAL, context), context),
+      comparedForm(coerced(left, INTERVAL, context), context),
+      comparedForm(coerced(right, INTERVAL, context), context),
     ];
   const type = widestType([left, right]);
   if (type === undefined) throw noOperator(op, a, b);
@@ -47,14 +55,15 @@ export function comparable(
 /** Gives a constant the type of what it is compared with. */
 function beside(value: Expr, other: Expr, context: BindContext): Expr {
   if (value.kind !== 'constant' || isNullLiteral(value)) return value;
-  if (!isOpen(value)) {
-    // As in TDnode's other dialects, a number beside a timestamp counts ticks.
-    const isTicks =
-      other.type === SqlType.TIMESTAMP &&
-      other.logical === undefined &&
-      categoryOf(value) === 'number';
-    return isTicks ? labelled(value, TIMESTAMP, context.exprs) : value;
-  }
+  const { exprs, environment } = context;
+  const isInstant = other.type === SqlType.TIMESTAMP && other.logical === undefined;
+  // As in TDnode's other dialects, a time and a duration such as `_wduration` count ticks.
+  if (isInstant && categoryOf(value) === 'number') return labelled(value, TIMESTAMP, exprs);
+  if (value.logical === 'interval' && other.kind !== 'constant' && mayBeTicks(other))
+    return inStorageType(value, context);
+  if (!isOpen(value)) return value;
+  const ticks = isInstant ? comparedTicks(untypedText(value) ?? '', environment) : undefined;
+  if (ticks !== undefined) return exprs.constant(ticks, TIMESTAMP);
   if (other.type === SqlType.JSON) return asText(constantBeside(value, other, context), context);
   // It need not fit the integer's type to be compared with it.
   if (isWhole(other) && untypedText(value) !== undefined) return asAnyNumber(value, context);
@@ -80,13 +89,8 @@ export function isAmong(value: Expr, items: readonly Expr[], context: BindContex
 }
 
 /** `like` or `ilike` of bound operands; undefined if TDnode's operator has the same result. */
-export function like(
-  expression: Binary,
-  a: Expr,
-  b: Expr,
-  { context, scope }: Site,
-): Expr | undefined {
-  const { op, left, escape = '\\' } = expression;
+export function like(expression: Binary, a: Expr, b: Expr, context: BindContext): Expr | undefined {
+  const { op, escape = '\\' } = expression;
   const { exprs } = context;
   const isString = (value: Expr): boolean => ['open', 'text', 'json'].includes(categoryOf(value));
   if (!isString(a) || !isString(b)) throw noOperator(op, a, b);
@@ -101,10 +105,5 @@ export function like(
   }
   const source = withEscape(literalText(pattern.value), escape);
   if (op === 'ilike' || !/[a-z]/i.test(source)) return undefined;
-  const wildcards = textConstant(source, context);
-  const exact = exprs.call('pg like', [text, wildcards], BOOL);
-  // TDnode's `like` rules out most tables without running a program for each.
-  return isTagOrName(scope.find(left))
-    ? exprs.call('and', [exprs.call('like', [a, wildcards]), exact])
-    : exact;
+  return exprs.call('pg like', [text, textConstant(source, context)], BOOL);
 }

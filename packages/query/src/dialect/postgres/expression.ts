@@ -1,3 +1,4 @@
+import { SqlType } from '@tdnode/common';
 import type { Binary, Call, Case, Expression, Unary } from '@tdnode/sql';
 import type { BindContext, Site } from '../../bind/context.ts';
 import { bindExpression } from '../../bind/expression.ts';
@@ -126,7 +127,7 @@ function bindBinary(expression: Binary, site: Site): Expr {
       return concatenated(a, b, context);
     case 'like':
     case 'ilike':
-      return like(expression, a, b, site) ?? bindNative(expression, [left, right], [a, b], site);
+      return like(expression, a, b, context) ?? bindNative(expression, [left, right], [a, b], site);
     case '^':
     case '->':
     case 'contains':
@@ -184,6 +185,9 @@ const CONDITIONALS: ReadonlyMap<string, PostgresFunction> = new Map(
       // It has the type in which `=` takes it, and that converts an integer only beside a fraction.
       const isConverted = isOpen(a) || (categoryOf(a) === 'number' && !isWhole(b));
       const value = isConverted ? unified(args, context)[0]! : a;
+      // TDnode's function is faster, and compares these in the same way.
+      if (isWhole(b) && (isWhole(a) || a.type === SqlType.DOUBLE))
+        return exprs.call('nullif', args);
       return exprs.call('case', [compared('=', a, b, context), exprs.constant(null, NULL), value]);
     },
   }),

@@ -8,10 +8,12 @@ import { isOpenParameter } from '../../bind/open-parameters.ts';
 import type { Expr, Exprs } from '../../logical/expr.ts';
 import { literalText } from '../../scalar/literals.ts';
 import { integerIn } from '../../scalar/postgres/checked-arithmetic.ts';
-import { Interval, intervalOverflow } from '../../scalar/postgres/interval.ts';
+import { Interval } from '../../types/interval.ts';
 import { addUnits, unitNamed } from '../../scalar/postgres/read-interval.ts';
+import { readTime } from '../../scalar/postgres/read-time.ts';
 import { isIntegerText } from '../../scalar/postgres/read-value.ts';
 import { BIGINT, DOUBLE, INT, INTERVAL, NUMERIC } from '../../scalar/value-types.ts';
+import type { PlanEnvironment } from '../../types/metadata.ts';
 import { coerced } from './coercion.ts';
 import { PARAMETER_TYPES, anyNumberType } from './parameters.ts';
 
@@ -66,6 +68,20 @@ export function numberConstant(literal: NumberLiteral, sign: '' | '-', context: 
   );
 }
 
+/**
+ * The ticks of a string that an instant is compared with; undefined if it is no plain time. It may
+ * lie beyond the range of nanoseconds, as the year 9999 does.
+ */
+export function comparedTicks(
+  text: string,
+  { precision, timeZone }: PlanEnvironment,
+): number | bigint | undefined {
+  const ticks = readTime(text, 'timestamptz', { precision, zone: timeZone });
+  if (typeof ticks !== 'bigint') return ticks;
+  const most = 2n ** 63n - 1n;
+  return ticks > most ? most : ticks < -most ? -most : ticks;
+}
+
 /** Undefined beyond 64 bits. */
 function integerConstant(value: number | bigint, exprs: Exprs): Expr | undefined {
   const type = typeof value === 'bigint' ? typeOfNumber(value) : BIGINT;
@@ -81,7 +97,7 @@ export function intervalOfDuration({ amount, unit }: DurationLiteral): Interval 
 
 /** Throws TaosError if it is out of range. */
 export function intervalConstant(interval: Interval, exprs: Exprs): Expr {
-  if (!interval.isInRange) throw intervalOverflow(interval)();
+  if (!interval.isInRange) throw interval.overflow()();
   return exprs.constant(interval.pack(), INTERVAL);
 }
 

@@ -2,7 +2,7 @@
  * What release 0.3.0 added to dialect 3 for PostgreSQL's clients: literals take the type of their
  * place, and intervals and dates work where they are written. No logical type outlives its operator.
  */
-import { SqlType, invalidOperation, isCalendarUnit } from '@tdnode/common';
+import { SqlType, invalidOperation, isCalendarUnit, isUnsignedType } from '@tdnode/common';
 import { someExpression, type Binary, type Cast, type Expression, type Unary } from '@tdnode/sql';
 import type { BindContext, Site } from '../../bind/context.ts';
 import { bindExpression } from '../../bind/expression.ts';
@@ -11,6 +11,7 @@ import { inStorageType } from '../../bind/storage-types.ts';
 import { asNumber } from '../../bind/conversions.ts';
 import { bareName } from '../../bind/syntax.ts';
 import type { Expr } from '../../logical/expr.ts';
+import { readValue } from '../../scalar/postgres/read-value.ts';
 import { findScalar } from '../../scalar/table.ts';
 import { BIGINT, BOOL, DATE, INTERVAL, TIMESTAMP } from '../../scalar/value-types.ts';
 import { coercedBy, typeNamed } from './casts.ts';
@@ -31,6 +32,15 @@ import { timeArithmetic } from './time-operators.ts';
 import { categoryOf, isOpen, isWhole } from './type-rules.ts';
 
 const TAKES_NUMBERS = /^(?:[-+*/%&|~]|<<|>>)$/;
+/** The strings that the casts of dialect 3 read in the same way, in every release. */
+const COMMON_LITERALS: ReadonlyMap<string, RegExp> = new Map(
+  Object.entries({
+    bool: /^(?:true|false|[01])$/,
+    date: /^\d{4}-\d\d-\d\d$/,
+    timestamp: /^\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d(?:\.\d+)?)?$/,
+    timestamptz: /^\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d(?:\.\d+)?(?:[+-]\d\d)?)?$/,
+  }),
+);
 
 /** Undefined for the expressions that mean what they do in dialect 3. */
 export function bindAsIn03(expression: Expression, site: Site): Expr | undefined {
@@ -48,7 +58,7 @@ export function bindAsIn03(expression: Expression, site: Site): Expr | undefined
         bindOperator(expression, [expression.left, expression.right], site)
       );
     case 'cast':
-      return expression.isTry ? undefined : inStorageType(bindCast(expression, site), context);
+      return inStorageType(bindCast(expression, site), context);
     case 'call': {
       const { name, args } = expression;
       const isNative = findScalar(name) !== undefined;
@@ -78,9 +88,9 @@ export function bindAsIn03(expression: Expression, site: Site): Expr | undefined
 
 /** Whether dialect 3 would take this node, and give it another meaning. */
 export function differsFromDialect3(node: Expression): boolean {
-  if (node.kind === 'cast')
-    return node.operand.kind === 'string' && /^(?:bool|date|timestamp)$/.test(node.type);
-  return node.kind === 'binary' && isDateArithmetic(node);
+  if (node.kind === 'binary') return isDateArithmetic(node);
+  if (node.kind !== 'cast' || node.operand.kind !== 'string') return false;
+  return COMMON_LITERALS.get(node.type)?.test(node.operand.value) === false;
 }
 
 function needsPostgresResults(what: string): Error {
@@ -128,6 +138,8 @@ function bindCast(cast: Cast, site: Site): Expr {
   const value = bindOperand(operand, site);
   if (name === 'time') throw needsPostgresResults('the type time');
   if (name === 'interval' && lacksValue(value, context)) return exprs.constant(null, INTERVAL);
+  if (name === 'interval' && operand.kind === 'number')
+    return coerced(untypedConstant(operand.text, context), INTERVAL, context);
   if (name === 'interval')
     return operand.kind === 'duration' ? value : coerced(value, INTERVAL, context);
   if (name === 'numeric') {
@@ -141,10 +153,18 @@ function bindCast(cast: Cast, site: Site): Expr {
       : exprs.call('round', [wide, exprs.constant(length, BIGINT)]);
   }
   const type = typeNamed(name);
+  const category = cast.isTry || isUnsignedType(type.type) ? undefined : categoryOf(type);
   // Only a literal that is no value of the type is an error.
+  if (operand.kind === 'string' && category === 'datetime') {
+    const { precision, timeZone: zone } = context.environment;
+    return exprs.constant(
+      readValue(operand.value, type, { precision, zone, isAsIn03: true }),
+      TIMESTAMP,
+    );
+  }
   const isLiteral =
-    value.logical === 'unknown' || (operand.kind === 'number' && isWhole(value) && isWhole(type));
-  if (isLiteral && ['number', 'bool', 'datetime'].includes(categoryOf(type)))
+    operand.kind === 'string' || (operand.kind === 'number' && isWhole(value) && isWhole(type));
+  if (isLiteral && (category === 'number' || category === 'bool'))
     return coercedBy(cast, value, type, context);
   return bindNative(cast, [operand], [value], site);
 }

@@ -2,7 +2,7 @@
 import type { BindContext } from '../../bind/context.ts';
 import type { Expr } from '../../logical/expr.ts';
 import { badArgument, literalText } from '../../scalar/literals.ts';
-import { US_PER_MINUTE } from '../../scalar/postgres/interval.ts';
+import { US_PER_MINUTE } from '../../types/interval.ts';
 import { unitNamed } from '../../scalar/postgres/read-interval.ts';
 import { unknownZone, zoneNamed } from '../../scalar/postgres/zones.ts';
 import type { ValueType } from '../../scalar/scalar-function.ts';

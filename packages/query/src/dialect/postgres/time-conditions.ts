@@ -1,5 +1,5 @@
 /** Lets the planner find the time ranges that conditions with intervals imply. */
-import { ticksPerSecond } from '@tdnode/common';
+import { ticksPerSecond, timeZone } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import type { BindContext } from '../../bind/context.ts';
 import { timeTicks } from '../../bind/time-value.ts';
@@ -7,29 +7,25 @@ import type { Call, Expr, Exprs } from '../../logical/expr.ts';
 import { MIRRORED, narrowed } from '../../logical/ranges.ts';
 import { ticksPerMs } from '../../scalar/instants.ts';
 import { literalText } from '../../scalar/literals.ts';
-import { US_PER_DAY, US_PER_SECOND } from '../../scalar/postgres/interval.ts';
-import { readValue } from '../../scalar/postgres/read-value.ts';
+import { Interval, US_PER_SECOND } from '../../types/interval.ts';
 import { shiftedMs } from '../../scalar/postgres/time-arithmetic.ts';
-import { BIGINT, TIMESTAMP } from '../../scalar/value-types.ts';
+import { isNearClockChange } from '../../scalar/postgres/zones.ts';
+import { BIGINT, typeOf } from '../../scalar/value-types.ts';
 import type { PlanEnvironment } from '../../types/metadata.ts';
-import { intervalOfDuration, knownInterval } from './literals.ts';
+import { comparedTicks, intervalConstant, intervalOfDuration, knownInterval } from './literals.ts';
 
-/** No month differs from 30 days by more. */
-const MONTH_SLACK_DAYS = 3;
-
-/** Conditions that together mean the same as this one. */
-export function withTimeBounds(condition: Expr, { exprs }: BindContext): readonly Expr[] {
-  if (condition.kind !== 'call' || !MIRRORED.has(condition.name)) return [condition];
+/** The condition, or one with the same meaning that compares plain times. */
+export function withTimeBounds(condition: Expr, { exprs }: BindContext): Expr {
+  if (condition.kind !== 'call' || !MIRRORED.has(condition.name)) return condition;
   const isMirrored = condition.args[0]!.kind === 'constant';
   const [operand, constant] = (isMirrored ? condition.args.toReversed() : condition.args) as [
     Expr,
     Expr,
   ];
-  if (operand.kind !== 'call' || constant.kind !== 'constant') return [condition];
+  if (operand.kind !== 'call' || constant.kind !== 'constant') return condition;
   const op = isMirrored ? MIRRORED.get(condition.name)! : condition.name;
-  if (operand.name === 'pg shift')
-    return [condition, ...boundsOfShift(operand, op, constant, exprs)];
-  return [differenceInTicks(operand, op, constant, exprs) ?? condition];
+  const restate = operand.name === 'pg shift' ? withoutShift : differenceInTicks;
+  return restate(operand, op, constant, exprs) ?? condition;
 }
 
 /** `a - b < interval` as a comparison of ticks. */
@@ -49,28 +45,28 @@ function differenceInTicks(
   return ticks && exprs.call(op, [exprs.call('-', difference.args), ticks]);
 }
 
-/** Days and months differ in length, so `time + interval` lies between two plain sums. */
-function boundsOfShift(
-  { args: [time, shift] }: Call,
+/** `time + days < constant` as `time < constant - days`, where the shift has one inverse. */
+function withoutShift(
+  { args: [time, shift], zone }: Call,
   op: string,
   constant: Expr,
   exprs: Exprs,
-): Expr[] {
+): Expr | undefined {
   const interval = knownInterval(shift!);
-  if (interval === undefined || op === '<>') return [];
-  // One day for the zone's offset, and one for the rounding.
-  const slack = Math.abs(interval.months) * MONTH_SLACK_DAYS + 2;
-  const days = Math.round(interval.length / US_PER_DAY);
-  const bound = (name: string, moved: number): Expr[] => {
-    const ticks = ticksOf(moved * US_PER_DAY, exprs);
-    return ticks === undefined
-      ? []
-      : [exprs.call(name, [time!, exprs.call('-', [constant, ticks])])];
-  };
-  return [
-    ...(op.startsWith('<') ? [] : bound('>=', days + slack)),
-    ...(op.startsWith('>') ? [] : bound('<=', days - slack)),
-  ];
+  if (interval?.months !== 0) return undefined;
+  const back = (from: Expr, days: number, micros: number): Expr =>
+    exprs.call(
+      'pg shift',
+      [from, intervalConstant(new Interval().set(0, -days, -micros), exprs)],
+      typeOf(constant),
+      zone,
+    );
+  const end = back(constant, 0, interval.micros);
+  const start = back(end, interval.days, 0);
+  const isClear = (bound: Expr): boolean =>
+    bound.kind === 'constant' &&
+    !isNearClockChange(timeZone(zone), Math.floor(Number(bound.value) / ticksPerMs(exprs)));
+  return isClear(start) && isClear(end) ? exprs.call(op, [time!, start]) : undefined;
 }
 
 /** Undefined unless the microseconds are an exact number of ticks. */
@@ -86,9 +82,7 @@ export function writtenTicks(
   time: Expression,
   environment: PlanEnvironment,
 ): number | bigint | undefined {
-  const { precision, timeZone: zone } = environment;
-  if (time.kind === 'string')
-    return readValue(time.value, TIMESTAMP, { precision, zone }) as number | bigint;
+  if (time.kind === 'string') return comparedTicks(time.value, environment);
   if (time.kind !== 'binary') return timeTicks(time, environment);
   const { op, left, right } = time;
   const interval = right.kind === 'duration' ? intervalOfDuration(right) : undefined;
@@ -98,5 +92,7 @@ export function writtenTicks(
   if (op === '-') interval.set(-interval.months, -interval.days, 0);
   const perMs = BigInt(ticksPerMs(environment));
   const now = BigInt(timeTicks(left, environment));
-  return narrowed(BigInt(shiftedMs(Number(now / perMs), interval, zone)) * perMs + (now % perMs));
+  return narrowed(
+    BigInt(shiftedMs(Number(now / perMs), interval, environment.timeZone)) * perMs + (now % perMs),
+  );
 }

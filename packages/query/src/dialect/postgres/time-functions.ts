@@ -3,7 +3,7 @@ import { textConstant } from '../../bind/comparison.ts';
 import type { BindContext } from '../../bind/context.ts';
 import type { Expr } from '../../logical/expr.ts';
 import { badArgument, literalText } from '../../scalar/literals.ts';
-import { US_PER_HOUR, US_PER_MINUTE, US_PER_SECOND } from '../../scalar/postgres/interval.ts';
+import { US_PER_HOUR, US_PER_MINUTE, US_PER_SECOND } from '../../types/interval.ts';
 import { parseFormat } from '../../scalar/time-format.ts';
 import {
   DATE,

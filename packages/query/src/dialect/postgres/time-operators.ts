@@ -18,18 +18,19 @@ import {
   TIMESTAMP,
   typeOf,
 } from '../../scalar/value-types.ts';
+import { SECONDS_PER_DAY } from '../../types/interval.ts';
 import { coerced } from './coercion.ts';
 import { knownInterval, untypedText } from './literals.ts';
 import {
   categoryOf,
   isOpen,
   isWhole,
+  mayBeTicks,
   noOperator,
   widestType,
   type Category,
 } from './type-rules.ts';
 
-const SECONDS_PER_DAY = 86_400;
 /** The order into which the operands of `+` and `*` are put. */
 const OPERAND_ORDER: readonly Category[] = ['datetime', 'time', 'interval', 'number'];
 /** A shift by up to a century, in microseconds, stays within the ticks that a double holds exactly. */
@@ -111,6 +112,8 @@ function applied(op: ArithmeticOperator, a: Expr, b: Expr, context: BindContext)
       return exprs.call(`pg interval ${op}`, [a, b], INTERVAL);
     // TDnode's own, as in `(a - b) / 1s`.
     case 'interval / interval':
+    case 'number / interval':
+      if (a.logical !== 'interval' && !mayBeTicks(a)) return undefined;
       return exprs.call('pg /', [inStorageType(a, context), inStorageType(b, context)], DOUBLE);
     default:
       return undefined;

@@ -65,6 +65,11 @@ export function isWhole(value: ValueType): boolean {
   return categoryOf(value) === 'number' && isIntegral(value.type);
 }
 
+/** Whether it has the type in which TDnode's own functions return a duration. */
+export function mayBeTicks({ type, logical }: ValueType): boolean {
+  return type === SqlType.BIGINT && logical === undefined;
+}
+
 /** The type to which all of these convert; undefined if their categories differ. None may be open. */
 export function widestType(values: readonly ValueType[]): ValueType | undefined {
   const category = categoryOf(values[0]!);

@@ -21,19 +21,14 @@ import type {
   ScalarFunction,
 } from '../scalar-function.ts';
 import { monotonicIn } from '../trend.ts';
-import { divisionByZero, outOfRange } from './data-errors.ts';
+import { divisionByZero, outOfRange } from '../../types/data-errors.ts';
 import { INTERNAL } from './internal.ts';
+import { roundToEven } from '../../types/round-to-even.ts';
 
 export type ArithmeticOperator = '+' | '-' | '*' | '/' | '%';
 
 /** Below this, a decimal that is scaled to an integer can be told from its neighbours. */
 const MAX_SCALED = 2 ** 51;
-
-/** Rounds halves to the even neighbour, as C's `rint` does. */
-export function roundToEven(value: number): number {
-  const rounded = Math.round(value);
-  return (rounded - value === 0.5 && rounded % 2 !== 0 ? rounded - 1 : rounded) + 0;
-}
 
 /** An integer as a vector holds it; undefined if it is out of the type's range. */
 export function integerIn(type: SqlType, value: number | bigint): number | bigint | undefined {

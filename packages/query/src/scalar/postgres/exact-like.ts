@@ -17,7 +17,7 @@ export const exactLike: ScalarFunction = {
   neverFails: (args) => args.length === 2,
   evaluate([texts, patterns, escape], evaluation) {
     const matches = (pattern: Uint8Array, { bytes, start, end }: Operand): number =>
-      Number(matchesLike(pattern, { bytes, from: start, to: end }, true, 'exact'));
+      Number(matchesLike(pattern, { bytes, from: start, to: end }, true, true));
     if (escape === undefined)
       return measureRows([texts!], evaluation, (text) =>
         matches(patterns!.constant as Uint8Array, text),

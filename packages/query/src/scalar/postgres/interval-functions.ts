@@ -1,22 +1,23 @@
 /** Functions that make intervals, scale them and take them apart. */
+import type { Vector } from '@tdnode/common';
 import { asNumbers } from '../../functions/ranges.ts';
 import { floorMod, ticksPerMs, timestampsOf } from '../instants.ts';
 import { badArgument, literalText } from '../literals.ts';
-import type { ScalarFunction } from '../scalar-function.ts';
-import { roundToEven } from './checked-arithmetic.ts';
-import { divisionByZero } from './data-errors.ts';
+import type { Evaluation, ScalarFunction } from '../scalar-function.ts';
+import { TextBuilder } from '../text-builder.ts';
+import { roundToEven } from '../../types/round-to-even.ts';
+import { divisionByZero } from '../../types/data-errors.ts';
 import { INTERNAL } from './internal.ts';
 import {
   DAYS_PER_MONTH,
+  INTERVAL_BYTES,
   Interval,
   US_PER_DAY,
   US_PER_HOUR,
   US_PER_MINUTE,
   US_PER_SECOND,
-  intervalRows,
-} from './interval.ts';
+} from '../../types/interval.ts';
 
-const SECONDS_PER_DAY = 86_400;
 const DAYS_PER_YEAR = 365.25;
 
 /** The fields of `extract`, and with a space in their names those that only the binder asks for. */
@@ -56,8 +57,9 @@ function toMonths(unit: number): Adjustment {
 
 /** Counts 24 hours as a day, and gives days and hours the same sign. */
 export function justifyHours(interval: Interval): void {
-  const rest = floorMod(interval.micros, US_PER_DAY);
-  const days = interval.days + (interval.micros - rest) / US_PER_DAY;
+  const carried = Math.floor(interval.micros / US_PER_DAY);
+  const rest = interval.micros - carried * US_PER_DAY;
+  const days = interval.days + carried;
   if (days < 0 && rest > 0) interval.set(interval.months, days + 1, rest - US_PER_DAY);
   else interval.set(interval.months, days, rest);
 }
@@ -91,6 +93,27 @@ export const INTERVAL_ADJUSTMENTS: ReadonlyMap<string, Adjustment> = new Map(
     },
   }),
 );
+
+/** An interval for each row. `compute` sets it, or returns false for NULL. */
+export function intervalRows(
+  { from, to, fail }: Evaluation,
+  compute: (result: Interval, row: number) => boolean,
+): Vector {
+  const builder = new TextBuilder(from, to, (to - from) * INTERVAL_BYTES);
+  const result = new Interval();
+  const packed = new Uint8Array(INTERVAL_BYTES);
+  for (let row = from; row < to; row++) {
+    const hasValue = compute(result, row);
+    if (hasValue && result.isInRange) {
+      builder.append(result.pack(packed), 0, packed.length);
+      builder.end();
+      continue;
+    }
+    if (hasValue) fail(row, result.overflow());
+    builder.endNull();
+  }
+  return builder.finish();
+}
 
 /** From months, days and microseconds. */
 const make: ScalarFunction = {
@@ -158,21 +181,6 @@ const add: ScalarFunction = {
   },
 };
 
-function toSixPlaces(value: number): number {
-  return roundToEven(value * 1e6) / 1e6;
-}
-
-/** Sets scaled fields. The fraction of a month becomes days, and that of a day becomes time. */
-function setScaled(result: Interval, months: number, days: number, micros: number): void {
-  const spareDays = toSixPlaces((months % 1) * DAYS_PER_MONTH);
-  const spareSeconds = toSixPlaces(((days % 1) + (spareDays % 1)) * SECONDS_PER_DAY);
-  result.set(
-    Math.trunc(months),
-    Math.trunc(days) + Math.trunc(spareDays) + Math.trunc(spareSeconds / SECONDS_PER_DAY),
-    roundToEven(micros + (spareSeconds % SECONDS_PER_DAY) * US_PER_SECOND),
-  );
-}
-
 function scale(op: '*' | '/'): ScalarFunction {
   return {
     ...INTERNAL,
@@ -185,9 +193,9 @@ function scale(op: '*' | '/'): ScalarFunction {
         const by = factors[row]!;
         if (by !== by || !result.load(intervals!.vector, row)) return false;
         const { months, days, micros } = result;
-        if (op === '*') setScaled(result, months * by, days * by, micros * by);
+        if (op === '*') result.setFractional(months * by, days * by, micros * by);
         else if (by === 0) evaluation.fail(row, divisionByZero);
-        else setScaled(result, months / by, days / by, micros / by);
+        else result.setFractional(months / by, days / by, micros / by);
         return true;
       });
     },

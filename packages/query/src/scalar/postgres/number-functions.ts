@@ -6,7 +6,7 @@ import { asNumbers } from '../../functions/ranges.ts';
 import { logarithm, POWERS_OF_TEN } from '../mathematics.ts';
 import type { ScalarFunction } from '../scalar-function.ts';
 import { monotonicIn } from '../trend.ts';
-import { roundToEven } from './checked-arithmetic.ts';
+import { roundToEven } from '../../types/round-to-even.ts';
 import { rangeFailure, strict } from './row-functions.ts';
 
 /** A function of up to four doubles. */

@@ -1,5 +1,5 @@
 /** Reads intervals: `1 mon -2 days 03:04:05.6`, `2 hours ago`, `1-6` and ISO 8601's `P1DT2H`. */
-import { roundToEven } from './checked-arithmetic.ts';
+import { roundToEven } from '../../types/round-to-even.ts';
 import {
   DAYS_PER_MONTH,
   Interval,
@@ -7,7 +7,7 @@ import {
   US_PER_HOUR,
   US_PER_MINUTE,
   US_PER_SECOND,
-} from './interval.ts';
+} from '../../types/interval.ts';
 
 type Unit = readonly [field: 'months' | 'days' | 'micros', size: number, spellings: string];
 

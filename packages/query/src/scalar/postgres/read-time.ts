@@ -3,12 +3,13 @@ import {
   MS_PER_DAY,
   daysFromCivil,
   lastDayOf,
+  localToUtcMs,
   type Precision,
   type TimeZone,
 } from '@tdnode/common';
 import { ticksPerMs } from '../instants.ts';
 import { ticksOfText } from '../times.ts';
-import { roundToEven } from './checked-arithmetic.ts';
+import { roundToEven } from '../../types/round-to-even.ts';
 import { instantMs, zoneNamed } from './zones.ts';
 
 /** The types that hold a time, in the order in which they widen. */
@@ -18,6 +19,8 @@ export type TimeKind = 'date' | 'timestamp' | 'timestamptz';
 export interface TimeSettings {
   readonly precision: Precision;
   readonly zone: TimeZone;
+  /** As in release 0.3.0: every kind is an instant, the earlier one if there are two, and nothing is rounded. */
+  readonly isAsIn03?: true;
 }
 
 /** A time as it is written. */
@@ -50,16 +53,18 @@ export function readTime(
   kind: TimeKind,
   settings: TimeSettings,
 ): number | bigint | undefined {
-  const { precision } = settings;
+  const { precision, isAsIn03 = false } = settings;
   if (kind === 'timestamptz' && TICKS.test(text))
     return ticksOfText(text, precision, settings.zone);
   const { day, clock = 0, zone = settings.zone } = parse(text) ?? {};
   if (day === undefined) return undefined;
 
-  const rounded = precision === 'ns' ? clock : roundToEven(clock / 1000) * 1000;
+  const rounded = precision === 'ns' || isAsIn03 ? clock : roundToEven(clock / 1000) * 1000;
   const nanoseconds = kind === 'date' ? 0 : rounded;
   let ms = day * MS_PER_DAY + Math.floor(nanoseconds / NS_PER_MS);
-  if (kind === 'timestamptz') ms = typeof zone === 'number' ? ms - zone : instantMs(zone, ms);
+  const toInstant = isAsIn03 ? localToUtcMs : instantMs;
+  if (kind === 'timestamptz') ms = typeof zone === 'number' ? ms - zone : toInstant(zone, ms);
+  else if (isAsIn03) ms = toInstant(settings.zone, ms);
 
   const perMs = ticksPerMs(settings);
   const rest = Math.floor(((nanoseconds % NS_PER_MS) * perMs) / NS_PER_MS);

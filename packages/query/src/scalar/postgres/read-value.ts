@@ -5,6 +5,7 @@ import {
   isFloatType,
   postgresTypeOf,
   type LogicalType,
+  type StrVector,
   type TagValue,
 } from '@tdnode/common';
 import { ColumnBuilder } from '../../column-builder.ts';
@@ -13,7 +14,7 @@ import { plainDecimal } from '../cast.ts';
 import { literalText } from '../literals.ts';
 import type { ScalarFunction, ValueType } from '../scalar-function.ts';
 import { integerIn } from './checked-arithmetic.ts';
-import { invalidInput, invalidTime, outOfRange } from './data-errors.ts';
+import { invalidInput, invalidTime, outOfRange } from '../../types/data-errors.ts';
 import { INTERNAL } from './internal.ts';
 import { readInterval } from './read-interval.ts';
 import { readClock, readTime, type TimeKind, type TimeSettings } from './read-time.ts';
@@ -21,6 +22,7 @@ import { readClock, readTime, type TimeKind, type TimeSettings } from './read-ti
 /** A value, or what makes the error for it. */
 type Reading = TagValue | (() => TaosError);
 
+const POINT = 46;
 const INTEGER = /^[+-]?\d{1,40}$/;
 const DECIMAL = /^[+-]?(\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 
@@ -102,6 +104,15 @@ function bytes(text: string): Reading {
   return new Uint8Array(Buffer.from(unescaped, 'latin1'));
 }
 
+/** Reads a short DOUBLE, INT or BIGINT without decoding it; NaN for any other string. */
+function plainNumber(texts: StrVector, row: number, type: SqlType): number {
+  const value = plainDecimal(texts, row);
+  if (type === SqlType.DOUBLE || value !== value) return value;
+  for (let at = texts.offsets[row]!; at < texts.offsets[row + 1]!; at++)
+    if (texts.bytes[at] === POINT) return NaN;
+  return type === SqlType.BIGINT || (value | 0) === value ? value : NaN;
+}
+
 /** Casts strings. A second argument names the result's logical type. */
 export const readStrings: ScalarFunction = {
   ...INTERNAL,
@@ -113,12 +124,19 @@ export const readStrings: ScalarFunction = {
     const { vector } = strings!;
     const logical = name && (literalText(name.constant!) as LogicalType);
     const wanted = { type, bytes: evaluation.bytes, logical };
+    const mayBePlain =
+      type === SqlType.DOUBLE ||
+      type === SqlType.INT ||
+      (type === SqlType.BIGINT && logical !== 'time');
     const builder = new ColumnBuilder(to, type);
     builder.appendValue(null, from);
     for (let row = from; row < to; row++) {
-      const plain =
-        type === SqlType.DOUBLE && vector.kind === 'str' ? plainDecimal(vector, row) : NaN;
-      const given = plain === plain ? plain : valueOf(vector, row);
+      const plain = vector.kind === 'str' && mayBePlain ? plainNumber(vector, row, type) : NaN;
+      if (plain === plain) {
+        builder.appendNumber(plain);
+        continue;
+      }
+      const given = valueOf(vector, row);
       const reading =
         given instanceof Uint8Array ? read(literalText(given), wanted, evaluation) : given;
       if (typeof reading === 'function') evaluation.fail(row, reading);

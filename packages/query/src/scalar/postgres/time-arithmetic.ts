@@ -19,18 +19,17 @@ import { monthNumber } from '../calendar.ts';
 import { floorMod, instantsOf, ticksPerMs, timestampsOf, type Instants } from '../instants.ts';
 import { literalText } from '../literals.ts';
 import type { Argument, Evaluation, ScalarFunction } from '../scalar-function.ts';
-import { roundToEven } from './checked-arithmetic.ts';
-import { outOfRange } from './data-errors.ts';
+import { roundToEven } from '../../types/round-to-even.ts';
+import { outOfRange } from '../../types/data-errors.ts';
 import { INTERNAL } from './internal.ts';
-import { justifyHours } from './interval-functions.ts';
+import { intervalRows, justifyHours } from './interval-functions.ts';
 import {
   Interval,
   US_PER_DAY,
   US_PER_HOUR,
   US_PER_MINUTE,
   US_PER_SECOND,
-  intervalRows,
-} from './interval.ts';
+} from '../../types/interval.ts';
 import { dayOf } from './read-time.ts';
 import { instantMs, unknownZone, zoneNamed } from './zones.ts';
 

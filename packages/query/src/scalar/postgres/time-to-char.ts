@@ -14,7 +14,7 @@ import type { Argument, Evaluation, ScalarFunction } from '../scalar-function.ts
 import { TextBuilder } from '../text-builder.ts';
 import { DAYS, MONTHS } from '../time-format.ts';
 import { formatTokens, ordinalSuffix } from './format-tokens.ts';
-import { Interval, US_PER_HOUR, US_PER_MINUTE, US_PER_SECOND } from './interval.ts';
+import { Interval, US_PER_HOUR, US_PER_MINUTE, US_PER_SECOND } from '../../types/interval.ts';
 import { total } from './row-functions.ts';
 
 export type TimeKind = 'timestamp' | 'timestamptz' | 'interval';

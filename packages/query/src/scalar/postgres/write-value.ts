@@ -15,7 +15,7 @@ import { literalText } from '../literals.ts';
 import type { Evaluation, ScalarFunction, ValueType } from '../scalar-function.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { INTERNAL } from './internal.ts';
-import { Interval, US_PER_HOUR, US_PER_MINUTE, US_PER_SECOND } from './interval.ts';
+import { Interval, US_PER_HOUR, US_PER_MINUTE, US_PER_SECOND } from '../../types/interval.ts';
 
 type Rows = Pick<Evaluation, 'from' | 'to' | 'precision' | 'zone'>;
 type Written = Pick<ValueType, 'type' | 'logical'>;

@@ -1,9 +1,8 @@
 /** Time zones as PostgreSQL names and applies them. */
 import {
-  clockShiftMs,
+  MS_PER_DAY,
   findZone,
   invalidOperation,
-  localToUtcMs,
   timeZone,
   type TaosError,
   type TimeZone,
@@ -52,7 +51,12 @@ export function unknownZone(name: string): TaosError {
 
 /** The instant of a local time. Of a time that occurs twice, PostgreSQL takes the later one. */
 export function instantMs(zone: TimeZone, localMs: number): number {
-  return localToUtcMs(zone, localMs) + Math.max(0, clockShiftMs(zone, localMs));
+  const after = zone.offsetMs(localMs + MS_PER_DAY);
+  // A time before a change, or skipped by it, has the earlier offset.
+  return (
+    localMs -
+    (zone.offsetMs(localMs - after) === after ? after : zone.offsetMs(localMs - MS_PER_DAY))
+  );
 }
 
 /** Whether the zone's offset has differed between the seasons or years of this century. */
@@ -61,4 +65,11 @@ export function changesClocks(zone: TimeZone): boolean {
     zone.offsetMs(Date.UTC(2000, i * 6)),
   );
   return new Set(offsets).size > 1;
+}
+
+/** Whether an instant is no further from a change of the zone's offset than the clocks move in it. */
+export function isNearClockChange(zone: TimeZone, ms: number): boolean {
+  const change = (margin: number): number =>
+    Math.abs(zone.offsetMs(ms + margin) - zone.offsetMs(ms - margin - 1));
+  return change(change(MS_PER_DAY)) > 0;
 }

@@ -3,17 +3,16 @@
  * microseconds, with 30 days to a month, and then the months and the days as they were given.
  */
 import { isNullString, type TaosError, type Vector } from '@tdnode/common';
-import { floorMod } from '../instants.ts';
-import type { Evaluation } from '../scalar-function.ts';
-import { TextBuilder } from '../text-builder.ts';
-import { INTERVAL } from '../value-types.ts';
 import { outOfRange } from './data-errors.ts';
+import { roundToEven } from './round-to-even.ts';
 
 export const US_PER_SECOND = 1e6;
 export const US_PER_MINUTE = 60e6;
 export const US_PER_HOUR = 3600e6;
 export const US_PER_DAY = 86_400e6;
 export const DAYS_PER_MONTH = 30;
+export const SECONDS_PER_DAY = 86_400;
+export const INTERVAL_BYTES = 18;
 
 /** Where each number starts in the packed form. */
 const [LENGTH_AT, REST_AT, MONTHS_AT, DAYS_AT] = [0, 5, 10, 14];
@@ -45,6 +44,23 @@ export class Interval {
     return this;
   }
 
+  /** The fraction of a month becomes days, and that of a day becomes time. */
+  setFractional(months: number, days: number, micros: number): this {
+    const spareDays = toSixPlaces((months % 1) * DAYS_PER_MONTH);
+    const spareSeconds = toSixPlaces(((days % 1) + (spareDays % 1)) * SECONDS_PER_DAY);
+    return this.set(
+      Math.trunc(months),
+      Math.trunc(days) + Math.trunc(spareDays) + Math.trunc(spareSeconds / SECONDS_PER_DAY),
+      roundToEven(micros + (spareSeconds % SECONDS_PER_DAY) * US_PER_SECOND),
+    );
+  }
+
+  /** What makes the error for its present value, which is not in range. */
+  overflow(): () => TaosError {
+    const { months, days, micros } = this;
+    return () => outOfRange(`${months} months ${days} days ${micros} microseconds`, 'interval');
+  }
+
   /** Takes the value of a row; false if that is NULL. */
   load(vector: Vector, row: number): boolean {
     if (vector.kind !== 'str' || isNullString(vector, row)) return false;
@@ -61,10 +77,11 @@ export class Interval {
   }
 
   /** It must be in range. */
-  pack(bytes = new Uint8Array(INTERVAL.bytes)): Uint8Array {
+  pack(bytes = new Uint8Array(INTERVAL_BYTES)): Uint8Array {
     const { months, days, micros } = this;
-    const rest = floorMod(micros, US_PER_DAY);
-    const length = months * DAYS_PER_MONTH + days + (micros - rest) / US_PER_DAY;
+    const daysInMicros = Math.floor(micros / US_PER_DAY);
+    const rest = micros - daysInMicros * US_PER_DAY;
+    const length = months * DAYS_PER_MONTH + days + daysInMicros;
     putUint40(bytes, LENGTH_AT, length + LENGTH_BIAS);
     putUint40(bytes, REST_AT, rest);
     putInt32(bytes, MONTHS_AT, months);
@@ -73,30 +90,8 @@ export class Interval {
   }
 }
 
-/** An interval for each row. `compute` sets it, or returns false for NULL. */
-export function intervalRows(
-  { from, to, fail }: Evaluation,
-  compute: (result: Interval, row: number) => boolean,
-): Vector {
-  const builder = new TextBuilder(from, to, (to - from) * INTERVAL.bytes);
-  const result = new Interval();
-  const packed = new Uint8Array(INTERVAL.bytes);
-  for (let row = from; row < to; row++) {
-    const hasValue = compute(result, row);
-    if (hasValue && result.isInRange) {
-      builder.append(result.pack(packed), 0, packed.length);
-      builder.end();
-      continue;
-    }
-    if (hasValue) fail(row, intervalOverflow(result));
-    builder.endNull();
-  }
-  return builder.finish();
-}
-
-/** The failure for an interval that is not in range. */
-export function intervalOverflow({ months, days, micros }: Interval): () => TaosError {
-  return () => outOfRange(`${months} months ${days} days ${micros} microseconds`, 'interval');
+function toSixPlaces(value: number): number {
+  return roundToEven(value * 1e6) / 1e6;
 }
 
 function int32At(bytes: Uint8Array, at: number): number {
