@@ -273,8 +273,13 @@ async function readEnvironment(
   account: Account,
 ): Promise<ResolvedSelect['planEnvironment']> {
   const { statement } = found;
-  const views = async (db: string): Promise<readonly ListedView[]> =>
-    environment.listViews?.(db, session, environment, account) ?? [];
+  // Several system tables of one select may list the same views.
+  const listed = new Map<string, readonly ListedView[]>();
+  const views = async (db: string): Promise<readonly ListedView[]> => {
+    if (!listed.has(db))
+      listed.set(db, (await environment.listViews?.(db, session, environment, account)) ?? []);
+    return listed.get(db)!;
+  };
   const metadata = await readMetadata(found, session.db, environment, (db, name) =>
     readListing({ db, name }, statement, session, { ...environment, views }, account),
   );

@@ -145,7 +145,7 @@ export const TOOL_STATEMENTS: readonly ToolStatement[] = [
   },
   {
     name: 'Metabase: columns',
-    sql: `select col.column_name as "name", col.udt_name::text as "type",
+    sql: `select col.column_name as "name", format('%s', col.udt_name) as "type",
         col.ordinal_position - 1 as "database-position", pk.column_name is not null as "pk?",
         col_description(cast(cast(format('%I.%I', cast(col.table_schema as text),
           cast(col.table_name as text)) as regclass) as oid), col.ordinal_position) as "note",
