@@ -67,6 +67,10 @@ test.each([
   ["select regexp_replace(repeat('a', 200), '', repeat('b', 200), 'g')", 'more than 16384 bytes'],
   ['select mode() within group (order by n desc) from m', 'usage: mode'],
   ['select generate_series(1, 2), generate_series(1, 3)', 'one function that adds rows'],
+  ['select distinct on (g) generate_series(1, 2) from m', 'with distinct on'],
+  ['select round(9223372036854775807, -1)', 'out of range'],
+  ["select substring('abc', '1', '2')", 'three strings'],
+  [String.raw`select 'a' ~ '\10'`, 'back reference'],
   ['select (1, 2)', 'a row value can only be compared'],
 ])('%s is refused', async (sql, cause) => {
   expect(await outcomeOf(client, sql)).toContain(cause);

@@ -7,7 +7,7 @@ import { binary, castTo, hasParameter, literal, refusal, requireText } from './n
 import type { Scope } from './scope.ts';
 
 const IS_BARE = `_1 ~ '^[a-z_][a-z0-9_]*$' and _1 not in ('${POSTGRES_RESERVED.join("', '")}')`;
-const ARRAY_ITEM = String.raw`case when _1 is null then 'NULL' when _1::text !~* '[\s,{}"\\]|^(null)?$' then _1::text
+const ARRAY_ITEM = String.raw`case when _1 is null then 'NULL' when _printed(_1) !~* '[\s,{}"\\]|^(null)?$' then _printed(_1)
   else '"' || replace(replace(_1::text, '\', '\\'), '"', '\"') || '"' end`;
 
 /** Templates by name, with the fewest and the most arguments. */
@@ -19,7 +19,8 @@ const TEMPLATES: ReadonlyMap<string, readonly [least: number, most: number, temp
       '~~': [2, 2, '_1 like _2'],
       '~~*': [2, 2, '_1 ilike _2'],
       _array_item: [1, 1, ARRAY_ITEM],
-      _text: [1, 1, '_1::text'],
+      _printed: [1, 1, 'concat(_1)'],
+      _text: [1, 1, 'case when _1 is not null then _printed(_1) end'],
       current_catalog: [0, 0, 'database()'],
       current_database: [0, 0, 'database()'],
       current_role: [0, 0, 'current_user()'],
@@ -36,6 +37,8 @@ const TEMPLATES: ReadonlyMap<string, readonly [least: number, most: number, temp
 /** With the results of release 0.3.0, these are other names for TDnode's functions. */
 const TEMPLATES_0_3: typeof TEMPLATES = new Map(
   Object.entries({
+    _printed: [1, 1, '_1::text'],
+    _text: [1, 1, '_1::text'],
     date_bin: [3, 3, 'time_bucket(_1, _2, _3)'],
     extract: [2, 2, 'date_part(_1, _2)'],
     localtimestamp: [0, 0, 'now()'],

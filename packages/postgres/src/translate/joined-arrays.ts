@@ -1,4 +1,5 @@
 /** Arrays as text: in a result, and through `array_to_string`. Only here can their items come from rows. */
+import { POSTGRES_DIALECT } from '@tdnode/common';
 import type { Call, Expression, SelectBranch, Subquery } from '@tdnode/sql';
 import { requireArray } from './arrays.ts';
 import { checkCall } from './functions.ts';
@@ -58,7 +59,7 @@ function joined(
     arrayInColumn(array.left, scope) === null;
   if (isAfterNull) return joined(array.right, separator, convert, scope);
   if (array.kind === 'call' && array.name === 'array_agg' && array.args.length === 1)
-    return scope.translate({ ...array, ...aggregate(array.args[0]!) });
+    return scope.translate({ ...inValueOrder(array, scope), ...aggregate(array.args[0]!) });
   if (array.kind === 'call' && array.name === 'array[] of')
     return scope.expand("coalesce(_1, '')", [
       scope.translate(aggregated(array.args[0] as Subquery, aggregate)),
@@ -77,6 +78,13 @@ function joined(
     end,
   };
   return scope.expand('substr(_1, char_length(_2) + 1)', [all, between]);
+}
+
+/** PostgreSQL sorts distinct items, by their values and not their texts. */
+function inValueOrder(call: Call, { session }: Scope): Call {
+  const { distinct, args, start, end } = call;
+  if (!distinct || session.dialect !== POSTGRES_DIALECT) return call;
+  return { within: [{ expression: args[0]!, descending: false, start, end }], ...call };
 }
 
 /** `(select x from … order by k)` becomes `(select string_agg(x order by k) from …)`. */

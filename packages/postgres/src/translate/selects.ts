@@ -90,7 +90,7 @@ function translateBranch(written: SelectBranch, outer: Scope): Translated<Select
   const arrays = new Map<string, ArrayValue>();
   const items = branch.items.map((item) => {
     const value = valueOfItem(item.expression, scope);
-    const alias = item.alias ?? defaultAlias(item.expression);
+    const alias = item.alias ?? defaultAlias(item.expression, scope.session.dialect);
     const array =
       value.kind === 'null'
         ? null
@@ -104,7 +104,9 @@ function translateBranch(written: SelectBranch, outer: Scope): Translated<Select
   });
   const where = isEmpty ? literal(false, branch) : clauses.where;
   const needsRow =
-    branch.from.length === 0 && (where ?? branch.having ?? branch.groupBy[0]) !== undefined;
+    branch.from.length === 0 &&
+    ((where ?? branch.having ?? branch.groupBy[0]) !== undefined ||
+      items.some(({ expression }) => hasAggregate(expression)));
   const from = needsRow ? [sourceOfRows(['_one'], [[literal(1, branch)]], branch)] : clauses.from;
   return { node: { ...clauses, items, from, where }, arrays };
 }

@@ -3,7 +3,7 @@ import { invalidOperation, isCalendarUnit } from '@tdnode/common';
 import { findFunction } from '../functions/table.ts';
 import { fieldsIn } from '../logical/expr.ts';
 import type { Expr, Exprs, Field } from '../logical/expr.ts';
-import { filtered } from '../logical/nodes.ts';
+import { filtered, nodesOf } from '../logical/nodes.ts';
 import type { AggregateNode, LogicalNode, LookBack } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { storedRowsOf, withSeries } from '../logical/series.ts';
@@ -179,7 +179,20 @@ export function finishAggregation(
     interp,
   };
   const grouped = withEqualIntervals(aggregate, context);
-  return lookBack === undefined ? grouped : withLookBack(grouped, lookBack, exprs);
+  if (lookBack === undefined) return inSubqueryOrder(grouped, context);
+  return withLookBack(grouped, lookBack, exprs);
+}
+
+/** PostgreSQL's `string_agg` follows the order of a subquery, where TDnode's follows its time. */
+function inSubqueryOrder(node: AggregateNode, { dialect }: BindContext): AggregateNode {
+  const { calls, input, window } = node;
+  if (dialect.typing === undefined || window !== undefined) return node;
+  const definitions = calls.map(({ name }) => findFunction(name)!);
+  const isOrdered =
+    definitions.some(({ packs }) => packs === 'keyed text') &&
+    definitions.every(({ needsTime }) => needsTime !== true) &&
+    nodesOf(input).some(({ kind }) => kind === 'sort' || kind === 'sequence');
+  return isOrdered ? { ...node, time: undefined } : node;
 }
 
 /** See `AggregateNode.followsTables`. */

@@ -325,6 +325,12 @@ function finish(
   const { select, from, binder, context } = parts;
   const { exprs } = context;
   const rows = binder.added?.finish(input) ?? input;
+  // PostgreSQL adds the rows before or after it, depending on the order.
+  if (rows !== input && select.distinctOn !== undefined)
+    throw invalidOperation(
+      'invalid expression',
+      'with distinct on, use generate_series in a subquery',
+    );
   const ordered = sorted(filtered(rows, results.qualify, exprs), results.groupOrder);
   const cut = limited(
     ordered,

@@ -1,4 +1,4 @@
-import { isStringType, isWideType } from '@tdnode/common';
+import { isStringType, isWideType, SqlType } from '@tdnode/common';
 import type { FunctionDefinition } from './aggregator.ts';
 import { mode, ValueCounts } from './mode.ts';
 import { neighbours } from './order-statistic.ts';
@@ -38,9 +38,10 @@ export const percentileDisc: FunctionDefinition = {
     example: 'select percentile_disc(0.5) within group (order by a) from t1',
   },
   accepts: isOrdered,
-  create({ type, parameters, isWhole }) {
+  create({ type, parameters, isWhole, ticksPerSecond }) {
+    const isWide = type === SqlType.TIMESTAMP ? ticksPerSecond > 1000 : isWideType(type);
     // A list of doubles is far cheaper, where it is exact.
-    if (isStringType(type) || isWideType(type))
+    if (isStringType(type) || isWide)
       return new ValueCounts(type, (counts) => keyAtRank(parameters, counts));
     return new Percentile(
       isWhole,

@@ -118,7 +118,14 @@ function roundHalf(x: number): number {
 /** 10²⁰ is more than twice any 64-bit integer. */
 const MAX_INTEGER_DIGITS = 20;
 
-/** Rounds or truncates to tens, hundreds and so on. A result that the type cannot hold is NULL. */
+/** Rounds or truncates to tens, hundreds and so on. `places` is negative. */
+export function roundToTens(value: bigint, places: number, truncates = false): bigint {
+  const unit = 10n ** BigInt(Math.min(MAX_INTEGER_DIGITS, -Math.trunc(places)));
+  const half = truncates ? 0n : (value < 0 ? -unit : unit) / 2n;
+  return ((value + half) / unit) * unit;
+}
+
+/** A result that the type cannot hold is NULL. */
 function roundIntegers(
   x: Argument,
   digits: Argument,
@@ -134,9 +141,7 @@ function roundIntegers(
     if (value === null || Number.isNaN(places[i])) builder.appendValue(null, 1);
     else if (places[i]! > -1) builder.appendValue(value, 1);
     else {
-      const unit = 10n ** BigInt(Math.min(MAX_INTEGER_DIGITS, -Math.trunc(places[i]!)));
-      const half = truncates ? 0n : (value < 0 ? -unit : unit) / 2n;
-      const rounded = ((BigInt(value) + half) / unit) * unit;
+      const rounded = roundToTens(BigInt(value), places[i]!, truncates);
       const exact =
         typeof value === 'number' && Number.isSafeInteger(Number(rounded))
           ? Number(rounded)

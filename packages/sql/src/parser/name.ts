@@ -38,7 +38,7 @@ export function parseName(cursor: Cursor, what = 'a name'): string {
 /** label ::= word | QUOTED_NAME — in PostgreSQL's syntax, no word is reserved after `as` or a dot */
 export function parseLabel(cursor: Cursor): string {
   if (cursor.kind === TokenKind.QUOTED_NAME) return takeQuotedName(cursor);
-  if (!cursor.atAnyWord()) cursor.fail('a name');
+  if (!cursor.atAnyWord() && cursor.kind !== TokenKind.BOOL) cursor.fail('a name');
   const name = lowerAscii(cursor.text());
   cursor.next();
   return name;

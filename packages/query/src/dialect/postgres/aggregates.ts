@@ -10,8 +10,12 @@ import {
 import { bindPlainCall } from '../../bind/aggregate-call.ts';
 import { bindCols } from '../../bind/cols.ts';
 import type { BoundCall, Site } from '../../bind/context.ts';
+import { bindExpression } from '../../bind/expression.ts';
 import type { Scope } from '../../bind/scope.ts';
+import { fieldsOfRow } from '../../bind/syntax.ts';
 import { isIntegral } from '../../functions/types.ts';
+import { literalText } from '../../scalar/literals.ts';
+import { isTemporal } from '../../scalar/value-types.ts';
 import { orderItem } from '../shared.ts';
 
 const OF_SAMPLE: ReadonlyMap<string, string> = new Map([
@@ -23,7 +27,7 @@ const OF_SAMPLE: ReadonlyMap<string, string> = new Map([
 const STATISTICS = /^(?:sum|avg|(?:stddev|var)_(?:pop|samp))$/u;
 
 export function bindPostgresAggregate(written: Call, site: Site): BoundCall {
-  const call = restated(written, site.scope);
+  const call = restated(withLiteral(written, site), site.scope);
   if (call.name === 'cols') return bindCols(call, site);
   const bound = bindPlainCall(call, site);
   const { input, result } = bound;
@@ -31,6 +35,26 @@ export function bindPostgresAggregate(written: Call, site: Site): BoundCall {
   const isSmallSum = call.name === 'sum' && input.bytes < 8 && input.type !== SqlType.UINT;
   const isDecimal = input.logical === 'numeric' || (isIntegral(input.type) && !isSmallSum);
   return isDecimal ? { ...bound, result: { ...result, logical: 'numeric' } } : bound;
+}
+
+/** The argument that TDnode's function reads from the syntax. */
+const CONSTANT_AT: ReadonlyMap<string, number> = new Map([
+  ['percentile_cont', 0],
+  ['percentile_disc', 0],
+  ['string_agg', 1],
+]);
+
+/** Replaces a constant such as `chr(10)` or `0.5::float8` by its value. */
+function withLiteral(call: Call, site: Site): Call {
+  const at = CONSTANT_AT.get(call.name) ?? NaN;
+  const written = call.args[at];
+  if (written === undefined || someExpression(written, ({ kind }) => kind === 'parameter'))
+    return call;
+  const bound = bindExpression(written, site);
+  if (bound.kind !== 'constant' || isTemporal(bound)) return call;
+  const { start, end } = written;
+  const value = bound.value === null ? '' : literalText(bound.value);
+  return { ...call, args: call.args.with(at, { kind: 'string', value, start, end }) };
 }
 
 function restated(call: Call, scope: Scope): Call {
@@ -50,18 +74,15 @@ function isKeyedEdge({ name, args }: Call): boolean {
 function byKey(call: Call, scope: Scope): Call {
   const [value, key] = call.args as [Expression, Expression];
   const { name, start, end, over: _, ...clauses } = call;
-  const isStoredTime = scope.table !== undefined && scope.find(key)?.role === 'time';
+  const isStoredTime =
+    scope.table !== undefined && scope.find(key)?.role === 'time' && call.over === undefined;
   // Vnodes find a table's newest row without a scan.
-  if (
-    name === 'last' &&
-    isStoredTime &&
-    value.kind === 'column' &&
-    (call.filter ?? call.over) === undefined
-  )
+  if (name === 'last' && isStoredTime && value.kind === 'column' && call.filter === undefined)
     return { ...call, name: 'last_row', args: [value] };
+  const extreme = name === 'last' ? 'max' : 'min';
   const selector: Call = {
     ...clauses,
-    name: name === 'last' ? 'max' : 'min',
+    name: isStoredTime ? name : extreme,
     args: [key],
     start,
     end,
@@ -69,8 +90,19 @@ function byKey(call: Call, scope: Scope): Call {
   return { kind: 'call', name: 'cols', args: [selector, value], start, end };
 }
 
+/** Restates the items. In `group by`, parentheses only enclose keys. */
 export function withPostgresItems(select: SelectBranch, scope: Scope): SelectBranch {
-  return { ...select, items: select.items.map((item) => restatedItem(item, scope)) };
+  return {
+    ...select,
+    items: select.items.map((item) => restatedItem(item, scope)),
+    groupBy: select.groupBy.flatMap(keysIn),
+  };
+}
+
+/** A number among them would be a position, which only the parser can tell. */
+function keysIn(key: Expression): readonly Expression[] {
+  const fields = fieldsOfRow(key);
+  return fields?.every(({ kind }) => kind !== 'number') === true ? fields : [key];
 }
 
 /** Without an alias or a time, `last(a, b)` stays TDnode's two columns. */

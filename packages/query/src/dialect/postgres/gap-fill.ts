@@ -12,10 +12,12 @@ import {
 } from '../../logical/nodes.ts';
 import { timeConstant } from '../../logical/ranges.ts';
 import { splitByTime } from '../../logical/time-range.ts';
+import { US_PER_HOUR } from '../../types/interval.ts';
 import { BIGINT, DOUBLE, INTERVAL, isNullLiteral, NULL } from '../../scalar/value-types.ts';
 import { MAX_TIME } from '../../types/all-time.ts';
 import { bucketed } from './buckets.ts';
 import { coerced, labelled } from './coercion.ts';
+import { knownInterval } from './literals.ts';
 import { arithmetic } from './operators.ts';
 
 /** A call of `locf` or `interpolate`. `value` is over the groups, and `field` stands for the result. */
@@ -53,6 +55,9 @@ export class GapFill {
     this.#time = time;
     if (this.#time.type !== SqlType.TIMESTAMP) throw invalidGapFill('takes a timestamp or a date');
     this.#width = coerced(width, INTERVAL, context);
+    const micros = knownInterval(this.#width)?.micros ?? 0;
+    if (zone.length > 0 && micros % US_PER_HOUR !== 0 && US_PER_HOUR % micros !== 0)
+      throw invalidGapFill('with a zone takes a width that divides an hour, or whole hours');
     this.#bounds = options.map((bound) => {
       if (bound.kind !== 'constant') throw invalidGapFill('takes a constant start and finish');
       return isNullLiteral(bound) ? undefined : coerced(bound, this.#time, context);
@@ -122,27 +127,35 @@ export class GapFill {
     { own, previous, next, filled }: Buckets,
     where: readonly Expr[],
   ): LogicalNode {
-    const context = this.#context;
-    const { exprs } = context;
+    const { exprs } = this.#context;
     const [first, last] = this.#range(where).map(this.#bucketOf) as [Expr, Expr];
     const least = (a: Expr, b: Expr): Expr => exprs.call('pg least', [a, b], own);
     const greatest = (a: Expr, b: Expr): Expr => exprs.call('pg greatest', [a, b], own);
-    // Buckets differ in length, but the middle of the next one is never missed.
-    const stride = arithmetic('*', this.#width, exprs.constant(1.5, DOUBLE), context);
-    const inNext = coerced(arithmetic('+', filled, stride, context), this.#time, context);
     const sequence: LogicalNode = {
       kind: 'sequence',
       input,
       field: filled,
       start: exprs.call('case', [exprs.call('is null', [previous]), least(first, own), own], own),
       stop: greatest(own, least(last, this.#justBefore(next))),
-      step: { next: greatest(first, this.#bucketOf(inNext)) },
+      step: { next: greatest(first, this.#bucketAfter(filled)) },
     };
     const isKept = exprs.call('or', [
       exprs.call('<=', [filled, last]),
       exprs.call('=', [filled, own]),
     ]);
     return filtered(sequence, [isKept], exprs);
+  }
+
+  /** The calendar and changes of clocks make a bucket up to half a width shorter or longer. */
+  #bucketAfter(bucket: Expr): Expr {
+    const context = this.#context;
+    const { exprs } = context;
+    const ahead = (widths: number): Expr => {
+      const stride = arithmetic('*', this.#width, exprs.constant(widths, DOUBLE), context);
+      return this.#bucketOf(coerced(arithmetic('+', bucket, stride, context), this.#time, context));
+    };
+    const nearer = [0.5, 1].map(ahead).flatMap((one) => [exprs.call('>', [one, bucket]), one]);
+    return exprs.call('case', [...nearer, ahead(1.5)], bucket);
   }
 
   /** The first and the last time to fill. */

@@ -5,7 +5,7 @@ import type { Expr } from '../../logical/expr.ts';
 import { UNARY_FUNCTIONS } from '../../scalar/postgres/number-functions.ts';
 import type { ValueType } from '../../scalar/scalar-function.ts';
 import { BIGINT, DOUBLE, INT, NUMERIC } from '../../scalar/value-types.ts';
-import { coerced } from './coercion.ts';
+import { coerced, labelled } from './coercion.ts';
 import { arithmetic } from './operators.ts';
 import { decimal, either, form, integer, number, type Form } from './signatures.ts';
 import { isDecimal } from './type-rules.ts';
@@ -32,20 +32,22 @@ function ofFloatsOrDecimals(name: string, count = 1): Form {
 
 /** A function whose result is a whole number, so that a `numeric` stays exact. */
 function whole(name: string, ofFloat = name): Form {
-  return form([number], (context, x) =>
-    isDecimal(x)
-      ? context.exprs.call(name, [x], x)
-      : context.exprs.call(ofFloat, [coerced(x, DOUBLE, context)], DOUBLE),
-  );
+  return form([number], (context, x) => {
+    if (isDecimal(x)) return context.exprs.call(name, [x], x);
+    const float = coerced(x, DOUBLE, context);
+    return isFloat(x) || name === 'sign' ? context.exprs.call(ofFloat, [float], DOUBLE) : float;
+  });
 }
 
 /** PostgreSQL has no such form for floats, so they get TDnode's function. */
-function withPlaces(name: string, ofFraction: string): Form {
+function withPlaces(name: string, ofFraction = name, ofInteger = name): Form {
   return form([decimal, integer], ({ exprs }, x, places) => {
     if (isFloat(x)) return exprs.call(name, [x, places]);
     if (isFloatType(x.type)) return exprs.call(ofFraction, [x, places], NUMERIC);
     const type: ValueType = isDecimal(x) ? x : { ...BIGINT, logical: 'numeric' };
-    return exprs.call(name, [x, places], type);
+    if (places.kind === 'constant' && Number(places.value ?? NaN) >= 0)
+      return labelled(x, type, exprs);
+    return exprs.call(ofInteger, [x, places], type);
   });
 }
 
@@ -84,17 +86,22 @@ export const NUMBER_FUNCTIONS: Readonly<Record<string, Form>> = {
   ln: ofFloatsOrDecimals('pg ln'),
   log: either(
     ofFloatsOrDecimals('pg log10'),
-    form([decimal, decimal], ({ exprs }, ...args) => exprs.call('pg log', args, NUMERIC)),
+    form([decimal, decimal], ({ exprs }, ...args) =>
+      exprs.call('pg decimal', [exprs.call('pg log', args, DOUBLE)], NUMERIC),
+    ),
   ),
   log10: ofFloatsOrDecimals('pg log10'),
   mod: (args, context) =>
     args.length === 2 ? arithmetic('%', args[0]!, args[1]!, context) : undefined,
   pow: ofFloatsOrDecimals('pg power', 2),
   power: ofFloatsOrDecimals('pg power', 2),
-  round: either(whole('round', 'pg round even'), withPlaces('round', 'pg round')),
+  round: either(
+    whole('round', 'pg round even'),
+    withPlaces('round', 'pg round', 'pg round integer'),
+  ),
   sign: whole('sign'),
   sqrt: ofFloatsOrDecimals('pg sqrt'),
-  trunc: either(whole('truncate', 'pg trunc'), withPlaces('truncate', 'truncate')),
+  trunc: either(whole('truncate', 'pg trunc'), withPlaces('truncate')),
   width_bucket: form([number, number, number, integer], ({ exprs }, ...args) =>
     exprs.call('pg width_bucket', args, INT),
   ),

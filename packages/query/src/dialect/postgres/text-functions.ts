@@ -84,6 +84,13 @@ function encode(context: BindContext, bytes: Expr, format: Expr): Expr {
   return exprs.call('pg hex', [bytes], type);
 }
 
+/** PostgreSQL would read the second string as a pattern of `similar to`. */
+function refuseSimilar(): never {
+  throw badArgument(
+    'substring does not take three strings: cast its positions to int, or use substr',
+  );
+}
+
 export const TEXT_FUNCTIONS: Readonly<Record<string, Form>> = {
   ascii: calling('pg ascii', [text], toInt),
   bit_length: form([textOrBytea], ({ exprs }, value) =>
@@ -114,7 +121,7 @@ export const TEXT_FUNCTIONS: Readonly<Record<string, Form>> = {
   starts_with: calling('starts_with', [text, text]),
   strpos: calling('strpos', [text, text], toInt),
   substr,
-  substring: either(regexSubstring, substr),
+  substring: either(regexSubstring, form([text, text, text], refuseSimilar), substr),
   to_hex: calling('pg to_hex', [integer], () => textOfBytes('to_hex', 16)),
   translate: calling('pg translate', [text, text, text], ({ bytes }) => ({
     type: SqlType.NCHAR,

@@ -1,19 +1,16 @@
 /** PostgreSQL's mathematical functions. Where TDnode's give NULL for an undefined result, these fail. */
-import { sqlTypes } from '@tdnode/common';
 import { ColumnBuilder } from '../../column-builder.ts';
 import { valueOf } from '../../functions/cells.ts';
 import { asNumbers } from '../../functions/ranges.ts';
-import { logarithm, POWERS_OF_TEN } from '../mathematics.ts';
+import { logarithm, POWERS_OF_TEN, roundToTens } from '../mathematics.ts';
 import type { ScalarFunction } from '../scalar-function.ts';
 import { monotonicIn } from '../trend.ts';
 import { roundToEven } from '../../types/round-to-even.ts';
+import { integerIn } from './checked-arithmetic.ts';
 import { rangeFailure, strict } from './row-functions.ts';
 
 /** A function of up to four doubles. */
-function ofDoubles(
-  name: string,
-  apply: (a: number, b: number, c: number, d: number) => number,
-): ScalarFunction {
+function ofDoubles(name: string, apply: (...values: number[]) => number): ScalarFunction {
   return strict(`pg ${name}`, (args, { from, to, fail }) => {
     const columns = args.map(({ vector }) => asNumbers(vector, from, to));
     const [a, b = a, c = a, d = a] = columns as [Float64Array, ...Float64Array[]];
@@ -21,11 +18,14 @@ function ofDoubles(
       const values = columns.map((column) => column[row]).join(', ');
       fail(row, rangeFailure(`${name}(${values}) is undefined or out of range`));
     };
-    const data = new Float64Array(to).fill(NaN);
+    const data = new Float64Array(to);
+    // Each argument of an indirect call is boxed, so the usual forms pass no more than they have.
+    if (args.length === 1) for (let i = from; i < to; i++) data[i] = apply(a[i]!);
+    else if (args.length === 2) for (let i = from; i < to; i++) data[i] = apply(a[i]!, b[i]!);
+    else for (let i = from; i < to; i++) data[i] = apply(a[i]!, b[i]!, c[i]!, d[i]!);
     for (let i = from; i < to; i++) {
-      if (a[i] !== a[i] || b[i] !== b[i] || c[i] !== c[i] || d[i] !== d[i]) continue;
-      data[i] = apply(a[i]!, b[i]!, c[i]!, d[i]!);
-      if (!Number.isFinite(data[i])) failAt(i);
+      if (a[i] !== a[i] || b[i] !== b[i] || c[i] !== c[i] || d[i] !== d[i]) data[i] = NaN;
+      else if (!Number.isFinite(data[i])) failAt(i);
     }
     return { kind: 'f64', data, nullCount: -1 };
   });
@@ -42,17 +42,20 @@ function ofIntegers(name: string, apply: (a: bigint, b: bigint) => bigint): Scal
         builder.appendValue(null, 1);
         continue;
       }
-      const value = apply(BigInt(a < 0 ? -a : a), BigInt(b < 0 ? -b : b));
-      if (value > sqlTypes[type].range![1])
-        fail(i, rangeFailure(`${name}(${a}, ${b}) is out of range`));
-      builder.appendValue(value > Number.MAX_SAFE_INTEGER ? value : Number(value), 1);
+      const value = integerIn(type, apply(BigInt(a), BigInt(b)));
+      if (value === undefined) fail(i, rangeFailure(`${name}(${a}, ${b}) is out of range`));
+      builder.appendValue(value ?? null, 1);
     }
     return builder.finish();
   });
 }
 
+function abs(a: bigint): bigint {
+  return a < 0n ? -a : a;
+}
+
 function gcd(a: bigint, b: bigint): bigint {
-  return b === 0n ? a : gcd(b, a % b);
+  return b === 0n ? abs(a) : gcd(b, a % b);
 }
 
 /** The relative error that a few operations leave in a double that stands for a decimal. */
@@ -68,6 +71,12 @@ export function roundDecimal(x: number, places: number): number {
   if (scaled > Number.MAX_SAFE_INTEGER) return x;
   const whole = Math.round(scaled < MAX_TOLERANT ? scaled * (1 + ROUNDING_ERROR) : scaled);
   return Math.sign(x) * (places < 0 ? whole * scale : whole / scale) + 0;
+}
+
+/** `10 ** -5` is not the nearest double, but the inverse of an exact power is. */
+function power(x: number, y: number): number {
+  const inverse = y < 0 && Number.isInteger(x) ? x ** -y : NaN;
+  return Number.isSafeInteger(inverse) ? 1 / inverse : x ** y;
 }
 
 const MAX_BUCKETS = 2 ** 31 - 2;
@@ -100,7 +109,7 @@ export const UNARY_FUNCTIONS: Readonly<Record<string, (x: number) => number>> = 
 export const postgresNumberFunctions: readonly ScalarFunction[] = [
   ...Object.entries(UNARY_FUNCTIONS).map(([name, apply]) => ofDoubles(name, apply)),
   ofDoubles('log', (base, x) => (base > 0 ? logarithm(x, base) : NaN)),
-  ofDoubles('power', Math.pow),
+  ofDoubles('power', power),
   ofDoubles('width_bucket', widthBucket),
   // A negative float becomes -0.
   { ...ofDoubles('trunc', Math.trunc), neverFails: true, trend: 'monotonic' },
@@ -115,5 +124,6 @@ export const postgresNumberFunctions: readonly ScalarFunction[] = [
     trend: monotonicIn(0),
   },
   ofIntegers('gcd', gcd),
-  ofIntegers('lcm', (a, b) => (a === 0n ? a : (a / gcd(a, b)) * b)),
+  ofIntegers('lcm', (a, b) => (a === 0n ? a : abs(a * b) / gcd(a, b))),
+  ofIntegers('round integer', (x, places) => (places < 0n ? roundToTens(x, Number(places)) : x)),
 ];

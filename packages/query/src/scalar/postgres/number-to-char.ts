@@ -43,6 +43,8 @@ export function numberFormat(format: string): NumberFormat {
     some.filter((name) => '09.'.includes(name)).join('');
   const [whole = '', fraction, surplus] = cellsOf(names).split('.');
   if (surplus !== undefined) throw refuse('has several decimal points');
+  if (/[,G] \./u.test(names.join(' ').replace('SG', '')))
+    throw refuse('has a separator before its decimal point');
   const [sign, other] = names.filter((name) => /^(?:S|MI|PL|PR|SG)$/u.test(name));
   if (other !== undefined) throw refuse('has several signs');
   const cellsBefore = cellsOf(names.slice(0, names.indexOf(sign!))).length;

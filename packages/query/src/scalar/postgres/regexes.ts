@@ -59,7 +59,7 @@ function translated(
   for (const [token] of pattern.matchAll(TOKEN)) {
     const wasInBracket: boolean = isInBracket;
     let text = token;
-    if (token[0] === '\\') text = escaped(token);
+    if (token[0] === '\\') text = escaped(token, isInBracket);
     else if (isInBracket) {
       if (previous === '[' && '.=:'.includes(token))
         throw badArgument(`the regular expression ${pattern} has [${token} in brackets`);
@@ -78,7 +78,14 @@ function translated(
   return result;
 }
 
-function escaped(token: string): string {
+function escaped(token: string, isInBracket: boolean): string {
+  if (/^\\[1-9]/u.test(token))
+    throw badArgument(`a regular expression takes no back reference such as ${token}`);
+  if (token === '\\s' || token === '\\S') {
+    // RE2's own escape lacks the vertical tab.
+    const spaces = token === '\\s' ? '[:space:]' : '[:^space:]';
+    return isInBracket ? spaces : `[${spaces}]`;
+  }
   const isCode = token.length > 2 && 'uUx'.includes(token[1]!);
   return isCode ? `\\x{${token.slice(2)}}` : (ESCAPES[token.slice(1)] ?? token);
 }

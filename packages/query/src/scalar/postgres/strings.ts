@@ -183,6 +183,11 @@ function capitalized(text: string): string {
   return text.toLowerCase().replaceAll(/(?<![\p{L}\p{N}])\p{L}/gu, (first) => first.toUpperCase());
 }
 
+function firstCode(text: Operand): number {
+  const byte = text.length === 0 ? 0 : text.bytes[text.start]!;
+  return byte < 0x80 ? byte : decoded(text).codePointAt(0)!;
+}
+
 function ofText(name: string, compute: (text: Operand) => string): ScalarFunction {
   return total(name, (args, rows) => stringRows(args, rows, compute));
 }
@@ -204,9 +209,7 @@ export const postgresStrings: readonly ScalarFunction[] = [
   chr,
   toHex,
   total('pg octet_length', (args, rows) => measureRows(args, rows, ({ length }) => length)),
-  total('pg ascii', (args, rows) =>
-    measureRows(args, rows, (text) => decoded(text).codePointAt(0) ?? 0),
-  ),
+  total('pg ascii', (args, rows) => measureRows(args, rows, firstCode)),
   ofText('pg initcap', (text) => capitalized(decoded(text))),
   ofText('pg quote_ident', (text) => quotedName(decoded(text))),
   ofText('pg quote_literal', (text) => quotedLiteral(decoded(text))),

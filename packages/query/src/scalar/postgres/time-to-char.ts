@@ -52,7 +52,8 @@ function eraYear(year: number): number {
 }
 
 function fraction(digits: number): NumberPatterns[string] {
-  return [digits, ({ micros }) => Math.trunc((micros % US_PER_SECOND) / 10 ** (6 - digits))];
+  const unit = US_PER_SECOND / 10 ** digits;
+  return [digits, ({ micros }) => Math.trunc((micros - Math.trunc(micros / US_PER_SECOND) * US_PER_SECOND) / unit)];
 }
 
 /** The numbers that an interval has too. */
