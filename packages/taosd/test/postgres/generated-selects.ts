@@ -80,7 +80,8 @@ const BRANCHES: Readonly<Record<string, readonly string[]>> = {
     ({int} / {int}); ({int} % {count}); mod({int}, {count}); abs({int}); ({int} & {int}); gcd({int}, {int});
     ({float})::int; ({decimal})::int; ({bool})::int; length({text}); octet_length({text}); ascii({text});
     strpos({text}, {text}); position({text} in {text}); ({date} - {date}); num_nulls({int}, {text});
-    width_bucket({float}, 0, 8, {count}); regexp_count({text}, {regex}); coalesce({int}, '9')`),
+    width_bucket({float}, 0, 8, {count}); regexp_count({text}, {regex}); coalesce({int}, '9');
+    ({int})::text::int; (({small})::smallint * g)`),
   bigint: forms(`${choices('bigint')}; ({bigint} + {int}); ({bigint} / {count}); ({bigint} % 7);
     abs({bigint}); extract(epoch from {instant})::bigint`),
   float: forms(`${choices('float')}; ({float} + {int}); ({float} * {count}); ({float} - {decimal});
@@ -116,9 +117,12 @@ const BRANCHES: Readonly<Record<string, readonly string[]>> = {
     date_bin('15 minutes', {instant}, '2001-01-01 00:05')`),
   local: forms(`({instant} at time zone {zone}); ({local} + {interval}); ({date} + {interval});
     date_trunc({unit}, {local})`),
-  date: forms(`${choices('date')}; ({date} + {small}); ({date} - {small}); ({time})::date`),
+  date: forms(
+    `${choices('date')}; ({date} + {small}); ({date} - {small}); ({time})::date; ({date})::text::date`,
+  ),
   interval: forms(`({instant} - {instant}); ({local} - {local}); ({interval} + {interval});
-    ({interval} * {small}); (- {interval}); age({local}, {local})`),
+    ({interval} * {small}); (- {interval}); age({local}, {local}); ({interval} / {count});
+    justify_hours({interval}); ({interval})::text::interval`),
 };
 
 /** Forms that do not count as a level of nesting. */
@@ -130,7 +134,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   key: forms('{int}; ({text})::text; {date}; {float}'),
   aggregate:
     forms(`count(*); count({value}); {statistic}({number}); {dispersion}({int}); max({key});
-    min({time}); max({interval}); bool_and({bool}); every({bool}); bit_or({int});
+    min({time}); sum({interval}); max({interval}); bool_and({bool}); every({bool}); bit_or({int});
     {regression}({float}, {int}); {statistic}({number}) filter (where {bool})`),
   groupValue:
     forms(`{aggregate}; {aggregate}; {aggregate}; count(distinct {key}); sum({number}) / 4;
@@ -150,6 +154,12 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     select {int} from m {setOperator} select {number} from m order by 1;
     select x, y from (select {int} as x from m) p {join} (select {int} as y from m) q on x = y order by 1, 2;
     select x - 1, x::text from (select max({date}) as x from m group by g) p order by 1;
+    select b from m where {time} {compare} {time} or {number} {compare} {number} order by ts;
+    select b from m where ts {compare} {time} and ts::date {compare} {time} order by ts;
+    select (select {aggregate} from m where g = p.g) from m p order by p.ts;
+    select g from m group by g having {statistic}({int}) {compare} 2.5 order by g;
+    select {time} {compare} all (select {time} from m where {bool}) from m order by ts;
+    select distinct on (g) b from m order by g, ({value}) is null, v {direction}, ts;
     select {int} in (select {int} from m where {bool}) from m order by ts;
     select (n, g) in (select {int}, g from m where {bool}) from m order by ts;
     select i, {int} from m join generate_series(-3, 12, {count}) i on i = n order by ts`),

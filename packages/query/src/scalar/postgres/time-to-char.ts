@@ -53,7 +53,11 @@ function eraYear(year: number): number {
 
 function fraction(digits: number): NumberPatterns[string] {
   const unit = US_PER_SECOND / 10 ** digits;
-  return [digits, ({ micros }) => Math.trunc((micros - Math.trunc(micros / US_PER_SECOND) * US_PER_SECOND) / unit)];
+  return [
+    digits,
+    ({ micros }) =>
+      Math.trunc((micros - Math.trunc(micros / US_PER_SECOND) * US_PER_SECOND) / unit),
+  ];
 }
 
 /** The numbers that an interval has too. */
