@@ -41,6 +41,7 @@ async function checkPage(page: string): Promise<void> {
 test.each([
   ['\\l', /^plant\|root\|UTF8\|/mu],
   ['\\dt', /^plant\|meters\|table\|root\n$/u],
+  ['\\do', /^$/u],
   ['\\dv', /^plant\|high\|view\|root\n$/u],
   ['\\d', /^plant\|high\|view\|root\nplant\|meters\|table\|root\n$/u],
   ['\\d meters', /^ts\|timestamp.*\ncurrent\|double precision.*\nvoltage\|integer.*\nlocation\|/u],
