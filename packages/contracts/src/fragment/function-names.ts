@@ -29,7 +29,8 @@ export const scalarName = nameFrom({
     pg interval ticks, pg lcm, pg least, pg like, pg ln, pg local, pg log, pg log10, pg lpad,
     pg ltrim, pg make date, pg make time, pg md5, pg narrow, pg number to_char, pg octet_length,
     pg power, pg quote_ident, pg quote_literal, pg read, pg regexp_count, pg regexp_like,
-    pg regexp_replace, pg regexp_substr, pg reverse, pg round, pg round even, pg rpad, pg rtrim,
+    pg regexp_replace, pg regexp_substr, pg reverse, pg round, pg round even,
+    pg round integer, pg rpad, pg rtrim,
     pg shift, pg sinh, pg split_part, pg sqrt, pg substr, pg tanh, pg time to_char, pg to_hex,
     pg translate, pg trunc, pg width_bucket, pg write, row value`),
 });
