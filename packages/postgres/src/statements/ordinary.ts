@@ -115,7 +115,7 @@ class OrdinaryStatement implements PreparedStatement {
     const needsValues = hasSessionCalls(parsed.tree) || selectsParameter(parsed.tree);
     const written = needsValues ? parsed.bound(parameters) : parsed.tree;
     const statement = hasSessionCalls(written)
-      ? translateStatement(await runSessionCalls(written, this.#host), session)
+      ? translateStatement(await runSessionCalls(written, this.#host, session), session)
       : parsed.translated(parameters, session);
     const result = await this.#run(
       this.isWrite ? await this.#completed(statement) : statement,

@@ -8,7 +8,7 @@ import {
   type Statement,
 } from '@tdnode/sql';
 import type { TranslationSession } from '../translate/scope.ts';
-import { translateCondition, translateStatement } from '../translate/translate.ts';
+import { translateExpression, translateStatement } from '../translate/translate.ts';
 import { SharedTrees } from './shared-trees.ts';
 
 /** Longer values must not stay in memory. */
@@ -64,7 +64,7 @@ export class ParsedText {
     const { select } = template;
     const written = (this.tree as SelectStatement).branches[0]!.where;
     if (written === undefined) return select;
-    const where = translateCondition(withValues(written, parameters, { arrayItems: 0 }), session);
+    const where = translateExpression(withValues(written, parameters, { arrayItems: 0 }), session);
     return { ...select, branches: [{ ...select.branches[0]!, where }] };
   }
 

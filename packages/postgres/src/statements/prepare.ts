@@ -2,6 +2,7 @@ import { TokenKind, type StatementText } from '@tdnode/sql';
 import { prepareCopy } from '../copy/copy.ts';
 import { prepareInsert } from '../insert/prepare-insert.ts';
 import type { Session } from '../session/session.ts';
+import { withoutTypeRecursion } from './asyncpg-types.ts';
 import { prepareCreateIndex } from './create-index.ts';
 import { prepareClose, prepareDeclare, prepareFetch } from './cursors.ts';
 import { prepareOrdinary } from './ordinary.ts';
@@ -49,7 +50,7 @@ export function* prepare(
   if (firstWord === 'insert' || firstWord === 'import') return yield* prepareInsert(text, session);
   if (firstWord === 'copy') return prepareCopy(text, session);
   const grammar = sessionStatements.get(firstWord);
-  if (grammar === undefined) return prepareOrdinary(text, session);
+  if (grammar === undefined) return prepareOrdinary(withoutTypeRecursion(text), session);
   const words = new Words(text);
   words.next();
   const statement = grammar(words, session, firstWord);

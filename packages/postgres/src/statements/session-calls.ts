@@ -4,16 +4,20 @@
  */
 import { readBoolean } from '@tdnode/query';
 import { invalidInput } from '@tdnode/query';
-import type {
-  Call,
-  Expression,
-  ParameterTypes,
-  SelectItem,
-  SelectStatement,
-  Statement,
+import {
+  mapParts,
+  type Call,
+  type Expression,
+  type ParameterTypes,
+  type SelectItem,
+  type SelectStatement,
+  type Statement,
 } from '@tdnode/sql';
+import { defaultAlias } from '../translate/column-names.ts';
 import { checkCall } from '../translate/functions.ts';
 import { castTo, literal, refusal, requireText } from '../translate/nodes.ts';
+import type { TranslationSession } from '../translate/scope.ts';
+import { translateExpression } from '../translate/translate.ts';
 import type { StatementHost } from './statement.ts';
 
 interface SessionFunction {
@@ -43,8 +47,19 @@ export function hasSessionCalls(statement: Statement): statement is SelectStatem
 export function runSessionCalls(
   select: SelectStatement,
   host: StatementHost,
+  session: TranslationSession,
 ): Promise<SelectStatement> {
-  return withResults(select, (call, definition) => definition.run(call, host));
+  // An item must not see what a later one sets.
+  const withSettings = (part: Expression): Expression =>
+    part.kind === 'call' && part.name === 'current_setting'
+      ? translateExpression(part, session)
+      : mapParts(part, withSettings);
+  const ofOther = (item: SelectItem): SelectItem => ({
+    ...item,
+    expression: withSettings(item.expression),
+    alias: item.alias ?? defaultAlias(item.expression, session.dialect),
+  });
+  return withResults(select, (call, definition) => definition.run(call, host), ofOther);
 }
 
 /** Infers the types of the calls' parameters, and returns a select with the same columns. */
@@ -62,12 +77,16 @@ export function describeSessionCalls(
 async function withResults(
   select: SelectStatement,
   resultOf: (call: Call, definition: SessionFunction) => Promise<string> | string | null,
+  ofOther: (item: SelectItem) => SelectItem = (item) => item,
 ): Promise<SelectStatement> {
   const branch = select.branches[0]!;
   const items: SelectItem[] = [...branch.items];
   for (const [i, item] of branch.items.entries()) {
     const call = item.expression;
-    if (!isSessionCall(call)) continue;
+    if (!isSessionCall(call)) {
+      items[i] = ofOther(item);
+      continue;
+    }
     const definition = FUNCTIONS.get(call.name)!;
     checkCall(call, definition.argumentTypes.length, definition.argumentTypes.length);
     const result = literal(await resultOf(call, definition), call);

@@ -48,10 +48,10 @@ export function literalText(expression: Expression): string | null | undefined {
       return expression.text;
     case 'bool':
       return expression.value ? 't' : 'f';
-    case 'unary':
-      return expression.op === '-' && expression.operand.kind === 'number'
-        ? `-${expression.operand.text}`
-        : undefined;
+    case 'unary': {
+      const text = expression.op === '-' ? literalText(expression.operand) : undefined;
+      return /^[\d.]/.test(text ?? '') ? `-${text}` : undefined;
+    }
     case 'cast': {
       const text = literalText(expression.operand);
       const keepsValue =

@@ -89,10 +89,13 @@ export function translateStatement(statement: Statement, session: TranslationSes
   return withTypedNulls({ precision, keepsLogicalTypes, ...translated });
 }
 
-/** Translates the where clause of a select from one stored table. Throws TaosError. */
-export function translateCondition(condition: Expression, session: TranslationSession): Expression {
+/** Translates an expression that names no column of the catalog. Throws TaosError. */
+export function translateExpression(
+  expression: Expression,
+  session: TranslationSession,
+): Expression {
   return new Translator(session, { size: new TreeSize(), hasMicroseconds: false }).translate(
-    condition,
+    expression,
   );
 }
 

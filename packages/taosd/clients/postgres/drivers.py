@@ -78,6 +78,8 @@ def check_asyncpg(asyncpg):
             matching = "select ts from scratch.pooled where n = $1 and x = $2 and b = $3 and s = $4 and y = $5"
             equal(await pool.fetchval(matching, *ROWS[0][1:]), START)
             equal(await pool.fetchval("select count(*) from meters where location = any($1)", ["hall", "yard"]), 3)
+            listed = "select count(*) from meters where voltage = any($1::int[]) and ts <> all($2)"
+            equal(await pool.fetchval(listed, [219, 221, 5], [START]), 1)
             hours = await pool.fetch("select avg(current) from meters interval($1)", timedelta(hours=1))
             equal([row[0] for row in hours], [10.5, 12])
             async with pool.acquire() as connection, connection.transaction():

@@ -1,6 +1,7 @@
 /** Binds PostgreSQL's functions of regular expressions. */
 import { textConstant } from '../../bind/comparison.ts';
 import type { BindContext } from '../../bind/context.ts';
+import { lacksValue } from '../../bind/open-parameters.ts';
 import type { Expr } from '../../logical/expr.ts';
 import { badArgument } from '../../scalar/literals.ts';
 import { maxBytes } from '../../scalar/packing.ts';
@@ -39,9 +40,9 @@ function option(
   value: Expr | undefined,
   what: string,
   [least, most]: readonly [number, number],
-  { exprs }: BindContext,
+  context: BindContext,
 ): Expr {
-  if (value === undefined) return exprs.constant(least, INT);
+  if (value === undefined || lacksValue(value, context)) return context.exprs.constant(least, INT);
   const given = value.kind === 'constant' ? Number(value.value ?? NaN) : NaN;
   if (given >= least && given <= most) return value;
   throw badArgument(
