@@ -1,5 +1,5 @@
 /** Counts and hashes the rows of time spans. */
-import { ValueHash, type Batch, type F64Vector } from '@tdnode/common';
+import { ValueHash, freeBatch, type Batch, type F64Vector } from '@tdnode/common';
 import { sliceBatch, takeBatch } from '@tdnode/query';
 import { holdsType } from '@tdnode/sql';
 import type { TableReader } from '@tdnode/taosc';
@@ -58,6 +58,7 @@ export async function digestSpans(
   };
   const hash = new RowsHash();
   let open: Entry | undefined;
+  let held: Batch | undefined;
   for await (const group of database.groups([...byTable.keys()])) {
     const own = new Map(group.layout.columns.map((column) => [column.name, column]));
     // A number has the same hash in a wider column.
@@ -66,13 +67,17 @@ export async function digestSpans(
     );
     if (!hasAll) continue;
     const columns = layout.columns.map(({ name }) => own.get(name)!);
-    for await (const { table, batch } of database.rows(group, columns, range))
+    for await (const { table, batch, whole } of database.rows(group, columns, range)) {
+      // Left to the garbage collector, batches would cost as much time as hashing them.
+      if (held !== undefined && held !== whole) freeBatch(held);
+      held = whole;
       for (const [entry, rows] of partsOf(batch, byTable.get(table)!)) {
         if (open !== undefined && open !== entry) open.hash = hash.take();
         open = entry;
         entry.rows += rows.rows;
         hash.add(entry.times === undefined ? rows : rowsAt(rows, entry.times, entry.present));
       }
+}
   }
   if (open !== undefined) open.hash = hash.take();
   return entries;
