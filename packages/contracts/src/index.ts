@@ -63,6 +63,7 @@ export type { StoredSetting, StoredSettings } from './records/settings.ts';
 export {
   NO_SOURCE_ID,
   asideSuffix,
+  forgottenRenameText,
   type CopiedField,
   type Copy,
   type CopyOwner,

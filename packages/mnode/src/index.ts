@@ -82,7 +82,7 @@ export {
   userRecords,
 } from './sdb/definitions.ts';
 export { childName } from './sdb/dropped.ts';
-export { restoredCopyRecords } from './pipes/restored-copies.ts';
+export { inflowResetRecords, restoredCopyRecords } from './pipes/restored-copies.ts';
 export { renumberedCopies } from './sdb/copies.ts';
 export { emptyFeed, type FeedState } from './sdb/feed-state.ts';
 export { notReady } from './sdb/refusals.ts';

@@ -65,3 +65,9 @@ export const copyRecords = { putCopies: variant(126, copiesChange, { since: Leve
 export function asideSuffix(id: number): string {
   return `_old${id}`;
 }
+
+/** Why a table is stopped, if `what` may be something that the source later called `name`. */
+export function forgottenRenameText(what: string, name: string): string {
+  const cause = `the source has gone back in time, and ${what} was renamed to ${name}`;
+  return `${cause}: repeat that rename first, because any repair goes by the present names`;
+}

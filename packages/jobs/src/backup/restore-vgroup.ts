@@ -11,6 +11,7 @@ import {
   encodeTableRows,
   findVgroup,
   hasDiskSpace,
+  inflowResetRecords,
   nameTaken,
   placeableDnodes,
   requireNoCopy,
@@ -190,17 +191,8 @@ export class VgroupRestore implements RestorePart {
       ...vgroup.records(db.name, marks, [...db.supertables.values(), ...normals].map(schemaChange)),
       ...(isDropped ? this.#creationRecords(tables) : this.#moveRecords(tables)),
       ...restoredTableRecords(this.#context, this.#tables),
-      ...this.#inflowRecords(),
+      ...inflowResetRecords(db),
     ];
-  }
-
-  /** The pipes into the database must connect again and, without their progress, compare all rows. */
-  #inflowRecords(): SdbRecord[] {
-    const { name: db, feed } = this.#db;
-    return Array.from(feed.inflows, ([key, old]) => {
-      const inflow = { ...old, run: old.run + 1, progress: new Uint8Array(0) };
-      return { kind: 'putInflow', db, key, inflow };
-    });
   }
 
   #moveRecords(tables: readonly RestoredTable[]): SdbRecord[] {

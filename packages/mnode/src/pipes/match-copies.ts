@@ -2,6 +2,7 @@
 import {
   NO_SOURCE_ID,
   asideSuffix,
+  forgottenRenameText,
   type Copy,
   type CopyMatch,
   type CopyMatchRequest,
@@ -182,8 +183,6 @@ function conflict(reason: string): CopyMatch {
 }
 
 function forgottenRename(holder: Copy): CopyMatch {
-  const cause = `the source has gone back in time, and a table of this name was renamed to ${holder.sourceName}`;
-  const remedy =
-    'repeat that rename if this is the table; repair pipe matches by the present names';
-  return { kind: 'conflict', reason: `${cause}: ${remedy}`, holder };
+  const reason = forgottenRenameText('a table of this name', holder.sourceName);
+  return { kind: 'conflict', reason, holder };
 }

@@ -1,5 +1,6 @@
-import { NO_SOURCE_ID, type Copy, type SdbRecord } from '@tdnode/contracts';
-import { putCopiesRecords } from '../sdb/copies.ts';
+/** What a restore into an existing database does to the pipes that copy into it. */
+import { inflowSenderOf, type Copy, type SdbRecord } from '@tdnode/contracts';
+import { copySetOf, putCopiesRecords } from '../sdb/copies.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { currentNames, uidOfName } from './current-names.ts';
 
@@ -11,30 +12,45 @@ interface Restored {
   readonly name: string;
 }
 
-/**
- * The records by which tables that are restored from `saved` take the place of the copies that a
- * user has dropped from `db`. They have no source id, so their pipes compare them first.
- */
+/** Makes the pipes with a chosen prefix connect again and, without their progress, compare all rows. */
+export function inflowResetRecords(
+  { name: db, feed }: DbState,
+  isChosen = (_prefix: string): boolean => true,
+): SdbRecord[] {
+  return [...feed.inflows]
+    .filter(([key]) => isChosen(inflowSenderOf(key).prefix))
+    .map(([key, old]) => {
+      const inflow = { ...old, run: old.run + 1, progress: new Uint8Array(0) };
+      return { kind: 'putInflow', db, key, inflow };
+    });
+}
+
+/** The records by which tables that are restored from `saved` under their names replace the copies that `db` has lost. */
 export function restoredCopyRecords(
   db: DbState,
   saved: DbState,
-  tables: readonly Restored[],
+  all: readonly Restored[],
 ): SdbRecord[] {
-  // The uids of another database mean other tables.
-  if (db.created !== saved.created || db.feed.copies.size === 0) return [];
+  if (db.feed.inflows.size === 0) return [];
+  const tables = all.filter(({ oldUid, name }) => uidOfName(saved, name) === oldUid);
   const existing = currentNames(
     db,
     tables.map(({ oldUid: uid, name }) => ({ uid, name })),
   );
-  const replacements = tables.filter(
-    ({ oldUid, name }) => !existing.has(oldUid) && uidOfName(saved, name) === oldUid,
-  );
-  return [...db.feed.copies.values()].flatMap(({ owner, byUid }) => {
-    const copies = replacements.flatMap(({ oldUid, uid, schemaUid }): Copy[] => {
+  // The uids of another database mean other tables, so its tables are adopted by their names.
+  const sets = db.created === saved.created ? [...saved.feed.copies.values()] : [];
+  const records = sets.flatMap(({ owner, byUid }) => {
+    const current = copySetOf(db.feed.copies, owner).byUid;
+    const copies = tables.flatMap(({ oldUid, uid, schemaUid }): Copy[] => {
       const copy = byUid.get(oldUid);
-      if (copy === undefined || copy.isDropped) return [];
-      return [{ ...copy, uid, schemaUid, sourceId: NO_SOURCE_ID }];
+      // One that the pipe itself has dropped becomes the target's own.
+      const isLost = !existing.has(oldUid) && current.get(oldUid)?.isDropped === false;
+      return copy !== undefined && isLost ? [{ ...copy, uid, schemaUid }] : [];
     });
     return [...putCopiesRecords(db.name, owner, copies)];
   });
+  const isConcerned = (prefix: string): boolean =>
+    records.some(({ owner }) => owner.prefix === prefix) ||
+    tables.some(({ name }) => name.startsWith(prefix));
+  return [...records, ...inflowResetRecords(db, isConcerned)];
 }

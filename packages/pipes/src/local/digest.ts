@@ -77,7 +77,7 @@ export async function digestSpans(
         entry.rows += rows.rows;
         hash.add(entry.times === undefined ? rows : rowsAt(rows, entry.times, entry.present));
       }
-}
+    }
   }
   if (open !== undefined) open.hash = hash.take();
   return entries;

@@ -55,7 +55,7 @@ class Definer {
   /** Returns the supertable or normal table, unless it can take no rows. */
   async defineSchema(): Promise<TableMeta | undefined> {
     const copies = this.#copies;
-    const { layout, mode, isDropped = false, endsHistory = false } = this.#request;
+    const { layout, mode, restoredTo, isDropped = false, endsHistory = false } = this.#request;
     let matches = await this.#match([]);
     if (this.#isStopped(layout, obstacleOf(copies, layout, matches.schema, this.#request)))
       return undefined;
@@ -65,6 +65,8 @@ class Definer {
       matches = await this.#match([]);
     }
     let schema = new SchemaCopy(copies, layout, matches);
+    if (restoredTo !== undefined && this.#isStopped(layout, schema.forgottenRename()))
+      return undefined;
     // A dropped table may be using the copy of its successor, whose names are the newer.
     const hasLastNames = !isDropped || matches.schema.kind === 'copy';
     if (mode !== 'check' && hasLastNames && schema.hasRenames) {

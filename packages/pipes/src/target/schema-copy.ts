@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   NO_SOURCE_ID,
+  forgottenRenameText,
   type CopiedField,
   type Copy,
   type CopyMatches,
@@ -53,6 +54,22 @@ export class SchemaCopy {
       known:
         schema.kind === 'copy' ? known : known.map((one) => ({ ...one, sourceId: NO_SOURCE_ID })),
     };
+  }
+
+  /** For a restored source, whose tables have new uids but the same column ids. */
+  forgottenRename(): Conflict | undefined {
+    if (this.#matches.schema.kind !== 'unbound') return undefined;
+    for (const role of ROLES)
+      for (const { colId, name } of this.#layout[`${role}s`]) {
+        const known = this.#known?.[`${role}s`]?.find(({ sourceId }) => sourceId === colId);
+        if (known === undefined || known.isDropped || known.sourceName === name) continue;
+        return conflictOf(
+          this.#layout,
+          'stopped',
+          forgottenRenameText(`its ${role} ${name}`, known.sourceName),
+        );
+      }
+    return undefined;
   }
 
   get hasRenames(): boolean {

@@ -361,6 +361,33 @@ describe.concurrent('a pipe', () => {
     await end();
   });
 
+  test('of a restored plant stops a supertable until its columns have their later names', async () => {
+    const { here, settles, degraded, column, end } = await begin('forgot_column');
+    const rename = 'alter stable m rename column w x';
+    await here('backup database forgot_column', rename);
+    await settles('equal');
+    await here('drop database forgot_column', 'restore database forgot_column');
+    await here(`insert into a values (${T + 2}, 3, 30)`, 'resume pipe forgot_column');
+    await degraded('its column w was renamed to x');
+    await here(rename);
+    await until(async () => expect(await column('x from m')).toEqual([5, 10, 20, 30]));
+    await settles('equal');
+    await end();
+  });
+
+  test('brings a restored copy up to date without waiting for a write', async () => {
+    const { here, there, settles, column, end } = await begin('stale', NORTH);
+    await there('backup database stale');
+    await here('alter stable m rename column w x', 'alter stable m add column w int');
+    await here(`insert into a values (${T + 2}, 3, 30, 7)`, 'alter table a rename to b');
+    await settles('equal');
+    await there('drop stable m', 'restore stable stale.m');
+    await until(async () => expect(await column('v from m')).toEqual([0, 1, 2, 3]));
+    await settles('equal');
+    expect(await column('sum(x), sum(w) from n_b')).toEqual([65, 7]);
+    await end();
+  });
+
   test('reports a purge that it has not read in the feed', async () => {
     const { here, there, degraded, repair, end } = await begin('unread');
     await here('pause pipe unread', `insert into b using m tags (2) values (${T}, 3, 0)`);
