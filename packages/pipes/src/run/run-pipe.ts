@@ -154,7 +154,8 @@ class PipeRun {
       progress.cursor = cursor;
       await state.checkpoint();
     }
-    if (!progress.isSendingIds) await state.markDropped(state.caughtUpAt);
+    // A repair, like sending ids, skips no part of the feed, which has the rows of dropped tables.
+    if (comparison.remedy === undefined) await state.markDropped(state.caughtUpAt);
     progress.cursor = undefined;
     progress.isSendingIds = false;
     await state.save();
