@@ -53,6 +53,8 @@ export function castOf(cast: Cast, operand: Expression, scope: Scope): Expressio
     const duration = type === 'interval' ? durationOf(operand.value) : undefined;
     if (duration !== undefined) return { kind: 'duration', ...duration, start, end };
   }
+  // The blanks that would pad it mean nothing in a comparison.
+  if (isCharacter) return scope.expand('rtrim(_1)', [{ ...cast, operand, type, length }]);
   if (type !== 'timestamp') return { ...cast, operand, type, length };
   return { ...cast, operand, length: length === MICROSECOND_DIGITS ? undefined : length };
 }

@@ -38,6 +38,7 @@ export interface Typing {
   /** `timeTicks` for the plan cache; undefined if the time needs the binder. */
   readonly writtenTicks: (
     time: Expression,
+    comparison: string,
     environment: PlanEnvironment,
   ) => number | bigint | undefined;
 }

@@ -135,7 +135,9 @@ export class PreparedFilter {
     }
     const time = this.#isSentInstant(literal) ? literal.operand : literal;
     if (environment === undefined || !isTime(time)) return false;
-    const ticks = (this.#typing?.writtenTicks ?? timeTicks)(time, environment);
+    const ticks = this.#typing
+      ? this.#typing.writtenTicks(time, op, environment)
+      : timeTicks(time, environment);
     if (ticks === undefined) return false;
     const { low, high } = comparisonRange(expr, op, ticks);
     this.#from = Math.max(this.#from, storedOf(low, environment.precision));

@@ -253,10 +253,10 @@ function parseEqualityTail(cursor: Cursor, left: Expression): Expression | undef
   switch (cursor.kind) {
     case TokenKind.EQUAL:
       cursor.next();
-      return parseQuantified(cursor, '=', left) ?? binary('=', left, parseComparison(cursor));
+      return parseQuantified(cursor, '=', left) ?? binary('=', left, parseEquated(cursor));
     case TokenKind.NOT_EQUAL:
       cursor.next();
-      return parseQuantified(cursor, '<>', left) ?? binary('<>', left, parseComparison(cursor));
+      return parseQuantified(cursor, '<>', left) ?? binary('<>', left, parseEquated(cursor));
     case Keyword.is:
       return parseIsNull(cursor, left);
     case Keyword.not: {
@@ -270,6 +270,17 @@ function parseEqualityTail(cursor: Cursor, left: Expression): Expression | undef
         parseTest(cursor, left)
       );
   }
+}
+
+/** In PostgreSQL's syntax, a test binds more tightly than the `=` before it, as in `ok = n in (1, 2)`. */
+function parseEquated(cursor: Cursor): Expression {
+  const operand = parseComparison(cursor);
+  if (!cursor.postgres || !/^(?:between|i?like|in|not|similar|!?~[~*]*)$/i.test(cursor.text()))
+    return operand;
+  const { height } = cursor;
+  const test = parseEqualityTail(cursor, operand) ?? operand;
+  cursor.setHeight(Math.max(height, cursor.height) + 1);
+  return test;
 }
 
 /** test ::= like | ('match' | 'nmatch' | 'regexp' | 'contains') comparison | between | in */
@@ -497,13 +508,13 @@ function parseRow(cursor: Cursor, first: Expression, start: number): Expression 
   return callOf(cursor, 'row', fields, start);
 }
 
-/** ('+' | '-' | '~') postfix */
+/** ('+' | '-' | '~') postfix — in PostgreSQL's syntax, `~` takes a sum */
 function parseSigned(cursor: Cursor): Expression {
   const start = cursor.start;
   const op = cursor.text() as '+' | '-' | '~';
   if (op.length > 1) cursor.fail('an expression');
   cursor.next();
-  const operand = cursor.nested(parsePostfix);
+  const operand = cursor.nested(op === '~' && cursor.postgres ? parseSum : parsePostfix);
   cursor.setHeight(cursor.height + 1);
   return { kind: 'unary', op, operand, start, end: operand.end };
 }

@@ -1,6 +1,6 @@
 /** PostgreSQL's comparisons, `in` and `like`. */
 import { SqlType, withEscape } from '@tdnode/common';
-import type { Binary } from '@tdnode/sql';
+import type { Binary, Expression } from '@tdnode/sql';
 import { constantBeside, textConstant } from '../../bind/comparison.ts';
 import type { BindContext } from '../../bind/context.ts';
 import { anyOf } from '../../bind/expression.ts';
@@ -10,7 +10,7 @@ import type { Expr } from '../../logical/expr.ts';
 import { literalText } from '../../scalar/literals.ts';
 import { BOOL, INTERVAL, TIMESTAMP, isNullLiteral } from '../../scalar/value-types.ts';
 import { asText, coerced, labelled, unified } from './coercion.ts';
-import { asAnyNumber, comparedTicks, untypedText } from './literals.ts';
+import { asAnyNumber, comparedTicks, lostFraction, untypedText } from './literals.ts';
 import {
   TEXT,
   categoryOf,
@@ -24,6 +24,22 @@ import {
 /** `a op b`. Throws TaosError if their types do not compare. */
 export function compared(op: string, a: Expr, b: Expr, context: BindContext): Expr {
   return context.exprs.call(op, comparable(op, a, b, context));
+}
+
+/** The same for operands as they are written, of which a time may lie between two ticks. */
+export function comparedAsWritten(
+  op: string,
+  written: readonly [Expression, Expression],
+  [a, b]: readonly [Expr, Expr],
+  context: BindContext,
+): Expr {
+  const { exprs, environment } = context;
+  const operands = comparable(op, a, b, context).map((one, i) => {
+    const isTime = one.type === SqlType.TIMESTAMP && one.logical !== 'date';
+    if (!isTime || one.kind !== 'constant' || typeof one.value !== 'number') return one;
+    return exprs.constant(one.value + lostFraction(op, written[i]!, environment), one);
+  });
+  return exprs.call(op, operands);
 }
 
 /** The operands as TDnode's comparisons take them. Numbers stay as they are, so that scans can test them. */

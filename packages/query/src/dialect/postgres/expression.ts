@@ -9,7 +9,7 @@ import { findScalar } from '../../scalar/table.ts';
 import { BOOL, DATE, NULL, TIME } from '../../scalar/value-types.ts';
 import { castTo } from './casts.ts';
 import { asText, coerced, currentTime, unified } from './coercion.ts';
-import { compared, isAmong, like } from './comparisons.ts';
+import { compared, comparedAsWritten, isAmong, like } from './comparisons.ts';
 import { POSTGRES_FUNCTIONS, type PostgresFunction } from './functions.ts';
 import {
   asAnyNumber,
@@ -54,10 +54,14 @@ export function bindPostgresExpression(expression: Expression, site: Site): Expr
       return bindBinary(expression, site);
     case 'between': {
       const value = bindExpression(expression.operand, site);
-      return exprs.call('and', [
-        compared('>=', value, bindBeside(expression.low, value, site), context),
-        compared('<=', value, bindBeside(expression.high, value, site), context),
-      ]);
+      const test = (op: string, bound: Expression): Expr =>
+        comparedAsWritten(
+          op,
+          [expression.operand, bound],
+          [value, bindBeside(bound, value, site)],
+          context,
+        );
+      return exprs.call('and', [test('>=', expression.low), test('<=', expression.high)]);
     }
     case 'in': {
       const value = bindExpression(expression.operand, site);
@@ -119,7 +123,7 @@ function bindBinary(expression: Binary, site: Site): Expr {
     case '>=':
     case 'is distinct from':
       if (categoryOf(b) === 'datetime') refuseBareDate(left);
-      return compared(op, a, b, context);
+      return comparedAsWritten(op, [left, right], [a, b], context);
     case 'and':
     case 'or':
       return context.exprs.call(op, [asCondition(a, context), asCondition(b, context)]);

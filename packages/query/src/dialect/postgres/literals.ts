@@ -1,6 +1,6 @@
 /** The constants that literals stand for. */
 import { SqlType } from '@tdnode/common';
-import type { DurationLiteral, NumberLiteral } from '@tdnode/sql';
+import type { DurationLiteral, Expression, NumberLiteral } from '@tdnode/sql';
 import { typeOfNumber, utf8Of } from '../../bind/comparison.ts';
 import { foldNumber } from '../../bind/constant.ts';
 import type { BindContext } from '../../bind/context.ts';
@@ -10,12 +10,14 @@ import { literalText } from '../../scalar/literals.ts';
 import { integerIn } from '../../scalar/postgres/checked-arithmetic.ts';
 import { Interval } from '../../types/interval.ts';
 import { addUnits, unitNamed } from '../../scalar/postgres/read-interval.ts';
-import { readTime } from '../../scalar/postgres/read-time.ts';
+import { readClock, readTime } from '../../scalar/postgres/read-time.ts';
 import { isIntegerText } from '../../scalar/postgres/read-value.ts';
 import { BIGINT, DOUBLE, INT, INTERVAL, NUMERIC } from '../../scalar/value-types.ts';
 import type { PlanEnvironment } from '../../types/metadata.ts';
 import { coerced } from './coercion.ts';
 import { PARAMETER_TYPES, anyNumberType } from './parameters.ts';
+
+const MAX_TICKS = 2n ** 63n - 1n;
 
 /** A string whose place has yet to give it a type. */
 export function untypedConstant(text: string, { exprs }: BindContext): Expr {
@@ -70,16 +72,30 @@ export function numberConstant(literal: NumberLiteral, sign: '' | '-', context: 
 
 /**
  * The ticks of a string that an instant is compared with; undefined if it is no plain time. It may
- * lie beyond the range of nanoseconds, as the year 9999 does.
+ * lie beyond the range of nanoseconds, as the year 9999 and `infinity` do.
  */
 export function comparedTicks(
   text: string,
   { precision, timeZone }: PlanEnvironment,
 ): number | bigint | undefined {
+  if (text === 'infinity' || text === '-infinity')
+    return text === 'infinity' ? MAX_TICKS : -MAX_TICKS;
   const ticks = readTime(text, 'timestamptz', { precision, zone: timeZone });
   if (typeof ticks !== 'bigint') return ticks;
-  const most = 2n ** 63n - 1n;
-  return ticks > most ? most : ticks < -most ? -most : ticks;
+  return ticks > MAX_TICKS ? MAX_TICKS : ticks < -MAX_TICKS ? -MAX_TICKS : ticks;
+}
+
+/**
+ * What reading a written time has cut off, as a fraction of a tick. Only an inequality counts it, so
+ * that `=` finds the row that was inserted with that time.
+ */
+export function lostFraction(op: string, time: Expression, { precision }: PlanEnvironment): number {
+  const isCast =
+    time.kind === 'cast' && time.type.startsWith('timestamp') && time.length === undefined;
+  const text = isCast ? time.operand : time;
+  if (precision !== 'ms' || text.kind !== 'string' || !/^[<>]=?$/.test(op)) return 0;
+  const isBetweenTicks = /\.\d{4}/.test(text.value) && (readClock(text.value) ?? 0) % 1000 !== 0;
+  return isBetweenTicks ? 0.5 : 0;
 }
 
 /** Undefined beyond 64 bits. */

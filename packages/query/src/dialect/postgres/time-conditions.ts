@@ -12,7 +12,13 @@ import { shiftedMs } from '../../scalar/postgres/time-arithmetic.ts';
 import { isNearClockChange } from '../../scalar/postgres/zones.ts';
 import { BIGINT, typeOf } from '../../scalar/value-types.ts';
 import type { PlanEnvironment } from '../../types/metadata.ts';
-import { comparedTicks, intervalConstant, intervalOfDuration, knownInterval } from './literals.ts';
+import {
+  comparedTicks,
+  intervalConstant,
+  intervalOfDuration,
+  knownInterval,
+  lostFraction,
+} from './literals.ts';
 
 /** The condition, or one with the same meaning that compares plain times. */
 export function withTimeBounds(condition: Expr, { exprs }: BindContext): Expr {
@@ -53,7 +59,8 @@ function withoutShift(
   exprs: Exprs,
 ): Expr | undefined {
   const interval = knownInterval(shift!);
-  if (interval?.months !== 0) return undefined;
+  const isBetweenTicks = constant.kind === 'constant' && !Number.isInteger(Number(constant.value));
+  if (interval?.months !== 0 || isBetweenTicks) return undefined;
   const back = (from: Expr, days: number, micros: number): Expr =>
     exprs.call(
       'pg shift',
@@ -65,6 +72,7 @@ function withoutShift(
   const start = back(end, interval.days, 0);
   const isClear = (bound: Expr): boolean =>
     bound.kind === 'constant' &&
+    bound.value !== null &&
     !isNearClockChange(timeZone(zone), Math.floor(Number(bound.value) / ticksPerMs(exprs)));
   return isClear(start) && isClear(end) ? exprs.call(op, [time!, start]) : undefined;
 }
@@ -80,16 +88,20 @@ function ticksOf(micros: number, exprs: Exprs): Expr | undefined {
 /** Evaluates a string, ticks or `now`, plus or minus a duration. Undefined if that needs the binder. */
 export function writtenTicks(
   time: Expression,
+  op: string,
   environment: PlanEnvironment,
 ): number | bigint | undefined {
-  if (time.kind === 'string') return comparedTicks(time.value, environment);
+  if (time.kind === 'string') {
+    const ticks = comparedTicks(time.value, environment);
+    return typeof ticks === 'number' ? ticks + lostFraction(op, time, environment) : ticks;
+  }
   if (time.kind !== 'binary') return timeTicks(time, environment);
-  const { op, left, right } = time;
+  const { left, right } = time;
   const interval = right.kind === 'duration' ? intervalOfDuration(right) : undefined;
   if (left.kind !== 'now' || interval === undefined || !Number.isSafeInteger(interval.length))
     return undefined;
   if (interval.micros !== 0) return timeTicks(time, environment);
-  if (op === '-') interval.set(-interval.months, -interval.days, 0);
+  if (time.op === '-') interval.set(-interval.months, -interval.days, 0);
   const perMs = BigInt(ticksPerMs(environment));
   const now = BigInt(timeTicks(left, environment));
   return narrowed(
