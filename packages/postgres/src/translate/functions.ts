@@ -16,6 +16,7 @@ const TEMPLATES: ReadonlyMap<string, readonly [least: number, most: number, temp
     Object.entries({
       ...CATALOG_TEMPLATES,
       '->>': [2, 2, 'case when (_1 -> _2) is not null then (_1 -> _2)::text end'],
+      'between symmetric': [3, 3, '_1 between _2 and _3 or _1 between _3 and _2'],
       '~~': [2, 2, '_1 like _2'],
       '~~*': [2, 2, '_1 ilike _2'],
       _array_item: [1, 1, ARRAY_ITEM],

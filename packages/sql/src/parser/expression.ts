@@ -15,6 +15,7 @@ import {
   parsePostgresPrimary,
   parsePostgresSuffix,
   parsePostgresTest,
+  parseSimilar,
 } from '../postgres/expression.ts';
 import type { Cursor } from './cursor.ts';
 import { parseCallClauses } from './call-clauses.ts';
@@ -295,6 +296,8 @@ function parseTest(cursor: Cursor, left: Expression): Expression | undefined {
     case Keyword.in:
       return parseIn(cursor, left);
     default:
+      if (cursor.postgres && cursor.atWord('similar') && cursor.peek().word === 'to')
+        return parseSimilar(cursor, left, parseOperation);
       if (cursor.atWord('nmatch')) return parseRegex(cursor, left, 'nmatch');
       if (cursor.atWord('ilike') && (cursor.postgres ?? startsPattern(cursor.peek())))
         return parseLike(cursor, left, 'ilike');
@@ -357,14 +360,20 @@ function parseIsNull(cursor: Cursor, operand: Expression): Expression {
   return { kind: 'isNull', operand, negated, start: operand.start, end: cursor.previousEnd };
 }
 
-/** between ::= 'between' operation 'and' operation */
+/** between ::= 'between' 'symmetric'? operation 'and' operation */
 function parseBetween(cursor: Cursor, operand: Expression): Expression {
   cursor.expectKeyword('between');
+  const isSymmetric =
+    cursor.postgres !== undefined &&
+    cursor.atWord('symmetric') &&
+    cursor.peek().kind !== Keyword.and;
+  if (isSymmetric) cursor.next();
   const low = parseOperation(cursor);
   const height = cursor.height;
   cursor.expectKeyword('and');
   const high = parseOperation(cursor);
   cursor.height = Math.max(height, cursor.height);
+  if (isSymmetric) return callOf(cursor, 'between symmetric', [operand, low, high], operand.start);
   return { kind: 'between', operand, low, high, start: operand.start, end: high.end };
 }
 

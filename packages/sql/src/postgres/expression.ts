@@ -88,7 +88,7 @@ function parseArray(cursor: Cursor, start: number, common: CommonProductions): E
   return callOf(cursor, 'array[]', items, start);
 }
 
-/** suffix ::= '[' expression ']' | '.' name | '->>' primary | 'collate' name — undefined for any other */
+/** suffix ::= '[' expression ']' | '.' name | ('->>' | 'overlaps') primary | 'collate' name — undefined for any other */
 export function parsePostgresSuffix(
   cursor: Cursor,
   operand: Expression,
@@ -99,6 +99,11 @@ export function parsePostgresSuffix(
     const index = cursor.nested(common.expression);
     cursor.expect(TokenKind.RIGHT_BRACKET, ']');
     return callOf(cursor, '[]', [operand, index], start);
+  }
+  if (isPair(operand) && cursor.optionalWord('overlaps')) {
+    const other = common.primary(cursor);
+    if (!isPair(other)) cursor.failAt(other.start, 'a start and an end in parentheses');
+    return callOf(cursor, 'overlaps', [...operand.args, ...other.args], start);
   }
   if (cursor.optional(TokenKind.DOT)) {
     const { end } = cursor;
@@ -138,4 +143,20 @@ export function parsePostgresTest(
   if (isQualified) cursor.expect(TokenKind.RIGHT_PAREN, ')');
   const operand = callOf(cursor, op.replace('!', ''), [left, parseOperand(cursor)], start);
   return op[0] === '!' ? { kind: 'unary', op: 'not', operand, start, end: operand.end } : operand;
+}
+
+function isPair(expression: Expression): expression is Call & { readonly name: 'row' } {
+  return expression.kind === 'call' && expression.name === 'row' && expression.args.length === 2;
+}
+
+/** similar ::= 'similar' 'to' operand ('escape' operand)? */
+export function parseSimilar(cursor: Cursor, left: Expression, parseOperand: Parse): Expression {
+  cursor.next();
+  cursor.next();
+  const args = [parseOperand(cursor)];
+  const { height } = cursor;
+  if (cursor.optionalWord('escape')) args.push(parseOperand(cursor));
+  cursor.setHeight(Math.max(height, cursor.height) + 1);
+  const regex = callOf(cursor, 'similar_to_escape', args, args[0]!.start);
+  return callOf(cursor, '~', [left, regex], left.start);
 }

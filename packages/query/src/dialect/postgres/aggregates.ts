@@ -11,6 +11,7 @@ import { bindPlainCall } from '../../bind/aggregate-call.ts';
 import { bindCols } from '../../bind/cols.ts';
 import type { BoundCall, Site } from '../../bind/context.ts';
 import { bindExpression } from '../../bind/expression.ts';
+import { comparedForm } from '../../bind/equal-intervals.ts';
 import type { Scope } from '../../bind/scope.ts';
 import { fieldsOfRow } from '../../bind/syntax.ts';
 import { isIntegral } from '../../functions/types.ts';
@@ -29,12 +30,26 @@ const STATISTICS = /^(?:sum|avg|(?:stddev|var)_(?:pop|samp))$/u;
 export function bindPostgresAggregate(written: Call, site: Site): BoundCall {
   const call = restated(withLiteral(written, site), site.scope);
   if (call.name === 'cols') return bindCols(call, site);
-  const bound = bindPlainCall(call, site);
+  const bound = bindPlainCall(call, call.name === 'count' ? countingRows(call, site) : site);
   const { input, result } = bound;
   if (input === undefined || !STATISTICS.test(call.name)) return bound;
   const isSmallSum = call.name === 'sum' && input.bytes < 8 && input.type !== SqlType.UINT;
   const isDecimal = input.logical === 'numeric' || (isIntegral(input.type) && !isSmallSum);
   return isDecimal ? { ...bound, result: { ...result, logical: 'numeric' } } : bound;
+}
+
+/** For `count(distinct (a, b))`: binds the row value to bytes that are equal if no fields are distinct. */
+function countingRows({ args: [row] }: Call, site: Site): Site {
+  const fields = row && fieldsOfRow(row);
+  if (fields === undefined) return site;
+  const { exprs } = site.context;
+  const flag = exprs.boolean(false);
+  const keys = fields.flatMap((field) => [
+    comparedForm(bindExpression(field, site), site.context),
+    flag,
+  ]);
+  const packed = exprs.call('row value', [flag, flag, ...keys]);
+  return { ...site, special: (part) => (part === row ? packed : site.special(part)) };
 }
 
 /** The argument that TDnode's function reads from the syntax. */

@@ -1,13 +1,17 @@
 /** The scalar functions whose names PostgreSQL has. */
+import { postgresTypeOf } from '@tdnode/common';
+import { textConstant } from '../../bind/comparison.ts';
 import type { BindContext } from '../../bind/context.ts';
 import type { Expr } from '../../logical/expr.ts';
-import { commonType, INT } from '../../scalar/value-types.ts';
+import { commonType, INT, isTemporal } from '../../scalar/value-types.ts';
 import { unified } from './coercion.ts';
 import { FORMAT_FUNCTIONS } from './format-functions.ts';
 import { NUMBER_FUNCTIONS } from './number-functions.ts';
+import { overlaps } from './overlaps.ts';
 import { REGEX_FUNCTIONS } from './regex-functions.ts';
 import { noSuchForm, type Form } from './signatures.ts';
 import { TEXT_FUNCTIONS } from './text-functions.ts';
+import { nameOfType } from './type-rules.ts';
 
 /** Binds a call. Undefined leaves it to TDnode's function of that name. Throws TaosError. */
 export type PostgresFunction = (args: readonly Expr[], context: BindContext) => Expr | undefined;
@@ -31,6 +35,14 @@ function countOf(countsNulls: boolean): Form {
   };
 }
 
+const typeName: Form = ([value, surplus], context) => {
+  if (value === undefined || surplus !== undefined) return undefined;
+  const name = isTemporal(value)
+    ? postgresTypeOf(value.type, value.logical).sqlName
+    : nameOfType(value);
+  return textConstant(name, context);
+};
+
 /** As in PostgreSQL. */
 const MAX_ARGUMENTS = 100;
 
@@ -44,6 +56,8 @@ export const POSTGRES_FUNCTIONS: ReadonlyMap<string, PostgresFunction> = new Map
     least: extreme('pg least'),
     num_nonnulls: countOf(false),
     num_nulls: countOf(true),
+    overlaps,
+    pg_typeof: typeName,
   }).map(([name, bind]) => [
     name,
     (args, context) => {

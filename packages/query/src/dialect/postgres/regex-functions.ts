@@ -109,9 +109,48 @@ export const regexSubstring: Form = form([text, text], (context, value, pattern)
   return bindSearch('pg regexp_substr', { value, pattern, flags: '', others }, value, context);
 });
 
+const SIMILAR_FORMS: Readonly<Record<string, string>> = {
+  '%': '.*',
+  _: '.',
+  '(': '(?:',
+  '.': '\\.',
+  '^': '\\^',
+  $: '\\$',
+};
+
+/** The regular expression for a pattern of `similar to`. */
+function similar(context: BindContext, written: Expr, clause?: Expr): Expr {
+  const pattern = constantText(written, 'the pattern of similar to', context);
+  const escape = clause === undefined ? '\\' : constantText(clause, 'the escape', context);
+  if (pattern === undefined || escape === undefined) return context.exprs.constant(null, written);
+  if ([...escape].length > 1) throw badArgument(`the escape '${escape}' is not one character`);
+  let regex = '';
+  let isEscaped = false;
+  /** The brackets that are open, and the start of the outermost. */
+  let depth = 0;
+  let opening = '';
+  for (const character of pattern) {
+    if (isEscaped && character === '"') throw badArgument('similar to takes no escaped quote');
+    if (isEscaped || character === escape) {
+      if (isEscaped) regex += `\\${character}`;
+      isEscaped = !isEscaped;
+      opening = '';
+      continue;
+    }
+    if (character === '\\') regex += '\\\\';
+    else regex += depth > 0 ? character : (SIMILAR_FORMS[character] ?? character);
+    // Directly after `[` or `[^`, a closing bracket is a member.
+    if (character === ']' && depth > 0 && opening === '') depth--;
+    if (character === '[' && depth++ === 0) opening = character;
+    else opening = opening === '[' && character === '^' ? '[^' : '';
+  }
+  return textConstant(`^(?:${regex})$`, context);
+}
+
 export const REGEX_FUNCTIONS: Readonly<Record<string, Form>> = {
   regexp_count: form([text, text, integer, text], count, 2),
   regexp_like: form([text, text, text], like, 1),
   regexp_replace: form([text, text, text, text], replace, 1),
   regexp_substr: form([text, text, integer, integer, text, integer], substr, 4),
+  similar_to_escape: form([text, text], similar, 1),
 };
