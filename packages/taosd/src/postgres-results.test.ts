@@ -6,7 +6,7 @@ import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { beforeAll, expect, test } from 'vitest';
 import { setupOf } from '../test/postgres/generated-selects.ts';
 import { judge, MAX_UNEQUAL_SHARE, outcomeOf, recording } from '../test/postgres/outcomes.ts';
-import { WireClient } from '../test/postgres/wire-client.ts';
+import { errorsOf, message, parse, SYNC, WireClient } from '../test/postgres/wire-client.ts';
 import { Server } from '../test/stream-server.ts';
 
 let client: WireClient;
@@ -83,4 +83,35 @@ test('a view keeps the meaning of these functions', async () => {
   const rows = await client.rows(`${select} order by 1, 2`);
   expect(rows).toHaveLength(5);
   expect(await client.rows('select * from kept order by 1, 2')).toEqual(rows);
+});
+
+test.each([
+  [
+    'select time_bucket_gapfill($1, ts)::date, locf(max(n)) from m where ts between $2 and $3 group by time_bucket_gapfill($1, ts) order by 1',
+    ['1 day', '2024-03-31', '2024-04-01'],
+    '2024-03-31,12,2024-04-01,12',
+  ],
+  [
+    'select time_bucket_gapfill($1, ts, $2, $3), count(*) from m where g = 9 group by 1',
+    ['1 day', '2024-03-31', '2024-04-01'],
+    '2024-03-31 00:00:00+01,',
+  ],
+  [
+    'select generate_series($1::date, $2, $3)::date',
+    ['2024-01-01', '2024-01-02', '1 day'],
+    '2024-01-01,2024-01-02',
+  ],
+  [
+    'select regexp_replace($1, $2, $3, $4), lpad($1, $5), $1 similar to $2',
+    ['aa', 'a', 'b', 'g', '3'],
+    'bb, aa,f',
+  ],
+  [
+    'select percentile_disc($1) within group (order by n) from m where (g, n) > ($2, $3)',
+    ['0.5', '1', '0'],
+    '7',
+  ],
+])('%s is described, and runs with parameters', async (sql, values, expected) => {
+  expect(errorsOf(await client.ask(parse('', sql), message('D', 'S'), SYNC))).toEqual([]);
+  expect(String(await client.rows(sql, 0, [], values))).toBe(expected);
 });
