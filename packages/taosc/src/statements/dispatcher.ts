@@ -5,7 +5,7 @@ import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
 import { PartialFailure } from './partial-failure.ts';
 import { createStream } from './create-stream.ts';
-import { storedDialect } from './stored-dialect.ts';
+import { rethrowWithUpgradeHint, storedDialect } from './stored-dialect.ts';
 import { planSource } from '../feed/feed-source.ts';
 import { executeLongStatement, type LongStatement } from './long-statements.ts';
 import { requirePassword, requireRights } from '../access/rights.ts';
@@ -53,7 +53,9 @@ export class Dispatcher {
     if (isCreateStored(statement)) {
       const dialect = storedDialect(statement, session.dialect, this.#options.featureLevel());
       if (dialect !== session.dialect)
-        return this.execute(statement, text, { ...session, dialect }, context);
+        return this.execute(statement, text, { ...session, dialect }, context).catch(
+          rethrowWithUpgradeHint,
+        );
     }
     switch (statement.kind) {
       case 'select':
