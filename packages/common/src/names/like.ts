@@ -71,8 +71,6 @@ export function matchesLike(
 ): boolean {
   const shift = isExact ? 0 : CASE_SHIFT;
   const { bytes, to } = text;
-  const stepAt = (at: number): number =>
-    characters ? Math.min(to, at + characterBytes(bytes[at]!)) : at + 1;
   countWork((to - text.from + pattern.length) >> 3);
   let p = 0;
   let at = text.from;
@@ -83,15 +81,16 @@ export function matchesLike(
     const wanted = p < pattern.length ? pattern[p]! : -1;
     if (wanted === PERCENT) {
       restartPattern = ++p;
+      if (p === pattern.length) return true;
       restartText = at;
       continue;
     }
     if (wanted === UNDERSCORE) {
-      at = stepAt(at);
+      at += characters ? characterBytes(bytes[at]!) : 1;
       p++;
       continue;
     }
-    if (lower(wanted, shift) === lower(bytes[at]!, shift)) {
+    if (wanted === bytes[at] || lower(wanted, shift) === lower(bytes[at]!, shift)) {
       at++;
       p++;
       continue;
@@ -112,10 +111,10 @@ export function matchesLike(
       }
     }
     p = restartPattern;
-    restartText = stepAt(restartText);
+    restartText += characters ? characterBytes(bytes[restartText]!) : 1;
     at = restartText;
   }
-  while (pattern[p] === PERCENT) p++;
+  while (p < pattern.length && pattern[p] === PERCENT) p++;
   return p >= pattern.length;
 }
 

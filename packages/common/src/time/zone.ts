@@ -138,6 +138,8 @@ class IntlZone implements TimeZone {
   readonly #format: Intl.DateTimeFormat;
   readonly #slots = new BoundedCache<number, Slot>(MAX_SLOTS);
   #last: Slot = { start: NaN, transitionAt: NaN, before: 0, after: 0 };
+  /** Converting a local time looks a day ahead, so it can alternate between two slots. */
+  #beforeLast: Slot = this.#last;
 
   constructor(name: string, format: Intl.DateTimeFormat) {
     this.name = name;
@@ -148,15 +150,16 @@ class IntlZone implements TimeZone {
     let slot = this.#last;
     if (!(epochMs >= slot.start && epochMs < slot.start + SLOT_MS)) {
       slot = this.#slotOf(Math.floor(epochMs / SLOT_MS));
+      this.#beforeLast = this.#last;
       this.#last = slot;
     }
     return epochMs < slot.transitionAt ? slot.before : slot.after;
   }
 
   #slotOf(index: number): Slot {
-    const known = this.#slots.get(index);
-    if (known !== undefined) return known;
     const start = index * SLOT_MS;
+    const known = this.#beforeLast.start === start ? this.#beforeLast : this.#slots.get(index);
+    if (known !== undefined) return known;
     const before = this.#intlOffsetMs(start);
     const after = this.#intlOffsetMs(start + SLOT_MS);
     let low = start;

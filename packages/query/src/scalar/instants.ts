@@ -44,17 +44,29 @@ export function instantsOf(arg: Argument, evaluation: Evaluation): Instants {
   const vector = ticksOf(arg, evaluation);
   const ms = new Float64Array(to);
   const ticks = new Float64Array(to);
+  if (vector.kind === 'f64' && perMs === 1) {
+    copyWholeMs(vector.data, ms, from);
+    return { ms, ticks };
+  }
   if (vector.kind === 'i64') splitWide(vector, { ms, ticks }, from, perMs);
   else if (vector.kind === 'f64') {
     for (let i = from; i < to; i++) {
       const value = Math.floor(vector.data[i]!);
-      const rest = perMs === 1 ? 0 : floorMod(value, perMs);
+      const rest = floorMod(value, perMs);
       ms[i] = Math.round((value - rest) / perMs);
       ticks[i] = rest;
     }
   }
   for (let i = from; i < to; i++) if (Math.abs(ms[i]!) > MAX_MS) ms[i] = NaN;
   return { ms, ticks };
+}
+
+function copyWholeMs(values: Float64Array, ms: Float64Array, from: number): void {
+  for (let i = from; i < ms.length; i++) {
+    const value = Math.floor(values[i]!);
+    ms[i] = value;
+    if (Math.abs(value) > MAX_MS) ms[i] = NaN;
+  }
 }
 
 function splitWide(vector: I64Vector, { ms, ticks }: Instants, from: number, perMs: number): void {
@@ -74,13 +86,14 @@ function splitWide(vector: I64Vector, { ms, ticks }: Instants, from: number, per
   }
 }
 
-/** The instants as a TIMESTAMP vector. One that does not fit fails, naming the function. */
+/** The instants as a TIMESTAMP vector, which may take their memory. One that does not fit fails, naming the function. */
 export function timestampsOf(name: string, instants: Instants, evaluation: Evaluation): Vector {
   const { from, to } = evaluation;
   const { ms, ticks } = instants;
   const perMs = ticksPerMs(evaluation);
   const limit = Math.min(MAX_MS, Math.floor(2 ** 63 / perMs) - 1);
-  const data = new Float64Array(to);
+  // Milliseconds never need 64 bits, so they are not read again.
+  const data = perMs === 1 ? ms : new Float64Array(to);
   let isWide = evaluation.precision === 'ns';
   for (let i = from; i < to; i++) {
     if (Math.abs(ms[i]!) > limit) {

@@ -63,6 +63,11 @@ export class TextBuilder {
     this.#length = end;
   }
 
+  /** Appends the bytes of the row before the current one. */
+  appendLastRow(): void {
+    this.append(this.#bytes, this.#offsets[this.#row - 1]!, this.#offsets[this.#row]!);
+  }
+
   /** Adds the lowest eight bits of a number. */
   appendByte(byte: number): void {
     if (this.#length === this.#bytes.length) this.#grow(this.#length + 1);

@@ -82,7 +82,8 @@ const SORTED_FORMATS: ReadonlySet<string> = new Set(
   ),
 );
 
-function formatTrend(written: string): Trend {
+/** How the texts of a format move as the time grows. */
+export function formatTrend(written: string): Trend {
   const format = written.trim().toLowerCase();
   if (SORTED_FORMATS.has(format)) return { within: 'always' };
   return format.includes('yy') ? 'none' : 'repeating';

@@ -77,15 +77,15 @@ export class Interval {
   }
 
   /** It must be in range. */
-  pack(bytes = new Uint8Array(INTERVAL_BYTES)): Uint8Array {
+  pack(bytes = new Uint8Array(INTERVAL_BYTES), at = 0): Uint8Array {
     const { months, days, micros } = this;
     const daysInMicros = Math.floor(micros / US_PER_DAY);
     const rest = micros - daysInMicros * US_PER_DAY;
     const length = months * DAYS_PER_MONTH + days + daysInMicros;
-    putUint40(bytes, LENGTH_AT, length + LENGTH_BIAS);
-    putUint40(bytes, REST_AT, rest);
-    putInt32(bytes, MONTHS_AT, months);
-    putInt32(bytes, DAYS_AT, days);
+    putUint40(bytes, at + LENGTH_AT, length + LENGTH_BIAS);
+    putUint40(bytes, at + REST_AT, rest);
+    putInt32(bytes, at + MONTHS_AT, months);
+    putInt32(bytes, at + DAYS_AT, days);
     return bytes;
   }
 }

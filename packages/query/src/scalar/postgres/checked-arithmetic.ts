@@ -91,6 +91,7 @@ function failZeroDivisors(
   divisor: Argument,
   { from, to, fail }: Evaluation,
 ): void {
+  if (Number(divisor.constant ?? 0) !== 0) return;
   const dividends = asNumbers(dividend.vector, from, to);
   const divisors = asNumbers(divisor.vector, from, to);
   for (let row = from; row < to; row++)
@@ -108,12 +109,15 @@ function correctDecimals(
   from: number,
 ): void {
   const scale = 10 ** places;
+  const isQuotient = op === '/';
   for (let row = from; row < result.length; row++) {
     const x = Math.round(left[row]! * scale);
     const y = Math.round(right[row]! * scale);
     const scaled = result[row]! * scale;
-    if (!(Math.max(Math.abs(x), Math.abs(y), Math.abs(scaled)) < MAX_SCALED)) continue;
-    if (op === '/') result[row] = x / y + 0;
+    const fits =
+      Math.abs(x) < MAX_SCALED && Math.abs(y) < MAX_SCALED && Math.abs(scaled) < MAX_SCALED;
+    if (!fits) continue;
+    if (isQuotient) result[row] = x / y + 0;
     else result[row] = (op === '%' ? x % y : Math.round(scaled)) / scale + 0;
   }
 }
@@ -188,9 +192,17 @@ const toDecimal: ScalarFunction = {
   },
 };
 
+/** The decimal exponent of a positive number. Counting a few digits is faster than a logarithm. */
+function exponentOf(size: number): number {
+  if (size < 1 || size > Number.MAX_SAFE_INTEGER) return Math.floor(Math.log10(size));
+  let exponent = 0;
+  for (let power = 10; power <= size; power *= 10) exponent++;
+  return exponent;
+}
+
 function withDigits(value: number, digits: number): number {
   if (value === 0 || value !== value) return value + 0;
-  const scale = POWERS_OF_TEN[digits - 1 - Math.floor(Math.log10(Math.abs(value)))] ?? NaN;
+  const scale = POWERS_OF_TEN[digits - 1 - exponentOf(Math.abs(value))] ?? NaN;
   const scaled = value * scale;
   const rounded = roundToEven(scaled);
   // The product of a double may have been rounded to a half. That of a FLOAT is exact.

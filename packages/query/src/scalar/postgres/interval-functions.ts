@@ -4,7 +4,6 @@ import { asNumbers } from '../../functions/ranges.ts';
 import { floorMod, ticksPerMs, timestampsOf } from '../instants.ts';
 import { badArgument, literalText } from '../literals.ts';
 import type { Evaluation, ScalarFunction } from '../scalar-function.ts';
-import { TextBuilder } from '../text-builder.ts';
 import { roundToEven } from '../../types/round-to-even.ts';
 import { divisionByZero } from '../../types/data-errors.ts';
 import { INTERNAL } from './internal.ts';
@@ -99,20 +98,28 @@ export function intervalRows(
   { from, to, fail }: Evaluation,
   compute: (result: Interval, row: number) => boolean,
 ): Vector {
-  const builder = new TextBuilder(from, to, (to - from) * INTERVAL_BYTES);
+  const bytes = new Uint8Array((to - from) * INTERVAL_BYTES);
+  const offsets = new Uint32Array(to + 1);
   const result = new Interval();
-  const packed = new Uint8Array(INTERVAL_BYTES);
+  let nulls: Uint8Array | undefined;
+  let nullCount = 0;
+  let end = 0;
   for (let row = from; row < to; row++) {
     const hasValue = compute(result, row);
     if (hasValue && result.isInRange) {
-      builder.append(result.pack(packed), 0, packed.length);
-      builder.end();
-      continue;
+      result.pack(bytes, end);
+      end += INTERVAL_BYTES;
+    } else {
+      if (hasValue) fail(row, result.overflow());
+      nulls ??= new Uint8Array((to + 7) >> 3);
+      nulls[row >> 3]! |= 1 << (row & 7);
+      nullCount++;
     }
-    if (hasValue) fail(row, result.overflow());
-    builder.endNull();
+    offsets[row + 1] = end;
   }
-  return builder.finish();
+  // Rows before the first were not built, so the count would not cover them.
+  if (from > 0) nullCount = -1;
+  return { kind: 'str', offsets, bytes: bytes.subarray(0, end), nulls, nullCount };
 }
 
 /** From months, days and microseconds. */

@@ -73,6 +73,20 @@ export function roundDecimal(x: number, places: number): number {
   return Math.sign(x) * (places < 0 ? whole * scale : whole / scale) + 0;
 }
 
+/** It is common enough for a loop of its own, in which no number is boxed. */
+const roundToPlaces = strict('pg round', ([value, digits], { from, to, fail }) => {
+  const numbers = asNumbers(value!.vector, from, to);
+  const places = asNumbers(digits!.vector, from, to);
+  const data = new Float64Array(to);
+  for (let i = from; i < to; i++) {
+    if (Number.isNaN(numbers[i]! + places[i]!)) data[i] = NaN;
+    else data[i] = roundDecimal(numbers[i]!, places[i]!);
+    if (Math.abs(data[i]!) === Infinity)
+      fail(i, rangeFailure(`round(${numbers[i]}, ${places[i]}) is undefined or out of range`));
+  }
+  return { kind: 'f64', data, nullCount: -1 };
+});
+
 /** `10 ** -5` is not the nearest double, but the inverse of an exact power is. */
 function power(x: number, y: number): number {
   const inverse = y < 0 && Number.isInteger(x) ? x ** -y : NaN;
@@ -119,7 +133,7 @@ export const postgresNumberFunctions: readonly ScalarFunction[] = [
     trend: 'monotonic',
   },
   {
-    ...ofDoubles('round', roundDecimal),
+    ...roundToPlaces,
     neverFails: ([, places]) => Number(places!.value) >= 0,
     trend: monotonicIn(0),
   },

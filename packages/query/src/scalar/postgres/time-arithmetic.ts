@@ -67,7 +67,8 @@ function conversion(
       for (let row = evaluation.from; row < evaluation.to; row++) {
         if (Number.isNaN(ms[row])) continue;
         const zone = zones === undefined ? evaluation.zone : zoneAt(zones, row, evaluation);
-        ms[row] = zone === undefined ? NaN : convert(zone, ms[row]!);
+        if (zone === undefined) ms[row] = NaN;
+        else ms[row] = convert(zone, ms[row]!);
       }
       return timestampsOf('at time zone', times, evaluation);
     },
@@ -93,15 +94,19 @@ const shift: ScalarFunction = {
     const perMs = ticksPerMs(evaluation);
     const { ms, ticks } = instantsOf(time!, evaluation);
     const interval = new Interval();
+    const { constant } = intervals!;
+    const isConstant = constant instanceof Uint8Array;
+    if (isConstant) interval.unpack(constant);
     for (let row = from; row < to; row++) {
-      if (Number.isNaN(ms[row]) || !interval.load(intervals!.vector, row)) {
+      if (Number.isNaN(ms[row]) || !(isConstant || interval.load(intervals!.vector, row))) {
         ms[row] = NaN;
         continue;
       }
+      ms[row] = shiftedMs(ms[row]!, interval, zone);
       const { micros } = interval;
+      if (micros === 0) continue;
       const rest = ticks[row]! + Math.trunc(((micros % 1000) * perMs) / 1000);
-      ms[row] =
-        shiftedMs(ms[row]!, interval, zone) + Math.trunc(micros / 1000) + Math.floor(rest / perMs);
+      ms[row]! += Math.trunc(micros / 1000) + Math.floor(rest / perMs);
       ticks[row] = floorMod(rest, perMs);
     }
     return timestampsOf('adding an interval', { ms, ticks }, evaluation);

@@ -1,5 +1,12 @@
 /** PostgreSQL's `to_char` of timestamps and intervals. */
-import { civilDay, civilFromDays, civilMonth, civilYear, MS_PER_DAY } from '@tdnode/common';
+import {
+  civilDay,
+  civilFromDays,
+  civilMonth,
+  civilYear,
+  MS_PER_DAY,
+  type Vector,
+} from '@tdnode/common';
 import {
   dayOfWeek,
   dayOfYear,
@@ -13,6 +20,7 @@ import { badArgument, literalOf, literalText } from '../literals.ts';
 import type { Argument, Evaluation, ScalarFunction } from '../scalar-function.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { DAYS, MONTHS } from '../time-format.ts';
+import { formatTrend } from '../to-char.ts';
 import { formatTokens, ordinalSuffix } from './format-tokens.ts';
 import { Interval, US_PER_HOUR, US_PER_MINUTE, US_PER_SECOND } from '../../types/interval.ts';
 import { total } from './row-functions.ts';
@@ -240,18 +248,39 @@ function intervalLoader({ vector }: Argument): Loader {
   };
 }
 
-/** Takes a value, the constant format, and the value's `TimeKind`. */
-export const timeToChar: ScalarFunction = total('pg time to_char', ([value, ...options], rows) => {
+/** Found in every pattern that can change within a day: those of the clock and of the zone. */
+const WITHIN_DAY = /HH|MI|[SMU]S|FF|[AP]\.?M|TZ|OF/i;
+/** `Mm` is no pattern here, though it is one in TDnode's function. */
+const MIXED_CASE = /[a-z][A-Z]|[A-Z][a-z]/;
+
+function printRows([value, ...options]: readonly Argument[], rows: Evaluation): Vector {
   const [format, kind] = options.map((option) => literalText(literalOf(option, 'a format')));
   const printers = rows.compiled(() => timeFormat(format!, kind as TimeKind, rows.zone.name));
   const load = kind === 'interval' ? intervalLoader(value!) : timestampLoader(value!, rows);
   const parts: Parts = { year: 0, month: 0, day: 0, micros: 0, epochDay: NaN, offsetMinutes: 0 };
   const builder = new TextBuilder(rows.from, rows.to, (rows.to - rows.from) * 24);
+  const isOfDay = kind !== 'interval' && !WITHIN_DAY.test(format!);
+  let lastDay = NaN;
   for (let row = rows.from; row < rows.to; row++) {
-    if (load(parts, row)) {
-      for (const print of printers) print(builder, parts);
-      builder.end();
-    } else builder.endNull();
+    if (!load(parts, row)) {
+      builder.endNull();
+      lastDay = NaN;
+      continue;
+    }
+    if (isOfDay && parts.epochDay === lastDay) builder.appendLastRow();
+    else for (const print of printers) print(builder, parts);
+    builder.end();
+    lastDay = parts.epochDay;
   }
   return builder.finish();
-});
+}
+
+/** Takes a value, the constant format, and the value's `TimeKind`. */
+export const timeToChar: ScalarFunction = {
+  ...total('pg time to_char', printRows),
+  trend([value, written]) {
+    const format = literalText(written!.value ?? null);
+    const trend = value!.logical === 'interval' ? 'none' : formatTrend(format);
+    return typeof trend === 'object' && MIXED_CASE.test(format) ? 'none' : trend;
+  },
+};
