@@ -46,7 +46,7 @@ export { MAX_TIME, MIN_TIME } from './types/all-time.ts';
 export { withTicks } from './exec/result-ticks.ts';
 export { hasAggregate } from './bind/syntax.ts';
 export { storedColumns } from './scalar/program.ts';
-export { differsFromDialect3 } from './dialect/postgres/release-0.3.ts';
+export { inDialect3 } from './dialect/postgres/in-dialect-3.ts';
 export { invalidInput } from './types/data-errors.ts';
 export { Interval } from './types/interval.ts';
 export { readBoolean, readValue } from './scalar/postgres/read-value.ts';

@@ -1,11 +1,11 @@
 import { syntaxError } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
-import { isCreateStored, type Statement } from '@tdnode/sql';
+import { isCreateStored, parseStatement, type Statement } from '@tdnode/sql';
 import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
 import { PartialFailure } from './partial-failure.ts';
 import { createStream } from './create-stream.ts';
-import { rethrowWithUpgradeHint, storedDialect } from './stored-dialect.ts';
+import { rethrowWithUpgradeHint, textForOlderDnodes } from './stored-dialect.ts';
 import { planSource } from '../feed/feed-source.ts';
 import { executeLongStatement, type LongStatement } from './long-statements.ts';
 import { requirePassword, requireRights } from '../access/rights.ts';
@@ -51,11 +51,14 @@ export class Dispatcher {
     const { mnode } = this.#options;
     const { environment, queries, sessions } = this.#parts;
     if (isCreateStored(statement)) {
-      const dialect = storedDialect(statement, session.dialect, this.#options.featureLevel());
-      if (dialect !== session.dialect)
-        return this.execute(statement, text, { ...session, dialect }, context).catch(
-          rethrowWithUpgradeHint,
-        );
+      const older = textForOlderDnodes(statement, session, this.#options.featureLevel());
+      if (older !== undefined)
+        return this.execute(
+          parseStatement(older, { dialect: 3 }),
+          older,
+          { ...session, dialect: 3 },
+          context,
+        ).catch(rethrowWithUpgradeHint);
     }
     switch (statement.kind) {
       case 'select':

@@ -9,11 +9,12 @@ import {
 import { Level } from '@tdnode/contracts';
 import { parseStored } from '@tdnode/sql';
 import { expect, test } from 'vitest';
-import { rethrowWithUpgradeHint, storedDialect } from './stored-dialect.ts';
+import { rethrowWithUpgradeHint, textForOlderDnodes } from './stored-dialect.ts';
 
-function dialectOf(item: string, dialect: SqlDialect, level: number): SqlDialect {
+function textOf(item: string, dialect: SqlDialect, level: number): string | undefined {
   const sql = `create view w as select * from (select ${item} from t)`;
-  return storedDialect(parseStored({ sql, dialect, sessionDb: 'd' }), dialect, level);
+  const session = { dialect, timezone: 'Europe/Berlin' };
+  return textForOlderDnodes(parseStored({ sql, dialect, sessionDb: 'd' }), session, level);
 }
 
 function errorWith(detail: RegExp | undefined): Error {
@@ -22,18 +23,22 @@ function errorWith(detail: RegExp | undefined): Error {
   }) as Error;
 }
 
-test.each(['n / 2', 'ts::date + 1d', "'2024-01-01'::timestamptz"])(
-  'during an upgrade, %s is stored in dialect 3',
-  (item) => expect(dialectOf(item, POSTGRES_0_3_DIALECT, Level.views)).toBe(3),
-);
-
 test.each([
-  ['n / 2', POSTGRES_DIALECT],
-  ['current_date - 7', POSTGRES_0_3_DIALECT],
-  ["'on'::bool", POSTGRES_0_3_DIALECT],
-] as const)('%s in dialect %i waits for the end of an upgrade', (item, dialect) => {
-  expect(() => dialectOf(item, dialect, Level.views)).toThrow(errorWith(/finish the upgrade/));
-  expect(dialectOf(item, dialect, Level.postgresDialect)).toBe(dialect);
+  ['n / 2', 'n / 2'],
+  ['current_date - 7', 'date(current_date - 7 * 1d + 12h)'],
+  ['round(v::numeric, 1)', 'round(v + 0, 1)'],
+  ["ts - cast('1 month 2 days' as interval)", 'ts - 1n - 2d'],
+  ["'on'::bool", 'true'],
+  ["'2024-01-01T00:00'::timestamptz", "'2023-12-31 23:00:00.000000000+00'"],
+])('during an upgrade, %s is stored as %s', (item, stored) => {
+  expect(textOf(item, POSTGRES_0_3_DIALECT, Level.views)).toContain(stored);
+  expect(textOf(item, POSTGRES_0_3_DIALECT, Level.postgresDialect)).toBeUndefined();
+});
+
+test("PostgreSQL's results wait for the end of an upgrade", () => {
+  expect(() => textOf('n / 2', POSTGRES_DIALECT, Level.views)).toThrow(
+    errorWith(/finish the upgrade/),
+  );
 });
 
 test('only an error that dialect 3 may have caused mentions the upgrade', () => {

@@ -206,7 +206,9 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     const settings = await sql(third, 'show cluster settings');
     const values = Object.fromEntries(settings.map(([name, value]) => [name, value]));
     expect(values).toMatchObject({ balance: '0', backupWal: '1', backupWalInterval: '1' });
-    expect(settings.filter(([, , , , differsOn]) => differsOn !== '')).toEqual([]);
+    // No file sets it, and its default is for new clusters.
+    const differing = settings.filter(([, , , , differsOn]) => differsOn !== '');
+    expect(differing.map(([name, value]) => [name, value])).toEqual([['postgresResults', '0.3']]);
     const before = variables.filter(([name]) => String(name) in values);
     expect(await sql(third, 'show variables')).toEqual(expect.arrayContaining(before));
 

@@ -32,15 +32,6 @@ import { timeArithmetic } from './time-operators.ts';
 import { categoryOf, isOpen, isWhole } from './type-rules.ts';
 
 const TAKES_NUMBERS = /^(?:[-+*/%&|~]|<<|>>)$/;
-/** The strings that the casts of dialect 3 read in the same way, in every release. */
-const COMMON_LITERALS: ReadonlyMap<string, RegExp> = new Map(
-  Object.entries({
-    bool: /^(?:true|false|[01])$/,
-    date: /^\d{4}-\d\d-\d\d$/,
-    timestamp: /^\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d(?:\.\d+)?)?$/,
-    timestamptz: /^\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d(?:\.\d+)?(?:[+-]\d\d)?)?$/,
-  }),
-);
 
 /** Undefined for the expressions that mean what they do in dialect 3. */
 export function bindAsIn03(expression: Expression, site: Site): Expr | undefined {
@@ -84,13 +75,6 @@ export function bindAsIn03(expression: Expression, site: Site): Expr | undefined
     default:
       return undefined;
   }
-}
-
-/** Whether dialect 3 would take this node, and give it another meaning. */
-export function differsFromDialect3(node: Expression): boolean {
-  if (node.kind === 'binary') return isDateArithmetic(node);
-  if (node.kind !== 'cast' || node.operand.kind !== 'string') return false;
-  return COMMON_LITERALS.get(node.type)?.test(node.operand.value) === false;
 }
 
 function needsPostgresResults(what: string): Error {
@@ -169,7 +153,8 @@ function bindCast(cast: Cast, site: Site): Expr {
   return bindNative(cast, [operand], [value], site);
 }
 
-function isDate(expression: Expression): boolean {
+/** Whether it is written as a date. */
+export function isDate(expression: Expression): boolean {
   if (expression.kind === 'cast') return expression.type === 'date';
   if (expression.kind === 'call') return expression.name === 'date';
   if (expression.kind === 'binary')
@@ -183,7 +168,8 @@ function isInterval(expression: Expression): boolean {
   );
 }
 
-function isDateArithmetic({ op, left, right }: Binary): boolean {
+/** Whether it adds days to a date, or subtracts days or a date from one. */
+export function isDateArithmetic({ op, left, right }: Binary): boolean {
   return (op === '+' || op === '-') && isDate(left) && !someExpression(right, isInterval);
 }
 

@@ -1,0 +1,123 @@
+/** Spells what `release-0.3.ts` binds in dialect 3, so that dnodes of that release can run a stored statement. */
+import { invalidOperation, type TimeZone } from '@tdnode/common';
+import {
+  parseStatement,
+  printExpression,
+  printStatement,
+  type Binary,
+  type Cast,
+  type Expression,
+  type SelectStatement,
+} from '@tdnode/sql';
+import { readInterval } from '../../scalar/postgres/read-interval.ts';
+import { readValue } from '../../scalar/postgres/read-value.ts';
+import { US_PER_DAY, type Interval } from '../../types/interval.ts';
+import { typeNamed } from './casts.ts';
+import { isDate, isDateArithmetic } from './release-0.3.ts';
+
+const NS_PER_SECOND = 1_000_000_000n;
+const TIME_TYPES: ReadonlySet<string> = new Set(['date', 'timestamp', 'timestamptz']);
+
+/** Rewrites the expressions in any part of a syntax tree. Throws TaosError for an invalid literal. */
+export function inDialect3<T>(tree: T, zone: TimeZone): T {
+  if (typeof tree !== 'object' || tree === null) return tree;
+  if (Array.isArray(tree)) return tree.map((item: unknown) => inDialect3(item, zone)) as T;
+  const text = spelling(tree as unknown as Expression, zone);
+  if (text !== undefined) {
+    const { branches } = parseStatement(`select 1 from t where ${text}`, {
+      dialect: 3,
+    }) as SelectStatement;
+    return branches[0]!.where as T;
+  }
+  const members = Object.entries(tree).map(([key, value]) => [
+    key,
+    inDialect3(value as unknown, zone),
+  ]);
+  return withCurrentText(Object.fromEntries(members) as Printed) as T;
+}
+
+/** Select items and subqueries are printed from their `text`. */
+interface Printed {
+  readonly text?: string;
+  readonly expression?: Expression;
+  readonly select?: SelectStatement;
+}
+
+function withCurrentText(node: Printed): Printed {
+  const { text, expression, select } = node;
+  if (text === undefined) return node;
+  if (expression !== undefined) return { ...node, text: printExpression(expression) };
+  return select === undefined ? node : { ...node, text: `(${printStatement(select)})` };
+}
+
+/** Undefined if the node itself can stay. */
+function spelling(node: Expression, zone: TimeZone): string | undefined {
+  if (node.kind === 'binary') return ofArithmetic(node, zone);
+  return node.kind === 'cast' && node.isTry !== true ? ofCast(node, zone) : undefined;
+}
+
+function ofArithmetic(node: Binary, zone: TimeZone): string | undefined {
+  const { op, left, right } = node;
+  if (isDateArithmetic(node)) {
+    // Without its type, it could be days or a time.
+    if (op === '-' && !isDate(right) && right.kind !== 'number')
+      throw invalidOperation(
+        'invalid parameters',
+        'during an upgrade, only a number or a date can be subtracted from a date',
+      );
+    const [a, b] = [operandText(left, zone), operandText(right, zone)];
+    // A day has 23 to 25 hours.
+    return isDate(right)
+      ? `round((${a} ${op} ${b}) / 1d)::int`
+      : `date(${a} ${op} ${b} * 1d + 12h)`;
+  }
+  const interval = op === '+' || op === '-' ? writtenInterval(right) : undefined;
+  if (interval === undefined || interval.months === 0) return undefined;
+  const isForward = op === '+' ? interval.months > 0 : interval.months < 0;
+  const months = `${isForward ? '+' : '-'} ${Math.abs(interval.months)}n`;
+  return `${operandText(left, zone)} ${months} ${op} (${durationText(interval)})`;
+}
+
+function ofCast(cast: Cast, zone: TimeZone): string | undefined {
+  const { type, length, operand } = cast;
+  if (type === 'numeric') {
+    const number = `${operandText(operand, zone)} + 0`;
+    return length === undefined ? number : `round(${number}, ${length})`;
+  }
+  const interval = writtenInterval(cast);
+  if (interval?.months === 0) return durationText(interval);
+  if (operand.kind !== 'string' || (type !== 'bool' && !TIME_TYPES.has(type))) return undefined;
+  // Dialect 3 reads these alike, also for years that nanoseconds cannot hold.
+  if (/^\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d)?$/.test(operand.value)) return undefined;
+  const value = readValue(operand.value, typeNamed(type), {
+    precision: 'ns',
+    zone,
+    isAsIn03: true,
+  });
+  return type === 'bool'
+    ? String(Boolean(value))
+    : `'${utcText(BigInt(value as number | bigint))}'::timestamp`;
+}
+
+function operandText(operand: Expression, zone: TimeZone): string {
+  return `(${printExpression(inDialect3(operand, zone))})`;
+}
+
+function writtenInterval(node: Expression): Interval | undefined {
+  if (node.kind !== 'cast' || node.type !== 'interval' || node.operand.kind !== 'string')
+    return undefined;
+  return readInterval(node.operand.value);
+}
+
+/** Without its months. */
+function durationText({ days, micros }: Interval): string {
+  if (micros === 0) return `${days}d`;
+  const length = days * US_PER_DAY + micros;
+  return length % 1000 === 0 ? `${length / 1000}a` : `${length}u`;
+}
+
+function utcText(ns: bigint): string {
+  const fraction = ((ns % NS_PER_SECOND) + NS_PER_SECOND) % NS_PER_SECOND;
+  const second = new Date(Number((ns - fraction) / NS_PER_SECOND) * 1000).toISOString();
+  return `${second.slice(0, 10)} ${second.slice(11, 19)}.${String(fraction).padStart(9, '0')}+00`;
+}
