@@ -188,7 +188,7 @@ function withSources(
   );
   let scope = outer;
   const from = branch.from.map((item) => {
-    const { node, arrays } = translateSource(item, scope);
+    const { node, arrays } = translateSource(item, branch, scope);
     scope = scope.within({
       alias: item.alias ?? (item.kind === 'table' ? item.name : undefined),
       catalogColumns:
@@ -203,8 +203,8 @@ function withSources(
   return { branch: { ...branch, from }, scope };
 }
 
-function translateSource(item: FromItem, scope: Scope): Translated<FromItem> {
-  if (item.kind === 'table') return translateTable(item, scope);
+function translateSource(item: FromItem, branch: SelectBranch, scope: Scope): Translated<FromItem> {
+  if (item.kind === 'table') return translateTable(item, branch, scope);
   const { node, arrays } = translateSelect(item.select, scope);
   return {
     node: { ...item, select: node },
@@ -217,7 +217,11 @@ function catalogEntryOf({ db, name }: FromTable, { session }: Scope): CatalogEnt
   return isHidden ? undefined : findCatalogTable(db, name);
 }
 
-function translateTable(table: FromTable, scope: Scope): Translated<FromItem> {
+function translateTable(
+  table: FromTable,
+  branch: SelectBranch,
+  scope: Scope,
+): Translated<FromItem> {
   const { db, name, alias = name, join } = table;
   const { session } = scope;
   const found = catalogEntryOf(table, scope);
@@ -229,7 +233,7 @@ function translateTable(table: FromTable, scope: Scope): Translated<FromItem> {
   const arrayColumns = found.columns.filter(({ kind }) => kind === 'array');
   const source =
     name === 'pg_settings'
-      ? settingsSource(found, table, scope)
+      ? settingsSource(found, table, wantedSetting(branch), scope)
       : { ...table, db: 'pg_catalog', name: found.name };
   return {
     node: { ...source, alias, ...(join && { join }) },
@@ -237,11 +241,27 @@ function translateTable(table: FromTable, scope: Scope): Translated<FromItem> {
   };
 }
 
+/** The name in `from pg_settings where name = '…'`. */
+function wantedSetting({ from, where }: SelectBranch): string | undefined {
+  if (from.length > 1 || where?.kind !== 'binary' || where.op !== '=') return undefined;
+  const { left, right } = where;
+  const isName = left.kind === 'column' && left.table === undefined && left.name === 'name';
+  return isName && right.kind === 'string' ? right.value : undefined;
+}
+
 /** `pg_settings` has the session's names and values, and NULL in its other columns. */
-function settingsSource({ columns }: CatalogEntry, span: Span, scope: Scope): FromItem {
+function settingsSource(
+  { columns }: CatalogEntry,
+  span: Span,
+  wanted: string | undefined,
+  scope: Scope,
+): FromItem {
   const { start, end } = span;
   const known = ['name', 'setting'];
-  const rows = Array.from(scope.session.settings(), (row) =>
+  const settings = [...scope.session.settings()];
+  // Each row is planned as a select of its own, and drivers ask for one.
+  const only = settings.find(([name]) => name === wanted);
+  const rows = (only === undefined ? settings : [only]).map((row) =>
     row.map((text) => literal(text, span)),
   );
   scope.charge(rows.flat());
