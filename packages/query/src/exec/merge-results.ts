@@ -49,7 +49,6 @@ function start(streams: readonly Stream[]): Promise<IteratorResult<Uint8Array>>[
 
 /** The literal rows of a `Values` node, as batches. */
 export function valueBatches({ rows, columns }: Values): Batch[] {
-  const encoder = new TextEncoder();
   const size = batchRows(columns.length);
   const batches: Batch[] = [];
   for (let from = 0; from < rows.length; from += size) {
@@ -57,7 +56,7 @@ export function valueBatches({ rows, columns }: Values): Batch[] {
     const vectors = columns.map(({ type }, i) => {
       const builder = new ColumnBuilder(part.length, type);
       for (const { [i]: value = null } of part)
-        builder.appendValue(typeof value === 'string' ? encoder.encode(value) : value, 1);
+        builder.appendValue(typeof value === 'string' ? Buffer.from(value) : value, 1);
       return builder.finish();
     });
     batches.push({ rows: part.length, columns: vectors });
