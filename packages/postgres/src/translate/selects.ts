@@ -1,4 +1,5 @@
 /** Translates selects: their sources, items and clauses. */
+import { POSTGRES_DIALECT } from '@tdnode/common';
 import { hasAggregate } from '@tdnode/query';
 import {
   allFrom,
@@ -17,6 +18,7 @@ import {
   type Span,
 } from '@tdnode/sql';
 import { findCatalogTable, type CatalogEntry } from '@tdnode/taosc';
+import { SETTINGS } from '../session/setting-table.ts';
 import { arrayOf } from './arrays.ts';
 import { objectName } from './catalog-objects.ts';
 import { defaultAlias } from './column-names.ts';
@@ -258,7 +260,11 @@ function settingsSource(
 ): FromItem {
   const { start, end } = span;
   const known = ['name', 'setting'];
-  const settings = [...scope.session.settings()];
+  const { session } = scope;
+  // Release 0.3.0 listed the names in lower case.
+  const nameOf = (key: string): string =>
+    session.dialect === POSTGRES_DIALECT ? SETTINGS.get(key)!.name : key;
+  const settings = Array.from(session.settings(), ([key, value]) => [nameOf(key), value]);
   // Each row is planned as a select of its own, and drivers ask for one.
   const only = settings.find(([name]) => name === wanted);
   const rows = (only === undefined ? settings : [only]).map((row) =>
