@@ -89,7 +89,7 @@ export const sqlDialect: Shape<SqlDialect> = {
 
 /**
  * The dialect of a statement for the mnode. An older one gets 3 for those of PostgreSQL, which differ
- * only in the stored statements that the coordinator then refuses.
+ * only in the stored statements that the coordinator then rewrites or refuses.
  */
 export const sessionDialect: Shape<SqlDialect> = {
   ...sqlDialect,

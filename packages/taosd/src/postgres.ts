@@ -10,7 +10,7 @@ const SHARE_OF_FILES = 1 / 16;
 export async function startPostgres(
   settings: { readonly config: Config; readonly postgresResults: string },
   certificate: TlsOptions | undefined,
-  parts: Pick<PostgresOptions, 'service' | 'work' | 'logger'>,
+  { service, work, logger }: Pick<PostgresOptions, 'service' | 'work' | 'logger'>,
 ): Promise<PostgresServer | undefined> {
   const { config } = settings;
   const { postgresPort: port, postgresHost, listenHost } = config;
@@ -21,14 +21,16 @@ export async function startPostgres(
     certificate,
     isTlsRequired: requiresPostgresTls(config, certificate),
     results: () => settings.postgresResults,
-    ...parts,
+    service,
+    work,
+    logger,
   });
   try {
     await server.listen();
   } catch (error) {
     throw portError(port, 'postgresPort', error);
   }
-  parts.logger.info('HTP', `PostgreSQL server listening on port ${port}`);
+  logger.info('HTP', `PostgreSQL server listening on port ${port}`);
   return server;
 }
 

@@ -110,11 +110,7 @@ export async function startServices(
     const console = newConsole(config, parts, isOpenToNetwork);
     const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
     const served = { console, service, certificates, work, isReady, progress, transferRuns };
-    const postgres = await startPostgres(dnode.settings, host.tls, {
-      service,
-      work: work.own,
-      logger,
-    });
+    const postgres = await startPostgres(dnode.settings, host.tls, { ...own, service, logger });
     const rest = await startRest({ ...own, ...parts, ...served, isHealthy: disks.isHealthy });
     await openPorts(protocols, config);
     const points = (): number => protocols.counts.points + (rest?.workerPoints() ?? 0);
