@@ -291,8 +291,11 @@ export class ArchiveStep {
 
   async #copyVgroup(vgroup: VgroupState): Promise<void> {
     const { vgId, marks } = vgroup;
+    // A new vgroup has no position until it has a leader.
+    const isKnown =
+      this.#positions.has(vgId) || this.#begun.has(vgId) || vgId in this.#archive.reach.behind;
     // Below feature level 36, an undrop can reopen a vgroup that the backup has left out.
-    if (this.#hasUndrop && !this.#positions.has(vgId) && !this.#begun.has(vgId))
+    if (this.#hasUndrop && !isKnown)
       throw new ArchiveEnded(`vgroup ${vgId} was reopened by an undrop`);
     if (marks.parent === 0 && marks.parentVersion > 0 && !this.#positions.has(vgId))
       throw new ArchiveEnded(`vgroup ${vgId} was made by a restore, so no WAL has its rows`);
