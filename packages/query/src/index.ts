@@ -48,7 +48,7 @@ export { hasAggregate } from './bind/syntax.ts';
 export { storedColumns } from './scalar/program.ts';
 export { inDialect3 } from './dialect/postgres/in-dialect-3.ts';
 export { invalidInput } from './types/data-errors.ts';
-export { Interval } from './types/interval.ts';
+export { Interval, US_PER_DAY } from './types/interval.ts';
 export { readBoolean, readValue } from './scalar/postgres/read-value.ts';
 export { floatText, postgresTexts } from './scalar/postgres/write-value.ts';
 export { isTemporal } from './scalar/value-types.ts';

@@ -19,7 +19,7 @@ export function softDropRecord(
   return { kind: 'softDrop', db, id, name, droppedAt: clock.now() };
 }
 
-/** If `dropGrace` is 0, tells a database's pipes that those of the tables which are its own are purged. */
+/** With `dropGrace` 0 a drop is a purge. Returns its notes for the pipes of `db`, and ignores other databases' tables. */
 export function finalDropNotes(
   context: Context,
   db: DbState,

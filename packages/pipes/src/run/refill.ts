@@ -23,6 +23,7 @@ export class Refill {
     const { pipe } = this.#state;
     const copies = await this.#open();
     for await (const listed of listTarget(pipe))
+      // A supertable without tables is defined too.
       for (const some of listed.tables.length === 0 ? [[]] : inGroups(listed.tables)) {
         const described = await pipe.target.describe({ layout: listed.layout, tables: some });
         if (described === undefined || (some.length > 0 && described.tables.length === 0)) continue; // dropped meanwhile

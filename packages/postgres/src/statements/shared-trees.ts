@@ -1,3 +1,4 @@
+import { BoundedCache } from '@tdnode/common';
 import { MAX_CACHED_LENGTH } from '@tdnode/sql';
 import { detached } from './words.ts';
 
@@ -8,7 +9,7 @@ const MAX_TEXTS = 256;
  * prepare a statement again for every run.
  */
 export class SharedTrees<Tree> {
-  readonly #trees = new Map<string, Tree>();
+  readonly #trees = new BoundedCache<string, Tree>(MAX_TEXTS);
 
   /** Calls `parse` unless the text is known. Undefined for a text that is not shared. */
   get(text: string, parse: (text: string) => Tree): Tree | undefined {
@@ -17,7 +18,6 @@ export class SharedTrees<Tree> {
     if (known !== undefined) return known;
     const own = detached(text);
     const tree = parse(own);
-    if (this.#trees.size === MAX_TEXTS) this.#trees.clear();
     this.#trees.set(own, tree);
     return tree;
   }

@@ -18,7 +18,7 @@ import {
   type TimeZone,
   type Vector,
 } from '@tdnode/common';
-import { Interval, isTemporal, postgresTexts } from '@tdnode/query';
+import { Interval, US_PER_DAY, isTemporal, postgresTexts } from '@tdnode/query';
 import type { ShapeColumn } from '../statements/statement.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { putBinaryArray } from './arrays.ts';
@@ -33,7 +33,6 @@ export const NULL_VALUE = -1;
 /** Binary times count from 2000-01-01, this many microseconds after 1970. */
 export const EPOCH_US = 946_684_800_000_000;
 
-const US_PER_DAY = 86_400e6;
 /** Beyond this, milliseconds are not exact. */
 const MAX_TIME_US = Number.MAX_SAFE_INTEGER * 1000;
 /** The longest number, and also the header of a binary array or the `\x` of a `bytea`. */

@@ -2,6 +2,7 @@
  * A shape is a select from one table that has parameters in place of the literals in its where
  * clause. The selects of a shape share a cached plan.
  */
+import { BoundedCache } from '@tdnode/common';
 import { expressionsOf, mapParts, someExpression } from '../ast/map-parts.ts';
 import type { Expression, FromTable, SelectBranch, SelectStatement } from '../ast/query.ts';
 import type { Statement } from '../ast/statement.ts';
@@ -46,7 +47,7 @@ export function withParameters(
 
 /** Finds the shapes of trees that were rewritten after parsing, so that their text does not tell it. */
 export class TreeShapes {
-  readonly #byText = new Map<string, object>();
+  readonly #byText = new BoundedCache<string, object>(MAX_SHAPES);
 
   /** Returns the statement with its shape, if it can have one. */
   assign(statement: Statement): Statement {
@@ -56,7 +57,6 @@ export class TreeShapes {
     if (text.length > MAX_CACHED_LENGTH) return statement;
     let shape = this.#byText.get(text);
     if (shape === undefined) {
-      if (this.#byText.size === MAX_SHAPES) this.#byText.clear();
       shape = {};
       this.#byText.set(text, shape);
     }

@@ -81,7 +81,7 @@ export class Queries {
     context: RequestContext,
   ): Promise<ResultShape> {
     const select = describedSelect(written);
-    // Whoever may change a table may also learn its types, but not those of a subquery's tables.
+    // The write right suffices for the types of the changed table. Subqueries need the read right.
     await requireRights(
       tablesOf(select).length === 1 ? written : select,
       session,

@@ -93,6 +93,7 @@ function timeToChar(context: BindContext, value: Expr, written: Expr): Expr {
   if (template === undefined || template === '') return exprs.constant(null, type);
   const kind = (value.logical ?? 'timestamptz') as TimeKind;
   const zone = zoneOf(value, context);
+  // An invalid format must fail now, even if there are no rows.
   timeFormat(template, kind, zone);
   return exprs.call('pg time to_char', [value, written, textConstant(kind, context)], type, zone);
 }
@@ -102,7 +103,7 @@ function numberToChar(context: BindContext, value: Expr, written: Expr): Expr {
   const template = constantText(written, 'the format of to_char', context);
   const type = textOfBytes('to_char', maxBytes(written) + '-'.length);
   if (template === undefined) return exprs.constant(null, type);
-  numberFormat(template);
+  numberFormat(template); // throws if it is invalid
   const isFloat = isFloatType(value.type) && !isDecimal(value);
   return exprs.call('pg number to_char', [value, written, exprs.boolean(isFloat)], type);
 }
