@@ -1,10 +1,10 @@
 /** Metric collection agents, each of which sends its own protocol. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
+import { reservePorts, type PortBlock } from '@tdnode/launch';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, test } from 'vitest';
 import { startTaosd, type Taosd } from '../test/harness.ts';
-import { reservePorts, type PortBlock } from '../test/ports.ts';
 import { blocksOf } from './pages.ts';
 import {
   untilResponding,

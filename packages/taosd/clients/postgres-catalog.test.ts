@@ -1,8 +1,8 @@
 /** Compares the catalog with that of a real PostgreSQL. */
+import { reservePorts } from '@tdnode/launch';
 import { Client, types, type FieldDef } from 'pg';
 import { beforeAll, expect, test } from 'vitest';
 import { startPostgres } from '../../../scripts/bench/own-postgres.mjs';
-import { reservePorts } from '../test/ports.ts';
 import { replay, SHOP, TOOL_STATEMENTS } from '../test/postgres/modelled-tools.ts';
 import { taosd } from '../test/shared-server.ts';
 

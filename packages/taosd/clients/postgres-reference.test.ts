@@ -1,9 +1,9 @@
 /** Sends the same messages to TDnode and to a real PostgreSQL, and compares the replies. */
 import { seededRandom } from '@tdnode/common';
+import { reservePorts } from '@tdnode/launch';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startPostgres } from '../../../scripts/bench/own-postgres.mjs';
 import { isFull } from '../test/harness.ts';
-import { reservePorts } from '../test/ports.ts';
 import { dialogue, runDialogue } from '../test/postgres/dialogue.ts';
 import { SYNC, WireClient, message, parse, type Value } from '../test/postgres/wire-client.ts';
 import { taosd } from '../test/shared-server.ts';

@@ -1,8 +1,8 @@
 /** Sends the same selects to TDnode and to a real PostgreSQL: the results are equal, or TDnode refuses. */
+import { reservePorts } from '@tdnode/launch';
 import { beforeAll, expect, test } from 'vitest';
 import { startPostgres } from '../../../scripts/bench/own-postgres.mjs';
 import { isFull } from '../test/harness.ts';
-import { reservePorts } from '../test/ports.ts';
 import { generatedSelect, setupOf } from '../test/postgres/generated-selects.ts';
 import {
   judge,

@@ -3,10 +3,10 @@ import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { reservePorts } from '@tdnode/launch';
 import { until } from '@tdnode/testkit';
 import { expect, inject, onTestFinished } from 'vitest';
 import { isResponding, type Server } from '../test/harness.ts';
-import { reservePorts } from '../test/ports.ts';
 import { debianIn } from './downloads.ts';
 import type { Snippet } from './pages.ts';
 

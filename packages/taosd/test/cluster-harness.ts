@@ -1,14 +1,8 @@
 /** Test clusters of real processes on loopback, with one host name and a port per dnode. */
+import { PortTakenError } from '@tdnode/launch';
 import { until } from '@tdnode/testkit';
 import { onTestFinished } from 'vitest';
-import {
-  PortTakenError,
-  newTaosd,
-  type Server,
-  type Settings,
-  type SqlResponse,
-  type Taosd,
-} from './harness.ts';
+import { newTaosd, type Server, type Settings, type SqlResponse, type Taosd } from './harness.ts';
 
 /** A cluster under test. `dispose` stops all its dnodes. */
 export class TestCluster {

@@ -2,7 +2,6 @@
  * Starts real taosd processes from the build (`dist`) for end-to-end tests. Each has its own folder
  * and free loopback ports, and is stopped by process id.
  */
-import { spawn, type ChildProcess } from 'node:child_process';
 import {
   appendFileSync,
   mkdirSync,
@@ -13,14 +12,19 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { until } from '@tdnode/testkit';
+import {
+  PortOffset,
+  PortTakenError,
+  TaosdProcess,
+  configText,
+  isListening,
+  ownProgram,
+  reservePorts,
+  type PortBlock,
+} from '@tdnode/launch';
 import type { TestContext } from 'vitest';
 import { newLogDir, readLog } from './logs.ts';
-import { isListening, reservePorts, type PortBlock } from './ports.ts';
 import { threadSettings } from './thread-settings.ts';
-
-const built = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd');
 
 export interface SqlResponse {
   readonly status: 'succ' | 'error';
@@ -38,11 +42,6 @@ export const WITH_POSTGRES: Settings = { postgresHost: '127.0.0.1' };
 
 /** Whether this is `npm run test:full`, which runs more seeds, rows and variants. */
 export const isFull = process.env['TDNODE_FULL'] === '1';
-
-/** A port that was free when it was chosen was taken before the server opened it. */
-export class PortTakenError extends Error {
-  override readonly name = 'PortTakenError';
-}
 
 /** Sends one statement as root. */
 export async function postSql(
@@ -72,12 +71,12 @@ export class Server {
   }
 
   get rest(): string {
-    return `http://127.0.0.1:${this.port + 11}`;
+    return `http://127.0.0.1:${this.port + PortOffset.rest}`;
   }
 
   /** Open if the settings include `WITH_POSTGRES`. */
   get postgresPort(): number {
-    return this.port + 2;
+    return this.port + PortOffset.postgres;
   }
 
   /** The address for a PostgreSQL client. `login` is `user:password`. */
@@ -108,11 +107,9 @@ export class Taosd extends Server {
   #settings: Settings;
   #ports: PortBlock;
   #hasServed = false;
-  #child: ChildProcess | undefined;
-  #closed = Promise.resolve<number | null>(null);
-  #output = '';
+  #process: TaosdProcess | undefined;
 
-  constructor(settings: Settings, ports: PortBlock, program = built) {
+  constructor(settings: Settings, ports: PortBlock, program = ownProgram()) {
     super(ports.port, mkdtempSync(path.join(tmpdir(), 'tdnode-')));
     this.logDir = newLogDir(ports.port);
     symlinkSync(this.logDir, path.join(this.dir, 'log'));
@@ -123,13 +120,12 @@ export class Taosd extends Server {
   }
 
   get pid(): number {
-    if (this.#child?.pid === undefined) throw new Error('taosd does not run');
-    return this.#child.pid;
+    return this.#launched.pid;
   }
 
   /** What the process printed so far. */
   get output(): string {
-    return this.#output;
+    return this.#process?.output ?? '';
   }
 
   get dataDir(): string {
@@ -172,45 +168,30 @@ export class Taosd extends Server {
   /** Starts the process without waiting for it. */
   launch(wrapper: readonly string[] = []): void {
     const words = [...wrapper, this.program, '-c', path.join(this.dir, 'cfg'), ...this.flags];
-    const child = spawn(words[0]!, words.slice(1), {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, NODE: process.execPath },
-    });
-    this.#child = child;
-    this.#closed = new Promise((resolve) => child.once('close', resolve));
     this.#keepOutput();
-    this.#output = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream.setEncoding('utf8').on('data', (chunk: string) => (this.#output += chunk));
+    this.#process = new TaosdProcess(words);
   }
 
   /** Resolves once the server responds to SQL. Rejects if it exits first. */
-  async untilServing(): Promise<void> {
-    await until(async () => {
-      const child = this.#child!;
-      if (child.exitCode !== null || child.signalCode !== null)
-        throw endedWith(await this.ended(), this.#output);
+  untilServing(): Promise<void> {
+    return this.#launched.waitWhile(async () => {
       // A refused connection costs far less than a failed `fetch`.
-      if (!(await isListening(this.port + 11))) return false;
-      const answer = await this.sql('select server_status()').catch(() => undefined);
-      return answer?.status === 'succ';
+      if (!(await isListening(this.port + PortOffset.rest))) return 'its REST port is closed';
+      return this.sql('select server_status()').then(
+        (answer) => (answer.status === 'succ' ? undefined : JSON.stringify(answer)),
+        String,
+      );
     });
   }
 
   /** Resolves with the exit code (null: ended by a signal) when the process has ended and `output` is complete. */
   ended(): Promise<number | null> {
-    if (this.#child === undefined) throw new Error('taosd does not run');
-    return this.#closed;
+    return this.#launched.ended();
   }
 
   /** Sends a signal and waits for the end; returns the exit code (null: ended by the signal). */
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
-    const child = this.#child;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return null;
-    child.kill(signal);
-    const code = await this.#closed;
-    this.#child = undefined;
-    return code;
+    return this.#process?.stop(signal) ?? null;
   }
 
   /** Stops the process if it runs and removes its folder, but not its log. */
@@ -233,9 +214,14 @@ export class Taosd extends Server {
     this.#configure();
   }
 
+  get #launched(): TaosdProcess {
+    if (this.#process === undefined) throw new Error('taosd was never started');
+    return this.#process;
+  }
+
   /** Saves what the last process printed beside its log. */
   #keepOutput(): void {
-    if (this.#output !== '') appendFileSync(path.join(this.logDir, 'output'), this.#output);
+    if (this.output !== '') appendFileSync(path.join(this.logDir, 'output'), this.output);
   }
 
   /** Writes taos.cfg from the test defaults and the settings that override them. */
@@ -255,17 +241,9 @@ export class Taosd extends Server {
       ...('postgresHost' in this.#settings && { postgresPort: this.postgresPort }),
       ...this.#settings,
     };
-    const lines = Object.entries(all).map(([name, value]) => `${name} ${value}`);
     mkdirSync(path.join(this.dir, 'cfg'), { recursive: true });
-    writeFileSync(path.join(this.dir, 'cfg/taos.cfg'), `${lines.join('\n')}\n`);
+    writeFileSync(path.join(this.dir, 'cfg/taos.cfg'), configText(all));
   }
-}
-
-function endedWith(status: number | null, output: string): Error {
-  const text = `taosd ended with ${status}: ${output}`;
-  return output.includes('is in use by another program')
-    ? new PortTakenError(text)
-    : new Error(text);
 }
 
 /** A taosd with `settings` over the test defaults, not started yet. `program` replaces this checkout's build. */

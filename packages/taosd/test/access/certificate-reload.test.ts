@@ -5,11 +5,11 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
+import { reservePorts } from '@tdnode/launch';
 import { until, writeCertificate } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, sql } from '../cluster-harness.ts';
 import { newLogDir, waitForLog } from '../logs.ts';
-import { reservePorts } from '../ports.ts';
 import { startTool } from '../run-tool.ts';
 
 let dir = '';

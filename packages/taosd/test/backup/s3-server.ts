@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { reservePorts, type PortBlock } from '@tdnode/launch';
 import { until } from '@tdnode/testkit';
-import { reservePorts, type PortBlock } from '../ports.ts';
 
 export const hasWeed = spawnSync('weed', ['version']).status === 0;
 export const BUCKET = 'backups';

@@ -5,9 +5,9 @@
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { reservePorts } from '@tdnode/launch';
 import { expect, test } from 'vitest';
 import { startTaosd } from '../harness.ts';
-import { reservePorts } from '../ports.ts';
 
 const PROGRAM = path.resolve(import.meta.dirname, '../../../../scripts/bench/main.mjs');
 

@@ -8,10 +8,10 @@ import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { reservePorts, type PortBlock } from '@tdnode/launch';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { skipUnless } from '../harness.ts';
 import { copyLogs } from '../logs.ts';
-import { reservePorts, type PortBlock } from '../ports.ts';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../..');
 const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-host-'));

@@ -10,13 +10,13 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { TaosdProcess, configText, ownProgram } from '@tdnode/launch';
 import type { SqlResponse } from '../harness.ts';
 import { newLogDir } from '../logs.ts';
 import { threadSettings } from '../thread-settings.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const netlab = path.resolve(here, '../../../../scripts/netlab');
-const program = path.resolve(here, '../../bin/taosd');
 const client = path.resolve(here, 'lab-client.mjs');
 
 /** Whether network namespaces can be made here. */
@@ -32,7 +32,7 @@ export class Lab {
 
   constructor(name: string, size: number, settings: Record<string, string | number> = {}) {
     this.name = `${name}${process.pid}`;
-    this.#env = { ...process.env, LAB: this.name, NODE: process.execPath };
+    this.#env = { ...process.env, LAB: this.name };
     this.run('up', String(size));
     this.hosts = Array.from({ length: size }, (_, i) => {
       const host = `hadoop${i + 1}`;
@@ -83,11 +83,10 @@ export class LabHost {
   readonly #dir: string;
   readonly #env: NodeJS.ProcessEnv;
   readonly #clients: ChildProcess[] = [];
-  #server: ChildProcess | undefined;
+  #server: TaosdProcess | undefined;
   #sqlClient: SqlClient | undefined;
   /** Settles when the last queued statement has its response. */
   #lastRequest: Promise<unknown> = Promise.resolve();
-  #output = '';
 
   constructor(
     name: string,
@@ -114,8 +113,7 @@ export class LabHost {
       ...threadSettings(settings),
       ...settings,
     };
-    const lines = Object.entries(all).map(([key, value]) => `${key} ${value}`);
-    writeFileSync(path.join(dir, 'cfg/taos.cfg'), `${lines.join('\n')}\n`);
+    writeFileSync(path.join(dir, 'cfg/taos.cfg'), configText(all));
   }
 
   get dataDir(): string {
@@ -123,38 +121,28 @@ export class LabHost {
   }
 
   get output(): string {
-    return this.#output;
+    return this.#server?.output ?? '';
   }
 
-  /** Starts taosd on this host. */
+  /** Starts taosd on this host. `netlab exec` replaces itself with it, so signals reach it. */
   launch(): void {
-    const child = this.#spawn(program, '-c', path.join(this.#dir, 'cfg'));
-    this.#server = child;
-    this.#output = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream?.setEncoding('utf8').on('data', (chunk: string) => (this.#output += chunk));
+    const command = [netlab, 'exec', this.name, ownProgram(), '-c', path.join(this.#dir, 'cfg')];
+    this.#server = new TaosdProcess(command, { env: this.#env });
   }
 
   get isRunning(): boolean {
-    const child = this.#server;
-    return child !== undefined && child.exitCode === null && child.signalCode === null;
+    return this.#server?.isRunning === true;
   }
 
   /** Resolves with the exit status when taosd ends. */
   async ended(): Promise<number | null> {
-    const child = this.#server;
-    if (child === undefined) throw new Error('taosd does not run');
-    if (child.exitCode !== null || child.signalCode !== null) return child.exitCode;
-    return new Promise((resolve) => child.once('close', resolve));
+    if (this.#server === undefined) throw new Error('taosd does not run');
+    return this.#server.ended();
   }
 
   /** Sends taosd a signal and waits for it to exit. */
   async stop(signal: NodeJS.Signals): Promise<void> {
-    const child = this.#server;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    const ended = this.ended();
-    child.kill(signal);
-    await ended;
+    await this.#server?.stop(signal);
   }
 
   /**
@@ -196,7 +184,8 @@ export class LabHost {
 
   /** Starts a Node.js script on this host. It is killed when the lab is disposed. */
   start(script: string, ...words: readonly string[]): ChildProcess {
-    const child = this.#spawn(process.execPath, script, ...words);
+    const command = ['exec', this.name, process.execPath, script, ...words];
+    const child = spawn(netlab, command, { env: this.#env });
     this.#clients.push(child);
     return child;
   }
@@ -204,13 +193,5 @@ export class LabHost {
   async dispose(): Promise<void> {
     for (const child of this.#clients) child.kill('SIGKILL');
     await this.stop('SIGKILL');
-  }
-
-  /** `netlab exec` replaces itself with the program, so signals reach the program. */
-  #spawn(...words: readonly string[]): ChildProcess {
-    return spawn(netlab, ['exec', this.name, ...words], {
-      env: this.#env,
-      stdio: ['pipe', 'pipe', 'pipe'],
-    });
   }
 }

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { reservePorts } from '@tdnode/launch';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { sql } from '../cluster-harness.ts';
 import { isResponding, skipUnless, startTaosd } from '../harness.ts';
 import { MockWebhook, targetLines } from './mock-webhook.ts';
-import { reservePorts } from '../ports.ts';
 
 const PROGRAM = 'prometheus-alertmanager';
 const hasAlertmanager = spawnSync(PROGRAM, ['--version']).status === 0;

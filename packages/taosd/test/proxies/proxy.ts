@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { isListening, reservePorts } from '@tdnode/launch';
 import { until, writeCertificate } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { isListening, reservePorts } from '../ports.ts';
 
 export const PROXIES = ['nginx', 'haproxy'] as const;
 type ProxyName = (typeof PROXIES)[number];

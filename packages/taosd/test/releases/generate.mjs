@@ -16,6 +16,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
+import { TaosdProcess, configText } from '@tdnode/launch';
 import { HttpStream } from '../http-stream.ts';
 import { TmqClient } from '../tmq-client.ts';
 import {
@@ -58,7 +59,7 @@ const program = (name) => path.resolve(build, 'packages', name, 'bin', `${name}.
 
 /** One taosd of the release, with its data in `<root>/dnode<id>`. */
 class Dnode {
-  #child;
+  #process;
 
   constructor(root, id) {
     this.name = `dnode${id}`;
@@ -78,32 +79,20 @@ class Dnode {
 
   /** Adds lines to taos.cfg, for the next start. */
   configure(settings) {
-    const lines = Object.entries(settings).map(([name, value]) => `${name} ${value}\n`);
-    fs.appendFileSync(path.join(this.configDir, 'taos.cfg'), lines.join(''));
+    fs.appendFileSync(path.join(this.configDir, 'taos.cfg'), configText(settings));
   }
 
   get rest() {
     return `http://127.0.0.1:${this.port + 11}`;
   }
 
-  get isRunning() {
-    return this.#child?.exitCode === null && this.#child.signalCode === null;
-  }
-
   async start() {
-    const words = [program('taosd'), '-c', this.configDir];
-    this.#child = spawn(process.execPath, words, { stdio: ['ignore', 'ignore', 'inherit'] });
-    await until(`${this.name} serves`, async () => {
-      if (!this.isRunning) throw new Error(`${this.name} exited`);
-      const text = await this.send('show dnodes').catch(String);
-      return text.includes('"succ"');
-    });
+    this.#process = new TaosdProcess([process.execPath, program('taosd'), '-c', this.configDir]);
+    await this.#process.waitWhile(() => this.rows('show dnodes').then(() => undefined, String));
   }
 
   async stop(signal) {
-    if (!this.isRunning) return;
-    this.#child.kill(signal);
-    await once(this.#child, 'exit');
+    await this.#process?.stop(signal);
   }
 
   async send(statement, parameters = '') {

@@ -7,13 +7,13 @@ import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
+import { reservePorts } from '@tdnode/launch';
 import { until } from '@tdnode/testkit';
 import { PbfWriter } from 'pbf';
 import { compressSync } from 'snappy';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
-import { reservePorts } from '../ports.ts';
 
 const ROOT = `Basic ${btoa('root:taosdata')}`;
 

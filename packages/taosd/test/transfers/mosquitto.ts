@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import path from 'node:path';
+import { reservePorts } from '@tdnode/launch';
 import { until } from '@tdnode/testkit';
 import { onTestFinished } from 'vitest';
-import { reservePorts } from '../ports.ts';
 
 export const hasMosquitto = ['mosquitto', 'mosquitto_pub'].every(
   (program) => spawnSync(program, ['--help']).error === undefined,

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { reservePorts } from '@tdnode/launch';
 import { until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { clusterOf, endPoint, sql } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
-import { reservePorts } from '../ports.ts';
 import { runTool } from '../run-tool.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'transfers-'));
