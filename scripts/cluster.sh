@@ -36,7 +36,7 @@ configure() {
     echo "dataDir $home/data"
     echo "logDir $home/log"
     shift
-    [[ " ${*,,}" == *' listenhost='* ]] || echo "listenHost $host"
+    grep -qi ' listenhost=' <<<" ${*:-}" || echo "listenHost $host"
     for parameter in "$@"; do echo "${parameter%%=*} ${parameter#*=}"; done
   } >"$home/taos.cfg"
 }

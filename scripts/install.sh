@@ -16,6 +16,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")/.." && pwd)
 first_ep='' fqdn='' destdir='' ask=yes
 die() { echo "install.sh: $*" >&2; exit 1; }
+[ "$(uname -s)" = Linux ] || die "the system service needs Linux; on $(uname -s), install the package with npm and run taosd"
 while [ $# -gt 0 ]; do
   case $1 in
     -y) ask=no ;;

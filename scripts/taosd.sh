@@ -23,8 +23,9 @@ while [ $# -gt 0 ]; do
 done
 file=$config
 [ ! -d "$config" ] || file=$config/taos.cfg
-taosd=$(dirname "$(readlink -f "$0")")/taosd                                            # installed beside this script
-[ -x "$taosd" ] || taosd=$(dirname "$(readlink -f "$0")")/../node_modules/.bin/taosd    # a checkout
+here=$(dirname "$(readlink -f "$0" 2>/dev/null || echo "$0")") # not every readlink has -f
+taosd=$here/taosd                                              # installed beside this script
+[ -x "$taosd" ] || taosd=$here/../node_modules/.bin/taosd      # a checkout
 understood=$("$taosd" -c "$config" --check-config 2>/dev/null || true) # a start reports the problems
 # Prints the value of parameter $1, or the default $2.
 setting() {
@@ -40,7 +41,7 @@ output=$log_dir/taosd.out
 
 # Whether this server is the one that systemd's service runs.
 by_systemd() {
-  [ "$(readlink -f "$file")" = "$(readlink -f /etc/taos/taos.cfg)" ] && [ -d /run/systemd/system ] &&
+  [ -d /run/systemd/system ] && [ "$(readlink -f "$file")" = "$(readlink -f /etc/taos/taos.cfg)" ] &&
     systemctl cat taosd.service >/dev/null 2>&1
 }
 # The process that systemd runs.
@@ -48,11 +49,25 @@ service_process() {
   local pid
   by_systemd && pid=$(systemctl show --property MainPID --value taosd.service) && [ "$pid" != 0 ] && echo "$pid"
 }
+# Prints the command line of process $1. Small images have no ps, and other systems than Linux no /proc.
+command_of() {
+  if [ -d /proc/self ]; then tr '\0' ' ' <"/proc/$1/cmdline"; else ps -ww -o args= -p "$1"; fi
+}
+# Runs a command in the background, out of reach of the terminal's signals.
+detach() {
+  if command -v setsid >/dev/null; then
+    setsid "$@" >>"$output" 2>&1 </dev/null &
+  else
+    set -m # a job gets its own process group
+    "$@" >>"$output" 2>&1 </dev/null &
+    set +m
+  fi
+}
 # The pid that `start` recorded, if it is still a taosd: pids are reused.
 running() {
   local pid
   pid=$(cat "$pid_file" 2>/dev/null) || return 1
-  [ -n "$pid" ] && { tr '\0' ' ' <"/proc/$pid/cmdline"; } 2>/dev/null | grep -q taosd && echo "$pid"
+  [ -n "$pid" ] && command_of "$pid" 2>/dev/null | grep -q taosd && echo "$pid"
 }
 # Whether the server is `healthy` (it runs) or `ready` (it answers statements).
 answers() { "$taosd" -c "$config" --probe "$1" 2>/dev/null; }
@@ -76,7 +91,7 @@ start() {
     return 0
   fi
   mkdir -p "$log_dir"
-  setsid "$taosd" -c "$config" >>"$output" 2>&1 </dev/null &
+  detach "$taosd" -c "$config"
   pid=$!
   echo $pid >"$pid_file"
   while ((SECONDS < deadline)); do

@@ -226,7 +226,8 @@ export {
   isTimeSliceOver,
   yieldToEventLoop,
 } from './threads/time-slices.ts';
-export { systemResources } from './resources/resources.ts';
+export { readKernelFile } from './resources/cgroup.ts';
+export { residentBytes, systemResources } from './resources/resources.ts';
 export { MemoryLedger } from './resources/memory-ledger.ts';
 export type { EngineLimits, EngineUse } from './resources/memory-ledger.ts';
 export { isMemoryTight, memoryCaps, partLimits } from './resources/memory-plan.ts';

@@ -1,9 +1,8 @@
 /**
- * Reads the counters and gauges that Linux keeps for this process and its host (proc(5)).
- * `sample.ts` turns two readings into rates.
+ * Reads the counters and gauges of this process and its host. Those of the network and of storage
+ * I/O need proc(5), and are 0 without it. `sample.ts` turns two readings into rates.
  */
-import { readFileSync } from 'node:fs';
-import { combinedSpace, systemResources, type DiskStatus } from '@tdnode/common';
+import { combinedSpace, readKernelFile, residentBytes, systemResources, type DiskStatus } from '@tdnode/common';
 
 /** One reading, in bytes and clock ticks. */
 export interface HostCounters {
@@ -25,22 +24,16 @@ export interface HostCounters {
   readonly writtenBytes: number;
 }
 
-const KIB = 1024;
-
 /** Reads all counters. The reads are synchronous, because a hung disk can exhaust the thread pool. */
 export function readHostCounters(disks: readonly DiskStatus[]): HostCounters {
-  const stat = readFileSync('/proc/stat', 'utf8');
-  const processStat = readFileSync('/proc/self/stat', 'utf8');
-  const processStatus = readFileSync('/proc/self/status', 'utf8');
-  const network = readFileSync('/proc/net/dev', 'utf8');
-  const io = readProcessIo();
+  const network = readKernelFile('/proc/net/dev') ?? '';
+  const io = readKernelFile('/proc/self/io') ?? '';
   const disk = combinedSpace(disks);
   const memory = systemResources().memory();
   return {
-    ...parseCpuTicks(stat),
-    processTicks: parseProcessTicks(processStat),
+    ...readTicks(),
     cores: systemResources().cores(),
-    processMemoryBytes: field(processStatus, 'VmRSS') * KIB,
+    processMemoryBytes: residentBytes() ?? 0,
     memoryTotalBytes: memory.totalBytes,
     memoryAvailableBytes: memory.availableBytes,
     diskTotalBytes: disk.totalBytes,
@@ -51,13 +44,15 @@ export function readHostCounters(disks: readonly DiskStatus[]): HostCounters {
   };
 }
 
-function readProcessIo(): string {
-  try {
-    return readFileSync('/proc/self/io', 'utf8');
-  } catch {
-    // A container may forbid this file; the I/O counters are then 0.
-    return '';
-  }
+/** Prefers /proc, because the runtime's figures leave out iowait, soft interrupts and stolen time. */
+function readTicks(): Pick<HostCounters, 'processTicks' | 'totalTicks' | 'busyTicks'> {
+  const stat = readKernelFile('/proc/stat');
+  const processStat = readKernelFile('/proc/self/stat');
+  if (stat !== undefined && processStat !== undefined)
+    return { ...parseCpuTicks(stat), processTicks: parseProcessTicks(processStat) };
+  // Only ratios of ticks are used, so their length does not matter.
+  const { processMs, hostTotalMs, hostBusyMs } = systemResources().cpuTimes();
+  return { processTicks: processMs, totalTicks: hostTotalMs, busyTicks: hostBusyMs };
 }
 
 /** Returns the number after `name:` at the start of a line, or 0 if there is none. */

@@ -1,19 +1,21 @@
 /**
  * Ensures that only one taosd uses a data folder.
  *
- * The lock is a kernel `flock` on a file that only the owner can open, so it is released however
- * the process ends. `dnode/.running` also records the holder's pid and start time. It identifies
- * the holder in error messages and, if the `flock` program is missing, acts as the lock for as long
- * as that process is alive.
+ * The lock is the kernel's, on `dnode/.lock`, which only the owner can open. A folder that cannot
+ * be locked is not used. `dnode/.running` names the holder. Releases up to 0.3.0 have only that
+ * file if the `flock` program is missing, so it is written and obeyed too.
  */
-import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { reasonOf, StartupError } from './startup-error.ts';
+import { readKernelFile } from '@tdnode/common';
+import { lockFile } from './file-lock.ts';
+import { errnoOf, reasonOf, StartupError } from './startup-error.ts';
 
 const OWNER_ONLY = 0o600;
-/** Exit status of `flock` when another process holds the lock. */
-const REFUSED = 1;
+/** The third word of `.running`: its writer had the kernel's lock. */
+const LOCKED = 'locked';
+/** The index of `starttime` among the fields of /proc/<pid>/stat after the command's name. */
+const START_TIME_FIELD = 19;
 
 /** Another process holds the lock. */
 export class LockedError extends StartupError {}
@@ -23,19 +25,31 @@ export interface DataLock {
   release(): void;
 }
 
-/** Locks an existing data folder. Throws a LockedError that names the holder. */
+/** The content of `.running`. */
+interface Holder {
+  readonly pid: number;
+  /** In ticks since boot; empty if the writer had no /proc. */
+  readonly startTime: string;
+  readonly hadLock: boolean;
+}
+
+/**
+ * Locks an existing data folder. Throws a LockedError that names the holder, or a StartupError if
+ * locks do not work.
+ */
 export function lockDataDir(dataDir: string): DataLock {
   const folder = path.join(dataDir, 'dnode');
   const file = path.join(folder, '.running');
   fs.mkdirSync(folder, { recursive: true });
   const lock = fs.openSync(path.join(folder, '.lock'), 'a', OWNER_ONLY);
-  const holder = readHolder(file);
-  if (!tryLock(lock) || (holder !== undefined && isAlive(holder))) {
+  try {
+    if (!tryLock(lock, dataDir)) throw inUse(dataDir, readHolder(file));
+    requireEnded(file, dataDir);
+    fs.writeFileSync(file, `${process.pid} ${startTimeOf(process.pid)} ${LOCKED}\n`);
+  } catch (error) {
     fs.closeSync(lock);
-    const holderText = holder === undefined ? '' : ` (process ${holder.pid})`;
-    throw new LockedError(`another taosd${holderText} is using the data folder ${dataDir}`);
+    throw error;
   }
-  fs.writeFileSync(file, `${process.pid} ${startTimeOf(process.pid)}\n`);
   return {
     release: () => {
       try {
@@ -50,46 +64,60 @@ export function lockDataDir(dataDir: string): DataLock {
   };
 }
 
-interface Holder {
-  readonly pid: number;
-  readonly startTime: string;
+function tryLock(descriptor: number, dataDir: string): boolean {
+  try {
+    return lockFile(descriptor) === 'locked';
+  } catch (cause) {
+    const message = `the data folder ${dataDir} cannot be locked: ${reasonOf(cause)}`;
+    throw new StartupError(message, { cause });
+  }
+}
+
+/** Throws if the process that `file` names may still run, although the kernel's lock was free. */
+function requireEnded(file: string, dataDir: string): void {
+  const holder = readHolder(file);
+  // A restarted container gives its server the same pid.
+  if (holder === undefined || holder.pid === process.pid) return;
+  const canCompare = holder.startTime !== '' && startTimeOf(process.pid) !== '';
+  if (canCompare) {
+    if (startTimeOf(holder.pid) === holder.startTime) throw inUse(dataDir, holder);
+  } else if (!holder.hadLock && processExists(holder.pid)) {
+    // Without start times, a reused pid cannot be told from an earlier release that still runs.
+    throw inUse(dataDir, holder, `; if that process is no taosd, delete ${file}`);
+  }
+}
+
+function inUse(dataDir: string, holder: Holder | undefined, advice = ''): LockedError {
+  const holderText = holder === undefined ? '' : ` (process ${holder.pid})`;
+  return new LockedError(`another taosd${holderText} is using the data folder ${dataDir}${advice}`);
 }
 
 function readHolder(file: string): Holder | undefined {
+  let text: string;
   try {
-    const [pid, startTime = ''] = fs.readFileSync(file, 'utf8').trim().split(' ');
-    return Number.isInteger(Number(pid)) && Number(pid) > 0
-      ? { pid: Number(pid), startTime }
-      : undefined;
-  } catch {
-    return undefined; // no file, no holder
+    text = fs.readFileSync(file, 'utf8');
+  } catch (error) {
+    if (errnoOf(error) === 'ENOENT') return undefined;
+    throw error;
+  }
+  const [pid = '', startTime = '', mark] = text.trim().split(' ');
+  // A crash may leave the file empty or torn.
+  if (!/^[1-9]\d*$/u.test(pid)) return undefined;
+  return { pid: Number(pid), startTime, hadLock: mark === LOCKED };
+}
+
+function processExists(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return errnoOf(error) === 'EPERM'; // it is another user's
   }
 }
 
-function isAlive({ pid, startTime }: Holder): boolean {
-  return pid !== process.pid && startTime !== '' && startTimeOf(pid) === startTime;
-}
-
-/**
- * Returns a process's start time in ticks since boot, or '' if it does not exist or is a zombie.
- */
+/** Returns '' if the process does not exist or is a zombie, and on a system without /proc. */
 function startTimeOf(pid: number): string {
-  try {
-    const stat = fs.readFileSync(`/proc/${pid}/stat`, 'latin1');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' '); // from field 3, after the command name
-    return fields[0] === 'Z' ? '' : (fields[19] ?? '');
-  } catch {
-    return '';
-  }
-}
-
-/**
- * Tries to lock the open file, and returns false only if the kernel refuses. The lock belongs to
- * the open file description, so it outlives the `flock` child process.
- */
-function tryLock(descriptor: number): boolean {
-  const { status } = spawnSync('flock', ['-x', '-n', '3'], {
-    stdio: ['ignore', 'ignore', 'ignore', descriptor],
-  });
-  return status !== REFUSED;
+  const stat = readKernelFile(`/proc/${pid}/stat`) ?? '';
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  const [state] = fields;
+  return state === 'Z' ? '' : (fields[START_TIME_FIELD] ?? '');
 }

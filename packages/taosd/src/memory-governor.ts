@@ -25,8 +25,8 @@ export interface GovernorOptions {
   readonly pool: ResourcePool;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The resident memory of the process, in bytes. */
-  readonly resident: () => number;
+  /** The resident memory of the process, in bytes; undefined if the system does not tell. */
+  readonly resident: () => number | undefined;
 }
 
 /** Enforces the memory limit from the main thread. */
@@ -48,6 +48,11 @@ export class MemoryGovernor {
 
   /** Starts periodic adjustment, without keeping the process alive. */
   start(): void {
+    if (this.#options.resident() === undefined)
+      this.#options.logger.warn(
+        'DND',
+        'the resident memory cannot be measured without /proc: memoryLimit covers only memtables, caches, queries and buffers',
+      );
     this.adjust();
     void new Ticker(PERIOD_MS, () => this.adjust() > this.#options.caps.total / 2);
   }
@@ -77,7 +82,7 @@ export class MemoryGovernor {
     const { memtables, caches, writes } = this.ledger.sum();
     const queries = pool.takenBytes('queries');
     const buffers = pool.takenBytes('buffers');
-    const other = Math.max(0, this.#resident() - memtables - caches - queries - buffers - writes);
+    const other = Math.max(0, this.#resident() - this.#trackedBytes());
     return {
       limitBytes: caps.total,
       parts: {
@@ -97,9 +102,15 @@ export class MemoryGovernor {
     };
   }
 
+  #trackedBytes(): number {
+    const { pool } = this.#options;
+    const { memtables, caches, writes } = this.ledger.sum();
+    return memtables + caches + writes + pool.takenBytes('queries') + pool.takenBytes('buffers');
+  }
+
   #resident(): number {
     try {
-      this.#lastResident = this.#options.resident();
+      this.#lastResident = this.#options.resident() ?? this.#trackedBytes();
       this.#lacksDescriptors = false;
     } catch (error) {
       // The measurement opens a file. The last one stands in until a descriptor is free again.

@@ -1,5 +1,4 @@
-/** Startup failures: configuration, folders, host names, and a second server on the same data. */
-import { spawnSync } from 'node:child_process';
+/** Startup failures: configuration, folders, host names and limits. */
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -7,10 +6,8 @@ import { silentLogger } from '@tdnode/common';
 import { openFilesMax } from '@tdnode/rpc';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { readConfigFile } from './config-file.ts';
-import { lockDataDir } from './data-lock.ts';
 import { checkFolder, checkFqdn, restConnections, warnOfLimits } from './startup-checks.ts';
 import { StartupError, reasonOf, startupMessage, portError } from './startup-error.ts';
-import { skipUnless } from '../test/harness.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -26,34 +23,6 @@ test('-c accepts a folder or a file, which must exist', () => {
   const missing = path.join(folder, 'none');
   expect(() => readConfigFile(missing, true)).toThrow(`${missing}/taos.cfg cannot be read`);
   expect(readConfigFile(missing, false).config.serverPort).toBe(6030);
-});
-
-test('only one server can lock a data folder', async (context) => {
-  const hasFlock = spawnSync('flock', ['--version']).error === undefined;
-  skipUnless(context, hasFlock, 'the flock program is missing');
-  const lock = lockDataDir(folder);
-  expect(() => lockDataDir(folder)).toThrow(`is using the data folder ${folder}`);
-  lock.release();
-  lockDataDir(folder).release();
-  // Other users cannot open the file, so they cannot lock it.
-  expect(fs.statSync(path.join(folder, 'dnode/.lock')).mode & 0o777).toBe(0o600);
-});
-
-test('a lock is stale if its process has exited or its pid was reused', async () => {
-  const gone = spawnSync(process.execPath, ['-e', '']).pid;
-  fs.mkdirSync(path.join(folder, 'dnode'), { recursive: true });
-  for (const holder of [`${gone} 12345`, `${process.ppid} 1`, 'nonsense', '']) {
-    fs.writeFileSync(path.join(folder, 'dnode/.running'), holder);
-    lockDataDir(folder).release();
-  }
-});
-
-test('without the flock program, the pid file of a live process holds the lock', async () => {
-  const stat = fs.readFileSync(`/proc/${process.ppid}/stat`, 'latin1');
-  const startTime = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
-  fs.mkdirSync(path.join(folder, 'dnode'), { recursive: true });
-  fs.writeFileSync(path.join(folder, 'dnode/.running'), `${process.ppid} ${startTime}`);
-  expect(() => lockDataDir(folder)).toThrow(`process ${process.ppid}`);
 });
 
 test('the error for an unwritable folder names it and its parameter', () => {

@@ -1,6 +1,7 @@
 /** The composition root: builds and starts all services from a configuration. */
 import {
   collectWhenTight,
+  residentBytes,
   showVariables,
   systemClock,
   systemResources,
@@ -170,7 +171,7 @@ function divideResources(
     pool,
     clock: systemClock,
     logger,
-    resident: () => process.memoryUsage.rss(),
+    resident: residentBytes,
   });
   memory.start();
   collectWhenTight(memory.ledger);

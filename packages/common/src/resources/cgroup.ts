@@ -35,12 +35,13 @@ const MEMORY_FILES = {
 
 /**
  * Error codes that mean a kernel file is unavailable: the system is not Linux, the controller is
- * not enabled, the group was removed, or a sandbox hides the file.
+ * not enabled, the group or process is gone, or a sandbox hides the file.
  */
 const UNAVAILABLE: ReadonlySet<unknown> = new Set([
   'ENOENT',
   'ENOTDIR',
   'ENODEV',
+  'ESRCH',
   'EACCES',
   'EPERM',
 ]);

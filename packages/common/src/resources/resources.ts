@@ -103,6 +103,16 @@ export class Resources {
   }
 }
 
+/** The resident memory of this process. Undefined on Linux without /proc, its only source there. */
+export function residentBytes(): number | undefined {
+  try {
+    return process.memoryUsage.rss();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
 let own: Resources | undefined;
 
 /** The resources of this process. */
