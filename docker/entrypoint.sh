@@ -122,7 +122,7 @@ join() {
         known_at=$seed
         break
       fi
-      answer=$(sed -E '/^(Welcome|Copyright|taos>|$)/d; s/ ?\([0-9.]+ ?s\)//' <<<"$answer" | paste -sd ' ' | tr -s ' ')
+      answer=$(sed -E '/^(Welcome|TDnode |taos>|$)/d; s/ ?\([0-9.]+ ?s\)//' <<<"$answer" | paste -sd ' ' | tr -s ' ')
       if [[ $answer == *'Authentication failure'* ]]; then
         answer+=" (TDNODE_ROOT_PASSWORD must be root's current password)"
       elif ((SECONDS < 30)); then

@@ -2,7 +2,13 @@
  * Reads the counters and gauges of this process and its host. Those of the network and of storage
  * I/O need proc(5), and are 0 without it. `sample.ts` turns two readings into rates.
  */
-import { combinedSpace, readKernelFile, residentBytes, systemResources, type DiskStatus } from '@tdnode/common';
+import {
+  combinedSpace,
+  readKernelFile,
+  residentBytes,
+  systemResources,
+  type DiskStatus,
+} from '@tdnode/common';
 
 /** One reading, in bytes and clock ticks. */
 export interface HostCounters {

@@ -25,10 +25,12 @@ export {
 export { MAX_CACHED_LENGTH, TreeShapes } from './parse-cache/shapes.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
-export { skipsRollups, tablesOf } from './access/tables-of.ts';
+export { SYSTEM_DATABASES, skipsRollups, tablesOf } from './access/tables-of.ts';
 export { filterText, sourcePaths, templateParts } from './parser/source.ts';
 export { printCreateSource } from './printer/source.ts';
 export { isCreateStored, parseStatement } from './parser/statement.ts';
+export { canFollow } from './parser/can-follow.ts';
+export { SQL_WORDS } from './lexer/words.ts';
 export { atSubquery } from './parser/lookahead.ts';
 export { isIdentifier } from './lexer/identifier.ts';
 export { dequoteName } from './lexer/quoted.ts';

@@ -8,7 +8,14 @@
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { UsageError, helpText } from '@tdnode/cli';
-import { DEFAULT_PASSWORD, ROOT_USER, TaosError, dumpConfig, systemClock } from '@tdnode/common';
+import {
+  DEFAULT_PASSWORD,
+  ROOT_USER,
+  TaosError,
+  dumpConfig,
+  releaseName,
+  systemClock,
+} from '@tdnode/common';
 import { connect, elapsed } from './connection/connect.ts';
 import { History } from './editor/history.ts';
 import { Repl } from './editor/repl.ts';
@@ -47,6 +54,8 @@ export async function main(args: readonly string[]): Promise<number> {
         return 0;
       case 'version':
         await screen.write(`version: ${readSettings(noArguments).config.version}\n`);
+        // Scripts get only 2.1.2's line, which they may compare whole.
+        if (process.stdout.isTTY) await screen.write(`${releaseName}\n`);
         return 0;
       case 'run':
         return await new Program(command.arguments, readSettings(command.arguments), screen).run();
@@ -104,8 +113,8 @@ class Program {
   #banner(): string {
     const { version } = this.#settings.config;
     return `
-Welcome to the TDengine shell from Linux, Client Version:${version}
-Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
+Welcome to the TDnode shell, Client Version:${version}
+${releaseName}. Type help for the shell's commands.
 
 `;
   }

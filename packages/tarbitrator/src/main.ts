@@ -8,6 +8,7 @@ import {
   openFileLogger,
   parseConfig,
   readHostDefaults,
+  releaseName,
   systemClock,
   timeZone,
   type Config,
@@ -81,6 +82,7 @@ async function run(command: Run, config: Config, logger: FileLogger): Promise<vo
     tls: certificates.tls,
     logger,
   });
+  logger.info('SYN', `${releaseName} on Node.js ${process.versions.node}`);
   logger.info('SYN', `tarbitrator listening on port ${arbitrator.port}, data folder ${dataDir}`);
   const signalled = new Promise<string>((resolve) => {
     for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => resolve(name));

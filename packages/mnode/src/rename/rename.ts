@@ -7,7 +7,12 @@ import {
   type SdbRecord,
   type Session,
 } from '@tdnode/contracts';
-import { printTableName, type RenameDatabase, type RenameTable } from '@tdnode/sql';
+import {
+  SYSTEM_DATABASES,
+  printTableName,
+  type RenameDatabase,
+  type RenameTable,
+} from '@tdnode/sql';
 import { dbByName, done, requireFreeDbName } from '../catalog/databases.ts';
 import { checkTableName, nameTaken, requireTable, tableExistsError } from '../catalog/tables.ts';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
@@ -15,7 +20,6 @@ import { MONITOR_DATABASE } from '../cluster/monitor-replicas.ts';
 import { commit, requireDb, requireLevel, stateOf, type Context } from '../context.ts';
 import type { VgroupCommand } from '../delivery/vnode-commands.ts';
 import type { JobService } from '../job-service.ts';
-import { SYSTEM_DATABASES } from '../stored/needs.ts';
 import { invalidateCaches, requireReachableCaches } from './caches.ts';
 import { protectDatabaseName, protectTableName } from './protect-names.ts';
 import { FollowingViews } from './views.ts';

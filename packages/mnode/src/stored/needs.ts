@@ -1,6 +1,7 @@
 import { SqlType, mayAccess, type Column } from '@tdnode/common';
 import { NO_STREAM_OWNER, type TableMeta } from '@tdnode/contracts';
 import {
+  SYSTEM_DATABASES,
   expandedStar,
   isTransferKind,
   parseStored,
@@ -14,13 +15,6 @@ import {
 import { tableMeta } from '../catalog/tables.ts';
 import type { SdbState } from '../sdb/state.ts';
 import type { StoredEntry } from '../sdb/stored-statements.ts';
-
-/** Their tables are the coordinator's, and are not in the catalog. */
-export const SYSTEM_DATABASES: readonly string[] = [
-  'information_schema',
-  'performance_schema',
-  'pg_catalog',
-];
 
 /** A column or tag that a stored statement needs. */
 export interface Need {

@@ -268,7 +268,8 @@ function framed(name: string, position: number | undefined): [string, WindowFunc
   ];
 }
 
-const byName: ReadonlyMap<string, WindowFunction> = new Map([
+/** The functions that exist only with `over`, by name. */
+export const windowFunctions: ReadonlyMap<string, WindowFunction> = new Map([
   ...rankings,
   ['ntile', ntile],
   shifted('lag', -1),
@@ -279,5 +280,5 @@ const byName: ReadonlyMap<string, WindowFunction> = new Map([
 ]);
 
 export function findWindowFunction(name: string): WindowFunction | undefined {
-  return byName.get(name);
+  return windowFunctions.get(name);
 }

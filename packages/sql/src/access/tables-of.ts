@@ -3,6 +3,13 @@ import { expressionsOf, someExpression } from '../ast/map-parts.ts';
 import type { TableName } from '../ast/name.ts';
 import type { Expression, SelectBranch, SelectStatement } from '../ast/query.ts';
 
+/** Their tables are the coordinator's, and are not in the catalog. */
+export const SYSTEM_DATABASES: readonly string[] = [
+  'information_schema',
+  'performance_schema',
+  'pg_catalog',
+];
+
 /** An undefined `db` means the session's database. */
 type NamedTable = Pick<TableName, 'db' | 'name'>;
 

@@ -48,9 +48,9 @@ export function parseCase(cursor: Cursor, start: number, parseExpression: Parse)
   const subject = cursor.atWord('when') ? undefined : parsePart();
   const branches: CaseBranch[] = [];
   do {
-    expectWord(cursor, 'when');
+    cursor.expectWord('when');
     const when = parsePart();
-    expectWord(cursor, 'then');
+    cursor.expectWord('then');
     branches.push({ when, result: parsePart() });
   } while (cursor.atWord('when'));
   let otherwise: Expression | undefined;
@@ -61,9 +61,4 @@ export function parseCase(cursor: Cursor, start: number, parseExpression: Parse)
   cursor.expectKeyword('end');
   cursor.setHeight(height + 1);
   return { kind: 'case', subject, branches, otherwise, start, end: cursor.previousEnd };
-}
-
-function expectWord(cursor: Cursor, word: string): void {
-  if (!cursor.atWord(word)) cursor.fail(word);
-  cursor.next();
 }

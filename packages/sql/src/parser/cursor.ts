@@ -12,6 +12,7 @@ import type { KeywordName } from '../lexer/keyword.ts';
 import { Lexer } from '../lexer/lexer.ts';
 import { textOf } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import type { ContextualWord } from '../lexer/words.ts';
 import { PostgresLexer } from '../postgres/lexer.ts';
 import type { Parameter } from '../postgres/parameter.ts';
 import type { ParameterTypes } from '../postgres/parameter-types.ts';
@@ -162,7 +163,7 @@ export class Cursor {
   }
 
   /** Whether the current token is this unreserved word, and an opening parenthesis follows. */
-  atClause(word: string): boolean {
+  atClause(word: ContextualWord): boolean {
     return this.atWord(word) && this.peek().kind === TokenKind.LEFT_PAREN;
   }
 
@@ -209,19 +210,19 @@ export class Cursor {
   }
 
   /** Whether the current token is this word, which is not a keyword in 2.1.2. */
-  atWord(word: string): boolean {
+  atWord(word: ContextualWord): boolean {
     return this.kind === TokenKind.ID && this.text().toLowerCase() === word;
   }
 
   /** Consumes a word that is not a keyword in 2.1.2, if it is next. */
-  optionalWord(word: string): boolean {
+  optionalWord(word: ContextualWord): boolean {
     if (!this.atWord(word)) return false;
     this.next();
     return true;
   }
 
   /** Like `optionalWord`, but throws if it is not next. */
-  expectWord(word: string): void {
+  expectWord(word: ContextualWord): void {
     if (!this.optionalWord(word)) this.fail(word);
   }
 

@@ -153,7 +153,7 @@ function parseZoned(cursor: Cursor): Expression {
   let time = parsePostfix(cursor);
   while (cursor.atWord('at') && cursor.peek().word === 'time') {
     const { height } = cursor;
-    for (const word of ['at', 'time', 'zone']) cursor.expectWord(word);
+    for (const word of ['at', 'time', 'zone'] as const) cursor.expectWord(word);
     time = callOf(cursor, 'timezone', [parsePostfix(cursor), time], time.start);
     countOperation(cursor);
     cursor.setHeight(Math.max(height, cursor.height) + 1);

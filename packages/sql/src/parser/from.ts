@@ -164,7 +164,7 @@ function atClause(cursor: Cursor): boolean {
     cursor.atKeyword('offset') ||
     cursor.atWord('partition') ||
     cursor.atWord('on') ||
-    ['range', 'every', 'window_offset'].some((word) => cursor.atClause(word)) ||
+    (['range', 'every', 'window_offset'] as const).some((word) => cursor.atClause(word)) ||
     (cursor.atWord('jlimit') && cursor.peek().kind === TokenKind.INTEGER) ||
     atFetch(cursor) ||
     atJoin(cursor) ||

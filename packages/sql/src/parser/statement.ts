@@ -51,7 +51,8 @@ export function parseStatement(sql: string, options?: ParseOptions): Statement {
   }
 }
 
-function parseWhole(cursor: Cursor, sql: string): Statement {
+/** Parses all of `sql` from a new cursor. */
+export function parseWhole(cursor: Cursor, sql: string): Statement {
   const isInsert = cursor.kind === Keyword.insert || cursor.kind === Keyword.import;
   const form = isInsert ? insertSelectForm(new TextEncoder().encode(sql)) : undefined;
   if (isInsert && form === undefined && !cursor.postgres)

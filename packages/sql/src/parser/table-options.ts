@@ -1,6 +1,7 @@
 /** Productions for the options that follow a table's definition. */
 import type { TableOptions } from '../ast/table.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import type { ContextualWord } from '../lexer/words.ts';
 import type { Cursor } from './cursor.ts';
 import { parseName, parseSigned } from './name.ts';
 import { atDuration, parseKeep } from './option-durations.ts';
@@ -34,7 +35,7 @@ export function parseKeepDays(cursor: Cursor): number {
   return atDuration(cursor) ? Number(parseKeep(cursor).text) : parseSigned(cursor);
 }
 
-function optionalOption(cursor: Cursor, word: string): boolean {
+function optionalOption(cursor: Cursor, word: ContextualWord): boolean {
   if (!cursor.atWord(word)) return false;
   const next = cursor.peek();
   if (next.kind === TokenKind.DOT || next.word === 'using') return false;

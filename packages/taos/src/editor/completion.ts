@@ -1,7 +1,8 @@
 import { vectorValue } from '@tdnode/common';
+import { SQL_WORDS, canFollow } from '@tdnode/sql';
 import type { Server } from '../connection/server.ts';
 import { masked } from '../statement/mask.ts';
-import { firstWords, keywords, showWords } from './keywords.ts';
+import { FUNCTION_NAMES } from './function-names.ts';
 
 /** readline's completion result: the matches, and the prefix that they replace. */
 export type Completion = [hits: string[], part: string];
@@ -11,7 +12,16 @@ const MAX_NAMES = 1000;
 /** Time limit for fetching names. */
 const DEADLINE_MS = 1500;
 
-const CHANGES = /^\s*(?:alter|create|drop|insert|use)\b/i;
+/** The shell's own words, which the parser does not know, by the text before them. */
+const COMMANDS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['', ['clear', 'exit', 'help', 'quit', 'set', 'source']],
+  ['set', ['dialect', 'max_binary_display_width']],
+]);
+
+/** Statements after which the cached names still hold. */
+const READS = /^\s*(?:desc|describe|explain|select|show|with)\b/i;
+/** Text after which any word may follow: an expression, a list or a string has begun. */
+const OPEN_ENDED = /[^\w\s.]|\b(?:select|where)\b/i;
 const AFTER_TABLE_WORD = /\b(?:from|into|describe|desc|table|stable|using)\s+[\w.]*$/i;
 const AFTER_DATABASE_WORD = /\b(?:use|database)\s+\w*$/i;
 const TABLE_OF = /\b(?:from|into|table|stable|using|describe)\s+([a-z_]\w*(?:\.\w+)?)/gi;
@@ -32,7 +42,7 @@ export class Completer {
 
   /** Clears the cached names if `statement` may have changed them. */
   invalidate(statement: string): void {
-    if (CHANGES.test(statement)) this.#names.clear();
+    if (!READS.test(statement)) this.#names.clear();
   }
 
   /** Completes the last word of `line`. `before` is the statement's earlier lines. */
@@ -42,25 +52,25 @@ export class Completer {
     const part = /(?<![\w.])[\w.]*$/.exec(line)![0];
     if (open !== undefined) return [[], part];
     const hits = await this.#candidates(statement, part);
-    const lower = part.toLowerCase();
-    const matches = hits.filter((hit) => hit.toLowerCase().startsWith(lower));
-    return [[...new Set(matches)].toSorted(), part];
+    return [[...new Set(matching(hits, part))].toSorted(), part];
   }
 
   async #candidates(statement: string, part: string): Promise<readonly string[]> {
     const earlier = statement.slice(0, statement.length - part.length).trim();
-    if (earlier === '') return inCaseOf(firstWords, part);
-    if (/^show$/i.test(earlier)) return inCaseOf(showWords, part);
+    const words = inCaseOf(wordsAfter(earlier), part);
     if (AFTER_DATABASE_WORD.test(statement)) return this.#databases();
+    if (/^show$/i.test(earlier)) return words;
     if (part.includes('.')) return this.#qualified(part);
     if (AFTER_TABLE_WORD.test(statement)) {
       const [tables, databases] = await Promise.all([this.#tables(undefined), this.#databases()]);
-      return [...tables, ...databases.map((name) => `${name}.`), ...inCaseOf(keywords, part)];
+      const names = [...tables, ...databases.map((name) => `${name}.`)];
+      // Most words can be names too, and would bury the real ones.
+      return matching(names, part).length > 0 ? names : words;
     }
     const columns = await Promise.all(
       [...statement.matchAll(TABLE_OF)].map((found) => this.#columns(found[1]!)),
     );
-    return [...columns.flat(), ...inCaseOf(keywords, part)];
+    return [...columns.flat(), ...words];
   }
 
   async #qualified(part: string): Promise<readonly string[]> {
@@ -114,6 +124,18 @@ export class Completer {
     }
     return names;
   }
+}
+
+/** The words to offer after the start of a statement. */
+function wordsAfter(earlier: string): readonly string[] {
+  if (OPEN_ENDED.test(earlier)) return [...SQL_WORDS, ...FUNCTION_NAMES];
+  const commands = COMMANDS.get(earlier.toLowerCase()) ?? [];
+  return [...commands, ...SQL_WORDS.filter((word) => canFollow(earlier, word))];
+}
+
+function matching(words: readonly string[], part: string): readonly string[] {
+  const lower = part.toLowerCase();
+  return words.filter((word) => word.toLowerCase().startsWith(lower));
 }
 
 /** Returns the keywords in upper case if the typed prefix starts with a capital. */

@@ -66,31 +66,29 @@ function catalog(): FakeServer {
 }
 
 test.each([
-  ['', 'desc', ['describe']],
+  ['', 'desc', ['desc', 'describe']],
+  ['', 'un', ['undrop']],
+  ['', 'ba', ['backup', 'balance']],
+  ['', 'so', ['source']],
+  ['', 'set m', ['max_binary_display_width']],
+  ['', 'create v', ['view']],
+  ['', 'show cluster z', ['zones']],
+  ['', 'create database d kee', ['keep']],
+  ['', 'select * from meters a joi', ['join']],
+  ['', 'select * from meters a lef', ['left']],
+  ['', 'select * from meters partit', ['partition', 'partitions']],
+  ['', 'select time_b', ['time_bucket']],
+  ['', 'select dense', ['dense_rank']],
   ['', 'DR', ['DROP']],
   ['', 'show dn', ['dnodes']],
   ['', 'use po', ['power']],
   ['', 'select * from power.d', ['power.d1001', 'power.d1002']],
   ['', 'select * from me', ['meters']],
-  [
-    '',
-    'describe p',
-    [
-      'pass',
-      'percentile',
-      'pipe',
-      'pipes',
-      'power.',
-      'precision',
-      'prev',
-      'privilege',
-      'privileges',
-    ],
-  ],
+  ['', 'describe p', ['power.']],
   ['select avg(current) from meters', 'where vol', ['voltage']],
   ['', "select * from meters where location = 'x v", []],
   ['', 'select 1; sho', ['show']],
-  ['', 'select * from nosuch where curr', ['current']],
+  ['', 'select * from nosuch where volt', []],
 ])('%j %j completes to %j', async (before, line, expected) => {
   const [hits] = await new Completer(catalog()).complete(before, line);
   expect(hits).toEqual(expected);

@@ -47,6 +47,17 @@ export function fitToWidth(text: string, width: number): string {
   return padded(clean, columns, width);
 }
 
+/** Pads `text` to at least `width` columns, and never cuts it. */
+export function padToWidth(text: string, width: number): string {
+  const line = onOneLine(text);
+  return padded(line, displayWidth(line), width);
+}
+
+/** Strips control characters, but leaves a space for line breaks and tabs, which separate words. */
+export function onOneLine(text: string): string {
+  return PLAIN.test(text) ? text : withoutControls(text.replaceAll(/[\t\n\r]+/gu, ' '));
+}
+
 function fittedPlain(text: string, width: number): string {
   if (width === 0 || text.length === width) return text;
   if (text.length < width) return text.padEnd(width);

@@ -8,7 +8,7 @@ export const helpText = `Statements end with ; and may span several lines.
     with (tags='a,b', …)         its options, such as tags, create, types, encoding, separator, date_order
   source <file>                  run the statements in a file
   set max_binary_display_width <n | default>
-                                 display width of strings (default 30)
+                                 cut your tables' strings at n (default: 30, or more if the terminal has room)
   set dialect <2 | 3 | default>  SQL dialect (default: the user's, or else the server's)
   clear, help, quit (q, exit)
 

@@ -19,5 +19,8 @@ export function processScreen(): Screen {
       stderr.write(text);
     },
     isTerminal: stderr.isTTY,
+    get width() {
+      return stdout.isTTY && stdout.columns > 0 ? stdout.columns : undefined;
+    },
   };
 }

@@ -6,4 +6,6 @@ export interface Screen {
   warn(text: string): void;
   /** Whether standard error is a terminal. If so, errors get hints beyond 2.1.2's single line. */
   readonly isTerminal: boolean;
+  /** The current width of standard output, if that is a terminal of known size. */
+  readonly width: number | undefined;
 }

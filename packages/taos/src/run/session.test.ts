@@ -259,9 +259,9 @@ test("a dump's tiered keep becomes the longest, with a note", async () => {
 test('the width of strings can be set', async () => {
   const { run, screen } = session(() => oneColumn('name', ['abcdefghij']));
   await run.run('set max_binary_display_width 8');
-  await run.run('show names');
+  await run.run('select name from t');
   await run.run('set max_binary_display_width default');
-  await run.run('show names');
+  await run.run('select name from t');
   expect(screen.out).toContain(' abcde... |\n');
   expect(screen.out).toContain(` ${'abcdefghij'.padEnd(30)} |\n`);
 });

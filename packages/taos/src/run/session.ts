@@ -8,8 +8,10 @@ import { importFile } from '../import/import-file.ts';
 import { DEFAULT_STRING_WIDTH, type Style } from '../print/cell.ts';
 import { csvPrinter } from '../print/csv.ts';
 import { failureHint, failureText } from '../print/failure.ts';
+import { FittedTable } from '../print/fitted-table.ts';
 import { tablePrinter, verticalPrinter, type RowPrinter } from '../print/table.ts';
 import { readStatement, type FileSource, type Statement } from '../statement/statement.ts';
+import { returnsUserData } from '../statement/user-data.ts';
 import { dumpFile } from './dump-files.ts';
 import { fullPath, systemCodeOf } from './files.ts';
 import { helpText } from './help.ts';
@@ -61,7 +63,8 @@ const NOTICE = `
  */
 export class Session {
   readonly #options: SessionOptions;
-  #stringWidth = DEFAULT_STRING_WIDTH;
+  /** Undefined unless the user has set it. */
+  #stringWidth: number | undefined;
   #dialect: SqlDialect | undefined;
   #running: AbortController | undefined;
   #depth = 0;
@@ -98,7 +101,7 @@ export class Session {
         await screen.write(helpText);
         return 'ok';
       case 'setWidth':
-        this.#stringWidth = statement.width ?? DEFAULT_STRING_WIDTH;
+        this.#stringWidth = statement.width;
         return 'ok';
       case 'setDialect':
         this.#dialect = statement.dialect;
@@ -205,14 +208,29 @@ export class Session {
         startedMs,
         isLive,
       });
-    const printer = (output.kind === 'vertical' ? verticalPrinter : tablePrinter)(
-      result.columns,
-      result.precision,
-      style,
-    );
+    const printer = this.#printer(result, { sql, output, isLive });
     const maxRows = isInteractive && isLong ? SHOWN_ROWS : Infinity;
     const write = (text: string): Promise<void> => screen.write(text);
     return this.#show(result, { printer, maxRows, startedMs, isLive, write });
+  }
+
+  #printer(
+    { columns, precision }: Rows,
+    { sql, output, isLive }: Pick<SqlStatement, 'sql' | 'output' | 'isLive'>,
+  ): RowPrinter {
+    const { server, screen } = this.#options;
+    const style = this.#style();
+    const isWhole = !returnsUserData(sql, server.db, this.#dialect);
+    if (output.kind === 'vertical') return verticalPrinter(columns, precision, style, { isWhole });
+    // A live result prints its header before there is any content to measure.
+    if (screen.width === undefined || isLive)
+      return tablePrinter(columns, precision, style, { isWhole });
+    const fixedWidth = isWhole ? Infinity : this.#stringWidth;
+    return new FittedTable(columns, precision, style, {
+      terminalWidth: screen.width,
+      minStringWidth: fixedWidth ?? DEFAULT_STRING_WIDTH,
+      maxStringWidth: fixedWidth ?? Infinity,
+    });
   }
 
   /**
@@ -240,13 +258,15 @@ export class Session {
         if (rows === 0 && !isLive) await to.write(printer.header);
         const shown = Math.max(0, Math.min(batch.rows, maxRows - rows));
         if (shown > 0) await to.write(printer.rows(batch, 0, shown, rows + 1));
-        if (rows <= maxRows && rows + batch.rows > maxRows) await screen.write(NOTICE);
+        if (rows <= maxRows && rows + batch.rows > maxRows)
+          await screen.write((printer.flush?.() ?? '') + NOTICE);
         rows += batch.rows;
       }
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
       interruption = error;
     }
+    if (printer.flush !== undefined) await to.write(printer.flush());
     const end = `${rows} row(s) in set (${elapsed(clock, startedMs)}s)`;
     const isCancelled = this.#running?.signal.aborted === true;
     if (interruption === undefined || (isLive && isCancelled)) {
@@ -305,6 +325,6 @@ export class Session {
 
   #style(): Style {
     const { zone, isRawTime } = this.#options;
-    return { zone, isRawTime, stringWidth: this.#stringWidth };
+    return { zone, isRawTime, stringWidth: this.#stringWidth ?? DEFAULT_STRING_WIDTH };
   }
 }

@@ -1,4 +1,4 @@
-import { awaitsSelect, outlineOf } from '@tdnode/sql';
+import { awaitsSelect, canFollow, outlineOf } from '@tdnode/sql';
 import { isBlank, masked, splitStatements } from './mask.ts';
 import { standsAlone } from './statement.ts';
 
@@ -7,6 +7,7 @@ export type LineSource = 'terminal' | 'file';
 
 const FIRST_WORD =
   /^\s*(?:alter|clear|compact|create|delete|desc|describe|drop|exit|explain|flush|help|import|insert|kill|q|quit|reset|select|set|show|source|subscribe|use)\b/i;
+const AWAITS_CLAUSE = /^\s*(?:update|alter\s+s?table)\b/i;
 /** Tokens that cannot end a statement. */
 const CONTINUES =
   /(?:[,(=<>+*/-]|\b(?:all|and|as|by|explain|from|in|into|or|select|subscribe|tags|using|values|where))\s*$/i;
@@ -75,7 +76,11 @@ export class LineJoiner {
 
   #endsBefore(line: string): boolean {
     if (this.#rest === '' || !FIRST_WORD.test(line)) return false;
-    if (outlineOf(line).verb === 'select' && awaitsSelect(this.#rest)) return false;
+    const { verb } = outlineOf(line);
+    if (verb === 'select' && awaitsSelect(this.#rest)) return false;
+    // As in `update t` before `set v = 1`, and `alter table t` before `drop column v`.
+    const isClause = ['set', 'drop'].includes(verb) && AWAITS_CLAUSE.test(masked(this.#rest).mask);
+    if (isClause && canFollow(this.#rest, verb)) return false;
     const { mask, open } = masked(this.#rest);
     const isNested = mask.replaceAll(/[^(]/g, '').length > mask.replaceAll(/[^)]/g, '').length;
     return open === undefined && !isNested && !CONTINUES.test(mask);

@@ -38,6 +38,17 @@ function lines(source: LineSource, text: string): string[] {
 }
 
 test.each<[string, LineSource, string, string[]]>([
+  [
+    'clauses that begin like statements',
+    'file',
+    'update t\nset v = 1\nwhere v = 2\nset dialect 3\nalter table t\ndrop column v\ndrop table t',
+    [
+      'update t\nset v = 1\nwhere v = 2',
+      'set dialect 3',
+      'alter table t\ndrop column v',
+      'drop table t',
+    ],
+  ],
   ['a multi-line statement', 'terminal', 'select\n*\nfrom t;', ['select\n*\nfrom t']],
   [
     'two statements on one line',

@@ -30,6 +30,7 @@ export class FakeScreen implements Screen {
   out = '';
   err = '';
   isTerminal = false;
+  width: number | undefined;
 
   async write(text: string): Promise<void> {
     this.out += text;

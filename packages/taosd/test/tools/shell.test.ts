@@ -17,11 +17,8 @@ const recorded = path.resolve(
   '../../../../conformance/shell/taos-s.txt',
 );
 
-const BANNER = `
-Welcome to the TDengine shell from Linux, Client Version:2.1.2.0
-Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
-
-`;
+/** Four lines, as recorded, since scripts skip them. */
+const BANNER = /^\nWelcome to the TDnode shell, Client Version:2\.1\.2\.0\nTDnode \d.*\n\n/;
 
 /** A query of nearly a million windows, which takes several seconds. */
 const LONG =
@@ -125,14 +122,20 @@ test('every recorded statement prints what was recorded', async () => {
   for (const [i, block] of blocks.entries()) {
     const { statement } = block;
     const expected = OTHERWISE[statement]?.trim() ?? comparable(block);
-    expect(comparable(got[i]!), statement).toBe(expected);
+    let actual = comparable(got[i]!);
+    if (statement.startsWith('show create')) {
+      // The recording cuts definitions at 30 characters.
+      expect(actual).not.toContain('...');
+      actual = actual.replace(/\| (create .{20}).+ \|/i, '| $1... |');
+    }
+    expect(actual, statement).toBe(expected);
   }
 });
 
 describe('scripts', () => {
   test('-s prints the banner, the statement and its result; errors go to stderr', async () => {
     const good = await user.run(['-s', 'show mnodes']);
-    expect(good.out.startsWith(`${BANNER}taos> show mnodes\n   id   |`)).toBe(true);
+    expect(good.out.replace(BANNER, '')).toMatch(/^taos> show mnodes\n {3}id {3}\|/);
     expect(good.out).toMatch(/\nQuery OK, 1 row\(s\) in set \(\d+\.\d{6}s\)\n\n$/);
     expect([good.err, good.status]).toEqual(['', 0]);
     const bad = await user.run(['-s', 'select * from db.nosuch; show mnodes']);
@@ -264,7 +267,7 @@ describe('at a terminal', () => {
   test('multi-line statements, error positions, wide characters and history', async () => {
     const terminal = user.open();
     const banner = await terminal.readTo('taos> ');
-    expect(banner).toContain(BANNER);
+    expect(banner).toMatch(BANNER);
     await terminal.enter('create database if not exists typed;');
     expect(await terminal.enter('use typed;', 'Database changed.')).toContain(
       'Database changed.\n\n',
@@ -300,6 +303,20 @@ Query OK`,
     expect(await later.ended()).toBe(0);
   });
 
+  test('columns fit their content, wide rows turn vertical, and a new token can be used', async () => {
+    await makeBase();
+    const terminal = user.open();
+    await terminal.readTo('taos> ');
+    expect(await terminal.enter('select v from base.t;')).toContain('\n v |\n====\n 1 |\n');
+    expect(await terminal.enter('show databases;')).toContain(' name: base\n');
+    const typed = await terminal.enter('create token typed from user root;');
+    const piped = await user.run([], 'create token piped from user root');
+    for (const output of [typed, piped.out]) {
+      const [token] = /tdn\.\S+/.exec(output)!;
+      expect((await user.run([`-p${token}`], 'select v from base.t')).out).toContain(' 1 |');
+    }
+  });
+
   test('Tab completes keywords, databases, tables and columns', async () => {
     await user.run([
       '-s',
@@ -307,7 +324,7 @@ Query OK`,
     ]);
     const terminal = user.open();
     await terminal.readTo('taos> ');
-    terminal.type('desc');
+    terminal.type('descr');
     terminal.type('\t');
     await terminal.readTo('describe');
     terminal.type(' tabb');

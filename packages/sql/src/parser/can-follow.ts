@@ -1,0 +1,21 @@
+import { TaosError } from '@tdnode/common';
+import { Cursor } from './cursor.ts';
+import { parseWhole } from './statement.ts';
+
+/**
+ * Whether the parser gets past `word` after `before`, the start of a statement. In queries it may
+ * not although the word is valid, because some, such as `left`, depend on the token after them.
+ */
+export function canFollow(before: string, word: string): boolean {
+  // The last space tells the end of the word from the end of the text.
+  const sql = `${before}\n${word} `;
+  const cursor = new Cursor(sql, { maxSqlLength: Infinity });
+  try {
+    parseWhole(cursor, sql);
+    return true;
+  } catch (error) {
+    if (!(error instanceof TaosError)) throw error;
+    // Some productions consume a token before they look at it, and then report their own start.
+    return error.position === sql.length || cursor.previousEnd === sql.length;
+  }
+}
