@@ -18,13 +18,12 @@ import {
   type StoredKind,
 } from '@tdnode/sql';
 import { requireUser, stateOf, type Context } from '../context.ts';
-import { storedStatements } from '../sdb/stored-statements.ts';
 import { ColumnReads } from './column-reads.ts';
 import type { Need, Needs } from './needs.ts';
 import { mayList } from './show-statements.ts';
 import { StoredGraph, inSlices, outlineStored } from './stored-graph.ts';
 
-/** How often a check looks for statements that were stored meanwhile. A user cannot prolong it further. */
+/** How often a check runs while new statements that use the table keep arriving. */
 const MAX_ROUNDS = 3;
 
 const KIND_NAMES: Partial<Record<StoredKind, string>> = {
@@ -42,7 +41,7 @@ export interface Removal {
 /**
  * Throws TSC_INVALID_OPERATION, naming the stored statements, if the removal would change what a
  * name in one of them stands for. Sources and pipes follow every change. Other requests may run
- * meanwhile.
+ * meanwhile, so it also throws if their statements arrive faster than they are checked.
  */
 export async function protectStored(
   context: Context,
@@ -50,20 +49,27 @@ export async function protectStored(
   removal: Removal,
   session: Session,
 ): Promise<void> {
-  for (let round = 0; round < MAX_ROUNDS; round++) {
+  /** The text of each statement in the last round, by its kind and name. */
+  let checked = new Map<string, string>();
+  for (let round = 0; ; round++) {
     await outlineStored(context);
     const graph = new StoredGraph(stateOf(context));
-    const reasons = new Map<Needs, string>();
-    for (const one of affectedTables(graph.all, table, removal))
-      for (const { needs, reason } of await conflictsOf(graph, one, removal))
-        if (!reasons.has(needs)) reasons.set(needs, reason);
-    refuseConflicts(
-      context,
-      Array.from(reasons, ([needs, reason]) => ({ needs, reason })),
-      session,
-    );
-    const checked = new Set(graph.all.map(({ entry }) => entry.sql));
-    if (storedStatements(stateOf(context)).every(({ sql }) => checked.has(sql))) return;
+    const tables = affectedTables(graph.all, table, removal);
+    // Other statements do not count, so a user without rights here cannot hold up the change.
+    const concerned = graph.withViews(tables.flatMap((one) => claimsOn(graph, one)));
+    if (concerned.every(({ entry }) => checked.get(describeStored(entry)) === entry.sql)) return;
+    if (round === MAX_ROUNDS)
+      throw invalidOperation(
+        'stored statements keep changing',
+        `statements that use ${printTableName(table)} were stored during each of ${MAX_ROUNDS} checks, and may need ${removal.name}. Nothing was altered: try again`,
+      );
+
+    const conflicts = new Map<Needs, Conflict>();
+    for (const one of tables)
+      for (const conflict of await conflictsOf(graph, one, removal))
+        if (!conflicts.has(conflict.needs)) conflicts.set(conflict.needs, conflict);
+    refuseConflicts(context, [...conflicts.values()], session);
+    checked = new Map(concerned.map(({ entry }) => [describeStored(entry), entry.sql]));
   }
 }
 
@@ -150,19 +156,24 @@ function affectedTables(all: readonly Needs[], table: TableMeta, { name }: Remov
   return [...tables.values()];
 }
 
+/** The statements that read or write the table, and may prevent a change of it. */
+function claimsOn(graph: StoredGraph, table: TableMeta): Needs[] {
+  const hasSchema = (other?: TableMeta): boolean => other?.schemaUid === table.schemaUid;
+  const users = graph.readers(
+    (needs) => hasSchema(needs.target) || needs.reads(table.db, hasSchema),
+  );
+  return graph.all.filter(
+    (needs) => users.has(needs) && !isTransferKind(needs.entry.kind) && needs.hasClaimOn(table.db),
+  );
+}
+
 /** The statements that need the table as it is. */
 async function conflictsOf(
   graph: StoredGraph,
   table: TableMeta,
   removal: Removal,
 ): Promise<Conflict[]> {
-  const hasSchema = (other?: TableMeta): boolean => other?.schemaUid === table.schemaUid;
-  const users = graph.readers(
-    (needs) => hasSchema(needs.target) || needs.reads(table.db, hasSchema),
-  );
-  const concerned = graph.all.filter(
-    (needs) => users.has(needs) && !isTransferKind(needs.entry.kind) && needs.hasClaimOn(table.db),
-  );
+  const concerned = claimsOn(graph, table);
   const conflictOfNames = nameCheck(graph, table, removal);
   const reasons = new Map<Needs, string | undefined>();
   await inSlices(graph.withViews(concerned), (needs) => {
