@@ -23,14 +23,18 @@ const NEVER_SENT = new Set([
   'ERR_SSL_PACKET_LENGTH_TOO_LONG',
 ]);
 
-/** The error for a request to `endPoint` that got no response. */
-export function networkFailure(endPoint: string, cause: unknown): NetworkError {
+/** The error for a request to `endPoint` that got no response, or only a part of it. */
+export function networkFailure(
+  endPoint: string,
+  cause: unknown,
+  hasResponded = hasReceivedBytes(cause),
+): NetworkError {
   if (cause instanceof NetworkError) return cause;
   const code = codeOf(cause);
   return new NetworkError(
     isNameError(code) ? ErrorCode.RPC_FQDN_ERROR : ErrorCode.RPC_NETWORK_UNAVAIL,
     !NEVER_SENT.has(code) || isFromOpenSocket(cause),
-    describeFailure(endPoint, code || String(cause)),
+    describeFailure(endPoint, code || String(cause), hasResponded),
     cause,
   );
 }
@@ -46,12 +50,18 @@ function isFromOpenSocket(cause: unknown): boolean {
   return syscall === 'read' || syscall === 'write';
 }
 
+/** undici tells that of a connection that was closed, but not of one that was reset. */
+function hasReceivedBytes(cause: unknown): boolean {
+  const socket = (cause as { socket?: { bytesRead?: number } } | undefined)?.socket;
+  return (socket?.bytesRead ?? 0) > 0;
+}
+
 function isNameError(code: string): boolean {
   return code === 'ENOTFOUND' || code === 'EAI_AGAIN';
 }
 
 /** Describes the failure and what to check. */
-function describeFailure(endPoint: string, code: string): string {
+function describeFailure(endPoint: string, code: string, hasResponded: boolean): string {
   if (isNameError(code))
     return `the name in ${endPoint} cannot be resolved (${code}): check DNS or the hosts file`;
   if (code === 'ECONNREFUSED')
@@ -62,8 +72,13 @@ function describeFailure(endPoint: string, code: string): string {
     return `${endPoint} does not use TLS, but this dnode does (${code}): set tlsCert, tlsKey and tlsCa on all dnodes`;
   if (code.includes('CERT') || code.includes('SIGNATURE'))
     return `the certificate of ${endPoint} is not accepted (${code}): it must name that host and be signed by tlsCa`;
-  if (code === 'UND_ERR_SOCKET' || code === 'ECONNRESET')
-    return `${endPoint} closed the connection (${code}): it has stopped, or it requires TLS (set tlsCa in the local taos.cfg)`;
+  if (code === 'UND_ERR_SOCKET' || code === 'ECONNRESET') {
+    // A server that requires TLS closes the connection without a response.
+    const reason = hasResponded
+      ? 'it has stopped or restarted, or the network has failed'
+      : 'it has stopped, or it requires TLS (set tlsCa in the local taos.cfg)';
+    return `${endPoint} closed the connection (${code}): ${reason}`;
+  }
   return `${endPoint} does not answer: ${code}`;
 }
 

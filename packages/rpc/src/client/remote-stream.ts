@@ -46,7 +46,8 @@ export class RemoteStream implements ResponseStream {
       }
     } catch (error) {
       if (this.#isCancelled) return;
-      throw error instanceof TaosError ? error : networkFailure(this.#endPoint, error);
+      // A failure to open is a TaosError, so any other comes from a response that has begun.
+      throw error instanceof TaosError ? error : networkFailure(this.#endPoint, error, true);
     } finally {
       this.cancel();
     }

@@ -149,14 +149,27 @@ export async function requireWriteTo(
   for (const db of databases) requireAccess(user, [{ db, right: 'write' }]);
 }
 
-/** Throws MND_NO_RIGHTS unless the session's user may read every one of these databases. */
-export async function requireReadOf(
+/**
+ * Throws MND_NO_RIGHTS if the user may no longer read one of an open result's databases, or
+ * MND_INVALID_DB if the grant has gone with the database.
+ */
+export async function requireStillReadable(
   databases: Iterable<string>,
   { user: name }: Session,
   mnode: MnodeService,
 ): Promise<void> {
   const user = mnode.peekUser?.(name) ?? (await mnode.user(name));
-  for (const db of databases) requireAccess(user, [{ db, right: 'read' }]);
+  for (const db of databases) {
+    const access: Access = { db, right: 'read' };
+    if (mayAccess(user, access)) continue;
+    // The lookup only chooses the error: the result must also end if the mnode does not answer.
+    const [lookup] = await Promise.allSettled([mnode.database(db)]);
+    if (lookup.status === 'fulfilled' && lookup.value === undefined)
+      throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
+        detail: `database ${db} was dropped or renamed while this result was open`,
+      });
+    requireAccess(user, [access]);
+  }
 }
 
 /** Write access to all databases. It is a constant because every insert checks it. */

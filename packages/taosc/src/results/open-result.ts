@@ -16,6 +16,12 @@ const SLOW_BYTES = 200 * 1024;
 const IN_MEMORY_SHARE = 1 / 4;
 const MAX_IN_MEMORY_BYTES = 4 * 1024 * 1024;
 
+const REFUSALS: ReadonlySet<number> = new Set([
+  ErrorCode.MND_NO_RIGHTS,
+  ErrorCode.MND_INVALID_USER,
+  ErrorCode.MND_INVALID_DB,
+]);
+
 const END = { done: true, value: undefined } as const;
 
 /** A running query. */
@@ -146,7 +152,5 @@ export class OpenResult implements ResultReader {
 
 /** Other failures, such as an mnode without a leader, must not break a response that has begun. */
 function throwIfRefused(error: unknown): void {
-  if (!(error instanceof TaosError)) throw error;
-  if (error.code === ErrorCode.MND_NO_RIGHTS || error.code === ErrorCode.MND_INVALID_USER)
-    throw error;
+  if (!(error instanceof TaosError) || REFUSALS.has(error.code)) throw error;
 }

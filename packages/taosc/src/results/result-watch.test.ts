@@ -203,10 +203,13 @@ test('blocked queries are ended, the largest first, only while others wait for t
 });
 
 test('after a pause, a lost right ends a result, but an unreachable mnode does not', async () => {
-  const [revoked, cutOff] = [ErrorCode.MND_NO_RIGHTS, ErrorCode.RPC_NETWORK_UNAVAIL].map(
-    (code) => new Query(3, { checkRights: () => Promise.reject(new TaosError(code)) }),
-  );
+  const [revoked, dropped, cutOff] = [
+    ErrorCode.MND_NO_RIGHTS,
+    ErrorCode.MND_INVALID_DB,
+    ErrorCode.RPC_NETWORK_UNAVAIL,
+  ].map((code) => new Query(3, { checkRights: () => Promise.reject(new TaosError(code)) }));
   await seconds(1);
   await expect(revoked!.fetch(1)).rejects.toMatchObject({ code: ErrorCode.MND_NO_RIGHTS });
+  await expect(dropped!.fetch(1)).rejects.toMatchObject({ code: ErrorCode.MND_INVALID_DB });
   expect(await cutOff!.fetch()).toBe(3 * ROWS);
 });

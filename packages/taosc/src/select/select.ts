@@ -21,7 +21,7 @@ import {
   type QueryPlan,
 } from '@tdnode/query';
 import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
-import { requireReadOf } from '../access/rights.ts';
+import { requireStillReadable } from '../access/rights.ts';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
 import { EXPLAIN_COLUMNS, explain, explainAnalyze } from './explain.ts';
 import type { MergeThreads } from '../merge/merge-threads.ts';
@@ -325,7 +325,7 @@ function environmentOver(
     vgroups,
     databases,
     checkRights: () =>
-      requireReadOf(
+      requireStillReadable(
         [...databases.map(({ name }) => name), ...viewDatabases],
         session,
         environment.mnode,

@@ -129,3 +129,19 @@ test.each([
   portals.connection.stream.uncork();
   expect(await once(portal, 'error')).toMatchObject([{ code: '42501' }]);
 });
+
+test.each(['drop database brief', 'alter database brief rename to other'])(
+  'a fetch after "%s" names that cause, not the grant that went with it',
+  async (change) => {
+    await sql(front, 'create database brief');
+    await sql(front, 'create view brief.v as select 1 as n union all select 2');
+    await sql(front, 'grant read on brief.* to ann');
+    const client = await postgres('ann');
+    await client.query('declare c cursor with hold for select * from brief.v; fetch 1 from c');
+    await sql(front, change);
+    await expect(client.query('fetch 1 from c')).rejects.toMatchObject({
+      code: '3D000',
+      message: expect.stringContaining('database brief was dropped or renamed'),
+    });
+  },
+);
