@@ -1,8 +1,10 @@
 /** Decides which failed S3 requests are repeated, and when. All of them are idempotent. */
+import { backoffMs, sleep, type Backoff } from '@tdnode/common';
 import { targetError } from './object-store.ts';
 
-/** The pauses between attempts. Together they outlast an outage of 30 s. */
-const PAUSES_MS = [0, 100, 400, 800, 1600, 3200, 6400, 10_000, 10_000];
+const BACKOFF: Backoff = { firstMs: 200, maxMs: 10_000 };
+/** With their pauses, so many attempts outlast an outage of 30 s. */
+const MAX_ATTEMPTS = 10;
 /** Attempts after a fault that is more likely a wrong setting than an outage. */
 const FEW_ATTEMPTS = 3;
 /** A lost request is repeated soon, and a slow server gets more time with each timeout. */
@@ -71,26 +73,25 @@ export async function withRetries<T>(
     }
     signal.throwIfAborted();
     if (deadline.signal.aborted) {
-      if (++timeouts < TIMEOUTS_MS.length && attempts <= PAUSES_MS.length) continue;
+      if (++timeouts < TIMEOUTS_MS.length && attempts < MAX_ATTEMPTS) continue;
       throw targetError(action, key, `no response in ${Math.round(timeoutMs / 1000)} s`);
     }
     if (attempts >= attemptsAfter(fault)) throw targetError(action, key, causeOf(fault));
-    const pause = abortAfter(pauseMs(fault, attempts), signal);
-    await new Promise((resolve) => pause.signal.addEventListener('abort', resolve));
-    pause.cancel();
+    await sleep(pauseMs(fault, attempts), signal);
   }
 }
 
 function attemptsAfter({ name, code = name, $metadata = {} }: Fault): number {
   const { httpStatusCode: status = 0, clockSkewCorrected } = $metadata;
   const isBusy = status === 408 || status === 429 || (status >= 500 && status !== 501);
-  if (isBusy || TRANSIENT.has(code) || clockSkewCorrected === true) return PAUSES_MS.length + 1;
+  if (isBusy || TRANSIENT.has(code) || clockSkewCorrected === true) return MAX_ATTEMPTS;
   return status >= 300 ? 1 : FEW_ATTEMPTS;
 }
 
 function pauseMs({ $response }: Fault, attempts: number): number {
   const askedMs = Number($response?.headers?.['retry-after']) * 1000 || 0;
-  const ownMs = PAUSES_MS[attempts - 1]! * (1 + Math.random() / 4);
+  // The first fault is often a stale connection, so it gets no pause.
+  const ownMs = attempts === 1 ? 0 : backoffMs(BACKOFF, attempts - 1) * (1 + Math.random() / 4);
   return Math.max(ownMs, Math.min(askedMs, MAX_RETRY_AFTER_MS));
 }
 

@@ -1,12 +1,11 @@
-import { TaosError, type Clock, type Logger } from '@tdnode/common';
+import { TaosError, backoffMs, type Backoff, type Clock, type Logger } from '@tdnode/common';
 import type { TransferDefinition, TransferProgress } from '@tdnode/contracts';
 import { describeStored } from '@tdnode/sql';
 import type { RunTransfer } from './transfer-run.ts';
 import { TransferTracker } from './transfer-tracker.ts';
 
-/** The delay after a failure doubles between these. A run that outlasts the maximum resets it. */
-const RETRY_MIN_MS = 500;
-const RETRY_MAX_MS = 10_000;
+/** A run that outlasts the longest delay resets it. */
+const BACKOFF: Backoff = { firstMs: 500, maxMs: 10_000 };
 /**
  * How long a source goes on while its dnode has no mnode leader, as in an election. If it has moved
  * meanwhile, the broker closes this connection in favour of the new one.
@@ -32,7 +31,8 @@ interface Entry {
   abort: AbortController | undefined;
   /** The earliest start of its next run, in monotonic ms. */
   notBefore: number;
-  retryMs: number;
+  /** Its failed runs in a row. */
+  failures: number;
 }
 
 /**
@@ -99,7 +99,7 @@ export class TransferRunner {
     } else if (definition.isPaused) {
       entry.tracker.setStatus('paused');
       entry.notBefore = -Infinity;
-      entry.retryMs = RETRY_MIN_MS;
+      entry.failures = 0;
     } else if (!this.#runs.has(label) && entry.notBefore <= this.#options.clock.monotonic()) {
       const ended = this.#run(definition, entry).finally(() => {
         this.#runs.delete(label);
@@ -114,13 +114,7 @@ export class TransferRunner {
     const { uid } = definition;
     const { clock, logger, progress } = this.#options;
     const tracker = new TransferTracker(describeStored(definition), clock, logger);
-    const entry = {
-      tracker,
-      definition,
-      abort: undefined,
-      notBefore: -Infinity,
-      retryMs: RETRY_MIN_MS,
-    };
+    const entry = { tracker, definition, abort: undefined, notBefore: -Infinity, failures: 0 };
     this.#entries.set(uid, entry);
     progress.set(uid, tracker.progress);
     return entry;
@@ -145,16 +139,15 @@ export class TransferRunner {
     if (abort.signal.aborted) return entry.tracker.setStatus('waiting');
     abort.abort(new Error(reason));
     entry.tracker.fail(reason);
-    if (clock.monotonic() - beganAt >= RETRY_MAX_MS) entry.retryMs = RETRY_MIN_MS;
-    entry.notBefore = clock.monotonic() + entry.retryMs;
-    entry.retryMs = Math.min(2 * entry.retryMs, RETRY_MAX_MS);
+    if (clock.monotonic() - beganAt >= BACKOFF.maxMs) entry.failures = 0;
+    entry.notBefore = clock.monotonic() + backoffMs(BACKOFF, ++entry.failures);
   }
 }
 
 function restartRun(entry: Entry, reason: Error): void {
   entry.abort?.abort(reason);
   entry.notBefore = -Infinity;
-  entry.retryMs = RETRY_MIN_MS;
+  entry.failures = 0;
 }
 
 function reasonOf(error: unknown): string {

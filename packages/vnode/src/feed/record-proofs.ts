@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { CorruptionError } from '@tdnode/common';
+import { BoundedCache, CorruptionError } from '@tdnode/common';
 import type { FeedHistory } from '@tdnode/contracts';
 import type { Replica } from '@tdnode/sync';
 import { verifiedRecordsIn, type CopiedRecord } from '@tdnode/wal';
@@ -27,8 +27,8 @@ export interface ProofHost {
  */
 export class RecordProofs {
   readonly #host: ProofHost;
-  /** By version, oldest entry first. Final records never change. */
-  readonly #cache = new Map<number, Proof>();
+  /** By version. Final records never change. */
+  readonly #cache = new BoundedCache<number, Proof>(CACHED_MAX);
 
   constructor(host: ProofHost) {
     this.#host = host;
@@ -54,7 +54,6 @@ export class RecordProofs {
     const header = crc32(`${version} ${term} ${type} ${time} ${payload.length}`);
     const crc = payload.length === 0 ? header : crc32(payload.subarray(0, CHECKED_BYTES), header);
     const proof = { time, checksum: crc || 1 };
-    if (this.#cache.size === CACHED_MAX) this.#cache.delete(this.#cache.keys().next().value!);
     this.#cache.set(version, proof);
     return proof;
   }

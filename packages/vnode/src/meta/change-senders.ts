@@ -1,5 +1,5 @@
 import type { Member } from '@tdnode/codec';
-import type { ByteReader, ByteWriter } from '@tdnode/common';
+import { BoundedCache, type ByteReader, type ByteWriter } from '@tdnode/common';
 import type { Change } from '@tdnode/contracts';
 
 /** A sender is one run of a dnode, and retries for seconds, so the least recent one is long done. */
@@ -10,7 +10,7 @@ type ChangeId = Omit<Member<Change, 'once'>, 'kind'>;
 /** The number of each sender's last payload, by which a vnode recognizes a retry. */
 export class ChangeSenders {
   /** The least recent sender comes first. */
-  readonly #lastNumbers = new Map<number, number>();
+  readonly #lastNumbers = new BoundedCache<number, number>(MAX_SENDERS);
 
   get isEmpty(): boolean {
     return this.#lastNumbers.size === 0;
@@ -22,10 +22,7 @@ export class ChangeSenders {
   }
 
   record({ sender, number }: ChangeId): void {
-    this.#lastNumbers.delete(sender);
     this.#lastNumbers.set(sender, number);
-    const [oldest] = this.#lastNumbers.keys();
-    if (this.#lastNumbers.size > MAX_SENDERS) this.#lastNumbers.delete(oldest!);
   }
 
   write(writer: ByteWriter): void {

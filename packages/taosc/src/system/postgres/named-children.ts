@@ -2,7 +2,7 @@
  * There may be millions of child tables, so the catalog has only those that a query asks for: by
  * comparing a column of table names with a literal, or by an oid that such a query has returned.
  */
-import { TABLE_NAME_MAX } from '@tdnode/common';
+import { BoundedCache, TABLE_NAME_MAX } from '@tdnode/common';
 import {
   expressionsOf,
   partsOf,
@@ -23,7 +23,7 @@ const NAME_COLUMNS: ReadonlySet<string> = new Set([
 const MAX_REMEMBERED = 4096;
 
 /** The names of the child tables that were listed last, by oid, which is a hash that cannot be reversed. */
-const remembered = new Map<number, string>();
+const remembered = new BoundedCache<number, string>(MAX_REMEMBERED);
 
 /** Returns a function that finds the query's child tables in a database. */
 export function namedChildren({ statement, mnode }: Scan): (db: string) => Promise<string[]> {
@@ -43,9 +43,7 @@ export function namedChildren({ statement, mnode }: Scan): (db: string) => Promi
 
 /** Lets later queries find a child table by its oid. */
 export function rememberChild(oid: number, name: string): void {
-  remembered.delete(oid);
   remembered.set(oid, Buffer.from(name).toString()); // a slice would retain its statement
-  if (remembered.size > MAX_REMEMBERED) remembered.delete(remembered.keys().next().value!);
 }
 
 function collect({ branches }: SelectStatement, names: Set<string>): void {
