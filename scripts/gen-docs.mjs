@@ -5,8 +5,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { configPage, errorsPage } from '@tdnode/common';
+import { symbolsInSources } from '../packages/common/dist/reference/source-symbols.js';
 
-const folder = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../docs/reference');
+const root = fileURLToPath(new URL('..', import.meta.url));
+const folder = path.join(root, 'docs/reference');
+const symbols = symbolsInSources(path.join(root, 'packages'));
 mkdirSync(folder, { recursive: true });
 writeFileSync(path.join(folder, 'config.md'), configPage());
-writeFileSync(path.join(folder, 'errors.md'), errorsPage());
+writeFileSync(path.join(folder, 'errors.md'), errorsPage(symbols));

@@ -3,11 +3,16 @@
  * scripts/gen-docs.mjs`.
  */
 import { readFileSync } from 'node:fs';
+import path from 'node:path';
 import { expect, test } from 'vitest';
 import { configPage, errorsPage } from './pages.ts';
+import { symbolsInSources } from './source-symbols.ts';
 
 const page = (name: string): string =>
   readFileSync(new URL(`../../../../docs/reference/${name}`, import.meta.url), 'utf8');
 
 test('config.md matches the parameter table', () => expect(page('config.md')).toBe(configPage()));
-test('errors.md matches the error table', () => expect(page('errors.md')).toBe(errorsPage()));
+test('errors.md matches the error table', () => {
+  const symbols = symbolsInSources(path.resolve(import.meta.dirname, '../../..'));
+  expect(page('errors.md')).toBe(errorsPage(symbols));
+});
