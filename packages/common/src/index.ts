@@ -115,7 +115,7 @@ export type { NameList } from './names/name-map.ts';
 export { tableKey } from './names/table-key.ts';
 export { WARNING_HEADER, warningHeaderOf } from './errors/warning.ts';
 export type { TimeZone } from './time/time-zone.ts';
-export { clockShiftMs, findZone, localToUtcMs, timeZone } from './time/zone.ts';
+export { clockShiftMs, findZone, localToLaterUtcMs, localToUtcMs, timeZone } from './time/zone.ts';
 export {
   parseNanoseconds,
   parseNanosecondsBytes,

@@ -6,7 +6,7 @@ import type { ScratchDisk } from '../fs/scratch-disk.ts';
 import { freeBuffers } from '../threads/free-buffers.ts';
 import type { Compression } from './compression.ts';
 import { InputClaim } from './input-claim.ts';
-import { Spool, type Allocate } from './spool.ts';
+import { ReceivedBytes, type Allocate } from './received-bytes.ts';
 
 /** What a transport needs to receive messages. */
 export interface Intake {
@@ -35,7 +35,7 @@ const END_BYTES = 8;
 export class Input {
   readonly #account: Account;
   readonly #maxBytes: number;
-  readonly #spool = new Spool();
+  readonly #received = new ReceivedBytes();
   readonly #claim: InputClaim;
   /** Undefined once it has refused a write. */
   #disk: ScratchDisk | undefined;
@@ -51,7 +51,7 @@ export class Input {
   }
 
   get length(): number {
-    return this.#spool.length;
+    return this.#received.length;
   }
 
   /**
@@ -59,33 +59,33 @@ export class Input {
    * the caller must stop reading until that resolves. It may reject with TaosError.
    */
   append(piece: Buffer): Promise<void> | undefined {
-    const spool = this.#spool;
-    spool.append(piece);
-    if (spool.memoryBytes < PAGE_BYTES) return undefined;
-    const staysOnDisk = spool.memoryBytes < spool.length && this.#disk !== undefined;
-    if (!staysOnDisk && this.#claim.trySet(Math.max(spool.memoryBytes, this.#claim.bytes))) {
+    const received = this.#received;
+    received.append(piece);
+    if (received.memoryBytes < PAGE_BYTES) return undefined;
+    const staysOnDisk = received.memoryBytes < received.length && this.#disk !== undefined;
+    if (!staysOnDisk && this.#claim.trySet(Math.max(received.memoryBytes, this.#claim.bytes))) {
       this.#watchArrival();
       return undefined;
     }
     if (this.#spill()) return undefined;
     this.#stopTimer();
-    return this.#claim.wait(this.#maxBytes, spool.memoryBytes).then(() => this.#watchArrival());
+    return this.#claim.wait(this.#maxBytes, received.memoryBytes).then(() => this.#watchArrival());
   }
 
   /** Replaces the complete message with its decompressed form. */
   async decompress(compression: Compression): Promise<void> {
-    const spool = this.#spool;
+    const received = this.#received;
     const { maxBytes } = compression;
-    const endBytes = Math.min(END_BYTES, spool.length);
+    const endBytes = Math.min(END_BYTES, received.length);
     const statedBytes = compression.statedBytes(
-      spool.copyTo(Buffer.allocUnsafe(endBytes), 0),
-      spool.copyTo(Buffer.allocUnsafe(endBytes), spool.length - endBytes),
+      received.copyTo(Buffer.allocUnsafe(endBytes), 0),
+      received.copyTo(Buffer.allocUnsafe(endBytes), received.length - endBytes),
     );
     for (const bytes of statedBytes < maxBytes ? [statedBytes, maxBytes] : [maxBytes]) {
-      await this.#admit(spool.length + bytes);
-      const message = spool.take();
+      await this.#admit(received.length + bytes);
+      const message = received.take();
       const result = await compression.decompress(message, bytes);
-      spool.append(result ?? message);
+      received.append(result ?? message);
       if (result !== undefined) return freeBuffers([message]);
     }
     throw compression.tooLarge();
@@ -102,33 +102,33 @@ export class Input {
     this.#isReleased = true;
     this.#disk = undefined;
     this.#stopTimer();
-    this.#spool.clear();
+    this.#received.clear();
     this.#claim.release();
   }
 
   #use(allocate: Allocate | undefined): Buffer {
     this.#claim.beginUse();
-    return this.#spool.take(allocate);
+    return this.#received.take(allocate);
   }
 
   #admit(bytes: number): Promise<void> | undefined {
     if (this.#isReleased) throw new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
     this.#stopTimer();
     if (this.#claim.trySet(bytes)) return undefined;
-    if (this.#spool.memoryBytes >= PAGE_BYTES) this.#spill();
-    return this.#claim.wait(bytes, this.#spool.memoryBytes);
+    if (this.#received.memoryBytes >= PAGE_BYTES) this.#spill();
+    return this.#claim.wait(bytes, this.#received.memoryBytes);
   }
 
   #watchArrival(): void {
     if (this.#isReleased) return;
     this.#timer ??= setInterval(() => {
-      if (!this.#spill()) this.#claim.setAside(this.#spool.memoryBytes);
+      if (!this.#spill()) this.#claim.setAside(this.#received.memoryBytes);
     }, ARRIVAL_MS).unref();
   }
 
   #spill(): boolean {
     const disk = this.#disk;
-    if (disk === undefined || !this.#spool.spill(() => disk.newFile(this.#account))) {
+    if (disk === undefined || !this.#received.spill(() => disk.newFile(this.#account))) {
       this.#disk = undefined;
       return false;
     }

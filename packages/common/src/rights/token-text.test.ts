@@ -8,7 +8,7 @@ test('a token names its user, is URL-safe, and works as a password', () => {
     const token = tokenText(user, new Uint8Array(24).fill(0xfb));
     expect(tokenOwner(token)).toBe(user);
     expect(encodeURIComponent(token)).toBe(token);
-    expect(loginAs('whoever', token)).toEqual({ user, password: token });
+    expect(loginAs('another', token)).toEqual({ user, password: token });
   }
   expect(loginAs('root', 'taosdata')).toEqual({ user: 'root', password: 'taosdata' });
 });

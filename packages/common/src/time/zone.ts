@@ -53,12 +53,17 @@ export function findZone(name: string | null | undefined): TimeZone | undefined 
  */
 export function localToUtcMs(zone: TimeZone, localMs: number): number {
   const before = zone.offsetMs(localMs - MS_PER_DAY);
-  const after = zone.offsetMs(localMs + MS_PER_DAY);
   const early = localMs - before;
-  if (before === after && zone.offsetMs(early) === before) return early;
   if (!zone.prefersLater && zone.offsetMs(early) === before) return early;
+  return localToLaterUtcMs(zone, localMs);
+}
+
+/** Like `localToUtcMs`, but an ambiguous time always gives the later instant, as in PostgreSQL. */
+export function localToLaterUtcMs(zone: TimeZone, localMs: number): number {
+  const after = zone.offsetMs(localMs + MS_PER_DAY);
   const late = localMs - after;
-  return zone.offsetMs(late) === after ? late : early;
+  // A time before a transition, or skipped by it, has the earlier offset.
+  return zone.offsetMs(late) === after ? late : localMs - zone.offsetMs(localMs - MS_PER_DAY);
 }
 
 /**

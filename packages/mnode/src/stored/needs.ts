@@ -95,7 +95,7 @@ export class Needs {
     const { kind, user, db: home } = this.entry;
     if (user === NO_STREAM_OWNER) return false;
     if (isTransferKind(kind)) return true;
-    // The database's own views, topics and rollups serve all its readers, whoever created them.
+    // The database's own views, topics and rollups serve all its readers, not only their owner.
     if (home === db && kind !== 'stream' && kind !== 'alert') return true;
     const owner = this.#state.users.get(user);
     const right = this.target?.db === db ? 'any' : 'read';

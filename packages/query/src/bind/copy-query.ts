@@ -1,6 +1,7 @@
 /** Copies a bound query for another use. Uses cannot share fields, since they may be joined. */
 import { SqlType, countWork } from '@tdnode/common';
-import { newField, type Expr, type Exprs, type Field, type Named } from '../logical/expr.ts';
+import { newField, type Expr, type Exprs, type Field } from '../logical/expr.ts';
+import { mapExpressions } from '../logical/map-expressions.ts';
 import { mapInputs } from '../logical/nodes.ts';
 import type * as plan from '../logical/nodes.ts';
 import type { BoundQuery } from './context.ts';
@@ -45,13 +46,6 @@ class Copier {
   readonly node = (node: plan.LogicalNode): plan.LogicalNode =>
     mapInputs(this.#withoutInputs(node), this.node);
 
-  readonly #named = ({ field, expr }: Named): Named => ({
-    field: this.field(field),
-    expr: this.#expr(expr),
-  });
-
-  readonly #key = (key: plan.SortKey): plan.SortKey => ({ ...key, expr: this.#expr(key.expr) });
-
   /** Timestamps stay, because they decide the time axes. */
   #isNeeded(field: Expr): boolean {
     countWork(SKIP_UNITS);
@@ -59,33 +53,29 @@ class Copier {
   }
 
   #withoutInputs(node: plan.LogicalNode): plan.LogicalNode {
-    const expr = this.#expr;
     switch (node.kind) {
       case 'scan':
         return this.#scan(node);
       case 'values':
         return { ...node, fields: node.fields.map(this.field) };
-      case 'filter':
-        return { ...node, condition: expr(node.condition) };
       case 'project': {
         const outputs = node.outputs.filter(({ field }, at) => at === 0 || this.#isNeeded(field));
         countSelect(outputs.length);
-        return { ...node, outputs: outputs.map(this.#named) };
+        return mapExpressions({ ...node, outputs }, this.#expr, this.field)!;
       }
+      // All calls of an aggregate stay, because they decide which rows there are.
       case 'aggregate':
-        return this.#aggregate(node);
       case 'window':
-        return this.#window(node);
+      case 'filter':
+      case 'limit':
+      case 'sort':
+        return mapExpressions(node, this.#expr, this.field)!;
       case 'fill':
         return this.#fill(node);
       case 'sequence':
         return this.#sequence(node);
       case 'join':
         return this.#join(node);
-      case 'sort':
-        return { ...node, keys: node.keys.map(this.#key) };
-      case 'limit':
-        return { ...node, keys: node.keys.map(expr) };
       case 'set':
         return this.#set(node);
     }
@@ -100,53 +90,12 @@ class Copier {
     return { ...node, sources };
   }
 
-  /** All calls stay, because they decide which rows there are. */
-  #aggregate(node: plan.AggregateNode): plan.AggregateNode {
-    const expr = this.#expr;
-    const { window, time, lookBack } = node;
-    return {
-      ...node,
-      keys: node.keys.map(this.#named),
-      companions: node.companions.map(this.#named),
-      calls: node.calls.map((call) => ({
-        ...call,
-        field: this.field(call.field),
-        input: call.input && expr(call.input),
-      })),
-      window: window && { ...this.#bounds(window), shape: this.#shape(window.shape) },
-      time: time && expr(time),
-      lookBack: lookBack && { ...lookBack, series: lookBack.series.map(expr) },
-    };
-  }
-
-  #bounds<Window extends plan.TimeWindow>(window: Window): Window {
-    return { ...window, start: this.field(window.start), end: this.field(window.end) };
-  }
-
-  #shape(shape: plan.WindowShape): plan.WindowShape {
-    if (shape.kind === 'state') return { ...shape, state: this.#expr(shape.state) };
-    if (shape.kind !== 'event') return shape;
-    return { ...shape, opens: this.#expr(shape.opens), closes: this.#expr(shape.closes) };
-  }
-
-  #window(node: plan.WindowNode): plan.WindowNode {
-    return {
-      ...node,
-      partitionBy: node.partitionBy.map(this.#expr),
-      orderBy: node.orderBy.map(this.#key),
-      calls: node.calls.map((call) => ({
-        ...call,
-        field: this.field(call.field),
-        args: call.args.map(this.#expr),
-      })),
-    };
-  }
-
   #fill(node: plan.FillNode): plan.FillNode {
+    const { window } = node;
     return {
       ...node,
       keys: node.keys.map(this.field),
-      window: this.#bounds(node.window),
+      window: { ...window, start: this.field(window.start), end: this.field(window.end) },
       filled: new Map(Array.from(node.filled, ([field, how]) => [this.field(field), how])),
     };
   }

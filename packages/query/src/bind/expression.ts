@@ -26,7 +26,7 @@ import type {
 import { findFunction } from '../functions/table.ts';
 import { isNumeric } from '../functions/types.ts';
 import { conjunctsOf } from '../logical/expr.ts';
-import type { Expr, Exprs } from '../logical/expr.ts';
+import type { Expr } from '../logical/expr.ts';
 import { MIRRORED, timeConstant } from '../logical/ranges.ts';
 import { castType, textType } from '../scalar/cast.ts';
 import { literalText } from '../scalar/literals.ts';
@@ -375,14 +375,7 @@ function bindIn({ operand, items }: InList, site: Site): Expr {
       item.kind === 'constant' ? [] : compared('=', value, item, context),
     ),
   ];
-  return anyOf(tests, exprs);
-}
-
-/** The disjunction as a balanced tree. */
-export function anyOf(tests: readonly Expr[], exprs: Exprs): Expr {
-  if (tests.length <= 1) return tests[0] ?? exprs.boolean(false);
-  const half = tests.length >> 1;
-  return exprs.call('or', [anyOf(tests.slice(0, half), exprs), anyOf(tests.slice(half), exprs)]);
+  return exprs.or(tests);
 }
 
 /** PostgreSQL's names of types. */

@@ -48,7 +48,7 @@ export function isSameCondition(a: Condition | undefined, b: Condition | undefin
 }
 
 /** A list of ranges that is reused for each block. */
-class RangeList implements SlotRanges {
+class SlotRangeBuffer implements SlotRanges {
   from = NO_INTS;
   to = NO_INTS;
   slots = NO_INTS;
@@ -104,7 +104,7 @@ export class BatchAggregate {
   #start = 0;
   #end = 0;
   /** The ranges of the current block, among its selected rows, and their slots. */
-  readonly #ranges = new RangeList();
+  readonly #ranges = new SlotRangeBuffer();
   readonly #regular = new BlockRange();
 
   constructor(fragment: AggregateFragment, tables: readonly FilteredTable[]) {

@@ -238,7 +238,12 @@ export class Exprs {
     return this.junction('and', conditions);
   }
 
-  /** The same for either operator. */
+  /** The disjunction as a balanced tree; false if there are no conditions. */
+  or(conditions: readonly Expr[]): Expr {
+    return this.junction('or', conditions) ?? this.boolean(false);
+  }
+
+  /** A balanced tree of either operator; undefined if there are no conditions. */
   junction(name: 'and' | 'or', conditions: readonly Expr[]): Expr | undefined {
     if (conditions.length <= 1) return conditions[0];
     const middle = (conditions.length + 1) >> 1;

@@ -153,8 +153,10 @@ function ofJoin(node: JoinNode, exprs: Exprs): readonly TimeAxis[] {
   const rightFields = new Set<Expr>(fieldsOf(node.right));
   const isAcross = (one: Expr): boolean =>
     new Set(fieldsIn([one]).map((field) => rightFields.has(field))).size === 2;
+  // An outer join keeps rows that fail its condition, so that says nothing about one side alone.
   const conditions = conjunctsOf(condition).filter((one) => type === 'inner' || isAcross(one));
   if (type !== 'full') return linked([...left, ...right], conditions, merged);
+  // Either side of a full join may be missing, so the shared time is that of the other.
   return linked([...left, ...right], conditions, (a, b) => {
     const time = exprs.call('coalesce', [a.time, b.time]);
     const { equal, ...rest } = merged(a, b);
@@ -162,35 +164,72 @@ function ofJoin(node: JoinNode, exprs: Exprs): readonly TimeAxis[] {
   });
 }
 
-/** The axes of the rows that meet the conditions. */
+type Merge = (first: TimeAxis, second: TimeAxis) => TimeAxis;
+
+/** One side of an equality, and the only axis whose fields it reads. */
+interface Operand {
+  readonly expr: Expr;
+  readonly axis: TimeAxis;
+}
+
+/** The axes of the rows that meet the conditions. Only equalities between two axes change them. */
 function linked(
   axes: readonly TimeAxis[],
   conditions: readonly Expr[],
-  merge: (a: TimeAxis, b: TimeAxis) => TimeAxis,
+  merge: Merge,
 ): readonly TimeAxis[] {
+  if (axes.length < 2) return axes;
   let result = axes;
-  for (const condition of axes.length > 1 ? conditions : []) {
+  for (const condition of conditions) {
     if (condition.kind !== 'call' || condition.name !== '=') continue;
-    const sides = condition.args.map((arg) => axesReadBy([arg], result));
-    const [a, b] = sides.map(([axis, other]) => (other === undefined ? axis : undefined));
-    if (a === undefined || b === undefined || a === b) continue;
-    const [x, y] = condition.args as readonly [Expr, Expr];
-    const areEqual = a.equal.includes(x) && b.equal.includes(y);
-    if (areEqual || (isTruncated(x, a) && isTruncated(y, b))) {
-      const [first, second] = result.indexOf(a) < result.indexOf(b) ? [a, b] : [b, a];
-      const one = merge(first, areEqual ? second : { ...second, equal: [], isOptional: true });
-      result = result.flatMap((axis) => (axis === second ? [] : [axis === first ? one : axis]));
-    } else if (readsOnly(x, a.tags) !== readsOnly(y, b.tags) && !a.onlyFilters && !b.onlyFilters) {
-      const lookUp = readsOnly(x, a.tags) ? b : a;
-      result = result.map((axis) => (axis === lookUp ? { ...axis, isLookUp: true } : axis));
-    }
+    const [left, right] = condition.args.map((expr) => asOperand(expr, result));
+    if (left === undefined || right === undefined || left.axis === right.axis) continue;
+    const isInOrder = result.indexOf(left.axis) < result.indexOf(right.axis);
+    result = isInOrder ? equated(result, left, right, merge) : equated(result, right, left, merge);
   }
   return result;
 }
 
-/** TDengine 3 also joins on `timetruncate` of both times. The first table then has the time. */
-function isTruncated(expr: Expr, { equal }: TimeAxis): boolean {
-  return expr.kind === 'call' && expr.name === 'timetruncate' && equal.includes(expr.args[0]!);
+function asOperand(expr: Expr, axes: readonly TimeAxis[]): Operand | undefined {
+  const read = axesReadBy([expr], axes);
+  return read.length === 1 ? { expr, axis: read[0]! } : undefined;
+}
+
+/** The axes of the rows in which two operands are equal. `first` is of the earlier table. */
+function equated(
+  axes: readonly TimeAxis[],
+  first: Operand,
+  second: Operand,
+  merge: Merge,
+): readonly TimeAxis[] {
+  const replaceBoth = (shared: TimeAxis): TimeAxis[] =>
+    axes.with(axes.indexOf(first.axis), shared).filter((axis) => axis !== second.axis);
+
+  // `a.ts = b.ts`: the tables share one time.
+  if (isTime(first) && isTime(second)) return replaceBoth(merge(first.axis, second.axis));
+
+  // TDengine 3's `timetruncate(a.ts, 1s) = timetruncate(b.ts, 1s)`: the times differ, and that of
+  // the first table counts for both.
+  if (isTruncatedTime(first) && isTruncatedTime(second))
+    return replaceBoth(merge(first.axis, { ...second.axis, equal: [], isOptional: true }));
+
+  // `meters.location = sites.name`, a tag and a column: the rows of `sites` describe the meters.
+  const onlyFilters = first.axis.onlyFilters ?? second.axis.onlyFilters;
+  if (onlyFilters || readsOnlyTags(first) === readsOnlyTags(second)) return axes;
+  const lookUp = readsOnlyTags(first) ? second.axis : first.axis;
+  return axes.with(axes.indexOf(lookUp), { ...lookUp, isLookUp: true });
+}
+
+function isTime({ expr, axis }: Operand): boolean {
+  return axis.equal.includes(expr);
+}
+
+function isTruncatedTime({ expr, axis }: Operand): boolean {
+  return expr.kind === 'call' && expr.name === 'timetruncate' && axis.equal.includes(expr.args[0]!);
+}
+
+function readsOnlyTags({ expr, axis }: Operand): boolean {
+  return readsOnly(expr, axis.tags);
 }
 
 function merged(a: TimeAxis, b: TimeAxis): TimeAxis {

@@ -83,7 +83,7 @@ export function casesOfExclusion(condition: Expr, columns: FragmentColumns): Exp
     not(exprs.call('in', [tag, ...cases.map(({ value }) => value)])),
     exprs.call('and', [exprs.call('is null', [tag]), ifNull]),
     ...cases.map(({ value, parts }) =>
-      exprs.call('and', [exprs.call('=', [tag, value]), not(exprs.junction('or', parts)!)]),
+      exprs.call('and', [exprs.call('=', [tag, value]), not(exprs.or(parts))]),
     ),
   ];
 }

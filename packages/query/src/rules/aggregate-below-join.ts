@@ -1,7 +1,13 @@
 /**
  * Eager aggregation: the largest table of a join is aggregated in its vnodes, by the values that the
  * rest of the plan needs of it. The join then pairs groups instead of rows, and the aggregate above
- * it combines their results.
+ * it combines their results. For the energy of each region:
+ *
+ *     aggregate sum(kwh) by region          aggregate sum(part) by region
+ *       join on site = name           =>      join on site = name
+ *         scan meters                           aggregate sum(kwh) as part by site
+ *         scan sites                              scan meters
+ *                                               scan sites
  */
 import { isFloatType, SqlType } from '@tdnode/common';
 import { canFail, fieldsIn, isVolatile, newField, readsOnly } from '../logical/expr.ts';
@@ -44,6 +50,7 @@ export function aggregateBelowJoin(
   rowsOf: (node: LogicalNode) => number,
   exprs: Exprs,
 ): EagerAggregate | undefined {
+  // These need single rows: the one that a selector takes, or the neighbours of a time.
   if (node.companions.length > 0 || (node.interp ?? node.lookBack) !== undefined) return undefined;
   const member = largestMember(node.input, rowsOf, exprs);
   if (member === undefined) return undefined;
@@ -54,14 +61,17 @@ export function aggregateBelowJoin(
     readsOnly(expr, own) && !canFail(expr) && (!isOptional || expr.kind === 'field');
   const time = node.time && inline(node.time) === fieldOfScan(scan, 'time') ? node.time : undefined;
   const shape = node.window?.shape;
+  // A group must lie in exactly one window, which the table's own time must decide.
   if (shape && (!time || !isIntervalWindow(shape) || windowCutter(shape).overlaps))
     return undefined;
   const splitter = new CallSplitter(isMovable, time, exprs);
   const results = node.calls.flatMap((call) => splitter.split(call) ?? []);
+  // Some results, such as a median, cannot be combined from those of groups.
   if (results.length < node.calls.length) return undefined;
 
   const grouped = node.keys.map(({ expr }) => expr);
   const inputs = node.calls.flatMap(({ input }) => input ?? []);
+  // `rand()` would be computed once for each group instead of each row.
   if ([...member.conditions, ...grouped, ...inputs].some(isVolatile)) return undefined;
   const moved = grouped.filter((expr) => expr.kind === 'call' && isMovable(expr));
   const read = fieldsIn([
@@ -75,7 +85,9 @@ export function aggregateBelowJoin(
       !isFloatType(field.type) &&
       (member.lookedUp.includes(field) || grouped.includes(field)));
   // Without keys, even an empty table would have a group.
-  if (read.length === 0 || !read.every(repeats)) return undefined;
+  if (read.length === 0) return undefined;
+  // With a key such as a time or a measured value, nearly each row would be a group.
+  if (!read.every(repeats)) return undefined;
 
   const keys: Named[] = [
     ...read.map(passed),
@@ -140,7 +152,9 @@ function largestMember(
 ): Member | undefined {
   const conditions: Expr[] = [];
   const lookedUp: Expr[] = [];
-  let [node, isOptional, isJoined] = [root, false, false];
+  let node = root;
+  let isOptional = false;
+  let isJoined = false;
   while (node.kind === 'filter' || node.kind === 'join') {
     if (node.condition !== undefined) conditions.push(node.condition);
     if (node.kind === 'filter') {
@@ -151,7 +165,10 @@ function largestMember(
     const [left, right] = [rowsOf(node.left), rowsOf(node.right)];
     const side = left >= right ? 'left' : 'right';
     const pairsAll = limit === undefined && type !== 'anti' && type !== 'mark' && type !== 'single';
-    if ((near ?? rowNumber) !== undefined || (side === 'right' && !pairsAll)) return undefined;
+    // These joins tell single rows apart, by their time or their number.
+    if (near !== undefined || rowNumber !== undefined) return undefined;
+    // A join that limits or only tests its matches would take a whole group for one row.
+    if (side === 'right' && !pairsAll) return undefined;
     if (mark?.test !== undefined) conditions.push(mark.test);
     if (Math.min(left, right) <= Math.max(left, right) * SMALL_SHARE)
       lookedUp.push(...joinKeysOf(node).keys.map((key) => key[side]));
@@ -161,7 +178,9 @@ function largestMember(
   }
   const outputs = node.kind === 'project' ? node.outputs : [];
   const scan = node.kind === 'project' && canInline(node) ? node.input : node;
+  // Only stored rows can be aggregated in the vnodes, and a scan of tags has few anyway.
   if (!isJoined || scan.kind !== 'scan' || scan.tagsOnly) return undefined;
+  // It would be computed for rows that the join drops, and could fail for those.
   if (outputs.some(({ expr }) => canFail(expr))) return undefined;
   return { node, scan, inline: exprs.inliner(outputs), conditions, lookedUp, isOptional };
 }

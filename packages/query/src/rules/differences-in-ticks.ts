@@ -15,7 +15,7 @@ import { newField, type Expr, type Exprs, type Field, type Named } from '../logi
 import type { AggregateCall, AggregateNode, LogicalNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { BIGINT, INTERVAL } from '../scalar/value-types.ts';
-import { mapExpressions } from './map-expressions.ts';
+import { mapExpressions } from '../logical/map-expressions.ts';
 import type { Rule } from './rule.ts';
 
 export const differencesInTicks: Rule = (node, exprs) => {

@@ -89,17 +89,14 @@ function withinPeriods(time: Expr, known: Period<readonly TagValue[]>, exprs: Ex
   const gaps = ranges.slice(1).reduce((sum, { low }, i) => sum + low - ranges[i]!.high, 0);
   // The outer ends do not count, since they may be open.
   if (gaps < (ranges.at(-1)!.low - ranges[0]!.high) / 2) return [];
-  const anyOf = (from: number, to: number): Expr => {
-    const middle = (from + to) >> 1;
-    if (middle > from) return exprs.call('or', [anyOf(from, middle), anyOf(middle, to)]);
-    const { low, high } = ranges[from]!;
+  const tests = ranges.map(({ low, high }) => {
     const range = {
       from: Number.isSafeInteger(low) ? low : -Infinity,
       to: Number.isSafeInteger(high) ? high : Infinity,
     };
     return exprs.and(withinRange(time, range, exprs)) ?? exprs.boolean(true);
-  };
-  return [anyOf(0, ranges.length)];
+  });
+  return [exprs.or(tests)];
 }
 
 /** The least and the greatest number; undefined if there is none. */

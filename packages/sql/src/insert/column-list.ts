@@ -1,4 +1,5 @@
 import { syntaxError, type Column } from '@tdnode/common';
+import { CLOSE, COMMA } from '../lexer/ascii.ts';
 import { operationAt } from './skip.ts';
 import { NameToken, decodeName } from './name-token.ts';
 import { skipBlanks } from './token.ts';
@@ -16,7 +17,7 @@ export function readColumnList(
   const found: number[] = [];
   const token = new NameToken();
   let at = skipBlanks(sql, pos + 1, end);
-  while (at < end && sql[at] !== 41) {
+  while (at < end && sql[at] !== CLOSE) {
     const next = token.read(sql, at, end);
     if (next < 0) throw syntaxError('expected the name of a column', at);
     const name = decodeName(token);
@@ -25,8 +26,9 @@ export function readColumnList(
     if (found.includes(index)) throw operationAt(sql, at, 'duplicated column name');
     found.push(index);
     at = skipBlanks(sql, next, end);
-    if (at < end && sql[at] === 44) at = skipBlanks(sql, at + 1, end);
-    else if (sql[at] !== 41) throw syntaxError('expected a comma between the names of columns', at);
+    if (at < end && sql[at] === COMMA) at = skipBlanks(sql, at + 1, end);
+    else if (sql[at] !== CLOSE)
+      throw syntaxError('expected a comma between the names of columns', at);
   }
   if (found.length === 0) throw syntaxError('the list of columns is empty', pos);
   return found;

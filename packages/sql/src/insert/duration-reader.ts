@@ -1,10 +1,7 @@
+import { DIGIT_0, LOWER_CASE, MINUS, PLUS, POINT } from '../lexer/ascii.ts';
 import type { DurationUnit } from '../ast/query.ts';
 import { integerDuration } from '../lexer/duration.ts';
 import { isDigit, isNameByte, skipBlanks } from './token.ts';
-
-const POINT = 46;
-const MINUS = 45;
-const PLUS = 43;
 
 /** Reads an offset such as `+ 1s` after a time. */
 export function readDuration(
@@ -18,11 +15,11 @@ export function readDuration(
   at = skipBlanks(sql, at + 1, end);
   let amount = 0;
   const start = at;
-  for (; at < end && isDigit(sql[at]!); at++) amount = amount * 10 + sql[at]! - 48;
+  for (; at < end && isDigit(sql[at]!); at++) amount = amount * 10 + sql[at]! - DIGIT_0;
   if (at > start && sql[at] === POINT)
     return readFraction(sql, start, end, sign === MINUS ? -1 : 1);
   const isWhole = at > start && at + 1 < end && !isNameByte(sql[at + 1]!);
-  const unit = isWhole ? String.fromCharCode(sql[at]! | 32) : '';
+  const unit = isWhole ? String.fromCharCode(sql[at]! | LOWER_CASE) : '';
   return { amount: sign === MINUS ? -amount : amount, unit, next: at + 1 };
 }
 

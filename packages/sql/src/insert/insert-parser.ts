@@ -11,6 +11,19 @@ import {
   type TagValue,
   type TimeZone,
 } from '@tdnode/common';
+import {
+  CARRIAGE_RETURN,
+  CLOSE,
+  DOLLAR,
+  DOUBLE_QUOTE,
+  LINE_FEED,
+  OPEN,
+  POINT,
+  QUOTE,
+  SEMICOLON,
+  SPACE,
+  TAB,
+} from '../lexer/ascii.ts';
 import { mayBeginStatement } from '../lexer/characters.ts';
 import { invisibleCharacterError } from '../lexer/invisible.ts';
 import type { InsertCatalog, InsertNeeds, TableSchema } from './catalog.ts';
@@ -25,8 +38,6 @@ import { TagReader } from './tag-reader.ts';
 import { endOfName, isDigit, isNameByte, isWord, skipBlanks } from './token.ts';
 import { readRule } from './insert-select.ts';
 
-/** Begins the names of state tables. */
-const DOLLAR = 36;
 /** The session state under which a statement is parsed. */
 export interface InsertContext {
   /** The session's database, if any. It is looked up only when an unqualified name needs it. */
@@ -56,8 +67,6 @@ export type InsertResult =
   | { readonly kind: 'needs'; readonly needs: InsertNeeds };
 
 const BY_TAGS_HINT = '/*+ by_tags */';
-const OPEN = 40;
-const SEMICOLON = 59;
 /** ENOENT, which TDengine passes on as an error code. */
 const NO_SUCH_FILE = 2;
 /** The longest table name that the catalog can have. */
@@ -414,8 +423,8 @@ export class InsertParser {
    */
   #readTableName(start: number, owner?: number): number {
     const mark = this.#sql[start];
-    const isQuoted = mark === 39 || mark === 34;
-    if (isQuoted && this.#sql[endOfName(this.#sql, start + 1, this.#end)] === 46) {
+    const isQuoted = mark === QUOTE || mark === DOUBLE_QUOTE;
+    if (isQuoted && this.#sql[endOfName(this.#sql, start + 1, this.#end)] === POINT) {
       const end = this.#readNames(start + 1, owner);
       if (this.#sql[end] !== mark) throw operationAt(this.#sql, start, 'table name invalid');
       return end + 1;
@@ -425,7 +434,7 @@ export class InsertParser {
 
   #readNames(start: number, owner: number | undefined): number {
     let pos = this.#readName(start, start);
-    this.#isQualified = this.#sql[pos] === 46 && pos < this.#end;
+    this.#isQualified = this.#sql[pos] === POINT && pos < this.#end;
     if (this.#isQualified) {
       this.#database = this.#findDatabase();
       pos = this.#readName(pos + 1, start);
@@ -468,6 +477,7 @@ export class InsertParser {
     if (next < 0 || to - from > MAX_NAME_BYTES || (isFolded && isDigit(bytes[from]!))) {
       throw operationAt(this.#sql, whole, 'table name invalid');
     }
+    // The names of state tables begin with `$`.
     if (bytes[from] === DOLLAR) refuseStateTable(decodeName(this.#name));
     return next;
   }
@@ -518,10 +528,17 @@ function noFile(position: number): TaosError {
  */
 function withSentinel(sql: Uint8Array): Uint8Array {
   const last = sql.length > 0 ? sql[sql.length - 1]! : 0;
-  if (last === 41 || last === SEMICOLON || last === 32 || last === 10 || last === 13 || last === 9)
+  if (
+    last === CLOSE ||
+    last === SEMICOLON ||
+    last === SPACE ||
+    last === LINE_FEED ||
+    last === CARRIAGE_RETURN ||
+    last === TAB
+  )
     return sql;
   const copy = new Uint8Array(sql.length + 1);
   copy.set(sql);
-  copy[sql.length] = 32;
+  copy[sql.length] = SPACE;
   return copy;
 }

@@ -3,13 +3,18 @@
  * bytes before the first row.
  */
 import type { DuplicateRule } from '@tdnode/common';
+import {
+  BACKQUOTE,
+  CLOSE,
+  COMMA,
+  DOUBLE_QUOTE,
+  LOWER_CASE,
+  OPEN,
+  POINT,
+  QUOTE,
+} from '../lexer/ascii.ts';
 import { endOfQuoted, skipComments, skipParentheses } from './skip.ts';
 import { endOfName, isWord } from './token.ts';
-
-const OPEN = 40;
-const CLOSE = 41;
-const COMMA = 44;
-const DOT = 46;
 
 /** Whether the query follows the table's name or a column list; undefined if this is no `insert … select`. */
 export function insertSelectForm(sql: Uint8Array): 'allColumns' | 'listedColumns' | undefined {
@@ -19,7 +24,7 @@ export function insertSelectForm(sql: Uint8Array): 'allColumns' | 'listedColumns
   const table = into < 0 ? -1 : afterWord(sql, into, 'into');
   if (table < 0) return undefined;
   let at = afterName(sql, table);
-  if (sql[at] === DOT) at = afterName(sql, at + 1);
+  if (sql[at] === POINT) at = afterName(sql, at + 1);
   at = skipComments(sql, at, end);
   if (beginsQuery(sql, at)) return 'allColumns';
   const afterList = sql[at] === OPEN ? skipParentheses(sql, at, end) : -1;
@@ -58,14 +63,15 @@ function beginsQuery(sql: Uint8Array, start: number): boolean {
 
 /** The start of the token after this word, or -1 if another token is at `at`. */
 function afterWord(sql: Uint8Array, at: number, word: string): number {
-  if (at >= sql.length || (sql[at]! | 32) !== word.charCodeAt(0)) return -1;
+  if (at >= sql.length || (sql[at]! | LOWER_CASE) !== word.charCodeAt(0)) return -1;
   const end = endOfName(sql, at, sql.length);
   return isWord(sql, at, end, word) ? skipComments(sql, end, sql.length) : -1;
 }
 
 function afterName(sql: Uint8Array, start: number): number {
   const mark = sql[start];
-  if (mark !== 39 && mark !== 34 && mark !== 96) return endOfName(sql, start, sql.length);
+  if (mark !== QUOTE && mark !== DOUBLE_QUOTE && mark !== BACKQUOTE)
+    return endOfName(sql, start, sql.length);
   let at = start;
   while (sql[at] === mark) at = endOfQuoted(sql, at, sql.length) + 1;
   return at;

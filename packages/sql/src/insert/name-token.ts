@@ -1,4 +1,5 @@
 /** Names in the bytes of an INSERT: their position, and whether they are folded to lower case. */
+import { BACKQUOTE, DOUBLE_QUOTE, QUOTE } from '../lexer/ascii.ts';
 import { endOfName } from './token.ts';
 
 /** A name in a statement; valid as long as the statement's bytes are. */
@@ -14,8 +15,6 @@ export interface InsertName {
   readonly isFolded: boolean;
 }
 
-const BACKQUOTE = 96;
-
 /** The name read last. The object is reused. */
 export class NameToken implements InsertName {
   bytes: Uint8Array = new Uint8Array(0);
@@ -30,7 +29,7 @@ export class NameToken implements InsertName {
   read(sql: Uint8Array, start: number, end: number): number {
     const quote = start < end ? sql[start]! : 0;
     if (quote === BACKQUOTE) return this.#readExact(sql, start + 1, end);
-    const isQuoted = quote === 39 || quote === 34;
+    const isQuoted = quote === QUOTE || quote === DOUBLE_QUOTE;
     const from = isQuoted ? start + 1 : start;
     const to = endOfName(sql, from, end);
     if (to === from || (isQuoted && (to === end || sql[to] !== quote))) return -1;

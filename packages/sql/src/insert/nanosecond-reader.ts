@@ -3,6 +3,7 @@
  * value. The first nine digits count units of ten seconds; their ticks are cached, as two 32-bit
  * halves, for the following rows.
  */
+import { DIGIT_0 } from '../lexer/ascii.ts';
 import type { ColumnBuffer } from './column-buffer.ts';
 
 const TWO_32 = 2 ** 32;
@@ -34,7 +35,7 @@ export function readNanoseconds(
   let first = 0;
   let rest = 0;
   for (let i = 0; i < DIGITS; i++) {
-    const digit = sql[start + i]! - 48;
+    const digit = sql[start + i]! - DIGIT_0;
     if (!(digit >= 0 && digit <= 9)) return -1;
     if (i < PREFIX_DIGITS) first = first * 10 + digit;
     else rest = rest * 10 + digit;

@@ -1,4 +1,16 @@
 import { cutText, SqlType, syntaxError, type Precision, type TaosError } from '@tdnode/common';
+import {
+  BACKSLASH,
+  CLOSE,
+  COMMA,
+  DOUBLE_QUOTE,
+  LETTER_F,
+  LETTER_N,
+  LETTER_T,
+  LOWER_CASE,
+  OPEN,
+  QUOTE,
+} from '../lexer/ascii.ts';
 import type { ColumnBuffer } from './column-buffer.ts';
 import { readDuration } from './duration-reader.ts';
 import { readNanoseconds } from './nanosecond-reader.ts';
@@ -7,10 +19,6 @@ import type { RowGroup } from './row-group.ts';
 import { skipComments, skipSeparators } from './skip.ts';
 import { TokenReader, skipBlanks } from './token.ts';
 import { addDuration, convert, takesDuration, type Converted, type ValueContext } from './value.ts';
-
-const COMMA = 44;
-const OPEN = 40;
-const CLOSE = 41;
 
 /** The part of the value context that is constant throughout a statement. */
 type StatementContext = Omit<ValueContext, 'precision'>;
@@ -173,7 +181,7 @@ export class RowReader {
  * after it, or -1.
  */
 function readWord(column: ColumnBuffer, row: number, sql: Uint8Array, pos: number): number {
-  const first = sql[pos]! | 32;
+  const first = sql[pos]! | LOWER_CASE;
   if (first === LETTER_N) {
     if (column.isTime || !isRest(sql, pos, NULL_WORD)) return -1;
     column.setNull(row);
@@ -187,16 +195,13 @@ function readWord(column: ColumnBuffer, row: number, sql: Uint8Array, pos: numbe
   return pos + word.length;
 }
 
-const LETTER_F = 102;
-const LETTER_N = 110;
-const LETTER_T = 116;
 const NULL_WORD = Buffer.from('null');
 const TRUE_WORD = Buffer.from('true');
 const FALSE_WORD = Buffer.from('false');
 
 /** Whether the bytes at `pos` match `word` from its second letter on, ignoring case. */
 function isRest(sql: Uint8Array, pos: number, word: Uint8Array): boolean {
-  for (let i = 1; i < word.length; i++) if ((sql[pos + i]! | 32) !== word[i]) return false;
+  for (let i = 1; i < word.length; i++) if ((sql[pos + i]! | LOWER_CASE) !== word[i]) return false;
   return true;
 }
 
@@ -212,7 +217,7 @@ function readPlainText(
   end: number,
 ): number {
   const quote = sql[start]!;
-  if (quote !== 39 && quote !== 34) return -1;
+  if (quote !== QUOTE && quote !== DOUBLE_QUOTE) return -1;
   const limit = Math.min(end, start + column.limit + 2);
   const most = column.type === SqlType.NCHAR ? 127 : 255;
   for (let pos = start + 1; pos < limit; pos++) {
@@ -222,7 +227,7 @@ function readPlainText(
       column.setText(row, sql, start + 1, pos);
       return pos + 1;
     }
-    if (byte === 92 || byte > most) return -1;
+    if (byte === BACKSLASH || byte > most) return -1;
   }
   return -1;
 }

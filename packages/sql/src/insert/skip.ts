@@ -1,13 +1,21 @@
 /** Skips parts of an INSERT, and builds errors that quote it. */
 import { invalidOperation, type TaosError } from '@tdnode/common';
+import {
+  BACKQUOTE,
+  BACKSLASH,
+  CLOSE,
+  COMMA,
+  DOUBLE_QUOTE,
+  LINE_FEED,
+  MINUS,
+  OPEN,
+  QUOTE,
+  SLASH,
+  SPACE,
+  STAR,
+} from '../lexer/ascii.ts';
 import { isBlank } from './token.ts';
 
-const SPACE = 32;
-const OPEN = 40;
-const COMMA = 44;
-/** The highest byte value that may begin a separator. */
-const SLASH = 47;
-const BACKQUOTE = 96;
 /** Bytes of the statement that an error quotes. */
 const QUOTED_BYTES = 63;
 
@@ -17,13 +25,13 @@ export function skipComments(sql: Uint8Array, pos: number, end: number): number 
   for (;;) {
     while (at < end && isBlank(sql[at]!)) at++;
     if (at + 1 >= end) return at;
-    const isBlock = sql[at] === 47 && sql[at + 1] === 42;
+    const isBlock = sql[at] === SLASH && sql[at + 1] === STAR;
     if (isBlock) {
       at += 2;
-      while (at < end && (sql[at] !== 42 || sql[at + 1] !== 47)) at++;
+      while (at < end && (sql[at] !== STAR || sql[at + 1] !== SLASH)) at++;
       at = Math.min(end, at + 2);
-    } else if (sql[at] === 45 && sql[at + 1] === 45) {
-      while (at < end && sql[at] !== 10) at++;
+    } else if (sql[at] === MINUS && sql[at + 1] === MINUS) {
+      while (at < end && sql[at] !== LINE_FEED) at++;
     } else {
       return at;
     }
@@ -35,6 +43,7 @@ export function skipSeparators(sql: Uint8Array, pos: number, end: number): numbe
   if (pos + 1 < end) {
     const at = sql[pos] === SPACE ? pos + 1 : pos;
     const byte = sql[at]!;
+    // No blank, comma or comment begins with a higher byte than the slash.
     if (byte > SLASH || byte === OPEN) return at;
   }
   const at = skipComments(sql, pos, end);
@@ -46,11 +55,11 @@ export function skipParentheses(sql: Uint8Array, pos: number, end: number): numb
   let depth = 0;
   for (let at = pos; at < end; at++) {
     const byte = sql[at]!;
-    if (byte === 40) {
+    if (byte === OPEN) {
       depth++;
-    } else if (byte === 41) {
+    } else if (byte === CLOSE) {
       if (--depth === 0) return at + 1;
-    } else if (byte === 39 || byte === 34 || byte === BACKQUOTE) {
+    } else if (byte === QUOTE || byte === DOUBLE_QUOTE || byte === BACKQUOTE) {
       at = endOfQuoted(sql, at, end);
     }
   }
@@ -61,7 +70,7 @@ export function skipParentheses(sql: Uint8Array, pos: number, end: number): numb
 export function endOfQuoted(sql: Uint8Array, pos: number, end: number): number {
   const quote = sql[pos]!;
   let at = pos + 1;
-  const escape = quote === BACKQUOTE ? -1 : 92;
+  const escape = quote === BACKQUOTE ? -1 : BACKSLASH;
   while (at < end && sql[at] !== quote) at += sql[at] === escape ? 2 : 1;
   return at;
 }

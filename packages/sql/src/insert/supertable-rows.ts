@@ -6,6 +6,7 @@
  * as in any other insert, and errors keep their positions.
  */
 import { invalidOperation, syntaxError } from '@tdnode/common';
+import { BACKQUOTE, CLOSE, COMMA, DOUBLE_QUOTE, OPEN, QUOTE, SPACE } from '../lexer/ascii.ts';
 import type { InsertCatalog } from './catalog.ts';
 import { NameToken, isValidQuotedName, decodeName, type InsertName } from './name-token.ts';
 import type { NeedList } from './needs.ts';
@@ -34,10 +35,6 @@ export interface SplitRows {
 
 type Role = 'tbname' | 'tag' | 'column';
 
-const OPEN = 40;
-const CLOSE = 41;
-const COMMA = 44;
-const SPACE = 32;
 const MAX_NAME_BYTES = 192;
 
 /** Splits the supertable clauses of one statement. */
@@ -127,7 +124,8 @@ export class SupertableRows {
     marks.length = 0;
     for (let at = start, depth = 0; at < sql.length; at++) {
       const byte = sql[at]!;
-      if (byte === 39 || byte === 34 || byte === 96) at = endOfQuoted(sql, at, sql.length);
+      if (byte === QUOTE || byte === DOUBLE_QUOTE || byte === BACKQUOTE)
+        at = endOfQuoted(sql, at, sql.length);
       else if (byte === OPEN ? depth++ === 0 : byte === COMMA && depth === 1) marks.push(at);
       else if (byte === CLOSE && --depth === 0) {
         if (marks.length === 1 || skipBlanks(sql, marks.at(-1)! + 1, at) < at) marks.push(at);

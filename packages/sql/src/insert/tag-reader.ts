@@ -1,4 +1,5 @@
 import { SqlType, syntaxError, type TagValue } from '@tdnode/common';
+import { CLOSE, COMMA } from '../lexer/ascii.ts';
 import type { TableSchema } from './catalog.ts';
 import { readColumnList } from './column-list.ts';
 import { operationAt } from './skip.ts';
@@ -38,7 +39,8 @@ export class TagReader {
     const values: TagValue[] = schema.tags.map(() => null);
     let pos = skipBlanks(sql, at.values + 1, end);
     for (const index of order) {
-      if (sql[pos] === 41) throw syntaxError(`no value for tag '${schema.tags[index]!.name}'`, pos);
+      if (sql[pos] === CLOSE)
+        throw syntaxError(`no value for tag '${schema.tags[index]!.name}'`, pos);
       const start = pos;
       pos = this.#token.readSigned(sql, pos, end);
       const tag = schema.tags[index]!;
@@ -65,9 +67,9 @@ export class TagReader {
       values[index] = value instanceof Uint8Array ? value.slice() : value;
       // As in TDengine, the comma after a value is optional, and allowed after the last one.
       pos = skipBlanks(sql, pos, end);
-      if (sql[pos] === 44) pos = skipBlanks(sql, pos + 1, end);
+      if (sql[pos] === COMMA) pos = skipBlanks(sql, pos + 1, end);
     }
-    if (pos >= end || sql[pos] !== 41) throw syntaxError('expected ) after the tag values', pos);
+    if (pos >= end || sql[pos] !== CLOSE) throw syntaxError('expected ) after the tag values', pos);
     this.next = pos + 1;
     return values;
   }
@@ -79,7 +81,7 @@ export class TagReader {
   #kindOfTag(sql: Uint8Array, start: number, next: number): TokenKind {
     const token = this.#token;
     const isWord = next > start && isNameByte(sql[start]!) && !isDigit(sql[start]!);
-    const isCall = sql[next - 1] === 41;
+    const isCall = sql[next - 1] === CLOSE;
     const isText = token.kind === TokenKind.ILLEGAL || token.kind === TokenKind.NOW;
     if (isText) token.kind = isWord && !isCall ? TokenKind.STRING : TokenKind.ILLEGAL;
     return token.kind;

@@ -11,6 +11,27 @@
  */
 
 import type { SqlDialect } from '@tdnode/common';
+import {
+  BACKSLASH,
+  CARRIAGE_RETURN,
+  CLOSE,
+  DIGIT_0,
+  DIGIT_9,
+  DOUBLE_QUOTE,
+  LETTER_A,
+  LETTER_E,
+  LETTER_F,
+  LETTER_X,
+  LOWER_CASE,
+  MINUS,
+  OPEN,
+  PLUS,
+  POINT,
+  QUOTE,
+  SPACE,
+  TAB,
+  VERTICAL_TAB,
+} from '../lexer/ascii.ts';
 import { unescaped } from '../lexer/quoted.ts';
 
 /** The kinds of value tokens. */
@@ -57,7 +78,7 @@ export class TokenReader {
   /** As `read`, but blanks may separate a sign from its number, as in tag values. */
   readSigned(sql: Uint8Array, pos: number, end: number): number {
     const sign = sql[pos]!;
-    const digits = sign === 43 || sign === 45 ? skipBlanks(sql, pos + 1, end) : pos;
+    const digits = sign === PLUS || sign === MINUS ? skipBlanks(sql, pos + 1, end) : pos;
     if (digits <= pos + 1 || !startsNumber(sql, digits, end)) return this.read(sql, pos, end);
     const next = this.read(sql, digits, end);
     if (this.kind === TokenKind.HEX) this.kind = TokenKind.ILLEGAL;
@@ -77,9 +98,9 @@ export class TokenReader {
 
   #scan(sql: Uint8Array, pos: number, end: number): number {
     const byte = sql[pos]!;
-    if (byte === 39 || byte === 34) return this.#string(sql, pos, end);
+    if (byte === QUOTE || byte === DOUBLE_QUOTE) return this.#string(sql, pos, end);
     if (startsNumber(sql, pos, end)) return this.#number(sql, pos, end);
-    if ((byte === 43 || byte === 45) && startsNumber(sql, pos + 1, end)) {
+    if ((byte === PLUS || byte === MINUS) && startsNumber(sql, pos + 1, end)) {
       const next = this.#number(sql, pos + 1, end);
       if (this.kind === TokenKind.HEX) this.kind = TokenKind.ILLEGAL;
       return next;
@@ -95,9 +116,9 @@ export class TokenReader {
     else if (isWord(sql, pos, next, 'now')) {
       this.kind = TokenKind.NOW;
       const open = skipBlanks(sql, next, end);
-      if (open >= end || sql[open] !== 40) return next;
+      if (open >= end || sql[open] !== OPEN) return next;
       const close = skipBlanks(sql, open + 1, end);
-      return close < end && sql[close] === 41 ? close + 1 : next;
+      return close < end && sql[close] === CLOSE ? close + 1 : next;
     }
     return next;
   }
@@ -105,9 +126,9 @@ export class TokenReader {
   #number(sql: Uint8Array, start: number, end: number): number {
     let pos = start;
     if (
-      sql[pos] === 48 &&
+      sql[pos] === DIGIT_0 &&
       pos + 2 < end &&
-      (sql[pos + 1]! | 32) === 120 &&
+      (sql[pos + 1]! | LOWER_CASE) === LETTER_X &&
       isHexDigit(sql[pos + 2]!)
     ) {
       pos += 2;
@@ -116,7 +137,7 @@ export class TokenReader {
     } else {
       this.kind = TokenKind.INTEGER;
       pos = endOfDigits(sql, pos, end);
-      if (pos + 1 < end && sql[pos] === 46 && isDigit(sql[pos + 1]!)) {
+      if (pos + 1 < end && sql[pos] === POINT && isDigit(sql[pos + 1]!)) {
         pos = endOfDigits(sql, pos + 1, end);
         this.kind = TokenKind.FLOAT;
       }
@@ -126,7 +147,7 @@ export class TokenReader {
         this.kind = TokenKind.FLOAT;
       }
     }
-    if (pos < end && (isNameByte(sql[pos]!) || sql[pos] === 46)) this.kind = TokenKind.ILLEGAL;
+    if (pos < end && (isNameByte(sql[pos]!) || sql[pos] === POINT)) this.kind = TokenKind.ILLEGAL;
     return pos;
   }
 
@@ -135,7 +156,7 @@ export class TokenReader {
     this.from = pos + 1;
     for (let at = pos + 1; at < end; at++) {
       const byte = sql[at]!;
-      if (byte === 92) return this.#escaped(sql, pos, end);
+      if (byte === BACKSLASH) return this.#escaped(sql, pos, end);
       if (byte !== delimiter) continue;
       if (at + 1 < end && sql[at + 1] === delimiter) return this.#escaped(sql, pos, end);
       this.to = at;
@@ -152,7 +173,7 @@ export class TokenReader {
     let length = 0;
     for (let at = pos + 1; at < end; at++) {
       let byte = sql[at]!;
-      if (byte === 92) {
+      if (byte === BACKSLASH) {
         const code = at + 1 < end ? unescaped(sql[at + 1]!, this.dialect) : -1;
         if (code >= 0) {
           byte = code;
@@ -176,18 +197,18 @@ export class TokenReader {
 
 /** Whether a byte is 0 to 9. */
 export function isDigit(byte: number): boolean {
-  return byte >= 48 && byte <= 57;
+  return byte >= DIGIT_0 && byte <= DIGIT_9;
 }
 
 /** Whether a digit, or a point followed by a digit, is at `pos`. */
 function startsNumber(sql: Uint8Array, pos: number, end: number): boolean {
   if (pos >= end) return false;
-  return isDigit(sql[pos]!) || (sql[pos] === 46 && pos + 1 < end && isDigit(sql[pos + 1]!));
+  return isDigit(sql[pos]!) || (sql[pos] === POINT && pos + 1 < end && isDigit(sql[pos + 1]!));
 }
 
 function isHexDigit(byte: number): boolean {
-  const lower = byte | 32;
-  return isDigit(byte) || (lower >= 97 && lower <= 102);
+  const lower = byte | LOWER_CASE;
+  return isDigit(byte) || (lower >= LETTER_A && lower <= LETTER_F);
 }
 
 /** By byte: 1 for letters, digits and `_`. */
@@ -202,7 +223,7 @@ export function isNameByte(byte: number): boolean {
 
 /** Whether a byte separates tokens: space, tab, line ends; not the vertical tab. */
 export function isBlank(byte: number): boolean {
-  return byte === 32 || (byte >= 9 && byte <= 13 && byte !== 11);
+  return byte === SPACE || (byte >= TAB && byte <= CARRIAGE_RETURN && byte !== VERTICAL_TAB);
 }
 
 /** The position of the next non-blank byte. */
@@ -227,9 +248,9 @@ function endOfDigits(sql: Uint8Array, pos: number, end: number): number {
 
 /** Where the digits of an exponent at `pos` begin, or 0. */
 function exponentDigits(sql: Uint8Array, pos: number, end: number): number {
-  if (pos + 1 >= end || (sql[pos]! | 32) !== 101) return 0;
+  if (pos + 1 >= end || (sql[pos]! | LOWER_CASE) !== LETTER_E) return 0;
   const sign = sql[pos + 1]!;
-  const at = sign === 43 || sign === 45 ? pos + 2 : pos + 1;
+  const at = sign === PLUS || sign === MINUS ? pos + 2 : pos + 1;
   return at < end && isDigit(sql[at]!) ? at : 0;
 }
 
@@ -237,7 +258,7 @@ function exponentDigits(sql: Uint8Array, pos: number, end: number): number {
 export function isWord(sql: Uint8Array, from: number, to: number, word: string): boolean {
   if (to - from !== word.length) return false;
   for (let i = 0; i < word.length; i++) {
-    if ((sql[from + i]! | 32) !== word.charCodeAt(i)) return false;
+    if ((sql[from + i]! | LOWER_CASE) !== word.charCodeAt(i)) return false;
   }
   return true;
 }

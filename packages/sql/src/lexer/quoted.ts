@@ -8,6 +8,20 @@
  * expressions a backslash is literal, except before the quote.
  */
 import type { SqlDialect } from '@tdnode/common';
+import {
+  BACKSLASH,
+  CARRIAGE_RETURN,
+  DOUBLE_QUOTE,
+  LETTER_N,
+  LETTER_R,
+  LETTER_T,
+  LETTER_X,
+  LINE_FEED,
+  PERCENT,
+  QUOTE,
+  TAB,
+  UNDERSCORE,
+} from './ascii.ts';
 
 /**
  * The character that a backslash and the character `code` stand for; -1 if both stay as they are. Quotes and backslashes are
@@ -15,9 +29,11 @@ import type { SqlDialect } from '@tdnode/common';
  * and drops any other backslash.
  */
 export function unescaped(code: number, dialect: SqlDialect): number {
-  if (code === 39 || code === 34 || code === 92) return code;
-  if (dialect === 2 || code === 37 || code === 95 || code === 120) return -1;
-  return code === 110 ? 10 : code === 114 ? 13 : code === 116 ? 9 : code;
+  if (code === QUOTE || code === DOUBLE_QUOTE || code === BACKSLASH) return code;
+  if (dialect === 2 || code === PERCENT || code === UNDERSCORE || code === LETTER_X) return -1;
+  if (code === LETTER_N) return LINE_FEED;
+  if (code === LETTER_R) return CARRIAGE_RETURN;
+  return code === LETTER_T ? TAB : code;
 }
 
 /** A quoted token's content, with doubled quotes unescaped and backslashes kept. */

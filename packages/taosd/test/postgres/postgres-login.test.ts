@@ -181,10 +181,10 @@ test('a full port says so, and only a login displaces a session, which must be i
   // The driver connects the socket that it is given.
   const stream = (): Socket => Object.assign(fromElsewhere(), { connect() {} });
   const sessions = await Promise.all([1, 2, 3, 4].map(() => logIn(server, 'root', 'taosdata')));
-  const stranger = fromElsewhere();
-  stranger.write(SSL_REQUEST);
-  await once(stranger, 'data');
-  stranger.destroy();
+  const withoutLogin = fromElsewhere();
+  withoutLogin.write(SSL_REQUEST);
+  await once(withoutLogin, 'data');
+  withoutLogin.destroy();
   expect(await outcome(server, 'root', 'taosdata')).toBe('53300');
 
   for (const { client } of sessions) await client.query('begin');

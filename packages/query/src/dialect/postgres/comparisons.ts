@@ -3,7 +3,6 @@ import { SqlType, withEscape } from '@tdnode/common';
 import type { Binary, Expression } from '@tdnode/sql';
 import { constantBeside, textConstant } from '../../bind/comparison.ts';
 import type { BindContext } from '../../bind/context.ts';
-import { anyOf } from '../../bind/expression.ts';
 import { comparedForm } from '../../bind/equal-intervals.ts';
 import { inStorageType } from '../../bind/storage-types.ts';
 import type { Expr } from '../../logical/expr.ts';
@@ -101,7 +100,7 @@ export function isAmong(value: Expr, items: readonly Expr[], context: BindContex
     else if (constants.get(subject)?.push(other) === undefined) constants.set(subject, [other]);
   }
   const lists = Array.from(constants, ([subject, some]) => exprs.call('in', [subject, ...some]));
-  return anyOf([...lists, ...tests], exprs);
+  return exprs.or([...lists, ...tests]);
 }
 
 /** `like` or `ilike` of bound operands; undefined if TDnode's operator has the same result. */

@@ -4,13 +4,14 @@ import {
   daysFromCivil,
   lastDayOf,
   localToUtcMs,
+  localToLaterUtcMs,
   type Precision,
   type TimeZone,
 } from '@tdnode/common';
 import { ticksPerMs } from '../instants.ts';
 import { ticksOfText } from '../times.ts';
 import { roundToEven } from '../../types/round-to-even.ts';
-import { instantMs, zoneNamed } from './zones.ts';
+import { zoneNamed } from './zones.ts';
 
 /** The types that hold a time, in the order in which they widen. */
 export type TimeKind = 'date' | 'timestamp' | 'timestamptz';
@@ -62,7 +63,7 @@ export function readTime(
   const rounded = precision === 'ns' || isAsIn03 ? clock : roundToEven(clock / 1000) * 1000;
   const nanoseconds = kind === 'date' ? 0 : rounded;
   let ms = day * MS_PER_DAY + Math.floor(nanoseconds / NS_PER_MS);
-  const toInstant = isAsIn03 ? localToUtcMs : instantMs;
+  const toInstant = isAsIn03 ? localToUtcMs : localToLaterUtcMs;
   if (kind === 'timestamptz') ms = typeof zone === 'number' ? ms - zone : toInstant(zone, ms);
   else if (isAsIn03) ms = toInstant(settings.zone, ms);
 

@@ -11,6 +11,7 @@ import {
   civilYear,
   lastDayOf,
   timeZone,
+  localToLaterUtcMs,
   type TimeZone,
   type Vector,
 } from '@tdnode/common';
@@ -32,7 +33,7 @@ import {
   US_PER_SECOND,
 } from '../../types/interval.ts';
 import { dayOf } from './read-time.ts';
-import { instantMs, steadyOffset, unknownZone, zoneNamed } from './zones.ts';
+import { steadyOffset, unknownZone, zoneNamed } from './zones.ts';
 
 const UTC = timeZone('UTC');
 /** In every precision, a timestamp up to this is valid, and exact as a double. */
@@ -138,8 +139,8 @@ function extent(times: Float64Array, from: number, to: number): { first: number;
 /** Moves a time by an interval's months and then by its days, each on the zone's clock. */
 export function shiftedMs(ms: number, { months, days }: Interval, zone: TimeZone): number {
   const moved =
-    months === 0 ? ms : instantMs(zone, addMonths(localMs(zone, ms), months, 'ms', UTC));
-  return days === 0 ? moved : instantMs(zone, localMs(zone, moved) + days * MS_PER_DAY);
+    months === 0 ? ms : localToLaterUtcMs(zone, addMonths(localMs(zone, ms), months, 'ms', UTC));
+  return days === 0 ? moved : localToLaterUtcMs(zone, localMs(zone, moved) + days * MS_PER_DAY);
 }
 
 const shift: ScalarFunction = {
@@ -283,7 +284,7 @@ function microsOf(hour: number, minute: number, second: number): number | undefi
 export const timeArithmetic: readonly ScalarFunction[] = [
   conversion('pg local', localMs, { within: 'always' }),
   // A skipped hour steps back, but midnights stay in order.
-  conversion('pg instant', instantMs, ([local]) =>
+  conversion('pg instant', localToLaterUtcMs, ([local]) =>
     local!.logical === 'date' ? 'monotonic' : 'none',
   ),
   localDate,

@@ -52,16 +52,6 @@ export function unknownZone(name: string): TaosError {
   );
 }
 
-/** The instant of a local time. Of a time that occurs twice, PostgreSQL takes the later one. */
-export function instantMs(zone: TimeZone, localMs: number): number {
-  const after = zone.offsetMs(localMs + MS_PER_DAY);
-  // A time before a change, or skipped by it, has the earlier offset.
-  return (
-    localMs -
-    (zone.offsetMs(localMs - after) === after ? after : zone.offsetMs(localMs - MS_PER_DAY))
-  );
-}
-
 /** Whether the zone's offset has differed between the seasons or years of this century. */
 export function changesClocks(zone: TimeZone): boolean {
   const offsets = Array.from({ length: SAMPLED_HALF_YEARS }, (_, i) =>

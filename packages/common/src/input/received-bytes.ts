@@ -9,7 +9,7 @@ const MIN_PIECE_BYTES = 2048;
 export type Allocate = (bytes: number) => Buffer;
 
 /** A growing sequence of bytes. Its start may be in a file, and the rest is in memory. */
-export class Spool {
+export class ReceivedBytes {
   #file: ScratchFile | undefined;
   #fileBytes = 0;
   #pieces: Buffer[] = [];
