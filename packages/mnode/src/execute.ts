@@ -23,6 +23,7 @@ import { showCreateDatabase } from './show/databases.ts';
 import { describe, showCreateTable } from './show/definition.ts';
 import { alterCluster } from './settings/alter-cluster.ts';
 import { show } from './show/show.ts';
+import { explainDrop } from './stored/explain-drop.ts';
 import { recalculate } from './streams/recalculate.ts';
 import * as cluster from './catalog/cluster.ts';
 import * as databases from './catalog/databases.ts';
@@ -141,6 +142,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
     leadership.serializeDropWork(() => purgeObjects(context, statement, session)),
 
   describe,
+  explainDrop,
   show: (context, statement, session, { leadership }) =>
     show(context, statement, session, leadership),
   showCreateDatabase,

@@ -110,6 +110,16 @@ function storedOptions(context: Context, statement: CreateDatabase | AlterDataba
   return older;
 }
 
+/** Undefined if `if exists` finds no database. */
+export function databaseToDrop(
+  context: Context,
+  { name, ifExists }: DropDatabase,
+): DbState | undefined {
+  const db = stateOf(context).dbs.get(name);
+  if (db === undefined && !ifExists) throw noSuchDb(name);
+  return db;
+}
+
 export async function dropDatabase(
   context: Context,
   statement: DropDatabase,
@@ -117,11 +127,8 @@ export async function dropDatabase(
   const { name } = statement;
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('invalid name', name);
   await context.archiveNow(name, 'last');
-  const db = stateOf(context).dbs.get(name);
-  if (db === undefined) {
-    if (statement.ifExists) return done;
-    throw noSuchDb(name);
-  }
+  const db = databaseToDrop(context, statement);
+  if (db === undefined) return done;
   const vgIds = db.vgroups.map((vgroup) => vgroup.vgId);
   const granted = [...stateOf(context).users.values()]
     .filter(({ grants }) => grants?.some((grant) => grant.db === name) === true)

@@ -30,11 +30,12 @@ export async function dropTable(
   statement: DropTable,
   session: Session,
 ): Promise<AdminResult> {
-  await dropFound(context, () => namedTables(context, statement, session));
+  await dropFound(context, () => tablesToDrop(context, statement, session));
   return done;
 }
 
-function namedTables(
+/** The existing tables that the statement names. Throws TaosError for a name that it may not have. */
+export function tablesToDrop(
   context: Context,
   { entries, isSupertable }: DropTable,
   session: Session,

@@ -181,15 +181,21 @@ export async function dropUser(
   session: Session,
 ): Promise<AdminResult> {
   const { name } = statement;
-  requireSuperRight(context, session);
-  const user = requireUser(context, name);
-  if (name === ROOT_USER || isInternal(name)) throw noRights(session);
+  const user = userToDrop(context, statement, session);
   await commit(context, [
     ...handOverStreams(stateOf(context), user),
     ...revokeInDropped(context, name),
     { kind: 'dropUser', name },
   ]);
   return done;
+}
+
+/** Throws TaosError unless the user exists and the session may drop it. */
+export function userToDrop(context: Context, { name }: DropUser, session: Session): UserState {
+  requireSuperRight(context, session);
+  const user = requireUser(context, name);
+  if (name === ROOT_USER || isInternal(name)) throw noRights(session);
+  return user;
 }
 
 /**

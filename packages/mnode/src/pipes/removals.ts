@@ -28,6 +28,19 @@ export function pipesOf(db: DbState) {
   return [...db.transfers.values()].filter(({ kind }) => kind === 'pipe');
 }
 
+/** The pipes that copy the deletes and drops in one of these supertables or normal tables. */
+export function pipesCopyingRemovals(
+  db: DbState,
+  schemaNames: readonly string[],
+): ReturnType<typeof pipesOf> {
+  return pipesOf(db).filter((pipe) => {
+    const statement = parseStored(pipe);
+    if (statement.kind !== 'createPipe' || !statement.withDeletes) return false;
+    const { source } = statement;
+    return source.what === 'database' || schemaNames.includes(source.table.name);
+  });
+}
+
 /**
  * Returns the records of a removal for each pipe that copies it, to be committed at once.
  * `tablesOf` is called only if there is one. Throws if too many removals are waiting.
@@ -39,11 +52,7 @@ export function removalRecords(
   tablesOf: () => readonly RemovedTable[] | undefined,
 ): RecordOf<'putRemoval'>[] {
   if (isStateTableName(of.name)) return [];
-  const pipes = pipesOf(db).filter((pipe) => {
-    const statement = parseStored(pipe);
-    if (statement.kind !== 'createPipe' || !statement.withDeletes) return false;
-    return statement.source.what === 'database' || statement.source.table.name === of.name;
-  });
+  const pipes = pipesCopyingRemovals(db, [of.name]);
   if (pipes.length === 0) return [];
   if (db.feed.removals.size >= REMOVALS_MAX)
     throw invalidOperation(

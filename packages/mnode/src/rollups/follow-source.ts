@@ -9,14 +9,20 @@ import {
 import type { RecordOf, SdbRecord, StoredRollup, TableMeta } from '@tdnode/contracts';
 import { printTableName } from '@tdnode/sql';
 import type { DbState } from '../sdb/db-state.ts';
-import { argumentOf, rollupsOf } from '../sdb/rollups.ts';
+import { argumentOf, rollupsOf, type Rollup } from '../sdb/rollups.ts';
 import { stateColumns } from './states.ts';
 
-/** Throws if one of these tables is the source of a rollup in `db`, or the state supertable of its base. */
+/** The rollups in `db` that have one of these tables as their source, or as the state supertable of their base. */
+export function rollupsBuiltOn(db: DbState, tables: readonly TableMeta[]): Rollup[] {
+  const uids = new Set<number | undefined>(tables.map(({ uid }) => uid));
+  return rollupsOf(db).filter(
+    ({ definition }) => uids.has(definition.sourceUid) || uids.has(definition.baseUid),
+  );
+}
+
+/** Throws if a rollup in `db` is built on one of these tables. */
 export function protectRollups(db: DbState, dropped: readonly TableMeta[]): void {
-  const uids = new Set<number | undefined>(dropped.map(({ uid }) => uid));
-  const names = rollupsOf(db)
-    .filter(({ definition }) => uids.has(definition.sourceUid) || uids.has(definition.baseUid))
+  const names = rollupsBuiltOn(db, dropped)
     .map(({ name }) => printTableName({ db: db.name, name }))
     .reverse();
   if (names.length === 0) return;

@@ -43,14 +43,23 @@ export async function createView(
 /** As after `drop table`, what reads the view fails until it is back. */
 export async function dropView(
   context: Context,
-  { table, ifExists }: DropView,
+  statement: DropView,
   session: Session,
 ): Promise<AdminResult> {
-  const db = requireDb(context, table.db, session);
-  if (ifExists && !nameTaken(db, table.name)) return done;
-  const { name } = requireView(db, table.name);
-  await commit(context, [{ kind: 'dropView', db: db.name, name }]);
+  const view = viewToDrop(context, statement, session);
+  if (view !== undefined) await commit(context, [{ kind: 'dropView', ...view }]);
   return done;
+}
+
+/** Undefined if `if exists` finds no view. */
+export function viewToDrop(
+  context: Context,
+  { table, ifExists }: DropView,
+  session: Session,
+): { readonly db: string; readonly name: string } | undefined {
+  const db = requireDb(context, table.db, session);
+  if (ifExists && !nameTaken(db, table.name)) return undefined;
+  return { db: db.name, name: requireView(db, table.name).name };
 }
 
 /** Throws TaosError if the database has no such view. */

@@ -58,6 +58,8 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
       return reads(statement);
     case 'explain':
       return reads(statement.select);
+    case 'explainDrop':
+      return accessesOf(statement.drop, db);
     case 'delete':
     case 'update':
     case 'createStable':

@@ -9,7 +9,7 @@ import type { Span } from './span.ts';
 import type * as table from './table.ts';
 import type { InflowStatement } from './inflow.ts';
 import type { TransferStatement } from './transfer.ts';
-import type { ViewStatement } from './view.ts';
+import type { DropView, ViewStatement } from './view.ts';
 
 /**
  * Any statement, as a union by `kind`. Nodes are plain and readonly, carry their span, and hold
@@ -29,6 +29,7 @@ export type Statement =
   | ViewStatement
   | RollupStatement
   | admin.Explain
+  | ExplainDrop
   | admin.InsertSelect
   | Delete
   | Update;
@@ -85,6 +86,12 @@ export type AdminStatement =
 /** `insert into …`, `import into …`: a marker without rows, which `insert/` parses from bytes. */
 export interface InsertStatement extends Span {
   readonly kind: 'insert';
+}
+
+/** `explain drop …`; not in 2.1.2. */
+export interface ExplainDrop extends Span {
+  readonly kind: 'explainDrop';
+  readonly drop: table.DropTable | DropView | admin.DropDatabase | admin.DropUser;
 }
 
 /** `kind` of a statement. */

@@ -1,7 +1,7 @@
 /** The entry point of the grammar. */
 import type { Explain, InsertSelect } from '../ast/admin.ts';
 import type { ExplainBalance } from '../ast/operations.ts';
-import type { CreateStored, Statement } from '../ast/statement.ts';
+import type { CreateStored, ExplainDrop, Statement } from '../ast/statement.ts';
 import { insertSelectForm } from '../insert/insert-select.ts';
 import { mayBeginStatement } from '../lexer/characters.ts';
 import { invisibleCharacterError } from '../lexer/invisible.ts';
@@ -284,15 +284,29 @@ function parseDrop(cursor: Cursor): Statement {
   }
 }
 
-/** explain ::= 'explain' 'analyze'? union | explainBalance */
-function parseExplain(cursor: Cursor): Explain | ExplainBalance {
+/** explain ::= 'explain' 'analyze'? union | explainBalance | explainDrop */
+function parseExplain(cursor: Cursor): Explain | ExplainBalance | ExplainDrop {
   const start = cursor.start;
   cursor.next();
   if (cursor.atWord('balance')) return parseExplainBalance(cursor, start);
+  if (cursor.atKeyword('drop')) return parseExplainDrop(cursor, start);
   const analyze = cursor.atWord('analyze');
   if (analyze) cursor.next();
   const select = parseSelectStatement(cursor);
   return { kind: 'explain', analyze, select, start, end: cursor.previousEnd };
+}
+
+/** explainDrop ::= 'explain' 'drop' (table | stable | view | database | user) */
+function parseExplainDrop(cursor: Cursor, start: number): ExplainDrop {
+  const drop = parseDrop(cursor);
+  if (!isExplainableDrop(drop))
+    return cursor.failAt(drop.start, 'drop table, stable, view, database or user');
+  return { kind: 'explainDrop', drop, start, end: cursor.previousEnd };
+}
+
+/** Whether `explain` takes this drop. */
+function isExplainableDrop(statement: Statement): statement is ExplainDrop['drop'] {
+  return ['dropTable', 'dropView', 'dropDatabase', 'dropUser'].includes(statement.kind);
 }
 
 /** insertSelect ::= 'insert' rule 'into' tableName ('(' name (',' name)* ')')? union */

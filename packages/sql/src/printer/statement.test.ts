@@ -52,6 +52,7 @@ test.each([
   "alter table c set tag t = 'x', u = -1",
   'alter table t drop column a',
   'show statements',
+  'explain drop table d.t, if exists u',
   "restore statement client 'c' as create source s from b topic 'a' into m rows values",
   "alter source s topic 'a/{b}' format json qos 1 keep rejected 1 gb",
   "alter source s from b topic 'a' into d.m client 'c'",

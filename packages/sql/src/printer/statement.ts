@@ -23,6 +23,8 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
       return printSelect(statement);
     case 'explain':
       return `explain ${statement.analyze ? 'analyze ' : ''}${printSelect(statement.select)}`;
+    case 'explainDrop':
+      return `explain ${printStatement(statement.drop)}`;
     case 'insertSelect': {
       const { rule, table, columns, select } = statement;
       const or = rule === undefined ? '' : ` or ${rule === 'ignore' ? 'ignore' : 'replace'}`;

@@ -149,6 +149,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'resetQueryCache':
     case 'verifyBackup':
     case 'explainBalance':
+    case 'explainDrop':
       return undefined;
   }
 }

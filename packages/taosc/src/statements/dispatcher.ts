@@ -159,6 +159,7 @@ export class Dispatcher {
       case 'dropVgroup':
       case 'dropView':
       case 'explainBalance':
+      case 'explainDrop':
       case 'grant':
       case 'kill':
       case 'purge':
