@@ -1,7 +1,6 @@
 // Part of `npm run build`: bundles packages/console into a module of compressed files that taosd
 // serves. The files are self-contained, and their names include a content hash so that browsers can
 // cache them indefinitely.
-import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -49,9 +48,13 @@ function sharedModules(root) {
   };
 }
 
-function named(name, content) {
-  const hash = createHash('sha256').update(content).digest('hex').slice(0, 12);
-  return `/console/${name.replace('.', `-${hash}.`)}`;
+const CONTENT_TYPES = {
+  '.js': 'text/javascript; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+};
+
+function siteFile(url, type, content) {
+  return { path: url, type, gzip: gzipSync(content, { level: 9 }).toString('base64') };
 }
 
 /** Builds the page and returns its source files. */
@@ -65,6 +68,10 @@ export async function buildConsole(root) {
       out: 'app',
     })),
     outdir: path.join(folder, 'dist'),
+    entryNames: '[name]-[hash]',
+    // What the page imports dynamically, such as the reader of a file format, is fetched on first use.
+    splitting: true,
+    chunkNames: 'part-[hash]',
     bundle: true,
     minify: true,
     write: false,
@@ -82,18 +89,15 @@ export async function buildConsole(root) {
     .find(({ external, kind }) => external && kind !== 'url-token');
   if (missing !== undefined)
     throw new Error(`the console imports ${missing.path}, which browsers do not have`);
-  const file = (ending) => outputFiles.find((one) => one.path.endsWith(ending)).contents;
-  const script = named('app.js', file('.js'));
-  const style = named('app.css', file('.css'));
-  const page = readFileSync(path.join(folder, 'src/page.html'), 'utf8')
-    .replace('app.js', script)
-    .replace('app.css', style);
-  const files = [
-    ['/', 'text/html; charset=utf-8', page],
-    [script, 'text/javascript; charset=utf-8', file('.js')],
-    [style, 'text/css; charset=utf-8', file('.css')],
-  ].map(([at, type, content]) => ({ path: at, type, gzip: gzipSync(content, { level: 9 }) }));
-  const list = files.map((one) => ({ ...one, gzip: one.gzip.toString('base64') }));
+  const assets = outputFiles.map(({ path: file, contents }) =>
+    siteFile(`/console/${path.basename(file)}`, CONTENT_TYPES[path.extname(file)], contents),
+  );
+  const entries = assets
+    .map((asset) => asset.path)
+    .filter((url) => url.startsWith('/console/app-'));
+  let page = readFileSync(path.join(folder, 'src/page.html'), 'utf8');
+  for (const url of entries) page = page.replace(`app${path.extname(url)}`, url);
+  const list = [siteFile('/', 'text/html; charset=utf-8', page), ...assets];
   writeFileSync(
     path.join(folder, 'dist/site.js'),
     `export const files = ${JSON.stringify(list)};\n`,

@@ -65,6 +65,33 @@ test("a line is interrupted by NULL and by a long pause, but not by another line
   expect(isolatedPoints(lines[0]!.values)).toEqual([5, 7]);
 });
 
+test.for([
+  ['two missing rows of a regular line', [0, 10, 20, 50, 60], 1],
+  ['one empty window', [0, 10, 20, 40, 50], 0],
+  ['irregular rows', [0, 2, 12, 17, 60, 80], 0],
+  ['a late third row', [0, 1, 100], 1],
+] as const)('the gaps of %s', ([, ts, gaps]) => {
+  const { lines } = shapeOf(table({ ts, v: ts })) as Lines;
+  expect(lines[0]!.values.filter((value) => value === null)).toHaveLength(gaps);
+});
+
+test.for([
+  [
+    [30, 40],
+    [-20, 0, 10, 70],
+    [null, 30, 40, null],
+  ],
+  [[30], [-20, 0, 70], [null, 30, null]],
+  [
+    [5, 120],
+    [0, 115],
+    [5, 120],
+  ],
+] as const)('the times cover the span and the rows at %j', ([ts, times, values]) => {
+  const shape = shapeOf(table({ ts, v: ts }), [], { from: 10, to: 100 });
+  expect(shape).toMatchObject({ times, lines: [{ values }] });
+});
+
 test('rows a nanosecond apart are separate points', () => {
   const result = table({ ts: [1.7e12, 1.7e12], v: [1, 2] });
   result.columns[0]!.nanos = Int32Array.of(2, 1);

@@ -5,6 +5,7 @@
  */
 import { keysOf } from './chart-keys.ts';
 import type { Column, Table } from './table.ts';
+import type { TimeSpan } from './time-range.ts';
 
 /** `null` interrupts a line. `undefined` does not: only other lines have a row at that time. */
 export type Value = number | null | undefined;
@@ -25,7 +26,7 @@ export interface Lines {
   readonly origin: number;
   /** Milliseconds since `origin`, ascending. Unix time would be too coarse for nanoseconds. */
   readonly times: readonly number[];
-  /** A row for each time, except for those that mark a gap. */
+  /** A row for each time, except for those that mark a gap or an end of the span. */
   readonly rowAt: ReadonlyMap<number, number>;
   readonly lines: readonly Line[];
   /** The number of lines beyond `MAX_LINES`. */
@@ -49,19 +50,29 @@ const MAX_LINES = 16;
 const BUCKETS = 2000;
 /** A pause of more than this many median steps is a gap. Of random arrivals, 0.1 % are that late. */
 const GAP_STEPS = 10;
+/** The same for a regular line: two rows are missing. Jitter alone can leave one window empty. */
+const REGULAR_GAP_STEPS = 2.5;
+/** A line is regular if this share of its steps differs from their median by at most `JITTER` of it. */
+const REGULAR_SHARE = 2 / 3;
+const JITTER = 0.25;
 const NANOS_PER_MS = 1e6;
 
-/** The kind of chart that fits a result's columns; it reads no rows. */
-export function chartKindOf({ columns, rows }: Table): Shape['kind'] | undefined {
+/** The kind of chart that fits a result's columns; it reads no rows. One row is worth a chart only within a span. */
+export function chartKindOf({ columns, rows }: Table, span?: TimeSpan): Shape['kind'] | undefined {
   if (!columns.some(({ kind }) => kind === 'number')) return undefined;
   if (rows === 1 && columns.length === 1) return 'number';
-  return rows > 1 && columns.some(({ kind }) => kind === 'time') ? 'lines' : undefined;
+  const minRows = span === undefined ? 2 : 1;
+  return rows >= minRows && columns.some(({ kind }) => kind === 'time') ? 'lines' : undefined;
 }
 
-/** Returns the chart for a result, or undefined if none fits. */
-export function shapeOf(table: Table, keys: readonly number[] = keysOf(table)): Shape | undefined {
+/** Returns the chart for a result, or undefined if none fits. Its times cover the rows and `span`. */
+export function shapeOf(
+  table: Table,
+  keys: readonly number[] = keysOf(table),
+  span?: TimeSpan,
+): Shape | undefined {
   const { columns, rows } = table;
-  const chart = chartKindOf(table);
+  const chart = chartKindOf(table, span);
   if (chart === 'number')
     return { kind: chart, name: columns[0]!.name, text: columns[0]!.textAt(0) || 'NULL' };
   const numbers = columns.filter(({ kind }, i) => kind === 'number' && !keys.includes(i));
@@ -72,7 +83,7 @@ export function shapeOf(table: Table, keys: readonly number[] = keysOf(table)): 
     keys.map((key) => columns[key]!),
     rows,
   );
-  return groups.length === 0 ? undefined : linesOf(time, numbers, groups);
+  return groups.length === 0 ? undefined : linesOf(time, numbers, groups, span);
 }
 
 function keyText(column: Column, row: number): string {
@@ -99,14 +110,22 @@ function groupsOf(time: Column, keys: readonly Column[], rows: number): Group[] 
 /** The middle of each long pause between ascending, distinct times. */
 function gapsOf(times: readonly number[]): number[] {
   const steps = times.slice(1).map((at, i) => at - times[i]!);
-  const limit = GAP_STEPS * (Float64Array.from(steps).sort()[steps.length >> 1] ?? 0);
+  const median = Float64Array.from(steps).sort()[(steps.length - 1) >> 1] ?? 0;
+  const usual = steps.filter((step) => Math.abs(step - median) <= JITTER * median);
+  const isRegular = usual.length >= REGULAR_SHARE * steps.length;
+  const limit = median * (isRegular ? REGULAR_GAP_STEPS : GAP_STEPS);
   const gaps: number[] = [];
   for (let i = 0; i < steps.length; i++)
     if (steps[i]! > limit) gaps.push(times[i]! + steps[i]! / 2);
   return gaps;
 }
 
-function linesOf(time: Column, numbers: readonly Column[], groups: readonly Group[]): Lines {
+function linesOf(
+  time: Column,
+  numbers: readonly Column[],
+  groups: readonly Group[],
+  span: TimeSpan | undefined,
+): Lines {
   const shown = groups.slice(0, Math.ceil(MAX_LINES / numbers.length));
   const origin = Math.min(...shown.map(({ rows }) => time.numbers[rows[0]!]!));
   const timeOf = (row: number): number =>
@@ -118,6 +137,11 @@ function linesOf(time: Column, numbers: readonly Column[], groups: readonly Grou
   });
   const sorted = Float64Array.from(series.flatMap(({ own, gaps }) => own.concat(gaps))).sort();
   const times = Array.from(sorted.filter((at, i) => at !== sorted[i - 1]));
+  if (span !== undefined) {
+    // No line has a value at these times, so silence at either end is drawn as a gap.
+    if (span.from - origin < times[0]!) times.unshift(span.from - origin);
+    if (span.to - origin > times.at(-1)!) times.push(span.to - origin);
+  }
   const lines = series
     .flatMap((one) => numbers.map((column) => ({ ...one, column })))
     .slice(0, MAX_LINES)

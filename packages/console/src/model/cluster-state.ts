@@ -135,3 +135,8 @@ export function applyMessage(before: ClusterState | undefined, message: Message)
   }
   return after as unknown as ClusterState;
 }
+
+/** False for the databases that the server creates for itself. */
+export function isUserDatabase(name: string): boolean {
+  return name !== 'log' && name !== 'mqtt_log';
+}

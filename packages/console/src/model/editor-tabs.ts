@@ -63,6 +63,16 @@ export function withGenerated(tabs: EditorTabs, text: string): EditorTabs {
   return { list: list.with(index, { id, text, isGenerated: true }), activeId: id };
 }
 
+/** Opens the first statement like `withGenerated`, and the others behind it as far as there is room. */
+export function withAllGenerated(
+  tabs: EditorTabs,
+  [first = '', ...others]: readonly string[],
+): EditorTabs {
+  const { list, activeId } = withGenerated(tabs, first);
+  const behind = others.map((text, i) => ({ id: nextId(list) + i, text, isGenerated: true }));
+  return { list: [...list, ...behind].slice(0, MAX_TABS), activeId };
+}
+
 /** Records an edit by the user. */
 export function withText({ list, activeId }: EditorTabs, id: number, text: string): EditorTabs {
   const typed = { id, text, isGenerated: false };

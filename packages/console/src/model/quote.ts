@@ -14,7 +14,7 @@ export function quoteText(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
 }
 
-/** Returns a `like` pattern literal that matches a substring. */
+/** Returns a `like` pattern literal that matches a substring. In it, `%`, `_` and a backslash match any character. */
 export function likeText(part: string): string {
-  return quoteText(`%${part.replaceAll(/[\\%]/gu, '')}%`);
+  return quoteText(`%${part.replaceAll(/[\\%]/gu, '_')}%`);
 }

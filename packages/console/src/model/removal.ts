@@ -26,6 +26,7 @@ export type Removal =
       readonly source: string;
       readonly name: string;
     }
+  | { readonly kind: 'dropView'; readonly object: DataObject }
   | { readonly kind: 'dropColumn' | 'dropTag'; readonly object: DataObject; readonly name: string }
   | { readonly kind: 'keep'; readonly object: DataObject; readonly days: number }
   /** `other` removes no rows of a table, or could not be parsed. */
@@ -59,6 +60,7 @@ function removalOfParsed(statement: Statement, sql: string, db?: string): Remova
       objects: statement.entries.map(({ table }) => objectOf(what, table, db)),
     };
   }
+  if (kind === 'dropView') return { kind, object: objectOf('table', statement.table, db) };
   if (kind === 'purge') {
     const { object } = statement;
     return { kind, object: object && objectOf(object.what, object, db) };
@@ -96,6 +98,12 @@ function removalInDatabase(statement: AlterDatabase): Removal | undefined {
   const days = Math.max(0, ...values.map(({ text }) => Number(text)));
   if (days > 0) return { kind: 'keep', object: objectOf('database', statement), days };
   return statement.vgroups === undefined ? undefined : { kind: 'split' };
+}
+
+/** The statement that asks what a drop breaks; undefined for one that `explain drop` does not take. */
+export function explainDropSql(sql: string): string | undefined {
+  const explain = `explain ${sql}`;
+  return tryParse(explain)?.kind === 'explainDrop' ? explain : undefined;
 }
 
 /** `d.t`, for display. */

@@ -4,7 +4,13 @@
  */
 import { QUOTED } from './statements.ts';
 
-/** A range relative to now, or an absolute one selected in a chart; in ms. */
+/** Two instants, as Unix time in ms. */
+export interface TimeSpan {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** A range relative to now, or an absolute one; in ms. */
 export type TimeRange =
   | { readonly kind: 'last'; readonly ms: number }
   | { readonly kind: 'between'; readonly from: number; readonly to: number };
@@ -29,16 +35,22 @@ const MAX_WINDOWS = 500;
 // Backtracking: `QUOTED` is checked, and the other alternative has no loop.
 const VARIABLES = new RegExp(`${QUOTED}|\\$(?<name>from|to|step)\\b`, 'gu');
 
+function variablesOf(sql: string): string[] {
+  return Array.from(sql.matchAll(VARIABLES)).flatMap(({ groups }) => groups!['name'] ?? []);
+}
+
 /** Whether a statement depends on the range. */
 export function usesRange(sql: string): boolean {
-  return Array.from(sql.matchAll(VARIABLES)).some(({ groups }) => groups!['name'] !== undefined);
+  return variablesOf(sql).length > 0;
+}
+
+/** Whether a statement has `$from` or `$to`. */
+export function usesEnds(sql: string): boolean {
+  return variablesOf(sql).some((name) => name !== 'step');
 }
 
 /** Returns the start and end as Unix time in ms. */
-export function endsOf(
-  range: TimeRange,
-  now: number,
-): { readonly from: number; readonly to: number } {
+export function endsOf(range: TimeRange, now: number): TimeSpan {
   return range.kind === 'last' ? { from: now - range.ms, to: now } : range;
 }
 

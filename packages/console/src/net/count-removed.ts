@@ -104,6 +104,7 @@ export async function countRemoved(
       const purged = removal.object === undefined ? all : dropsOf(all, removal.object);
       return whole(purged.reduce((sum, { tables }) => sum + tables, 0));
     }
+    case 'dropView':
     case 'dropVgroup':
     case 'dropDnode':
     case 'split':

@@ -1,8 +1,8 @@
 /** Connects the importer to a file in the browser and to the REST API. */
-import { RFC_4180, RecordReader, parseImportOptions, type ImportJob } from '@tdnode/csv';
+import { parseImportOptions, type ImportJob } from '@tdnode/csv';
 import { serverErrorOf } from './server-error.ts';
 import type { Session } from './session.ts';
-import { postSql, runSql } from './sql.ts';
+import { queryAllRows, runSql } from './sql.ts';
 
 /** The inputs of the Import page. */
 export interface ImportRequest {
@@ -37,28 +37,13 @@ export function importJob(
     maxSqlBytes: MAX_SQL_BYTES,
     signal,
     database: {
-      query: (sql) => queryAll(session, sql, signal),
+      query: (sql) => queryAllRows(session, sql, signal),
       async execute(sql) {
         const answer = await runSql(session, sql, { dialect: 2, signal });
         return answer.kind === 'affected' ? answer.rows : 0;
       },
     },
   };
-}
-
-/** As CSV, because `restfulRowLimit` would cut a schema short in JSON. */
-async function queryAll(
-  session: Session,
-  sql: string,
-  signal: AbortSignal,
-): Promise<Record<string, string | null>[]> {
-  let text = '';
-  for await (const piece of await postSql(session, sql, { dialect: 2, signal, accept: 'text/csv' }))
-    text += piece;
-  const [names = [], ...rows] = new RecordReader(RFC_4180).push(text).map(({ fields }) => fields);
-  return rows.map((fields) =>
-    Object.fromEntries(names.map((name, i) => [name ?? '', fields[i] ?? null])),
-  );
 }
 
 /** Writes points of line protocol; throws the server's reason. */

@@ -1,7 +1,9 @@
 /** Runs statements over REST. Aborting the request cancels the statement on the server. */
 import { DISCARDED_HEADER, WARNING_HEADER, type SqlDialect } from '@tdnode/common';
+import { RFC_4180, RecordReader } from '@tdnode/csv';
 import { ResultReader } from '../model/result-reader.ts';
 import type { Row, Table } from '../model/table.ts';
+import type { TimeSpan } from '../model/time-range.ts';
 import { serverErrorOf } from './server-error.ts';
 import type { Session } from './session.ts';
 
@@ -29,6 +31,8 @@ export type StatementResult =
       readonly truncatedBy: 'server' | 'page' | undefined;
       /** Why the server thinks that the result may be incomplete; empty if it does not. */
       readonly warning?: string;
+      /** The values of `$from` and `$to`, if the statement had one of them. */
+      readonly span?: TimeSpan | undefined;
       /** For a subscription, the total rows received; `table` holds only the newest. */
       readonly received?: number;
     };
@@ -135,6 +139,21 @@ export async function queryRows(
 ): Promise<Record<string, string | number | null>[]> {
   const result = await runSql(session, sql, { ...options, dialect: 2 });
   return result.kind === 'affected' ? [] : rowsOf(result.table);
+}
+
+/** Like `queryRows`, with strings for values. It reads CSV, which `restfulRowLimit` does not cut short. */
+export async function queryAllRows(
+  session: Session,
+  sql: string,
+  signal: AbortSignal,
+): Promise<Record<string, string | null>[]> {
+  let text = '';
+  for await (const piece of await postSql(session, sql, { dialect: 2, signal, accept: 'text/csv' }))
+    text += piece;
+  const [names = [], ...rows] = new RecordReader(RFC_4180).push(text).map(({ fields }) => fields);
+  return rows.map((fields) =>
+    Object.fromEntries(names.map((name, i) => [name ?? '', fields[i] ?? null])),
+  );
 }
 
 /** The rows of a small result, as objects keyed by column name. */

@@ -6,11 +6,13 @@ import {
   type TargetedSubmitEvent,
 } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
+import { explainDropSql } from '../model/removal.ts';
 import type { Table } from '../model/table.ts';
 import { errorMessageOf } from '../net/server-error.ts';
 import type { Session } from '../net/session.ts';
 import { runSql, type StatementResult } from '../net/sql.ts';
 import { useWords } from '../words/choose.ts';
+import { DropEffects } from './recovery/drop-effects.tsx';
 import { RemovedCount } from './recovery/removed-count.tsx';
 
 /** An input of an action's dialog. */
@@ -44,7 +46,7 @@ export interface Action {
   /** Closes the dialog even if the last statement returns rows. */
   readonly hidesResult?: boolean;
   /** Called on confirmation, for a caller that runs the statements itself. */
-  readonly run?: () => void;
+  readonly run?: (values: Readonly<Record<string, string>>) => Promise<void> | void;
   /** For SQL that the user typed: the editor's session and dialect. */
   readonly editor?: { readonly session: Session; readonly dialect: SqlDialect | undefined };
   readonly onDone?: () => void;
@@ -75,7 +77,7 @@ async function perform(
   values: Readonly<Record<string, string>>,
 ): Promise<Table | undefined> {
   let result: StatementResult | undefined;
-  if (action.run !== undefined) action.run();
+  if (action.run !== undefined) await action.run(values);
   else for (const sql of action.sql(values)) result = await runSql(session, sql, { dialect });
   action.onDone?.();
   return result?.kind === 'rows' && action.hidesResult !== true ? result.table : undefined;
@@ -83,7 +85,7 @@ async function perform(
 
 /**
  * The dialog through which every change goes. It explains the action, collects its inputs, shows
- * the SQL and how much data it removes, and runs it on confirmation.
+ * the SQL, how much data it removes and what it breaks, and runs it on confirmation.
  */
 export function ActionDialog({ action, session, onClose }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
@@ -151,14 +153,18 @@ function Preview({
   ...context
 }: NonNullable<Action['editor']> & { readonly statements: readonly string[] }) {
   const words = useWords();
+  const explains = statements.flatMap((sql) => explainDropSql(sql) ?? []);
   return (
     <>
       <div class="will-run">
-        <p class="hint">{words.asSql}</p>
+        <p class="hint">{statements.length > 1 ? words.asStatements : words.asSql}</p>
         <pre>{statements.join(';\n')}</pre>
       </div>
       {statements.map((sql) => (
         <RemovedCount key={sql} sql={sql} {...context} />
+      ))}
+      {explains.map((explain) => (
+        <DropEffects key={explain} session={context.session} explain={explain} />
       ))}
     </>
   );

@@ -51,6 +51,10 @@ function usePage(): Page {
     addEventListener('hashchange', listen);
     return () => removeEventListener('hashchange', listen);
   }, []);
+  // A fragment such as `#import/programs` names a part that was hidden when the browser looked for it.
+  useEffect(() => {
+    document.getElementById(location.hash.slice(1))?.scrollIntoView();
+  }, [page]);
   return page;
 }
 
@@ -139,9 +143,14 @@ function Pages({
   readonly live: Live;
   readonly session: Session;
 }) {
+  const [sample, setSample] = useState<{ readonly db: string } | undefined>();
+  const onSample = (db: string): void => {
+    setSample({ db });
+    location.assign('#query');
+  };
   return (
     <main tabIndex={-1}>
-      {page === 'cluster' && <ClusterPage live={live} session={session} />}
+      {page === 'cluster' && <ClusterPage live={live} session={session} onSample={onSample} />}
       {page === 'health' && <HealthPage live={live} session={session} />}
       {page === 'alerts' && <AlertsPage session={session} />}
       {page === 'streams' && <StreamsPage live={live} session={session} />}
@@ -149,10 +158,10 @@ function Pages({
       {page === 'recovery' && <RecoveryPage live={live} session={session} />}
       {page === 'people' && <UsersPage live={live} session={session} />}
       <div hidden={page !== 'import'}>
-        <ImportPage live={live} session={session} />
+        <ImportPage live={live} session={session} onSample={onSample} />
       </div>
       <div hidden={page !== 'query'} class="query-shell">
-        <QueryPage live={live} session={session} />
+        <QueryPage live={live} session={session} isShown={page === 'query'} sample={sample} />
       </div>
     </main>
   );

@@ -16,3 +16,10 @@ export function useMayWrite(session: Session): (object: Row) => boolean {
       ? errorMessage !== ''
       : mayWrite(rows, session.user, String(object['db_name']));
 }
+
+/** The same for creating and dropping databases; undefined until the rights have been read. */
+export function useMayManageDatabases(session: Session): boolean | undefined {
+  const { rows, errorMessage } = useRows(session, 'show user privileges');
+  if (errorMessage !== '') return true;
+  return rows && mayWrite(rows, session.user, undefined);
+}

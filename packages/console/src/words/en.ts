@@ -3,6 +3,7 @@ import { faultsEn } from './faults.ts';
 import { durationEn } from './duration.ts';
 import { importEn } from './import.ts';
 import { operationsEn } from './operations.ts';
+import { startEn } from './start.ts';
 import { transfersEn } from './transfers.ts';
 
 function vnodes(ids: readonly number[]): string {
@@ -47,6 +48,7 @@ export const en = {
   },
   skip: 'Skip to content',
   ...faultsEn,
+  ...startEn,
   connection: {
     waiting: 'Connecting …',
     stale: 'Out of date: the connection is lost.',
@@ -61,6 +63,7 @@ export const en = {
   copy: 'Copy',
   copied: 'Copied',
   asSql: 'This statement will run:',
+  asStatements: 'These statements will run:',
   cluster: {
     calm: (vnodes: number, dnodes: number) =>
       `${vnodes} ${vnodes === 1 ? 'vnode' : 'vnodes'} on ${dnodes} ${dnodes === 1 ? 'dnode' : 'dnodes'}`,
@@ -158,7 +161,7 @@ export const en = {
     today: (least: number) => `Now, minTablesPerVnode ${least}`,
     other: (least: number) => `With minTablesPerVnode ${least}`,
     how: (least: number) =>
-      `Put “minTablesPerVnode ${least}” and “tableIncStepPerVnode ${least}” into taos.cfg of every dnode and restart them. Tables that exist stay where they are. A database created with the option “vgroups” spreads its tables evenly without these.`,
+      `Run “alter cluster minTablesPerVnode ${least}” and “alter cluster tableIncStepPerVnode ${least}”. Tables that exist stay where they are. A database created with the option “vgroups” spreads its tables evenly without these.`,
   },
   happened: {
     copying: (ids: readonly number[], from: string, to: string) =>
@@ -189,8 +192,15 @@ export const en = {
     cancelled: 'Cancelled; the server has stopped too.',
     databases: 'Databases',
     newest: 'Latest rows',
-    findTable: 'Find a table',
-    noTable: 'No table name matches.',
+    findTable: 'Find a table or view',
+    noTable: 'None found.',
+    noData: 'No data yet.',
+    firstSteps: 'First steps',
+    showMore: 'Show more',
+    view: 'view',
+    tableCount: (count: string) => counted(count, 'table'),
+    firstRows: 'First rows',
+    drop: 'Drop …',
     overTime: 'Over time',
     howMuch: 'Row count',
     inMemory: 'in memory',
@@ -255,6 +265,17 @@ export const en = {
       page: (rows: string) =>
         `The result is truncated; this page keeps the first ${rows} rows (100 MB).`,
     },
+  },
+  typedRange: {
+    open: 'Custom range …',
+    title: 'Time range',
+    from: 'From',
+    to: 'To',
+    help: (zone: string) =>
+      `Type 2026-03-01, 2026-03-01 14:30, now or now - 3h (units: s, m, h, d, w). Times are in ${zone}, and the end is not included.`,
+    invalid: (text: string) => `“${text}” is not a valid time.`,
+    reversed: 'The end must be after the start.',
+    apply: 'Apply',
   },
   live: {
     start: 'Live',
@@ -400,6 +421,7 @@ export const en = {
   },
   removal: {
     title: 'Run this statement?',
+    dropView: (name: string) => `Drop view ${name}`,
     dropTables: (count: number) => `Drop ${count} tables`,
     delete: (table: string) => `Delete rows of ${table}`,
     update: (table: string) => `Overwrite values in ${table}`,
@@ -422,6 +444,25 @@ export const en = {
       dropColumn: (count: string) => `${counted(count, 'row')} will lose a value.`,
       dropTag: (count: string) => `${counted(count, 'table')} will lose a value.`,
       keep: (count: string) => `${counted(count, 'row')} older than that will be deleted.`,
+    },
+  },
+  dropEffects: {
+    checking: 'Checking what depends on it …',
+    failed: (why: string) => `Could not check what depends on it: ${why}`,
+    none: 'No view, rule or other stored statement is affected.',
+    blocks: 'Must be dropped first',
+    broken: 'Will stop working',
+    copies: 'Will drop the copy in another cluster',
+    dropped: 'Will be dropped with it',
+    hidden: (owner: string) => `a statement of ${owner} that you may not see`,
+    kinds: {
+      stream: 'continuous query',
+      tsma: 'rollup',
+      topic: 'topic',
+      alert: 'alert rule',
+      source: 'source',
+      pipe: 'pipe',
+      view: 'view',
     },
   },
   /** `ids`: the vgroups concerned, of `all` in the database. */

@@ -4,6 +4,7 @@ import { durationZh } from './duration.ts';
 import type { Words } from './en.ts';
 import { importZh } from './import.ts';
 import { operationsZh } from './operations.ts';
+import { startZh } from './start.ts';
 import { transfersZh } from './transfers.ts';
 
 export const zh: Words = {
@@ -39,6 +40,7 @@ export const zh: Words = {
   },
   skip: '跳到内容',
   ...faultsZh,
+  ...startZh,
   connection: {
     waiting: '正在连接……',
     stale: '连接已断开，数据不是最新的。',
@@ -52,6 +54,7 @@ export const zh: Words = {
   close: '关闭',
   copy: '复制',
   copied: '已复制',
+  asStatements: '将执行以下语句：',
   asSql: '将执行以下语句：',
   cluster: {
     calm: (vnodes, dnodes) => `${dnodes} 个 dnode 上有 ${vnodes} 个 vnode`,
@@ -136,7 +139,7 @@ export const zh: Words = {
     today: (least) => `现在：minTablesPerVnode ${least}`,
     other: (least) => `如果 minTablesPerVnode 为 ${least}`,
     how: (least) =>
-      `在每个 dnode 的 taos.cfg 中加入“minTablesPerVnode ${least}”和“tableIncStepPerVnode ${least}”并重启。已有的表不会移动。使用“vgroups”选项创建的数据库无需这些参数即可均匀分布表。`,
+      `执行“alter cluster minTablesPerVnode ${least}”和“alter cluster tableIncStepPerVnode ${least}”。已有的表不会移动。使用“vgroups”选项创建的数据库无需这些参数即可均匀分布表。`,
   },
   happened: {
     copying: (ids, from, to) => `vnode ${ids.join('、')} 从 ${from} 出发前往 ${to}`,
@@ -164,8 +167,15 @@ export const zh: Words = {
     cancelled: '已取消，服务器也已停止执行。',
     databases: '数据库',
     newest: '最新数据',
-    findTable: '查找表',
-    noTable: '没有名称包含该文字的表。',
+    findTable: '查找表或视图',
+    noTable: '未找到。',
+    noData: '还没有数据。',
+    firstSteps: '开始使用',
+    showMore: '显示更多',
+    view: '视图',
+    tableCount: (count) => `${count} 张表`,
+    firstRows: '前几行',
+    drop: '删除……',
     overTime: '随时间变化',
     howMuch: '有多少',
     inMemory: '在内存中',
@@ -223,6 +233,17 @@ export const zh: Words = {
       server: (rows) => `服务器在 ${rows} 行后截断结果（taos.cfg 中的 restfulRowLimit）。`,
       page: (rows) => `还有更多数据；本页只保留前 ${rows} 行（100 MB）。`,
     },
+  },
+  typedRange: {
+    open: '自定义范围……',
+    title: '时间范围',
+    from: '开始',
+    to: '结束',
+    help: (zone) =>
+      `可输入 2026-03-01、2026-03-01 14:30、now 或 now - 3h（单位：s、m、h、d、w）。时区为 ${zone}，不包含结束时间。`,
+    invalid: (text) => `“${text}”不是有效的时间。`,
+    reversed: '结束时间必须晚于开始时间。',
+    apply: '应用',
   },
   live: {
     start: '实时',
@@ -358,6 +379,7 @@ export const zh: Words = {
   },
   removal: {
     title: '要执行此语句吗？',
+    dropView: (name) => `删除视图 ${name}`,
     dropTables: (count) => `删除 ${count} 张表`,
     delete: (table) => `删除 ${table} 中的数据`,
     update: (table) => `覆盖 ${table} 中的值`,
@@ -380,6 +402,25 @@ export const zh: Words = {
       dropColumn: (count) => `${count} 行将失去此列的值。`,
       dropTag: (count) => `${count} 张表将失去此标签的值。`,
       keep: (count) => `将删除超过此保留期的 ${count} 行。`,
+    },
+  },
+  dropEffects: {
+    checking: '正在检查依赖……',
+    failed: (why) => `无法检查依赖：${why}`,
+    none: '不影响任何视图、规则或其他已存储的语句。',
+    blocks: '必须先删除',
+    broken: '将无法工作',
+    copies: '将删除另一集群中的副本',
+    dropped: '将一并删除',
+    hidden: (owner) => `${owner} 的一条语句（无权查看）`,
+    kinds: {
+      stream: '连续查询',
+      tsma: '预聚合',
+      topic: '主题',
+      alert: '告警规则',
+      source: '数据源',
+      pipe: '管道',
+      view: '视图',
     },
   },
   availability: {

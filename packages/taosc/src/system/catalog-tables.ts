@@ -77,12 +77,9 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
       comment,
     ],
     pages: (scan) =>
-      extended(
-        withComments(shownPerDatabase(scan, `tables${scan.narrowing.tablesLike}`), scan),
-        (row) => ({
-          type: row['stable_name'] === '' ? KINDS.normal : KINDS.child,
-        }),
-      ),
+      extended(withComments(shownTables(scan), scan), (row) => ({
+        type: row['stable_name'] === '' ? KINDS.normal : KINDS.child,
+      })),
   },
   ins_columns: {
     columns: [
@@ -141,6 +138,14 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
 };
 
 const KINDS = { stable: 'SUPER_TABLE', child: 'CHILD_TABLE', normal: 'NORMAL_TABLE' } as const;
+
+/** With `stable_name = ''`, the mnode leaves out the child tables, of which there may be millions. */
+function shownTables(scan: Scan): AsyncIterable<Row[]> {
+  const { narrowing } = scan;
+  const canFilter = scan.featureLevel() >= Level.showNormalTables;
+  const verb = canFilter && narrowing.allowsOnly('stable_name', '') ? 'show normal' : 'show';
+  return shownPerDatabase(scan, `tables${narrowing.tablesLike}`, verb);
+}
 
 /** Adds `table_comment` to the pages of `shownPerDatabase`. An older mnode has no comments, and cannot list them. */
 async function* withComments(pages: AsyncIterable<Row[]>, scan: Scan): AsyncGenerator<Row[]> {

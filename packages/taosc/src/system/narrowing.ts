@@ -39,6 +39,12 @@ export class Narrowing {
     return this.#values.get(column)?.has(String(value)) ?? true;
   }
 
+  /** Whether the condition requires this value in `column`. */
+  allowsOnly(column: string, value: string): boolean {
+    const values = this.#values.get(column);
+    return values?.size === 1 && values.has(value);
+  }
+
   /**
    * A `like` clause for `show tables` and `show stables` that matches at least the wanted tables.
    * Empty if the condition gives no usable pattern.

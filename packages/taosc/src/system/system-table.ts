@@ -107,9 +107,13 @@ export async function databasesOf(scan: Scan): Promise<string[]> {
 }
 
 /** `show <db>.<what>` for each wanted database that the user may see. The rows get a `db_name`. */
-export async function* shownPerDatabase(scan: Scan, what: string): AsyncGenerator<Row[]> {
+export async function* shownPerDatabase(
+  scan: Scan,
+  what: string,
+  verb: 'show' | 'show normal' = 'show',
+): AsyncGenerator<Row[]> {
   for (const db of await databasesOf(scan))
-    for await (const rows of shown(scan, `show ${printName(db)}.${what}`))
+    for await (const rows of shown(scan, `${verb} ${printName(db)}.${what}`))
       yield rows.map((row) => Object.assign(row, { db_name: db }));
 }
 

@@ -1,11 +1,12 @@
 import { risksOf } from '../../model/availability.ts';
-import type { ClusterState } from '../../model/cluster-state.ts';
+import { isUserDatabase, type ClusterState } from '../../model/cluster-state.ts';
 import { useWords } from '../../words/choose.ts';
 
 /** Names the databases that are unavailable, refuse writes or have a single copy. */
 export function Availability({ state }: { readonly state: ClusterState }) {
   const words = useWords().availability;
-  const risks = risksOf(state);
+  // The server chooses the replicas of its own databases.
+  const risks = risksOf(state).filter(({ db, risk }) => risk !== 'single' || isUserDatabase(db));
   const single = risks.filter(({ risk }) => risk === 'single').map(({ db }) => db);
   if (risks.length === 0) return null;
   return (

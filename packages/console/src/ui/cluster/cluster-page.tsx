@@ -2,13 +2,15 @@ import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { risksOf } from '../../model/availability.ts';
 import { coloursOf, dnodeCardsOf, type DnodeCard, type TileSize } from '../../model/dnode-cards.ts';
-import type { ClusterState } from '../../model/cluster-state.ts';
+import { isUserDatabase, type ClusterState } from '../../model/cluster-state.ts';
 import { quoteText } from '../../model/quote.ts';
 import { timeText } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useOpenAction, type Action } from '../action.tsx';
+import { FirstSteps } from '../start/first-steps.tsx';
+import type { SampleProps } from '../start/sample-button.tsx';
 import { staleSince, type Live } from '../use-cluster.ts';
 import { useVariables } from '../use-variables.ts';
 import { Availability } from './availability.tsx';
@@ -40,7 +42,7 @@ function headline(words: Words, state: ClusterState): string {
 }
 
 /** The live view of the cluster: a status headline, the dnodes, and recent events. */
-export function ClusterPage({ live, session }: Props) {
+export function ClusterPage({ live, session, onSample }: SampleProps) {
   const words = useWords();
   const act = useOpenAction();
   const [size, setSize] = useState<TileSize>('tables');
@@ -54,8 +56,10 @@ export function ClusterPage({ live, session }: Props) {
   if (staleSince(live) !== undefined)
     return <StalePage live={live} session={session} cards={cards} />;
   const isRoot = state.here['dnode']?.privilege === 'super';
+  const hasData = Object.keys(state.databases).some(isUserDatabase);
   return (
     <div class="cluster page">
+      {!hasData && <FirstSteps live={live} session={session} onSample={onSample} />}
       <div class="headline">
         <h1 aria-live="polite">{headline(words, state)}</h1>
         <IngestLine rates={live.rates.rates} at={live.at} />
@@ -76,7 +80,7 @@ export function ClusterPage({ live, session }: Props) {
           mayMove={isRoot && variables?.get('balance') === '0'}
         />
         <EventList events={live.events} zone={session.zone} />
-        <Placement state={state} variables={variables} />
+        {hasData && <Placement state={state} variables={variables} />}
         {errorMessage !== '' && <p class="trouble">{words.cluster.noVariables(errorMessage)}</p>}
       </div>
     </div>

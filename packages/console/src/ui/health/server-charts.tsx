@@ -1,9 +1,8 @@
 import { useLayoutEffect } from 'preact/hooks';
-import { withMovingRange } from '../../model/moving-range.ts';
 import type { Table } from '../../model/table.ts';
-import { withRange, type TimeRange } from '../../model/time-range.ts';
+import { endsOf, withRange, type TimeRange, type TimeSpan } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
-import { runSql } from '../../net/sql.ts';
+import { queryRows, runSql } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 import { Loaded, useListing } from '../list.tsx';
 import { Chart } from '../query/chart.tsx';
@@ -31,6 +30,7 @@ const CHARTS = [
 interface LoadedChart {
   readonly name: (typeof CHARTS)[number]['name'];
   readonly table: Table;
+  readonly span: TimeSpan;
 }
 
 /**
@@ -42,12 +42,16 @@ async function loadCharts(
   range: TimeRange,
   signal: AbortSignal,
 ): Promise<LoadedChart[]> {
+  // The samples have the server's time, from which the browser's may differ.
+  const [clock] = await queryRows(session, 'select now() as server_time', { signal });
+  const now = Number(clock!['server_time']);
+  const span = endsOf(range, now);
   const charts: LoadedChart[] = [];
   for (const { name, from, value } of CHARTS) {
     const query = `select _wstart, fqdn, round(${value}, 2) as v from log.${from} where ts >= $from and ts < $to partition by fqdn interval($step)`;
-    const sql = range.kind === 'last' ? withMovingRange(query, range) : withRange(query, range, 0);
-    const result = await runSql(session, sql, { dialect: 3, signal });
-    if (result.kind === 'rows' && result.table.rows > 1) charts.push({ name, table: result.table });
+    const result = await runSql(session, withRange(query, range, now), { dialect: 3, signal });
+    if (result.kind === 'rows' && result.table.rows > 1)
+      charts.push({ name, table: result.table, span });
   }
   return charts;
 }
@@ -93,10 +97,10 @@ function Charts({
     <Loaded listing={listing} empty={serverCharts.noSamples}>
       {(charts) => (
         <div class="chart-grid">
-          {charts.map(({ name, table }) => (
+          {charts.map(({ name, table, span }) => (
             <div key={name} role="group" aria-label={serverCharts.names[name]}>
               <h3>{serverCharts.names[name]}</h3>
-              <Chart table={table} range={control} />
+              <Chart table={table} span={span} range={control} />
             </div>
           ))}
         </div>

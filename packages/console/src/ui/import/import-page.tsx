@@ -8,7 +8,9 @@ import { countText } from '../../model/format.ts';
 import { snippetsFor } from '../../model/snippets.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
+import { SampleButton, type SampleProps } from '../start/sample-button.tsx';
 import type { Live } from '../use-cluster.ts';
+import { useMayManageDatabases } from '../use-may-write.ts';
 import { ImportOptions, type OptionValues } from './import-options.tsx';
 import { ImportFindings, ImportPreview } from './import-preview.tsx';
 import { LinesPreview } from './lines-preview.tsx';
@@ -21,12 +23,16 @@ interface Props {
 }
 
 /** The importer, for users who may write, and examples for programs. */
-export function ImportPage({ live, session }: Props) {
+export function ImportPage({ live, session, onSample }: SampleProps) {
   const words = useWords();
+  const mayCreate = useMayManageDatabases(session) === true;
   const mayWrite = live.state?.here['dnode']?.privilege !== 'readable';
   return (
     <div class="import page">
-      <h1>{words.pages.import}</h1>
+      <div class="headline">
+        <h1>{words.pages.import}</h1>
+        {mayCreate && <SampleButton live={live} session={session} onSample={onSample} />}
+      </div>
       {mayWrite ? <Importer live={live} session={session} /> : <p>{words.import.readOnly}</p>}
       <Snippets user={session.user} />
     </div>
@@ -263,7 +269,7 @@ function Snippets({ user }: { readonly user: string }) {
   const snippets = snippetsFor(location.origin, user);
   const [chosen, setChosen] = useState('curl');
   return (
-    <section class="snippets">
+    <section class="snippets" id="import/programs">
       <h2>{words.programs}</h2>
       <fieldset class="choice">
         {Object.keys(snippets).map((name) => (

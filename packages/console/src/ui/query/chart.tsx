@@ -5,6 +5,7 @@ import { isolatedPoints, shapeOf, type Lines } from '../../model/chart-shape.ts'
 import { timeLabels, timeTicks, valueLabel } from '../../model/chart-ticks.ts';
 import { countText } from '../../model/format.ts';
 import { BOOL, type Table } from '../../model/table.ts';
+import type { TimeSpan } from '../../model/time-range.ts';
 import { useWords } from '../../words/choose.ts';
 import type { RangeControl } from './use-time-range.ts';
 
@@ -22,16 +23,19 @@ const COLOURS = [
 export function Chart({
   table,
   keys,
+  span,
   range,
 }: {
   readonly table: Table;
   /** The columns that split the rows into lines; by default, the strings. */
   readonly keys?: readonly number[];
+  /** The times that were queried, which the axis covers even where there are no rows. */
+  readonly span: TimeSpan | undefined;
   /** Undefined if the statement does not use the time range. */
   readonly range: RangeControl | undefined;
 }) {
   const words = useWords();
-  const shape = useMemo(() => shapeOf(table, keys), [table, keys]);
+  const shape = useMemo(() => shapeOf(table, keys, span), [table, keys, span]);
   if (shape === undefined) return <p class="no-chart hint">{words.query.noChart}</p>;
   if (shape.kind === 'number')
     return (

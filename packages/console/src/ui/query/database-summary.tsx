@@ -1,9 +1,12 @@
+import { isUserDatabase } from '../../model/cluster-state.ts';
 import { bytesText, shortCount } from '../../model/format.ts';
 import { quoteName } from '../../model/quote.ts';
+import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useOpenAction, type Action } from '../action.tsx';
 import type { Live } from '../use-cluster.ts';
+import { useMayManageDatabases } from '../use-may-write.ts';
 
 /** The options of `alter database`, mapped to their columns in `show databases`. */
 const OPTIONS = {
@@ -49,8 +52,17 @@ function totalOf(live: Live, db: string, metric: 'rows' | 'bytes'): number {
   return Array.from(maxByVgroup.values()).reduce((sum, count) => sum + count, 0);
 }
 
-/** Shows a database's size and retention, and lets superusers change its options. */
-export function DatabaseSummary({ live, db }: { readonly live: Live; readonly db: string }) {
+interface Props {
+  readonly live: Live;
+  readonly session: Session;
+  readonly db: string;
+  /** Runs a statement in the editor, which asks before a drop. */
+  readonly onRun: (sql: string) => void;
+}
+
+/** Shows a database's size and retention, with the buttons to change and drop it for those who may. */
+export function DatabaseSummary({ live, session, db, onRun }: Props) {
+  const mayDrop = useMayManageDatabases(session) === true && isUserDatabase(db);
   const words = useWords();
   const { query } = words;
   const act = useOpenAction();
@@ -67,6 +79,11 @@ export function DatabaseSummary({ live, db }: { readonly live: Live; readonly db
       {live.state?.here['dnode']?.privilege === 'super' && (
         <button type="button" onClick={() => act(optionsForm(words, live, db))}>
           {query.change}
+        </button>
+      )}
+      {mayDrop && (
+        <button type="button" onClick={() => onRun(`drop database ${quoteName(db)}`)}>
+          {query.drop}
         </button>
       )}
     </li>

@@ -9,12 +9,18 @@ import type { ColumnInfo } from './schema.ts';
 const MAX_COLUMNS = 4;
 const NUMBER = /^(?:float|double|(?:tiny|small|big)?int(?: unsigned)?)$/u;
 
+/** The first timestamp column, as SQL. Only a view can lack one. */
+export function timeColumnOf(columns: readonly ColumnInfo[]): string | undefined {
+  const column = columns.find(({ type }) => type === 'timestamp');
+  return column && quoteName(column.name);
+}
+
 /**
  * Returns a query for the averages of the first numeric columns, or the row count if there are
  * none. It runs in the editor's dialect, so it selects `_wstart` explicitly.
  */
 export function chartSql(table: string, columns: readonly ColumnInfo[]): string {
-  const time = quoteName(columns[0]!.name);
+  const time = timeColumnOf(columns)!;
   const numbers = columns.filter(({ type, isTag }) => !isTag && NUMBER.test(type));
   const items = numbers.slice(0, MAX_COLUMNS).map(({ name }) => `avg(${quoteName(name)})`);
   return (

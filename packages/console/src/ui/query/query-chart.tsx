@@ -2,6 +2,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { keyCandidatesOf, keysOf } from '../../model/chart-keys.ts';
 import { tablesReadBy } from '../../model/parse.ts';
 import type { Table } from '../../model/table.ts';
+import type { TimeSpan } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
 import { queryRows } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
@@ -13,6 +14,7 @@ interface Props {
   readonly session: Session;
   readonly table: Table;
   readonly sql: string;
+  readonly span: TimeSpan | undefined;
   readonly range: RangeControl | undefined;
 }
 
@@ -35,7 +37,7 @@ function useTags(session: Session, sql: string, { columns }: Table): Listing<str
 }
 
 /** The chart of a query. It shows which columns split the rows into lines, and lets the user change them. */
-export function QueryChart({ session, table, sql, range }: Props) {
+export function QueryChart({ session, table, sql, span, range }: Props) {
   const { query } = useWords();
   const [chosen, setChosen] = useState<readonly number[] | undefined>();
   const tags = useTags(session, sql, table);
@@ -47,7 +49,7 @@ export function QueryChart({ session, table, sql, range }: Props) {
     setChosen(candidates.filter((one) => keys.includes(one) !== (one === key)));
   return (
     <div class="query-chart">
-      <Chart table={table} keys={keys} range={range} />
+      <Chart table={table} keys={keys} span={span} range={range} />
       {tags.errorMessage !== '' && <p class="trouble">{query.noTags(tags.errorMessage)}</p>}
       {candidates.length > 0 && (
         <fieldset class="chart-keys">

@@ -1,15 +1,18 @@
-import { useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import {
   tabsOf,
   titleOf,
+  withAllGenerated,
   withGenerated,
   withoutTab,
   withNewTab,
   withText,
   type EditorTabs,
 } from '../../model/editor-tabs.ts';
+import { sampleQueries } from '../../model/sample.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
+import { useDrops } from '../recovery/drop-notice.tsx';
 import type { Live } from '../use-cluster.ts';
 import { useDialect } from './dialect-choice.tsx';
 import type { Editor } from './editor.ts';
@@ -17,12 +20,17 @@ import { SchemaTree } from './schema-tree.tsx';
 import { chartSql, filledRange } from './over-time.ts';
 import type { ColumnInfo } from './schema.ts';
 import { TabView } from './tab-view.tsx';
+import { CatalogContext } from './use-catalog.ts';
 import { useCompletion } from './use-completion.ts';
-import { useTimeRange } from './use-time-range.ts';
+import { DEFAULT_RANGE, useTimeRange } from './use-time-range.ts';
 
 interface Props {
   readonly live: Live;
   readonly session: Session;
+  /** The page stays mounted behind the others. */
+  readonly isShown: boolean;
+  /** The sample data that was loaded last. Each new object opens its queries. */
+  readonly sample: { readonly db: string } | undefined;
 }
 
 const KEY = 'tdnode-sheets';
@@ -61,7 +69,7 @@ function useEditorSession(session: Session): readonly [Session, (db: string) => 
 }
 
 /** The Query page: the schema tree on the left, and editor tabs with their results. */
-export function QueryPage({ live, session }: Props) {
+export function QueryPage({ live, session, isShown, sample }: Props) {
   const words = useWords();
   const [tabs, change] = useEditorTabs();
   const editors = useRef(new Map<number, Editor>());
@@ -70,7 +78,14 @@ export function QueryPage({ live, session }: Props) {
   const dialect = useDialect();
   const names = Object.keys(live.state?.databases ?? {}).join('\n');
   const dbs = useMemo(() => (names === '' ? [] : names.split('\n')), [names]);
-  const schema = useCompletion(session, dbs);
+  const { changes } = useDrops();
+  const watch = useMemo(() => ({ changes, isShown }), [changes, isShown]);
+  const schema = useCompletion(session, dbs, watch);
+  useEffect(() => {
+    if (sample === undefined) return;
+    range.choose(DEFAULT_RANGE);
+    change((before) => withAllGenerated(before, sampleQueries(sample.db, words.sample.titles)));
+  }, [sample]);
   const runGenerated = (sql: string): void =>
     change((before) => withGenerated(before, `${sql};\n`));
   const draw = async (table: string, columns: readonly ColumnInfo[]): Promise<void> => {
@@ -82,14 +97,17 @@ export function QueryPage({ live, session }: Props) {
   return (
     <div class="query page">
       <h1 class="for-readers">{words.pages.query}</h1>
-      <SchemaTree
-        dbs={dbs}
-        live={live}
-        session={session}
-        onInsert={(text) => editors.current.get(tabs.activeId)?.insert(text)}
-        onRun={runGenerated}
-        onDraw={(table, columns) => void draw(table, columns)}
-      />
+      <CatalogContext.Provider value={watch}>
+        <SchemaTree
+          openDb={sample?.db}
+          dbs={dbs}
+          live={live}
+          session={session}
+          onInsert={(text) => editors.current.get(tabs.activeId)?.insert(text)}
+          onRun={runGenerated}
+          onDraw={(table, columns) => void draw(table, columns)}
+        />
+      </CatalogContext.Provider>
       <div class="desk">
         <Tabs tabs={tabs} onChange={change} />
         {tabs.list.map((tab) => (

@@ -51,7 +51,9 @@ export function ResultView({ result, zone, range }: Props) {
     [result, zone],
   );
   const [wantsChart, setWantsChart] = useState<boolean | undefined>();
-  const kind = chartKindOf(table);
+  // Rows that were cut off must not look like silence.
+  const span = truncatedBy === undefined ? result.span : undefined;
+  const kind = chartKindOf(table, span);
   const isChart = kind !== undefined && (wantsChart ?? (range !== undefined || kind === 'number'));
   const [isCopied, setIsCopied] = useState(false);
   useEffect(() => setIsCopied(false), [table]);
@@ -93,6 +95,7 @@ export function ResultView({ result, zone, range }: Props) {
           session={session}
           table={table}
           sql={sql}
+          span={span}
           range={range}
         />
       ) : (

@@ -1,15 +1,23 @@
-import type { ComponentChildren } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import { isUserDatabase } from '../../model/cluster-state.ts';
 import { shortCount } from '../../model/format.ts';
 import { quoteName } from '../../model/quote.ts';
-import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
-import { useDrops } from '../recovery/drop-notice.tsx';
 import type { Live } from '../use-cluster.ts';
 import { DatabaseSummary } from './database-summary.tsx';
-import { childrenOf, columnsOf, tablesOf, type ColumnInfo, type TableInfo } from './schema.ts';
+import { timeColumnOf } from './over-time.ts';
+import {
+  TABLE_KINDS,
+  childrenOf,
+  columnsOf,
+  tablesOf,
+  type ColumnInfo,
+  type TableInfo,
+} from './schema.ts';
 import { TableSearch } from './table-search.tsx';
+import { Branch, Filter, Leaf, ListingStatus, Paged } from './tree-parts.tsx';
+import { useCatalog } from './use-catalog.ts';
 
 interface TreeActions {
   readonly session: Session;
@@ -21,215 +29,139 @@ interface TreeActions {
   readonly onDraw: (table: string, columns: readonly ColumnInfo[]) => void;
 }
 
-/** A tree of databases, tables and columns. Clicking a name inserts it into the editor. */
-export function SchemaTree({
-  dbs,
-  live,
-  ...actions
-}: TreeActions & { readonly dbs: readonly string[]; readonly live: Live }) {
-  const words = useWords();
-  const { changes } = useDrops();
+interface Props extends TreeActions {
+  readonly dbs: readonly string[];
+  /** The database that is open without a click. */
+  readonly openDb: string | undefined;
+  readonly live: Live;
+}
+
+interface TableProps extends TreeActions {
+  readonly db: string;
+  readonly table: TableInfo;
+}
+
+interface DescribedProps extends TableProps {
+  readonly columns: readonly ColumnInfo[];
+}
+
+/** A tree of databases, tables, views and columns. Clicking a name inserts it into the editor. */
+export function SchemaTree({ dbs, openDb, live, ...actions }: Props) {
+  const { query } = useWords();
+  const { session, onInsert, onRun } = actions;
   return (
-    <nav class="tree" aria-label={words.query.databases}>
-      <TableSearch session={actions.session} onRun={actions.onRun} />
-      <h2>{words.query.databases}</h2>
+    <nav class="tree" aria-label={query.databases}>
+      <TableSearch session={session} onRun={onRun} />
+      <h2>{query.databases}</h2>
       <ul>
         {dbs.map((db) => (
-          <Branch key={db} name={db} onInsert={actions.onInsert}>
-            <DatabaseSummary live={live} db={db} />
-            <Loaded key={changes} load={() => tablesOf(actions.session, db)}>
-              {(tables) =>
-                tables.map((table) => (
-                  <TableBranch key={table.name} db={db} table={table} {...actions} />
-                ))
-              }
-            </Loaded>
+          <Branch
+            key={db}
+            name={db}
+            startsOpen={db === openDb}
+            onClick={() => onInsert(quoteName(db))}
+          >
+            <DatabaseSummary live={live} session={session} db={db} onRun={onRun} />
+            {TABLE_KINDS.map((kind) => (
+              <Paged
+                key={kind}
+                load={(limit, signal) => tablesOf({ session, limit, signal }, db, kind)}
+              >
+                {(table) => <TableBranch key={table.name} db={db} table={table} {...actions} />}
+              </Paged>
+            ))}
           </Branch>
         ))}
       </ul>
+      {live.state !== undefined && !dbs.some(isUserDatabase) && (
+        <p class="remark hint">
+          {query.noData} <a href="#cluster">{query.firstSteps}</a>
+        </p>
+      )}
     </nav>
   );
 }
 
-function TableBranch({
-  db,
-  table,
-  ...actions
-}: TreeActions & { readonly db: string; readonly table: TableInfo }) {
-  const words = useWords().query;
-  const { name, isSupertable, children } = table;
-  const full = `${quoteName(db)}.${quoteName(name)}`;
+function TableBranch(props: TableProps) {
+  const { query } = useWords();
+  const { kind, name, sql, children } = props.table;
+  const notes = { supertable: query.tableCount(shortCount(children)), view: query.view, table: '' };
   return (
-    <Branch
-      name={name}
-      text={full}
-      note={isSupertable ? shortCount(children) : ''}
-      onInsert={actions.onInsert}
-    >
-      <Loaded load={() => columnsOf(actions.session, db, name)}>
-        {(columns) => (
-          <>
-            <TableTools full={full} columns={columns} {...actions} />
-            {columns.map((column) => (
-              <li key={column.name} class="leaf">
-                <button
-                  type="button"
-                  class="name"
-                  onClick={() => actions.onInsert(quoteName(column.name))}
-                >
-                  {column.name}
-                </button>
-                <span class="note">
-                  {column.isTag ? `${words.tag} ${column.type}` : column.type}
-                </span>
-              </li>
-            ))}
-            {isSupertable && (
-              <Branch name={words.children} note={shortCount(children)}>
-                <Children
-                  db={db}
-                  supertable={name}
-                  tags={columns.filter(({ isTag }) => isTag)}
-                  {...actions}
-                />
-              </Branch>
-            )}
-          </>
-        )}
-      </Loaded>
+    <Branch name={name} note={notes[kind]} onClick={() => props.onInsert(sql)}>
+      <Columns {...props} />
     </Branch>
   );
 }
 
-/** Buttons for the most common queries on a table. */
-function TableTools({
-  full,
-  columns,
-  onRun,
-  onDraw,
-}: TreeActions & { readonly full: string; readonly columns: readonly ColumnInfo[] }) {
-  const words = useWords().query;
-  const time = quoteName(columns[0]!.name);
-  return (
-    <li class="tree-tools">
-      <button
-        type="button"
-        onClick={() => onRun(`select * from ${full} order by ${time} desc limit 100`)}
-      >
-        {words.newest}
-      </button>
-      <button type="button" onClick={() => onDraw(full, columns)}>
-        {words.overTime}
-      </button>
-      <button
-        type="button"
-        onClick={() => onRun(`select count(*), first(${time}), last(${time}) from ${full}`)}
-      >
-        {words.howMuch}
-      </button>
-    </li>
-  );
-}
-
-function Children({
-  db,
-  supertable,
-  tags,
-  session,
-  onRun,
-}: TreeActions & {
-  readonly db: string;
-  readonly supertable: string;
-  readonly tags: readonly ColumnInfo[];
-}) {
-  const words = useWords().query;
-  const [text, setText] = useState('');
+function Columns(props: TableProps) {
+  const { query } = useWords();
+  const { session, table, onInsert } = props;
+  const listing = useCatalog((signal) => columnsOf(session, table, signal), []);
+  const columns = listing.rows;
+  if (columns === undefined) return <ListingStatus listing={listing} empty="" />;
   return (
     <>
-      <li>
-        <input
-          type="search"
-          class="filter"
-          aria-label={words.filter}
-          placeholder={words.filter}
-          value={text}
-          onChange={(event) => setText(event.currentTarget.value)}
+      <ListingStatus listing={listing} />
+      <TableTools {...props} columns={columns} />
+      {columns.map(({ name, type, isTag }) => (
+        <Leaf
+          key={name}
+          name={name}
+          note={isTag ? `${query.tag} ${type}` : type}
+          onClick={() => onInsert(quoteName(name))}
         />
-      </li>
-      <Loaded key={text} load={() => childrenOf(session, db, supertable, text, tags)}>
-        {(names) =>
-          names.map((name) => (
-            <li key={name} class="leaf">
-              <button
-                type="button"
-                class="name"
-                onClick={() => onRun(`select last_row(*) from ${quoteName(db)}.${quoteName(name)}`)}
-              >
-                {name}
-              </button>
-            </li>
-          ))
-        }
-      </Loaded>
+      ))}
+      {table.kind === 'supertable' && (
+        <Branch name={query.children} note={shortCount(table.children)}>
+          <Children {...props} columns={columns} />
+        </Branch>
+      )}
     </>
   );
 }
 
-function Branch({
-  name,
-  text = quoteName(name),
-  note = '',
-  onInsert,
-  children,
-}: {
-  readonly name: string;
-  /** What a click inserts. */
-  readonly text?: string;
-  readonly note?: string;
-  readonly onInsert?: (text: string) => void;
-  readonly children: ComponentChildren;
-}) {
-  const [isOpen, setIsOpen] = useState(false);
-  const toggle = (): void => setIsOpen(!isOpen);
+/** Buttons for the most common queries. A view may have no time column. */
+function TableTools({ table, columns, onRun, onDraw }: DescribedProps) {
+  const { query } = useWords();
+  const time = timeColumnOf(columns);
+  const order = time === undefined ? '' : ` order by ${time} desc`;
+  const ends = time === undefined ? '' : `, first(${time}), last(${time})`;
   return (
-    <li>
-      <div class="branch">
-        <button
-          type="button"
-          class="arrow"
-          aria-expanded={isOpen}
-          aria-label={name}
-          onClick={toggle}
-        />
-        <button
-          type="button"
-          class="name"
-          onClick={() => (onInsert === undefined ? toggle() : onInsert(text))}
-        >
-          {name}
+    <li class="tree-tools">
+      <button type="button" onClick={() => onRun(`select * from ${table.sql}${order} limit 100`)}>
+        {time === undefined ? query.firstRows : query.newest}
+      </button>
+      {time !== undefined && (
+        <button type="button" onClick={() => onDraw(table.sql, columns)}>
+          {query.overTime}
         </button>
-        <span class="note">{note}</span>
-      </div>
-      {isOpen && <ul>{children}</ul>}
+      )}
+      <button type="button" onClick={() => onRun(`select count(*)${ends} from ${table.sql}`)}>
+        {query.howMuch}
+      </button>
     </li>
   );
 }
 
-/** Renders the result of `load`, or its error. */
-function Loaded<T>({
-  load,
-  children,
-}: {
-  readonly load: () => Promise<T>;
-  readonly children: (value: T) => ComponentChildren;
-}) {
-  const [state, setState] = useState<{ readonly value?: T; readonly errorMessage?: string }>({});
-  useEffect(() => {
-    load().then(
-      (value) => setState({ value }),
-      (error: unknown) => setState({ errorMessage: errorMessageOf(error) }),
-    );
-  }, []);
-  if (state.errorMessage !== undefined) return <li class="trouble">{state.errorMessage}</li>;
-  return <>{state.value === undefined ? <li class="note">…</li> : children(state.value)}</>;
+function Children({ db, table, columns, session, onRun }: DescribedProps) {
+  const { query } = useWords();
+  const [text, setText] = useState('');
+  return (
+    <>
+      <Filter label={query.filter} onText={setText} />
+      <Paged
+        key={text}
+        load={(limit, signal) => childrenOf({ session, limit, signal }, table, columns, text)}
+        empty={query.noTable}
+      >
+        {(name) => (
+          <Leaf
+            key={name}
+            name={name}
+            onClick={() => onRun(`select last_row(*) from ${quoteName(db)}.${quoteName(name)}`)}
+          />
+        )}
+      </Paged>
+    </>
+  );
 }

@@ -1,12 +1,17 @@
-/** Queries for the tables and columns of a database, used by the schema tree and by completion. */
-import { likeText, quoteName } from '../../model/quote.ts';
+/** Queries for tables, views and columns, used by the sidebar and by completion. */
+import { likeText, quoteName, quoteText } from '../../model/quote.ts';
 import type { Session } from '../../net/session.ts';
-import { queryRows } from '../../net/sql.ts';
+import { queryAllRows } from '../../net/sql.ts';
 
-/** A supertable or a normal table. */
+/** In the order of the sidebar. `table` is a normal table. */
+export const TABLE_KINDS = ['supertable', 'view', 'table'] as const;
+
+/** What a database has, other than child tables. */
 export interface TableInfo {
+  readonly kind: (typeof TABLE_KINDS)[number];
   readonly name: string;
-  readonly isSupertable: boolean;
+  /** The name with its database, as SQL. */
+  readonly sql: string;
   /** Number of child tables of a supertable. */
   readonly children: number;
 }
@@ -18,39 +23,57 @@ export interface ColumnInfo {
   readonly isTag: boolean;
 }
 
-/** Maximum tables listed; the rest are reachable through a filter. */
-export const MAX_LISTED = 100;
+/** A match of a search. */
+export interface FoundTable {
+  readonly db: string;
+  readonly name: string;
+  readonly isView: boolean;
+}
+
+/** A request for the first rows of a list. */
+export interface ListRequest {
+  readonly session: Session;
+  readonly limit: number;
+  readonly signal: AbortSignal;
+}
 
 const LENGTHS: ReadonlySet<unknown> = new Set(['BINARY', 'NCHAR', 'VARBINARY', 'VARCHAR']);
 
-/** Returns the supertables, then up to `MAX_LISTED` normal tables. */
-export async function tablesOf(session: Session, db: string): Promise<TableInfo[]> {
-  const supertables = await queryRows(session, `show ${quoteName(db)}.stables`);
-  const children = supertables.reduce((sum, row) => sum + Number(row['tables']), 0);
-  const all = (await queryRows(session, 'show databases')).find(({ name }) => name === db);
-  // `show tables` can be very long, so it runs only if the database has normal tables.
-  const tables =
-    Number(all?.['ntables'] ?? 0) > children
-      ? await queryRows(session, `show ${quoteName(db)}.tables`)
-      : [];
-  const normal = tables.filter((row) => (row['stable_name'] ?? '') === '').slice(0, MAX_LISTED);
-  return [
-    ...supertables.map((row) => ({
-      name: String(row['name']),
-      isSupertable: true,
-      children: Number(row['tables']),
-    })),
-    ...normal.map((row) => ({ name: String(row['table_name']), isSupertable: false, children: 0 })),
-  ];
+function listSql(db: string, kind: TableInfo['kind'], limit: number): string {
+  const firstInDb = `db_name = ${quoteText(db)} order by name limit ${limit}`;
+  switch (kind) {
+    case 'supertable':
+      // `ins_stables` does not count child tables.
+      return `show ${quoteName(db)}.stables`;
+    case 'view':
+      return `select view_name as name from information_schema.ins_views where ${firstInDb}`;
+    case 'table':
+      return `select table_name as name from information_schema.ins_tables where stable_name = '' and ${firstInDb}`;
+  }
+}
+
+/** The first tables of one kind, by name. */
+export async function tablesOf(
+  { session, limit, signal }: ListRequest,
+  db: string,
+  kind: TableInfo['kind'],
+): Promise<TableInfo[]> {
+  const rows = await queryAllRows(session, listSql(db, kind, limit), signal);
+  const tables = rows.map((row): TableInfo => {
+    const name = String(row['name']);
+    const sql = `${quoteName(db)}.${quoteName(name)}`;
+    return { kind, name, sql, children: Number(row['tables'] ?? 0) };
+  });
+  return tables.sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, limit);
 }
 
 /** Columns, then tags. */
 export async function columnsOf(
   session: Session,
-  db: string,
-  table: string,
+  table: TableInfo,
+  signal: AbortSignal,
 ): Promise<ColumnInfo[]> {
-  const rows = await queryRows(session, `describe ${quoteName(db)}.${quoteName(table)}`);
+  const rows = await queryAllRows(session, `describe ${table.sql}`, signal);
   return rows.map((row) => ({
     name: String(row['Field']),
     type: `${String(row['Type']).toLowerCase()}${LENGTHS.has(row['Type']) ? `(${row['Length']})` : ''}`,
@@ -60,22 +83,32 @@ export async function columnsOf(
 
 /** Returns the child tables whose name or string tags contain `text`. */
 export async function childrenOf(
-  session: Session,
-  db: string,
-  supertable: string,
+  { session, limit, signal }: ListRequest,
+  supertable: TableInfo,
+  columns: readonly ColumnInfo[],
   text: string,
-  tags: readonly ColumnInfo[],
 ): Promise<string[]> {
-  const pattern = likeText(text);
-  const searched = [
-    'tbname',
-    ...tags
-      .filter(({ type }) => /^(?:binary|nchar)/u.test(type))
-      .map(({ name }) => quoteName(name)),
-  ];
-  const where =
-    text === '' ? '' : ` where ${searched.map((name) => `${name} like ${pattern}`).join(' or ')}`;
-  const from = `${quoteName(db)}.${quoteName(supertable)}`;
-  const rows = await queryRows(session, `select tbname from ${from}${where} limit ${MAX_LISTED}`);
+  const tags = columns.filter(({ isTag, type }) => isTag && /^(?:binary|nchar)/u.test(type));
+  const searched = ['tbname', ...tags.map(({ name }) => quoteName(name))];
+  const tests = searched.map((name) => `${name} like ${likeText(text)}`);
+  const where = text === '' ? '' : ` where ${tests.join(' or ')}`;
+  const sql = `select tbname from ${supertable.sql}${where} limit ${limit}`;
+  const rows = await queryAllRows(session, sql, signal);
   return rows.map((row) => String(row['tbname']));
+}
+
+/** Everything whose name contains `text`. Short names come first, so that an exact match is never cut off. */
+export async function findTables(
+  { session, limit, signal }: ListRequest,
+  text: string,
+): Promise<FoundTable[]> {
+  const sql =
+    `select table_schema, table_name, table_type from information_schema.tables where table_name like ${likeText(text)} ` +
+    `order by length(table_name), table_name, table_schema limit ${limit}`;
+  const rows = await queryAllRows(session, sql, signal);
+  return rows.map((row) => ({
+    db: String(row['table_schema']),
+    name: String(row['table_name']),
+    isView: row['table_type'] === 'VIEW',
+  }));
 }

@@ -1,80 +1,45 @@
-import { useEffect, useState } from 'preact/hooks';
-import { likeText, quoteName } from '../../model/quote.ts';
-import { errorMessageOf } from '../../net/server-error.ts';
+import { useState } from 'preact/hooks';
+import { quoteName } from '../../model/quote.ts';
 import type { Session } from '../../net/session.ts';
-import { queryRows } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
+import { findTables, type FoundTable } from './schema.ts';
+import { Filter, Leaf, Paged } from './tree-parts.tsx';
 
-interface Found {
-  readonly db: string;
-  readonly name: string;
-}
-
-const MAX_FOUND = 50;
-/** Debounce delay while the user types. */
-const DEBOUNCE_MS = 250;
-
-async function find(session: Session, text: string, signal: AbortSignal): Promise<Found[]> {
-  const rows = await queryRows(
-    session,
-    `select db_name, table_name from information_schema.ins_tables where table_name like ${likeText(text)} limit ${MAX_FOUND}`,
-    { signal },
-  );
-  return rows.map((row) => ({ db: String(row['db_name']), name: String(row['table_name']) }));
-}
-
-/** Searches all databases for tables by substring. Clicking a match shows its newest row. */
-export function TableSearch({
-  session,
-  onRun,
-}: {
+interface Props {
   readonly session: Session;
   readonly onRun: (sql: string) => void;
-}) {
+}
+
+/** A view need not have a time column, and so a newest row. */
+function previewSql({ db, name, isView }: FoundTable): string {
+  const from = `${quoteName(db)}.${quoteName(name)}`;
+  return isView ? `select * from ${from} limit 100` : `select last_row(*) from ${from}`;
+}
+
+/** Searches all databases for supertables, tables and views by substring. Clicking a match queries it. */
+export function TableSearch({ session, onRun }: Props) {
   const { query } = useWords();
   const [text, setText] = useState('');
-  const [found, setFound] = useState<readonly Found[] | undefined>();
-  const [errorMessage, setErrorMessage] = useState('');
-  useEffect(() => {
-    setFound(undefined);
-    setErrorMessage('');
-    if (text === '') return;
-    const abort = new AbortController();
-    const timer = setTimeout(() => {
-      find(session, text, abort.signal).then(setFound, (error: unknown) => {
-        if (!abort.signal.aborted) setErrorMessage(errorMessageOf(error));
-      });
-    }, DEBOUNCE_MS);
-    return () => {
-      clearTimeout(timer);
-      abort.abort();
-    };
-  }, [session, text]);
   return (
     <div role="search">
-      <input
-        type="search"
-        class="filter"
-        aria-label={query.findTable}
-        placeholder={query.findTable}
-        value={text}
-        onInput={({ currentTarget }) => setText(currentTarget.value)}
-      />
-      {errorMessage !== '' && <p class="trouble">{errorMessage}</p>}
-      {found?.length === 0 && <p class="hint">{query.noTable}</p>}
       <ul>
-        {(found ?? []).map(({ db, name }) => (
-          <li key={`${db}.${name}`} class="leaf">
-            <button
-              type="button"
-              class="name"
-              onClick={() => onRun(`select last_row(*) from ${quoteName(db)}.${quoteName(name)}`)}
-            >
-              {name}
-            </button>
-            <span class="note">{db}</span>
-          </li>
-        ))}
+        <Filter label={query.findTable} onText={setText} />
+        {text !== '' && (
+          <Paged
+            key={text}
+            load={(limit, signal) => findTables({ session, limit, signal }, text)}
+            empty={query.noTable}
+          >
+            {(found) => (
+              <Leaf
+                key={`${found.db}.${found.name}`}
+                name={found.name}
+                note={found.isView ? `${query.view} · ${found.db}` : found.db}
+                onClick={() => onRun(previewSql(found))}
+              />
+            )}
+          </Paged>
+        )}
       </ul>
     </div>
   );

@@ -1,7 +1,7 @@
 import type { SqlDialect } from '@tdnode/common';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { verbOf } from '../../model/first-tokens.ts';
-import { usesRange, withRange } from '../../model/time-range.ts';
+import { endsOf, usesEnds, usesRange, withRange } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
 import { useRunner, type Outcome } from './use-runner.ts';
 import type { RangeControl } from './use-time-range.ts';
@@ -49,7 +49,9 @@ export function useRefreshingRunner(
   const ranWith = useRef({ range, zone: session.zone });
   const runNow = (own: Session, sql: string, replaces: boolean): Promise<Outcome | undefined> => {
     ranWith.current = { range, zone: own.zone };
-    return run(own, withRange(sql, range, Date.now()), replaces);
+    const now = Date.now();
+    const span = usesEnds(sql) ? endsOf(range, now) : undefined;
+    return run(own, withRange(sql, range, now), replaces, span);
   };
   const repeat = (replaces: boolean): void =>
     void runNow({ ...session, db: last.db }, last.sql, replaces);

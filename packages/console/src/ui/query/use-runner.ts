@@ -2,6 +2,7 @@
 import type { SqlDialect } from '@tdnode/common';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { verbOf } from '../../model/first-tokens.ts';
+import type { TimeSpan } from '../../model/time-range.ts';
 import { ServerError, errorMessageOf } from '../../net/server-error.ts';
 import { followRows, type LiveOptions } from '../../net/live.ts';
 import type { Session } from '../../net/session.ts';
@@ -39,7 +40,12 @@ function retainedResult({ result }: Outcome): StatementResult | undefined {
 export interface Runner {
   readonly outcome: Outcome;
   /** Does nothing while another statement runs, unless it `replaces` that one or that is a subscription. */
-  readonly run: (session: Session, sql: string, replaces?: boolean) => Promise<Outcome | undefined>;
+  readonly run: (
+    session: Session,
+    sql: string,
+    replaces: boolean,
+    span: TimeSpan | undefined,
+  ) => Promise<Outcome | undefined>;
   /** Cancels the statement, on the server too. */
   readonly cancel: () => void;
 }
@@ -54,7 +60,8 @@ export function useRunner(dialect: SqlDialect | undefined): Runner {
   const run = async (
     session: Session,
     sql: string,
-    replaces = false,
+    replaces: boolean,
+    span: TimeSpan | undefined,
   ): Promise<Outcome | undefined> => {
     if (running.current !== undefined && !replaces && !isLive.current) return undefined;
     running.current?.abort();
@@ -71,7 +78,7 @@ export function useRunner(dialect: SqlDialect | undefined): Runner {
     isLive.current = verbOf(sql) === 'subscribe';
     const after = isLive.current
       ? await liveOutcomeOf(session, sql, { ...options, words, onResult })
-      : await outcomeOf(session, sql, { ...options, onRows: noteRows });
+      : await outcomeOf(session, sql, { ...options, onRows: noteRows }, span);
     if (running.current !== own) return undefined;
     running.current = undefined;
     setOutcome(after);
@@ -84,9 +91,11 @@ async function outcomeOf(
   session: Session,
   sql: string,
   options: RunOptions & { readonly signal: AbortSignal },
+  span: TimeSpan | undefined,
 ): Promise<Outcome> {
   try {
-    return { kind: 'answer', result: await runSql(session, sql, options) };
+    const result = await runSql(session, sql, options);
+    return { kind: 'answer', result: result.kind === 'rows' ? { ...result, span } : result };
   } catch (error) {
     if (options.signal.aborted) return { kind: 'cancelled' };
     return failureOf(error);

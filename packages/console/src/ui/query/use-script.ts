@@ -10,6 +10,7 @@ import type { StatementResult } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useConfirmRemoval } from '../recovery/confirm-removal.tsx';
+import { useDrops } from '../recovery/drop-notice.tsx';
 import type { Editor, EditorStatement } from './editor.ts';
 import { markError } from './mark-error.ts';
 import { summaryOf } from './outcome-text.tsx';
@@ -46,6 +47,15 @@ interface ScriptOptions {
 
 /** The steps of a script share this many values equally. A larger result is not kept. */
 const MAX_KEPT_VALUES = 5_000_000;
+
+/** The verbs that change the catalog, other than those of removals, which report themselves. */
+const DEFINING_VERBS: ReadonlySet<string> = new Set([
+  'create',
+  'alter',
+  'rename',
+  'undrop',
+  'restore',
+]);
 
 function stepOf({ query }: Words, sql: string, outcome: Outcome, steps: number): Step {
   if (outcome.kind === 'failed') return { sql, status: outcome.message, hasFailed: true };
@@ -93,6 +103,7 @@ function useRunStatement({
 export function useScript(options: ScriptOptions): Script {
   const { editor, runner, onUse } = options;
   const words = useWords();
+  const { countChange } = useDrops();
   const runStatement = useRunStatement(options);
   const [steps, setSteps] = useState<readonly Step[]>([]);
   const current = useRef<readonly EditorStatement[] | undefined>(undefined);
@@ -120,6 +131,7 @@ export function useScript(options: ScriptOptions): Script {
       onUse(statement.name);
     }
     current.current = undefined;
+    if (parts.some(({ text }) => DEFINING_VERBS.has(verbOf(text)))) countChange();
   };
   const run = (isLive = false): void => {
     const parts = editor.current!.toRun;

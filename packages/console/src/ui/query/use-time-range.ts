@@ -10,7 +10,8 @@ export interface RangeControl {
   readonly zoomOut: () => void;
 }
 
-const DEFAULT_RANGE: TimeRange = { kind: 'last', ms: 86_400_000 };
+/** The last day. */
+export const DEFAULT_RANGE: TimeRange = { kind: 'last', ms: 86_400_000 };
 
 /** The time range shared by all tabs, with a stack of zoom levels. */
 export function useTimeRange(): RangeControl {

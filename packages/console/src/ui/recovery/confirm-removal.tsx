@@ -55,6 +55,8 @@ function explanationOf(
         title: words[removal.kind](removal.name, fullName(removal.object)),
         help: words.onlyBackup,
       };
+    case 'dropView':
+      return { title: words.dropView(fullName(removal.object)), help: words.final };
     case 'dropVgroup':
       return { title: words.title, help: cluster.giveUpHelp };
     case 'dropDnode':

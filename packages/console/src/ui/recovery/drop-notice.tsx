@@ -16,15 +16,17 @@ export type Notice =
   | { readonly kind: 'undoFailed'; readonly dropped: Dropped; readonly errorMessage: string }
   | { readonly kind: 'lookupFailed'; readonly errorMessage: string };
 
-/** Drops, undrops and purges made in this console. */
+/** Drops, undrops, purges and other changes to the catalog made in this console. */
 export interface Drops {
   /** Counts them, so that lists know when to reload. */
   readonly changes: number;
+  /** Reports one that leaves the notice as it is. */
+  readonly countChange: () => void;
   /** Reports one, and replaces or removes the notice. */
   readonly report: (notice?: Notice) => void;
 }
 
-const DropsContext = createContext<Drops>({ changes: 0, report: () => {} });
+const DropsContext = createContext<Drops>({ changes: 0, countChange: () => {}, report: () => {} });
 
 /** The drops of the enclosing `DropNotices`. */
 export function useDrops(): Drops {
@@ -51,11 +53,12 @@ export function DropNotices({
   const words = useWords();
   const [notice, setNotice] = useState<Notice | undefined>();
   const [changes, setChanges] = useState(0);
+  const countChange = (): void => setChanges((before) => before + 1);
   const report = (next?: Notice): void => {
     setNotice(next);
-    setChanges((before) => before + 1);
+    countChange();
   };
-  const drops = useMemo(() => ({ changes, report }), [changes]);
+  const drops = useMemo(() => ({ changes, countChange, report }), [changes]);
   const undo = async (dropped: Dropped): Promise<void> => {
     setNotice({ kind: 'undoing', dropped });
     try {

@@ -1,4 +1,5 @@
 /** The forms that create a source or a pipe. */
+import { isUserDatabase } from '../../model/cluster-state.ts';
 import { FORMATS, TIME_FORMS, createPipeSql, createSourceSql } from '../../model/transfers.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
@@ -12,10 +13,8 @@ interface Props {
   readonly onDone: () => void;
 }
 
-const SERVER_DATABASES: readonly string[] = ['log', 'mqtt_log'];
-
 function databaseField(label: string, dbs: readonly string[]): Field {
-  const value = dbs.find((db) => !SERVER_DATABASES.includes(db)) ?? dbs[0] ?? '';
+  const value = dbs.find(isUserDatabase) ?? dbs[0] ?? '';
   return { name: 'db', label, choices: dbs, value };
 }
 
