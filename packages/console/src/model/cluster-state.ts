@@ -136,7 +136,10 @@ export function applyMessage(before: ClusterState | undefined, message: Message)
   return after as unknown as ClusterState;
 }
 
+/** The database that the monitor writes. */
+export const MONITOR_DB = 'log';
+
 /** False for the databases that the server creates for itself. */
 export function isUserDatabase(name: string): boolean {
-  return name !== 'log' && name !== 'mqtt_log';
+  return name !== MONITOR_DB && name !== 'mqtt_log';
 }

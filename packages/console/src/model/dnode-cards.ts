@@ -1,5 +1,5 @@
 /** The view model of the cluster page: a card per dnode, with a tile per vnode. Pure. */
-import type { ClusterState, Dnode, Vnode } from './cluster-state.ts';
+import { MONITOR_DB, type ClusterState, type Dnode, type Vnode } from './cluster-state.ts';
 
 /** The quantity that a tile's size represents. */
 export type TileSize = 'tables' | 'bytes';
@@ -25,9 +25,6 @@ export interface DnodeCard extends Dnode {
 
 /** Number of colours in the style sheet. */
 export const COLOURS = 8;
-
-/** The database that the monitor writes. */
-const MONITOR_DB = 'log';
 
 /**
  * Range of side lengths in px. The side grows with the square root of the size, so that areas are

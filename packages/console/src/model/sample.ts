@@ -31,9 +31,9 @@ export function sampleSchema(name: string): readonly [string, ...string[]] {
   const db = quoteName(name);
   return [
     `create database ${db} keep 3650 precision 'ms'`,
-    `create stable ${db}.meters (ts timestamp, amps double, volts int) tags (site binary(16))`,
-    `create table ${db}.weather (ts timestamp, celsius double)`,
-    `create view ${db}.loads as select ts, tbname as meter, site, amps * volts / 1000 as kw from ${db}.meters`,
+    `create stable ${db}.meters\n  (ts timestamp, amps double, volts int)\n  tags (site binary(16))`,
+    `create table ${db}.weather\n  (ts timestamp, celsius double)`,
+    `create view ${db}.loads as\n  select ts, tbname as meter, site,\n    round(amps * volts / 1000, 2) as kw\n  from ${db}.meters`,
   ];
 }
 
@@ -100,7 +100,7 @@ partition by tbname interval($step)`,
 select tbname, last(ts), last(amps), last(volts) from ${db}.meters
 partition by tbname`,
     `-- ${titles.daily}
-select _wstart, meter, round(max(kw), 1) as peak_kw from ${db}.loads
+select _wstart, meter, max(kw) as peak_kw from ${db}.loads
 partition by meter interval(1d)`,
   ];
 }

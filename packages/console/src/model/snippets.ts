@@ -4,7 +4,8 @@
 export function snippetsFor(origin: string, user: string): Readonly<Record<string, string>> {
   const host = new URL(origin);
   return {
-    curl: `curl -u ${user} -d 'select * from power.meters limit 10' ${origin}/rest/sql`,
+    curl: `curl -u ${user} -d 'meters,site=north amps=10.3' '${origin}/write?db=power'
+curl -u ${user} -d 'select * from power.meters' ${origin}/rest/sql`,
     Telegraf: `[[outputs.influxdb]]
   urls = ["${origin}"]
   database = "telegraf"

@@ -53,7 +53,8 @@ function usePage(): Page {
   }, []);
   // A fragment such as `#import/programs` names a part that was hidden when the browser looked for it.
   useEffect(() => {
-    document.getElementById(location.hash.slice(1))?.scrollIntoView();
+    const part = document.getElementById(location.hash.slice(1));
+    (part ?? document.body).scrollIntoView();
   }, [page]);
   return page;
 }

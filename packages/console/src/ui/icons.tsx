@@ -91,3 +91,13 @@ export function ThemeIcon() {
     </Icon>
   );
 }
+
+/** Drawn, because a system without Chinese fonts cannot show that language's name. */
+export function LanguageIcon() {
+  return (
+    <Icon>
+      <path d="M2 5h9M6.500 3v2M9.200 5c-.800 3.500-3 6-6.700 7.500M4.200 7.500c1 2 2.600 3.500 4.800 4.500" />
+      <path d="m10.500 17 3.500-8.500 3.500 8.500M11.700 14.300h4.600" />
+    </Icon>
+  );
+}

@@ -68,6 +68,11 @@ export function useRows(
   );
 }
 
+/** Shows what is between backquotes as code. */
+function withCode(text: string): ComponentChildren {
+  return text.split('`').map((part, i) => (i % 2 === 0 ? part : <code key={i}>{part}</code>));
+}
+
 /** Renders a listing's error, and its rows if it has any. `empty` appears only after a success. */
 export function Loaded<T>({
   listing: { rows, errorMessage },
@@ -82,7 +87,9 @@ export function Loaded<T>({
   return (
     <>
       {errorMessage !== '' && <p class="trouble">{errorMessage}</p>}
-      {errorMessage === '' && !hasRows && <p class="hint">{rows === undefined ? '…' : empty}</p>}
+      {errorMessage === '' && !hasRows && (
+        <p class="hint">{rows === undefined ? '…' : withCode(empty)}</p>
+      )}
       {hasRows && children(rows)}
     </>
   );

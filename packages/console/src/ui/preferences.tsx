@@ -1,8 +1,10 @@
 /** The language and theme switches. */
+import { useEffect, useState } from 'preact/hooks';
 import { dictionaries, useWords, type Language } from '../words/choose.ts';
-import { ThemeIcon } from './icons.tsx';
+import { LanguageIcon, ThemeIcon } from './icons.tsx';
 
 const KEY = 'tdnode-theme';
+const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 
 /** Applies the theme saved in this browser. Without one, the system setting applies. */
 export function applyTheme(): void {
@@ -12,9 +14,23 @@ export function applyTheme(): void {
 
 function isDark(): boolean {
   const { theme } = document.documentElement.dataset;
-  return theme === undefined
-    ? matchMedia('(prefers-color-scheme: dark)').matches
-    : theme === 'dark';
+  return theme === undefined ? prefersDark.matches : theme === 'dark';
+}
+
+/** Follows the theme, for a canvas, which style sheets do not repaint. */
+export function useIsDark(): boolean {
+  const [value, setValue] = useState(isDark);
+  useEffect(() => {
+    const update = (): void => setValue(isDark());
+    const observer = new MutationObserver(update);
+    observer.observe(document.documentElement, { attributeFilter: ['data-theme'] });
+    prefersDark.addEventListener('change', update);
+    return () => {
+      observer.disconnect();
+      prefersDark.removeEventListener('change', update);
+    };
+  }, []);
+  return value;
 }
 
 function switchTheme(): void {
@@ -34,8 +50,15 @@ export function Preferences({ language, onLanguage }: LanguageChoice) {
   const other: Language = language === 'en' ? 'zh' : 'en';
   return (
     <div class="preferences">
-      <button type="button" class="quiet" lang={other} onClick={() => onLanguage(other)}>
-        {dictionaries[other].language}
+      <button
+        type="button"
+        class="quiet icon-only"
+        lang={other}
+        title={dictionaries[other].language}
+        aria-label={dictionaries[other].language}
+        onClick={() => onLanguage(other)}
+      >
+        <LanguageIcon />
       </button>
       <button
         type="button"

@@ -70,7 +70,8 @@ export const en = {
     moving: (count: number) => `${count} ${count === 1 ? 'vnode is' : 'vnodes are'} moving`,
     offline: (count: number) => `${count} ${count === 1 ? 'dnode is' : 'dnodes are'} offline`,
     degraded: (count: number) => `${count} ${count === 1 ? 'dnode is' : 'dnodes are'} degraded`,
-    empty: 'Nothing stored yet',
+    empty: (dnodes: number) => counted(String(dnodes), 'dnode'),
+    ownData: 'log (monitoring)',
     vnodes: (count: number) => (count === 1 ? 'vnode' : 'vnodes'),
     sizeBy: 'Tile size',
     tables: 'Tables',
@@ -272,7 +273,7 @@ export const en = {
     from: 'From',
     to: 'To',
     help: (zone: string) =>
-      `Type 2026-03-01, 2026-03-01 14:30, now or now - 3h (units: s, m, h, d, w). Times are in ${zone}, and the end is not included.`,
+      `For example “2026-03-01”, “2026-03-01 14:30” or “now - 3h” (units: s, m, h, d, w). Times are in ${zone}, and the end is not included.`,
     invalid: (text: string) => `“${text}” is not a valid time.`,
     reversed: 'The end must be after the start.',
     apply: 'Apply',
@@ -483,6 +484,7 @@ export const en = {
   },
   people: {
     users: 'Users',
+    user: 'User',
     add: 'Add a user',
     name: 'Name',
     password: 'New password',

@@ -7,7 +7,7 @@ export const operationsEn = {
     noneActive: 'Nothing is firing.',
     rules: 'Rules',
     noRules:
-      'No rules yet. Write a query on the Query page and press “Create alert”. For example: select tbname, last(v) as v from d.m group by tbname having last(v) > 80',
+      'No rules yet. Write a query on the Query page and press “Create alert”. For example: `select tbname, last(amps) as amps from sample.meters group by tbname having last(amps) > 40`',
     drop: 'Drop a rule',
     dropHelp: 'Its firing alerts are resolved. This cannot be undone.',
     name: 'Alert',
@@ -78,7 +78,7 @@ export const operationsEn = {
     title: 'Streams',
     queries: 'Continuous queries',
     noQueries:
-      'None. Create one on the Query page: create table d.hourly as select avg(v) from d.m interval(1h)',
+      'None. Create one on the Query page: `create table sample.hourly as select avg(amps) from sample.meters interval(1h)`',
     rootOnly: 'Only root can list continuous queries.',
     table: 'Writes to',
     status: 'Status',
@@ -101,7 +101,7 @@ export const operationsEn = {
   },
   topics: {
     title: 'Topics',
-    none: 'None in the databases that you may read. Create one on the Query page: create topic hot as select * from d.m where v > 80',
+    none: 'None in the databases that you may read. Create one on the Query page: `create topic hot as select * from sample.meters where amps > 40`',
     topic: 'Topic',
     missing: (table: string) =>
       `Failing: its table ${table} was dropped. Undrop it, or create the topic again.`,
@@ -147,7 +147,7 @@ export const operationsZh: typeof operationsEn = {
     noneActive: '没有触发中的告警。',
     rules: '规则',
     noRules:
-      '还没有规则。在“查询”页写好查询后点击“创建告警”。例如：select tbname, last(v) as v from d.m group by tbname having last(v) > 80',
+      '还没有规则。在“查询”页写好查询后点击“创建告警”。例如：`select tbname, last(amps) as amps from sample.meters group by tbname having last(amps) > 40`',
     drop: '删除规则',
     dropHelp: '该规则触发中的告警将被解除。此操作无法撤销。',
     name: '告警',
@@ -217,7 +217,7 @@ export const operationsZh: typeof operationsEn = {
     title: '数据流',
     queries: '连续查询',
     noQueries:
-      '没有连续查询。可在“查询”页创建：create table d.hourly as select avg(v) from d.m interval(1h)',
+      '没有连续查询。可在“查询”页创建：`create table sample.hourly as select avg(amps) from sample.meters interval(1h)`',
     rootOnly: '只有 root 可以查看连续查询。',
     table: '目标表',
     status: '状态',
@@ -240,7 +240,7 @@ export const operationsZh: typeof operationsEn = {
   },
   topics: {
     title: '主题',
-    none: '您有权读取的数据库中没有主题。可在“查询”页创建：create topic hot as select * from d.m where v > 80',
+    none: '您有权读取的数据库中没有主题。可在“查询”页创建：`create topic hot as select * from sample.meters where amps > 40`',
     topic: '主题',
     missing: (table) => `运行失败：表 ${table} 已被删除。请撤销删除，或重新创建主题。`,
     unchecked: (error) => `无法检查它的表：${error}`,

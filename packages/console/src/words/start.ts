@@ -12,9 +12,9 @@ export const startEn = {
     program: 'Connect a program',
     programHelp: 'Copy the lines for curl, Node.js, Python, Java, Telegraf or Grafana.',
     programLink: 'Show examples',
+    anyDatabase: 'New or existing',
     noAccess: 'No data to show',
-    askRoot:
-      'This user can see no database with users’ data, and may not create one. Root can add data, or grant access to it:',
+    askRoot: 'You may not create databases. Ask root to add one, or to let you read one:',
   },
   sample: {
     load: 'Load sample data',
@@ -35,8 +35,9 @@ export const startZh: typeof startEn = {
     program: '连接程序',
     programHelp: '复制 curl、Node.js、Python、Java、Telegraf 或 Grafana 的示例。',
     programLink: '查看示例',
+    anyDatabase: '新建或已有',
     noAccess: '没有可显示的数据',
-    askRoot: '此用户看不到任何业务数据库，也无权创建。root 可以添加数据，或授予访问权限：',
+    askRoot: '您无权创建数据库。请让 root 创建一个，或授予您读取权限：',
   },
   sample: {
     load: '加载示例数据',

@@ -61,7 +61,8 @@ export const zh: Words = {
     moving: (count) => `${count} 个 vnode 正在迁移`,
     offline: (count) => `${count} 个 dnode 离线`,
     degraded: (count) => `${count} 个 dnode 异常`,
-    empty: '还没有数据',
+    empty: (dnodes) => `${dnodes} 个 dnode`,
+    ownData: 'log（监控）',
     vnodes: () => 'vnode',
     sizeBy: '方块大小',
     tables: '表数',
@@ -436,6 +437,7 @@ export const zh: Words = {
       `只有一个副本（replica 1）：${dbs.join('、')}。所在 dnode 停机时数据不可用，磁盘损坏时数据会丢失。有三个 dnode 时，可执行“alter database … replica 3 quorum 2”。`,
   },
   people: {
+    user: '用户',
     users: '用户',
     add: '添加用户',
     name: '用户名',

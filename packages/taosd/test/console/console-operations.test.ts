@@ -232,9 +232,10 @@ test("the server's history is charted, and a failed query shows its error", asyn
   };
   for (const [name, value] of Object.entries(firstValues))
     await until(async () => {
-      await list(page, name)
-        .locator('.u-over')
-        .hover({ position: { x: 5, y: 20 } });
+      // The axis spans the last hour, so the first sample is at a sixth of it.
+      const plot = list(page, name).locator('.u-over');
+      const { width } = (await plot.boundingBox())!;
+      await plot.hover({ position: { x: width / 6, y: 20 } });
       const legend = list(page, name).locator('.u-series', { hasText: 'other' });
       expect(await legend.locator('.u-value').textContent()).toBe(value);
     });

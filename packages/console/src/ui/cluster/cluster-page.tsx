@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { risksOf } from '../../model/availability.ts';
 import { coloursOf, dnodeCardsOf, type DnodeCard, type TileSize } from '../../model/dnode-cards.ts';
-import { isUserDatabase, type ClusterState } from '../../model/cluster-state.ts';
+import { MONITOR_DB, isUserDatabase, type ClusterState } from '../../model/cluster-state.ts';
 import { quoteText } from '../../model/quote.ts';
 import { timeText } from '../../model/time-text.ts';
 import type { Session } from '../../net/session.ts';
@@ -37,7 +37,7 @@ function headline(words: Words, state: ClusterState): string {
   if (offline > 0) return words.cluster.offline(offline);
   const degraded = Object.values(dnodes).filter(({ status }) => status === 'degraded').length;
   if (degraded > 0) return words.cluster.degraded(degraded);
-  if (all.length === 0) return words.cluster.empty;
+  if (all.length === 0) return words.cluster.empty(Object.keys(dnodes).length);
   return words.cluster.calm(all.length, Object.keys(dnodes).length);
 }
 
@@ -80,7 +80,7 @@ export function ClusterPage({ live, session, onSample }: SampleProps) {
           mayMove={isRoot && variables?.get('balance') === '0'}
         />
         <EventList events={live.events} zone={session.zone} />
-        {hasData && <Placement state={state} variables={variables} />}
+        <Placement state={state} variables={variables} />
         {errorMessage !== '' && <p class="trouble">{words.cluster.noVariables(errorMessage)}</p>}
       </div>
     </div>
@@ -139,6 +139,10 @@ function Legend({
             {db}
           </li>
         ))}
+        <li hidden={!stored.has(MONITOR_DB)}>
+          <i class="swatch colour--1" />
+          {words.cluster.ownData}
+        </li>
       </ul>
       <span id="tile-size" class="hint">
         {words.cluster.sizeBy}

@@ -43,8 +43,8 @@ export function Placement({
   ) as Parameters;
   const cores = Object.values(state.dnodes).reduce((sum, dnode) => sum + dnode.cores, 0);
   return (
-    <section class="placement">
-      <h2>{words.title}</h2>
+    <details class="placement">
+      <summary>{words.title}</summary>
       <p>{words.rule(now.minTablesPerVnode, vgroupLimit(now, cores), now.tableIncStepPerVnode)}</p>
       <div class="what-if">
         <label>
@@ -66,7 +66,7 @@ export function Placement({
         )}
       />
       <p class="hint">{words.how(minTables)}</p>
-    </section>
+    </details>
   );
 }
 

@@ -1,4 +1,3 @@
-import { useLayoutEffect } from 'preact/hooks';
 import type { Table } from '../../model/table.ts';
 import { endsOf, withRange, type TimeRange, type TimeSpan } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
@@ -59,8 +58,7 @@ async function loadCharts(
 /** Charts of ingest, memory and latency from the `log` database, with a line per dnode. */
 export function ServerCharts({ live: { state }, session }: Props) {
   const { serverCharts } = useWords();
-  const control = useTimeRange();
-  useLayoutEffect(() => control.choose(FIRST_RANGE), []);
+  const control = useTimeRange(FIRST_RANGE);
   const hasLog = state?.databases['log'] !== undefined;
   const reason =
     state?.here['dnode']?.privilege === 'super' ? serverCharts.noLog : serverCharts.noAccess;

@@ -182,13 +182,14 @@ function TargetFields({
   readonly dbs: readonly string[];
   readonly hasTable: boolean;
 }) {
-  const words = useWords().import;
+  const { import: words, firstSteps } = useWords();
   return (
     <>
       <label>
         {words.database}
         <input
           list="dbs"
+          placeholder={firstSteps.anyDatabase}
           value={target.db}
           onInput={({ currentTarget }) => onTarget({ ...target, db: currentTarget.value.trim() })}
         />

@@ -66,7 +66,7 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
       onDone: listing.reload,
     });
   const columns: ListColumn<Row>[] = [
-    { header: people.name, cell: (row) => row['user_name'] },
+    { header: people.user, cell: (row) => row['user_name'] },
     { header: people.right, cell: (row) => privilegeText(people, row) },
     { header: people.database, cell: (row) => databasesOf(row) },
     {

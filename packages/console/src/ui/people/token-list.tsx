@@ -50,7 +50,7 @@ export function TokenList({ session, isRoot, users }: Props) {
         </>
       ),
     },
-    { header: people.name, cell: (row) => row['user'] },
+    { header: people.user, cell: (row) => row['user'] },
     {
       header: people.until,
       cell: (row) => timeCell(row['expire_time'], session.zone),

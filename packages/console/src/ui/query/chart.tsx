@@ -7,6 +7,7 @@ import { countText } from '../../model/format.ts';
 import { BOOL, type Table } from '../../model/table.ts';
 import type { TimeSpan } from '../../model/time-range.ts';
 import { useWords } from '../../words/choose.ts';
+import { useIsDark } from '../preferences.tsx';
 import type { RangeControl } from './use-time-range.ts';
 
 /** One colour per line: the style sheet's database hues, then lighter ones for dashed lines. */
@@ -157,6 +158,7 @@ interface PlotProps {
 function Plot({ table, shape, range }: PlotProps) {
   const host = useRef<HTMLDivElement>(null);
   const legend = useRef<HTMLDivElement>(null);
+  const isDark = useIsDark();
   const rangeRef = useRef(range);
   rangeRef.current = range;
   useEffect(() => {
@@ -203,7 +205,7 @@ function Plot({ table, shape, range }: PlotProps) {
       sizes.disconnect();
       plot.destroy();
     };
-  }, [shape]);
+  }, [shape, isDark]);
   return (
     <>
       <div class="plot" ref={host} />

@@ -31,7 +31,6 @@ export function RangeChoice({
   return (
     <>
       <select
-        class="range"
         aria-label={query.range}
         value={preset ?? CURRENT}
         onChange={({ currentTarget }) => choose(currentTarget.value)}

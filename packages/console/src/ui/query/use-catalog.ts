@@ -14,8 +14,8 @@ export interface CatalogWatch {
 export const CatalogContext = createContext<CatalogWatch>({ changes: 0, isShown: false });
 
 /** The server announces no changes by other clients, so lists are polled. A costly one waits longer. */
-const PAUSE_PER_LOAD_TIME = 50;
-const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [4000, 120_000];
+const PAUSE_PER_LOAD_TIME = 20;
+const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [4000, 60_000];
 
 /** Like `useListing`. It also loads after a change in this console, and repeatedly while it can be seen. */
 export function useCatalog<T>(

@@ -14,10 +14,8 @@ export interface RangeControl {
 export const DEFAULT_RANGE: TimeRange = { kind: 'last', ms: 86_400_000 };
 
 /** The time range shared by all tabs, with a stack of zoom levels. */
-export function useTimeRange(): RangeControl {
-  const [[range, ...before], setRanges] = useState<readonly [TimeRange, ...TimeRange[]]>([
-    DEFAULT_RANGE,
-  ]);
+export function useTimeRange(first = DEFAULT_RANGE): RangeControl {
+  const [[range, ...before], setRanges] = useState<readonly [TimeRange, ...TimeRange[]]>([first]);
   const [last, ...earlier] = before;
   return {
     range,
