@@ -70,7 +70,7 @@ const script = {
  * Libraries that are imported by name, and loaded at their first use. Prefer this to an `import()` of the module that uses
  * one: esbuild would wrap everything that the module imports in lazy initializers, and drop less unused code.
  */
-const DEFERRED = new Set(['re2js', 'pbf', 'prom-client']);
+const DEFERRED = new Set(['re2js', 'pbf', 'prom-client', 'hyparquet-writer']);
 /** What fastify requires only for features that are not used here, or shares with the programs. */
 const FASTIFY_PARTS = [
   '@fastify/ajv-compiler',

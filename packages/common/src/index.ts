@@ -177,6 +177,8 @@ export {
   settingValuesOf,
   type SettingValue,
 } from './config/cluster-settings.ts';
+export { DAYS, MONTHS, formatItems } from './time/time-format.ts';
+export type { FormatItem, NumberField } from './time/time-format.ts';
 export { SharedTimeZone } from './time/shared-time-zone.ts';
 export { explainConfig } from './config/explain.ts';
 export type { AlertTarget, MqttBroker, PipeTarget } from './config/remote-forms.ts';

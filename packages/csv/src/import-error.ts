@@ -12,8 +12,24 @@ export interface Example {
 }
 
 const MAX_SHOWN = 40;
+const MAX_LISTED = 8;
 
 /** A value for a message: quoted, on one line and shortened. */
 export function shown(text: string): string {
   return JSON.stringify(text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text);
+}
+
+/** The first few of some values, for a message. */
+export function shownList(texts: readonly string[]): string {
+  const rest = texts.length > MAX_LISTED ? ` and ${texts.length - MAX_LISTED} more` : '';
+  return texts.slice(0, MAX_LISTED).map(shown).join(', ') + rest;
+}
+
+/** Turns a decoder's failure into an ImportError. Libraries report bad input with errors of any class. */
+export function damagedFile(format: string, cause: unknown): ImportError {
+  if (cause instanceof ImportError) return cause;
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  return new ImportError(`the ${format} cannot be read, and may be cut off or damaged: ${reason}`, {
+    cause,
+  });
 }

@@ -1,3 +1,6 @@
+export type { FileBytes } from './bytes/byte-stream.ts';
+export { binaryFormatOf } from './bytes/signatures.ts';
+export { isJson } from './formats/json/json-splitter.ts';
 export { ImportError } from './import-error.ts';
 export { childTableName } from './load/child-name.ts';
 export { importCsv, previewCsv } from './load/import-csv.ts';

@@ -1,9 +1,9 @@
 /** The options of an import (docs/write/import.md). The shell, the console and taosdemo spell them alike. */
 import { TextEncodingError, encodingName, timeZone, type TimeZone } from '@tdnode/common';
 import { ImportError, shown } from './import-error.ts';
+import type { DateOrder } from './values/dates.ts';
+import { TimePattern } from './values/time-pattern.ts';
 
-/** The order of day, month and year in dates such as 01/02/2024. */
-export type DateOrder = 'dmy' | 'mdy' | 'ymd';
 /** The unit of numeric timestamps; `excel` is days since 1899-12-30. */
 export type TimeUnit = 's' | 'ms' | 'us' | 'ns' | 'excel';
 /** The decimal mark. */
@@ -12,6 +12,9 @@ export type Decimal = '.' | ',';
 /** Omitted options are detected. Column names refer to the file. */
 export interface ImportOptions {
   readonly encoding?: string;
+  /** The name or number of a workbook's sheet. */
+  readonly sheet?: string;
+  /** One character, or `spaces` for columns that are aligned by them. */
   readonly separator?: string;
   /** Only double quotes delimit values; single quotes are ordinary characters. */
   readonly quote?: '"';
@@ -24,6 +27,7 @@ export interface ImportOptions {
   readonly formulas?: 'keep' | 'unescape';
   /** The columns whose fields, joined by spaces, are the timestamp. */
   readonly time?: readonly string[];
+  readonly time_format?: TimePattern;
   readonly time_unit?: TimeUnit;
   readonly date_order?: DateOrder;
   readonly timezone?: TimeZone;
@@ -38,10 +42,14 @@ export interface ImportOptions {
   readonly tbname?: string;
   /** Column name to SQL type. */
   readonly types?: ReadonlyMap<string, string>;
+  /** Column name to the unit in which numbers such as `1.2 kW` are stored. */
+  readonly units?: ReadonlyMap<string, string>;
   readonly ignore?: readonly string[];
   /** Whether a row replaces the values of a stored one with its time. Default: as `update` says. */
   readonly overwrite?: boolean;
   readonly max_errors?: number;
+  /** How many times its size a compressed file may expand to. */
+  readonly max_expansion?: number;
 }
 
 type Parsers = {
@@ -53,10 +61,12 @@ const TYPE =
 
 const parsers: Parsers = {
   encoding: encodingName,
+  sheet: (text) => text,
   separator(text) {
+    if (text === 'spaces') return text;
     if (text === 'tab' || text === '\\t') return '\t';
     if (text.length === 1 && !/['"\r\n\\\w]/.test(text)) return text;
-    throw new ImportError("expected one punctuation character, a space, or 'tab'");
+    throw new ImportError("expected one punctuation character, a space, 'spaces' or 'tab'");
   },
   quote: oneOf('"'),
   escape: oneOf('backslash', 'none'),
@@ -64,12 +74,8 @@ const parsers: Parsers = {
   header: yesOrNo,
   skip: count,
   formulas: oneOf('keep', 'unescape'),
-  time(text) {
-    if (list(text).length <= 3) return list(text);
-    throw new ImportError(
-      'expected up to three columns: the date, the time, and AM/PM or an offset',
-    );
-  },
+  time: list,
+  time_format: (text) => new TimePattern(text),
   time_unit: oneOf('s', 'ms', 'us', 'ns', 'excel'),
   date_order: oneOf('dmy', 'mdy', 'ymd'),
   timezone(text) {
@@ -89,9 +95,11 @@ const parsers: Parsers = {
   tags: list,
   tbname: (text) => text.trim(),
   types: (text) => new Map(list(text).map(nameAndType)),
+  units: (text) => new Map(list(text).map(nameAndUnit)),
   ignore: list,
   overwrite: yesOrNo,
   max_errors: count,
+  max_expansion: count,
 };
 
 /** Checks options given as text; empty values are left out. Throws ImportError. */
@@ -137,6 +145,13 @@ function list(text: string): string[] {
     .split(',')
     .map((item) => item.trim())
     .filter((item) => item !== '');
+}
+
+function nameAndUnit(item: string): [string, string] {
+  const space = item.lastIndexOf(' ');
+  if (space < 0)
+    throw new ImportError(`expected a column and a unit, such as "power kW", not ${shown(item)}`);
+  return [item.slice(0, space).trimEnd(), item.slice(space + 1)];
 }
 
 function nameAndType(item: string): [string, string] {

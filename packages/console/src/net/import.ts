@@ -23,6 +23,19 @@ export async function* chunksOf(data: Blob): AsyncGenerator<Uint8Array> {
     yield new Uint8Array(await data.slice(from, from + CHUNK_BYTES).arrayBuffer());
 }
 
+async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const source = chunks[Symbol.asyncIterator]();
+  const input = new ReadableStream<BufferSource>({
+    async pull(controller) {
+      const chunk = await source.next();
+      if (chunk.done === true) controller.close();
+      else controller.enqueue(chunk.value as Uint8Array<ArrayBuffer>);
+    },
+  });
+  const reader = input.pipeThrough(new DecompressionStream('gzip')).getReader();
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) yield chunk.value;
+}
+
 /** Throws ImportError for a bad option. */
 export function importJob(
   session: Session,
@@ -31,6 +44,8 @@ export function importJob(
 ): ImportJob {
   return {
     open: () => chunksOf(data),
+    ranges: { size: data.size, read: (from, to) => data.slice(from, to).arrayBuffer() },
+    gunzip,
     target: { db, name: table },
     options: parseImportOptions({ ...options, create: 'yes' }),
     zone: session.zone,

@@ -4,7 +4,7 @@ import { FORMAT_NAMES } from '@tdnode/csv';
 export const importEn = {
   data: 'Data',
   placeholder:
-    'Paste rows of a table or a CSV file with a time in each row, or line protocol. Or drop a file here.',
+    'Paste rows of a table or a CSV file with a time in each row, or line protocol. Or drop a file here: CSV, JSON lines, Parquet, xlsx or gzip.',
   file: 'File',
   database: 'Database',
   table: 'Table',
@@ -50,7 +50,8 @@ export const importEn = {
 
 export const importZh: typeof importEn = {
   data: '数据',
-  placeholder: '粘贴表格、每行带时间的 CSV 或行协议数据，也可以把文件拖到这里。',
+  placeholder:
+    '粘贴表格、每行带时间的 CSV 或行协议数据，也可以把 CSV、JSON Lines、Parquet、xlsx 或 gzip 文件拖到这里。',
   file: '文件',
   database: '数据库',
   table: '表',
@@ -84,6 +85,7 @@ export const importZh: typeof importEn = {
     us: '自 1970 年起的微秒数',
     ns: '自 1970 年起的纳秒数',
     excel: 'Excel 日期序列号',
+    pattern: '按格式模板',
     now: '服务器时间',
   },
   zone: (name, source) => `时区：${name}，来自${source}。`,

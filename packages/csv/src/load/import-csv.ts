@@ -1,7 +1,8 @@
-/** Imports a CSV file into a table, or previews that. Bad rows are refused one by one; their valid neighbours are written. */
+/** Imports a file of any format into a table, or previews that. Bad rows are refused one by one; their valid neighbours are written. */
 import type { Binding, FileColumn } from '../plan/file-columns.ts';
 import { planImport, type ImportJob, type ImportPlan } from '../plan/import-plan.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
+import { rowsOf } from '../read/table-file.ts';
 import { NULL } from '../values/converters.ts';
 import { BatchWriter } from './batch-writer.ts';
 import { literalOf, type Row } from './row-converter.ts';
@@ -76,7 +77,7 @@ async function writeRows(
     for (const row of rows) if (!writer.add(row)) await writer.flush(row);
   };
   try {
-    for await (const records of file.rows()) {
+    for await (const records of rowsOf(file)) {
       signal?.throwIfAborted();
       await write(sequencer.push(records));
       onProgress?.({ phase: 'write', bytes: file.bytesRead, rows: tally.read });
@@ -107,7 +108,7 @@ export async function previewCsv(job: ImportJob, maxRows: number): Promise<Impor
     firstRows.push(...rows.slice(0, PREVIEW_ROWS - firstRows.length));
   };
   try {
-    for await (const records of file.rows()) {
+    for await (const records of rowsOf(file)) {
       job.signal?.throwIfAborted();
       count(sequencer?.push(records));
       job.onProgress?.({ phase: 'check', bytes: file.bytesRead, rows: tally.read });
@@ -149,7 +150,7 @@ function summaryOf(
   sequencer?: RowSequencer,
 ): ImportSummary {
   const { read, written, discarded, repeated, refused, refusedRows, firstRepeatedLine } = tally;
-  const notes = [...plan.notes, ...(sequencer?.notes ?? [])];
+  const notes = [...plan.file.notes(read), ...plan.notes, ...(sequencer?.notes ?? [])];
   for (const {
     name,
     type,
@@ -170,16 +171,6 @@ function summaryOf(
   }
   if (tally.isUncounted)
     notes.push('until the server is upgraded, rows that update 0 discards are counted as written');
-  const { reader } = plan.file;
-  if (reader.unescapedFormulas > 0)
-    notes.push(
-      `the apostrophe before ${reader.unescapedFormulas} formula-like value(s) was removed; formulas='keep' keeps it`,
-    );
-  // Files that quote with apostrophes do so in nearly every row.
-  if (reader.singleQuoted > 0 && reader.singleQuoted < read)
-    notes.push(
-      `the single quotes around ${reader.singleQuoted} value(s) were removed; quote='"' keeps them`,
-    );
   const time = sequencer && timeSummaryOf(plan, sequencer, job.zone);
   return {
     read,

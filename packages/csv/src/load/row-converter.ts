@@ -73,7 +73,11 @@ export class RowConverter {
     const { fields, line } = record;
     const width = this.#plan.fileColumns.length;
     if (!hasWidth(record, width))
-      return { reason: record.isBroken ? BROKEN_REASON : this.#wrongWidth(fields.length) };
+      return {
+        reason: record.isBroken
+          ? (record.problem ?? BROKEN_REASON)
+          : this.#wrongWidth(fields.length),
+      };
     const time = literalOf(this.#time, fields);
     if (typeof time !== 'string') return time;
     if (time === NULL) return { reason: `column ${this.#time.name}: the timestamp is missing` };
@@ -100,10 +104,10 @@ export class RowConverter {
   }
 
   #wrongWidth(count: number): string {
-    const { separator } = this.#plan.file.dialect;
+    const { separator } = this.#plan.file;
     const width = this.#plan.fileColumns.length;
     const hint =
-      count > width
+      count > width && separator !== undefined
         ? `; a value that contains the separator ${shown(separator)} needs double quotes`
         : '';
     return `${count} field(s) instead of ${width}${hint}`;

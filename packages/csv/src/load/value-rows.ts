@@ -5,12 +5,14 @@ import {
   type Precision,
   type TimeZone,
 } from '@tdnode/common';
+import { binaryFormatOf } from '../bytes/signatures.ts';
+import { encodingError } from '../bytes/text-input.ts';
 import { ImportError } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
-import { hasWidth, looseName } from '../plan/file-columns.ts';
+import { hasWidth } from '../plan/file-columns.ts';
 import type { TableColumn } from '../plan/table-schema.ts';
-import { encodingError } from '../read/csv-file.ts';
-import { detectDialect, refuseOtherFormats } from '../read/dialect.ts';
+import { detectDialect } from '../read/dialect.ts';
+import { looseName } from '../read/names.ts';
 import { BROKEN_REASON, RecordReader, type CsvRecord } from '../read/record-reader.ts';
 import { ColumnProfile } from '../values/column-profile.ts';
 import { converterFor, isNumericType } from '../values/converter-for.ts';
@@ -31,7 +33,9 @@ export function readValueRows(
   columns: readonly TableColumn[],
   { options, precision, zone }: ValueRowsContext,
 ): { readonly rows: string[][]; readonly notes: string[] } {
-  refuseOtherFormats(bytes);
+  const format = binaryFormatOf(bytes);
+  if (format !== undefined)
+    throw new ImportError(`the file is in the ${format} format; unpack it or save it as CSV`);
   const { text, hasBom } = decoded(bytes, options);
   const dialect = detectDialect({ text, hasBom, isWhole: true }, options, columns.length);
   const reader = new RecordReader(dialect);

@@ -1,5 +1,6 @@
 /** Gathers what a file shows about each of its bound columns, and chooses their converters. */
-import type { CsvFile } from '../read/csv-file.ts';
+import { titleOf } from '../read/layout.ts';
+import type { TableFile } from '../read/table-file.ts';
 import { mentionsZone, zoneInHeading } from '../time/header-hints.ts';
 import type { TimeConverter } from '../time/time-converter.ts';
 import type { ColumnEvidence, TimeContext } from '../time/time-reading.ts';
@@ -16,15 +17,16 @@ export interface PlannedColumn extends Binding {
 /** Throws ImportError if a column is ambiguous. */
 export function withConverters(
   bindings: readonly Binding[],
-  file: CsvFile,
+  file: TableFile,
   given: TimeContext,
 ): PlannedColumn[] {
   const evidence = bindings.map((binding) => evidenceOf(binding, file));
   const context = {
     ...given,
-    separator: file.dialect.separator,
+    separator: file.separator,
+    countsFrom1904: file.countsFrom1904,
     numeric: evidence.filter(({ type }) => isNumericType(type)).map(({ profile }) => profile),
-    titles: file.layout.preamble.map(({ fields }) => fields.join(' ').trim()),
+    titles: file.layout.preamble.map(titleOf),
     hasUnlabelledTimes: evidence.some(
       ({ type, profile, joined, labels = [] }) =>
         type === 'timestamp' &&
@@ -43,15 +45,18 @@ export function withConverters(
 
 function evidenceOf(
   binding: Binding,
-  { layout, sample, hasSqlLiterals }: CsvFile,
+  { layout, sample, hasSqlLiterals = false }: TableFile,
 ): ColumnEvidence & Pick<Binding, 'type'> {
-  const { name, type, source } = binding;
+  const { name, type, source, pattern } = binding;
   const parts = partsOf(binding);
   let joined: ColumnProfile | undefined;
-  if (parts.length > 1) {
+  if (parts.length > 1 || pattern !== undefined) {
     joined = new ColumnProfile();
-    for (const row of sample)
-      if (hasWidth(row, layout.width)) joined.add(fieldOf(binding, row.fields), row.line);
+    for (const row of sample) {
+      const field = hasWidth(row, layout.width) ? fieldOf(binding, row.fields) : null;
+      if (field !== null)
+        joined.add(pattern === undefined ? field : (pattern.rewrite(field) ?? null), row.line);
+    }
   }
   const labels = parts.flatMap(({ heading, index }) => [
     heading,
@@ -59,7 +64,8 @@ function evidenceOf(
   ]);
   // The shell exports local times, even from a column named `time_utc`.
   const isExported = hasSqlLiterals && source.heading === source.name;
-  return { name, type, profile: source.profile, joined, labels: isExported ? [] : labels };
+  const profile = pattern === undefined ? source.profile : joined!;
+  return { name, type, profile, pattern, joined, labels: isExported ? [] : labels };
 }
 
 /** A column of zones may describe the device rather than the timestamp, so it is only pointed out. */

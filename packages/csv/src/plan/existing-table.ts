@@ -1,17 +1,19 @@
 /** Matches the columns of a file to those of an existing table: by name where the header allows it, else by position. */
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
+import { looseName } from '../read/names.ts';
+import type { TableFile } from '../read/table-file.ts';
 import { isTimeName } from '../values/field-kind.ts';
 import {
   columnNamed,
-  looseName,
   tbnameColumn,
   usedColumns,
   type Binding,
   type FileColumn,
 } from './file-columns.ts';
 import type { TableColumn, TableSchema } from './table-schema.ts';
-import { findTime, halfOfDay, type TimeChoice } from './time-columns.ts';
+import { findTime, type TimeChoice } from './time-columns.ts';
+import { halfOfDay } from './time-parts.ts';
 
 type Slot = TableColumn & Pick<Binding, 'role'>;
 
@@ -24,7 +26,7 @@ export interface MatchContext {
   /** The statement's column list. */
   readonly listed: readonly string[] | undefined;
   readonly options: ImportOptions;
-  readonly separator: string;
+  readonly file: TableFile;
   readonly notes: string[];
 }
 
@@ -96,13 +98,16 @@ function match(
   const columns = withoutSurplus(used, slots, named, notes);
   const timeSlot = slots.find(({ role }) => role === 'time');
   const namedTime = [...named].find(([, slot]) => slot === timeSlot)?.[0];
-  const time = timeAmong(columns, slots, named, namedTime, options);
+  const time = timeAmong(columns, slots, named, namedTime, context);
   if (namedTime === undefined) notes.push(...(time?.notes ?? []));
+  const lesserParts = [time?.suffix, ...(time?.others ?? [])];
   const rest = columns.filter(
-    (column) => column !== time?.clock && (column !== time?.suffix || named.has(column)),
+    (column) => column !== time?.clock && (!lesserParts.includes(column) || named.has(column)),
   );
   const bind = (slot: Slot, source: FileColumn): Binding => {
     if (slot !== timeSlot) return { ...slot, source };
+    const { others, pattern, hasBareHour } = time ?? {};
+    if (others !== undefined) return { ...slot, source, others, pattern, hasBareHour };
     // AM or PM belongs to the time even if the table also has a column for it.
     const suffix = time?.suffix ?? halfOfDay(time?.clock ?? source, columns);
     return { ...slot, source, clock: time?.clock, suffix };
@@ -113,6 +118,7 @@ function match(
   }
   const misplaced = rest.find((column, i) => named.has(column) && named.get(column) !== slots[i]);
   if (
+    hasOrder(context) &&
     rest.length === slots.length &&
     (misplaced === undefined || (listed !== undefined && options.time === undefined))
   ) {
@@ -137,14 +143,19 @@ function match(
   const likelyTime = isTimeMissing ? unknown.find(({ heading }) => isTimeName(heading)) : undefined;
   if (likelyTime !== undefined)
     throw new ImportError(
-      `no column of the file is recognized as the timestamp ${timeSlot!.name}; if it is ${shown(likelyTime.heading)}, set time='${likelyTime.name}', and for numbers set time_unit to s, ms, us, ns or excel`,
+      `no column of the file is recognized as the timestamp ${timeSlot!.name}; if it is ${shown(likelyTime.heading)}, set time='${likelyTime.name}', and for numbers set time_unit to s, ms, us, ns or excel, or for other forms time_format`,
     );
   const clock = unknown.find(({ profile }) => profile.timesOfDay > 0);
   if (clock !== undefined && time?.clock === undefined && time?.source.profile.isDay === true)
     throw new ImportError(
       `the table has no column ${clock.name}; set time='${time.source.name},${clock.name}' if it is the time of day, or else ignore='${clock.name}'`,
     );
-  throw mismatch(rest, unknown, slots, context.separator);
+  throw mismatch(rest, unknown, slots, context.file);
+}
+
+/** Whether columns may go by position. The order of JSON's keys means nothing. */
+function hasOrder({ file }: MatchContext): boolean {
+  return file.format !== 'JSON';
 }
 
 /** The columns of the timestamp; undefined if the name or the position of a single one decides. */
@@ -153,11 +164,13 @@ function timeAmong(
   slots: readonly Slot[],
   named: ReadonlyMap<FileColumn, Slot>,
   namedTime: FileColumn | undefined,
-  options: ImportOptions,
+  context: MatchContext,
 ): TimeChoice | undefined {
+  const { options } = context;
   if (options.time !== undefined) return findTime(columns, options);
   // Several columns make up the time only if the table has no place for the others.
   const hasPlaceForAll =
+    hasOrder(context) &&
     columns.length === slots.length &&
     !columns.some((column, i) => named.has(column) && named.get(column) !== slots[i]);
   if (hasPlaceForAll) return undefined;
@@ -233,17 +246,22 @@ function mismatch(
   columns: readonly FileColumn[],
   unknown: readonly FileColumn[],
   slots: readonly Slot[],
-  separator: string,
+  { format, separator }: TableFile,
 ): ImportError {
   const expected = `(${slots.map(({ name }) => name).join(', ')})`;
   const names = unknown.map(({ name }) => name).join(', ');
-  if (columns.length === 1)
+  if (format === 'JSON')
     return new ImportError(
-      `the lines have a single field, but the table has the columns ${expected}; name the separator, such as separator=' '`,
+      `the objects have the keys ${names}, which the table's columns ${expected} do not include; add them to the table, or skip them with ignore='${names}'`,
+    );
+  if (columns.length === 1 && format === 'CSV')
+    return new ImportError(
+      `the lines have a single field, but the table has the columns ${expected}; name the separator, such as separator=' ' or 'spaces'`,
     );
   if (columns.every(({ heading }) => heading === '')) {
+    const syntax = separator === undefined ? '' : ` (separator ${shown(separator)})`;
     return new ImportError(
-      `the file has no header and ${columns.length} fields per line (separator ${shown(separator)}), which do not fit the columns ${expected}; ` +
+      `the file has no header and ${columns.length} fields per line${syntax}, which do not fit the columns ${expected}; ` +
         "list the file's columns, as in insert into t (ts, a) file …, or skip some, as in ignore='c2'",
     );
   }

@@ -1,9 +1,11 @@
 /** The columns of a file: their names and profiles, and their bindings to a table. */
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
-import type { Layout } from '../read/layout.ts';
+import { looseName, sqlName } from '../read/names.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
-import { ColumnProfile, utf8Length } from '../values/column-profile.ts';
+import type { TableFile } from '../read/table-file.ts';
+import { ColumnProfile } from '../values/column-profile.ts';
+import type { TimePattern } from '../values/time-pattern.ts';
 
 /** One column of a file. */
 export interface FileColumn {
@@ -16,42 +18,43 @@ export interface FileColumn {
 }
 
 /** Where the values of a table's column come from. */
-export interface Binding {
+export interface Binding extends TimeSource {
   readonly name: string;
   readonly type: string;
   readonly role: 'time' | 'column' | 'tag' | 'tbname';
+}
+
+/** The columns that make up a value. Only the timestamp has more than `source`. */
+export interface TimeSource {
   readonly source: FileColumn;
   /** The time of day, if `source` has only the date. */
   readonly clock?: FileColumn | undefined;
   /** What follows the time of day: AM or PM, or an offset. */
   readonly suffix?: FileColumn | undefined;
+  /** In place of those two, the further columns of a pattern, or those of a bare hour. */
+  readonly others?: readonly FileColumn[] | undefined;
+  readonly pattern?: TimePattern | undefined;
+  /** `others` has the hour as a number, and perhaps the minute and the second. */
+  readonly hasBareHour?: boolean | undefined;
 }
 
-/** The columns that make up the timestamp. */
-export type TimeSource = Pick<Binding, 'source' | 'clock' | 'suffix'>;
-
-const MAX_NAME_BYTES = 60;
-
-/** The columns of a layout, with empty profiles. */
-export function fileColumns({ header, width }: Layout): FileColumn[] {
+/** The columns of a file, with empty profiles. Throws ImportError. */
+export function fileColumns(
+  { layout: { header, width }, types }: TableFile,
+  { units }: ImportOptions,
+): FileColumn[] {
   const taken = new Set<string>();
-  return Array.from({ length: width }, (_, index) => {
+  const columns = Array.from({ length: width }, (_, index) => {
     const text = header?.fields[index] ?? '';
     const heading = (index === 0 ? text.replace(/^#+/, '') : text).trim();
     const base = sqlName(heading) || `c${index}`;
     let name = base;
     for (let i = 2; taken.has(name); i++) name = `${base}_${i}`;
     taken.add(name);
-    return { index, heading, name, profile: new ColumnProfile() };
+    return { index, heading, name, profile: new ColumnProfile(types?.[index]) };
   });
-}
-
-function sqlName(heading: string): string {
-  const characters = Array.from(
-    heading.toLowerCase().replaceAll(/[^\p{L}\p{M}\p{N}_]+/gu, '_'),
-  ).slice(0, MAX_NAME_BYTES);
-  while (utf8Length(characters.join('')) > MAX_NAME_BYTES) characters.pop();
-  return characters.join('');
+  for (const [name, unit] of units ?? []) columnNamed(columns, name, 'units').profile.unit = unit;
+  return columns;
 }
 
 /** Whether a record has a field for each column, and no value beyond them. */
@@ -85,11 +88,6 @@ export function columnNamed(
   );
 }
 
-/** A name without regard to case, spacing and punctuation. */
-export function looseName(name: string): string {
-  return sqlName(name).replaceAll('_', '');
-}
-
 /** Returns the columns that the option `ignore` does not exclude. */
 export function usedColumns(
   columns: readonly FileColumn[],
@@ -109,17 +107,22 @@ export function tbnameColumn(
 }
 
 /** The columns from which a value is joined. */
-export function partsOf({ source, clock, suffix }: TimeSource): FileColumn[] {
-  return [source, clock, suffix].filter((column) => column !== undefined);
+export function partsOf({ source, clock, suffix, others = [] }: TimeSource): FileColumn[] {
+  return [source, clock, suffix, ...others].filter((column) => column !== undefined);
 }
 
 /** A row's value. A missing part of a time becomes `?`, which makes it invalid. */
 export function fieldOf(
-  { source, clock, suffix }: TimeSource,
+  { source, clock, suffix, others, hasBareHour }: TimeSource,
   fields: CsvRecord['fields'],
 ): string | null {
   let field = fields[source.index] ?? null;
   if (field === null) return null;
+  if (others !== undefined) {
+    const parts = others.map(({ index }) => fields[index] ?? '?');
+    if (hasBareHour !== true) return [field, ...parts].join(' ');
+    return `${field} ${parts.join(':')}${parts.length === 1 ? ':00' : ''}`;
+  }
   if (clock !== undefined) field += ` ${fields[clock.index] ?? '?'}`;
   return suffix === undefined ? field : `${field} ${fields[suffix.index] ?? '?'}`;
 }

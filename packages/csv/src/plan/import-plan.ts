@@ -2,13 +2,21 @@
  * Prepares an import without writing: reads the table's schema, analyzes the file, and maps its
  * columns.
  */
-import { hasInvalidBytes, type Precision, type TimeZone } from '@tdnode/common';
+import type { Precision, TimeZone } from '@tdnode/common';
+import type { FileBytes } from '../bytes/byte-stream.ts';
+import { FileOpener } from '../formats/file-opener.ts';
 import { ImportError } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
-import { CsvFile } from '../read/csv-file.ts';
+import { rowsOf, type TableFile } from '../read/table-file.ts';
 import { withConverters, type PlannedColumn } from './column-converters.ts';
 import { matchColumns } from './existing-table.ts';
-import { fileColumns, profileRows, type Binding, type FileColumn } from './file-columns.ts';
+import {
+  fileColumns,
+  profileRows,
+  usedColumns,
+  type Binding,
+  type FileColumn,
+} from './file-columns.ts';
 import { createStatement, deriveColumns, precisionFor } from './new-table.ts';
 import {
   describeTable,
@@ -19,6 +27,7 @@ import {
   type TableName,
   type TableSchema,
 } from './table-schema.ts';
+import { columnsMatching } from './time-parts.ts';
 
 /** Where the rows go. */
 export interface ImportTarget extends TableName {
@@ -30,16 +39,14 @@ export interface ImportTarget extends TableName {
 
 /** The progress of an import. */
 export interface ImportProgress {
-  /** `scan` is the first of the two passes that a new table needs. A preview has `check` in place of `write`. */
+  /** `scan` finds the keys of JSON, or the types of a new table. A preview has `check` in place of `write`. */
   readonly phase: 'scan' | 'check' | 'write';
   readonly bytes: number;
   readonly rows: number;
 }
 
 /** One file for one table. */
-export interface ImportJob {
-  /** Starts reading the file. Called twice if the table is created. */
-  readonly open: () => AsyncIterable<Uint8Array>;
+export interface ImportJob extends FileBytes {
   readonly target: ImportTarget;
   readonly options: ImportOptions;
   readonly database: Database;
@@ -53,7 +60,7 @@ export interface ImportJob {
 
 /** The decisions, and the file, which the caller must close. */
 export interface ImportPlan {
-  readonly file: CsvFile;
+  readonly file: TableFile;
   readonly fileColumns: readonly FileColumn[];
   /** Empty if the file has no rows. */
   readonly columns: readonly PlannedColumn[];
@@ -69,34 +76,38 @@ const KEEP_DAYS = 36_500;
 
 /** Throws ImportError or the server's error. A new table is derived from the first `maxRows` rows. */
 export async function planImport(job: ImportJob, maxRows = Infinity): Promise<ImportPlan> {
-  const { target, options } = job;
+  const { target } = job;
   const dbPrecision = (await optionsOf(job.database, target.db))?.precision;
   const schema = await findSchema(job, dbPrecision !== undefined);
-  const width =
-    schema === undefined
-      ? undefined
-      : (target.columns?.length ?? schema.columns.length + schema.tags.length);
-  let file = await CsvFile.open(job.open(), options, width);
+  const names = schema && [...schema.columns, ...schema.tags].map(({ name }) => name);
+  const opener = new FileOpener(job, job.options, target.columns ?? names);
+  let file = await opener.open();
   try {
-    const columns = fileColumns(file.layout);
-    const notes = layoutNotes(file);
+    if (file.format === 'JSON' && !file.isAtEnd && job.ranges !== undefined) {
+      // Any row may have a new key. A preview reads whole batches, and so somewhat more than `maxRows`.
+      await scan(file, [], job, maxRows * 2);
+      await file.close();
+      file = await opener.open();
+    }
+    const notes: string[] = [];
+    const columns = fileColumns(file, job.options);
     const plan = { fileColumns: columns, notes, statements: [] };
     if (file.sample.length === 0 && file.isAtEnd)
       return { ...plan, file, columns: [], precision: dbPrecision ?? 'ms' };
+    const options = withTimeColumns(job.options, columns, file);
     let bindings: Binding[];
     if (schema === undefined) {
       await scan(file, columns, job, maxRows);
-      bindings = deriveColumns(columns, options, notes);
+      bindings = deriveColumns(columns, file, options, notes);
       await file.close();
-      file = await CsvFile.open(job.open(), options, width);
+      file = await opener.open();
     } else {
       profileRows(columns, file.sample);
-      const { separator } = file.dialect;
       bindings = matchColumns(columns, {
         schema,
         listed: target.columns,
         options,
-        separator,
+        file,
         notes,
       });
     }
@@ -115,8 +126,21 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
     };
   } catch (error) {
     await file.close();
-    throw error;
+    if (!(error instanceof ImportError) || file.selection === undefined) throw error;
+    // The rows may be on another sheet.
+    throw new ImportError(`${error.message} (${file.selection})`, { cause: error });
   }
+}
+
+/** Fills in the option `time` if only `time_format` is given. */
+function withTimeColumns(
+  options: ImportOptions,
+  columns: readonly FileColumn[],
+  { sample }: TableFile,
+): ImportOptions {
+  const { time = [], time_format: pattern } = options;
+  if (pattern === undefined || time.length > 0) return options;
+  return { ...options, time: columnsMatching(pattern, usedColumns(columns, options), sample) };
 }
 
 /** Undefined: the table is to be created. */
@@ -143,46 +167,17 @@ async function findSchema(
 }
 
 async function scan(
-  file: CsvFile,
+  file: TableFile,
   columns: readonly FileColumn[],
   job: ImportJob,
   maxRows: number,
 ): Promise<void> {
   let rows = 0;
-  for await (const batch of file.rows()) {
+  for await (const batch of rowsOf(file)) {
     job.signal?.throwIfAborted();
     profileRows(columns, batch);
     rows += batch.length;
     job.onProgress?.({ phase: 'scan', bytes: file.bytesRead, rows });
     if (rows >= maxRows) return;
   }
-}
-
-function layoutNotes({ layout, dialect, sample }: CsvFile): string[] {
-  const { skippedLines, header, keyColumn } = layout;
-  const notes: string[] = [];
-  if (skippedLines.length > 0) {
-    const lines =
-      skippedLines.length === 1
-        ? `line ${skippedLines[0]} is`
-        : `${skippedLines.length} lines from ${skippedLines[0]} to ${skippedLines.at(-1)} are`;
-    notes.push(
-      `${lines} neither the header nor data, and skipped; the options skip and header override this`,
-    );
-  }
-  if (header !== undefined && hasInvalidBytes(header.fields.join()))
-    notes.push(
-      'the header is not valid UTF-8, so some names cannot be compared; the option encoding decodes it',
-    );
-  if (
-    header?.fields.some((field, i) => i !== keyColumn && /^[+-]?[\d.]+$/.test(field ?? '')) === true
-  )
-    notes.push(
-      `line ${header.line} is taken as the header although it has numbers; header='no' overrides this`,
-    );
-  if (dialect.hasBackslashEscapes && sample.length > 0)
-    notes.push(
-      "backslashes between double quotes are read as escapes; escape='none' follows RFC 4180",
-    );
-  return notes;
 }

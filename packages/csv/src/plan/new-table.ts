@@ -1,10 +1,11 @@
-/** Derives a table from the profile of a whole file. A guessed type holds every value of its column unchanged. */
+/** Derives a table from the profile of a whole file. */
 import { hasInvalidBytes, type Precision } from '@tdnode/common';
+import { encodingError } from '../bytes/text-input.ts';
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
-import { encodingError } from '../read/csv-file.ts';
-import { orderInHeading } from '../time/header-hints.ts';
+import type { TableFile } from '../read/table-file.ts';
 import { isTimeName } from '../values/field-kind.ts';
+import { declaredType, guessType } from './column-type.ts';
 import {
   columnNamed,
   partsOf,
@@ -19,11 +20,13 @@ import { findTime } from './time-columns.ts';
 const MIN_STRING_BYTES = 16;
 /** A little under the limit of a row in dialect 2, and of all tags. */
 const MAX_STRING_BYTES = 16_000;
+const NAME_SEPARATOR = "name the separator, such as separator=' ' or 'spaces'";
 const UNIT_DIGITS = { s: 0, ms: 3, us: 6, ns: 9, excel: 3 } as const;
 
 /** The columns and tags of a new table. Throws ImportError. */
 export function deriveColumns(
   all: readonly FileColumn[],
+  { format, types: declared }: TableFile,
   options: ImportOptions,
   notes: string[],
 ): Binding[] {
@@ -31,7 +34,7 @@ export function deriveColumns(
     throw encodingError('the header is not valid UTF-8');
   const columns = usedColumns(all, options);
   const choice = findTime(columns, options);
-  if (choice === undefined) throw noTimeColumn(columns);
+  if (choice === undefined) throw noTimeColumn(columns, format);
   const { notes: alternatives, ...time } = choice;
   notes.push(...alternatives);
   const tags = new Set(options.tags?.map((name) => columnNamed(columns, name, 'tags')));
@@ -40,90 +43,59 @@ export function deriveColumns(
   );
   if (tags.has(time.source))
     throw new ImportError(`option tags: ${time.source.name} is the timestamp`);
-  if (options.time !== undefined && options.time_unit === undefined) {
+  if (options.time !== undefined && options.time_unit === undefined && time.pattern === undefined) {
     const { profile, name } = time.source;
     if (profile.pointNumbers > 0 && profile.epochUnit === undefined && !profile.isCompactDate)
       throw new ImportError(
-        `the numbers in column ${name} have no known unit; set time_unit to s, ms, us, ns or excel`,
+        `the numbers in column ${name} have no known unit; set time_unit to s, ms, us, ns or excel, or give a pattern with time_format`,
       );
   }
   const nameSource = tbnameColumn(columns, options);
-  const hasOwnName = time.source.heading !== '' && time.clock === undefined;
+  const hasOwnName = time.source.heading !== '' && (time.clock ?? time.others?.[0]) === undefined;
   const timeName =
     hasOwnName || columns.some(({ name }) => name === 'ts') ? time.source.name : 'ts';
   const bindings: Binding[] = [{ name: timeName, type: 'timestamp', role: 'time', ...time }];
+  const typeOf = (source: FileColumn, isTag: boolean): string => {
+    if (source.profile.unit !== undefined) return 'double';
+    if (declared === undefined) return guessType(source, isTag, options, notes);
+    return declaredType(source, declared[source.index]!, notes);
+  };
   for (const source of columns) {
     if (partsOf(time).includes(source) && !tags.has(source)) continue;
     const isTag = tags.has(source) || (source === nameSource && tags.size === 0);
     if (source === nameSource && !isTag) continue;
-    const type = types.get(source) ?? guessType(source, isTag, options, notes);
+    const type = types.get(source) ?? typeOf(source, isTag);
     const name = source.name === 'tbname' ? 'table_name' : source.name;
     bindings.push({ name, type, role: isTag ? 'tag' : 'column', source });
   }
   if (!bindings.some(({ role }) => role === 'column'))
     throw new ImportError(
-      "the file has no column of values beside the timestamp and the tags; if it has, name the separator, such as separator=' '",
+      'the file has no column of values beside the timestamp and the tags' +
+        (format === 'CSV' ? `; if it has, ${NAME_SEPARATOR}` : ''),
     );
   if (nameSource !== undefined)
     bindings.push({ name: 'tbname', type: 'binary(192)', role: 'tbname', source: nameSource });
   return withRoomToGrow(bindings, types);
 }
 
-function noTimeColumn(columns: readonly FileColumn[]): ImportError {
+function noTimeColumn(columns: readonly FileColumn[], format: TableFile['format']): ImportError {
+  const none = 'no column holds timestamps such as 2024-01-31 08:00:00 or 1706688000';
+  if (columns.length === 1 && format === 'CSV')
+    return new ImportError(`${none}; if one does, ${NAME_SEPARATOR}`);
+  const array = columns.find(({ profile }) => profile.firstText?.text.startsWith('[') === true);
+  if (array !== undefined && format === 'JSON')
+    return new ImportError(
+      `${none}; each JSON object is one row, so if the rows are in the array ${shown(array.heading)}, extract it first`,
+    );
   const likely = columns.find(({ heading }) => isTimeName(heading));
   const example = likely?.profile.firstText;
   if (example !== undefined)
     return new ImportError(
-      `no column holds timestamps: line ${example.line} has ${shown(example.text)} in column ${likely!.name}, which is not a timestamp such as 2024-01-31 08:00:00`,
+      `no column holds timestamps: line ${example.line} has ${shown(example.text)} in column ${likely!.name}, which is not a timestamp such as 2024-01-31 08:00:00; give its pattern, such as time_format='DD.MM.YYYY HH24:MI'`,
     );
-  const remedy =
-    columns.length === 1
-      ? "name the separator, such as separator=' '"
-      : "name it with time='<column>', and for numbers set time_unit to s, ms, us, ns or excel";
   return new ImportError(
-    `no column holds timestamps such as 2024-01-31 08:00:00 or 1706688000; if one does, ${remedy}`,
+    `${none}; if one does, name it with time='<column>', and for numbers set time_unit to s, ms, us, ns or excel, or for other forms time_format`,
   );
-}
-
-function guessType(
-  { name, heading, profile }: FileColumn,
-  isTag: boolean,
-  options: ImportOptions,
-  notes: string[],
-): string {
-  const { values, firstText, dateOrder, periods } = profile;
-  const string = `binary(${Math.max(1, profile.maxBytes)})`;
-  if (values === 0)
-    return isTag || (profile.missing > 0 && profile.maxBytes === 0) ? string : 'double';
-  if (profile.booleans === values) return 'bool';
-  const isOrderKnown =
-    options.date_order !== undefined ||
-    dateOrder.disagreement(dateOrder.orders(orderInHeading(heading))) === undefined;
-  const isInstant = periods.example === undefined || periods.lead < 0;
-  if (profile.dates === values && !isTag && isOrderKnown && isInstant && profile.maxBytes >= 8)
-    return 'timestamp';
-  const { pointNumbers, commaNumbers } = profile;
-  const numbers =
-    options.decimal === undefined
-      ? Math.max(pointNumbers, commaNumbers)
-      : options.decimal === '.'
-        ? pointNumbers
-        : commaNumbers;
-  if (numbers < values) {
-    if (numbers * 2 >= values) {
-      const cause =
-        firstText === undefined
-          ? 'it mixes decimal points and commas'
-          : `line ${firstText.line} has ${shown(firstText.text)}`;
-      notes.push(
-        `column ${name} is stored as text because ${cause}; types='${name} double' refuses such rows instead`,
-      );
-    }
-    return string;
-  }
-  if (profile.hasLeadingZero) return string;
-  if (profile.integers === values) return profile.integerType ?? string;
-  return isTag ? string : 'double';
 }
 
 /** Widens guessed string types to a power of two, if the row or the tags still fit. */
@@ -153,8 +125,12 @@ function withRoomToGrow(
 /** The precision that keeps all timestamps of a file. */
 export function precisionFor(bindings: readonly Binding[], options: ImportOptions): Precision {
   let digits = 0;
-  for (const { type, source, clock } of bindings) {
+  for (const { type, source, clock, pattern } of bindings) {
     if (type !== 'timestamp') continue;
+    if (pattern !== undefined) {
+      digits = Math.max(digits, pattern.fractionDigits);
+      continue;
+    }
     const { profile } = source;
     const unit = options.time_unit ?? profile.epochUnit;
     if (unit !== undefined && unit !== 'excel')

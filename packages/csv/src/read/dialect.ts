@@ -1,5 +1,4 @@
 /** Detects the syntax of a file from its beginning: line ends, separator and escapes. */
-import { ImportError } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import { fieldKind, isTimeKind } from '../values/field-kind.ts';
 import type { Dialect } from './quote-styles.ts';
@@ -15,19 +14,6 @@ export interface TextSample {
 /** In order of preference. */
 const SEPARATORS = [',', ';', '\t', '|'];
 const SCORED_RECORDS = 1000;
-const OTHER_FORMATS: readonly (readonly [signature: string, name: string])[] = [
-  ['PK\x03\x04', 'a ZIP archive or an Excel workbook (.xlsx); unpack it or save it as CSV'],
-  ['\xd0\xcf\x11\xe0', 'an Excel workbook (.xls); save it as CSV'],
-  ['\x1f\x8b', 'compressed with gzip; unpack it first'],
-  ['PAR1\x15', 'a Parquet file, not CSV'],
-];
-
-/** Throws ImportError if the first bytes are those of a format that is often mistaken for CSV. */
-export function refuseOtherFormats(bytes: Uint8Array): void {
-  const head = String.fromCharCode(...bytes.subarray(0, 8));
-  const found = OTHER_FORMATS.find(([signature]) => head.startsWith(signature));
-  if (found !== undefined) throw new ImportError(`the file is ${found[1]}`);
-}
 
 /** Chooses the dialect under which the sample looks most like a table, preferably of `expectedWidth` columns. */
 export function detectDialect(
@@ -39,8 +25,10 @@ export function detectDialect(
   const plain = text.replaceAll(/(?<!\r)\r+\n/g, '\n');
   const loneReturns = plain.match(/\r/g)?.length ?? 0;
   const isReturnFirst = /^[^\r\n]*\r/.test(plain);
+  const isAligned = options.separator === 'spaces';
   const base: Dialect = {
-    separator: options.separator ?? ',',
+    separator: isAligned ? ' ' : (options.separator ?? ','),
+    isAligned,
     newline: '\n',
     hasSingleQuotes: options.quote === undefined,
     hasBackslashEscapes: options.escape === 'backslash',

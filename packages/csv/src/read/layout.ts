@@ -29,6 +29,20 @@ export function isEmptyRecord({ fields }: CsvRecord): boolean {
   return fields.every((field) => field === null || field === '');
 }
 
+/** The layout of a format that names its columns itself. */
+export function layoutOfNames(names: readonly string[]): Layout {
+  return {
+    width: names.length,
+    fields: names.length,
+    header: { fields: names, line: 0, isBroken: false },
+    keyColumn: 0,
+    firstDataLine: 1,
+    skippedLines: [],
+    preamble: [],
+    units: [],
+  };
+}
+
 /** Analyzes the first records of a file. */
 export function findLayout(
   sample: readonly CsvRecord[],
@@ -83,7 +97,13 @@ export function isComment({ fields }: CsvRecord): boolean {
   return /^(?:#|```)/.test(fields[0] ?? '');
 }
 
-function isValue(field: string | null): boolean {
+/** The text of a title or a comment. */
+export function titleOf({ fields }: CsvRecord): string {
+  return fields.join(' ').trim();
+}
+
+/** Whether a field is a number or a time. */
+export function isValue(field: string | null): boolean {
   const kind = fieldKind(field);
   return kind !== 'text' && kind !== 'empty';
 }

@@ -8,6 +8,8 @@ import { doubleQuoted } from '../write/field.ts';
 /** The syntax of a file. */
 export interface Dialect {
   readonly separator: string;
+  /** A run of separators counts as one, and as none at either end of a line. */
+  readonly isAligned?: boolean;
   /** CRLF counts as LF. */
   readonly newline: '\n' | '\r';
   readonly hasSingleQuotes: boolean;

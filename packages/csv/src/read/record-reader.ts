@@ -10,16 +10,31 @@ export interface CsvRecord {
   readonly fields: readonly (string | null)[];
   /** The line on which it begins, from 1. */
   readonly line: number;
-  /** A quote is not closed, or is followed by more text; the fields are incomplete. */
+  /** The fields are incomplete. */
   readonly isBroken: boolean;
+  /** Why it is broken, unless for `BROKEN_REASON`. */
+  readonly problem?: string;
 }
 
-/** Why a record with `isBroken` is refused. */
+/** Why a line of CSV is broken. */
 export const BROKEN_REASON =
   'a quote is not closed, or text follows it; double the quotes inside a value, or set ' +
   `escape='backslash' if they are written \\", or quote='"' if single quotes are ordinary characters`;
 
-const MAX_RECORD_LENGTH = 1 << 22;
+/** The characters of one row that are held in memory. */
+export const MAX_RECORD_LENGTH = 1 << 22;
+
+/** A row that is refused. */
+export function brokenRecord(line: number, problem: string): CsvRecord {
+  return { fields: [], line, isBroken: true, problem };
+}
+
+/** The fields of a row of NULLs. */
+export function emptyFields(width: number): (string | null)[] {
+  const fields: null[] = [];
+  while (fields.length < width) fields.push(null);
+  return fields;
+}
 
 /** Reads text that may be split anywhere. Blank lines are left out. */
 export class RecordReader {
@@ -33,10 +48,11 @@ export class RecordReader {
   /** The text being parsed, and where its current record begins. */
   #text = '';
   #start = 0;
-  #line = 1;
+  #line: number;
 
   /** With `keepsBlankLines`, a blank line is a record of one NULL. */
-  constructor(dialect: Dialect, { keepsBlankLines = false } = {}) {
+  constructor(dialect: Dialect, { keepsBlankLines = false, firstLine = 1 } = {}) {
+    this.#line = firstLine;
     this.#keepsBlankLines = keepsBlankLines;
     this.#dialect = dialect;
     this.#normalizer = new QuoteNormalizer(dialect);
@@ -79,27 +95,30 @@ export class RecordReader {
    * reconstructed from their lengths.
    */
   #take(values: string[], end: number): void {
-    const { separator, newline } = this.#dialect;
+    const { separator, newline, isAligned = false } = this.#dialect;
     const text = this.#text;
     const fields: (string | null)[] = values;
     const line = this.#line++;
     const isBlank = values.length === 1 && text.slice(this.#start, end).trim() === '';
     const isBroken = values.at(-1) === BROKEN_QUOTES;
     let at = this.#start;
+    let count = 0;
     for (let i = 0; i < values.length; i++) {
       const value = values[i]!;
       if (text[at] === '"') {
         this.#line += occurrences(value, newline);
         at += value.length + occurrences(value, '"') + 2;
         if (i + 1 < values.length) at = text.indexOf(separator, at) + 1;
-        if (this.#dialect.hasEscapedFormulas) fields[i] = this.#unescape(value);
+        fields[count++] = this.#dialect.hasEscapedFormulas ? this.#unescape(value) : value;
       } else {
         at += value.length + 1;
         const trimmed = value.trim();
+        if (isAligned && trimmed === '') continue;
         const isNull = trimmed === '' || (trimmed.length === 4 && /^null$/i.test(trimmed));
-        fields[i] = isNull ? null : trimmed;
+        fields[count++] = isNull ? null : trimmed;
       }
     }
+    if (isAligned) fields.length = count;
     this.#start = end;
     if (!isBlank || this.#keepsBlankLines) this.#records.push({ fields, line, isBroken });
   }

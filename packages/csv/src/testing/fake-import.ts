@@ -1,4 +1,5 @@
 /** Imports into a fake server that records the statements. */
+import { gunzipSync } from 'node:zlib';
 import { ErrorCode, TaosError, timeZone } from '@tdnode/common';
 import { importCsv, type ImportSummary } from '../load/import-csv.ts';
 import { parseImportOptions } from '../options.ts';
@@ -15,6 +16,7 @@ export interface Setup {
   zone?: string;
   precision?: string;
   maxSqlBytes?: number;
+  isPipe?: boolean;
   onInsert?: (sql: string) => void;
 }
 
@@ -29,6 +31,18 @@ export function setUp(
   const job: ImportJob = {
     async *open() {
       for (let at = 0; at < bytes.length; at += 4099) yield bytes.subarray(at, at + 4099);
+    },
+    ranges:
+      setup.isPipe === true
+        ? undefined
+        : {
+            size: bytes.length,
+            read: async (from, to) => new Uint8Array(bytes.subarray(from, to)).buffer,
+          },
+    async *gunzip(chunks) {
+      const stored: Uint8Array[] = [];
+      for await (const chunk of chunks) stored.push(chunk);
+      yield gunzipSync(Buffer.concat(stored));
     },
     target: { db: 'd', name: 't', columns: setup.columns },
     options: parseImportOptions(schema === null ? { create: 'yes', ...options } : options),

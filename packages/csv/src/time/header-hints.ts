@@ -1,6 +1,6 @@
 /** What the lines above the data say about times: their zone, and the order of day, month and year. */
 import { findZone, timeZone, type TimeZone } from '@tdnode/common';
-import type { DateOrder } from '../options.ts';
+import type { DateOrder } from '../values/dates.ts';
 
 /** A zone that a header names. */
 export interface StatedZone {
@@ -17,11 +17,11 @@ const IANA =
   /\b(?:Africa|America|Antarctica|Asia|Atlantic|Australia|Canada|Etc|Europe|Indian|Pacific|US)\/[\w/+-]{2,40}/i;
 /** `gmt_create` and `gmt_modified` are customary names for local times. */
 const UTC =
-  /(?:\b|time|date|stamp)(?:UTC|GMT(?! (?:creat|modif|updat))|Zulu)(?:time|date|(?![a-z]))|[([](?:Z|UT)[)\]]/i;
+  /(?:\b|time|date|stamp)(?:UTC|GMT(?! (?:creat|modif|updat))|Zulu)(?:time|date|(?![a-z]))|[([](?:Z|UT)[)\]]|universal time|greenwich mean/i;
 const OFFSET =
   /(?:(?:UTC|GMT)[ (]{0,2}|(?:^|[([ ])(?=[+-]\d\d:?\d\d))([+-]) ?(\d\d?)(?::?(\d\d)|(\.\d\d?))?(?!\d)/i;
 const ZONE_LABEL =
-  /time[ _-]?zone|zeitzone|时区|\btz\b|(?:utc|gmt)[ _]offset|\btime(?:stamp)?s (?:are|in)\b/i;
+  /time[ _-]?(?:zone|reference|standard|system|basis)|zeit(?:zone|bezug)|时区|\btz\b|(?:utc|gmt)[ _]offset|\b(?:time(?:stamp)?|date)s (?:are|in)\b|\ball times\b/i;
 /** Names of one offset all year. */
 const FIXED: readonly (readonly [RegExp, string])[] = [
   [/\b(?:JST|KST)\b/i, '+09:00'],
@@ -82,8 +82,17 @@ export function zoneInTitle(text: string): StatedZone | undefined {
   const label = ZONE_LABEL.exec(text);
   if (label === null) return undefined;
   const value = text.slice(label.index + label[0].length).replace(/^[\s:=：]+/, '');
+  // `Times are local, not UTC` names the zone that it does not mean.
+  if (/\bnot\b/i.test(value)) return undefined;
+  if (/^(?:UT|Z)$/.test(value)) return { text, zone: timeZone('UTC') };
   const stated = zoneInHeading(/^[+-]\d/.test(value) ? `UTC${value}` : value);
   return stated === undefined ? undefined : { ...stated, text };
+}
+
+/** Whether a title names a zone without a label, and not for a time of its own as `Exported at 08:00 UTC` does. */
+export function hasUnlabelledZone(title: string): boolean {
+  const hasOwnTime = /(?<![\d+-])\d\d?:\d\d/.test(title);
+  return !hasOwnTime && zoneInHeading(title) !== undefined;
 }
 
 /** Whether a heading or title has a label such as `Time zone`. */

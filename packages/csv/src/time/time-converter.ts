@@ -1,6 +1,6 @@
-import { MS_PER_DAY, clockShiftMs, localToUtcMs, type Precision } from '@tdnode/common';
+import { clockShiftMs, localToUtcMs, type Precision } from '@tdnode/common';
 import { shown } from '../import-error.ts';
-import type { DateOrder, TimeUnit } from '../options.ts';
+import type { TimeUnit } from '../options.ts';
 import { NULL, type BadValue, type Converter } from '../values/converters.ts';
 import {
   NOW,
@@ -8,13 +8,15 @@ import {
   msOfDay,
   needsOrder,
   parseDate,
+  type DateOrder,
   type DateTime,
 } from '../values/dates.ts';
 import { SQL_NUMBER, isMissing } from '../values/numbers.ts';
+import { excelMs } from '../values/time-fields.ts';
+import type { TimePattern } from '../values/time-pattern.ts';
 import { ambiguousDateReason, type FORMAT_NAMES, type TimeReading } from './time-reading.ts';
 
 const DIGITS = { s: 0, ms: 3, us: 6, ns: 9 } as const;
-const EXCEL_EPOCH_MS = -25_569 * MS_PER_DAY;
 
 /** Converts the fields of a TIMESTAMP column. A local time at a change of clocks is read as in SQL, and reported in `shiftMs`. */
 export class TimeConverter implements Converter {
@@ -38,8 +40,9 @@ export class TimeConverter implements Converter {
 
   convert(field: string): string | BadValue {
     const text = field.trim();
-    const { unit, orders, hasPeriods } = this.reading;
+    const { unit, orders, hasPeriods, pattern } = this.reading;
     this.shiftMs = 0;
+    if (pattern !== undefined) return this.#fromPattern(text, pattern);
     if (unit !== 'date' && /^[+-]?\d+(?:[.,]\d+)?$/.test(text)) {
       const literal = this.#fromNumber(text, unit);
       if (typeof literal === 'string') this.example ??= { text, format: unit };
@@ -62,6 +65,16 @@ export class TimeConverter implements Converter {
     return String(this.#precision === 'ns' ? ticks : ticks / 1000n);
   }
 
+  #fromPattern(text: string, pattern: TimePattern): string | BadValue {
+    const date = parseDate(pattern.rewrite(text) ?? '', 'ymd');
+    if (date === undefined)
+      return {
+        reason: `${shown(text)} is not a valid timestamp with time_format='${pattern.format}'`,
+      };
+    this.example ??= { text, format: 'pattern' };
+    return this.#fromDate(date);
+  }
+
   #fromWord(text: string): string | BadValue {
     this.ms = NaN;
     if (NOW.test(text)) {
@@ -76,7 +89,7 @@ export class TimeConverter implements Converter {
   #fromNumber(text: string, unit: TimeUnit): string | BadValue {
     const [whole = '', fraction = ''] = text.split(/[.,]/);
     if (unit === 'excel') {
-      const ms = Math.round(Number(`${whole}.${fraction}`) * MS_PER_DAY) + EXCEL_EPOCH_MS;
+      const ms = excelMs(Number(`${whole}.${fraction}`), this.reading.countsFrom1904);
       if (!(Math.abs(ms) < 2.5e14)) return { reason: `${shown(text)} is not an Excel date` };
       const part = ((ms % 1000) + 1000) % 1000;
       return this.#fromDate({
@@ -142,5 +155,5 @@ function notATime(text: string): string {
     return `${shown(text)} is not an exact timestamp: a spreadsheet has rounded it; format that column as integers and save the file again`;
   if (/:\d\d/.test(text) && / [a-z]{3,5}$/i.test(text))
     return `${shown(text)} is not a valid timestamp: a zone must be UTC or an offset such as +08:00`;
-  return `${shown(text)} is not a valid timestamp such as 2024-01-31 08:00:00`;
+  return `${shown(text)} is not a valid timestamp such as 2024-01-31 08:00:00; time_format reads other forms`;
 }

@@ -5,9 +5,12 @@
  */
 import { MS_PER_DAY, formatTimestamp, type Precision, type TimeZone } from '@tdnode/common';
 import { ImportError, shown, type Example } from '../import-error.ts';
-import type { DateOrder, ImportOptions, TimeUnit } from '../options.ts';
+import type { ImportOptions, TimeUnit } from '../options.ts';
 import type { ColumnProfile } from '../values/column-profile.ts';
+import type { DateOrder } from '../values/dates.ts';
+import type { TimePattern } from '../values/time-pattern.ts';
 import {
+  hasUnlabelledZone,
   mentionsZone,
   orderInHeading,
   zoneInHeading,
@@ -21,6 +24,8 @@ export interface ColumnEvidence {
   readonly profile: ColumnProfile;
   /** If the time is spread over several columns, the profile of the first rows' joined fields. */
   readonly joined?: ColumnProfile | undefined;
+  /** With a pattern, `profile` is that of the times that it gives for the first rows. */
+  readonly pattern?: TimePattern | undefined;
   /** Its headings and units. */
   readonly labels?: readonly string[];
 }
@@ -35,12 +40,17 @@ export interface TimeContext {
   readonly titles?: readonly string[];
   /** Some column of local times names no zone, so the option `timezone` is meant for that one. */
   readonly hasUnlabelledTimes?: boolean;
+  readonly countsFrom1904?: boolean | undefined;
   /** Receives the assumptions that the user should know of. */
   readonly notes: string[];
 }
 
 /** How a column of times is read. */
 export interface TimeReading {
+  /** If there is one, it decides instead of `orders` and `unit`. */
+  readonly pattern: TimePattern | undefined;
+  /** Excel's day numbers are those of a workbook with that date system. */
+  readonly countsFrom1904: boolean;
   /** The orders that are still possible. */
   readonly orders: readonly DateOrder[];
   /** What numbers mean; `date` is 20240131. */
@@ -65,6 +75,7 @@ export const FORMAT_NAMES = {
   us: 'microseconds since 1970',
   ns: 'nanoseconds since 1970',
   excel: "Excel's day numbers",
+  pattern: 'a pattern',
   now: "the server's time",
 };
 
@@ -76,6 +87,8 @@ export function timeReadingOf(column: ColumnEvidence, context: TimeContext): Tim
   const isLocal =
     (joined ?? profile).hasLocalTime || hasPeriods || unit === 'date' || unit === 'excel';
   return {
+    pattern: column.pattern,
+    countsFrom1904: context.countsFrom1904 ?? false,
     orders: ordersOf(column, context.options),
     unit,
     hasPeriods,
@@ -165,10 +178,19 @@ function zoneOf(
       `column ${name}: the zone in ${shown(stated.text)} is taken to be ${zone.name}; timezone overrides this`,
     );
   }
-  const unknown = stated === undefined && isLocal ? titles.find(mentionsZone) : undefined;
-  if (unknown !== undefined)
-    notes.push(`column ${name}: the zone in ${shown(unknown)} is not recognized; timezone sets it`);
+  if (stated === undefined && isLocal) notes.push(...unusedZoneNotes(name, titles));
   return { zone, zoneSource: 'session' };
+}
+
+function unusedZoneNotes(name: string, titles: readonly string[]): string[] {
+  const unknown = titles.find(mentionsZone);
+  if (unknown !== undefined)
+    return [`column ${name}: the zone in ${shown(unknown)} is not recognized; timezone sets it`];
+  const unlabelled = titles.find(hasUnlabelledZone);
+  if (unlabelled === undefined) return [];
+  return [
+    `column ${name}: ${shown(unlabelled)} may name a zone, which is not applied; timezone sets it`,
+  ];
 }
 
 /** Whether a region's winter offset is one that the header may mean. UTC is merely the default of many hosts. */

@@ -6,7 +6,8 @@ import type { ColumnProfile } from './column-profile.ts';
 /** What the decisions for all columns of a file share. */
 export interface FormatContext {
   readonly options: ImportOptions;
-  readonly separator: string;
+  /** Undefined for the formats that store numbers as such. */
+  readonly separator: string | undefined;
   /** The profiles of the numeric columns. */
   readonly numeric: readonly ColumnProfile[];
   /** Receives the assumptions that the user should know of. */
@@ -24,6 +25,7 @@ export function decimalOf(
   name: string,
   { options, separator, numeric, notes }: FormatContext,
 ): Decimal | undefined {
+  if (separator === undefined) return options.decimal ?? checkStoredNumbers(profile, name);
   const own = options.decimal ?? majority([profile]);
   if (own !== undefined) return own;
   const ofFile = majority(numeric);
@@ -41,6 +43,15 @@ export function decimalOf(
       `column ${name}: ${shown(example.text)} is read with a decimal point; if the point groups thousands, set decimal=','`,
     );
   return '.';
+}
+
+/** Stored numbers have a point whatever the text beside them has, so each value must show its own mark. */
+function checkStoredNumbers(profile: ColumnProfile, name: string): undefined {
+  const example = profile.ambiguousNumber;
+  if (example !== undefined && (example.text.includes(',') || majority([profile]) === ','))
+    throw new ImportError(
+      `line ${example.line}, column ${name}: ${ambiguousNumberReason(example.text)}`,
+    );
 }
 
 function majority(profiles: readonly ColumnProfile[]): Decimal | undefined {

@@ -12,7 +12,19 @@ import {
   type DateTime,
 } from './dates.ts';
 import { DistinctShare } from './distinct-share.ts';
-import { SQL_NUMBER, infinityLiteral, isMissing, numberLiteral } from './numbers.ts';
+import { SQL_NUMBER, fitsDouble, infinityLiteral, isMissing, numberLiteral } from './numbers.ts';
+import { quantityOf } from './units.ts';
+
+/** The type that a file states for a column. */
+export type DeclaredType =
+  | 'bool'
+  | 'integer'
+  | 'float'
+  | 'double'
+  | 'decimal'
+  | 'timestamp'
+  | 'text'
+  | 'bytes';
 
 /** The unit in which this many digits are a time between 2001 and 2286. */
 const EPOCH_UNITS: ReadonlyMap<number, TimeUnit> = new Map([
@@ -63,6 +75,13 @@ export class ColumnProfile {
   firstText: Example | undefined;
   /** A number such as `1,234`, whose value depends on the decimal mark. */
   ambiguousNumber: Example | undefined;
+  /** A declared decimal with more digits than a double keeps. */
+  longDecimal: Example | undefined;
+  /** The first number with a unit, such as `980 W`, and their lead over other text that was examined. */
+  firstQuantity: Example | undefined;
+  quantityLead = 0;
+  /** From the option `units`. Numbers with a unit then count as numbers. */
+  unit: string | undefined;
   readonly dateOrder = new DateOrderEvidence();
   readonly periods = new PeriodEvidence();
   readonly #unitCounts = new Map<TimeUnit, number>();
@@ -70,12 +89,18 @@ export class ColumnProfile {
   #previous = '';
   /** Some time is after 12:59, or has AM, PM or an offset. */
   #hasCompleteClock = false;
+  readonly #isDecimal: boolean;
+
+  constructor(declared?: DeclaredType) {
+    this.#isDecimal = declared === 'decimal';
+  }
 
   add(field: string | null, line: number): void {
     if (field === null) return;
     if (field.length * 3 > this.maxBytes)
       this.maxBytes = Math.max(this.maxBytes, utf8Length(field));
-    const text = field.trim();
+    let text = field.trim();
+    if (this.unit !== undefined) text = quantityOf(text)?.number ?? text;
     if (isMissing(text)) {
       this.missing++;
       return;
@@ -101,6 +126,9 @@ export class ColumnProfile {
       this.commaNumbers++;
       return;
     } else if (/^(?:true|false)$/i.test(text)) this.booleans++;
+    const isQuantity = quantityOf(text) !== undefined;
+    this.quantityLead += isQuantity ? 1 : -1;
+    if (isQuantity) this.firstQuantity ??= { text, line };
     if (NOW.test(text)) this.dates++;
     this.firstText ??= { text, line };
   }
@@ -153,6 +181,7 @@ export class ColumnProfile {
     const [, sign, whole = '', fraction, exponent] = /^([+-]?)(\d*)(?:\.(\d+))?(e)?/i.exec(
       literal,
     )!;
+    if (this.#isDecimal && !fitsDouble(literal)) this.longDecimal ??= { text, line };
     this.hasNegative ||= sign === '-';
     this.hasLeadingZero ||= whole.length > 1 && whole.startsWith('0') && fraction === undefined;
     if (exponent !== undefined) return true;

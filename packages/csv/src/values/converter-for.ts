@@ -26,6 +26,7 @@ export function converterFor(
   if (stringType === 'varbinary') return varbinaryConverter(Number(width));
   if (stringType !== undefined)
     return stringConverter(stringType as 'binary' | 'nchar', Number(width));
-  if (type !== 'timestamp') return new NumberConverter(type, decimalOf(profile, name, context));
+  if (type !== 'timestamp')
+    return new NumberConverter(type, decimalOf(profile, name, context), profile.unit);
   return new TimeConverter(timeReadingOf(column, context), context.precision);
 }

@@ -5,6 +5,7 @@ import type { Decimal } from '../options.ts';
 import { ambiguousNumberReason } from './column-format.ts';
 import { utf8Length } from './column-profile.ts';
 import { SQL_NUMBER, infinityLiteral, isMissing, numberLiteral } from './numbers.ts';
+import { exponentBetween, quantityOf, scaled, type Quantity } from './units.ts';
 
 /** A field cannot be converted. Returned rather than thrown: a file may have millions. */
 export interface BadValue {
@@ -81,8 +82,10 @@ export class NumberConverter implements Converter {
   readonly #isBool: boolean;
   readonly #isInteger: boolean;
   readonly #decimal: Decimal | undefined;
+  readonly #unit: string | undefined;
 
-  constructor(type: string, decimal: Decimal | undefined) {
+  constructor(type: string, decimal: Decimal | undefined, unit?: string) {
+    this.#unit = unit;
     this.#isBool = type === 'bool';
     this.#isInteger = type.includes('int');
     this.#decimal = decimal;
@@ -96,6 +99,18 @@ export class NumberConverter implements Converter {
       if (!Number.isInteger(Number(literal))) this.reduced++;
     }
     return literal;
+  }
+
+  #convertQuantity(text: string, { number, unit }: Quantity): string | BadValue {
+    if (this.#unit === undefined)
+      return {
+        reason: `${shown(text)} is not a number; if ${unit} is its unit, set units='<column> ${unit}'`,
+      };
+    const exponent = exponentBetween(unit, this.#unit);
+    if (exponent === undefined)
+      return { reason: `${shown(text)} cannot be converted to ${this.#unit}` };
+    const literal = this.#convertOther(number);
+    return typeof literal === 'string' ? scaled(literal, exponent) : literal;
   }
 
   #convertOther(text: string): string | BadValue {
@@ -120,6 +135,8 @@ export class NumberConverter implements Converter {
     const literal =
       this.#decimal === '.' ? point : this.#decimal === ',' ? comma : (point ?? comma);
     if (literal !== undefined) return literal;
+    const quantity = this.#isBool ? undefined : quantityOf(text);
+    if (quantity !== undefined) return this.#convertQuantity(text, quantity);
     if ((point ?? comma) === undefined)
       return { reason: `${shown(text)} is not ${this.#isBool ? 'true or false' : 'a number'}` };
     return {

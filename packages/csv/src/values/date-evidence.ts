@@ -1,8 +1,7 @@
 /** What the values of a column, in the file's order, show about dates that have two readings. Memory is constant. */
 import { MS_PER_DAY } from '@tdnode/common';
 import type { Example } from '../import-error.ts';
-import type { DateOrder } from '../options.ts';
-import { DATE_ORDERS, msOfDay, parseDate, type DateTime } from './dates.ts';
+import { DATE_ORDERS, msOfDay, parseDate, type DateOrder, type DateTime } from './dates.ts';
 
 /** Fewer changes of date may be sorted by chance. */
 const MIN_SORTED_STEPS = 3;

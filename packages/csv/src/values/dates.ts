@@ -1,6 +1,8 @@
 /** The usual spellings of dates and times of day. SQL accepts only a few of them, so the importer converts them. */
 import { MS_PER_DAY, daysFromCivil } from '@tdnode/common';
-import type { DateOrder } from '../options.ts';
+
+/** The order of day, month and year in dates such as 01/02/2024. */
+export type DateOrder = 'dmy' | 'mdy' | 'ymd';
 
 /** A date and time as written. */
 export interface DateTime {
@@ -26,12 +28,17 @@ const MONTHS =
     ' ',
   );
 const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,?\s+/i;
+const YEAR = /^\d{4}/;
 const YEAR_FIRST = /^(\d{4})\s?[-/.年]\s?(\d\d?|[a-z]{3,9})\s?[-/.月]\s?(\d\d?)(?!\d)[日.]?/i;
 const NUMERIC = /^(\d\d?)([-/.]) ?(\d\d?)\2 ?(\d{4}|\d\d?)(?!\d)/;
 const DAY_FIRST = /^(\d\d?)(?:st|nd|rd|th|\.)?[-/ ]?([a-z]{3,9})\.?,?[-/ ]?(\d{4}|\d\d)(?!\d)/i;
 const MONTH_FIRST = /^([a-z]{3,9})\.?[- ]+(\d\d?)(?:st|nd|rd|th)?,?[- ]+(\d{4})(?!\d)/i;
 /** As the `date` command prints it: the year follows the time. */
 const YEAR_LAST = /^([a-z]{3} +\d\d?) (\d\d:\d\d:\d\d(?: (?:UTC|GMT|[+-]\d{4}))?) (\d{4})$/i;
+/** The time precedes the date, as in `08:30:00 13/May/2024`. */
+const CLOCK_FIRST = /^(\d\d?:\d\d(?::\d\d(?:\.\d+)?)?(?: ?[ap]m)?),? ([^:]{6,20})$/i;
+/** As cameras write it: `2024:05:13 08:30:00`. */
+const COLON_DATE = /^(\d{4}):(\d\d):(\d\d)(?=[ T]\d)/;
 const COMPACT = /^(\d{4})(\d\d)(\d\d)(?:[T _-]?(\d\d)(\d\d)?(\d\d)?(?![\d:]))?/;
 const CLOCK =
   /^(?:T|_|:|,?\s*(?:at )?)(?:(上午|下午)\s*)?(\d\d?)([:.时])(\d\d?)(?:(?:\3|分)(\d{1,3})(?:[.,:](\d+))?秒?|分)?\s*(?:([ap]\.?m\.?|上午|下午)\s*)?(.*)/is;
@@ -47,13 +54,13 @@ const ISO = /^(\d{4})-(\d\d)-(\d\d)[ T]([01]\d|2[0-3]):([0-5]\d):([0-5]\d)(?:\.(
 
 /** Whether the meaning of a date depends on the order of day, month and year. */
 export function needsOrder(text: string): boolean {
-  return NUMERIC.test(text.replace(WEEKDAY, ''));
+  return !YEAR.test(text) && NUMERIC.test(dateFirst(text));
 }
 
 /** The order of a date that does not need one to be read. */
 export function evidentOrder(text: string): DateOrder {
-  const date = text.replace(WEEKDAY, '');
-  return /^\d{4}/.test(date) ? 'ymd' : /^\d/.test(date) ? 'dmy' : 'mdy';
+  const date = dateFirst(text);
+  return YEAR.test(date) ? 'ymd' : /^\d/.test(date) ? 'dmy' : 'mdy';
 }
 
 /** The milliseconds since midnight. */
@@ -75,9 +82,9 @@ export function parseDate(text: string, order: DateOrder): DateTime | undefined 
     if (Number.isNaN(localMs)) return undefined;
     return { localMs, fraction: iso[7] ?? '', offsetMs: iso[8] === undefined ? undefined : 0 };
   }
-  const date = text.replace(WEEKDAY, '').replace(YEAR_LAST, '$1 $3 $2');
+  const date = dateFirst(text).replace(YEAR_LAST, '$1 $3 $2');
   const rest = (match: RegExpExecArray): string => date.slice(match[0].length);
-  let m = YEAR_FIRST.exec(date);
+  let m = YEAR_FIRST.exec(date) ?? COLON_DATE.exec(date);
   if (m !== null) return withClock(midnight(m[1]!, m[2]!, m[3]!), rest(m));
   m = NUMERIC.exec(date);
   if (m !== null) {
@@ -95,11 +102,22 @@ export function parseDate(text: string, order: DateOrder): DateTime | undefined 
   return withClock(midnight(m[1]!, m[2]!, m[3]!), clock + rest(m));
 }
 
-/** Milliseconds since 1970, or NaN. Two-digit years are 1970 to 2069. */
+/** Two-digit years are 1970 to 2069. */
+export function fullYear(digits: string): number {
+  const year = Number(digits);
+  return digits.length > 2 ? year : year + (year < 70 ? 2000 : 1900);
+}
+
+/** Removes a weekday, and moves a leading time of day behind the date. */
+function dateFirst(text: string): string {
+  const hasClockFirst = text[1] === ':' || text[2] === ':';
+  return (hasClockFirst ? text.replace(CLOCK_FIRST, '$2 $1') : text).replace(WEEKDAY, '');
+}
+
+/** Milliseconds since 1970, or NaN. */
 function midnight(yearText: string, monthText: string, dayText: string): number {
   if (yearText.length < 2) return NaN;
-  const short = Number(yearText);
-  const year = yearText.length > 2 ? short : short + (short < 70 ? 2000 : 1900);
+  const year = fullYear(yearText);
   let month = Number(monthText);
   if (Number.isNaN(month))
     month = MONTHS.findIndex((name) => name.startsWith(monthText.toLowerCase())) + 1;

@@ -35,6 +35,16 @@ export function numberLiteral(text: string, decimal: Decimal): string | undefine
   return mark === undefined ? undefined : pointed.replaceAll(mark, '');
 }
 
+/** Whether the double that is nearest to a number prints with the same digits. */
+export function fitsDouble(literal: string): boolean {
+  return significantDigits(literal) === significantDigits(String(Number(literal)));
+}
+
+function significantDigits(literal: string): string {
+  const digits = literal.split('e')[0]!.replaceAll(/\D/g, '');
+  return digits.replace(/^0+/, '').replace(/(?<!0)0+$/, '');
+}
+
 function swapMarks(text: string): string {
   return text.replaceAll(/[.,]/g, (mark) => (mark === '.' ? ',' : '.'));
 }

@@ -8,13 +8,13 @@ import {
   MS_PER_DAY,
   SqlType,
 } from '@tdnode/common';
+import type { FormatItem, NumberField } from '@tdnode/common';
 import { dayOfWeek, dayOfYear } from './calendar.ts';
 import { instantsOf, isTimeLike, ticksPerMs } from './instants.ts';
 import { literalOf, literalText } from './literals.ts';
 import type { ScalarFunction } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 import { MAX_FORMAT_GROWTH, formatMisuse, parseFormat } from './time-format.ts';
-import type { FormatItem, NumberField } from './time-format.ts';
 import type { Trend } from './trend.ts';
 
 /** The local time of one row; reused for all rows. */

@@ -1,13 +1,12 @@
 /** `to_timestamp`: reads times by a format, as leniently as TDengine 3 does, or from seconds since 1970. */
 import { daysFromCivil, isNullString, isTextType, localToUtcMs, MS_PER_DAY } from '@tdnode/common';
-import type { TimeZone, Vector } from '@tdnode/common';
+import type { FormatItem, TimeZone, Vector } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
 import { firstDayOfMonth } from './calendar.ts';
 import { ticksPerMs, timestampsOf } from './instants.ts';
 import { badArgument, literalOf, literalText } from './literals.ts';
 import type { Argument, Evaluation, Failure, ScalarFunction } from './scalar-function.ts';
 import { formatMisuse, parseFormat } from './time-format.ts';
-import type { FormatItem } from './time-format.ts';
 import { isNumber, isText, TIMESTAMP } from './value-types.ts';
 
 const [SPACE, PLUS, MINUS, ZERO, COLON] = [32, 43, 45, 48, 58];

@@ -1,6 +1,4 @@
 /** `insert into t file 'x.csv'`: connects the importer to a file, the server and the screen. */
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import { collectRows } from '@tdnode/client';
 import { ErrorCode, TaosError, type Clock, type TimeZone } from '@tdnode/common';
 import {
@@ -16,6 +14,7 @@ import type { Server } from '../connection/server.ts';
 import { fullPath, systemCodeOf } from '../run/files.ts';
 import type { Screen } from '../run/screen.ts';
 import type { FileSource } from '../statement/statement.ts';
+import { localFile } from './local-file.ts';
 import { ProgressLine, lossReport, timeReport } from './report.ts';
 import { parseTarget } from './target.ts';
 
@@ -61,21 +60,12 @@ export async function importFile(
 async function run(source: FileSource, context: ImportContext): Promise<ImportSummary> {
   const { server, screen, clock, zone, maxSqlBytes, signal } = context;
   const options = parseImportOptions({ encoding: context.encoding ?? '', ...source.options });
-  const path = fullPath(source.path);
-  const stats = await stat(path);
-  const progress = new ProgressLine(screen, clock, source.path, stats.isFile() ? stats.size : 0);
+  const file = await localFile(fullPath(source.path));
+  const progress = new ProgressLine(screen, clock, source.path, file.ranges?.size ?? 0);
   const database = databaseOf(server, signal);
-  let passes = 0;
-  const open = (): AsyncIterable<Uint8Array> => {
-    if (passes++ > 0 && !stats.isFile())
-      throw new ImportError(
-        'a pipe cannot be read twice, as guessing types requires; create the table first',
-      );
-    return createReadStream(path);
-  };
   try {
     const job: ImportJob = {
-      open,
+      ...file,
       options,
       zone,
       maxSqlBytes,

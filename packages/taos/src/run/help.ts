@@ -2,9 +2,9 @@
 export const helpText = `Statements end with ; and may span several lines.
 
   <select or show> \\G            print one value per line
-  <select> >> file.csv           write the full result to a CSV file
+  <select> >> file.csv           write the full result as CSV, or to file.parquet
   subscribe <select>             print new rows as they are written, until Ctrl-C
-  insert into <table> file 'x'   insert the rows of a CSV file
+  insert into <table> file 'x'   import CSV, JSON lines, Parquet or xlsx
     with (tags='a,b', …)         its options, such as tags, create, types, encoding, separator, date_order
   source <file>                  run the statements in a file
   set max_binary_display_width <n | default>

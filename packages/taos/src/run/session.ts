@@ -1,4 +1,4 @@
-import { createReadStream } from 'node:fs';
+import { createReadStream, writeFileSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { TaosError, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
 import type { SqlCallResult } from '@tdnode/contracts';
@@ -9,6 +9,7 @@ import { DEFAULT_STRING_WIDTH, type Style } from '../print/cell.ts';
 import { csvPrinter } from '../print/csv.ts';
 import { failureHint, failureText } from '../print/failure.ts';
 import { FittedTable } from '../print/fitted-table.ts';
+import { writtenAsParquet } from '../print/parquet.ts';
 import { tablePrinter, verticalPrinter, type RowPrinter } from '../print/table.ts';
 import { readStatement, type FileSource, type Statement } from '../statement/statement.ts';
 import { returnsUserData } from '../statement/user-data.ts';
@@ -291,7 +292,16 @@ export class Session {
       const opened = await open(fullPath(file), 'w');
       handle = opened;
       const write = async (text: string): Promise<void> => void (await opened.write(text));
-      return await this.#show(result, { printer, maxRows: Infinity, write, ...how });
+      const to = { printer, maxRows: Infinity, write, ...how };
+      if (!/\.parquet$/i.test(file)) return await this.#show(result, to);
+      const batches = writtenAsParquet(result, how.isLive, (bytes) =>
+        writeFileSync(opened.fd, bytes),
+      );
+      // The rows are only counted.
+      return await this.#show(
+        { ...result, batches },
+        { ...to, printer: { header: '', rows: () => '' } },
+      );
     } catch (error) {
       if (systemCodeOf(error) === undefined) throw error;
       const what = handle === undefined ? 'open' : 'write';

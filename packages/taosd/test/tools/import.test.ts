@@ -1,6 +1,8 @@
 /** Files on a real server: every export imports back, many devices, scripts in other encodings, and TDengine's dumps. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
 import { taosd } from '../shared-server.ts';
@@ -44,10 +46,13 @@ test.each(['ms', 'ns'])(
     const [local, raw] = [save('local.csv'), save('raw.csv')];
     const zone = ['-t', 'Europe/Berlin'];
     await shell(`${select} >> ${local}`, ...zone);
-    await shell(`${select} >> ${raw}`, '-r');
+    const parquet = save('typed.parquet');
+    await shell(`${select} >> ${raw}; ${select} >> ${parquet}`, '-r');
     const files = [
       local,
       raw,
+      parquet,
+      save('raw.csv.gz', gzipSync(readFileSync(raw))),
       save('offset.csv', await post(select, 'text/csv', 'sqlutc')),
       save('epoch.csv', await post(select, 'text/csv', 'sqlt')),
     ];
@@ -62,6 +67,41 @@ test.each(['ms', 'ns'])(
       expect(await post(`select * from ${db}.b${i}`)).toBe(await post(select));
   },
 );
+
+test("DuckDB reads the shell's Parquet, and the shell reads DuckDB's", async () => {
+  const [theirs, ours, empty] = ['theirs', 'ours.parquet', 'empty.parquet'].map((name) =>
+    path.join(user.home, name),
+  );
+  const instance = await DuckDBInstance.create(':memory:', {
+    autoinstall_known_extensions: 'false',
+  });
+  const duckdb = await instance.connect();
+  const ask = async (sql: string) => (await duckdb.runAndReadAll(sql)).getRowsJson();
+  await duckdb.run(`copy (select to_timestamp(1700000000 + i) + to_microseconds(i) as ts, hash(i + 1) as u,
+    i - 9007199254743000 as n, (i / 7)::float as f, i / 3 as d, nullif('é''' || i % 3, 'é''1') as s, i % 2 = 0 as ok,
+    if(i = 99, '\\xFF\\x00', 'a')::blob as b from range(100) t(i)) to '${theirs}' (format parquet, compression zstd)`);
+  const { err } = await shell(
+    `insert into duck.t file '${theirs}' with (create='yes'); select * from duck.t >> ${ours}; select ts, ts from duck.t where n = 0 >> ${empty}`,
+  );
+  expect(err).toBe('');
+  for (const verb of ['from', 'describe from'])
+    expect(await ask(`${verb} '${ours}'`)).toEqual(await ask(`${verb} read_parquet('${theirs}')`));
+  expect(await ask(`select count(ts_2) from '${empty}'`)).toEqual([['0']]);
+  duckdb.closeSync();
+  instance.closeSync();
+});
+
+test('joined gzip files are read whole; a cut one, or one that expands too far, writes nothing', async () => {
+  await post('create table csv.packed (ts timestamp, v bigint)');
+  const load = (...parts: Uint8Array[]) =>
+    shell(`insert into csv.packed file '${save('packed', ...parts)}'`);
+  const member = (day: number, count = 1) =>
+    gzipSync(`{"ts":"2024-01-0${day}","v":${day}}\n`.repeat(count));
+  expect((await load(member(1), member(2).subarray(0, -4))).err).toContain('cut off or damaged');
+  expect((await load(member(1, 5_000_000))).err).toContain('200 times its size');
+  expect((await load(member(3), member(4))).status).toBe(0);
+  expect(await rows('select v from csv.packed')).toEqual([[3], [4]]);
+});
 
 test('a file with many devices: repeats are reported, and tags keep every row', async () => {
   const file = save(

@@ -1,8 +1,8 @@
 /** Reads a cluster's databases, supertables and normal tables through `show` and `describe`. */
 import { SqlType, typeName, type Precision } from '@tdnode/common';
+import type { ColumnDef } from '@tdnode/parquet';
 import { printName, printTableName } from '@tdnode/sql';
 import { DumpError } from '../dump-error.ts';
-import type { ColumnDef } from '../format/cell.ts';
 import type { DatabaseDef, DumpScope, TableSchemaDef } from '../format/manifest.ts';
 import type { CatalogReader, CatalogRow as Row } from './catalog-reader.ts';
 import { readTableOption } from './table-options.ts';

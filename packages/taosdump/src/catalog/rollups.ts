@@ -4,8 +4,8 @@
  */
 import { collectRows, type ClusterClient } from '@tdnode/client';
 import { SqlType, stateSupertableName } from '@tdnode/common';
+import type { ColumnDef } from '@tdnode/parquet';
 import { parseStored, printName, printTableName } from '@tdnode/sql';
-import type { ColumnDef } from '../format/cell.ts';
 import type { DatabaseDef, StatementDef } from '../format/manifest.ts';
 import { childTables, type Children } from '../out/table-rows.ts';
 import { clusterCatalog, type CatalogReader } from './catalog-reader.ts';

@@ -10,7 +10,7 @@ import {
   type StrVector,
   type Vector,
 } from '@tdnode/common';
-import type { Cell, Cells } from './cell.ts';
+import type { Cell, Cells } from '@tdnode/parquet';
 
 /** Rows `[from, to)` of a column of that type. */
 export function vectorOf(cells: Cells, type: SqlType, from: number, to: number): Vector {

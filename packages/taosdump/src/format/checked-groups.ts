@@ -1,7 +1,7 @@
 /** Reads a data file and compares each of its tables with the row count and checksum that the dump recorded. */
 import { SqlType, isFloatType } from '@tdnode/common';
+import type { ColumnDef } from '@tdnode/parquet';
 import { DumpError } from '../dump-error.ts';
-import type { ColumnDef } from './cell.ts';
 import type { Dump } from './dump.ts';
 import type { FileRecord, TableRecord } from './manifest.ts';
 import { readDataFile, type RowGroup, type TableRun } from './parquet-reader.ts';

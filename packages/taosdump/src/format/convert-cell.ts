@@ -8,7 +8,7 @@ import {
   typeName,
   type Precision,
 } from '@tdnode/common';
-import type { Cell } from './cell.ts';
+import type { Cell } from '@tdnode/parquet';
 
 /** A column's type, and the precision of its database. */
 export interface CellType {

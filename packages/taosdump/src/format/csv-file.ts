@@ -6,9 +6,8 @@
 import * as fs from 'node:fs';
 import { stringText, type SqlType } from '@tdnode/common';
 import { csvField } from '@tdnode/csv';
-import type { Cell } from './cell.ts';
-import { TABLE_COLUMN } from './parquet-schema.ts';
-import type { FileOptions } from './parquet-writer.ts';
+import type { Cell } from '@tdnode/parquet';
+import { TABLE_COLUMN, type FileOptions } from './parquet-writer.ts';
 
 const FLUSH_CHARS = 1 << 20;
 

@@ -5,14 +5,14 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { ROWS_PER_GROUP, type Cell, type ColumnDef } from '@tdnode/parquet';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { SqlType } from '@tdnode/common';
 import { parquetMetadata } from 'hyparquet';
-import type { Cell, ColumnDef } from './cell.ts';
 import { CsvFile } from './csv-file.ts';
 import { readDataFile } from './parquet-reader.ts';
-import { DataFile, ROWS_PER_GROUP } from './parquet-writer.ts';
+import { DataFile } from './parquet-writer.ts';
 
 const folder = fs.mkdtempSync(path.join(tmpdir(), 'taosdump-'));
 afterAll(() => fs.rmSync(folder, { recursive: true }));

@@ -7,9 +7,9 @@ import * as fs from 'node:fs';
 import path from 'node:path';
 import type { Precision, SqlDialect } from '@tdnode/common';
 import type { StoredStatement } from '@tdnode/contracts';
+import type { ColumnDef } from '@tdnode/parquet';
 import type { StoredKind } from '@tdnode/sql';
 import { DumpError } from '../dump-error.ts';
-import type { ColumnDef } from './cell.ts';
 
 /** The format version; see docs/internals/formats/dump.md. */
 export const DUMP_VERSION = 1;

@@ -1,15 +1,17 @@
 /** Reads a data file one row group at a time, as table names and columns of cells. */
 import * as fs from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import {
-  parquetMetadataAsync,
-  parquetSchema,
-  type RowGroup as StoredGroup,
-  type SchemaTree,
-} from 'hyparquet';
+  ParquetReader,
+  isSameCell,
+  type ByteRanges,
+  type Cells,
+  type ColumnDef,
+  type RowGroupInfo,
+} from '@tdnode/parquet';
 import { DumpError } from '../dump-error.ts';
-import { isSameCell, type Cells, type ColumnDef } from './cell.ts';
-import { decodeColumn } from './parquet-column.ts';
-import { TABLE_COLUMN } from './parquet-schema.ts';
+import { joinPages } from './parquet-column.ts';
+import { TABLE_COLUMN } from './parquet-writer.ts';
 
 /** The rows `[from, to)` of a row group, which belong to one table. */
 export interface TableRun {
@@ -30,6 +32,12 @@ export interface RowGroup {
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
+const codecs = {
+  // One buffer for a whole page, within limits, since a damaged header may state any size.
+  GZIP: (input: Uint8Array, size: number): Uint8Array =>
+    gunzipSync(input, { chunkSize: Math.min(Math.max(size + 1, 64), 2 << 20) }),
+};
+
 /** Yields the row groups of `path`. Throws DumpError if the file is missing or corrupt. */
 export async function* readDataFile(
   path: string,
@@ -37,15 +45,13 @@ export async function* readDataFile(
 ): AsyncGenerator<RowGroup> {
   const fd = openFile(path);
   try {
-    const file = byteSource(fd);
-    const metadata = await parquetMetadataAsync(file).catch((error: unknown) => {
+    const file = await ParquetReader.open(rangesOf(fd), { codecs }).catch((error: unknown) => {
       throw new DumpError(`${path} is not a Parquet file: ${String(error)}`);
     });
-    const schema = parquetSchema(metadata);
     const names = [TABLE_COLUMN, ...columns.map(({ name }) => name)];
     let last: TableRun | undefined;
-    for (const group of metadata.row_groups) {
-      const [tables, ...cells] = readGroup({ path, file, schema }, group, names);
+    for (const group of file.groups) {
+      const [tables, ...cells] = await readGroup(path, file, group, names);
       const runs = runsOf(tables as readonly Uint8Array[], last);
       yield { rows: tables!.length, runs, columns: cells };
       last = runs.at(-1);
@@ -55,35 +61,25 @@ export async function* readDataFile(
   }
 }
 
-interface ByteSource {
-  readonly byteLength: number;
-  slice(start: number, end?: number): ArrayBuffer;
-}
-
-interface OpenFile {
-  readonly path: string;
-  readonly file: ByteSource;
-  readonly schema: SchemaTree;
-}
-
-function readGroup(
-  { path, file, schema }: OpenFile,
-  group: StoredGroup,
+async function readGroup(
+  path: string,
+  file: ParquetReader,
+  group: RowGroupInfo,
   names: readonly string[],
-): Cells[] {
-  const positions = new Map(schema.children.map(({ element }, i) => [element.name, i]));
-  return names.map((name) => {
-    const at = positions.get(name) ?? -1;
-    const chunk = group.columns[at]?.meta_data;
-    if (chunk === undefined) throw new DumpError(`${path} lacks rows of column ${name}`);
-    const start = Number(chunk.dictionary_page_offset ?? 0) || Number(chunk.data_page_offset);
+): Promise<Cells[]> {
+  const columns = new Map(file.columns.map((column) => [column.name, column]));
+  const cells: Cells[] = [];
+  for (const name of names) {
+    const column = columns.get(name);
+    if (column === undefined) throw new DumpError(`${path} lacks rows of column ${name}`);
     try {
-      const bytes = file.slice(start, start + Number(chunk.total_compressed_size));
-      return decodeColumn(bytes, chunk, [schema, schema.children[at]!], Number(group.num_rows));
+      const pages = await file.pages(group, column);
+      cells.push(joinPages([...pages], column, group.rows));
     } catch (error) {
       throw new DumpError(`${path} cannot be read: ${String(error)}`);
     }
-  });
+  }
+  return cells;
 }
 
 function runsOf(names: readonly Uint8Array[], previous: TableRun | undefined): TableRun[] {
@@ -109,12 +105,10 @@ function openFile(path: string): number {
   }
 }
 
-function byteSource(fd: number): ByteSource {
-  const byteLength = fs.fstatSync(fd).size;
+function rangesOf(fd: number): ByteRanges {
   return {
-    byteLength,
-    slice(start, end = byteLength) {
-      if (end > byteLength) throw new Error('the file ends too early');
+    size: fs.fstatSync(fd).size,
+    async read(start, end) {
       const bytes = new Uint8Array(end - start);
       for (let done = 0; done < bytes.length;) {
         const count = fs.readSync(fd, bytes, done, bytes.length - done, start + done);

@@ -1,19 +1,10 @@
 import * as fs from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import type { Precision } from '@tdnode/common';
-import { ByteWriter, ParquetWriter } from 'hyparquet-writer';
-import type { Cell, ColumnDef } from './cell.ts';
-import { TABLE_COLUMN, parquetSchema } from './parquet-schema.ts';
+import { SqlType, type Precision } from '@tdnode/common';
+import { ParquetWriter, type Cell, type ColumnDef } from '@tdnode/parquet';
 
-/** A row group is written once it has this many rows. */
-export const ROWS_PER_GROUP = 65_536;
-/**
- * A row group is also written once its strings reach this size, since the writer and readers hold a
- * whole group in memory.
- */
-const STRING_BYTES_PER_GROUP = 32 << 20;
-/** Higher levels cost much time for little gain. */
-const GZIP_LEVEL = 3;
+/** The first column of every data file. It cannot collide, since no table column can have this name. */
+export const TABLE_COLUMN = 'tbname';
 
 /** The path, schema and metadata of a data file. */
 export interface FileOptions {
@@ -27,55 +18,45 @@ export interface FileOptions {
 }
 
 /**
- * Writes one Parquet file, table after table, in row groups of about 64k rows or 32 MiB of strings.
+ * Writes one Parquet file, table after table.
  * It is written as `.part`, then synced and renamed, so a file with its final name is complete.
  */
 export class DataFile {
   readonly #options: FileOptions;
   readonly #fd: number;
-  readonly #bytes: ByteWriter & { index: number };
   readonly #writer: ParquetWriter;
-  #names: string[] = [];
-  #cells: Cell[][];
-  #stringBytes = 0;
 
   constructor(options: FileOptions) {
     const { path, columns, precision, requiredAt, notes } = options;
     this.#options = options;
     this.#fd = fs.openSync(partOf(path), 'w');
-    this.#bytes = new ByteWriter() as ByteWriter & { index: number };
     this.#writer = new ParquetWriter({
-      writer: this.#bytes,
-      schema: parquetSchema(columns, precision, requiredAt),
-      codec: 'GZIP',
-      compressors: { GZIP: (input) => gzipSync(input, { level: GZIP_LEVEL }) },
+      columns: [
+        { name: TABLE_COLUMN, type: SqlType.NCHAR, precision, isRequired: true },
+        ...columns.map(({ name, type }, c) => ({
+          name,
+          type,
+          precision,
+          isRequired: c === requiredAt,
+        })),
+      ],
       createdBy: 'taosdump of TDnode',
-      kvMetadata: Object.entries(notes).map(([key, value]) => ({ key, value })),
+      notes,
+      gzip: gzipSync,
+      write: (bytes) => fs.writeFileSync(this.#fd, bytes),
     });
-    this.#cells = columns.map(() => []);
   }
 
   /** Adds rows of `table`. The caller may reuse the arrays. */
   add(table: string, columns: readonly (readonly Cell[])[], rows: number): void {
-    for (let i = 0; i < rows; i++) this.#names.push(table);
-    this.#cells.forEach((into, c) => {
-      const from = columns[c]!;
-      for (let i = 0; i < rows; i++) {
-        const cell = from[i]!;
-        if (cell instanceof Uint8Array) this.#stringBytes += cell.length;
-        into.push(cell);
-      }
-    });
-    const isFull =
-      this.#names.length >= ROWS_PER_GROUP || this.#stringBytes >= STRING_BYTES_PER_GROUP;
-    if (isFull) this.#writeGroup();
+    const names: string[] = [];
+    for (let i = 0; i < rows; i++) names.push(table);
+    this.#writer.add([names, ...columns], rows);
   }
 
   /** Writes the remaining rows, then syncs and renames the file. Returns its size. */
   finish(): number {
-    if (this.#names.length > 0) this.#writeGroup();
-    void this.#writer.finish();
-    this.#writeOut();
+    this.#writer.finish();
     const size = fs.fstatSync(this.#fd).size;
     fs.fsyncSync(this.#fd);
     fs.renameSync(partOf(this.#options.path), this.#options.path);
@@ -88,37 +69,6 @@ export class DataFile {
   abandon(): void {
     fs.closeSync(this.#fd);
     fs.rmSync(partOf(this.#options.path), { force: true });
-  }
-
-  #writeGroup(): void {
-    const { columns, requiredAt } = this.#options;
-    void this.#writer.write({
-      columnData: [
-        { name: TABLE_COLUMN, data: this.#names },
-        ...columns.map(({ name }, c) => ({
-          name,
-          data: this.#cells[c]!,
-          ...(c === requiredAt ? { encoding: 'DELTA_BINARY_PACKED' as const } : {}),
-          // A dictionary would hold one entry for both zeros.
-          ...(this.#cells[c]!.some((cell) => Object.is(cell, -0)) && {
-            encoding: 'PLAIN' as const,
-          }),
-        })),
-      ],
-      rowGroupSize: this.#names.length,
-    });
-    this.#writeOut();
-    this.#names = [];
-    this.#cells = columns.map(() => []);
-    this.#stringBytes = 0;
-  }
-
-  #writeOut(): void {
-    const bytes = this.#bytes.getBytes();
-    for (let done = 0; done < bytes.length;) {
-      done += fs.writeSync(this.#fd, bytes, done, bytes.length - done);
-    }
-    this.#bytes.index = 0;
   }
 }
 

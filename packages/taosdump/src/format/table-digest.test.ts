@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
+import type { Cell } from '@tdnode/parquet';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Cell } from './cell.ts';
 import { TableDigest } from './table-digest.ts';
 
 const cell: fc.Arbitrary<Cell> = fc.oneof(

@@ -4,7 +4,7 @@
  * docs/internals/formats/dump.md defines the encoding of a cell.
  */
 import { crc32 } from 'node:zlib';
-import type { Cell, Cells } from './cell.ts';
+import type { Cell, Cells } from '@tdnode/parquet';
 
 const CHUNK_BYTES = 16_384;
 /** Longer strings are checksummed in place instead of copied into the chunk. */

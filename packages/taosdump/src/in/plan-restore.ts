@@ -10,8 +10,8 @@ import {
   rowBytes,
   type Precision,
 } from '@tdnode/common';
+import type { ColumnDef } from '@tdnode/parquet';
 import { planSchemaGrowth, printName, printTableName } from '@tdnode/sql';
-import type { ColumnDef } from '../format/cell.ts';
 import { Progress } from '../report/progress.ts';
 import type { SelectedDatabase, SelectedSchema, Selection } from '../selection.ts';
 import { matchSchema, type ColumnMatch, type SchemaMatch } from '../target/match-schema.ts';

@@ -2,9 +2,9 @@
 import type { ClusterClient } from '@tdnode/client';
 import { SqlType, varbinaryText, type TagValue } from '@tdnode/common';
 import type { RowSetTable } from '@tdnode/contracts';
+import { isSameCell, type Cell, type ColumnDef } from '@tdnode/parquet';
 import { printName, printTableName } from '@tdnode/sql';
 import { rowSizes } from '../format/cell-vectors.ts';
-import { isSameCell, type Cell, type ColumnDef } from '../format/cell.ts';
 import { checkedGroups } from '../format/checked-groups.ts';
 import { converterOf } from '../format/convert-cell.ts';
 import type { Dump } from '../format/dump.ts';

@@ -1,8 +1,8 @@
 /** Packs rows of many tables and files into typed writes, and tallies the outcomes. */
 import type { RowRefusal, RowSet, RowSetTable, RowWrite, RowsWritten } from '@tdnode/contracts';
+import type { Cells } from '@tdnode/parquet';
 import { printTableName } from '@tdnode/sql';
 import { rowSizes, vectorOf } from '../format/cell-vectors.ts';
-import type { Cells } from '../format/cell.ts';
 import type { RowGroup } from '../format/parquet-reader.ts';
 
 const TABLES_PER_WRITE = 2000;

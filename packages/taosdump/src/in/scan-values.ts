@@ -3,8 +3,8 @@
  * table.
  */
 import { SqlType, isStringType, widensExactly, type Precision } from '@tdnode/common';
+import type { Cell, Cells, ColumnDef } from '@tdnode/parquet';
 import { printName, printTableName } from '@tdnode/sql';
-import type { Cell, Cells, ColumnDef } from '../format/cell.ts';
 import { checkedGroups } from '../format/checked-groups.ts';
 import { converterOf, misfitOf, type CellConverter } from '../format/convert-cell.ts';
 import type { Dump } from '../format/dump.ts';

@@ -1,5 +1,5 @@
 /** Counts the values that a source could not read exactly. */
-import type { ColumnDef } from '../format/cell.ts';
+import type { ColumnDef } from '@tdnode/parquet';
 import type { FileRecord } from '../format/manifest.ts';
 
 /** For each column, the indexes of the rows whose value may be rounded. */

@@ -4,10 +4,10 @@
  */
 import { collectRows, type ClusterClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
+import { cellsOf, type Cell, type ColumnDef } from '@tdnode/parquet';
 import { printName, printTableName } from '@tdnode/sql';
 import { UnreachableTables } from '../catalog/unreachable-tables.ts';
 import { DumpError } from '../dump-error.ts';
-import { cellsOf, type Cell, type ColumnDef } from '../format/cell.ts';
 import type { DumpScope, TableSchemaDef } from '../format/manifest.ts';
 import type { RoundedRows } from './rounded-values.ts';
 

@@ -5,8 +5,8 @@
  */
 import { collectRows, type ClusterClient } from '@tdnode/client';
 import { SqlType } from '@tdnode/common';
+import { cellsOf, type Cell, type ColumnDef } from '@tdnode/parquet';
 import { printName, printTableName } from '@tdnode/sql';
-import { cellsOf, type Cell, type ColumnDef } from '../format/cell.ts';
 import type { DumpScope, TableSchemaDef } from '../format/manifest.ts';
 import {
   isTableMissing,

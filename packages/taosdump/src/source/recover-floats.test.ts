@@ -1,7 +1,7 @@
 /** Recovery against a model of TDengine's arithmetic and printing. */
 import { ErrorCode, SqlType, TaosError } from '@tdnode/common';
+import type { Cell } from '@tdnode/parquet';
 import { expect, test } from 'vitest';
-import type { Cell } from '../format/cell.ts';
 import { nearestValue } from './printed-float.ts';
 import { recoverFloats } from './recover-floats.ts';
 import type { RestResult } from './rest-client.ts';

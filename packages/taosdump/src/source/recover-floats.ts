@@ -4,8 +4,8 @@
  * returns wrong values for `select *, <expression>`.
  */
 import { ErrorCode, TaosError, isFloatType } from '@tdnode/common';
+import type { Cell, ColumnDef } from '@tdnode/parquet';
 import { printName } from '@tdnode/sql';
-import type { Cell, ColumnDef } from '../format/cell.ts';
 import type { RoundedRows } from '../out/rounded-values.ts';
 import { timeConditions } from '../out/table-rows.ts';
 import { agreesWith, isExact, nearestValue, nextScale, scaledSql } from './printed-float.ts';

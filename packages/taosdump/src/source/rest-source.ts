@@ -11,10 +11,10 @@ import {
   typeName,
   jsonTagOf,
 } from '@tdnode/common';
+import type { Cell, ColumnDef } from '@tdnode/parquet';
 import { printName, printTableName } from '@tdnode/sql';
 import { UnreachableTables } from '../catalog/unreachable-tables.ts';
 import { DumpError } from '../dump-error.ts';
-import type { Cell, ColumnDef } from '../format/cell.ts';
 import type { TableSchemaDef } from '../format/manifest.ts';
 import {
   isTableMissing,

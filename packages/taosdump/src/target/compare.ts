@@ -5,10 +5,10 @@
  */
 import type { ClusterClient } from '@tdnode/client';
 import { ticksPerSecond, type Precision } from '@tdnode/common';
+import { isSameCell, type Cell } from '@tdnode/parquet';
 import { printName } from '@tdnode/sql';
 import { clusterCatalog } from '../catalog/catalog-reader.ts';
 import { keepOf } from '../catalog/read-catalog.ts';
-import { isSameCell, type Cell } from '../format/cell.ts';
 import { checkedGroups } from '../format/checked-groups.ts';
 import { converterOf, type CellConverter } from '../format/convert-cell.ts';
 import type { Dump } from '../format/dump.ts';

@@ -1,7 +1,7 @@
 /** Pairs the columns and tags of a dump with those of a table in the cluster, by name. Pure. */
 import { typeName } from '@tdnode/common';
+import type { ColumnDef } from '@tdnode/parquet';
 import { printName } from '@tdnode/sql';
-import type { ColumnDef } from '../format/cell.ts';
 import { isConvertible } from '../format/convert-cell.ts';
 import type { TableSchemaDef } from '../format/manifest.ts';
 

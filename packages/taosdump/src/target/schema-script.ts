@@ -1,6 +1,7 @@
 /** `dbs.sql` as a restore reads it. Users may edit the file: an edit is carried out, or refused before anything changes. */
 import * as fs from 'node:fs';
 import { TaosError, tableKey, type Precision } from '@tdnode/common';
+import type { ColumnDef } from '@tdnode/parquet';
 import {
   parseStatement,
   printName,
@@ -14,7 +15,6 @@ import {
 } from '@tdnode/sql';
 import { createTable } from '../catalog/schema-sql.ts';
 import { DumpError } from '../dump-error.ts';
-import type { ColumnDef } from '../format/cell.ts';
 import type { TableSchemaDef } from '../format/manifest.ts';
 import {
   renamed,

@@ -7,11 +7,13 @@ export type OptionValues = Readonly<Record<string, string>>;
 /** Each option, with the values to suggest. */
 const SUGGESTIONS: Readonly<Record<string, readonly string[]>> = {
   encoding: ['utf-8', 'gbk', 'windows-1252', 'big5', 'shift_jis'],
-  separator: [',', ';', 'tab', '|'],
+  separator: [',', ';', 'tab', '|', 'spaces'],
+  sheet: [],
   decimal: ['.', ','],
   date_order: ['dmy', 'mdy', 'ymd'],
   timezone: [new Intl.DateTimeFormat().resolvedOptions().timeZone, 'UTC', '+08:00', '-06:00'],
   time: [],
+  time_format: ['DD.MM.YYYY HH24:MI:SS', 'YYYY MM DD HH24 MI', 'YYYY DDD HH24MI'],
   time_unit: ['s', 'ms', 'us', 'ns', 'excel'],
   periods: ['yes', 'no'],
   repeated_hour: ['first', 'second'],
@@ -21,12 +23,14 @@ const SUGGESTIONS: Readonly<Record<string, readonly string[]>> = {
   tags: [],
   tbname: [],
   types: [],
+  units: [],
   ignore: [],
   quote: ['"'],
   escape: ['none', 'backslash'],
   formulas: ['keep', 'unescape'],
   overwrite: ['yes', 'no'],
   max_errors: [],
+  max_expansion: [],
 };
 
 /** A panel that opens by itself when `isNeeded`. */

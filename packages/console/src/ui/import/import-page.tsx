@@ -93,7 +93,7 @@ function Importer({ live, session }: Props) {
           {words.file}
           <input
             type="file"
-            accept=".csv,.tsv,.txt"
+            accept=".csv,.tsv,.txt,.json,.jsonl,.ndjson,.parquet,.xlsx,.xlsm,.gz,.zip"
             onChange={({ currentTarget }) => take(currentTarget.files)}
           />
         </label>

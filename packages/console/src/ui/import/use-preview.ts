@@ -1,6 +1,6 @@
 /** Analyzes the beginning of the data whenever it, the target, the zone or an option changes. */
 import { TextStreamDecoder } from '@tdnode/common';
-import { previewCsv, type ImportPreview } from '@tdnode/csv';
+import { binaryFormatOf, isJson, previewCsv, type ImportPreview } from '@tdnode/csv';
 import { useEffect, useState } from 'preact/hooks';
 import {
   isLineProtocol,
@@ -61,7 +61,8 @@ async function analyze(
     const job = importJob(session, request, signal);
     const head = new Uint8Array(await request.data.slice(0, HEAD_BYTES).arrayBuffer());
     const decoder = new TextStreamDecoder({ encoding: job.options.encoding, marksInvalid: true });
-    if (isLineProtocol(decoder.push(head))) {
+    const text = binaryFormatOf(head) === undefined ? decoder.push(head) : '';
+    if (isLineProtocol(text) && !isJson(text)) {
       for await (const lines of pointBatches(chunksOf(request.data), job.options.encoding))
         return { kind: 'lines', times: pointTimes(lines, job.options.time_unit) };
     }

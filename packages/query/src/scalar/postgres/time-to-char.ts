@@ -1,5 +1,7 @@
 /** PostgreSQL's `to_char` of timestamps and intervals. */
 import {
+  DAYS,
+  MONTHS,
   civilDay,
   civilFromDays,
   civilMonth,
@@ -19,7 +21,6 @@ import { instantsOf, ticksPerMs } from '../instants.ts';
 import { badArgument, literalOf, literalText } from '../literals.ts';
 import type { Argument, Evaluation, ScalarFunction } from '../scalar-function.ts';
 import { TextBuilder } from '../text-builder.ts';
-import { DAYS, MONTHS } from '../time-format.ts';
 import { formatTrend } from '../to-char.ts';
 import { formatTokens, ordinalSuffix } from './format-tokens.ts';
 import { Interval, US_PER_HOUR, US_PER_MINUTE, US_PER_SECOND } from '../../types/interval.ts';

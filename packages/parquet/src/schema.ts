@@ -1,28 +1,27 @@
 /** Maps SQL types to Parquet types; see docs/internals/formats/dump.md. */
 import { SqlType, type Precision } from '@tdnode/common';
 import type { SchemaElement } from 'hyparquet';
-import type { ColumnDef } from './cell.ts';
 
-/**
- * The first column of every data file. It cannot collide, since no table column can have this name.
- */
-export const TABLE_COLUMN = 'tbname';
+/** A column of a file that is written. */
+export interface WrittenColumn {
+  readonly name: string;
+  readonly type: SqlType;
+  /** The unit of a TIMESTAMP. */
+  readonly precision: Precision;
+  /** It is never NULL. */
+  readonly isRequired?: boolean;
+}
 
 const UNITS = { ms: 'MILLIS', us: 'MICROS', ns: 'NANOS' } as const;
 
-/** Returns a file's schema: `tbname`, then `columns`. The column at `requiredAt` is never NULL. */
-export function parquetSchema(
-  columns: readonly ColumnDef[],
-  precision: Precision,
-  requiredAt: number,
-): SchemaElement[] {
+/** Returns a file's schema. */
+export function parquetSchema(columns: readonly WrittenColumn[]): SchemaElement[] {
   return [
-    { name: 'schema', num_children: columns.length + 1 },
-    { name: TABLE_COLUMN, type: 'BYTE_ARRAY', converted_type: 'UTF8', repetition_type: 'REQUIRED' },
-    ...columns.map((column, i): SchemaElement => ({
-      name: column.name,
-      repetition_type: i === requiredAt ? 'REQUIRED' : 'OPTIONAL',
-      ...parquetType(column.type, precision),
+    { name: 'schema', num_children: columns.length },
+    ...columns.map(({ name, type, precision, isRequired = false }): SchemaElement => ({
+      name,
+      repetition_type: isRequired ? 'REQUIRED' : 'OPTIONAL',
+      ...parquetType(type, precision),
     })),
   ];
 }

@@ -1,0 +1,91 @@
+/** Chooses the type of a new column. It holds every value of the file's column unchanged. */
+import { shown } from '../import-error.ts';
+import type { ImportOptions } from '../options.ts';
+import { orderInHeading } from '../time/header-hints.ts';
+import type { ColumnProfile, DeclaredType } from '../values/column-profile.ts';
+import { quantityOf } from '../values/units.ts';
+import type { FileColumn } from './file-columns.ts';
+
+/** The type of a column for which the file declares one. */
+export function declaredType(column: FileColumn, declared: DeclaredType, notes: string[]): string {
+  const { name, profile } = column;
+  switch (declared) {
+    case 'bool':
+    case 'float':
+    case 'double':
+    case 'timestamp':
+      return declared;
+    case 'integer':
+      return integerType(column, notes);
+    case 'decimal':
+      if (profile.longDecimal === undefined) return 'double';
+      notes.push(
+        `column ${name} is stored as text because no number type holds ${shown(profile.longDecimal.text)}; types='${name} double' rounds it instead`,
+      );
+      return stringType(profile);
+    case 'text':
+      if (profile.quantityLead > 0) notes.push(unitNote(column));
+      return stringType(profile);
+    case 'bytes':
+      return `var${stringType(profile)}`;
+  }
+}
+
+/** The first type that fits all values of a column. */
+export function guessType(
+  column: FileColumn,
+  isTag: boolean,
+  options: ImportOptions,
+  notes: string[],
+): string {
+  const { name, heading, profile } = column;
+  const { values, firstText, dateOrder, periods } = profile;
+  const string = stringType(profile);
+  if (values === 0)
+    return isTag || (profile.missing > 0 && profile.maxBytes === 0) ? string : 'double';
+  if (profile.booleans === values) return 'bool';
+  const isOrderKnown =
+    options.date_order !== undefined ||
+    dateOrder.disagreement(dateOrder.orders(orderInHeading(heading))) === undefined;
+  const isInstant = periods.example === undefined || periods.lead < 0;
+  if (profile.dates === values && !isTag && isOrderKnown && isInstant && profile.maxBytes >= 8)
+    return 'timestamp';
+  const { pointNumbers, commaNumbers } = profile;
+  const numbers =
+    options.decimal === undefined
+      ? Math.max(pointNumbers, commaNumbers)
+      : options.decimal === '.'
+        ? pointNumbers
+        : commaNumbers;
+  if (numbers < values) {
+    if (profile.quantityLead > 0 && !isTag) notes.push(unitNote(column));
+    else if (numbers * 2 >= values) {
+      const cause =
+        firstText === undefined
+          ? 'it mixes decimal points and commas'
+          : `line ${firstText.line} has ${shown(firstText.text)}`;
+      notes.push(
+        `column ${name} is stored as text because ${cause}; types='${name} double' refuses such rows instead`,
+      );
+    }
+    return string;
+  }
+  if (profile.hasLeadingZero) return string;
+  if (profile.integers === values) return integerType(column, notes);
+  return isTag ? string : 'double';
+}
+
+function integerType({ name, profile }: FileColumn, notes: string[]): string {
+  if (profile.integerType !== undefined) return profile.integerType;
+  notes.push(`column ${name} is stored as text because no integer type holds all its values`);
+  return stringType(profile);
+}
+
+function stringType({ maxBytes }: ColumnProfile): string {
+  return `binary(${Math.max(1, maxBytes)})`;
+}
+
+function unitNote({ name, profile }: FileColumn): string {
+  const { text } = profile.firstQuantity!;
+  return `column ${name} is stored as text; if ${shown(text)} is a number with a unit, units='${name} ${quantityOf(text)!.unit}' stores numbers`;
+}

@@ -1,0 +1,58 @@
+/** What the name of a column says about the times in it. */
+import { spaced } from '../time/header-hints.ts';
+import { isTimeName } from '../values/field-kind.ts';
+
+/** A name that says only "time", perhaps with a zone or unit. */
+const PLAIN = /^\W*(?:ts|(?:date\W?)?time(?: ?stamp)?)(?:$| ?[([]| (?:utc|[mun]?s)$)/i;
+const READING = /\b(?:measured|observed|recorded|sampled|logged)\b/i;
+/** The start of a row's own period, or of a batch or query that many rows share. */
+const START = /\b(?:start|begin|from)\b/i;
+/** When a row was handled, or its period ended. */
+const SECONDARY =
+  /\b(?:updat|modif|creat|insert|receiv|upload|export|import|ingest|sync|install|calibrat|expir|(?:end|until)\b)|更新|修改|创建|入库|上传|结束/i;
+const CLOCK =
+  /\b(?:time(?:stamp)?|clock|hour|(?:uhr)?zeit|tijd(?:stip)?|tid|heure|hora|ora|start|from|von|period|interval|utc|gmt|hh:?mm)\b|时间|时刻|时段|時間|時刻|время/i;
+const NOT_CLOCK =
+  /\b(?:hours|run(?:ning|time)?|duration|elapsed|total|spent|(?:up|down|on|idle|operating|sleep) ?time|peak|max|sunrise|sunset)\b|dauer|laufzeit|时长|运行/i;
+/** The columns of a time that is split into numbers, by their patterns, from the longest unit. */
+export const PART_NAMES = {
+  YYYY: /^(?:year|yr|yyyy|jahr|年)(?:$| ?[([])/i,
+  MM: /^(?:month|mon?|monat|月)(?:$| ?[([])/i,
+  DD: /^(?:day|dy|dd|tag|日)(?:$| ?[([])/i,
+  HH24: /^(?:hour|hr?|hh|stunde|heure|hora|小?时)(?:$| ?[([]|[ _]utc$)/i,
+  MI: /^(?:minute|分钟?)(?:$| ?[([])/i,
+  SS: /^(?:second|sec|sekunde|秒)(?:$| ?[([])/i,
+};
+
+/** How surely a name denotes the time of each row: `_start`, `start_time`, `sample_time`, `time`. */
+export const Certainty = { none: 0, weak: 1, likely: 2, plain: 3 } as const;
+
+/** One of `Certainty`. */
+export function certaintyOf(heading: string): number {
+  const words = spaced(heading);
+  if (PLAIN.test(words)) return Certainty.plain;
+  if (START.test(words) || SECONDARY.test(words))
+    // The `date` within `updated` does not count.
+    return isTimeName(words.replace(SECONDARY, '')) ? Certainty.weak : Certainty.none;
+  return isTimeName(heading) || READING.test(words) ? Certainty.likely : Certainty.none;
+}
+
+/** Whether a name such as `updated_at` or `end` denotes another time than that of the reading. */
+export function isSecondary(heading: string): boolean {
+  return SECONDARY.test(spaced(heading));
+}
+
+/** Whether a name such as `measured` or `from` denotes the time of the reading, provided that it has dates. */
+export function isEvent(heading: string): boolean {
+  const words = spaced(heading);
+  return READING.test(words) || START.test(words);
+}
+
+/** Whether a name denotes a time of day: `clock` does plainly, `local clock` in part, and `run time` denies it. */
+export function clockNaming(heading: string): 'plain' | 'partial' | 'none' | 'denied' {
+  const words = spaced(heading);
+  if (NOT_CLOCK.test(words)) return 'denied';
+  const word = CLOCK.exec(words)?.[0];
+  if (word === undefined) return 'none';
+  return word === words ? 'plain' : 'partial';
+}

@@ -1,0 +1,153 @@
+import { hasInvalidBytes } from '@tdnode/common';
+import { shown } from '../import-error.ts';
+import type { ImportOptions } from '../options.ts';
+import { zoneInTitle } from '../time/header-hints.ts';
+import { HeaderColumns, firstLayout } from './later-headers.ts';
+import { isComment, isEmptyRecord, isValue, titleOf, type Layout } from './layout.ts';
+import { brokenRecord, emptyFields, type CsvRecord } from './record-reader.ts';
+
+/** The rows under a header whose columns are not the layout's. */
+interface Section {
+  readonly header: CsvRecord;
+  readonly width: number;
+  /** The column of each field. */
+  readonly columns: readonly (number | undefined)[];
+}
+
+/** What a spreadsheet shows for a formula that failed. */
+const CELL_ERROR = /^#(?:N\/A|[A-Z/0]+[!?])$/;
+
+/**
+ * Picks the rows of data from the records of a CSV file or a sheet. It leaves out titles, empty rows,
+ * comments and headers, and puts the fields under a changed header into the columns of their names.
+ */
+export class DataRows {
+  readonly layout: Layout;
+  readonly #firstHeader: CsvRecord | undefined;
+  readonly #columns: HeaderColumns | undefined;
+  readonly #titles: ReadonlySet<string>;
+  #section: Section | undefined;
+  #changedHeaderLine: number | undefined;
+  #lateZone: CsvRecord | undefined;
+
+  /** `sample`: the first records, which probably have `width` columns. */
+  constructor(sample: readonly CsvRecord[], options: ImportOptions, width?: number) {
+    const layout = firstLayout(sample, options, width);
+    const { header } = layout;
+    this.layout = layout;
+    this.#firstHeader = header;
+    this.#titles = new Set(layout.preamble.map(titleOf));
+    if (header === undefined) return;
+    const columns = new HeaderColumns(header, layout);
+    this.#columns = columns;
+    for (const record of sample)
+      if (record.line >= layout.firstDataLine && columns.isHeader(record)) columns.extend(record);
+    const { headings } = columns;
+    this.layout = { ...layout, width: headings.length, header: { ...header, fields: headings } };
+    this.#startSection(header);
+  }
+
+  /** Takes all records of the file in their order, beginning with the sample. */
+  among(records: readonly CsvRecord[]): CsvRecord[] {
+    const rows: CsvRecord[] = [];
+    for (const record of records) {
+      if (record.line < this.layout.firstDataLine) continue;
+      if (isEmptyRecord(record) && !record.isBroken) continue;
+      if (this.#isFirstHeader(record)) this.#startSection(record);
+      else if (this.#columns?.isHeader(record) === true) {
+        this.#changedHeaderLine ??= record.line;
+        this.#startSection(record);
+      } else if (this.#isComment(record)) this.#checkComment(record);
+      else rows.push(this.#section === undefined ? record : this.#arranged(record, this.#section));
+    }
+    return rows;
+  }
+
+  notes(): string[] {
+    const notes = layoutNotes(this.layout);
+    if (this.#changedHeaderLine !== undefined)
+      notes.push(
+        `the header changes in line ${this.#changedHeaderLine}; the rows after it are matched by its names`,
+      );
+    if (this.#lateZone !== undefined)
+      notes.push(
+        `the zone in line ${this.#lateZone.line}, ${shown(titleOf(this.#lateZone))}, is not applied because rows precede it; set timezone, or split the file`,
+      );
+    return notes;
+  }
+
+  #isFirstHeader({ fields }: CsvRecord): boolean {
+    const names = this.#firstHeader?.fields;
+    if (names === undefined || !names.every((name, i) => name === fields[i])) return false;
+    return fields.slice(names.length).every((field) => field === null);
+  }
+
+  /** A row may also begin with `#`. */
+  #isComment(record: CsvRecord): boolean {
+    if (!isComment(record)) return false;
+    const { fields } = record;
+    if (CELL_ERROR.test(fields[0]!)) return !fields.some(isValue);
+    const { keyColumn } = this.layout;
+    const keyField = this.#section?.columns.indexOf(keyColumn) ?? keyColumn;
+    return !isValue(fields[keyField] ?? null);
+  }
+
+  #checkComment(comment: CsvRecord): void {
+    const text = titleOf(comment);
+    if (!this.#titles.has(text) && zoneInTitle(text) !== undefined) this.#lateZone ??= comment;
+  }
+
+  #startSection(header: CsvRecord): void {
+    const columns = this.#columns!.columnsOf(header);
+    const width = header.fields.findLastIndex((field) => field !== null) + 1;
+    const isAsLayout =
+      width <= this.layout.width && this.layout.header!.fields.every((_, i) => columns[i] === i);
+    this.#section = isAsLayout ? undefined : { header, width, columns };
+  }
+
+  #arranged(record: CsvRecord, { header, width, columns }: Section): CsvRecord {
+    const { line, fields } = record;
+    if (record.isBroken) return record;
+    const hasSurplus = fields.some((field, i) => i >= columns.length && field !== null);
+    if (fields.length < width || hasSurplus)
+      return brokenRecord(
+        line,
+        `${fields.length} field(s) instead of the ${width} of line ${header.line}`,
+      );
+    const arranged = emptyFields(this.layout.width);
+    for (const [i, field] of fields.entries()) {
+      const column = columns[i];
+      if (column !== undefined) arranged[column] = field;
+      else if (field !== null)
+        return brokenRecord(
+          line,
+          `the header in line ${header.line} has the new column ${shown(header.fields[i] ?? '')}; import its rows with skip=${header.line - 1}`,
+        );
+    }
+    return { fields: arranged, line, isBroken: false };
+  }
+}
+
+function layoutNotes({ skippedLines, header, keyColumn }: Layout): string[] {
+  const notes: string[] = [];
+  if (skippedLines.length > 0) {
+    const lines =
+      skippedLines.length === 1
+        ? `line ${skippedLines[0]} is`
+        : `${skippedLines.length} lines from ${skippedLines[0]} to ${skippedLines.at(-1)} are`;
+    notes.push(
+      `${lines} neither the header nor data, and skipped; the options skip and header override this`,
+    );
+  }
+  if (header !== undefined && hasInvalidBytes(header.fields.join()))
+    notes.push(
+      'the header is not valid UTF-8, so some names cannot be compared; the option encoding decodes it',
+    );
+  if (
+    header?.fields.some((field, i) => i !== keyColumn && /^[+-]?[\d.]+$/.test(field ?? '')) === true
+  )
+    notes.push(
+      `line ${header.line} is taken as the header although it has numbers; header='no' overrides this`,
+    );
+  return notes;
+}

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { load } from '../testing/fake-import.ts';
+
+const fileOf = (...values: string[]): string =>
+  `ts;v\n${values.map((value) => `2024-01-13;${value}`).join('\n')}`;
+
+test.each([
+  ['1.005 kW', 'W', '1005'],
+  ['980W', 'kW', '0.98'],
+  ['-1.234,5 MWh', 'kWh', '-1234500'],
+  ['1e3 µA', 'mA', '1'],
+  ['21,5℃', '°C', '21.5'],
+  ['45 %', '%', '45'],
+  ['3 m³/h', 'm3/h', '3'],
+  ['1.5e3', 'W', '1.5e3'],
+])('%s in %s is %s', async (field, unit, literal) => {
+  const { rows, statements } = await load(fileOf(field), {
+    schema: null,
+    options: { units: `v ${unit}` },
+  });
+  expect(statements[0]).toContain('v double');
+  expect(rows).toBe(`(${Date.UTC(2024, 0, 13)},${literal})`);
+});
+
+test.each([
+  ['70 °F', '°C'],
+  ['1 kWh', 'kW'],
+  ['5 min', 'in'],
+  ['1 km²', 'm²'],
+])('%s is refused as %s', async (field, unit) => {
+  const { refusedRows } = await load(fileOf(field), { options: { units: `v ${unit}` } });
+  expect(refusedRows[0]?.reason).toContain(`cannot be converted to ${unit}`);
+});
+
+test('without the option, it is named', async () => {
+  const file = fileOf('0', '980 W', '1.20 kW');
+  expect((await load(file, { schema: null })).notes.join()).toContain("units='v W'");
+  expect((await load(file)).refusedRows[0]?.reason).toContain("units='<column> W'");
+});

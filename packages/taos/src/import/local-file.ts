@@ -1,0 +1,50 @@
+import { createReadStream } from 'node:fs';
+import { open, stat } from 'node:fs/promises';
+import { Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { ImportError, type FileBytes } from '@tdnode/csv';
+
+/** As in a stream from a file. */
+const CHUNK_BYTES = 1 << 16;
+
+/** A file or a pipe, as the importer reads it. Throws the system's error. */
+export async function localFile(path: string): Promise<FileBytes> {
+  const stats = await stat(path);
+  const { size } = stats;
+  let passes = 0;
+  return {
+    open() {
+      if (passes++ > 0 && !stats.isFile())
+        throw new ImportError(
+          'a pipe cannot be read twice, as guessing types requires; create the table first',
+        );
+      return createReadStream(path);
+    },
+    ranges: stats.isFile()
+      ? { size, read: (from, to) => readRange(path, from, Math.min(to, size)) }
+      : undefined,
+    gunzip,
+  };
+}
+
+async function readRange(path: string, from: number, to: number): Promise<ArrayBuffer> {
+  const bytes = new Uint8Array(Math.max(0, to - from));
+  const file = await open(path);
+  try {
+    for (let done = 0; done < bytes.length;) {
+      const { bytesRead } = await file.read(bytes, done, bytes.length - done, from + done);
+      if (bytesRead === 0) throw new ImportError('the file was shortened while it was read');
+      done += bytesRead;
+    }
+    return bytes.buffer;
+  } finally {
+    await file.close();
+  }
+}
+
+/** The DecompressionStream of Node.js 20 would take thousands of chunks in advance. */
+function gunzip(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const output = createGunzip({ chunkSize: CHUNK_BYTES });
+  const input = Readable.from(chunks, { highWaterMark: 1 });
+  return input.on('error', (error) => output.destroy(error)).pipe(output);
+}
