@@ -1,5 +1,5 @@
 /**
- * Sorts the rows of a table whose segments overlap in time, and resolves duplicate timestamps. Here
+ * Sorts the rows of a table whose segments are out of order, and resolves duplicate timestamps. Here
  * a segment is the table's rows in one submit group, not a file.
  *
  * Each segment is sorted and often continues the previous one, so this is a natural merge sort. It
@@ -17,6 +17,9 @@ export interface SegmentRows {
   readonly count: number;
 }
 
+/** With fewer rows per segment, a failed attempt to sort whole segments would cost too much. */
+const MIN_SEGMENT_ROWS = 4;
+
 /**
  * Returns the rows in time order. Among duplicates it keeps the first or the last write, or for
  * 'merged' all of them, oldest first.
@@ -26,8 +29,44 @@ export function sortRuns(
   segments: SegmentRows,
   duplicates: DuplicatePolicy,
 ): RunList {
+  const areLong = countRows(segments) >= MIN_SEGMENT_ROWS * segments.count;
+  const sorted = areLong ? sortWholeSegments(pool, segments) : undefined;
+  return sorted ?? sortRows(pool, segments, duplicates);
+}
+
+function countRows({ from, to, count }: SegmentRows): number {
   let rows = 0;
-  for (let s = 0; s < segments.count; s++) rows += segments.to[s]! - segments.from[s]!;
+  for (let s = 0; s < count; s++) rows += to[s]! - from[s]!;
+  return rows;
+}
+
+/**
+ * Concurrent writers mostly swap whole segments, which need no look at their rows. Returns undefined
+ * if two segments overlap.
+ */
+function sortWholeSegments(pool: GroupPool, segments: SegmentRows): RunList | undefined {
+  const { group, from, to, count } = segments;
+  const first = new Float64Array(count);
+  const last = new Float64Array(count);
+  const bounds: number[] = [0];
+  for (let s = 0; s < count; s++) {
+    first[s] = pool.ts(group[s]!, from[s]!);
+    last[s] = pool.ts(group[s]!, to[s]! - 1);
+    if (s > 0 && first[s]! < first[s - 1]!) bounds.push(s);
+  }
+  bounds.push(count);
+  const list = new RunList(count);
+  let newest = -Infinity;
+  for (const s of mergeSort(first, bounds)) {
+    if (first[s]! <= newest) return undefined;
+    newest = last[s]!;
+    list.push(group[s]!, from[s]!, to[s]!);
+  }
+  return list;
+}
+
+function sortRows(pool: GroupPool, segments: SegmentRows, duplicates: DuplicatePolicy): RunList {
+  const rows = countRows(segments);
   const ts = new Float64Array(rows);
   const segmentOf = new Int32Array(rows);
   const rowOf = new Int32Array(rows);
@@ -78,7 +117,7 @@ function resolve(order: Int32Array, rows: Resolving): RunList {
 }
 
 /**
- * Returns the row indexes in time order. `bounds` holds the start of each sorted range, then the
+ * Returns the indexes of `ts` in time order. `bounds` holds the start of each sorted range, then the
  * end.
  */
 function mergeSort(ts: Float64Array, bounds: readonly number[]): Int32Array {
