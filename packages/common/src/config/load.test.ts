@@ -88,6 +88,12 @@ test('an unknown name is a warning with the nearest known one', () => {
   ]);
 });
 
+test.each(['dataDir', 'logDir', 'listenHost'])('a %s that is too long is an error', (name) => {
+  expect(load(`${name} ${'x'.repeat(300)}`).problems).toMatchObject([
+    { level: 'error', name, text: expect.stringContaining('bytes are allowed') },
+  ]);
+});
+
 test('a value out of range keeps the default with a warning', () => {
   const { config, problems, set } = load('cache 0\nfqdn ' + 'x'.repeat(129));
   expect(config.cache).toBe(16);

@@ -55,8 +55,11 @@ function readText(name: ParameterName, row: TextParameter, { words, isCut }: Con
   const value = row.choices === undefined ? word : word.toLowerCase();
   if (row.choices?.includes(value) === false) return error(`expected ${row.choices.join(' or ')}`);
   if (Buffer.byteLength(value) > row.maxLength) {
+    const limit = `at most ${row.maxLength} bytes are allowed`;
+    // The default could be another server's folder, or every address of the host.
+    if (hasFlag(name, 'strict')) return error(limit);
     const shown = row.default === '' ? 'the default' : `the default ${row.default}`;
-    return warning(`at most ${row.maxLength} bytes are allowed, ${shown} stays`);
+    return warning(`${limit}, ${shown} stays`);
   }
   const finding = row.check?.(value);
   if (finding !== undefined) return finding.level === 'error' ? { finding } : { value, finding };

@@ -47,7 +47,7 @@ A setting that breaks only one feature, such as a malformed \`backupTarget\` or 
 |---|---|
 | an unknown name | a warning |
 | a value of the wrong type | an error: the server does not start |
-| a value out of range | a warning, and the line is ignored; an error for a strict parameter with a unit |
+| a value out of range | a warning, and the line is ignored; an error for a strict parameter that has a unit or is too long |
 | surplus words | a warning, and they are ignored; an error for a strict parameter |
 
 ## Notes
