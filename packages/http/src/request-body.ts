@@ -3,9 +3,11 @@ import {
   ErrorCode,
   Input,
   PAGE_BYTES,
+  SHORT_STATEMENT_ITERATIONS,
   TaosError,
   freeBuffers,
   gzipUpTo,
+  yieldToEventLoop,
   type Account,
   type Compression,
   type Intake,
@@ -18,6 +20,8 @@ import type { RestRequest } from './rest-request.ts';
 const MAX_BODY_BYTES = 8 * 1024 * 1024;
 /** This much of a rejected body is drained, so that the client gets to read the response. */
 const MAX_DISCARDED_BYTES = 8 * MAX_BODY_BYTES;
+/** Longer bodies are parsed one at a time, with room for short requests between them. */
+const LONG_BODY_BYTES = 1024 * 1024;
 
 const GZIP = gzipUpTo(MAX_BODY_BYTES, tooLarge);
 const pool = new BodyPool();
@@ -112,8 +116,10 @@ export class RequestBody {
       this.#isPooled = true;
       return pool.take(length);
     });
-    this.#bytes = bytes instanceof Promise ? await this.#whileConnected(bytes) : bytes;
-    return this.#bytes;
+    const body = bytes instanceof Promise ? await this.#whileConnected(bytes) : bytes;
+    this.#bytes = body;
+    if (body.length >= LONG_BODY_BYTES) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
+    return body;
   }
 
   #receive(): Promise<Input> {

@@ -1,10 +1,9 @@
-import { silentLogger } from '@tdnode/common';
+import { requireAccess, silentLogger } from '@tdnode/common';
 import type { RowWrite, RowsWritten, Session } from '@tdnode/contracts';
 import { CatalogCache } from '../catalog/catalog-cache.ts';
 import type { WriteContext } from '../data-service.ts';
 import { Inserter } from './insert.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
-import { requireWriteTo } from '../access/rights.ts';
 import type { PointOptions } from './points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './points/point-source.ts';
 import { PointWriter, type PointCounts, type PointSettings } from './points/point-writer.ts';
@@ -65,8 +64,9 @@ export class Writes {
     const { mnode } = this.#options;
     const timezone = this.#options.zone().name;
     const session: Session = { user: context.user, db: undefined, timezone, dialect: 2 };
-    await requireWriteTo([db], session, mnode);
-    return this.#points.write(db, read, session, context);
+    const user = mnode.peekUser?.(session.user) ?? (await mnode.user(session.user));
+    requireAccess(user, [{ db, right: 'write' }]);
+    return await this.#points.write(db, read, session, context);
   }
 
   async writeRows(write: RowWrite<TagInput>, { user, signal }: WriteContext): Promise<RowsWritten> {

@@ -3,7 +3,13 @@
  * type of its column, so the request is parsed again after a supertable has been looked up or
  * changed. The parsed rows are kept if only their child tables were missing.
  */
-import { ErrorCode, type Account, type TaosError } from '@tdnode/common';
+import {
+  ErrorCode,
+  SHORT_STATEMENT_ITERATIONS,
+  yieldToEventLoop,
+  type Account,
+  type TaosError,
+} from '@tdnode/common';
 import type { DbMeta } from '@tdnode/contracts';
 import { printTableName } from '@tdnode/sql';
 import { RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
@@ -32,6 +38,8 @@ export interface PointsWritten {
  * The mnode commits concurrent changes together.
  */
 const CONCURRENT_CHANGES = 1000;
+/** A request of this many rows takes milliseconds to parse or to encode. */
+const LONG_ROWS = 10_000;
 
 /** One write of points; `end` must be called when it is over. */
 export class PointSource implements WriteSource<PointsWritten> {
@@ -90,7 +98,7 @@ export class PointSource implements WriteSource<PointsWritten> {
     }
     return growing === undefined
       ? this.#encode(batch, meta, storedTables)
-      : this.#grow([...growing], batch);
+      : this.#grow([...growing], batch).then(() => yieldIfLong(countRows(batch)));
   }
 
   recover(error: TaosError): boolean {
@@ -115,11 +123,13 @@ export class PointSource implements WriteSource<PointsWritten> {
     this.#batch = undefined;
   }
 
-  #lookUp(measurements: readonly PointRows[], { known, used }: PointBatch): Promise<void> {
+  async #lookUp(measurements: readonly PointRows[], batch: PointBatch): Promise<void> {
     const names = measurements.map(({ name }) => name);
-    this.#hasLookedUpAll ||= names.length === used.length;
+    this.#hasLookedUpAll ||= names.length === batch.used.length;
+    const rows = countRows(batch);
     this.end();
-    return this.#catalog.lookUp(names, known);
+    await this.#catalog.lookUp(names, batch.known);
+    await yieldIfLong(rows);
   }
 
   #currentBatch(): PointBatch {
@@ -211,6 +221,15 @@ export class PointSource implements WriteSource<PointsWritten> {
     this.end();
     return this.#payloads.take();
   }
+}
+
+function countRows({ used }: PointBatch): number {
+  return used.reduce((sum, { rows }) => sum + rows, 0);
+}
+
+/** Requests that have waited for the same tables would otherwise all go on in one step. */
+async function yieldIfLong(rows: number): Promise<void> {
+  if (rows >= LONG_ROWS) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
 }
 
 function outcomeOf(batch: PointBatch): PointsWritten {
