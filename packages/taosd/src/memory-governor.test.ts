@@ -10,6 +10,7 @@ function governed() {
   const caps = memoryCaps(1280 * MIB);
   const pool = ResourcePool.of({ ...caps, disk: 0 });
   const warnings: string[] = [];
+  const trimmedAt: number[] = [];
   let resident = 0;
   const governor = new MemoryGovernor({
     caps,
@@ -18,6 +19,7 @@ function governed() {
     clock: new ManualClock(),
     logger: { ...silentLogger, warn: (_module, text) => void warnings.push(text as string) },
     resident: () => resident * MIB,
+    trimHeaps: () => void trimmedAt.push(resident),
   });
   const half = { memtables: 160 * MIB, caches: 40 * MIB, flushing: 0, largest: 0, writes: 0 };
   for (const engine of [0, 1]) governor.ledger.publish(engine, { ...half, vnodes: 1 });
@@ -27,7 +29,7 @@ function governed() {
     const { caches, memtables } = governor.ledger.limits;
     return [caches, memtables, pool.limitBytes('queries')].map((bytes) => bytes / MIB);
   };
-  return { governor, pool, warnings, limitsAt };
+  return { governor, pool, warnings, limitsAt, trimmedAt };
 }
 
 test('memtables and caches shrink first, then queries, each down to an eighth', () => {
@@ -43,6 +45,12 @@ test('memtables and caches shrink first, then queries, each down to an eighth', 
   expect(limitsAt(2000)).toEqual([10, 40, 40]);
   expect(limitsAt(700)).toEqual([80, 320, 320]);
   expect(new Account(pool).claim('queries').trySet(30 * MIB)).toBe(true);
+});
+
+test('heaps are trimmed only near the limit', () => {
+  const { limitsAt, trimmedAt } = governed();
+  for (const resident of [600, 890, 900, 1400, 700]) limitsAt(resident);
+  expect(trimmedAt).toEqual([900, 1400]);
 });
 
 test('an exceeded limit is logged once, with the parts', () => {

@@ -27,6 +27,8 @@ export interface GovernorOptions {
   readonly logger: Logger;
   /** The resident memory of the process, in bytes; undefined if the system does not tell. */
   readonly resident: () => number | undefined;
+  /** Asks the allocator to give up freed memory. Called for as long as memtables have to shrink. */
+  readonly trimHeaps: () => void;
 }
 
 /** Enforces the memory limit from the main thread. */
@@ -72,6 +74,7 @@ export class MemoryGovernor {
     pool.setLimit('buffers', this.#limits.buffers);
     // Much of a computing thread's memory is untracked.
     pool.setLimit('threads', pool.isTight ? PAGE_BYTES : Infinity);
+    if (this.#limits.memtables < caps.memtables) this.#options.trimHeaps();
     if (resident > caps.total) this.#warn();
     return resident;
   }

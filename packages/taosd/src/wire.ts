@@ -29,6 +29,7 @@ import { diskOptions } from './data-disks.ts';
 import { warnOfDefaultPassword } from './default-password.ts';
 import { WorkRegistry } from './http-workers/work-registry.ts';
 import { httpThreadCount } from './http-workers/thread-count.ts';
+import { HeapTrimmer } from './heap-trimmer.ts';
 import { MemoryGovernor } from './memory-governor.ts';
 import { capsOf, createMerges, createPool, reducedSettings } from './memory-limit.ts';
 import { readinessChecks, startMonitor, watchThreads } from './monitoring.ts';
@@ -165,6 +166,7 @@ function divideResources(
   const httpThreads = httpThreadCount(config, cores, logger);
   const pool = createPool(config, httpThreads);
   const engines = Math.max(1, Math.round(cores * config.numOfThreadsPerCore));
+  const trimmer = new HeapTrimmer(systemClock, logger);
   const memory = new MemoryGovernor({
     caps,
     engines,
@@ -172,6 +174,7 @@ function divideResources(
     clock: systemClock,
     logger,
     resident: residentBytes,
+    trimHeaps: () => void trimmer.trimIfDue(),
   });
   memory.start();
   collectWhenTight(memory.ledger);
