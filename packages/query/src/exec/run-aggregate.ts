@@ -31,61 +31,57 @@ export function* runAggregate(
   scan: Scan,
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {
-  const first = new AggregateRun(fragment, memory.claim());
-  const slice = new Slice();
-  const finder = new BlockRowsFinder(fragment.scan, undefined, first.countsOnly);
-  const context = { scan, slice, finder, isOrdered: false };
-  const tables = tablesOfFragment(fragment, scan, slice);
-  const sorted = fragment.pieces?.order && (yield* tablesByKey(first, tables, scan, memory));
+  const context = newContext(fragment, scan, memory);
+  const tables = tablesOfFragment(fragment, scan, context.slice);
+  const sorted = fragment.pieces?.order && (yield* tablesByKey(context.run, tables, scan, memory));
   context.isOrdered = sorted?.isSorted === true;
   const read = takesBatches(fragment) && !context.isOrdered ? runInChunks : runTables;
-  const run = yield* read(first, sorted?.tables ?? tables, context);
-  yield* emitPartials(run, run !== first);
+  yield* read(sorted?.tables ?? tables, context);
+  yield* emitPartials(context.run, context.hasSentPiece);
 }
 
-/** Reads the tables one by one. Returns the run to continue with. */
+function newContext(fragment: AggregateFragment, scan: Scan, memory: QueryMemory): TableContext {
+  const run = new AggregateRun(fragment, memory.claim());
+  const finder = new BlockRowsFinder(fragment.scan, undefined, run.countsOnly);
+  return { run, scan, slice: new Slice(), finder, isOrdered: false, hasSentPiece: false };
+}
+
+/** Reads the tables one by one. */
 function* runTables(
-  first: AggregateRun,
   tables: Iterable<FilteredTable | undefined>,
   context: TableContext,
-): Generator<Uint8Array | undefined, AggregateRun> {
-  let run = first;
+): Generator<Uint8Array | undefined> {
   for (const filtered of tables)
     if (filtered === undefined) yield undefined;
-    else if (!tryAddWithoutScan(run, filtered, context.scan))
-      run = yield* runTable(run, filtered, context);
+    else if (!tryAddWithoutScan(context.run, filtered, context.scan))
+      yield* runTable(filtered, context);
     else {
       if (context.slice.spend(BLOCK_UNITS)) yield undefined;
-      if (run.isFull) run = yield* emitAndRestart(run, context);
+      if (context.run.isFull) yield* emitAndRestart(context);
     }
-  return run;
 }
 
 /** Passes the tables to the scan in chunks. */
 function* runInChunks(
-  first: AggregateRun,
   tables: Iterable<FilteredTable | undefined>,
   context: TableContext,
-): Generator<Uint8Array | undefined, AggregateRun> {
-  let run = first;
+): Generator<Uint8Array | undefined> {
   const chunk: FilteredTable[] = [];
   for (const filtered of tables)
     if (filtered === undefined) yield undefined;
-    else if (chunk.push(filtered) === CHUNK_TABLES)
-      run = yield* runChunk(run, chunk.splice(0), context);
-  return yield* (chunk.length < MIN_BATCH_TABLES ? runTables : runChunk)(run, chunk, context);
+    else if (chunk.push(filtered) === CHUNK_TABLES) yield* runChunk(chunk.splice(0), context);
+  yield* (chunk.length < MIN_BATCH_TABLES ? runTables : runChunk)(chunk, context);
 }
 
 /** Reads the tables that share the first one's condition in batches, if the scan offers that, and the others one by one. */
 function* runChunk(
-  first: AggregateRun,
   chunk: readonly FilteredTable[],
   context: TableContext,
-): Generator<Uint8Array | undefined, AggregateRun> {
+): Generator<Uint8Array | undefined> {
   const isAlike = ({ condition }: FilteredTable): boolean =>
     isSameCondition(condition, chunk[0]!.condition);
   const tables = chunk.filter(isAlike);
-  const { fragment, colIds, nullsOnly } = first;
+  const { fragment, colIds, nullsOnly } = context.run;
   const spec = {
     colIds,
     columns: fragment.scan.columns,
@@ -97,18 +93,19 @@ function* runChunk(
   const tids = tables.map(({ table }) => table.tid);
   const batches =
     tids.length < MIN_BATCH_TABLES ? undefined : context.scan.openBatches?.(tids, spec);
-  if (batches === undefined) return yield* runTables(first, chunk, context);
-  const aggregate = new BatchAggregate(fragment, tables);
-  let run = first;
-  for (const batch of batches) {
-    if (context.slice.spend(batch === undefined ? STEP_UNITS : aggregate.add(run, batch)))
-      yield undefined;
-    run.updateHeldBytes();
-    if (run.isFull) run = yield* emitAndRestart(run, context);
+  if (batches === undefined) {
+    yield* runTables(chunk, context);
+    return;
   }
-  if (tables.length === chunk.length) return run;
-  return yield* runTables(
-    run,
+  const aggregate = new BatchAggregate(fragment, tables);
+  for (const batch of batches) {
+    const units = batch === undefined ? STEP_UNITS : aggregate.add(context.run, batch);
+    if (context.slice.spend(units)) yield undefined;
+    context.run.updateHeldBytes();
+    if (context.run.isFull) yield* emitAndRestart(context);
+  }
+  if (tables.length === chunk.length) return;
+  yield* runTables(
     chunk.filter((table) => !isAlike(table)),
     context,
   );
@@ -134,6 +131,9 @@ function tryAddWithoutScan(
 }
 
 interface TableContext {
+  /** Replaced when it is full. No generator may keep an earlier one, whose memory no longer counts. */
+  run: AggregateRun;
+  hasSentPiece: boolean;
   readonly scan: Scan;
   readonly slice: Slice;
   readonly finder: BlockRowsFinder;
@@ -141,14 +141,13 @@ interface TableContext {
   isOrdered: boolean;
 }
 
-/** Reads one table. Returns the run to continue with. */
+/** Reads one table. */
 function* runTable(
-  first: AggregateRun,
   filtered: FilteredTable,
   context: TableContext,
-): Generator<Uint8Array | undefined, AggregateRun> {
+): Generator<Uint8Array | undefined> {
   const { scan, slice, finder } = context;
-  let run = first;
+  let { run } = context;
   let origin = run.originOf(filtered.table);
   const reading = filtered.condition === undefined ? run.edge : undefined;
   const scanned = run.wantedPart(filtered.table);
@@ -179,7 +178,8 @@ function* runTable(
       if (slice.spend(units + BLOCK_UNITS)) yield undefined;
       if (reading !== undefined && rows.count > 0 && hasFoundAllRows(run, block)) break;
       if (!run.isFull) continue;
-      run = yield* emitAndRestart(run, context, group);
+      yield* emitAndRestart(context, group);
+      run = context.run;
       origin = run.originOf(filtered.table);
       group = undefined;
     }
@@ -187,17 +187,14 @@ function* runTable(
     cursor.close();
   }
   if (consecutive !== undefined) yield* consecutive.end(run);
-  return run.isFull ? yield* emitAndRestart(run, context) : run;
+  if (run.isFull) yield* emitAndRestart(context);
 }
 
-/** Sends a run's partial states, and returns a new run for the remaining rows. */
-function* emitAndRestart(
-  run: AggregateRun,
-  context: TableContext,
-  tableGroup?: number,
-): Generator<Uint8Array, AggregateRun> {
+/** Sends the partial states, and starts a new run for the remaining rows. */
+function* emitAndRestart(context: TableContext, tableGroup?: number): Generator<Uint8Array> {
   if (context.isOrdered) yield encodeBatch({ rows: 0, columns: [] });
   context.isOrdered = false;
-  yield* emitPartials(run, true);
-  return run.next(tableGroup);
+  yield* emitPartials(context.run, true);
+  context.run = context.run.next(tableGroup);
+  context.hasSentPiece = true;
 }
