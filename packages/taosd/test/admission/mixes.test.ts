@@ -1,10 +1,14 @@
 /** Whatever succeeds alone has the same result in a random mix, under the smallest memory limit. */
 import { seededRandom } from '@tdnode/common';
 import { until } from '@tdnode/testkit';
-import { expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
-import { WITH_POSTGRES, isFull, type Server } from '../harness.ts';
+import { WITH_POSTGRES, isFull, skipUnless, type Server } from '../harness.ts';
+import { hasMosquitto } from '../transfers/mosquitto.ts';
 import { REQUESTS, USERS, createData } from './requests.ts';
+import { startTransfers } from './transfers.ts';
+
+beforeEach((context) => skipUnless(context, hasMosquitto, 'needs mosquitto and mosquitto_pub'));
 
 const FIRST_SEED = Number(process.env['TDNODE_SEED'] ?? 1);
 const CASES = Number(process.env['TDNODE_CASES'] ?? (isFull ? 5 : 1));
@@ -46,7 +50,10 @@ test.each([
     const { first, dnodes } = await clusterOf(size, { ...SETTINGS, ...settings });
     await createData(first);
     for (const name of NAMES) alone.set(name, await REQUESTS[name]!(first, USERS[0]!));
-    for (let seed = FIRST_SEED; seed < FIRST_SEED + CASES; seed++) await runMix(seed, dnodes);
+    const transfers = await startTransfers(dnodes);
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + CASES; seed++)
+      await Promise.all([runMix(seed, dnodes), transfers.publish()]);
+    await transfers.finish();
     for (const dnode of dnodes)
       await until(async () => {
         const metrics = await dnode.metrics();

@@ -7,6 +7,7 @@ import { Client } from 'pg';
 import { expect } from 'vitest';
 import { endPoint, sql } from '../cluster-harness.ts';
 import type { Server } from '../harness.ts';
+import { runCopy } from '../postgres/copy.ts';
 import { ProtocolClient, type Reply } from '../protocol-client.ts';
 import { TmqClient } from '../tmq-client.ts';
 import { SocketClient, bindMessage } from '../websocket-client.ts';
@@ -66,21 +67,23 @@ function http(send: (client: ProtocolClient) => Promise<Reply>): Request {
 
 const rest = (statement: string): Request => http((client) => client.post('/rest/sql', statement));
 
-function postgres(...statements: string[]): Request {
+function postgresSession(talk: (client: Client) => Promise<unknown>): Request {
   return async (server, user) => {
     const client = new Client(server.postgresUrl('d', `${user}:${user}`));
     await client.connect();
-    try {
-      const results: unknown[] = [];
-      for (const statement of statements) {
-        const { rowCount, rows } = await client.query(statement);
-        results.push(rowCount, digest(JSON.stringify(rows)));
-      }
-      return results;
-    } finally {
-      await client.end();
-    }
+    return talk(client).finally(() => client.end());
   };
+}
+
+function postgres(...statements: string[]): Request {
+  return postgresSession(async (client) => {
+    const results: unknown[] = [];
+    for (const statement of statements) {
+      const { rowCount, rows } = await client.query(statement);
+      results.push(rowCount, digest(JSON.stringify(rows)));
+    }
+    return results;
+  });
 }
 
 function webSocket(
@@ -114,6 +117,11 @@ export const REQUESTS: Readonly<Record<string, Request>> = {
   insert: rest(INSERT),
   'insert select': rest('insert into d.sink select ts, s from d.t1'),
   'PostgreSQL insert': postgres(INSERT),
+  'PostgreSQL copy': postgresSession(async (client) => {
+    const rows = await runCopy(client, 'copy (select ts, s from t2) to stdout');
+    await runCopy(client, 'copy sink from stdin', rows);
+    return digest(rows);
+  }),
   'PostgreSQL long sort': postgres(
     `select /* ${'z'.repeat(400_000)} */ max(s) from (${SORT} limit 5000) t`,
   ),

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { taosd } from '../shared-server.ts';
+import { runCopy } from './copy.ts';
 
 const client = new pg.Client({
   connectionString: taosd.postgresUrl(),
@@ -13,28 +14,8 @@ async function rows(text: string, values: unknown[] = []): Promise<unknown[][]> 
   return (await client.query({ text, values, rowMode: 'array' })).rows;
 }
 
-interface CopyConnection {
-  sendCopyFromChunk(chunk: Buffer): void;
-  endCopyFrom(): void;
-}
-
-/** Runs a COPY in either direction, and returns what the server has sent. */
-function copy(text: string, data: string | Uint8Array = '', session = client): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = [];
-    const query = Object.assign(new pg.Query(text), {
-      handleCopyData: ({ chunk }: { chunk: Buffer }) => chunks.push(Buffer.from(chunk)),
-      handleCopyInResponse(connection: CopyConnection) {
-        connection.sendCopyFromChunk(Buffer.from(data));
-        connection.endCopyFrom();
-      },
-    });
-    session
-      .query(query)
-      .on('error', reject)
-      .on('end', () => resolve(Buffer.concat(chunks)));
-  });
-}
+const copy = (text: string, data?: string | Uint8Array, session = client) =>
+  runCopy(session, text, data);
 
 const ALL_TYPES = `(ts timestamp, b bool, i tinyint, l bigint, u bigint unsigned, f real, d double,
   s binary(16), n nchar(2), y varbinary(4), t timestamp) tags (j json)`;
