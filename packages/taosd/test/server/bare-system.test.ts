@@ -1,12 +1,16 @@
 /** A server without /proc, /sys and any program on its PATH, in a private mount namespace. */
 import { spawnSync } from 'node:child_process';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { sql } from '../cluster-harness.ts';
 import { newTaosd, skipUnless } from '../harness.ts';
 
 const HIDE = 'mount -t tmpfs none /sys && mount -t tmpfs none /proc && PATH=/nowhere exec "$@"';
-const BARE = ['unshare', process.getuid?.() === 0 ? '-m' : '-Urm', 'sh', '-c', HIDE, 'sh'];
+const UNSHARE = ['unshare', process.getuid?.() === 0 ? '-m' : '-Urm'];
+/** Some builds of Node.js have libraries relative to their program, which glibc finds in /proc. */
+const ORIGIN = `LD_ORIGIN_PATH=${path.dirname(process.execPath)}`;
+const BARE = ['env', ORIGIN, ...UNSHARE, 'sh', '-c', HIDE, 'sh'];
 
 test('it serves, monitors itself, and holds its data until it is killed', async (context) => {
   const canHide = spawnSync('env', [...BARE, '/bin/true']).status === 0;
