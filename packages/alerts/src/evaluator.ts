@@ -1,4 +1,7 @@
-/** Runs the queries of the rules that are due, and stores the transitions of their series. One for each mnode leadership. */
+/**
+ * Runs the queries of the rules that are due, and stores the transitions of their series. One for
+ * each mnode leadership.
+ */
 import {
   StopController,
   assert,

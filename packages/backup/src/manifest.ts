@@ -19,7 +19,10 @@ export interface Listed {
 /** The snapshot of one vgroup. */
 export interface VgroupBackup {
   readonly vgId: number;
-  /** The replica that was copied. The next backup prefers it, because replicas hold the same rows in different files. */
+  /**
+   * The replica that was copied. The next backup prefers it, because replicas hold the same rows in
+   * different files.
+   */
   readonly dnodeId: number;
   readonly version: number;
   /** Identifies the WAL record of that version. Release 0.2.0 wrote none. */

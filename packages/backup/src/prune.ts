@@ -1,4 +1,7 @@
-/** Removes the backups that are not needed to restore to any time since a cutoff, and the objects that only they use. */
+/**
+ * Removes the backups that are not needed to restore to any time since a cutoff, and the objects
+ * that only they use.
+ */
 import type { DatabaseBackup, ObjectRef } from './manifest.ts';
 import { clusterTag, type Repository } from './repository.ts';
 
@@ -14,8 +17,9 @@ export interface Pruning {
 }
 
 /**
- * Prunes one cluster's backups of a database, and its expired cluster backups. No backup of that database may be running. Manifests go
- * first, so a crash leaves only unused objects. Returns the number of backups removed; a damaged manifest stops it.
+ * Prunes one cluster's backups of a database, and its expired cluster backups. No backup of that
+ * database may be running. Manifests go first, so a crash leaves only unused objects. Returns the
+ * number of backups removed; a damaged manifest stops it.
  */
 export async function pruneBackups(
   repository: Repository,

@@ -1,4 +1,7 @@
-/** The layout of backups in an object store: docs/internals/formats/backup.md. Everything that is read is checked against its checksum. */
+/**
+ * The layout of backups in an object store: docs/internals/formats/backup.md. Everything that is
+ * read is checked against its checksum.
+ */
 import { crc32 } from 'node:zlib';
 import type { ImageFile } from '@tdnode/contracts';
 import type {
@@ -60,7 +63,10 @@ export class Repository {
     this.signal = signal;
   }
 
-  /** The backups of one database or of all, oldest first. A damaged manifest throws, unless `onDamaged` takes its error. */
+  /**
+   * The backups of one database or of all, oldest first. A damaged manifest throws, unless
+   * `onDamaged` takes its error.
+   */
   async databaseBackups(
     db?: string,
     onDamaged?: (error: unknown) => void,
@@ -153,8 +159,9 @@ export class Repository {
   }
 
   /**
-   * The object for a snapshot's file, or for its piece at `offset`. The key has the content's size and CRC-32 instead of the file's
-   * sequence number. It also has the vgroup, and the time partition or offset, so that few objects could collide.
+   * The object for a snapshot's file, or for its piece at `offset`. The key has the content's size
+   * and CRC-32 instead of the file's sequence number. It also has the vgroup, and the time
+   * partition or offset, so that few objects could collide.
    */
   objectOf(prefix: string, vgId: number, { name, size, crc }: ImageFile, offset = 0): ObjectRef {
     const [folder = '', base = ''] = name.split('/');

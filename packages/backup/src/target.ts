@@ -39,7 +39,10 @@ export async function openTarget(
   return new EncryptingStore(new S3Store(place), key);
 }
 
-/** Rejects like `openTarget`, and also if a folder cannot be written. It neither loads the S3 SDK nor contacts a bucket. */
+/**
+ * Rejects like `openTarget`, and also if a folder cannot be written. It neither loads the S3 SDK
+ * nor contacts a bucket.
+ */
 export async function checkTarget(
   settings: TargetSettings,
   environment: Environment,

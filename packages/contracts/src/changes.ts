@@ -95,8 +95,8 @@ export const change = withOwnLevel(
       isRetraction: since(Level.retractions, bool),
     }),
     /**
-     * First in a payload of the mnode's change stream. The vnode accepts the payload only if `after` is the number of its last change,
-     * which then becomes `last`.
+     * First in a payload of the mnode's change stream. The vnode accepts the payload only if
+     * `after` is the number of its last change, which then becomes `last`.
      */
     sequence: variant(SEQUENCE_TAG, { after: f64, last: f64 }),
     /**

@@ -103,7 +103,10 @@ export const sqlType = checkedByte<SqlType>('data type', isSqlType);
 
 const ValueTag = { null: 0, number: 1, negative: 2, bytes: 3, unsigned: 4 } as const;
 
-/** A tag's value or a constant: a tag byte, then nothing, an f64, 64 bits, or a length and bytes, which are read as a copy. */
+/**
+ * A tag's value or a constant: a tag byte, then nothing, an f64, 64 bits, or a length and bytes,
+ * which are read as a copy.
+ */
 export const tagValue = leaf<TagValue>('tagValue', writeTagValue, readTagValue);
 
 /** One value per tag of a supertable. */
@@ -165,7 +168,10 @@ export const columns = list(
 /** The columns and tags of a table. */
 export const schema = structOf<Schema>({ version: u32, columns, tags: columns });
 
-/** A batch (docs/internals/protocols/batch.md). An untrusted one is decoded from a copy, so that wrong lengths cannot reach other memory. */
+/**
+ * A batch (docs/internals/protocols/batch.md). An untrusted one is decoded from a copy, so that
+ * wrong lengths cannot reach other memory.
+ */
 export function batchOf(maxBytes: number, { isTrusted }: { isTrusted: boolean }): Shape<Batch> {
   return mapped('batch', blob(maxBytes), encodeBatch, (encoded, reader) => {
     try {

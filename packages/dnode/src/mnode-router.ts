@@ -105,7 +105,10 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
     await this.changesDelivered();
   }
 
-  /** Registers a change that another thread has yet to apply. Statements return only when `delivery` has resolved; it must not reject. */
+  /**
+   * Registers a change that another thread has yet to apply. Statements return only when `delivery`
+   * has resolved; it must not reject.
+   */
   trackDelivery(delivery: Promise<void>): void {
     this.#deliveries.add(delivery);
     void delivery.then(() => this.#deliveries.delete(delivery));

@@ -2,7 +2,10 @@
 import { InfluxQueryError } from './query-error.ts';
 import type { Call, Expression } from './syntax.ts';
 
-/** `math` works on one point, `aggregate` gives one value per window, `rows` several, and `transform` follows a series in time. */
+/**
+ * `math` works on one point, `aggregate` gives one value per window, `rows` several, and
+ * `transform` follows a series in time.
+ */
 export type Family = 'math' | 'aggregate' | 'rows' | 'integral' | 'transform';
 
 const names: { readonly [F in Family]: string } = {

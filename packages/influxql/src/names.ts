@@ -1,4 +1,7 @@
-/** The fields and tags of measurements, and the translation between the names in a statement and the stored ones. Pure. */
+/**
+ * The fields and tags of measurements, and the translation between the names in a statement and the
+ * stored ones. Pure.
+ */
 import type { Schema } from '@tdnode/common';
 import { PLACEHOLDER_TAG, kindOf, qualifiedName, sentName, type FieldKind } from '@tdnode/taosc';
 import { POLICY_TAG } from './policy.ts';
@@ -26,7 +29,10 @@ export function shownName(stored: string): string {
   return asTag === stored ? sentName(stored, 'field') : asTag;
 }
 
-/** The statement with stored names. A name that is both means the field, as in InfluxDB, unless it is cast to `tag` or grouped by. */
+/**
+ * The statement with stored names. A name that is both means the field, as in InfluxDB, unless it
+ * is cast to `tag` or grouped by.
+ */
 export function withStoredNames(select: Select, names: Names): Select {
   const { items, where, tags } = select;
   return {

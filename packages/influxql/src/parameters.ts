@@ -1,4 +1,7 @@
-/** Bound parameters: each `$name` becomes the token of its value in `params`, so a value is never read as InfluxQL. Pure. */
+/**
+ * Bound parameters: each `$name` becomes the token of its value in `params`, so a value is never
+ * read as InfluxQL. Pure.
+ */
 import { replaceJsonNumbers } from '@tdnode/common';
 import { InfluxSyntaxError, tokensOf, type Token } from './tokens.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Retention policies. A database has one retention period, its `keep`. The points of a named policy are kept apart from the others by
- * a tag, which InfluxQL does not show.
+ * Retention policies. A database has one retention period, its `keep`. The points of a named policy
+ * are kept apart from the others by a tag, which InfluxQL does not show.
  */
 import type { Schema } from '@tdnode/common';
 import { POINT_DATABASE_KEEP } from '@tdnode/taosc';
@@ -19,7 +19,10 @@ export function isDefaultPolicy(name: string): boolean {
   return name === '' || name === 'autogen' || name === 'default';
 }
 
-/** `where`, narrowed to the points of a policy. Without a policy, or if the measurement has only one, all points count. */
+/**
+ * `where`, narrowed to the points of a policy. Without a policy, or if the measurement has only
+ * one, all points count.
+ */
 export function withinPolicy(
   where: Expression | undefined,
   policy: string | undefined,

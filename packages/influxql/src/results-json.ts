@@ -65,7 +65,10 @@ async function* envelope(
   yield ']}\n';
 }
 
-/** Works on the text, so that numbers keep all their digits. No part may end within a string, or between empty brackets. */
+/**
+ * Works on the text, so that numbers keep all their digits. No part may end within a string, or
+ * between empty brackets.
+ */
 async function* indented(parts: AsyncIterable<string>): AsyncGenerator<string> {
   let depth = 0;
   const line = (): string => `\n${' '.repeat(4 * depth)}`;

@@ -28,8 +28,9 @@ export interface SplitCondition {
 }
 
 /**
- * As in InfluxDB, a bound holds for the whole condition, also after `or`: `a = 'x' or a = 'y' and time > now() - 1h`. Only
- * alternatives between times stay in the rest. Throws InfluxQueryError.
+ * As in InfluxDB, a bound holds for the whole condition, also after `or`:
+ * `a = 'x' or a = 'y' and time > now() - 1h`. Only alternatives between times stay in the rest.
+ * Throws InfluxQueryError.
  */
 export function splitCondition(condition: Expression | undefined, clock: Clock): SplitCondition {
   if (condition?.kind !== 'binary') return { range: ALL_TIME, rest: condition };

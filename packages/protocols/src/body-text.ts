@@ -15,8 +15,9 @@ export const NOT_UTF8 =
   'not valid UTF-8: send UTF-8, or name the encoding, as in Content-Type: text/plain; charset=gbk';
 
 /**
- * The body as UTF-8 without a byte order mark. It is converted if it has the mark of UTF-16, or if `Content-Type` names a charset.
- * Otherwise it is not checked, so that the parser can refuse single lines.
+ * The body as UTF-8 without a byte order mark. It is converted if it has the mark of UTF-16, or if
+ * `Content-Type` names a charset. Otherwise it is not checked, so that the parser can refuse single
+ * lines.
  */
 export async function utf8Body(request: FastifyRequest): Promise<Buffer> {
   const body = await request.payload.read();

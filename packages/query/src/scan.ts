@@ -109,7 +109,10 @@ export interface BlockCursor {
   close(): void;
 }
 
-/** Runs of a batch, ascending by row. A run is rows of one table, ascending in time. Only the first `count` entries are valid. */
+/**
+ * Runs of a batch, ascending by row. A run is rows of one table, ascending in time. Only the first
+ * `count` entries are valid.
+ */
 export interface BatchRuns {
   readonly count: number;
   /** The table's position in the list that the scan was given. */
@@ -125,7 +128,10 @@ export interface BatchRuns {
 
 /** Rows of many tables in one block. */
 export interface RunBatch {
-  /** Its times ascend only within a run, `tsFirst` and `tsLast` are the extremes, and its statistics' `first` and `last` mean nothing. */
+  /**
+   * Its times ascend only within a run, `tsFirst` and `tsLast` are the extremes, and its
+   * statistics' `first` and `last` mean nothing.
+   */
   readonly block: ScanBlock;
   /** Whether the runs cover all rows of the block. */
   readonly isWhole: boolean;

@@ -1,4 +1,7 @@
-/** A continuous query planned against the current schemas of its source and its result table. It computes and stores windows. */
+/**
+ * A continuous query planned against the current schemas of its source and its result table. It
+ * computes and stores windows.
+ */
 import { ErrorCode, TaosError, assert, timeZone, type Clock } from '@tdnode/common';
 import { sessionOfStored, type StreamDefinition, type TableMeta } from '@tdnode/contracts';
 import { planStream, type PlanEnvironment, type StreamPlan } from '@tdnode/query';

@@ -40,7 +40,10 @@ export async function resultMeta(
   });
 }
 
-/** The layout of a rollup's state supertable, which the mnode fits to the source. Its one tag is the source table's uid. */
+/**
+ * The layout of a rollup's state supertable, which the mnode fits to the source. Its one tag is the
+ * source table's uid.
+ */
 export function stateLayout(meta: TableMeta, plan: StreamPlan): ResultLayout {
   const { columns: stored, tags } = meta.schema;
   const columns = plan.columns.map(({ type }, at) => ({ name: stored[at]!.name, type }));

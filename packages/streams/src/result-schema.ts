@@ -1,13 +1,14 @@
 /**
- * Matches the results and source tags of a continuous query with the schema of its result table, and lists the `alter table`
- * actions that make them fit. Pure.
+ * Matches the results and source tags of a continuous query with the schema of its result table,
+ * and lists the `alter table` actions that make them fit. Pure.
  */
 import { SqlType, type Column } from '@tdnode/common';
 import { growthAction, printName, type ColumnShape } from '@tdnode/sql';
 
 /**
- * The column for each result; undefined if there is none. It is the one with the result's name, or else the one at its position,
- * which the user may have named. A column that has another result's name is never taken.
+ * The column for each result; undefined if there is none. It is the one with the result's name, or
+ * else the one at its position, which the user may have named. A column that has another result's
+ * name is never taken.
  *
  * `hasStar`: the results are those of `last(*)` or the like, so they come and go with the columns of the source.
  */
@@ -57,7 +58,10 @@ export interface TagLink {
   readonly result: Column;
 }
 
-/** Links the source's tags to those of the result table, in the source's order. A tag without a counterpart is left out. */
+/**
+ * Links the source's tags to those of the result table, in the source's order. A tag without a
+ * counterpart is left out.
+ */
 export function linkTags(
   sourceTags: readonly Column[],
   resultTags: readonly Column[],

@@ -108,7 +108,10 @@ export class ResultTable {
     this.#host = host;
   }
 
-  /** Writes new windows. `empty` are windows that get a row of NULLs, in the same write so that a crash leaves no gap. */
+  /**
+   * Writes new windows. `empty` are windows that get a row of NULLs, in the same write so that a
+   * crash leaves no gap.
+   */
   async write(results: Results | undefined, empty: readonly number[]): Promise<TableFailures> {
     const failures: TableFailures = new Map();
     const { meta, columns } = this.layout;
@@ -195,7 +198,10 @@ export class ResultTable {
     return true;
   }
 
-  /** During an upgrade: deletes the rows of which the database's `update` would keep a part. They are missing for a moment. */
+  /**
+   * During an upgrade: deletes the rows of which the database's `update` would keep a part. They
+   * are missing for a moment.
+   */
   async #deleteReplaced(
     batch: Batch,
     targets: readonly Target<Partition>[],

@@ -1,4 +1,7 @@
-/** A continuous query as a reader of the change feed: the times of the rows that its source has received, and its durable progress. */
+/**
+ * A continuous query as a reader of the change feed: the times of the rows that its source has
+ * received, and its durable progress.
+ */
 import type { Precision } from '@tdnode/common';
 import {
   OLDEST_OFFSET,

@@ -1,10 +1,12 @@
 /**
- * The progress of one continuous query: its next window, the windows that received late rows, and the tables that lack results.
- * Each call does a bounded piece of work, and a call that throws can be repeated.
+ * The progress of one continuous query: its next window, the windows that received late rows, and
+ * the tables that lack results. Each call does a bounded piece of work, and a call that throws can
+ * be repeated.
  *
- * After a restart, or on another dnode, the query resumes after the last row of its result table. It then recomputes the windows that
- * were not known to be complete, and those of the rows in the change feed after its stored offsets. A rollup resumes at its stored
- * progress, which promises that every state before `completeBefore` reflects every record before the offsets.
+ * After a restart, or on another dnode, the query resumes after the last row of its result table.
+ * It then recomputes the windows that were not known to be complete, and those of the rows in the
+ * change feed after its stored offsets. A rollup resumes at its stored progress, which promises
+ * that every state before `completeBefore` reflects every record before the offsets.
  */
 import { formatTimestamp, ticksOfStored, timeArithmetic } from '@tdnode/common';
 import type { StreamDefinition, TimeSpan } from '@tdnode/contracts';

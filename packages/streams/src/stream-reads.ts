@@ -70,7 +70,10 @@ export function readGenerated(
   );
 }
 
-/** The time of the first row that the select of a continuous query reads. Its condition is the user's, and so is the dialect. */
+/**
+ * The time of the first row that the select of a continuous query reads. Its condition is the
+ * user's, and so is the dialect.
+ */
 export function firstTime(
   select: SelectStatement,
   reader: Reader,

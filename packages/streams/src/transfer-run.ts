@@ -12,7 +12,10 @@ export type SourceFigures = Pick<TransferProgress, 'revision' | 'kept' | 'lost'>
 /** One run of a transfer. Its texts are shown and logged, so they must contain no secret. */
 export interface TransferRun {
   readonly definition: TransferDefinition;
-  /** Aborted on a pause, a drop, a change of its definition or remote, a move to another dnode or a shutdown, and after the run has failed. */
+  /**
+   * Aborted on a pause, a drop, a change of its definition or remote, a move to another dnode or a
+   * shutdown, and after the run has failed.
+   */
   readonly signal: AbortSignal;
   /** `detail` is the progress, such as `120 of 900 tables`. Any state but `connecting` ends `failing`. */
   setState(state: 'connecting' | 'copying' | 'running', detail?: string): void;

@@ -49,7 +49,10 @@ export interface DataService extends SqlService {
   authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin>;
   /** Whether the user's credentials are known to be unchanged. If false, authenticate again. */
   isCurrent(user: UserMeta): boolean;
-  /** Writes schemaless points, creating and extending tables for them. Valid points are stored even if others are refused. */
+  /**
+   * Writes schemaless points, creating and extending tables for them. Valid points are stored even
+   * if others are refused.
+   */
   writePoints(
     db: string,
     read: ReadPoints,

@@ -1,8 +1,9 @@
 /**
- * Sorts the `dataDir` lines into the primary folder, usable secondary folders and unusable ones. Changes nothing on disk.
+ * Sorts the `dataDir` lines into the primary folder, usable secondary folders and unusable ones.
+ * Changes nothing on disk.
  *
- * The folder with the dnode's identity is primary, whatever the line order and the primary mark say: starting in any other
- * would found an empty cluster beside the real one.
+ * The folder with the dnode's identity is primary, whatever the line order and the primary mark
+ * say: starting in any other would found an empty cluster beside the real one.
  */
 import fs from 'node:fs';
 import path from 'node:path';
@@ -33,7 +34,10 @@ interface Candidate extends DataDirLine {
   readonly failure?: string;
 }
 
-/** Throws StartupError if a line is faulty, if the folders are not those of one dnode, or if its primary folder is not among them. */
+/**
+ * Throws StartupError if a line is faulty, if the folders are not those of one dnode, or if its
+ * primary folder is not among them.
+ */
 export function chooseDataDirs(file: ConfigFile): DataDirChoice {
   const faulty = file.problems.find(
     ({ level, name }) => level === 'error' && /^dataDir$/i.test(name),
@@ -159,8 +163,9 @@ function requireOwn(
 }
 
 /**
- * A folder that was in use and is blank now may be a mount point without its disk. Vnodes written there would vanish under the
- * disk when it is mounted, so the operator has to confirm a replacement.
+ * A folder that was in use and is blank now may be a mount point without its disk. Vnodes written
+ * there would vanish under the disk when it is mounted, so the operator has to confirm a
+ * replacement.
  */
 function absenceOf({ folder, contents }: Candidate, used: readonly string[]): string | undefined {
   const isBlank = contents?.owner === undefined && contents?.hasVnodeFolder !== true;

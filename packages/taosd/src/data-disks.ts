@@ -41,7 +41,10 @@ export function lockDisks(dirs: DataDirs): DataDisks {
   return lockAll({ ...dirs, secondary });
 }
 
-/** A new dnode marks its secondary folders when it joins. If that fails it must stop: unmarked vnodes block the next start. */
+/**
+ * A new dnode marks its secondary folders when it joins. If that fails it must stop: unmarked
+ * vnodes block the next start.
+ */
 export function diskOptions(
   secondaryDirs: readonly string[],
   onLost: (error: Error) => void,

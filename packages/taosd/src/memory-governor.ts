@@ -1,4 +1,7 @@
-/** Keeps a dnode within `memoryLimit`: compares the process's resident memory with it, and sets the limits of the parts. */
+/**
+ * Keeps a dnode within `memoryLimit`: compares the process's resident memory with it, and sets the
+ * limits of the parts.
+ */
 import {
   MemoryLedger,
   PAGE_BYTES,
@@ -11,7 +14,10 @@ import type { Clock, Logger, MemoryCaps, MemoryParts, ResourcePool } from '@tdno
 import type { MemoryReport } from '@tdnode/monitor';
 
 const MIB = 1024 ** 2;
-/** Time between two measurements, ms. Below half of the limit the caps alone suffice, and an idle server should sleep. */
+/**
+ * Time between two measurements, ms. Below half of the limit the caps alone suffice, and an idle
+ * server should sleep.
+ */
 const PERIOD_MS = 50;
 /** The log reports an exceeded limit at most this often, ms. */
 const WARNING_MS = 600_000;

@@ -76,7 +76,10 @@ export function restSettings(
   };
 }
 
-/** The settings of `/rest/subscribe` in one of `threads`. Its streams leave half of the connections to short requests. */
+/**
+ * The settings of `/rest/subscribe` in one of `threads`. Its streams leave half of the connections
+ * to short requests.
+ */
 export function subscribeSettings(
   config: Config,
   threads: number,

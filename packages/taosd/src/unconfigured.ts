@@ -18,9 +18,10 @@ function isWritable(folder: string): boolean {
 }
 
 /**
- * The defaults, with the system's folders replaced by the user's own where these cannot be written. A server in a home folder calls
- * itself `localhost`: a dnode is tied to its name, and a workstation's name often changes or does not resolve.
- * It is a user's trial, so it is closed to the network.
+ * The defaults, with the system's folders replaced by the user's own where these cannot be written.
+ * A server in a home folder calls itself `localhost`: a dnode is tied to its name, and a
+ * workstation's name often changes or does not resolve. It is a user's trial, so it is closed to
+ * the network.
  */
 export function withUserFolders(config: Config): Config {
   const own = (name: string): string => {

@@ -1,4 +1,7 @@
-/** Self-signed certificates for tests. Node.js can sign but not build one, so this file writes the DER of RFC 5280, 4.1. */
+/**
+ * Self-signed certificates for tests. Node.js can sign but not build one, so this file writes the
+ * DER of RFC 5280, 4.1.
+ */
 import { X509Certificate, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 

@@ -353,7 +353,10 @@ export class Vnode {
     this.#services.replication.onRole(this.#config.vgId, role, term);
   }
 
-  /** Closes the metadata and the store, lets `between` change their files, and opens them again. Unflushed state is discarded. */
+  /**
+   * Closes the metadata and the store, lets `between` change their files, and opens them again.
+   * Unflushed state is discarded.
+   */
   reopenFiles(between: () => void): void {
     this.#services.replication.onRebuilt(this.#config.vgId);
     this.#flusher.cancel();

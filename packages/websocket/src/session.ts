@@ -1,6 +1,7 @@
 /**
- * One connection of a TDengine 3 connector (Java, Node, Python, Go, Rust, Node-RED): statements, results that it fetches
- * block by block, and line protocol (docs/internals/protocols/websocket.md).
+ * One connection of a TDengine 3 connector (Java, Node, Python, Go, Rust, Node-RED): statements,
+ * results that it fetches block by block, and line protocol
+ * (docs/internals/protocols/websocket.md).
  */
 import { randomBytes } from 'node:crypto';
 import {

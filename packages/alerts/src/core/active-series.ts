@@ -14,8 +14,8 @@ const QUOTED_CHARACTERS = 300;
 const UTC = timeZone('UTC');
 
 /**
- * The values of each row by its labels. Throws TaosError, and reads no further, at a row that exceeds a limit or has the labels
- * of an earlier one.
+ * The values of each row by its labels. Throws TaosError, and reads no further, at a row that
+ * exceeds a limit or has the labels of an earlier one.
  */
 export async function activeSeries(
   rows: AlertRows,

@@ -65,7 +65,10 @@ function commonPairs([first = {}, ...others]: readonly Pairs[]): Pairs {
   );
 }
 
-/** Prometheus's fingerprint: 64-bit FNV-1a of the sorted names and values, each followed by the byte 255. Computed in two halves. */
+/**
+ * Prometheus's fingerprint: 64-bit FNV-1a of the sorted names and values, each followed by the byte
+ * 255. Computed in two halves.
+ */
 function fingerprintOf(labels: Pairs): string {
   let [high, low] = [0xcb_f2_9c_e4, 0x84_22_23_25];
   const add = (byte: number): void => {

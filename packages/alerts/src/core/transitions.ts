@@ -12,8 +12,8 @@ export interface Evaluation {
 }
 
 /**
- * The series that change their state; one whose values alone changed is not among them. `lastValues` are those of the evaluation
- * before, with which a series is resolved.
+ * The series that change their state; one whose values alone changed is not among them.
+ * `lastValues` are those of the evaluation before, with which a series is resolved.
  */
 export function transitionsOf(
   known: ReadonlyMap<string, AlertSeries>,

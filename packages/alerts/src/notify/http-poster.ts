@@ -1,4 +1,7 @@
-/** Posts JSON to targets. A URL may hold secrets in any part, so failures are described without it and without the response's body. */
+/**
+ * Posts JSON to targets. A URL may hold secrets in any part, so failures are described without it
+ * and without the response's body.
+ */
 import { unescape } from 'node:querystring';
 import type { AlertTarget } from '@tdnode/common';
 import type { Agent } from 'undici';

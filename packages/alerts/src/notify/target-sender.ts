@@ -1,4 +1,7 @@
-/** Delivers to one target, one request at a time: its queue in order, and for an Alertmanager all firing alerts at intervals. */
+/**
+ * Delivers to one target, one request at a time: its queue in order, and for an Alertmanager all
+ * firing alerts at intervals.
+ */
 import { errorMessageOf, type AlertTarget, type Clock, type Logger } from '@tdnode/common';
 import type { AlertMessage } from '@tdnode/contracts';
 import { MESSAGE_EVENTS, type AlertStore } from '@tdnode/mnode';

@@ -1,8 +1,9 @@
 /**
  * A 64-bit running hash of logical values. It detects accidental differences and is not cryptographic.
  *
- * The result depends only on the sequence of values: not on how they are split into vectors, nor on whether an integer arrives
- * as a double or as 64 bits. Releases compare their hashes, so it must not change.
+ * The result depends only on the sequence of values: not on how they are split into vectors, nor on
+ * whether an integer arrives as a double or as 64 bits. Releases compare their hashes, so it must
+ * not change.
  */
 import type { TagValue } from '../types/schema.ts';
 import { isNullString, type I64Vector, type StrVector, type Vector } from './vector.ts';

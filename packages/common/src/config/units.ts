@@ -58,7 +58,10 @@ export function convert(amount: number, written: string, unit: Unit): number | u
   return Number(((amount * size) / sizeOf(unit, SCALES[unit])!).toPrecision(15));
 }
 
-/** Reads `30`, `30d` or `1.5 hours` as an amount of `unit`, which is also that of a plain number. Undefined for any other text. */
+/**
+ * Reads `30`, `30d` or `1.5 hours` as an amount of `unit`, which is also that of a plain number.
+ * Undefined for any other text.
+ */
 export function readAmount(text: string, unit: Unit): number | undefined {
   const digits = leadingNumber(text);
   if (digits === undefined) return undefined;

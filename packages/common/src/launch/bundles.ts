@@ -32,7 +32,10 @@ export function isCompressed(name: string): boolean {
   return LAZY_FOLDERS.includes(path.dirname(name));
 }
 
-/** Reads every thread and library bundle now, so that a later upgrade of the files cannot mix two releases in one process. */
+/**
+ * Reads every thread and library bundle now, so that a later upgrade of the files cannot mix two
+ * releases in one process.
+ */
 export function pinSources(folder: string): PinnedSources {
   const sources = new Map<string, SharedArrayBuffer>();
   for (const below of LAZY_FOLDERS) {

@@ -1,4 +1,7 @@
-/** Maps TDengine's debug flags to log levels. Bits: 1 errors, 2 warnings and information, 4 debug, 64 terminal, 128 file. */
+/**
+ * Maps TDengine's debug flags to log levels. Bits: 1 errors, 2 warnings and information, 4 debug,
+ * 64 terminal, 128 file.
+ */
 import type { Config, ParameterName } from '../config/parameters.ts';
 import type { LogLevel, LogModule } from './logger.ts';
 

@@ -1,4 +1,7 @@
-/** The server's log: one pino child logger per module, at the level of its debug flag, writing to the rotating files. */
+/**
+ * The server's log: one pino child logger per module, at the level of its debug flag, writing to
+ * the rotating files.
+ */
 import type { Logger as Pino } from 'pino';
 import { systemClock, type Clock } from '../clock/clock.ts';
 import type { Config } from '../config/parameters.ts';

@@ -55,7 +55,10 @@ export function textFormat(zone: TimeZone): LogFormat {
   };
 }
 
-/** Replaces each run of white space that has a line break by one space, in linear time: each run is matched once, whole. */
+/**
+ * Replaces each run of white space that has a line break by one space, in linear time: each run is
+ * matched once, whole.
+ */
 function oneLine(message: string): string {
   return message.replaceAll(/\s+/gu, (run) => (/[\r\n]/u.test(run) ? ' ' : run));
 }

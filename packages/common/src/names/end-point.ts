@@ -6,7 +6,10 @@ export interface EndPointParts {
   readonly port: number | undefined;
 }
 
-/** Splits the end point of a dnode. Undefined unless it is a host name or an IPv4 address, with a valid port or none. */
+/**
+ * Splits the end point of a dnode. Undefined unless it is a host name or an IPv4 address, with a
+ * valid port or none.
+ */
 export function splitEndPoint(text: string): EndPointParts | undefined {
   const [, host, digits] = /^([\w.-]+)(?::(\d+))?$/.exec(text) ?? [];
   if (host === undefined) return undefined;

@@ -1,6 +1,7 @@
 /**
- * Reads the CPU quota and the memory limit of this process from its Linux control groups (cgroups(7), versions 1 and 2).
- * A limit on any ancestor applies to the process too, so each limit is the lowest one between its group and the mount point.
+ * Reads the CPU quota and the memory limit of this process from its Linux control groups
+ * (cgroups(7), versions 1 and 2). A limit on any ancestor applies to the process too, so each limit
+ * is the lowest one between its group and the mount point.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -46,8 +46,9 @@ export class Resources {
   }
 
   /**
-   * The number of cores to size thread pools for, at least 1. A fractional quota is rounded down, as the runtime itself does
-   * in newer versions. A memory limit caps the number too, so that the threads of a large host fit into a small container.
+   * The number of cores to size thread pools for, at least 1. A fractional quota is rounded down,
+   * as the runtime itself does in newer versions. A memory limit caps the number too, so that the
+   * threads of a large host fit into a small container.
    */
   cores(memoryBytes = this.#cgroup.memory().limitBytes): number {
     const byMemory = memoryBytes / MEMORY_BYTES_PER_CORE;

@@ -14,8 +14,8 @@ export interface DecodeOptions {
   /** A WHATWG label, such as `gbk` or `windows-1252`. */
   readonly encoding?: string | undefined;
   /**
-   * Invalid UTF-8 becomes a marker that `hasInvalidBytes` finds, instead of an error. For formats in which such bytes are
-   * harmless in some places, such as comments.
+   * Invalid UTF-8 becomes a marker that `hasInvalidBytes` finds, instead of an error. For formats
+   * in which such bytes are harmless in some places, such as comments.
    */
   readonly marksInvalid?: boolean;
 }

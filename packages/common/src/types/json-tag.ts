@@ -1,6 +1,7 @@
 /**
- * The value of a JSON tag: an object of strings, numbers, booleans and nulls. It is stored as canonical UTF-8 text, without white
- * space, with sorted keys and one spelling per value, so that equal values have equal bytes.
+ * The value of a JSON tag: an object of strings, numbers, booleans and nulls. It is stored as
+ * canonical UTF-8 text, without white space, with sorted keys and one spelling per value, so that
+ * equal values have equal bytes.
  */
 
 /**
@@ -24,7 +25,10 @@ const MEMBER = /\s*[{,]\s*("(?:[^"\\]|\\.)*")\s*:\s*("(?:[^"\\]|\\.)*"|[[{]|[^\s
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-/** Validates a tag's text. As in TDengine, blank text, `null` and `{}` are NULL, and the first of two equal keys counts. */
+/**
+ * Validates a tag's text. As in TDengine, blank text, `null` and `{}` are NULL, and the first of
+ * two equal keys counts.
+ */
 export function jsonTagOf(input: Uint8Array): JsonTag {
   if (input.length > INPUT_BYTES_MAX) return tooLong(input.length);
   let text: string;

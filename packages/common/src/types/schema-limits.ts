@@ -36,7 +36,10 @@ export function rowBytes(columns: readonly Pick<Column, 'type' | 'bytes'>[]): nu
   return columns.reduce((sum, column) => sum + widthInRow(column.type, column.bytes), 0);
 }
 
-/** TDengine 3's name for the timestamp of a schemaless table. Where no column has it, it stands for a timestamp named `ts`. */
+/**
+ * TDengine 3's name for the timestamp of a schemaless table. Where no column has it, it stands for
+ * a timestamp named `ts`.
+ */
 export const SCHEMALESS_TIME = '_ts';
 
 /** The maximum bytes of a table's comment. */

@@ -44,7 +44,10 @@ export const NULL_BIGINT = -(2n ** 63n);
 /** NULL of BIGINT UNSIGNED. */
 export const NULL_UBIGINT = 2n ** 64n - 1n;
 
-/** The kinds of values that types hold. `string` is text, `bytes` is not, and `json` is canonical JSON text (json-tag.ts). */
+/**
+ * The kinds of values that types hold. `string` is text, `bytes` is not, and `json` is canonical
+ * JSON text (json-tag.ts).
+ */
 export type TypeFamily =
   | 'bool'
   | 'signed'

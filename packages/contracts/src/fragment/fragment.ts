@@ -233,9 +233,9 @@ const operators = {
   /** The number of tables, as the partial state of `functions` calls of `count`. */
   'count-tables': variant(3, { ...common, functions: count }),
   /**
-   * Partial aggregation. Its batches have the group keys, the window's start (for windows that depend on the rows: number, start and
-   * end), the state columns of each function, and the companions. There is a row per group and window, or per entry of `top` and
-   * `bottom`.
+   * Partial aggregation. Its batches have the group keys, the window's start (for windows that
+   * depend on the rows: number, start and end), the state columns of each function, and the
+   * companions. There is a row per group and window, or per entry of `top` and `bottom`.
    */
   aggregate: variant(4, {
     ...common,

@@ -83,7 +83,10 @@ export const vgroupRecords = {
   setMove: variant(18, { ...vgroup, move }),
   /** Abandons a vgroup that has no replica left, with its tables. */
   dropVgroup: variant(22, vgroup),
-  /** The last incarnation that was assigned in a vgroup (vgroup 1: to an mnode). Only in checkpoints; moves imply it. */
+  /**
+   * The last incarnation that was assigned in a vgroup (vgroup 1: to an mnode). Only in
+   * checkpoints; moves imply it.
+   */
   setLife: variant(23, { vgId: u32, life: u32 }),
   /** Records that the initial replicas of a vgroup hold data and must never be recreated. */
   beginVgroup: variant(25, vgroup),

@@ -174,7 +174,10 @@ export const catalogUpdate = struct({
 });
 export type CatalogUpdate = TypeOf<typeof catalogUpdate>;
 
-/** A supertable as the caller knew it when it read tag values. Its tags may have changed since, so values are matched by id. */
+/**
+ * A supertable as the caller knew it when it read tag values. Its tags may have changed since, so
+ * values are matched by id.
+ */
 const taggedSupertable = struct({ name, uid: f64, tagIds: list(count, MAX_TAGS) });
 export type TaggedSupertable = TypeOf<typeof taggedSupertable>;
 

@@ -80,7 +80,10 @@ const missingCause = union({
 const frameContent = union({
   /** The first frame of a response. */
   head: variant(0, {
-    /** `missing`: this replica lacks the offset. `outdated`: the table was altered or dropped since the fragment was planned. */
+    /**
+     * `missing`: this replica lacks the offset. `outdated`: the table was altered or dropped since
+     * the fragment was planned.
+     */
     status: oneOf('ok', 'missing', 'outdated'),
     /** The offsets in `[begin, end)` can be read. */
     begin: f64,

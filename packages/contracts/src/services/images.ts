@@ -52,7 +52,10 @@ const recordProof = struct({ time: f64, checksum: u32 });
 export type RecordProof = TypeOf<typeof recordProof>;
 const proof = advisory(Level.archiveProofs, recordProof);
 
-/** A snapshot that a replica keeps readable, with the WAL after it, until it is unpinned or has not been used for a minute. */
+/**
+ * A snapshot that a replica keeps readable, with the WAL after it, until it is unpinned or has not
+ * been used for a minute.
+ */
 const pinned = struct({
   pinId: f64,
   /** The files hold all writes up to this version. */

@@ -69,11 +69,12 @@ export interface MnodeService {
    */
   readonly peekTable?: (db: string, name: string) => TableMeta | undefined;
   /**
-   * Creates the child tables that do not exist, and returns one entry per name. `tags` are converted to the types of `stable.tagIds`.
-   * Throws 1536 if that supertable has been replaced.
+   * Creates the child tables that do not exist, and returns one entry per name. `tags` are
+   * converted to the types of `stable.tagIds`. Throws 1536 if that supertable has been replaced.
    *
-   * `rowsFollow`: the caller writes rows next, through the `VnodeService` of this process. If those cannot overtake the creation of
-   * their table, both travel together and this call does not wait for the vnode.
+   * `rowsFollow`: the caller writes rows next, through the `VnodeService` of this process. If those
+   * cannot overtake the creation of their table, both travel together and this call does not wait
+   * for the vnode.
    */
   ensureChildTables(
     db: string,

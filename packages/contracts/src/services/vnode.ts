@@ -112,7 +112,10 @@ const replicaAt = { vgId, dnodeId: count, version: count };
  */
 const rowHold = struct({ uid: f64, from: f64, offset: f64 });
 
-/** A request with a `dnodeId` goes to the replica there. Any other goes to the vgroup's leader, and is retried after a failover. */
+/**
+ * A request with a `dnodeId` goes to the replica there. Any other goes to the vgroup's leader, and
+ * is retried after a failover.
+ */
 export const vnodeCalls = service('vnode', {
   /** Runs one fragment of a query. The frames are encoded batches, unless the fragment says otherwise. */
   query: stream({
@@ -146,7 +149,10 @@ export const vnodeCalls = service('vnode', {
     isIdempotent: true,
     lane: 'feed',
   }),
-  /** Hashes the read view that a `digest` write left at `version`. Empty frames show progress, and the last is the digest. */
+  /**
+   * Hashes the read view that a `digest` write left at `version`. Empty frames show progress, and
+   * the last is the digest.
+   */
   digest: stream({
     since: Level.declaredCalls,
     request: struct(replicaAt),

@@ -121,8 +121,8 @@ export function aggregateRows(calls: readonly Call[], input: Rows, scope: Scope)
 }
 
 /**
- * The only call of a select, if it picks one point. `input` has its argument, and then the values that go with that point. Without
- * windows, the result has the point's time.
+ * The only call of a select, if it picks one point. `input` has its argument, and then the values
+ * that go with that point. Without windows, the result has the point's time.
  */
 export function selectorRows(call: Call, input: Rows, scope: Scope): Rows {
   const { name } = call;

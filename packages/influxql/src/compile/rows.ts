@@ -5,7 +5,10 @@ import { allOf, NEVER, whereClause } from './condition.ts';
 import type { Windows } from './timeline.ts';
 import { isNull, type Value } from './values.ts';
 
-/** Expressions over the rows of `from` that meet `where`. Arithmetic and conditions only change these, and add no step. */
+/**
+ * Expressions over the rows of `from` that meet `where`. Arithmetic and conditions only change
+ * these, and add no step.
+ */
 export interface Rows {
   readonly from: string;
   readonly where: readonly string[];

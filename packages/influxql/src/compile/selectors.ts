@@ -1,6 +1,6 @@
 /**
- * Functions that pick points, or distinct values, of each window. Their input has the argument first, and then the values that go
- * with the picked points. Pure.
+ * Functions that pick points, or distinct values, of each window. Their input has the argument
+ * first, and then the values that go with the picked points. Pure.
  */
 import { countArgument, numberArgument } from '../functions.ts';
 import type { Call } from '../syntax.ts';
@@ -18,8 +18,8 @@ function qualified(rows: Rows, condition: string, { query }: Scope): Rows {
 }
 
 /**
- * `top` and `bottom`; of equal values the earliest. With tags, as in `top(v, host, 3)`, only the best point of each host counts, and
- * the input has these tags last.
+ * `top` and `bottom`; of equal values the earliest. With tags, as in `top(v, host, 3)`, only the
+ * best point of each host counts, and the input has these tags last.
  */
 export function extremeRows(call: Call, input: Rows, scope: Scope): Rows {
   const count = countArgument(call);

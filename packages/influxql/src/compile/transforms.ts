@@ -1,4 +1,7 @@
-/** Functions of consecutive values, as window functions over each series. They skip NULL, and follow the order of the result. Pure. */
+/**
+ * Functions of consecutive values, as window functions over each series. They skip NULL, and follow
+ * the order of the result. Pure.
+ */
 import { countArgument, familyOf, operandsOf, unitArgument } from '../functions.ts';
 import type { Call, Expression } from '../syntax.ts';
 import { intersection, type TimeRange } from '../time-range.ts';
@@ -37,7 +40,10 @@ export function readableRange(
   return extended(range, BigInt(windowsOf(columns)) * every, isDescending);
 }
 
-/** The scope of a call's argument. Its range has one more window, so that the first window of the result has a predecessor. */
+/**
+ * The scope of a call's argument. Its range has one more window, so that the first window of the
+ * result has a predecessor.
+ */
 export function scopeOfArgument({ name }: Call, scope: Scope): Scope {
   const { windows, range, readable, isDescending } = scope;
   if (windows === undefined || name === 'cumulative_sum') return scope;

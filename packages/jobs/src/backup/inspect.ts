@@ -81,7 +81,10 @@ export async function showBackups(repository: Repository): Promise<AdminResult> 
   return rowsResult(COLUMNS, [...rows, ...damaged]);
 }
 
-/** Verifies the backups with an id, or the newest of each cluster's databases. Throws an error that names what is damaged. */
+/**
+ * Verifies the backups with an id, or the newest of each cluster's databases. Throws an error that
+ * names what is damaged.
+ */
 export async function verifyBackups(
   repository: Repository,
   job: Job,

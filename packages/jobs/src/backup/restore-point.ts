@@ -23,7 +23,10 @@ interface LogPart {
   readonly to: number;
 }
 
-/** Where the rows of a vgroup come from: a snapshot, and the WAL of the vgroups that it was split from, then its own. */
+/**
+ * Where the rows of a vgroup come from: a snapshot, and the WAL of the vgroups that it was split
+ * from, then its own.
+ */
 export interface VgroupSource {
   readonly files: readonly StoredFile[];
   readonly version: number;

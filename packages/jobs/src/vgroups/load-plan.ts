@@ -39,7 +39,10 @@ const TOLERATED_SKEW = 1.2;
 const VGROUPS_PER_DNODE = 4;
 const EPSILON = 1e-9;
 
-/** Each vgroup's part of the database's load, adding up to 1: the mean of its shares of tables, bytes and write rate. */
+/**
+ * Each vgroup's part of the database's load, adding up to 1: the mean of its shares of tables,
+ * bytes and write rate.
+ */
 export function loadShares(vgroups: readonly VgroupLoad[]): number[] {
   const measures = (['tables', 'bytes', 'rowsPerSecond'] as const).flatMap((name) => {
     const total = vgroups.reduce((sum, vgroup) => sum + vgroup[name], 0);

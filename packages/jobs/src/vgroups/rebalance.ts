@@ -161,7 +161,10 @@ async function untilAtRest(context: Context, job: Job, vgId: number): Promise<vo
   }
 }
 
-/** Splits the vgroups into pieces of similar load until there are `count`, or until each has one table. It never merges. */
+/**
+ * Splits the vgroups into pieces of similar load until there are `count`, or until each has one
+ * table. It never merges.
+ */
 export async function splitUntil(
   context: Context,
   job: Job,

@@ -1,7 +1,10 @@
 /** Scores an item; true counts as 1. */
 type Criterion<T> = (item: T) => number | boolean;
 
-/** Returns the item that scores highest. Each criterion breaks the ties of those before it, and then the first item wins. */
+/**
+ * Returns the item that scores highest. Each criterion breaks the ties of those before it, and then
+ * the first item wins.
+ */
 export function highestBy<T>(
   items: readonly T[],
   criteria: readonly Criterion<T>[],

@@ -52,7 +52,10 @@ export function unknownType({ name, type }: ColumnDefinition): string {
     : `${name} ${type}`;
 }
 
-/** Returns the type of a data column. Throws TSC_INVALID_OPERATION if it is unknown or JSON, or its hints do not fit it. */
+/**
+ * Returns the type of a data column. Throws TSC_INVALID_OPERATION if it is unknown or JSON, or its
+ * hints do not fit it.
+ */
 export function columnTypeOf(definition: ColumnDefinition): SqlType {
   const type = typeOf(definition);
   if (type === undefined) throw invalidOperation('invalid data type', unknownType(definition));

@@ -1,4 +1,7 @@
-/** The database options `wal_retention_period` (seconds) and `wal_retention_size` (KiB), which limit the change feed. */
+/**
+ * The database options `wal_retention_period` (seconds) and `wal_retention_size` (KiB), which limit
+ * the change feed.
+ */
 import type { SdbRecord } from '@tdnode/contracts';
 import type { Option } from '@tdnode/sql';
 import type { FeedState } from '../sdb/feed-state.ts';

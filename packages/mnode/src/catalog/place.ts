@@ -67,10 +67,10 @@ function isUnreachable({ cluster }: Context, db: DbState, vgroup: VgroupState): 
 }
 
 /**
- * Plans the tables' vgroups and the replicas of each new vgroup beyond the `spare` ones. If too few dnodes are connected
- * for a new vgroup, the existing vgroups take the tables beyond their capacity. If they cannot,
- * disconnected dnodes that have not timed out yet are used too. Throws MND_NO_ENOUGH_DNODES if
- * those are also too few.
+ * Plans the tables' vgroups and the replicas of each new vgroup beyond the `spare` ones. If too few
+ * dnodes are connected for a new vgroup, the existing vgroups take the tables beyond their
+ * capacity. If they cannot, disconnected dnodes that have not timed out yet are used too. Throws
+ * MND_NO_ENOUGH_DNODES if those are also too few.
  */
 function planWithReplicas(
   context: Context,

@@ -19,7 +19,10 @@ export function softDropRecord(
   return { kind: 'softDrop', db, id, name, droppedAt: clock.now() };
 }
 
-/** With `dropGrace` 0 a drop is a purge. Returns its notes for the pipes of `db`, and ignores other databases' tables. */
+/**
+ * With `dropGrace` 0 a drop is a purge. Returns its notes for the pipes of `db`, and ignores other
+ * databases' tables.
+ */
 export function finalDropNotes(
   context: Context,
   db: DbState,

@@ -7,7 +7,10 @@ import type { DbState } from '../sdb/db-state.ts';
 import { feedKeepOf, type TopicState } from '../sdb/feed-state.ts';
 import { findTopic } from '../sdb/state.ts';
 
-/** Logs a record that adds or removes a topic or a continuous query, and sends vnodes their new retention if it has changed. */
+/**
+ * Logs a record that adds or removes a topic or a continuous query, and sends vnodes their new
+ * retention if it has changed.
+ */
 export async function commitReaders(
   context: Context,
   db: DbState,

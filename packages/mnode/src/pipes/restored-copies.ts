@@ -25,7 +25,10 @@ export function inflowResetRecords(
     });
 }
 
-/** The records by which tables that are restored from `saved` under their names replace the copies that `db` has lost. */
+/**
+ * The records by which tables that are restored from `saved` under their names replace the copies
+ * that `db` has lost.
+ */
 export function restoredCopyRecords(
   db: DbState,
   saved: DbState,

@@ -20,7 +20,10 @@ import type { SdbState } from './state.ts';
 /** A stored statement whose `sql` is the whole `create` statement. */
 export interface StoredEntry extends StoredStatement {
   readonly kind: StoredKind;
-  /** Unique in the cluster for its kind. A continuous query without one has that of its table, and a view's or rollup's includes its database. */
+  /**
+   * Unique in the cluster for its kind. A continuous query without one has that of its table, and a
+   * view's or rollup's includes its database.
+   */
   readonly name: string;
   /** The database with which it is dropped and restored. */
   readonly db: string;

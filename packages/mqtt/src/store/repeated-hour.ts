@@ -30,7 +30,10 @@ export class RepeatedHour {
     this.#precision = precision;
   }
 
-  /** Returns whether a choice is not borne out by the time of arrival. Throws TaosError, after which it can be called again. */
+  /**
+   * Returns whether a choice is not borne out by the time of arrival. Throws TaosError, after which
+   * it can be called again.
+   */
   async place(messages: readonly Message[], decoded: readonly Decoded[]): Promise<boolean> {
     // The rows of earlier batches are stored, so their times can be read again.
     if (this.#histories.size > TABLES_MAX) this.#histories.clear();

@@ -22,7 +22,10 @@ export interface PlacerOptions {
   readonly note: (text: string) => void;
 }
 
-/** Gives rows their final tables and times, which depend on what is stored. Its methods throw TaosError, and can then be repeated. */
+/**
+ * Gives rows their final tables and times, which depend on what is stored. Its methods throw
+ * TaosError, and can then be repeated.
+ */
 export class RowPlacer {
   readonly #note: PlacerOptions['note'];
   readonly #owners: TableOwners | undefined;

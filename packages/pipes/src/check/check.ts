@@ -1,4 +1,7 @@
-/** Compares the schemas, tags and rows of both ends. It changes neither, and notes differences for the pipe's status. */
+/**
+ * Compares the schemas, tags and rows of both ends. It changes neither, and notes differences for
+ * the pipe's status.
+ */
 import { sleep } from '@tdnode/common';
 import type { SourceTable, TableCursor } from '@tdnode/contracts';
 import { sliceBatch } from '@tdnode/query';

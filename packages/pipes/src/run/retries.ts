@@ -102,7 +102,10 @@ export class Retries {
   }
 }
 
-/** Divides entries by their first and last day, so that one late row does not make a comparison read a year of every table. */
+/**
+ * Divides entries by their first and last day, so that one late row does not make a comparison read
+ * a year of every table.
+ */
 function byRange(
   entries: readonly BacklogEntry[],
   times: ReturnType<typeof timeArithmetic>,

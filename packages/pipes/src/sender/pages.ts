@@ -30,7 +30,10 @@ interface Read extends TimeRange {
   readonly tables: readonly SourceTable[];
 }
 
-/** Yields spans that cover the whole range of each table. A page is valid until the next is asked for, which is read meanwhile. */
+/**
+ * Yields spans that cover the whole range of each table. A page is valid until the next is asked
+ * for, which is read meanwhile.
+ */
 export async function* pagesOf(
   pipe: Pipe,
   tables: readonly SourceTable[],

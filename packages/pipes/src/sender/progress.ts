@@ -94,7 +94,10 @@ export function newProgress({ uid, created }: Identity): Progress {
   };
 }
 
-/** The bytes for the target. Until the source's cluster `isUpgraded`, a dnode of release 0.3.0 may run the pipe next. */
+/**
+ * The bytes for the target. Until the source's cluster `isUpgraded`, a dnode of release 0.3.0 may
+ * run the pipe next.
+ */
 export function encodeProgress(
   whole: Progress,
   { isUpgraded }: { readonly isUpgraded: boolean },
@@ -128,7 +131,10 @@ function comparingAll(progress: Progress): Progress {
   return { ...progress, cursor: FIRST_TABLE, isSendingIds: false, backlog };
 }
 
-/** Returns the vgroups in which `offsets` lie before `goal`, each with the write time of its last copied record, or 0. */
+/**
+ * Returns the vgroups in which `offsets` lie before `goal`, each with the write time of its last
+ * copied record, or 0.
+ */
 export function behind(offsets: FeedOffsets, goal: FeedOffsets): Map<number, number> {
   const positions = positionsOf(offsets);
   return new Map(

@@ -18,7 +18,10 @@ export interface ExtraTable extends ListedTable {
   readonly rows: number;
 }
 
-/** Lists the tables that may be copies of the source's: all, or those of one supertable. Each copied supertable comes first without tables. */
+/**
+ * Lists the tables that may be copies of the source's: all, or those of one supertable. Each copied
+ * supertable comes first without tables.
+ */
 export async function* listTarget(pipe: Pipe, only?: SourceTable): AsyncGenerator<TargetTables> {
   const supertable = only ?? (await ownSupertable(pipe));
   let after: TableCursor | undefined = FIRST_TABLE;

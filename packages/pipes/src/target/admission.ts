@@ -15,7 +15,10 @@ interface ReceivedCall {
   readonly sender: Sender;
 }
 
-/** Serves a call if its token allows the sender's database, prefix and tag, and a change only if its inflow is not paused. */
+/**
+ * Serves a call if its token allows the sender's database, prefix and tag, and a change only if its
+ * inflow is not paused.
+ */
 export async function serveAdmitted<T>(
   { web, name, db, sender }: ReceivedCall,
   { featureLevel, inflows }: TableAccess,

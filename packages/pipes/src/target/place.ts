@@ -43,7 +43,10 @@ export function obstacleOf(
     : undefined;
 }
 
-/** Afterwards the table must be matched again. It is then `copy`, `unbound` or `missing`, unless there is a conflict. */
+/**
+ * Afterwards the table must be matched again. It is then `copy`, `unbound` or `missing`, unless
+ * there is a conflict.
+ */
 export async function place(
   copies: Copies,
   table: Placed,

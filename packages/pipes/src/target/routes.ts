@@ -36,7 +36,10 @@ export function pipeErrorHandler(
   reply.code(statusOf(error)).headers(HEADERS).send(body);
 }
 
-/** Serves the call that the path names. The database is the URL's `db`, so that rights are checked before the body is read. */
+/**
+ * Serves the call that the path names. The database is the URL's `db`, so that rights are checked
+ * before the body is read.
+ */
 export async function servePipeCall(
   web: FastifyRequest,
   reply: FastifyReply,

@@ -110,7 +110,10 @@ function translateBinary(expression: Binary, scope: Scope): Expression {
   return { ...expression, left, right, escape: expression.escape ?? '\\' };
 }
 
-/** Translates the other operand. Beside a schema's name in the catalog, `'public'` is the database that it stands for. */
+/**
+ * Translates the other operand. Beside a schema's name in the catalog, `'public'` is the database
+ * that it stands for.
+ */
 function comparedWith(operand: Expression, other: Expression, scope: Scope): Expression {
   const value = scope.translate(other);
   if (value.kind !== 'string' || operand.kind !== 'column' || !SCHEMA_COLUMNS.has(operand.name))

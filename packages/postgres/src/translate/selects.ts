@@ -165,7 +165,10 @@ function sourceOfRows(
   return { kind: 'subquery', select: { ...select, branches }, alias: undefined, start, end };
 }
 
-/** Translates the sources, but not their join conditions. `select f(x)` of a function that returns rows gets them as its source. */
+/**
+ * Translates the sources, but not their join conditions. `select f(x)` of a function that returns
+ * rows gets them as its source.
+ */
 function withSources(
   branch: SelectBranch,
   outer: Scope,

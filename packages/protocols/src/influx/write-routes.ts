@@ -1,6 +1,6 @@
 /**
- * `/write` of InfluxDB 1, also as `/influxdb/v1/write`, and `/api/v2/write` of InfluxDB 2: line protocol into the database
- * that is named (docs/write/influx.md).
+ * `/write` of InfluxDB 1, also as `/influxdb/v1/write`, and `/api/v2/write` of InfluxDB 2: line
+ * protocol into the database that is named (docs/write/influx.md).
  */
 import { cutText } from '@tdnode/common';
 import type { PointsWritten } from '@tdnode/taosc';

@@ -7,15 +7,19 @@ import { readSeriesKey } from './key-reader.ts';
 /** Characters of each parameter, which is copied for every line. */
 const MAX_LENGTH = 512;
 
-/** Reads keys that have `prefix` before them, which keeps them apart from the same lines sent without these parameters. */
+/**
+ * Reads keys that have `prefix` before them, which keeps them apart from the same lines sent
+ * without these parameters.
+ */
 export interface KeyRewrite {
   readonly prefix: Uint8Array;
   readonly readKey: ReadKey;
 }
 
 /**
- * A retention policy other than the default becomes a tag, so that its points do not replace the default policy's. The value of the
- * tag `tableTag` names the child table (taosAdapter's `table_name_key`). undefined if neither applies. Throws BadRequestError.
+ * A retention policy other than the default becomes a tag, so that its points do not replace the
+ * default policy's. The value of the tag `tableTag` names the child table (taosAdapter's
+ * `table_name_key`). undefined if neither applies. Throws BadRequestError.
  */
 export function keyRewriteOf(policy: string, tableTag: string): KeyRewrite | undefined {
   const isDefault = isDefaultPolicy(policy);

@@ -17,7 +17,10 @@ const UNITS: ReadonlyMap<string, bigint> = new Map([
 
 type Members = Readonly<Record<string, unknown>>;
 
-/** A point, or the reason why there is none. A timestamp, value or tag may also be TDengine's `{ "value": …, "type": … }`. */
+/**
+ * A point, or the reason why there is none. A timestamp, value or tag may also be TDengine's
+ * `{ "value": …, "type": … }`.
+ */
 export function pointOfJson(json: unknown): Point | string {
   if (!isObject(json)) return 'a point is a JSON object';
   const { metric, timestamp, tags = null } = json;

@@ -1,4 +1,7 @@
-/** The attributes of resources, scopes and data points as tags. Different sets of attributes give different tags. Pure. */
+/**
+ * The attributes of resources, scopes and data points as tags. Different sets of attributes give
+ * different tags. Pure.
+ */
 import { TAGS_MAX } from '@tdnode/common';
 import { BadRequestError } from '../failure.ts';
 import { listOf, membersOf, type Members } from './json-values.ts';
@@ -13,7 +16,10 @@ export function plainName(name: string): string {
   return name.replaceAll(/[^\w:\u0080-\u{10ffff}]/gu, '_');
 }
 
-/** The attributes of an object. Values whose names become equal are joined with `;` in the order of their keys, as OpenTelemetry specifies. */
+/**
+ * The attributes of an object. Values whose names become equal are joined with `;` in the order of
+ * their keys, as OpenTelemetry specifies.
+ */
 export function tagsOf(of: unknown, prefix = ''): Map<string, string> {
   const byKey = new Map<string, string>();
   for (const { key, value } of listOf(of, 'attributes')) {
@@ -40,7 +46,10 @@ export function scopeTags(scope: Members): Tags {
   return withTags(tags, new Map(own));
 }
 
-/** `outer` and `inner` together. An outer tag that an inner one of another value would hide becomes `exported_<name>`. */
+/**
+ * `outer` and `inner` together. An outer tag that an inner one of another value would hide becomes
+ * `exported_<name>`.
+ */
 export function withTags(outer: Tags, inner: Tags): Tags {
   // Too many to store; they are not copied for every point.
   if (inner.size === 0 || outer.size > TAGS_MAX) return outer;

@@ -1,6 +1,7 @@
 /**
- * OpenTelemetry's metrics as points, named as Prometheus names them, so that PromQL finds them by remote read: a histogram is
- * `name_bucket` with the tag `le`, `name_sum` and `name_count`, and the quantiles of a summary have the tag `quantile`. Pure.
+ * OpenTelemetry's metrics as points, named as Prometheus names them, so that PromQL finds them by
+ * remote read: a histogram is `name_bucket` with the tag `le`, `name_sum` and `name_count`, and the
+ * quantiles of a summary have the tag `quantile`. Pure.
  */
 import { TAGS_MAX } from '@tdnode/common';
 import type { Point } from '../add-point.ts';

@@ -1,4 +1,7 @@
-/** Remote read: any Prometheus evaluates PromQL, rules and alerts over what is stored here (docs/write/prometheus.md). */
+/**
+ * Remote read: any Prometheus evaluates PromQL, rules and alerts over what is stored here
+ * (docs/write/prometheus.md).
+ */
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify';
 import { databaseOf } from '../database-name.ts';
 import { protocolErrorHandler, sendLine } from '../failure.ts';

@@ -8,8 +8,8 @@ const MAX_DECOMPRESSED_BYTES = 32 * 1024 * 1024;
 const SYNC_BYTES = 1024 * 1024;
 
 /**
- * The native addon. It is loaded at the start, because an upgrade may replace its files under the running server. On a platform
- * that it does not support, only the requests that await it fail.
+ * The native addon. It is loaded at the start, because an upgrade may replace its files under the
+ * running server. On a platform that it does not support, only the requests that await it fail.
  */
 export const snappy = import('snappy');
 snappy.catch(() => undefined); // reported to each request that awaits it

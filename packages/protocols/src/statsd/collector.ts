@@ -1,6 +1,7 @@
 /**
- * Aggregates StatsD values until the next flush: one point per stored series, with the columns of Telegraf's plugin. A gauge is kept
- * for an hour, since `+1` changes it; everything else starts again with each flush. Pure.
+ * Aggregates StatsD values until the next flush: one point per stored series, with the columns of
+ * Telegraf's plugin. A gauge is kept for an hour, since `+1` changes it; everything else starts
+ * again with each flush. Pure.
  */
 import type { Account, Claim } from '@tdnode/common';
 import type { Point } from '../add-point.ts';

@@ -1,4 +1,7 @@
-/** `/telegraf/<db>` of TDengine 2.1, for programs that were written for it; Telegraf itself writes to `/write` (docs/write/influx.md). */
+/**
+ * `/telegraf/<db>` of TDengine 2.1, for programs that were written for it; Telegraf itself writes
+ * to `/write` (docs/write/influx.md).
+ */
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify';
 import { readPoints } from '../add-point.ts';
 import { decodedSegment } from '../database-name.ts';

@@ -1,6 +1,7 @@
 /**
- * The aggregate of one select. Expressions after it are first bound over the input rows, with a field for each aggregate call, and
- * then lifted: group keys become the key fields, and any other input column needs a reason to have one value per result row.
+ * The aggregate of one select. Expressions after it are first bound over the input rows, with a
+ * field for each aggregate call, and then lifted: group keys become the key fields, and any other
+ * input column needs a reason to have one value per result row.
  */
 import { invalidOperation } from '@tdnode/common';
 import { fieldsIn, newField } from '../logical/expr.ts';
@@ -158,7 +159,10 @@ function checkFamilies(calls: readonly AggregateCall[]): void {
     throw invalidOperation(MIXED_UP, `${own.name} and ${other.name} need separate queries`);
 }
 
-/** A column beside aggregates must come from one row: that of a single selector, or of `last_row`, which all take the same. */
+/**
+ * A column beside aggregates must come from one row: that of a single selector, or of `last_row`,
+ * which all take the same.
+ */
 function checkSelectors(selectors: readonly AggregateCall[], name: string): void {
   if (selectors.length === 0)
     throw bareInvalid(

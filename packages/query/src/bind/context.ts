@@ -32,7 +32,10 @@ export interface Sources {
   starsOf(select: SelectStatement, demand: Demand): Demand;
 }
 
-/** The rules of a dialect that has logical types, for the clauses that compare or combine values. They throw TaosError. */
+/**
+ * The rules of a dialect that has logical types, for the clauses that compare or combine values.
+ * They throw TaosError.
+ */
 export interface Typing {
   /** The operands of a comparison, converted to one type. */
   readonly comparable: (
@@ -99,7 +102,10 @@ export interface Dialect {
 export interface BoundQuery {
   readonly node: LogicalNode;
   readonly columns: readonly ResultField[];
-  /** The conditions of a correlated subquery, over the outer fields and fields of `node`. The caller must apply them. */
+  /**
+   * The conditions of a correlated subquery, over the outer fields and fields of `node`. The caller
+   * must apply them.
+   */
   readonly correlation: readonly Expr[];
   /** The conditions are over the rows below the query's aggregate or limit; see `dependent-join.ts`. */
   readonly isDependent?: true;
@@ -107,7 +113,10 @@ export interface BoundQuery {
   readonly onlyRow: OnlyRow | undefined;
 }
 
-/** An aggregate without groups has a row even where no input row matches, so its other clauses are evaluated with the outer rows. */
+/**
+ * An aggregate without groups has a row even where no input row matches, so its other clauses are
+ * evaluated with the outer rows.
+ */
 export interface OnlyRow {
   /** Adds the aggregate's results, and those of the subqueries after it, to each outer row. */
   readonly join: (outer: LogicalNode, condition: Expr | undefined) => LogicalNode;

@@ -27,7 +27,10 @@ export function unsupportedCorrelation(): TaosError {
   );
 }
 
-/** `node` is the subquery without its `condition` on outer columns, and `column` its result. Throws TaosError for other shapes. */
+/**
+ * `node` is the subquery without its `condition` on outer columns, and `column` its result. Throws
+ * TaosError for other shapes.
+ */
 export function dependentJoin(
   node: LogicalNode,
   column: Expr,

@@ -114,7 +114,10 @@ function isStoredTag(node: LogicalNode, expr: Expr): boolean {
   return storedRowsOf(node)?.isSorted === false && isTag(node, expr);
 }
 
-/** The aggregate node. `rowsWhere` gives the input under some conditions; `where` is split into its time range and the rest. */
+/**
+ * The aggregate node. `rowsWhere` gives the input under some conditions; `where` is split into its
+ * time range and the rest.
+ */
 export function finishAggregation(
   { select, from, context }: SelectParts,
   aggregation: Aggregation,

@@ -1,4 +1,7 @@
-/** Aggregates that need rows outside of the queried range of time: `interp`, `increase`, functions of held values, and `fill(locf)`. */
+/**
+ * Aggregates that need rows outside of the queried range of time: `interp`, `increase`, functions
+ * of held values, and `fill(locf)`.
+ */
 import { invalidOperation, isCalendarUnit, timeArithmetic } from '@tdnode/common';
 import type { FixedWindow, Interpolation, TimeRange } from '@tdnode/contracts';
 import type { DurationLiteral, Expression, SelectBranch } from '@tdnode/sql';
@@ -28,7 +31,10 @@ import { inStorageType } from './storage-types.ts';
 
 type Points = NonNullable<Interpolation['points']> & Pick<Interpolation, 'clock'>;
 
-/** Parameters of the `interp` calls that stand for `_isfilled` and `_irowts_origin`. Written calls have 0, 1 or none. */
+/**
+ * Parameters of the `interp` calls that stand for `_isfilled` and `_irowts_origin`. Written calls
+ * have 0, 1 or none.
+ */
 export const IS_FILLED = 2;
 export const ORIGIN = 3;
 
@@ -211,8 +217,9 @@ export function bindLookBack(
 }
 
 /**
- * Over a join no step leads from one group to another. Where a call follows a stored table from row to row, its groups must therefore be whole
- * tables: other groups would lose the steps between them, or mix the values of several tables.
+ * Over a join no step leads from one group to another. Where a call follows a stored table from row
+ * to row, its groups must therefore be whole tables: other groups would lose the steps between
+ * them, or mix the values of several tables.
  */
 export function checkJoinedSeries({ calls, keys }: AggregateNode, join: LogicalNode): void {
   const values = keys.map(({ expr }) => expr);

@@ -43,7 +43,10 @@ export class Scope {
   readonly members: readonly ScopeMember[];
   /** The stored table, if it is the only item of the `from` clause. */
   readonly table: PlanTable | undefined;
-  /** The columns that `join … using` has merged. They hide the members' columns of the same name, unless those are qualified. */
+  /**
+   * The columns that `join … using` has merged. They hide the members' columns of the same name,
+   * unless those are qualified.
+   */
   readonly merged: readonly ScopeColumn[];
   readonly #pinned: ScopeColumn[] = [];
   #time: ScopeColumn | undefined;

@@ -46,7 +46,10 @@ export class SelectBinder {
   readonly resultSubqueries = new Subqueries((expr) => this.lift(expr));
   readonly windows: WindowCalls;
   readonly added: AddedRows | undefined;
-  /** Set before result expressions are bound: the aggregate, the keys of `partition by`, and the time range of `where`. */
+  /**
+   * Set before result expressions are bound: the aggregate, the keys of `partition by`, and the
+   * time range of `where`.
+   */
   aggregation: Aggregation | undefined;
   partitionKeys: readonly Expr[] = [];
   #range: SelectRange = { ...ALL_TIME, rest: [], isInDoubt: () => false };
@@ -104,7 +107,10 @@ export class SelectBinder {
     );
   }
 
-  /** A key of `order by` or `distinct on`. With time windows, the time column stands for the window's start, unless it is a partition key. */
+  /**
+   * A key of `order by` or `distinct on`. With time windows, the time column stands for the
+   * window's start, unless it is a partition key.
+   */
   orderKey(key: Expression): Expr {
     const item = itemOfKey(key, this.#select.items);
     if (item !== undefined) return this.item(item.expression);

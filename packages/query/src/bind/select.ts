@@ -1,6 +1,6 @@
 /**
- * One select as a logical plan. Its stages are: from, where, aggregate, fill, having, window functions, qualify, the limits of
- * groups, distinct, order by, limit, and the select list.
+ * One select as a logical plan. Its stages are: from, where, aggregate, fill, having, window
+ * functions, qualify, the limits of groups, distinct, order by, limit, and the select list.
  */
 import { invalidOperation, SqlType } from '@tdnode/common';
 import type { SelectBranch } from '@tdnode/sql';

@@ -1,4 +1,7 @@
-/** The where clause. In a subquery, the conditions that use columns of the enclosing select are set apart for its join. */
+/**
+ * The where clause. In a subquery, the conditions that use columns of the enclosing select are set
+ * apart for its join.
+ */
 import type { Expression } from '@tdnode/sql';
 import { fieldsIn } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';

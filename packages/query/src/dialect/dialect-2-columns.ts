@@ -41,7 +41,10 @@ export function withFoldedItems(select: ExplicitSelect, scope: Scope): ExplicitS
   return items.every((item, i) => item === select.items[i]) ? select : { ...select, items };
 }
 
-/** The time of windows, series and ranked rows comes first, and the tags of `group by` last. TDengine 3's clauses turn that off. */
+/**
+ * The time of windows, series and ranked rows comes first, and the tags of `group by` last.
+ * TDengine 3's clauses turn that off.
+ */
 export function withAddedColumns(select: ExplicitSelect, scope: Scope): ExplicitSelect {
   const { items, groupBy, partitionBy, window, distinct, range } = select;
   const namesWindow = [...items, ...select.orderBy].some(({ expression }) =>

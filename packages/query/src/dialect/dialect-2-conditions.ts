@@ -1,4 +1,7 @@
-/** The conditions of dialect 2, restated in standard SQL. Only tests of a column against a literal, joined by `and` and `or`, differ. */
+/**
+ * The conditions of dialect 2, restated in standard SQL. Only tests of a column against a literal,
+ * joined by `and` and `or`, differ.
+ */
 import { invalidOperation, isStringType, SqlType } from '@tdnode/common';
 import type { Binary, Expression, SelectBranch } from '@tdnode/sql';
 import { foldNumber } from '../bind/constant.ts';

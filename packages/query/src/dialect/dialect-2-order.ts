@@ -1,6 +1,7 @@
 /**
- * `order by` and `limit` of aggregates in dialect 2. As long as the order is one that TDengine 2.1 has (the first group key, the
- * time, the column that `top` ranks), it applies within each group, and so does `limit`. Any other order is that of the whole result.
+ * `order by` and `limit` of aggregates in dialect 2. As long as the order is one that TDengine 2.1
+ * has (the first group key, the time, the column that `top` ranks), it applies within each group,
+ * and so does `limit`. Any other order is that of the whole result.
  */
 import { invalidOperation } from '@tdnode/common';
 import type { Call, Expression, OrderItem } from '@tdnode/sql';

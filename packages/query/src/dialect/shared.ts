@@ -23,8 +23,8 @@ export function isSeries(select: ExplicitSelect): boolean {
 }
 
 /**
- * `slimit` counts the groups of `keys`. With `partition by` and no `order by`, `limit` counts the rows of each of them; otherwise
- * those of the whole result.
+ * `slimit` counts the groups of `keys`. With `partition by` and no `order by`, `limit` counts the
+ * rows of each of them; otherwise those of the whole result.
  */
 export function withLimits(
   select: ExplicitSelect,
@@ -73,7 +73,10 @@ function composed(first: LimitClause, second: LimitClause | undefined): LimitCla
   return { ...first, limit: limit === Infinity ? -1 : limit, offset: inner.offset + outer.offset };
 }
 
-/** If `order by` starts with a key, `slimit` takes the groups in that order. Raw rows have no order of groups by themselves. */
+/**
+ * If `order by` starts with a key, `slimit` takes the groups in that order. Raw rows have no order
+ * of groups by themselves.
+ */
 function groupOrderOf(
   select: ExplicitSelect,
   keys: readonly Expression[],

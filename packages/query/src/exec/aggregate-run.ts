@@ -37,7 +37,10 @@ const LOOK_UP_UNITS = 40;
 /** The average stretch length from which it pays to let the block compute the sums. */
 const MIN_SUMMED_ROWS = 16;
 
-/** Slots buffered before their states are sent, if later rows rarely hit existing slots, or if slots hold lists of values. */
+/**
+ * Slots buffered before their states are sent, if later rows rarely hit existing slots, or if slots
+ * hold lists of values.
+ */
 const OWN_SLOTS = 32_768;
 /** Otherwise memory is the limit, and is checked each time this many slots have been added. */
 const SLOTS_PER_CHECK = 256;

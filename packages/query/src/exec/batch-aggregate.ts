@@ -23,7 +23,10 @@ import type { FilteredTable } from './table-list.ts';
 const RUN_UNITS = 16;
 const READ_UNITS = 1000;
 
-/** Whether the fragment's result does not depend on the order of rows, nor on where one table ends and the next begins. */
+/**
+ * Whether the fragment's result does not depend on the order of rows, nor on where one table ends
+ * and the next begins.
+ */
 export function takesBatches(fragment: AggregateFragment): boolean {
   const { functions, window } = fragment;
   return (

@@ -1,7 +1,8 @@
 /**
- * Follows the values of one table from row to row, for the calls that need more than the rows of a window: `increase` takes the step
- * from the previous value, functions of spans take each value with how long it held, and carrying calls take the last known value in
- * windows without one. All start from the table's last value before the range.
+ * Follows the values of one table from row to row, for the calls that need more than the rows of a
+ * window: `increase` takes the step from the previous value, functions of spans take each value
+ * with how long it held, and carrying calls take the last known value in windows without one. All
+ * start from the table's last value before the range.
  */
 import {
   precisionOfTicks,

@@ -6,7 +6,10 @@ import { lowerBound, upperBound } from '../functions/ranges.ts';
 import { sliceVector } from '../operators/vectors.ts';
 import type { BlockCursor, Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
 
-/** A colId is a position among the columns of the rows. As a tag, a column has the value of the partition's first row. */
+/**
+ * A colId is a position among the columns of the rows. As a tag, a column has the value of the
+ * partition's first row.
+ */
 export class PartitionScan implements Scan {
   readonly #rows: Batch;
   readonly #bounds: ArrayLike<number>;

@@ -46,7 +46,10 @@ export function bytesToArrange(batch: Batch): number {
   return 2 * batchBytes(batch) + 24 * batch.rows;
 }
 
-/** Yields the partitions of the input, several at a time. If memory is short, `split` gets the remaining rows, sorted. */
+/**
+ * Yields the partitions of the input, several at a time. If memory is short, `split` gets the
+ * remaining rows, sorted.
+ */
 export async function* partitionsOf<Piece = never>(
   input: AsyncIterable<Batch>,
   columns: readonly PlanColumn[],
@@ -159,8 +162,9 @@ export async function arrange(
 }
 
 /**
- * The bounds of the partitions if each is already contiguous and sorted, as the tables of a scan are. Otherwise undefined, and
- * `groups` has the keys of the rows before the first one that is out of place.
+ * The bounds of the partitions if each is already contiguous and sorted, as the tables of a scan
+ * are. Otherwise undefined, and `groups` has the keys of the rows before the first one that is out
+ * of place.
  */
 async function boundsAsGiven(
   rows: Batch,

@@ -73,7 +73,10 @@ function* runInChunks(
   yield* (chunk.length < MIN_BATCH_TABLES ? runTables : runChunk)(chunk, context);
 }
 
-/** Reads the tables that share the first one's condition in batches, if the scan offers that, and the others one by one. */
+/**
+ * Reads the tables that share the first one's condition in batches, if the scan offers that, and
+ * the others one by one.
+ */
 function* runChunk(
   chunk: readonly FilteredTable[],
   context: TableContext,

@@ -1,4 +1,7 @@
-/** `first_max(column)` and `last_max(column)`: `first` and `last` with a defined result where several rows have that time. */
+/**
+ * `first_max(column)` and `last_max(column)`: `first` and `last` with a defined result where
+ * several rows have that time.
+ */
 import type { FunctionDefinition } from './aggregator.ts';
 import { Edge } from './edge.ts';
 import { first } from './first.ts';

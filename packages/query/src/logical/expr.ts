@@ -1,6 +1,7 @@
 /**
- * The planner's one form of expression: typed trees over the fields of plan nodes. Equal expressions of one statement are the same
- * object, so they are compared with `===` and used as keys of maps.
+ * The planner's one form of expression: typed trees over the fields of plan nodes. Equal
+ * expressions of one statement are the same object, so they are compared with `===` and used as
+ * keys of maps.
  */
 import {
   SqlType,
@@ -375,7 +376,10 @@ export function isVolatile(expr: Expr): boolean {
   return expr.kind === 'call' && expr.isVolatile;
 }
 
-/** Whether some row can make the expression an error, so that it must not be evaluated for rows that do not reach it. */
+/**
+ * Whether some row can make the expression an error, so that it must not be evaluated for rows that
+ * do not reach it.
+ */
 export function canFail(expr: Expr): boolean {
   return expr.kind === 'call' && expr.canFail;
 }

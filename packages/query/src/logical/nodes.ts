@@ -1,6 +1,7 @@
 /**
- * The logical plan: a tree of relational operators with standard SQL meaning, whatever the dialect. The binder builds it, rules
- * rewrite it, and `physical/` decides what runs where. `properties.ts` derives each node's fields, nullability and order.
+ * The logical plan: a tree of relational operators with standard SQL meaning, whatever the dialect.
+ * The binder builds it, rules rewrite it, and `physical/` decides what runs where. `properties.ts`
+ * derives each node's fields, nullability and order.
  */
 import type { Member } from '@tdnode/codec';
 import type { TagValue } from '@tdnode/common';
@@ -42,7 +43,10 @@ export type Source =
   | { readonly kind: 'time' | 'tbname' }
   | { readonly kind: 'column' | 'tag'; readonly colId: number };
 
-/** The rows of a table or supertable. The binder sets only the first three properties; rules push the others into it. */
+/**
+ * The rows of a table or supertable. The binder sets only the first three properties; rules push
+ * the others into it.
+ */
 export interface ScanNode {
   readonly kind: 'scan';
   readonly table: PlanTable;

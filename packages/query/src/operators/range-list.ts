@@ -30,7 +30,10 @@ export class RangeList {
     this.#highs = Float64Array.from(all, ({ high }) => high);
   }
 
-  /** Sets `mask` to 1 for the rows in a range, and to 0 for the others. Ascending values, such as times, rarely need a search. */
+  /**
+   * Sets `mask` to 1 for the rows in a range, and to 0 for the others. Ascending values, such as
+   * times, rarely need a search.
+   */
   mark(data: Float64Array, mask: Uint8Array, from: number, to: number): void {
     const highs = this.#highs;
     for (let row = from; row < to;) {

@@ -77,7 +77,10 @@ export function projected(
   return { kind: 'project', input, outputs, columns: columnsOf(wanted) };
 }
 
-/** For an operator that produces fields only: builds it for the fields that `wanted` reads, and computes `wanted` above it. */
+/**
+ * For an operator that produces fields only: builds it for the fields that `wanted` reads, and
+ * computes `wanted` above it.
+ */
 export function overFields(
   wanted: readonly Expr[],
   exprs: Exprs,

@@ -1,6 +1,7 @@
 /**
- * The physical plan: a tree of operators that run at the coordinator, whose leaves gather fragments from vnodes. It is plain data
- * and can be sent to another thread. Columns are known by position, and times between operators are ticks.
+ * The physical plan: a tree of operators that run at the coordinator, whose leaves gather fragments
+ * from vnodes. It is plain data and can be sent to another thread. Columns are known by position,
+ * and times between operators are ticks.
  */
 import type { Precision, TagValue } from '@tdnode/common';
 import type { AggregateFragment, Fragment, IntervalWindow, Program } from '@tdnode/contracts';

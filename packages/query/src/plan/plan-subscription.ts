@@ -19,7 +19,10 @@ export interface SubscriptionPlan {
   readonly fragment: RowsFragment;
 }
 
-/** The table that a subscription's select reads; throws TaosError if it has a clause that looks at more than one row. */
+/**
+ * The table that a subscription's select reads; throws TaosError if it has a clause that looks at
+ * more than one row.
+ */
 export function subscribedTable(select: SelectStatement): FromTable {
   const [branch, ...more] = select.branches;
   const [table, second] = branch?.from ?? [];

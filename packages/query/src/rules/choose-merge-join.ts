@@ -1,4 +1,7 @@
-/** An inner join on equal times merges its inputs in time order. It holds no input in memory, and its rows come in time order. */
+/**
+ * An inner join on equal times merges its inputs in time order. It holds no input in memory, and
+ * its rows come in time order.
+ */
 import { SqlType } from '@tdnode/common';
 import type { Expr } from '../logical/expr.ts';
 import { joinKeysOf } from '../logical/join-keys.ts';

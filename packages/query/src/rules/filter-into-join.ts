@@ -1,6 +1,6 @@
 /**
- * Moves conditions into a join and on to its inputs. A condition on a column holds for the columns that equal it too, so that no
- * vnode sends rows which nothing can match.
+ * Moves conditions into a join and on to its inputs. A condition on a column holds for the columns
+ * that equal it too, so that no vnode sends rows which nothing can match.
  */
 import { conjunctsOf, fieldsIn, isVolatile, readsOnly } from '../logical/expr.ts';
 import type { Expr, Exprs } from '../logical/expr.ts';
@@ -46,7 +46,10 @@ export const filterIntoJoin: Rule = (node, exprs) => {
   );
 };
 
-/** The parts of a join's condition that concern one input only filter that input, unless the join keeps its unmatched rows. */
+/**
+ * The parts of a join's condition that concern one input only filter that input, unless the join
+ * keeps its unmatched rows.
+ */
 export const pushJoinCondition: Rule = (node, exprs) => {
   if (node.kind !== 'join' || keepsRightRows(node.type) || node.near !== undefined)
     return undefined;

@@ -1,4 +1,7 @@
-/** Moves a projection above the node that reads it, or merges it into that node, so that other rules see through subqueries. */
+/**
+ * Moves a projection above the node that reads it, or merges it into that node, so that other rules
+ * see through subqueries.
+ */
 import { isVolatile } from '../logical/expr.ts';
 import type { ProjectNode } from '../logical/nodes.ts';
 import { mapExpressions } from '../logical/map-expressions.ts';

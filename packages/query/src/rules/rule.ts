@@ -4,8 +4,8 @@ import { canFail, fieldsIn } from '../logical/expr.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
 
 /**
- * Returns an equivalent plan for a node whose inputs are already rewritten, or undefined if it does not apply. It is tried again on
- * its result, so it must move work towards the leaves or remove it.
+ * Returns an equivalent plan for a node whose inputs are already rewritten, or undefined if it does
+ * not apply. It is tried again on its result, so it must move work towards the leaves or remove it.
  */
 export type Rule = (node: LogicalNode, exprs: Exprs) => LogicalNode | undefined;
 

@@ -33,7 +33,10 @@ export interface ProgramInputs {
 
 const encoder = new TextEncoder();
 
-/** The program's value for rows `[from, to)`, at the same indexes of the result. Throws TaosError if a needed row fails. */
+/**
+ * The program's value for rows `[from, to)`, at the same indexes of the result. Throws TaosError if
+ * a needed row fails.
+ */
 export function evaluate(
   program: Program,
   inputs: ProgramInputs,

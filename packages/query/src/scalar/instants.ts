@@ -86,7 +86,10 @@ function splitWide(vector: I64Vector, { ms, ticks }: Instants, from: number, per
   }
 }
 
-/** The instants as a TIMESTAMP vector, which may take their memory. One that does not fit fails, naming the function. */
+/**
+ * The instants as a TIMESTAMP vector, which may take their memory. One that does not fit fails,
+ * naming the function.
+ */
 export function timestampsOf(name: string, instants: Instants, evaluation: Evaluation): Vector {
   const { from, to } = evaluation;
   const { ms, ticks } = instants;

@@ -1,6 +1,6 @@
 /**
- * Comparisons with a JSON operand. An SQL number, string or BOOL stands for the JSON value of that kind. NULL gives NULL, and a
- * comparison of different kinds is false, `<>` included.
+ * Comparisons with a JSON operand. An SQL number, string or BOOL stands for the JSON value of that
+ * kind. NULL gives NULL, and a comparison of different kinds is false, `<>` included.
  */
 import { SqlType, type Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
@@ -40,8 +40,9 @@ export function withJson(operator: ScalarFunction): ScalarFunction {
 }
 
 /**
- * The name under which a plan calls an operator. With a JSON operand it is another, so that no rule turns the call into a range, an
- * index lookup or a join key. Two JSON values are equal exactly if their bytes are, so that `=` keeps its name.
+ * The name under which a plan calls an operator. With a JSON operand it is another, so that no rule
+ * turns the call into a range, an index lookup or a join key. Two JSON values are equal exactly if
+ * their bytes are, so that `=` keeps its name.
  */
 export function plannedName(name: string, args: readonly ValueType[]): string {
   if (!args.some(isJson) || (name === '=' && args.every(isJson))) return name;

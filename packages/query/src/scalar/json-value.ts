@@ -1,4 +1,7 @@
-/** Reads JSON values from their canonical text: a tag's object, or one of its strings, numbers and booleans. JSON's null is SQL's NULL. */
+/**
+ * Reads JSON values from their canonical text: a tag's object, or one of its strings, numbers and
+ * booleans. JSON's null is SQL's NULL.
+ */
 import { isNullString, type Vector } from '@tdnode/common';
 
 /** A JSON string is its UTF-8 bytes; an object is its canonical text, as a JavaScript string. */
@@ -21,7 +24,10 @@ export function jsonValueOf(bytes: Uint8Array): JsonValue {
   return Number.isSafeInteger(value) || !/^-?\d+$/.test(text) ? value : BigInt(text);
 }
 
-/** Reads a JSON vector through `convert`. The rows of one table repeat its tag, so a value equal to the last is not decoded again. */
+/**
+ * Reads a JSON vector through `convert`. The rows of one table repeat its tag, so a value equal to
+ * the last is not decoded again.
+ */
 export function jsonReader<T>(
   vector: Vector,
   convert: (value: JsonValue) => T,
@@ -41,7 +47,10 @@ export function jsonReader<T>(
   };
 }
 
-/** Where the value of a key begins in the JSON text `[from, to)`; -1 if it is not an object with that key. The key is in quotes. */
+/**
+ * Where the value of a key begins in the JSON text `[from, to)`; -1 if it is not an object with
+ * that key. The key is in quotes.
+ */
 export function findMember(bytes: Uint8Array, from: number, to: number, key: Uint8Array): number {
   if (bytes[from] !== OPEN_BRACE) return -1;
   for (let at = from + 1; at < to;) {

@@ -117,7 +117,10 @@ function parsedLiteral(literal: TagValue | undefined): { readonly value: Uint8Ar
   throw invalidOperation('invalid parameters', `to_json: ${tag.reason}`);
 }
 
-/** Bytes that sort as the JSON values do: by kind, then numbers by size and strings by their bytes. Plans sort by it. */
+/**
+ * Bytes that sort as the JSON values do: by kind, then numbers by size and strings by their bytes.
+ * Plans sort by it.
+ */
 const jsonSortKey: ScalarFunction = {
   name: 'json sort key',
   arity: [1, 1],

@@ -127,7 +127,10 @@ export interface FillRange extends TimeRange {
   readonly reachesNow: boolean;
 }
 
-/** The rows that a window function sees. Offsets are from the current row, negative before it, and infinite if unbounded. */
+/**
+ * The rows that a window function sees. Offsets are from the current row, negative before it, and
+ * infinite if unbounded.
+ */
 export interface Frame {
   /** `range`: offsets are in values of the last sort key, and 0 includes all rows with equal keys. */
   readonly unit: 'rows' | 'range';

@@ -94,8 +94,9 @@ function counts(input: Vector | undefined, { from, to }: Frames): Float64Array {
 }
 
 /**
- * Combines the values of each frame without ever subtracting, so that a large value leaves no rounding error behind. The frame is
- * split at `middle`: `suffixes[i]` combines the rows `[i, middle)`, and `back` the rows from `middle` on. NaN is NULL.
+ * Combines the values of each frame without ever subtracting, so that a large value leaves no
+ * rounding error behind. The frame is split at `middle`: `suffixes[i]` combines the rows
+ * `[i, middle)`, and `back` the rows from `middle` on. NaN is NULL.
  */
 function slide(
   data: Float64Array,

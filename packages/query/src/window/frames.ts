@@ -5,7 +5,10 @@ import { isSameRow } from '../operators/vectors.ts';
 import type { SortColumn } from '../physical/nodes.ts';
 import type { Frame } from '../types/metadata.ts';
 
-/** The frame of row `i` is the rows `[from[i], to[i])`, with `from[i] <= to[i]`. Neither ever decreases from one row to the next. */
+/**
+ * The frame of row `i` is the rows `[from[i], to[i])`, with `from[i] <= to[i]`. Neither ever
+ * decreases from one row to the next.
+ */
 export interface Frames {
   readonly from: Int32Array;
   readonly to: Int32Array;

@@ -26,7 +26,10 @@ export interface WindowInput {
 
 export interface WindowFunction {
   readonly usage: string;
-  /** The result's type, the positions of the arguments that are evaluated per row, and the constant ones. Undefined: wrong arguments. */
+  /**
+   * The result's type, the positions of the arguments that are evaluated per row, and the constant
+   * ones. Undefined: wrong arguments.
+   */
   readonly bind: (
     args: readonly Argument[],
     ignoresNulls: boolean,

@@ -65,7 +65,10 @@ export class CertificateFiles {
     this.#logger.info('UTL', `certificate reload requested: ${outcome}`);
   }
 
-  /** Installs changed files. Unusable ones leave the current certificates in place, and each new failure is logged once. */
+  /**
+   * Installs changed files. Unusable ones leave the current certificates in place, and each new
+   * failure is logged once.
+   */
   poll(): 'reloaded' | 'unchanged' | 'failed' {
     try {
       const isChanged = this.#install();

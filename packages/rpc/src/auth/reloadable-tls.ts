@@ -1,4 +1,7 @@
-/** TLS settings that can be replaced while ports are open. New connections use the new ones; open connections are not affected. */
+/**
+ * TLS settings that can be replaced while ports are open. New connections use the new ones; open
+ * connections are not affected.
+ */
 import type { SecureContextOptions, Server } from 'node:tls';
 import type { TlsOptions, TlsPem } from './tls.ts';
 

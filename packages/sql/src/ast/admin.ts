@@ -8,7 +8,10 @@ import type { Span } from './span.ts';
 /** `create database [if not exists] d options`, `create topic …`: options in written order, repeats kept. */
 export interface CreateDatabase extends Span {
   readonly kind: 'createDatabase';
-  /** Written `create topic` without `as`: the topic of 2.1's enterprise edition, a database that takes `partitions` too. */
+  /**
+   * Written `create topic` without `as`: the topic of 2.1's enterprise edition, a database that
+   * takes `partitions` too.
+   */
   readonly topic: boolean;
   readonly ifNotExists: boolean;
   readonly name: string;

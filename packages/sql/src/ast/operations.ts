@@ -58,7 +58,10 @@ export interface VerifyBackup extends Job {
   readonly backupId: string | undefined;
 }
 
-/** `restore database d [as e] [from 'id'] [until 'time'] [keep n]`, `restore table …`; without an object, `restore cluster`. */
+/**
+ * `restore database d [as e] [from 'id'] [until 'time'] [keep n]`, `restore table …`; without an
+ * object, `restore cluster`.
+ */
 export interface Restore extends Job {
   readonly kind: 'restore';
   readonly object:

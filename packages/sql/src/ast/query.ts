@@ -10,7 +10,10 @@ import type { Span } from './span.ts';
 export interface SelectStatement extends Span {
   readonly kind: 'select';
   readonly branches: readonly SelectBranch[];
-  /** The operator before each branch but the first; absent if all are `union all`. `intersect` binds more tightly than the others. */
+  /**
+   * The operator before each branch but the first; absent if all are `union all`. `intersect` binds
+   * more tightly than the others.
+   */
   readonly operators?: readonly SetOperator[];
   /** The clauses after a parenthesized last branch. */
   readonly tail?: Pick<SelectBranch, 'orderBy' | 'limit'>;

@@ -248,7 +248,10 @@ export class InsertParser {
     return this.#readRows(table, 0, values);
   }
 
-  /** Reads clauses for as long as each is for the table that followed the previous one last time; returns the position after them. */
+  /**
+   * Reads clauses for as long as each is for the table that followed the previous one last time;
+   * returns the position after them.
+   */
   #readPredictedClauses(start: number): number {
     if (this.#generation !== this.#catalog.generation) return start;
     const { database, mayWrite } = this.#context;

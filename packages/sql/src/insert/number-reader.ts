@@ -1,6 +1,7 @@
 /**
- * Reads the numbers of a row straight into their columns' arrays. Most of an INSERT's time is spent here. V8 checks type, bounds
- * and detachment at every load, so the text is loaded four bytes at a time.
+ * Reads the numbers of a row straight into their columns' arrays. Most of an INSERT's time is spent
+ * here. V8 checks type, bounds and detachment at every load, so the text is loaded four bytes at a
+ * time.
  */
 import { POWERS_OF_TEN, SqlType, readDecimal } from '@tdnode/common';
 import type { ColumnBuffer } from './column-buffer.ts';
@@ -32,9 +33,9 @@ export class NumberReader {
   }
 
   /**
-   * Reads values of the form `-123.456`, each with its comma or parenthesis, until the row ends, or a value has another form, does
-   * not fit or ends the text. Returns the position of the value at `index`. Mantissas below 2⁵³ and powers of ten are exact, so one
-   * division rounds correctly.
+   * Reads values of the form `-123.456`, each with its comma or parenthesis, until the row ends, or
+   * a value has another form, does not fit or ends the text. Returns the position of the value at
+   * `index`. Mantissas below 2⁵³ and powers of ten are exact, so one division rounds correctly.
    */
   // oxlint-disable-next-line max-lines-per-function -- one loop, with its constants
   read(columns: readonly ColumnBuffer[], row: number, start: number): number {
@@ -161,7 +162,10 @@ function storeInteger(column: ColumnBuffer, row: number, value: number): boolean
   }
 }
 
-/** Reads a number with more digits or an exponent into a FLOAT or DOUBLE column; returns the position after it, or -1. */
+/**
+ * Reads a number with more digits or an exponent into a FLOAT or DOUBLE column; returns the
+ * position after it, or -1.
+ */
 export function readLongNumber(
   column: ColumnBuffer,
   row: number,

@@ -1,9 +1,10 @@
 /**
- * `insert into <supertable> (tbname, <tags>, <columns>) values (…) (…)`, as in TDengine 3: each row names its child table, which is
- * created with the row's tags if it does not exist. The three kinds of values may come in any order.
+ * `insert into <supertable> (tbname, <tags>, <columns>) values (…) (…)`, as in TDengine 3: each row
+ * names its child table, which is created with the row's tags if it does not exist. The three kinds
+ * of values may come in any order.
  *
- * The readers of tags and of rows each get a copy of the statement in which the other values are blanked out. So values are converted
- * as in any other insert, and errors keep their positions.
+ * The readers of tags and of rows each get a copy of the statement in which the other values are
+ * blanked out. So values are converted as in any other insert, and errors keep their positions.
  */
 import { invalidOperation, syntaxError } from '@tdnode/common';
 import { BACKQUOTE, CLOSE, COMMA, DOUBLE_QUOTE, OPEN, QUOTE, SPACE } from '../lexer/ascii.ts';
@@ -117,7 +118,10 @@ export class SupertableRows {
     return roles;
   }
 
-  /** Finds the marks of the list at `start`; returns the position after it. A comma before the parenthesis is allowed. */
+  /**
+   * Finds the marks of the list at `start`; returns the position after it. A comma before the
+   * parenthesis is allowed.
+   */
   #scanList(start: number): number {
     const sql = this.#sql;
     const marks = this.#marks;

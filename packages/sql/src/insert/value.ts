@@ -101,7 +101,10 @@ export function convertTimeTag(
     : { converted: addDuration(converted.value, offset, context), next: offset.next };
 }
 
-/** Converts the token for any other tag: as for a column, but `true` is the number 1, and quoted numbers take more forms. */
+/**
+ * Converts the token for any other tag: as for a column, but `true` is the number 1, and quoted
+ * numbers take more forms.
+ */
 export function convertTag(token: TokenReader, tag: ValueType): Converted {
   const { kind } = token;
   if (isStringType(tag.type)) return convertTimeless(token, tag);

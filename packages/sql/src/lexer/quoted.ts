@@ -24,9 +24,9 @@ import {
 } from './ascii.ts';
 
 /**
- * The character that a backslash and the character `code` stand for; -1 if both stay as they are. Quotes and backslashes are
- * escaped in both dialects. Dialect 3 adds `\n`, `\r` and `\t`, keeps `\%` and `\_` for `like` and `\x` for VARBINARY,
- * and drops any other backslash.
+ * The character that a backslash and the character `code` stand for; -1 if both stay as they are.
+ * Quotes and backslashes are escaped in both dialects. Dialect 3 adds `\n`, `\r` and `\t`, keeps
+ * `\%` and `\_` for `like` and `\x` for VARBINARY, and drops any other backslash.
  */
 export function unescaped(code: number, dialect: SqlDialect): number {
   if (code === QUOTE || code === DOUBLE_QUOTE || code === BACKSLASH) return code;

@@ -10,7 +10,10 @@ import { parseSelectStatement } from './select.ts';
 /** The names that Alertmanager accepts, without those that Prometheus reserves. */
 const PAIR_NAME = /^(?!__)[a-z_]\w*$/i;
 
-/** createAlert ::= ifNotExists name 'every' duration ('for' duration)? ('labels' pairs)? ('annotations' pairs)? ('notify' name (',' name)*)? 'as' (union | noData) */
+/**
+ * createAlert ::= ifNotExists name 'every' duration ('for' duration)? ('labels' pairs)?
+ * ('annotations' pairs)? ('notify' name (',' name)*)? 'as' (union | noData)
+ */
 export function parseCreateAlert(cursor: Cursor, start: number): ast.CreateAlert {
   const ifNotExists = parseIfNotExists(cursor);
   const name = parseName(cursor, 'an alert name');

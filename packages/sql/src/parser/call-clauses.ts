@@ -10,7 +10,10 @@ import { asDuration } from './duration.ts';
 
 type Parse = (cursor: Cursor) => Expression;
 
-/** callClauses ::= ('within' 'group' '(' 'order' 'by' orderItem, … ')')? ('filter' '(' 'where' expression ')')? ('over' (name | window))? */
+/**
+ * callClauses ::= ('within' 'group' '(' 'order' 'by' orderItem, … ')')? ('filter' '(' 'where'
+ * expression ')')? ('over' (name | window))?
+ */
 export function parseCallClauses(cursor: Cursor, call: Call, parseExpression: Parse): Call {
   if (cursor.kind !== TokenKind.ID) return call;
   let { height } = cursor;

@@ -16,7 +16,10 @@ export interface Operands {
 type Parts = Pick<Call, 'name' | 'args' | 'distinct' | 'aliases'>;
 type NextArgument = (form?: keyof Operands) => Expression;
 
-/** call ::= ID '(' ('*' | 'distinct'? expression, … | extract | position | substring | overlay | trim | cols)? order? nulls? ')' nulls? */
+/**
+ * call ::= ID '(' ('*' | 'distinct'? expression, … | extract | position | substring | overlay |
+ * trim | cols)? order? nulls? ')' nulls?
+ */
 export function parseCall(cursor: Cursor, name: string, start: number, operands: Operands): Call {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   let height = -1;

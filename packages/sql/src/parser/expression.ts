@@ -445,7 +445,10 @@ function parseArguments(cursor: Cursor): Expression[] {
   return items;
 }
 
-/** primary ::= '(' expression ')' | 'exists'? subquery | ('+' | '-' | '~') postfix | interval | number | STRING | BOOL | 'null' | 'now' ('(' ')')? | case | cast | reference | call */
+/**
+ * primary ::= '(' expression ')' | 'exists'? subquery | ('+' | '-' | '~') postfix | interval |
+ * number | STRING | BOOL | 'null' | 'now' ('(' ')')? | case | cast | reference | call
+ */
 function parsePrimary(cursor: Cursor): Expression {
   cursor.height = 0;
   return (cursor.postgres && parsePostgresPrimary(cursor, COMMON)) ?? parseCommonPrimary(cursor);
@@ -593,7 +596,10 @@ function parseQualified(
   return { kind: 'column', ...owner, name, start, end: cursor.previousEnd };
 }
 
-/** `timestamp '2026-03-29 08:00'` and `date '2026-03-29'`; before any other string the word is a column with an alias. */
+/**
+ * `timestamp '2026-03-29 08:00'` and `date '2026-03-29'`; before any other string the word is a
+ * column with an alias.
+ */
 function isTypedTime(word: string, quoted: string): boolean {
   return (word === 'timestamp' || word === 'date') && /^'\d{4}-\d/.test(quoted);
 }

@@ -13,7 +13,10 @@ import { parseColumnList, parseIfExists, parseIfNotExists } from './name.ts';
 import { parseName, parseNewTableName, parseTableName } from './name.ts';
 import { parseSelectStatement } from './select.ts';
 
-/** createTopic ::= ifNotExists name ('as' (union | 'stable' tableName ('where' expression)? | 'database' name) | option*) */
+/**
+ * createTopic ::= ifNotExists name ('as' (union | 'stable' tableName ('where' expression)? |
+ * 'database' name) | option*)
+ */
 export function parseCreateTopic(cursor: Cursor, start: number): ast.CreateTopic | CreateDatabase {
   const ifNotExists = parseIfNotExists(cursor);
   const quoted = cursor.kind === TokenKind.QUOTED_NAME;
@@ -106,7 +109,10 @@ export function parseCreateStream(cursor: Cursor, start: number): CreateStream {
   return { kind: 'createStream', ifNotExists, table, columns, tags, select, options, start, end };
 }
 
-/** streamOption ::= 'trigger' 'window_close' | 'watermark' duration | 'fill_history' (0 | 1) 'async'? | 'ignore' ('expired' | 'update') 0 */
+/**
+ * streamOption ::= 'trigger' 'window_close' | 'watermark' duration | 'fill_history' (0 | 1)
+ * 'async'? | 'ignore' ('expired' | 'update') 0
+ */
 function parseStreamOption(cursor: Cursor): Partial<StreamClauses> {
   const { start } = cursor;
   switch (

@@ -75,8 +75,9 @@ function takeOneOf<T extends string>(cursor: Cursor, words: readonly T[]): T | u
 }
 
 /**
- * joinType ::= 'asof'? ('inner' | 'left' | 'right' | 'full' | 'cross')? ('outer' | 'semi' | 'anti' | 'asof' | 'window')?
- * joinCondition ::= ('on' expression | 'using' names)? ('window_offset' '(' offset ',' offset ')')? ('jlimit' signed)?
+ * joinType ::= 'asof'? ('inner' | 'left' | 'right' | 'full' | 'cross')? ('outer' | 'semi' | 'anti'
+ * | 'asof' | 'window')? joinCondition ::= ('on' expression | 'using' names)? ('window_offset' '('
+ * offset ',' offset ')')? ('jlimit' signed)?
  */
 function parseJoin(cursor: Cursor): ast.FromItem[] {
   const { start } = cursor;

@@ -166,8 +166,8 @@ export function parseLiteral(cursor: Cursor): Literal {
 const HEX = /^0x[\da-f]{1,16}(?!\w)/i;
 
 /**
- * tag ::= literal | HEX | keyword | ('now' ('(' ')')? | INTEGER) (('+' | '-') DURATION)? — a bare word is a string, even if it is a keyword. `TagReader`
- * accepts the same values in an INSERT.
+ * tag ::= literal | HEX | keyword | ('now' ('(' ')')? | INTEGER) (('+' | '-') DURATION)? — a bare
+ * word is a string, even if it is a keyword. `TagReader` accepts the same values in an INSERT.
  */
 export function parseTag(cursor: Cursor): Literal {
   const isNow = cursor.atKeyword('now');

@@ -19,7 +19,10 @@ const productions: ReadonlyMap<string, Production> = new Map<string, Production>
   ['balance', parseBalance],
 ]);
 
-/** operation ::= undrop | purge | backup | verify | restore | split | balance — undefined if another word comes first */
+/**
+ * operation ::= undrop | purge | backup | verify | restore | split | balance — undefined if another
+ * word comes first
+ */
 export function parseOperation(cursor: Cursor): ast.OperationStatement | undefined {
   const { start, kind } = cursor;
   const parse = kind === TokenKind.ID ? productions.get(cursor.text().toLowerCase()) : undefined;

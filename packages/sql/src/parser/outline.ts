@@ -58,7 +58,10 @@ export function awaitsSelect(sql: string): boolean {
   return lacksBody || ['union', 'except', 'intersect'].includes(words.at(-1)!);
 }
 
-/** Every word of a query that may name a column or tag, and `*` if it stands for columns, as it does everywhere but in `count(*)`. */
+/**
+ * Every word of a query that may name a column or tag, and `*` if it stands for columns, as it does
+ * everywhere but in `count(*)`.
+ */
 export function namesIn(sql: string): ReadonlySet<string> {
   const tokens = [...tokensOf(sql)];
   const names = new Set<string>();
@@ -90,8 +93,8 @@ export function hasEnclosedJoin(sql: string): boolean {
 const TABLE_TOKENS = 5;
 
 /**
- * The `where` condition of a valid query that reads one table once, so that no row failing it can affect the result. Undefined for
- * joins, subqueries, set operations and CTEs.
+ * The `where` condition of a valid query that reads one table once, so that no row failing it can
+ * affect the result. Undefined for joins, subqueries, set operations and CTEs.
  */
 export function soleCondition(sql: string): Expression | undefined {
   const tokens = [...tokensOf(sql)];

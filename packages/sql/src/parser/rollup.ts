@@ -6,7 +6,10 @@ import { parseDuration } from './duration.ts';
 import { parseIfExists, parseIfNotExists, parseName, parseSigned, parseTableName } from './name.ts';
 import { parseKeepDays } from './table-options.ts';
 
-/** createRollup ::= 'recursive'? 'tsma' ifNotExists name 'on' tableName functions? 'interval' '(' duration ')' ('keep' days)? ('since' signed)? */
+/**
+ * createRollup ::= 'recursive'? 'tsma' ifNotExists name 'on' tableName functions? 'interval' '('
+ * duration ')' ('keep' days)? ('since' signed)?
+ */
 export function parseCreateRollup(cursor: Cursor, start: number): ast.CreateRollup {
   const isRecursive = cursor.optionalWord('recursive');
   cursor.expectWord('tsma');

@@ -60,7 +60,13 @@ type ShowStatement =
   | ast.ShowCreateTable
   | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | tags | (name '.')? ('comments' | 'tsmas' | 'ttls') | 'cluster' ('alive' | 'disks' | 'dnodes' | 'maintenance' word? | 'streams' | 'vnodes' | 'zones')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources' | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')? ofDatabase) */
+/**
+ * show ::= 'show' (create | user | tags | (name '.')? ('comments' | 'tsmas' | 'ttls') | 'cluster'
+ * ('alive' | 'disks' | 'dnodes' | 'maintenance' word? | 'streams' | 'vnodes' | 'zones')? | 'alerts'
+ * | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources'
+ * | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')?
+ * ofDatabase)
+ */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
@@ -183,7 +189,10 @@ function parseShowCluster(cursor: Cursor, start: number): ast.Show {
   return plainShow(cursor, start, what);
 }
 
-/** user ::= 'user' ('privileges' | 'databases') — no system database is ever listed, so the latter is `show databases` */
+/**
+ * user ::= 'user' ('privileges' | 'databases') — no system database is ever listed, so the latter
+ * is `show databases`
+ */
 function parseShowUser(cursor: Cursor, start: number): ast.Show {
   if (cursor.optionalKeyword('databases')) return plainShow(cursor, start, 'databases');
   cursor.expectWord('privileges');

@@ -61,7 +61,10 @@ export function parseCreateSource(cursor: Cursor, start: number): ast.CreateSour
   return { kind: 'createSource', ifNotExists, name, ...definition, start, end: cursor.previousEnd };
 }
 
-/** alterSource ::= name (('replay' | 'discard') 'rejected' | definition | ('topic' STRING)? ('into' tableName)? sourceClause*) */
+/**
+ * alterSource ::= name (('replay' | 'discard') 'rejected' | definition | ('topic' STRING)? ('into'
+ * tableName)? sourceClause*)
+ */
 export function parseAlterSource(cursor: Cursor, start: number): ast.AlterSource {
   const name = parseName(cursor, 'a source name');
   const change = parseChange(cursor);

@@ -21,7 +21,10 @@ type CreateStatement =
   | ast.CreateChildTables
   | ast.CreateStream;
 
-/** createTable ::= ifNotExists tableName (columns ('tags' columns)? options | (columns ('tags' columns)?)? stream | using children*) */
+/**
+ * createTable ::= ifNotExists tableName (columns ('tags' columns)? options | (columns ('tags'
+ * columns)?)? stream | using children*)
+ */
 export function parseCreateTable(cursor: Cursor, start: number): CreateStatement {
   const entryStart = cursor.start;
   const ifNotExists = parseIfNotExists(cursor);

@@ -13,7 +13,10 @@ export function optionalTransferKind(cursor: Cursor): ast.TransferKind | undefin
   return KINDS.find((word) => cursor.optionalWord(word));
 }
 
-/** createPipe ::= ifNotExists name 'from' copied 'to' name ('.' name)? pipeNaming ('with' 'deletes')? ('rate' signed)? */
+/**
+ * createPipe ::= ifNotExists name 'from' copied 'to' name ('.' name)? pipeNaming ('with'
+ * 'deletes')? ('rate' signed)?
+ */
 export function parseCreatePipe(cursor: Cursor, start: number): ast.CreatePipe {
   const ifNotExists = parseIfNotExists(cursor);
   const name = parseName(cursor, 'a pipe name');

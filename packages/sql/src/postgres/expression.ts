@@ -88,7 +88,10 @@ function parseArray(cursor: Cursor, start: number, common: CommonProductions): E
   return callOf(cursor, 'array[]', items, start);
 }
 
-/** suffix ::= '[' expression ']' | '.' name | ('->>' | 'overlaps') primary | 'collate' name — undefined for any other */
+/**
+ * suffix ::= '[' expression ']' | '.' name | ('->>' | 'overlaps') primary | 'collate' name —
+ * undefined for any other
+ */
 export function parsePostgresSuffix(
   cursor: Cursor,
   operand: Expression,

@@ -1,4 +1,7 @@
-/** Keeps a cache of databases and tables in step with the mnode, including lookups that are in flight when a change arrives. */
+/**
+ * Keeps a cache of databases and tables in step with the mnode, including lookups that are in
+ * flight when a change arrives.
+ */
 import { yieldToEventLoop } from '@tdnode/common';
 import type { CatalogChange, MnodeService } from '@tdnode/contracts';
 

@@ -22,7 +22,10 @@ export async function requireTable(
   });
 }
 
-/** For a name that is not a table's: throws a clearer error if it is a view's. `describe` tells at any feature level. */
+/**
+ * For a name that is not a table's: throws a clearer error if it is a view's. `describe` tells at
+ * any feature level.
+ */
 export async function refuseView(
   table: Pick<TableName, 'db' | 'name'>,
   session: Session,

@@ -1,4 +1,7 @@
-/** Converts the values of a query's result to the types of a table, as `insert … values` converts their literals. Pure. */
+/**
+ * Converts the values of a query's result to the types of a table, as `insert … values` converts
+ * their literals. Pure.
+ */
 import {
   NULL_BIGINT,
   SqlType,

@@ -59,8 +59,9 @@ async function deleteRange({ from, to }: TimeRange, deletion: Correction): Promi
 }
 
 /**
- * The matching child tables that have rows in the range. Their uids are looked up between two queries that both test the tags: a
- * table that is dropped and created again meanwhile either fails the second test or has another uid.
+ * The matching child tables that have rows in the range. Their uids are looked up between two
+ * queries that both test the tags: a table that is dropped and created again meanwhile either fails
+ * the second test or has another uid.
  */
 async function findTargets(condition: Expression, deletion: Correction): Promise<Target[]> {
   const { table: supertable, environment } = deletion;

@@ -1,6 +1,7 @@
 /**
- * `flush database` and `compact`: every replica writes its memtable to segment files, and for `compact` then rewrites all its files.
- * Both happen in the background while writes go on; the coordinator polls the replicas.
+ * `flush database` and `compact`: every replica writes its memtable to segment files, and for
+ * `compact` then rewrites all its files. Both happen in the background while writes go on; the
+ * coordinator polls the replicas.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';

@@ -13,7 +13,10 @@ const MAX_BYTES = 4 * 1024 * 1024;
 /** The memory that a value takes in a row, besides its bytes. */
 const VALUE_BYTES = 48;
 
-/** Reads a result that the planner has asked for; undefined if it is too large. The account pays for it until it closes. */
+/**
+ * Reads a result that the planner has asked for; undefined if it is too large. The account pays for
+ * it until it closes.
+ */
 export async function readForPlanner(
   batches: AsyncIterable<Batch> | Iterable<Batch>,
   { columns, precision }: QueryPlan,

@@ -1,6 +1,7 @@
 /**
- * Runs INSERT: the statement is parsed, and parsed again after the tables that the catalog cache lacks have been fetched or created.
- * It is atomic in each vgroup, not across them: when one fails, the error says how many rows are stored.
+ * Runs INSERT: the statement is parsed, and parsed again after the tables that the catalog cache
+ * lacks have been fetched or created. It is atomic in each vgroup, not across them: when one fails,
+ * the error says how many rows are stored.
  */
 import { levelNotReached } from '@tdnode/codec';
 import type { Clock, TaosError, TimeZone } from '@tdnode/common';

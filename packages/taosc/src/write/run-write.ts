@@ -1,6 +1,7 @@
 /**
- * The loop that every write runs, whether its rows come as SQL, as points or as typed batches: prepare the catalog, encode, send,
- * and retry once if the catalog was outdated. A retry leaves out the tables whose rows are already stored.
+ * The loop that every write runs, whether its rows come as SQL, as points or as typed batches:
+ * prepare the catalog, encode, send, and retry once if the catalog was outdated. A retry leaves out
+ * the tables whose rows are already stored.
  */
 import { pausedForSplit } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';

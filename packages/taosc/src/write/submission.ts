@@ -1,9 +1,10 @@
 /**
  * Sends the rows of one statement or request to their vgroups, for every write protocol.
  *
- * A write is atomic per vgroup only, so an attempt can succeed in part. Sending accepted rows again could undo a later update or
- * delete, so a retry must leave out `storedTables`. Progress is kept by table, not by vgroup: a table that was dropped and
- * created again may now be in a vgroup that has already accepted other rows.
+ * A write is atomic per vgroup only, so an attempt can succeed in part. Sending accepted rows again
+ * could undo a later update or delete, so a retry must leave out `storedTables`. Progress is kept
+ * by table, not by vgroup: a table that was dropped and created again may now be in a vgroup that
+ * has already accepted other rows.
  */
 import {
   ErrorCode,

@@ -1,4 +1,7 @@
-/** The calls between the main thread and its HTTP workers, besides those for metadata and vnodes. They stay within the process. */
+/**
+ * The calls between the main thread and its HTTP workers, besides those for metadata and vnodes.
+ * They stay within the process.
+ */
 import { deserialize, serialize } from 'node:v8';
 import { bytes, mapped, nothing, type Shape } from '@tdnode/codec';
 import type { ThreadStall, LogEntry } from '@tdnode/common';

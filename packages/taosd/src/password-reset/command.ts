@@ -7,7 +7,10 @@ import { errnoOf, reasonOf, StartupError } from '../startup-error.ts';
 import { readNewPassword } from './read-password.ts';
 import { writeResetRequest } from './request.ts';
 
-/** Resolves with the exit status; throws StartupError while a server runs on the folder, and for an invalid password. */
+/**
+ * Resolves with the exit status; throws StartupError while a server runs on the folder, and for an
+ * invalid password.
+ */
 export async function runPasswordReset(
   dataDir: string,
   print: (line: string) => void,

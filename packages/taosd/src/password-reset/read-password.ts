@@ -1,8 +1,14 @@
-/** Reads a new password from standard input, never from the command line, where other users and the shell history would see it. */
+/**
+ * Reads a new password from standard input, never from the command line, where other users and the
+ * shell history would see it.
+ */
 import readline from 'node:readline';
 import { StartupError } from '../startup-error.ts';
 
-/** On a terminal, asks twice without echo; otherwise takes the first line. Throws StartupError if the input ends first. */
+/**
+ * On a terminal, asks twice without echo; otherwise takes the first line. Throws StartupError if
+ * the input ends first.
+ */
 export async function readNewPassword(): Promise<string> {
   const terminal = process.stdin.isTTY;
   // A terminal interface without an output switches the echo off and prints nothing itself.

@@ -1,6 +1,7 @@
 /**
- * A pending reset of root's password: `dataDir/dnode/rootPasswordReset`, one line with the salted hash of the new password.
- * The offline command writes only this file. The metadata are replicated, so they may change only through the mnode's log.
+ * A pending reset of root's password: `dataDir/dnode/rootPasswordReset`, one line with the salted
+ * hash of the new password. The offline command writes only this file. The metadata are replicated,
+ * so they may change only through the mnode's log.
  */
 import { replaceFile, type FileSystem } from '@tdnode/common';
 import { readHash, writeHash, type PasswordHash } from '@tdnode/mnode';

@@ -69,7 +69,10 @@ export class PasswordReset {
   }
 }
 
-/** The password changes first, so that the old one cannot create a token after the list was read. Returns the number of tokens. */
+/**
+ * The password changes first, so that the old one cannot create a token after the list was read.
+ * Returns the number of tokens.
+ */
 async function resetRoot(mnode: Mnode, hash: PasswordHash): Promise<number> {
   await mnode.execute(`alter user ${ROOT_USER} pass '${writeHash(hash)}'`, session);
   const tokens = rootTokens(await mnode.execute('show tokens', session));

@@ -56,7 +56,10 @@ export interface BatchSources {
   readonly span: PartitionSpan;
   readonly duplicates: DuplicatePolicy;
   readonly scratches: ScratchPool;
-  /** Whether a table has deleted rows, or rows lost to corruption. Only a cursor handles those. Undefined if none has. */
+  /**
+   * Whether a table has deleted rows, or rows lost to corruption. Only a cursor handles those.
+   * Undefined if none has.
+   */
   readonly needsCursor: ((tid: number) => boolean) | undefined;
   /** Opens a cursor on the store's state at the time of the call. */
   readonly cursor: (tid: number, spec: CursorSpec) => BlockCursor;

@@ -96,7 +96,10 @@ export class BlockPiece implements Piece {
 /** Decoding a run of this many rows by itself costs less than caching its block. */
 const UNCACHED_ROWS = 256;
 
-/** One table's rows in a shared block. A few rows are decoded by themselves, or copied from the cached columns if the block's other tables are read too. */
+/**
+ * One table's rows in a shared block. A few rows are decoded by themselves, or copied from the
+ * cached columns if the block's other tables are read too.
+ */
 export class SharedRunPiece extends DecodedPiece implements Piece {
   readonly rows: number;
   readonly tsFirst: number;

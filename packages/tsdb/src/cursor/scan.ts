@@ -90,7 +90,10 @@ export interface BlockCursor {
   close(): void;
 }
 
-/** Runs of a batch, ascending by row. A run is rows of one table, ascending in time. Only the first `count` entries are valid. */
+/**
+ * Runs of a batch, ascending by row. A run is rows of one table, ascending in time. Only the first
+ * `count` entries are valid.
+ */
 export interface BatchRuns {
   readonly count: number;
   /** Each run's table, as a position in the scan's list of tids. */

@@ -1,4 +1,7 @@
-/** A table's columns according to its blocks. Healing must not rely on the schema in memory, which a rollback may undo. */
+/**
+ * A table's columns according to its blocks. Healing must not rely on the schema in memory, which a
+ * rollback may undo.
+ */
 import { widensExactly } from '@tdnode/common';
 import { columnKinds, type ColumnKind } from '../segment/layouts.ts';
 import type { StoredRun } from '../segment/table-runs.ts';

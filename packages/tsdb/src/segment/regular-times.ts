@@ -1,4 +1,7 @@
-/** Evenly spaced times, which a file stores as the first, the last and their number. Writer and reader use the same arithmetic. */
+/**
+ * Evenly spaced times, which a file stores as the first, the last and their number. Writer and
+ * reader use the same arithmetic.
+ */
 
 /** Ticks from row to row; 0 for a single row. */
 export function strideOf(first: number, last: number, rows: number): number {

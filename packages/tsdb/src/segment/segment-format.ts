@@ -1,4 +1,7 @@
-/** Sizes and offsets of a segment file (docs/internals/formats/segment.md). Everything is little-endian and starts at a multiple of 8. */
+/**
+ * Sizes and offsets of a segment file (docs/internals/formats/segment.md). Everything is
+ * little-endian and starts at a multiple of 8.
+ */
 import { isStoredNanoseconds, SqlType, typeWidth } from '@tdnode/common';
 import { align8 } from '../codec/aligned-bytes.ts';
 

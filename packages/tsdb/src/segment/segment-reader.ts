@@ -2,8 +2,8 @@
  * Reads a segment file of either format (docs/internals/formats/segment.md). Opening it reads the
  * root of its index; pages are read on demand and kept in the cache.
  *
- * Everything is verified whenever it is read from the file, so damage is a `CorruptionError` and never a wrong value. Any number of
- * cursors of one thread may share a reader.
+ * Everything is verified whenever it is read from the file, so damage is a `CorruptionError` and
+ * never a wrong value. Any number of cursors of one thread may share a reader.
  */
 import { crc32 } from 'node:zlib';
 import { CorruptionError } from '@tdnode/common';

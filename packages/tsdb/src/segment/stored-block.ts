@@ -76,7 +76,10 @@ export interface BlockPage {
   readonly readers: RunReaders;
 }
 
-/** One block of a file. Its columns other than the time are numbered from 0, as in its layout. Reads throw CorruptionError. */
+/**
+ * One block of a file. Its columns other than the time are numbered from 0, as in its layout. Reads
+ * throw CorruptionError.
+ */
 export class StoredBlock {
   readonly page: BlockPage;
   readonly number: number;

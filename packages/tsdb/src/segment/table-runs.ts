@@ -1,4 +1,7 @@
-/** Finds runs in a segment's index: those of one table, or those of all tables in turn. A run is the rows of one table in one block. */
+/**
+ * Finds runs in a segment's index: those of one table, or those of all tables in turn. A run is the
+ * rows of one table in one block.
+ */
 import type { RunPart } from '../codec/run-reader.ts';
 import type { IndexPage } from './index-page.ts';
 import type { ColumnKind } from './layouts.ts';

@@ -22,7 +22,10 @@ export interface TimesRead extends Pick<FeedRequest, 'from' | 'restoredAt' | 'wi
 
 type Times = Required<Pick<FeedHead, 'next' | 'spans' | 'events' | 'keptFrom' | 'removedBefore'>>;
 
-/** Returns the times of the rows that were written, erased, undropped or restored, and the events. Yields where other work may run. */
+/**
+ * Returns the times of the rows that were written, erased, undropped or restored, and the events.
+ * Yields where other work may run.
+ */
 export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefined, Times> {
   const { from, end, schemaUid } = request;
   const { precision } = vnode.options;

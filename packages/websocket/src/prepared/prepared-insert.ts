@@ -84,7 +84,10 @@ export class PreparedInserter {
     }
   }
 
-  /** Only `insert into supertable (tbname, …)` lists tags among its columns, and needs the schema to tell them apart. */
+  /**
+   * Only `insert into supertable (tbname, …)` lists tags among its columns, and needs the schema to
+   * tell them apart.
+   */
   async #boundNames(): Promise<BoundNames> {
     const { table, using, columns } = this.#insert;
     if (using !== undefined || table === undefined || columns?.includes(TABLE_NAME) !== true)

@@ -1,6 +1,7 @@
 /**
- * A consumer as a TMQ client sees it. The consumer counts a message as delivered once it is polled, but the client gets the rows only
- * with a later fetch. Until then, this keeps polls, commits and positions from passing the message.
+ * A consumer as a TMQ client sees it. The consumer counts a message as delivered once it is polled,
+ * but the client gets the rows only with a later fetch. Until then, this keeps polls, commits and
+ * positions from passing the message.
  */
 import { TaosError } from '@tdnode/common';
 import { OLDEST_OFFSET } from '@tdnode/contracts';
@@ -30,7 +31,10 @@ export class Delivery {
     return this.#consumer.topics;
   }
 
-  /** The next message, or the last one again if it was not fetched or the client names another as the last that it saw. */
+  /**
+   * The next message, or the last one again if it was not fetched or the client names another as
+   * the last that it saw.
+   */
   async poll(waitMs: number, seenId: number | undefined): Promise<PolledMessage | undefined> {
     const last = this.#last;
     if (last !== undefined && (!last.isFetched || (seenId ?? last.id) !== last.id)) {
@@ -97,7 +101,10 @@ export class Delivery {
     if (isFrom(this.#last?.content, partition)) this.#last = undefined;
   }
 
-  /** Leaves the group at the client's request. An automatic commit includes the last message if that was fetched. Never rejects. */
+  /**
+   * Leaves the group at the client's request. An automatic commit includes the last message if that
+   * was fetched. Never rejects.
+   */
   finish(): Promise<void> {
     return this.#consumer.close(this.#unfetched() === undefined);
   }

@@ -1,4 +1,7 @@
-/** One connection to `/rest/tmq`: its login, its subscription, and the dispatch of its requests (docs/internals/protocols/websocket.md). */
+/**
+ * One connection to `/rest/tmq`: its login, its subscription, and the dispatch of its requests
+ * (docs/internals/protocols/websocket.md).
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { WebSocketListener, WebSocketPeer } from '@tdnode/http';

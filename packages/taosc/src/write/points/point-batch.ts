@@ -1,4 +1,7 @@
-/** The points of one request as columns: what a protocol's parser fills and the coordinator stores. It is reused for later requests. */
+/**
+ * The points of one request as columns: what a protocol's parser fills and the coordinator stores.
+ * It is reused for later requests.
+ */
 import { MeasurementRows } from '../rows/measurement-rows.ts';
 import { WriteMemory } from '../rows/write-memory.ts';
 import { KnownSeries } from './known-series.ts';

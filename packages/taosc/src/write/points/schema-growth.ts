@@ -1,4 +1,7 @@
-/** Matches the points of one measurement against its supertable: what must be added or widened, and which points cannot be stored. Pure. */
+/**
+ * Matches the points of one measurement against its supertable: what must be added or widened, and
+ * which points cannot be stored. Pure.
+ */
 import { SqlType, isStringType, typeWidth, hasLength, type TagValue } from '@tdnode/common';
 import type { FieldColumn } from '../rows/field-column.ts';
 import type { PointRows } from './point-batch.ts';

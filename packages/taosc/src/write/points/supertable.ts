@@ -65,8 +65,8 @@ function bySentName(columns: readonly Column[], role: Role): Map<string, Column>
 }
 
 /**
- * A series' value for each tag of the supertable. Returns undefined if a tag must first be added or widened, and the reason if a
- * value can never be stored.
+ * A series' value for each tag of the supertable. Returns undefined if a tag must first be added or
+ * widened, and the reason if a value can never be stored.
  */
 export function tagValuesOf(
   key: SeriesKey,

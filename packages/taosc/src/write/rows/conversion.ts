@@ -1,4 +1,7 @@
-/** Whether a value can be stored in a column or tag without changing it. Rounding to FLOAT is the one change allowed. */
+/**
+ * Whether a value can be stored in a column or tag without changing it. Rounding to FLOAT is the
+ * one change allowed.
+ */
 import { isUtf8 } from 'node:buffer';
 import {
   SqlType,
@@ -50,7 +53,10 @@ export function stringMismatch(text: Uint8Array, { type, bytes }: Column): strin
 /** A tag's value as it is stored, or the reason why it cannot be. */
 export type ConvertedTag = { readonly value: TagValue } | { readonly reason: string };
 
-/** Converts a value to a tag's type. Protocols send all tags as strings, so a string may spell a number or a boolean. */
+/**
+ * Converts a value to a tag's type. Protocols send all tags as strings, so a string may spell a
+ * number or a boolean.
+ */
 export function convertTag(value: TagValue | string, tag: Column): ConvertedTag {
   if (value === null) return { value };
   if (isStringType(tag.type)) {

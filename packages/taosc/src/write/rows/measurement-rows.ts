@@ -1,7 +1,9 @@
 /**
- * The rows of one measurement or table schema in one request, column by column. It keeps its memory for the next request.
+ * The rows of one measurement or table schema in one request, column by column. It keeps its memory
+ * for the next request.
  *
- * A time is whole seconds since 1970 and nanoseconds within the second: exact for every precision, without big integers.
+ * A time is whole seconds since 1970 and nanoseconds within the second: exact for every precision,
+ * without big integers.
  */
 import { COLUMNS_MAX } from '@tdnode/common';
 import { FieldColumn, grown } from './field-column.ts';
