@@ -1,16 +1,17 @@
+import {
+  BACKQUOTE,
+  BACKSLASH,
+  DOUBLE_QUOTE,
+  MINUS,
+  POINT,
+  QUOTE,
+  SLASH,
+  STAR,
+} from '../lexer/ascii.ts';
 import { isDigit, isWordCharacter } from '../lexer/characters.ts';
 
 /** A statement with more literals is never cached. */
 const MAX_LITERALS = 256;
-
-const SINGLE_QUOTE = 0x27;
-const DOUBLE_QUOTE = 0x22;
-const BACKQUOTE = 0x60;
-const BACKSLASH = 0x5c;
-const DOT = 0x2e;
-const MINUS = 0x2d;
-const SLASH = 0x2f;
-const STAR = 0x2a;
 
 /**
  * Finds the plain literals of a statement: strings without escapes, integers, and the trailing
@@ -33,7 +34,7 @@ export class PlainLiterals {
     this.hash = text.length === 0 ? 0 : 1;
     for (let at = 0; at < text.length;) {
       const code = text.charCodeAt(at);
-      if (code === SINGLE_QUOTE || code === DOUBLE_QUOTE) {
+      if (code === QUOTE || code === DOUBLE_QUOTE) {
         const end = endOfQuoted(text, at, code);
         if (end === 0 || !this.#add(at, end)) return false;
         this.#addToHash(code);
@@ -45,7 +46,7 @@ export class PlainLiterals {
       } else if (isWordCharacter(code)) {
         const end = endOfWord(text, at);
         const digits = startOfDigits(text, at, end);
-        const isPlain = digits < end && (digits > at || text.charCodeAt(end) !== DOT);
+        const isPlain = digits < end && (digits > at || text.charCodeAt(end) !== POINT);
         if (isPlain && !this.#add(digits, end)) return false;
         const hashedEnd = isPlain ? digits : end;
         for (; at < hashedEnd; at++) this.#addToHash(text.charCodeAt(at));
