@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // Part of `npm run build`: writes ./dist, the files that the package, scripts/install.sh and the image all ship.
 //
+//   dist/index.js, dist/**/*.d.ts  what programs import (library.mjs)
 //   dist/launcher.js               starts a program or a thread (packages/common/src/launch)
 //   dist/<program>.cjs             one bundle per program
 //   dist/taosd-offline.cjs         taosd's commands for a stopped dnode, so that a server does not hold their code
@@ -23,6 +24,7 @@ import { sealCodeCache } from '../packages/common/dist/launch/code-cache.js';
 import { setRuntimeFlags } from '../packages/common/dist/launch/launcher.js';
 import { commitOf } from './commit.mjs';
 import { buildConsole } from './console.mjs';
+import { buildLibrary, writeLibraryTypes } from './library.mjs';
 import { noticesFor } from './notices.mjs';
 import { optionalPackage } from './optional-package.mjs';
 
@@ -151,10 +153,11 @@ const launcher = await build({
   format: 'esm',
   entryPoints: { launcher: compiled('common/dist/launch/launcher.js') },
 });
+const index = await buildLibrary(common);
 
 rmSync(folder, { recursive: true, force: true });
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-const results = [own, ...optional.map(({ library }) => library), foreign, launcher];
+const results = [own, ...optional.map(({ library }) => library), foreign, launcher, index];
 for (const { path: file, text } of results.flatMap((one) => one.outputFiles)) {
   mkdirSync(path.dirname(file), { recursive: true });
   const code = file.endsWith('.cjs') ? wrapBundle(text) : text;
@@ -162,6 +165,7 @@ for (const { path: file, text } of results.flatMap((one) => one.outputFiles)) {
   if (isCompressed(path.relative(folder, file))) writeFileSync(`${file}.gz`, gzipSync(ascii));
   else writeFileSync(file, ascii);
 }
+writeLibraryTypes(root, folder);
 
 const inputs = [...consoleInputs, ...Object.keys(foreign.metafile.inputs)];
 writeFileSync(path.join(folder, 'THIRD-PARTY-NOTICES.txt'), noticesFor(root, inputs));

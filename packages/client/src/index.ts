@@ -1,3 +1,6 @@
+export { connect } from './api/connect.ts';
+export { TdnodeError } from './api/tdnode-error.ts';
+export type * from './api/types.ts';
 export {
   LeaderFinder,
   isLeaderChangeError,
@@ -6,6 +9,6 @@ export {
 export { MnodeClient } from './mnode/mnode-client.ts';
 export { isRepeatable } from './mnode/repeatable.ts';
 export { collectRows, type CollectedRows, type CellValue } from './sql/collect-rows.ts';
-export { ClusterClient } from './sql/cluster-client.ts';
-export { SqlClient, type SqlClientOptions } from './sql/sql-client.ts';
+export type { FeedMessage } from './sql/read-feed.ts';
+export { RETRY_EVERYTHING, SqlClient, type SqlClientOptions } from './sql/sql-client.ts';
 export { pausedForSplit, retryAfterSplit } from './split-retry.ts';

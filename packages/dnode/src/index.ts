@@ -9,3 +9,4 @@ export type { DnodeHealth } from './dnode-health.ts';
 export { VnodeExecutor, type VnodeState } from './vnode-executor.ts';
 export { mnodeConfig } from './mnode-config.ts';
 export { TRANSPORT_OFFSET } from './replication-network.ts';
+export { SQL_CALLS, type SqlBackend } from './serve/serve-sql.ts';

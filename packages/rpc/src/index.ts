@@ -15,7 +15,7 @@ export { loadClientTls } from './auth/tls.ts';
 export type { ClientTls, TlsOptions, TlsPem } from './auth/tls.ts';
 export { VerifiedCredentials } from './auth/verified-credentials.ts';
 export { Connections } from './client/connections.ts';
-export { networkFailure } from './client/network-failure.ts';
+export { networkFailure, type TlsAdvice } from './client/network-failure.ts';
 export { framesOf } from './client/remote-stream.ts';
 export { RpcClient } from './client/rpc-client.ts';
 export { openFilesMax, socketsWithin } from './limits/open-files.ts';

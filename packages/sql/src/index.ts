@@ -62,7 +62,12 @@ export type { InsertName } from './insert/name-token.ts';
 export type { ChildTable, InsertCatalog, InsertNeeds, TableSchema } from './insert/catalog.ts';
 export { isPreparedInsert, parsePreparedInsert } from './prepared/prepared-insert.ts';
 export type { PreparedInsert } from './prepared/prepared-insert.ts';
-export { boundTableName, fillPlaceholders, placeholdersOf } from './prepared/placeholders.ts';
+export {
+  boundTableName,
+  fillPlaceholders,
+  placeholdersOf,
+  type BoundLiteral,
+} from './prepared/placeholders.ts';
 export { printOrigin } from './printer/origin.ts';
 export { printCreateRollup, printRollupFunction } from './printer/rollup.ts';
 export { printStoredView } from './printer/view.ts';

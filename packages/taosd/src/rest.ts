@@ -5,6 +5,7 @@ import { RestServer, type MetricsSource } from '@tdnode/http';
 import type { Protocols } from '@tdnode/protocols';
 import type { Audit, Coordinator } from '@tdnode/taosc';
 import { webSocketRoutes } from '@tdnode/websocket';
+import { clientRoutes } from './client-routes.ts';
 import type { Console } from './console.ts';
 import { startHttpWorkers, type HttpWorkersOptions } from './http-workers/http-workers.ts';
 import { metricsSource } from './monitoring.ts';
@@ -56,6 +57,7 @@ export async function startRest(parts: RestParts): Promise<RestPort | undefined>
     metrics,
     checkStatusLogin: (login, client) => parts.logins.check(login, client),
     routes: [
+      clientRoutes(service),
       ...protocols.routes,
       ...console.routes,
       transferRoutes({

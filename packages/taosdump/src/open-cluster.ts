@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import path from 'node:path';
-import { ClusterClient } from '@tdnode/client';
-import { parseConfig, readHostDefaults, systemClock } from '@tdnode/common';
+import { RETRY_EVERYTHING, SqlClient } from '@tdnode/client';
+import { parseConfig, readHostDefaults } from '@tdnode/common';
 import { loadClientTls, type ClientTls } from '@tdnode/rpc';
 import type { Connection } from './arguments.ts';
 import { DumpError } from './dump-error.ts';
@@ -12,17 +12,16 @@ const DEFAULT_CONFIG = '/etc/taos';
 export async function openCluster(
   connection: Connection,
   warn: (line: string) => void,
-): Promise<ClusterClient> {
+): Promise<SqlClient> {
   const { host, port, user, password } = connection;
-  const client = new ClusterClient({
-    endPoints: [`${host}:${port}`],
+  const client = new SqlClient({
+    ...RETRY_EVERYTHING,
+    endPoint: `${host}:${port}`,
     user,
     password,
     program: 'taosdump',
     dialect: 2,
     tls: tlsOf(connection),
-    clock: systemClock,
-    pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
     onUnreachable: (endPoint, error) =>
       warn(`${error.detail ?? `${endPoint} does not answer`}; using the other dnodes`),
   });

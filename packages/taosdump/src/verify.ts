@@ -1,5 +1,5 @@
 /** Compares files with the manifest (`--check`), and the cluster's tables with the files (`--verify`). */
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import type { VerifyCommand } from './arguments.ts';
 import { DumpError } from './dump-error.ts';
 import { checkedGroups } from './format/checked-groups.ts';
@@ -22,7 +22,7 @@ import { runWorkers } from './workers.ts';
 /** Without `client`, checks the files only. */
 export async function verify(
   command: VerifyCommand,
-  client: ClusterClient | undefined,
+  client: SqlClient | undefined,
   output: Output,
 ): Promise<Outcome> {
   const dump = new Dump(command.folder);
@@ -59,7 +59,7 @@ export async function verify(
 
 /** Adds to `problems` the schemas that cannot be compared. */
 async function prepareComparisons(
-  client: ClusterClient,
+  client: SqlClient,
   selection: Selection,
   problems: string[],
 ): Promise<ReadonlyMap<SelectedSchema, Comparison>> {

@@ -1,25 +1,14 @@
 import { randomBytes } from 'node:crypto';
-import { decode, encode, malformed } from '@tdnode/codec';
+import { decode, encode } from '@tdnode/codec';
+import { ErrorCode, TaosError, sleep, waitAtMost, type SqlDialect } from '@tdnode/common';
 import {
-  DISCARDED_HEADER,
-  ErrorCode,
-  TaosError,
-  WARNING_HEADER,
-  decodeBatch,
-  type Batch,
-  type SqlDialect,
-} from '@tdnode/common';
-import {
-  NetworkError,
+  CHILDREN_ONLY_HEADER,
+  MAX_SQL_BYTES,
   ROW_OVERWRITE_PATH,
   ROW_WRITE_PATH,
   SQL_HELLO_PATH,
   SQL_PATH,
-  errorOf,
-  failureShape,
   rowWrite,
-  rowsWritten,
-  sqlHead,
   sqlHello,
   sqlRequest,
   sqlWelcome,
@@ -29,47 +18,60 @@ import {
   type SqlConnection,
   type SqlWelcome,
 } from '@tdnode/contracts';
+import { outlineOf } from '@tdnode/sql';
+import { collectRows } from './collect-rows.ts';
 import {
-  Connections,
-  FrameKind,
-  framesOf,
-  networkFailure,
-  type ClientTls,
-  type Frame,
-} from '@tdnode/rpc';
+  Failover,
+  RETRY_PAUSE_MS,
+  isTransient,
+  type RetrySettings,
+  type UnreachableListener,
+} from './failover.ts';
+import { readFeed, type FeedMessage } from './read-feed.ts';
+import { readResult, readWritten } from './read-result.ts';
+import { Transport, bytesOf, type TransportOptions } from './transport.ts';
 
-/** The endpoint, credentials and session defaults of a `SqlClient`. */
-export interface SqlClientOptions {
-  /** `fqdn:serverPort` of any dnode. */
-  readonly endPoint: string;
-  readonly user: string;
-  readonly password: string;
-  readonly tls?: ClientTls | undefined;
+/** The dnodes, credentials and defaults of a `SqlClient`. */
+export interface SqlClientOptions
+  extends TransportOptions, Pick<RetrySettings, 'isRepeatable' | 'retryTimeoutMs'> {
+  /** `host:port` of a dnode's serverPort or REST port. If it is a list, `connect` adds no others. */
+  readonly endPoint: string | readonly string[];
   /** The program name that `show connections` lists. Defaults to `taos`. */
   readonly program?: string;
   /** The initial database. */
-  readonly db?: string;
+  readonly db?: string | undefined;
   /** The time zone of calendar windows and of literals without a zone. Defaults to the server's. */
-  readonly timezone?: string;
+  readonly timezone?: string | undefined;
   /**
    * If undefined, the user's dialect applies, or else the server's. A program that generates SQL
    * must name one.
    */
   readonly dialect: SqlDialect | undefined;
+  readonly onUnreachable?: UnreachableListener;
 }
 
-/** Per-statement settings of a `SqlClient`. */
-export interface SqlSettings {
-  /** Overrides the current database. */
+/** The settings of one statement, which override the client's. */
+export interface SqlSettings extends RetrySettings {
   readonly db?: string;
   readonly timezone?: string;
-  /** Overrides the client's dialect. */
   readonly dialect?: SqlDialect | undefined;
-  /** Aborts the statement with `Query terminated`, and the server cancels it. */
-  readonly signal?: AbortSignal;
 }
 
-type Body = AsyncIterable<Uint8Array> & { arrayBuffer(): Promise<ArrayBuffer> };
+/** A subscription. Its `retryTimeoutMs` and `dnodeIndex` apply only until it has started. */
+export interface FeedRequest extends RetrySettings {
+  /** Empty for a topic. */
+  readonly sql: string;
+  /** The URL's parameters, other than the dialect and the time zone. */
+  readonly parameters: Readonly<Record<string, string | undefined>>;
+  /** Replaces `JSON.parse`. */
+  readonly parse?: (line: string) => unknown;
+}
+
+/**
+ * The options of a tool that outlasts a failover. It must send only what may be executed twice: DDL
+ * with `if not exists`, rows with explicit timestamps, and reads.
+ */
+export const RETRY_EVERYTHING = { isRepeatable: true, retryTimeoutMs: 60_000 } as const;
 
 /**
  * The interval of the heartbeat that keeps this client in `show connections`, which drops a
@@ -80,41 +82,41 @@ const HELLO_MS = 20_000;
  * Longer than the 10 s for which a dnode searches for the mnode leader, so that the user sees that
  * error instead of a broken connection.
  */
-const HELLO_DEADLINE_MS = 15_000;
+const HELLO_TIMEOUT_MS = 15_000;
+/** Short, so that a dnode that hangs does not hold up `close`. */
+const GOODBYE_TIMEOUT_MS = 2_000;
+/** Short, so that a tool started against an unreachable host fails quickly. */
+const DISCOVERY_TIMEOUT_MS = 3_000;
+/** A feed sends something every 5 s. */
+const FEED_TIMEOUT_MS = 30_000;
 
-/** Read-only statements, which are safe to repeat. */
-const READS = /^\s*(select|with|show|describe|desc|explain|use|subscribe)\b/i;
+/** The first tokens of read-only statements, which are always repeatable. */
+const READ_VERBS = new Set('( select with show describe desc explain use subscribe'.split(' '));
+/** A statement whose comments go beyond this many bytes is not recognized as a read. */
+const VERB_BYTES = 512;
 
-/** Only this many leading bytes are matched against `READS`. */
-const READS_BYTES = 32;
-
-const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /**
- * A user's connection to the cluster through `/rpc/sql`, for the taos shell and the tools. The
- * session state (database, time zone, and identity in `show connections`) is kept here and sent
- * with each statement, so the client can fail over to any dnode.
- *
- * Statements may run concurrently. One is retried on another dnode only if it is read-only or
- * certainly did not arrive.
+ * A user's connection to a cluster, for the shell, the tools and `connect()`. The session state
+ * (database, time zone, and identity in `show connections`) is kept here and sent with each
+ * request, so any dnode can serve the next one. Requests may run concurrently.
  */
 export class SqlClient {
   readonly #options: SqlClientOptions;
-  readonly #connections: Connections;
+  readonly #transport: Transport;
+  readonly #failover: Failover;
   readonly #connection: SqlConnection;
   #db: string | undefined;
-  /** All known dnodes, the current one first. */
-  #endPoints: readonly string[];
-  #timer: NodeJS.Timeout | undefined;
+  #heartbeat: NodeJS.Timeout | undefined;
 
   constructor(options: SqlClientOptions) {
-    const { endPoint, tls, program = 'taos', db } = options;
+    const { endPoint, program = 'taos', db, onUnreachable } = options;
     this.#options = options;
-    this.#connections = new Connections(tls);
+    this.#transport = new Transport(options);
+    this.#failover = new Failover([endPoint].flat(), onUnreachable);
     this.#connection = { token: randomBytes(12).toString('hex'), program, pid: process.pid };
     this.#db = db;
-    this.#endPoints = [endPoint];
   }
 
   /** The current database, as last set by `use`. */
@@ -122,235 +124,166 @@ export class SqlClient {
     return this.#db;
   }
 
-  /** The `fqdn:serverPort` of the known dnodes, the current one first. */
+  /** The dnodes in use. */
   get endPoints(): readonly string[] {
-    return this.#endPoints;
+    return this.#failover.endPoints;
   }
 
   /**
-   * Checks the credentials, discovers the other dnodes, and keeps this client listed in
-   * `show connections` until `close`. `execute` also works without this call, but then cannot fail
-   * over.
+   * Checks the credentials, learns of the other dnodes, and keeps this client listed in
+   * `show connections` until `close`. Requests also work without this call.
    */
   async connect(): Promise<SqlWelcome> {
-    const welcome = await this.#hello(false);
-    this.#timer ??= setInterval(() => {
-      this.#hello(false).catch(() => undefined); // the next statement reports the failure
+    const welcome = await this.#greet();
+    this.#heartbeat ??= setInterval(() => {
+      this.#greet().catch(() => undefined); // the next statement reports the failure
     }, HELLO_MS).unref();
     return welcome;
   }
 
   /**
+   * For spreading work with `dnodeIndex`: switches to the ready dnodes that are reachable from
+   * here, if there are any. Returns the endpoints of the unreachable ones.
+   */
+  async discover(): Promise<readonly string[]> {
+    const settings = { retryTimeoutMs: DISCOVERY_TIMEOUT_MS };
+    const { columns, rows } = await this.consume('show dnodes', settings, collectRows);
+    const at = columns.findIndex(({ name }) => name === 'end_point');
+    const stateAt = columns.findIndex(({ name }) => name === 'status');
+    const ready = rows.filter((row) => row[stateAt] === 'ready').map((row) => String(row[at]));
+    const reachable: string[] = [];
+    const unreachable: string[] = [];
+    for (const endPoint of ready)
+      await this.#hello(endPoint, false).then(
+        () => reachable.push(endPoint),
+        () => unreachable.push(endPoint),
+      );
+    if (reachable.length > 0) this.#failover.endPoints = reachable;
+    return unreachable;
+  }
+
+  /**
    * Runs a statement, given as a string or as UTF-8. Batches are streamed on demand, and leaving
-   * their loop cancels the statement.
+   * their loop cancels the statement. It is not retried once its header has arrived.
    */
-  async execute(sql: string | Uint8Array, settings: SqlSettings = {}): Promise<SqlCallResult> {
-    const bytes = typeof sql === 'string' ? encoder.encode(sql) : sql;
-    const canRepeat = READS.test(decoder.decode(bytes.subarray(0, READS_BYTES)));
-    return this.#withFailover(canRepeat, async (endPoint) => {
-      const result = await this.#executeAt(endPoint, bytes, settings);
-      if (result.kind === 'affected' && result.db !== undefined) this.#db = result.db;
-      return result;
-    });
+  execute(sql: string | Uint8Array, settings: SqlSettings = {}): Promise<SqlCallResult> {
+    return this.consume(sql, settings, (result) => result);
   }
 
-  /**
-   * Writes typed rows, at most `MAX_ROW_WRITE_BYTES` when encoded. Like an insert, the write is
-   * resent only if it certainly did not arrive.
-   */
-  async writeRows(write: RowWrite, signal?: AbortSignal): Promise<RowsWritten> {
-    const request = encode(rowWrite, write);
-    const path = write.rule === 'overwrite' ? ROW_OVERWRITE_PATH : ROW_WRITE_PATH;
-    return this.#withFailover(false, async (endPoint) => {
-      const cancellation = new RequestCancellation(endPoint, signal);
-      try {
-        const { body, remarks } = await this.#post(endPoint, path, {
-          request,
-          signal: cancellation.signal,
-        });
-        const written = decode(rowsWritten, new Uint8Array(await body.arrayBuffer()));
-        cancellation.done();
-        return { ...written, ...remarks };
-      } catch (error) {
-        throw cancellation.failure(error);
-      }
-    });
-  }
-
-  /** Deregisters from the server and closes the connections. */
-  async close(): Promise<void> {
-    const isListed = this.#timer !== undefined;
-    clearInterval(this.#timer);
-    this.#timer = undefined;
-    if (isListed) await this.#hello(true).catch(() => undefined); // the listing expires anyway
-    await this.#connections.close();
-  }
-
-  /**
-   * Runs a request on the current dnode, and on the others in order after network errors. Without
-   * `canRepeat`, a request that may have arrived is not resent: it fails, and the next request
-   * starts with another dnode.
-   */
-  async #withFailover<T>(canRepeat: boolean, send: (endPoint: string) => Promise<T>): Promise<T> {
-    for (const endPoint of this.#endPoints) {
-      try {
-        const result = await send(endPoint);
-        this.#prefer(endPoint);
-        return result;
-      } catch (error) {
-        const isLast = endPoint === this.#endPoints.at(-1);
-        if (!(error instanceof NetworkError) || isLast) throw error;
-        if (error.wasSent && !canRepeat) {
-          this.#endPoints = [...this.#endPoints.filter((one) => one !== endPoint), endPoint];
-          throw error;
-        }
-      }
-    }
-    throw malformed('a client without an end point');
-  }
-
-  #prefer(endPoint: string): void {
-    if (this.#endPoints[0] === endPoint) return;
-    this.#endPoints = [endPoint, ...this.#endPoints.filter((one) => one !== endPoint)];
-  }
-
-  async #hello(isLeaving: boolean): Promise<SqlWelcome> {
-    return this.#withFailover(true, async (endPoint) => {
-      const signal = AbortSignal.timeout(HELLO_DEADLINE_MS);
-      const request = encode(sqlHello, { connection: this.#connection, isLeaving });
-      try {
-        const { body } = await this.#post(endPoint, SQL_HELLO_PATH, { request, signal });
-        const welcome = decode(sqlWelcome, new Uint8Array(await body.arrayBuffer()));
-        this.#endPoints = [...new Set([endPoint, ...welcome.endPoints])];
-        return welcome;
-      } catch (error) {
-        throw error instanceof TaosError ? error : networkFailure(endPoint, error);
-      }
-    });
-  }
-
-  async #executeAt(
-    endPoint: string,
-    sql: Uint8Array,
+  /** Like `execute`, but also retries a result that fails while `read` reads it. */
+  async consume<T>(
+    sql: string | Uint8Array,
     settings: SqlSettings,
-  ): Promise<SqlCallResult> {
+    read: (result: SqlCallResult) => T | Promise<T>,
+  ): Promise<T> {
     const { db = this.#db, timezone = this.#options.timezone, signal } = settings;
-    const cancellation = new RequestCancellation(endPoint, signal);
-    const connection = this.#connection;
     const dialect = settings.dialect ?? this.#options.dialect;
-    const request = encode(sqlRequest, {
-      sql,
+    const bytes = typeof sql === 'string' ? Buffer.from(sql) : sql;
+    if (bytes.length > MAX_SQL_BYTES) {
+      const detail = `the statement has ${bytes.length} bytes`;
+      throw new TaosError(ErrorCode.TSC_EXCEED_SQL_LIMIT, undefined, { detail });
+    }
+    const body = encode(sqlRequest, {
+      sql: bytes,
       db,
       timezone,
-      connection,
+      connection: this.#connection,
       ...(dialect === undefined ? {} : { dialect }),
     });
-    try {
-      const { body, remarks } = await this.#post(endPoint, SQL_PATH, {
-        request,
-        signal: cancellation.signal,
-      });
-      const frames = framesOf(body);
-      const first = await frames.next();
-      if (first.done === true || first.value.kind !== FrameKind.head)
-        throw malformed('response without a header');
-      const head = decode(sqlHead, first.value.payload);
-      if (head.kind === 'rows')
-        return { ...head, ...remarks, batches: batchesOf(frames, cancellation) };
-      await frames.next();
-      cancellation.done();
-      return { ...head, ...remarks };
-    } catch (error) {
-      throw cancellation.failure(error);
-    }
-  }
-
-  /** Returns a successful response; throws the server's error otherwise. */
-  async #post(
-    endPoint: string,
-    path: string,
-    { request, signal }: { readonly request: Uint8Array; readonly signal: AbortSignal },
-  ): Promise<{ readonly body: Body; readonly remarks: Remarks }> {
-    const { user, password } = this.#options;
-    const token = Buffer.from(`${user}:${password}`).toString('base64');
-    const { statusCode, headers, body } = await this.#connections.request(endPoint, 'data', {
-      path,
-      method: 'POST',
-      headers: { authorization: `Basic ${token}`, 'content-type': 'application/octet-stream' },
-      body: request,
-      signal,
+    const { verb } = outlineOf(decoder.decode(bytes.subarray(0, VERB_BYTES)));
+    const isRepeatable = READ_VERBS.has(verb) || settings.isRepeatable;
+    return this.#retry({ ...settings, isRepeatable }, async (endPoint) => {
+      const reply = await this.#transport.post(endPoint, { path: SQL_PATH, body, signal });
+      const result = await readResult(reply, signal);
+      if (result.kind === 'affected' && result.db !== undefined) this.#db = result.db;
+      return read(result);
     });
-    if (statusCode === 200) return { body, remarks: remarksIn(headers) };
-    throw errorOf(decode(failureShape, new Uint8Array(await body.arrayBuffer())));
-  }
-}
-
-/** What the server says about a result in its headers. */
-interface Remarks {
-  readonly discarded?: number;
-  readonly warning?: string;
-}
-
-function remarksIn(headers: Readonly<Record<string, unknown>>): Remarks {
-  const warning = headers[WARNING_HEADER];
-  if (typeof warning === 'string') return { warning: decodeURIComponent(warning) };
-  const discarded = Number(headers[DISCARDED_HEADER] ?? 0);
-  return discarded > 0 ? { discarded } : {};
-}
-
-/** Links one request to the caller's abort signal, and translates its failures. */
-class RequestCancellation {
-  readonly #endPoint: string;
-  readonly #controller = new AbortController();
-  readonly #outer: AbortSignal | undefined;
-  readonly #onAbort = (): void => this.#controller.abort();
-
-  constructor(endPoint: string, outer: AbortSignal | undefined) {
-    this.#endPoint = endPoint;
-    this.#outer = outer;
-    if (outer?.aborted === true) this.#controller.abort();
-    outer?.addEventListener('abort', this.#onAbort);
   }
 
-  get signal(): AbortSignal {
-    return this.#controller.signal;
+  /** Writes typed rows, at most `MAX_ROW_WRITE_BYTES` when encoded. */
+  async writeRows(write: RowWrite, settings: RetrySettings = {}): Promise<RowsWritten> {
+    const path = write.rule === 'overwrite' ? ROW_OVERWRITE_PATH : ROW_WRITE_PATH;
+    const headers = write.isChildrenOnly === true ? { [CHILDREN_ONLY_HEADER]: '1' } : {};
+    const request = { path, headers, body: encode(rowWrite, write), signal: settings.signal };
+    return this.#retry(settings, async (endPoint) =>
+      readWritten(await this.#transport.post(endPoint, request)),
+    );
   }
 
-  /** Called when the response is complete. */
-  done(): void {
-    this.#outer?.removeEventListener('abort', this.#onAbort);
-  }
+  /**
+   * Yields the messages of a subscription, which needs REST ports. When its dnode fails, it resumes
+   * after the last message, with another `start`. Its signal ends it without an error.
+   */
+  async *subscribe(request: FeedRequest): AsyncGenerator<FeedMessage, void> {
+    const { sql, signal, parse } = request;
+    const { dialect, timezone } = this.#options;
+    const parameters = { ...request.parameters, dialect: dialect?.toString(), tz: timezone };
+    const query = new URLSearchParams();
+    for (const [name, value] of Object.entries(parameters))
+      if (value !== undefined) query.set(name, value);
+    const base = `/rest/subscribe/${encodeURIComponent(this.#db ?? '')}`;
+    const post = { body: sql, signal, lane: 'feed', timeoutMs: FEED_TIMEOUT_MS } as const;
 
-  /** Aborts the request, which makes the server cancel the statement. */
-  cancel(): void {
-    this.done();
-    this.#controller.abort();
-  }
-
-  /** Returns the error to report for a failure. */
-  failure(error: unknown): TaosError {
-    const isAborted = this.#outer?.aborted === true;
-    this.done();
-    if (isAborted) return new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
-    return error instanceof TaosError ? error : networkFailure(this.#endPoint, error);
-  }
-}
-
-async function* batchesOf(
-  frames: AsyncGenerator<Frame>,
-  cancellation: RequestCancellation,
-): AsyncGenerator<Batch> {
-  let isComplete = false;
-  try {
-    for await (const { kind, payload } of frames) {
-      if (kind === FrameKind.end) isComplete = true;
-      else yield decodeBatch(payload);
+    let settings: RetrySettings = request;
+    for (;;) {
+      let serving: string | undefined;
+      try {
+        const path = `${base}?${query.toString()}`;
+        const reply = await this.#retry({ ...settings, isRepeatable: true }, async (endPoint) => {
+          const opened = await this.#transport.post(endPoint, { ...post, path });
+          serving = endPoint;
+          return opened;
+        });
+        for await (const message of readFeed(reply, parse)) {
+          signal?.throwIfAborted();
+          query.set('resume', message.token);
+          yield message;
+        }
+      } catch (error) {
+        if (signal?.aborted === true) return;
+        // If no dnode has served it, the retries are used up already.
+        if (serving === undefined || !isTransient(error)) throw error;
+        this.#failover.noteFailure(serving, error);
+      }
+      settings = { signal };
+      await sleep(RETRY_PAUSE_MS, signal);
     }
-  } catch (error) {
-    isComplete = error instanceof TaosError && !(error instanceof NetworkError);
-    throw cancellation.failure(error);
-  } finally {
-    if (isComplete) cancellation.done();
-    else cancellation.cancel();
+  }
+
+  /** Deregisters from the server and closes the connections. Running requests fail. */
+  async close(): Promise<void> {
+    const isListed = this.#heartbeat !== undefined;
+    clearInterval(this.#heartbeat);
+    this.#heartbeat = undefined;
+    if (isListed) {
+      const goodbye = this.#hello(this.#failover.current, true);
+      await waitAtMost(GOODBYE_TIMEOUT_MS, goodbye).catch(() => undefined); // the listing expires anyway
+    }
+    await this.#transport.close();
+  }
+
+  #retry<T>(settings: RetrySettings, send: (endPoint: string) => Promise<T>): Promise<T> {
+    const isRepeatable = settings.isRepeatable ?? this.#options.isRepeatable;
+    const retryTimeoutMs = settings.retryTimeoutMs ?? this.#options.retryTimeoutMs;
+    return this.#failover.run({ ...settings, isRepeatable, retryTimeoutMs }, send);
+  }
+
+  #greet(): Promise<SqlWelcome> {
+    return this.#failover.run({ isRepeatable: true }, async (endPoint) => {
+      const welcome = await this.#hello(endPoint, false);
+      if (typeof this.#options.endPoint === 'string')
+        this.#failover.endPoints = [...new Set([endPoint, ...welcome.endPoints])];
+      return welcome;
+    });
+  }
+
+  async #hello(endPoint: string, isLeaving: boolean): Promise<SqlWelcome> {
+    const reply = await this.#transport.post(endPoint, {
+      path: SQL_HELLO_PATH,
+      lane: 'control',
+      body: encode(sqlHello, { connection: this.#connection, isLeaving }),
+      timeoutMs: HELLO_TIMEOUT_MS,
+    });
+    return decode(sqlWelcome, await bytesOf(reply));
   }
 }

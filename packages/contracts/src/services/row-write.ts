@@ -23,17 +23,21 @@ import { MAX_ROW_WRITE_BYTES } from '../limits.ts';
 import { batchOf, name, precision, tagValue } from '../values.ts';
 
 /**
- * HTTP path on serverPort that takes `rowWrite` and returns `rowsWritten`. It is authorized like a
+ * HTTP path that takes `rowWrite` and returns `rowsWritten`. It is authorized like a
  * statement.
  */
 export const ROW_WRITE_PATH = '/rpc/sql/write';
 /** The same with the rule `overwrite`. Releases before 0.4.0 do not serve it. */
 export const ROW_OVERWRITE_PATH = '/rpc/sql/overwrite';
 
+/** The request header for `RowWrite.isChildrenOnly`. Releases before 0.4.0 ignore it. */
+export const CHILDREN_ONLY_HEADER = 'x-taos-children-only';
+
 /** Maximum number of rejected rows that a result lists. */
 export const MAX_ROW_REFUSALS = 100;
 const MAX_SETS = 10_000;
-const MAX_TABLES = 10_000;
+/** Maximum number of tables in one set. */
+export const MAX_ROW_SET_TABLES = 10_000;
 
 const column = struct({
   /** If omitted, the table's column at the same position; the set must then have all columns. */
@@ -68,7 +72,7 @@ const rowSet = struct({
   /** The unit of TIMESTAMP values, which are ticks since 1970. Without it, the database's. */
   precision: optional(precision),
   columns: list(column, COLUMNS_MAX),
-  tables: list(table, MAX_TABLES),
+  tables: list(table, MAX_ROW_SET_TABLES),
   /** One vector per column. */
   batch: batchOf(MAX_ROW_WRITE_BYTES, { isTrusted: false }),
 });
@@ -102,6 +106,8 @@ export const rowWrite = struct({
 export interface RowWrite<Tag = TagValue>
   extends Omit<TypeOf<typeof rowWrite>, 'sets'>, DuplicateOptions {
   readonly sets: readonly RowSet<Tag>[];
+  /** Whether an existing table must belong to the `supertable` of its set. */
+  readonly isChildrenOnly?: boolean;
   /** For a pipe, the id of the database that the rows come from. The write ends once they are final. */
   readonly copiedFrom?: number;
   /** Default: `insert`. For any other, the caller must have checked `Level.corrections`. */

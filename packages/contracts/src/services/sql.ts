@@ -1,5 +1,5 @@
 /**
- * SQL on serverPort, for the shell and the tools. Requests are authorized by name and password, and have no feature level. Each carries
+ * SQL for the shell, the tools and `connect()`. Requests are authorized by name and password, and have no feature level. Each carries
  * its database and time zone, so that any dnode can serve the next one.
  */
 import {

@@ -12,6 +12,7 @@ import {
   type SqlDialect,
 } from '@tdnode/common';
 import {
+  CHILDREN_ONLY_HEADER,
   MAX_ROW_WRITE_BYTES,
   MAX_SQL_REQUEST_BYTES,
   ROW_OVERWRITE_PATH,
@@ -42,6 +43,7 @@ import {
   sendStream,
   watchLogin,
   withClientBody,
+  type Login,
   type RpcServer,
 } from '@tdnode/rpc';
 
@@ -69,37 +71,60 @@ export interface SqlBackend extends Intake {
   leave(caller: SqlCaller): void;
 }
 
-/**
- * Registers `POST /rpc/sql`, `/rpc/sql/write` and `/rpc/sql/hello`, which serve the taos shell and
- * the tools. Requests use HTTP Basic authentication, and the password is checked before the body is
- * read.
- */
-export function serveSqlClients(server: RpcServer, service: SqlBackend): void {
-  server.handleRaw(SQL_PATH, (request, response) =>
-    guarded(request, response, () => serveSql(request, response, service)),
-  );
-  for (const path of [ROW_WRITE_PATH, ROW_OVERWRITE_PATH])
-    server.handleRaw(path, (request, response) =>
-      guarded(request, response, () => serveWrite(request, response, service)),
-    );
-  server.handleRaw(SQL_HELLO_PATH, (request, response) =>
-    guarded(request, response, () => serveHello(request, response, service)),
-  );
+/** One request. Each port has its own ways to check a login and to receive a body. */
+interface SqlCall {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly service: SqlBackend;
+  /** Resolves with the verified login. */
+  readonly logIn: () => Promise<Login>;
+  /** The body is valid until `use` has finished. */
+  readonly withBody: <T>(
+    limits: { readonly user: string; readonly maxBytes: number },
+    use: (body: Uint8Array) => T | Promise<T>,
+  ) => Promise<T>;
+  /** Whether the whole body has arrived, so that the connection can serve another request. */
+  readonly isReceived: () => boolean;
 }
 
-async function serveSql(
-  request: IncomingMessage,
-  response: ServerResponse,
-  service: SqlBackend,
-): Promise<void> {
-  const gone = new AbortController();
-  response.once('close', () => gone.abort());
-  const { user, password } = credentials(request);
+type SqlHandler = (call: SqlCall) => Promise<void>;
+
+/** The handlers of `SqlClient`'s requests, by path. They send their failures, and never reject. */
+export const SQL_CALLS: ReadonlyMap<string, SqlHandler> = new Map([
+  [SQL_PATH, guarded(serveSql)],
+  [ROW_WRITE_PATH, guarded((call) => serveWrite(call, undefined))],
+  [ROW_OVERWRITE_PATH, guarded((call) => serveWrite(call, 'overwrite'))],
+  [SQL_HELLO_PATH, guarded(serveHello)],
+]);
+
+/**
+ * Serves them on serverPort, for the taos shell and the tools. Requests use HTTP Basic
+ * authentication, and the password is checked before the body is read.
+ */
+export function serveSqlClients(server: RpcServer, service: SqlBackend): void {
+  for (const [path, serve] of SQL_CALLS)
+    server.handleRaw(path, (request, response) =>
+      serve({
+        request,
+        response,
+        service,
+        async logIn() {
+          const login = credentials(request);
+          await service.authenticate(login.user, login.password, loginOf(request));
+          return login;
+        },
+        withBody: (limits, use) => withClientBody(request, { ...limits, intake: service }, use),
+        isReceived: () => request.complete,
+      }),
+    );
+}
+
+async function serveSql({ request, response, service, logIn, withBody }: SqlCall): Promise<void> {
+  const gone = abortOnClose(response);
+  const { user, password } = await logIn();
   const authenticate = (): Promise<unknown> =>
     service.authenticate(user, password, loginOf(request));
-  await authenticate();
-  const limits = { intake: service, user, maxBytes: MAX_SQL_REQUEST_BYTES };
-  const answer = await withClientBody(request, limits, (body) => {
+  const answer = await withBody({ user, maxBytes: MAX_SQL_REQUEST_BYTES }, (body) => {
     const { sql, db, timezone, connection, dialect } = decode(sqlRequest, body);
     return service.execute(sql, {
       ...callerOf(request, user, connection),
@@ -143,20 +168,23 @@ async function* whileLoggedIn(
   }
 }
 
-async function serveWrite(
-  request: IncomingMessage,
-  response: ServerResponse,
-  service: SqlBackend,
-): Promise<void> {
+function abortOnClose(response: ServerResponse): AbortController {
   const gone = new AbortController();
-  response.once('close', () => gone.abort());
-  const { user, password } = credentials(request);
-  await service.authenticate(user, password, loginOf(request));
-  const limits = { intake: service, user, maxBytes: MAX_ROW_WRITE_BYTES };
-  const rule = request.url === ROW_OVERWRITE_PATH ? 'overwrite' : undefined;
-  const written = await withClientBody(request, limits, (body) =>
+  if (response.destroyed) gone.abort();
+  else response.once('close', () => gone.abort());
+  return gone;
+}
+
+async function serveWrite(
+  { request, response, service, logIn, withBody }: SqlCall,
+  rule: RowWrite['rule'],
+): Promise<void> {
+  const gone = abortOnClose(response);
+  const { user } = await logIn();
+  const isChildrenOnly = request.headers[CHILDREN_ONLY_HEADER] === '1';
+  const written = await withBody({ user, maxBytes: MAX_ROW_WRITE_BYTES }, (body) =>
     service.writeRows(
-      { ...decode(rowWrite, body), rule, countsDiscarded: true },
+      { ...decode(rowWrite, body), rule, isChildrenOnly, countsDiscarded: true },
       { user, signal: gone.signal },
     ),
   );
@@ -176,17 +204,10 @@ function headersOf({
   return discarded === undefined ? BINARY : { ...BINARY, [DISCARDED_HEADER]: discarded };
 }
 
-async function serveHello(
-  request: IncomingMessage,
-  response: ServerResponse,
-  service: SqlBackend,
-): Promise<void> {
-  const { user, password } = credentials(request);
-  await service.authenticate(user, password, loginOf(request));
-  const limits = { intake: service, user, maxBytes: MAX_SQL_REQUEST_BYTES };
-  const { connection, isLeaving } = await withClientBody(request, limits, (body) =>
-    decode(sqlHello, body),
-  );
+async function serveHello({ request, response, service, logIn, withBody }: SqlCall): Promise<void> {
+  const { user } = await logIn();
+  const limits = { user, maxBytes: MAX_SQL_REQUEST_BYTES };
+  const { connection, isLeaving } = await withBody(limits, (body) => decode(sqlHello, body));
   const caller = callerOf(request, user, connection);
   const welcome = service.greet(caller);
   if (isLeaving) service.leave(caller);
@@ -197,17 +218,9 @@ async function serveHello(
 
 const BINARY = { 'content-type': 'application/octet-stream' };
 
-/** Runs `serve` and turns an exception into a failure response. */
-async function guarded(
-  request: IncomingMessage,
-  response: ServerResponse,
-  serve: () => Promise<void>,
-): Promise<void> {
-  try {
-    await serve();
-  } catch (error) {
-    fail(request, response, error);
-  }
+/** Turns a handler's exception into a failure response. */
+function guarded(serve: SqlHandler): SqlHandler {
+  return (call) => serve(call).catch((error: unknown) => fail(call, error));
 }
 
 function callerOf(
@@ -219,7 +232,7 @@ function callerOf(
   return { user, clientAddress, ...(connection === undefined ? {} : { connection }) };
 }
 
-function credentials(request: IncomingMessage): { user: string; password: string } {
+function credentials(request: IncomingMessage): Login {
   const authorization = readAuthorization(request.headers.authorization ?? '');
   if (request.method !== 'POST' || authorization.scheme !== 'basic' || !authorization.login)
     throw new TaosError(ErrorCode.RPC_AUTH_REQUIRED);
@@ -254,7 +267,7 @@ function streamOf(
   };
 }
 
-function fail(request: IncomingMessage, response: ServerResponse, error: unknown): void {
+function fail({ request, response, isReceived }: SqlCall, error: unknown): void {
   if (response.headersSent || response.destroyed) {
     response.destroy();
     return;
@@ -263,7 +276,7 @@ function fail(request: IncomingMessage, response: ServerResponse, error: unknown
   const isUnknown =
     error instanceof TaosError &&
     (error.code === ErrorCode.RPC_AUTH_REQUIRED || error.code === ErrorCode.RPC_AUTH_FAILURE);
-  if (!request.complete) {
+  if (!isReceived()) {
     response.setHeader('connection', 'close');
     response.once('finish', () => request.destroy());
   }

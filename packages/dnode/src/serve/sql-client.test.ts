@@ -144,7 +144,8 @@ test('a connection registers with the server, and deregisters on close', async (
 });
 
 test('the client fails over when its dnode goes down', async () => {
-  const [first, second] = [await serve(new Backend()), await serve(new Backend())];
+  const first = await serve(new Backend());
+  const second = await serve(new Backend(() => ({ kind: 'affected', rows: 2 })));
   const welcome = { version: 'v', timezone: 'UTC', endPoints: [first.endPoint, second.endPoint] };
   const backend = new Backend();
   backend.welcome = welcome;
@@ -153,8 +154,7 @@ test('the client fails over when its dnode goes down', async () => {
   await client.connect();
   await third.close();
   await first.close();
-  expect(await client.execute('select 1')).toEqual({ kind: 'affected', rows: 0 });
-  expect(client.endPoints[0]).toBe(second.endPoint);
+  expect(await client.execute('select 1')).toEqual({ kind: 'affected', rows: 2 });
 });
 
 test('a client that stops reading cancels its statement', async () => {

@@ -2,6 +2,7 @@
 import {
   SqlType,
   TABLE_NAME_MAX,
+  encodeBatch,
   isTimeSliceOver,
   yieldToEventLoop,
   systemClock,
@@ -12,6 +13,7 @@ import type { SqlResultColumn, FeedMessage, Subscription } from '@tdnode/taosc';
 import { acceptsType } from '../accept.ts';
 import { RowEncoder } from '../json/row-encoder.ts';
 import type { TimeOptions } from '../row-format.ts';
+import type { StreamParameters } from './parameters.ts';
 
 type MessageType = 'start' | 'rows' | 'idle' | 'failure';
 
@@ -30,11 +32,13 @@ export class StreamMessages {
   readonly contentType: string;
   readonly #isEvents: boolean;
   readonly #times: TimeOptions;
+  readonly #values: StreamParameters['values'];
 
-  constructor(accept: string | undefined, times: TimeOptions) {
+  constructor(accept: string | undefined, times: TimeOptions, values: StreamParameters['values']) {
     this.#isEvents = acceptsType(accept, 'text/event-stream');
     this.contentType = this.#isEvents ? 'text/event-stream' : 'application/x-ndjson';
     this.#times = times;
+    this.#values = values;
   }
 
   /** The first message: the starting token and, unless they differ by table, the columns. */
@@ -64,6 +68,11 @@ export class StreamMessages {
     const whole: Batch =
       tables === undefined ? batch : { rows, columns: [...batch.columns, tables] };
     const members = { topic, db, source, precision, ...headOf(columns) };
+    if (this.#values === 'batch') {
+      const encoded = Buffer.from(encodeBatch(whole).buffer).toString('base64');
+      yield this.#whole('rows', token, { ...members, batch: encoded, rows });
+      return;
+    }
     yield `${this.#opening('rows', token, members)},"data":[`;
     const encoder = new RowEncoder(columns, precision, this.#times);
     const hasJson = columns.some(({ type }) => type === SqlType.JSON);

@@ -8,6 +8,8 @@ export interface StreamParameters {
   readonly source: SubscriptionSource;
   readonly start: SubscriptionStart;
   readonly form: TimeForm;
+  /** `batch` keeps what JSON cannot: infinities, all digits, and strings that are not UTF-8. */
+  readonly values: 'json' | 'batch';
 }
 
 /** `Last-Event-ID` overrides `resume`, which overrides `from`: a client that reconnects repeats its URL. Throws 512. */
@@ -22,6 +24,7 @@ export function streamParametersOf(
     source: sourceOf(query, body),
     start: token === null ? from : { token },
     form: choiceOf(query, 'time', ['local', 'utc', 'epoch']),
+    values: choiceOf(query, 'values', ['json', 'batch']),
   };
 }
 

@@ -48,7 +48,7 @@ export class SubscribeApi {
   async #subscribe(request: FastifyRequest, reply: FastifyReply): Promise<void> {
     const { feed, zone: serverZone, stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options;
     const response = reply.raw;
-    const { source, start, form } = await this.#parametersOf(request);
+    const { source, start, form, values } = await this.#parametersOf(request);
     if (response.destroyed) return reply.send();
     const { dialect: chosen, zone } = sqlParametersOf(request.url);
     const [db] = argumentsOf(request.path, 1);
@@ -57,6 +57,7 @@ export class SubscribeApi {
     const messages = new StreamMessages(
       request.headers.accept,
       timesOf({ dialect }, { form, zone, serverZone: serverZone() }),
+      values,
     );
     const subscription = await feed.subscribe(
       source,

@@ -23,18 +23,31 @@ const NEVER_SENT = new Set([
   'ERR_SSL_PACKET_LENGTH_TOO_LONG',
 ]);
 
+/** The words with which a message points to the caller's TLS settings. */
+export type TlsAdvice = Readonly<
+  Record<'self' | 'toMatchPlain' | 'toUseTls' | 'authority', string>
+>;
+
+const CONFIG_ADVICE: TlsAdvice = {
+  self: 'this dnode',
+  toMatchPlain: 'set tlsCert, tlsKey and tlsCa on all dnodes',
+  toUseTls: 'set tlsCa in the local taos.cfg',
+  authority: 'tlsCa',
+};
+
 /** The error for a request to `endPoint` that got no response, or only a part of it. */
 export function networkFailure(
   endPoint: string,
   cause: unknown,
   hasResponded = hasReceivedBytes(cause),
+  advice = CONFIG_ADVICE,
 ): NetworkError {
   if (cause instanceof NetworkError) return cause;
   const code = codeOf(cause);
   return new NetworkError(
     isNameError(code) ? ErrorCode.RPC_FQDN_ERROR : ErrorCode.RPC_NETWORK_UNAVAIL,
     !NEVER_SENT.has(code) || isFromOpenSocket(cause),
-    describeFailure(endPoint, code || String(cause), hasResponded),
+    describeFailure(endPoint, code || String(cause), hasResponded, advice),
     cause,
   );
 }
@@ -61,7 +74,12 @@ function isNameError(code: string): boolean {
 }
 
 /** Describes the failure and what to check. */
-function describeFailure(endPoint: string, code: string, hasResponded: boolean): string {
+function describeFailure(
+  endPoint: string,
+  code: string,
+  hasResponded: boolean,
+  advice: TlsAdvice,
+): string {
   if (isNameError(code))
     return `the name in ${endPoint} cannot be resolved (${code}): check DNS or the hosts file`;
   if (code === 'ECONNREFUSED')
@@ -69,14 +87,14 @@ function describeFailure(endPoint: string, code: string, hasResponded: boolean):
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH' || /TIME(D)?OUT$/.test(code))
     return `${endPoint} does not answer (${code}): the host is down, or blocked by a firewall or a network failure`;
   if (code.startsWith('ERR_SSL'))
-    return `${endPoint} does not use TLS, but this dnode does (${code}): set tlsCert, tlsKey and tlsCa on all dnodes`;
+    return `${endPoint} does not use TLS, but ${advice.self} does (${code}): ${advice.toMatchPlain}`;
   if (code.includes('CERT') || code.includes('SIGNATURE'))
-    return `the certificate of ${endPoint} is not accepted (${code}): it must name that host and be signed by tlsCa`;
+    return `the certificate of ${endPoint} is not accepted (${code}): it must name that host and be signed by ${advice.authority}`;
   if (code === 'UND_ERR_SOCKET' || code === 'ECONNRESET') {
     // A server that requires TLS closes the connection without a response.
     const reason = hasResponded
       ? 'it has stopped or restarted, or the network has failed'
-      : 'it has stopped, or it requires TLS (set tlsCa in the local taos.cfg)';
+      : `it has stopped, or it requires TLS (${advice.toUseTls})`;
     return `${endPoint} closed the connection (${code}): ${reason}`;
   }
   return `${endPoint} does not answer: ${code}`;

@@ -25,6 +25,7 @@ import { ReloadableTls, ThreadCalls } from '@tdnode/rpc';
 import { Audit, Coordinator, RunningWork, CurrentDatabases } from '@tdnode/taosc';
 import { DirectEngineClient, toEnginePort, nodeScheduler } from '@tdnode/vnode';
 import { webSocketRoutes } from '@tdnode/websocket';
+import { clientRoutes } from '../client-routes.ts';
 import { consoleRoutes } from '../console.ts';
 import { capsOf, createMerges } from '../memory-limit.ts';
 import { watchThreads } from '../monitoring.ts';
@@ -131,6 +132,7 @@ const rest = new RestServer({
   metrics: (user) => main.metrics({ user }),
   checkStatusLogin: (login, { address }) => main.checkStatusLogin({ login, address }),
   routes: [
+    clientRoutes(sql),
     ...protocols.routes,
     ...consoleRoutes({ isFull: false, follow }),
     transferRoutes({ data: sql, mnode, clock, brokers: () => remotes.of('mqttBroker') }),

@@ -1,7 +1,7 @@
 /** Ordinary requests of every client protocol. Each resolves with a result that is the same every time. */
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
-import { SqlClient } from '@tdnode/client';
+import { SqlClient, connect } from '@tdnode/client';
 import { SqlType } from '@tdnode/common';
 import { Client } from 'pg';
 import { expect } from 'vitest';
@@ -158,6 +158,17 @@ export const REQUESTS: Readonly<Record<string, Request>> = {
       return rows;
     } finally {
       await client.close();
+    }
+  },
+  async "the library's writer"(server, user) {
+    const db = await connect(server.rest, { user, password: user, silenceTimeoutMs: Infinity });
+    try {
+      const writer = await db.writer('d.sink');
+      await writer.write(range(1000, (i) => ({ ts: MS + i, s: 'w'.repeat(800) })));
+      await writer.close();
+      return writer.writtenRows;
+    } finally {
+      await db.close();
     }
   },
   async consumer(server, user) {

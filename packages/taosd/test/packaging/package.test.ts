@@ -1,5 +1,5 @@
 /**
- * The package as users install it, outside the checkout: the tarball of `npm pack` with -g, and in the full run also locally and
+ * The package as users install it, outside the checkout: the tarball of `npm pack` locally and with -g, and in the full run also
  * from a git URL. Needs git and the npm registry.
  */
 import { execFile } from 'node:child_process';
@@ -19,6 +19,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { isFull, newTaosd, skipUnless } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
+import { taosd as shared } from '../shared-server.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
 const { version } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
@@ -37,6 +38,17 @@ const env = Object.fromEntries(
 
 async function run(cwd: string, program: string, ...words: string[]): Promise<string> {
   return (await promisify(execFile)(program, words, { cwd, env, maxBuffer: 1 << 26 })).stdout;
+}
+
+function tsc(project: string, words: string): Promise<string> {
+  const program = path.join(root, 'node_modules/.bin/tsc');
+  return run(project, program, ...`--strict --module nodenext ${words}`.split(' '));
+}
+
+/** The TypeScript examples of a page, as one program. */
+function programOf(page: string): string {
+  const blocks = readFileSync(path.join(root, page), 'utf8').matchAll(/^```ts\n([^]*?)^```/gmu);
+  return Array.from(blocks, ([, code]) => code).join('');
 }
 
 async function installInto(project: string, source: string) {
@@ -62,7 +74,7 @@ beforeAll(async () => {
   await run(root, 'cp', '-a', '--parents', 'node_modules', ...compiled, repository);
   await run(repository, 'npm', 'pack', '--pack-destination', dir);
   await run(dir, 'npm', 'install', '--no-audit', '-g', '--prefix', global, tarball);
-  if (isFull) await installInto(path.join(dir, 'from-tarball'), tarball);
+  await installInto(path.join(dir, 'from-tarball'), tarball);
 });
 beforeEach((context) => {
   skipUnless(context, isRepository, 'git lists the files to pack, and there is no .git');
@@ -115,6 +127,43 @@ test.each([
   await tool('taos', '-s', 'drop database d');
   await tool('taosdump', '-i', 'dump');
   expect(await tool('taos', '-s', 'select * from d.meters')).toContain('10000 row(s)');
+});
+
+test.each(isFull ? ['from-tarball', 'from-git'] : ['from-tarball'])(
+  "%s: the README's example passes strict tsc, runs and exits",
+  async (folder) => {
+    const project = path.join(dir, folder);
+    const example = programOf('README.md');
+    expect(example.trim().split('\n')).toHaveLength(10);
+    writeFileSync(path.join(project, 'example.mts'), example);
+    await tsc(project, '--target es2022 example.mts');
+    expect(await run(project, process.execPath, 'example.mjs')).toBe(
+      "[ { location: 'Beijing', current: 10.3 } ]\n",
+    );
+
+    // The types are not `any`, and need neither the DOM's nor those of Node.js.
+    writeFileSync(
+      path.join(project, 'wrong.mts'),
+      "import { connect } from 'tdnode';\n// @ts-expect-error\nconnect(6041);",
+    );
+    await tsc(project, '--lib es2020 --noEmit wrong.mts');
+    const required = await run(
+      project,
+      process.execPath,
+      '-p',
+      "Object.keys(require('tdnode')).join()",
+    );
+    expect(required).toBe('TdnodeError,connect,start\n');
+  },
+);
+
+test("the manual's Node.js examples pass strict tsc, and print what their comments say", async () => {
+  const project = path.join(dir, 'from-tarball');
+  const program = programOf('docs/connect/node.md').replace('http://localhost:6041', shared.rest);
+  writeFileSync(path.join(project, 'manual.mts'), program);
+  await tsc(project, '--target es2022 manual.mts');
+  const printed = program.match(/(?<=^\/\/ ).*\n/gmu)!.join('');
+  expect(await run(project, process.execPath, 'manual.mjs')).toBe(printed);
 });
 
 test('install.sh installs the files of the package, from the package itself', async () => {

@@ -6,6 +6,7 @@ import https, { type RequestOptions } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { json, text } from 'node:stream/consumers';
 import { finished } from 'node:stream/promises';
+import { connect } from '@tdnode/client';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, sql } from '../cluster-harness.ts';
@@ -136,6 +137,23 @@ describe.each(PROXIES)('%s', (name) => {
     await sql(cluster.first, `insert into d.live_${name} values (now, 7)`);
     expect(await stream.rows(1)).toEqual([[7]]);
     stream.close();
+  });
+
+  test('connect() writes, subscribes, reads and cancels', async () => {
+    const { tlsUrl, ca } = proxies[name];
+    const db = await connect(tlsUrl, { ca: readFileSync(ca), database: 'd' });
+    onTestFinished(() => db.close());
+    await db.execute(`create table node_${name} (ts timestamp, v int)`);
+    const subscription = await db.subscribe(`select v from node_${name}`);
+    const writer = await db.writer(`node_${name}`);
+    await writer.write({ ts: new Date(), v: 7 });
+    expect((await subscription[Symbol.asyncIterator]().next()).value.rows).toEqual([{ v: 7 }]);
+    expect(await db.query('select v from t')).toHaveLength(ROWS);
+    const rows = db.stream(EXPORT);
+    await rows.next();
+    await untilJoins(1);
+    await rows.return!();
+    await untilJoins(0);
   });
 
   test('a body of 8 MiB is stored or refused by its dnode, and a larger one gets 413', async () => {

@@ -1,8 +1,8 @@
 /** Connects to the cluster that a job names, and discovers all its dnodes. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { ClusterClient, collectRows, type CollectedRows } from '@tdnode/client';
-import { parseConfig, readHostDefaults, systemClock } from '@tdnode/common';
+import { RETRY_EVERYTHING, SqlClient, collectRows, type CollectedRows } from '@tdnode/client';
+import { parseConfig, readHostDefaults } from '@tdnode/common';
 import { loadClientTls } from '@tdnode/rpc';
 import { JobError } from '../job-error.ts';
 import type { Connection, TransportName } from '../job.ts';
@@ -10,7 +10,6 @@ import type { Terminal } from '../report/terminal.ts';
 import type { Transport } from './transport.ts';
 import { RestTransport } from './rest-transport.ts';
 import { RpcTransport } from './rpc-transport.ts';
-import { pause } from './workers.ts';
 
 /** The RPC and REST transports to one cluster. */
 export interface Transports {
@@ -33,15 +32,14 @@ export async function openTransports(
   terminal: Terminal,
 ): Promise<Transports> {
   const { host, port, user, password } = connection;
-  const client = new ClusterClient({
-    endPoints: [`${host}:${port}`],
+  const client = new SqlClient({
+    ...RETRY_EVERYTHING,
+    endPoint: `${host}:${port}`,
     user,
     password,
     program: 'taosdemo',
     dialect: 2,
     tls: tlsOf(connection),
-    clock: systemClock,
-    pause,
     onUnreachable: (endPoint, error) =>
       terminal.warn(`${error.detail ?? `${endPoint} does not answer`}; using the other dnodes`),
   });

@@ -1,11 +1,11 @@
-import { collectRows, type CollectedRows, type ClusterClient } from '@tdnode/client';
+import { collectRows, type CollectedRows, type SqlClient } from '@tdnode/client';
 import type { Transport } from './transport.ts';
 
 /** Sends statements over RPC to the dnodes' serverPorts. */
 export class RpcTransport implements Transport {
-  readonly #client: ClusterClient;
+  readonly #client: SqlClient;
 
-  constructor(client: ClusterClient) {
+  constructor(client: SqlClient) {
     this.#client = client;
   }
 

@@ -1,11 +1,14 @@
-/** The messages of one subscription over `/rest/subscribe`. When its dnode fails, it resumes on another. */
-import { request, type IncomingMessage } from 'node:http';
-import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { ErrorCode, TaosError } from '@tdnode/common';
+/** The rows of one subscription. They are read as JSON, which every release serves. */
+import {
+  RETRY_EVERYTHING,
+  SqlClient,
+  type CellValue,
+  type CollectedRows,
+  type FeedMessage,
+} from '@tdnode/client';
+import { SqlType, replaceJsonNumbers } from '@tdnode/common';
 import type { Connection } from '../job.ts';
 import { restAddress } from '../run/rest-transport.ts';
-import { parseMessage, type FeedMessage } from './feed-message.ts';
 
 /** The query, start position and dnodes of a subscription. */
 export interface FeedRequest {
@@ -20,85 +23,58 @@ export interface FeedRequest {
   readonly signal: AbortSignal;
 }
 
-type Delivery = Exclude<FeedMessage, { readonly type: 'failure' }>;
+interface Delivery {
+  readonly token: string;
+  readonly rows: CollectedRows['rows'];
+}
 
-/** Consecutive attempts per dnode before giving up. A running subscription outlasts a restart of a minute. */
-const ROUNDS = { starting: 20, running: 240 } as const;
-const PAUSE_MS = 250;
-/** The server sends something every 5 s. */
-const SILENCE_MS = 30_000;
+/** Short, so that a job fails quickly if no REST port is reachable. */
+const START_TIMEOUT_MS = 5_000;
+/** `JSON.parse` would round such an integer. */
+const LONG_INTEGER = /^-?\d{16,}$/u;
 
 /** Throws TaosError if the server refuses or ends the subscription, or if no dnode responds. */
 export async function* feedMessages(feed: FeedRequest): AsyncGenerator<Delivery> {
-  const { endPoints, signal } = feed;
-  let { token } = feed;
-  let failures = 0;
-  let rounds: number = ROUNDS.starting;
-  for (let attempt = 0; !signal.aborted; attempt++) {
-    try {
-      const response = await open(endPoints[attempt % endPoints.length]!, { ...feed, token });
-      for await (const message of messagesOf(response)) {
-        failures = 0;
-        rounds = ROUNDS.running;
-        token = message.token;
-        yield message;
-      }
-    } catch (error) {
-      if (signal.aborted) return;
-      if (error instanceof TaosError && error.code !== ErrorCode.APP_NOT_READY) throw error;
-      if (++failures === rounds * endPoints.length)
-        throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
-          detail: `no dnode serves /rest/subscribe: ${String(error)}`,
-        });
-      await sleep(PAUSE_MS);
-    }
-  }
-}
-
-async function* messagesOf(response: IncomingMessage): AsyncGenerator<Delivery> {
-  try {
-    for await (const line of createInterface({ input: response })) {
-      const message = parseMessage(line);
-      if (message.type === 'failure') throw errorOf(message);
-      yield message;
-    }
-  } finally {
-    response.destroy();
-  }
-}
-
-async function open(
-  endPoint: string,
-  { connection, database, sql, token, signal }: FeedRequest,
-): Promise<IncomingMessage> {
-  const resume = token === undefined ? '' : `&resume=${encodeURIComponent(token)}`;
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const call = request({
-      ...restAddress(endPoint),
-      path: `/rest/subscribe/${encodeURIComponent(database)}?dialect=2&time=epoch${resume}`,
-      method: 'POST',
-      auth: `${connection.user}:${connection.password}`,
-      agent: false,
-      timeout: SILENCE_MS,
-      signal,
-    });
-    call.on('timeout', () => call.destroy(new Error(`${endPoint} is silent`)));
-    call.on('response', resolve).on('error', reject).end(sql);
+  const client = new SqlClient({
+    ...RETRY_EVERYTHING,
+    endPoint: feed.endPoints.map(restAddress).map(({ host, port }) => `${host}:${port}`),
+    user: feed.connection.user,
+    password: feed.connection.password,
+    db: feed.database,
+    dialect: 2,
   });
-  if (response.statusCode === 200) return response;
-  const body = Buffer.concat((await response.toArray()) as Buffer[]).toString();
-  const { code, desc } = JSON.parse(body) as { readonly code: number; readonly desc: string };
-  throw errorOf({ code, desc, detail: response.headers['x-taos-detail']?.toString() });
+  const messages = client.subscribe({
+    sql: feed.sql,
+    parameters: { time: 'epoch', resume: feed.token },
+    parse: parseExactly,
+    retryTimeoutMs: START_TIMEOUT_MS,
+    signal: feed.signal,
+  });
+  try {
+    for await (const message of messages) yield { token: message.token, rows: rowsOf(message) };
+  } finally {
+    await client.close();
+  }
 }
 
-function errorOf({
-  code,
-  desc,
-  detail,
-}: {
-  readonly code: number;
-  readonly desc: string;
-  readonly detail?: string | undefined;
-}): TaosError {
-  return new TaosError(code, desc, detail === undefined ? {} : { detail });
+function parseExactly(line: string): unknown {
+  if (!/\d{16}/u.test(line)) return JSON.parse(line);
+  return JSON.parse(
+    replaceJsonNumbers(line, (number) => (LONG_INTEGER.test(number) ? `"${number}"` : number)),
+  );
+}
+
+function rowsOf(message: FeedMessage): Delivery['rows'] {
+  if (message.type !== 'rows') return [];
+  const { data = [], column_meta: columns } = message;
+  return data.map((row) => row.map((value, i) => valueOf(value, columns[i]![1])));
+}
+
+/** A value as `collectRows` returns it. */
+function valueOf(value: unknown, type: SqlType): CellValue {
+  if (value === null) return null;
+  if (type === SqlType.FLOAT) return Math.fround(Number(value));
+  if (type === SqlType.JSON) return JSON.stringify(value);
+  if (type === SqlType.VARBINARY) return Buffer.from(value as string, 'hex').toString();
+  return value as CellValue;
 }

@@ -1,5 +1,5 @@
 /** How a server's `show` and `describe` results are read. */
-import { collectRows, type CellValue, type ClusterClient } from '@tdnode/client';
+import { collectRows, type CellValue, type SqlClient } from '@tdnode/client';
 import { printName } from '@tdnode/sql';
 
 /** A row by its column names in lower case. */
@@ -25,7 +25,7 @@ export interface CatalogReader {
 }
 
 /** The catalog of a cluster, over RPC. */
-export function clusterCatalog(client: ClusterClient): CatalogReader {
+export function clusterCatalog(client: SqlClient): CatalogReader {
   const rows = async (sql: string): Promise<readonly CatalogRow[]> => {
     const result = await collectRows(await client.execute(sql));
     return catalogRows(

@@ -2,7 +2,7 @@
  * The states of rollups in a dump. A state supertable is dumped like any other, except that its tag
  * holds the name of the source table, because a uid means nothing in another cluster.
  */
-import { collectRows, type ClusterClient } from '@tdnode/client';
+import { collectRows, type SqlClient } from '@tdnode/client';
 import { SqlType, stateSupertableName } from '@tdnode/common';
 import type { ColumnDef } from '@tdnode/parquet';
 import { parseStored, printName, printTableName } from '@tdnode/sql';
@@ -39,7 +39,7 @@ export async function withStates(
 
 /** Yields a state supertable's child tables, except those whose source table is dropped. */
 export async function* stateTables(
-  client: ClusterClient,
+  client: SqlClient,
   db: string,
   name: string,
   lost: UnreachableTables,
@@ -60,10 +60,7 @@ export async function* stateTables(
 }
 
 /** Whether a rollup answers for expired rows that it has no state of yet. A dump has neither. */
-export async function hasUnstoredRows(
-  client: ClusterClient,
-  stored: StatementDef,
-): Promise<boolean> {
+export async function hasUnstoredRows(client: SqlClient, stored: StatementDef): Promise<boolean> {
   const rollup = stored.kind === 'tsma' ? parseStored(stored) : undefined;
   if (rollup?.kind !== 'createRollup' || rollup.functions === undefined) return false;
   const { db, timezone = 'UTC' } = stored;

@@ -1,5 +1,5 @@
 /** The `comment` and `ttl` of tables. They are in the manifest, because `dbs.sql` has neither child tables nor line breaks. */
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { printLiteral, printName, printTableName } from '@tdnode/sql';
 import type { SelectedDatabase } from '../selection.ts';
@@ -27,7 +27,7 @@ export async function readTableOption(
 
 /** Sets a dumped option of the chosen tables, except where a table has one already. Returns what failed. */
 export async function restoreTableOption(
-  client: ClusterClient,
+  client: SqlClient,
   { def, db, schemas }: SelectedDatabase,
   option: TableOption,
 ): Promise<readonly string[]> {

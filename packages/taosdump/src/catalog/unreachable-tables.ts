@@ -2,7 +2,7 @@
  * Finds tables that cannot be dumped because their vgroup has no leader. They are reported, and the
  * rest is dumped.
  */
-import { collectRows, type CellValue, type ClusterClient } from '@tdnode/client';
+import { collectRows, type CellValue, type SqlClient } from '@tdnode/client';
 import { printName } from '@tdnode/sql';
 import type { DatabaseDef } from '../format/manifest.ts';
 
@@ -49,7 +49,7 @@ export class UnreachableTables {
 
 /** Finds the tables of these databases that cannot be read at present. */
 export async function findUnreachable(
-  client: ClusterClient,
+  client: SqlClient,
   databases: readonly DatabaseDef[],
 ): Promise<UnreachableTables> {
   const lost = new UnreachableTables();
@@ -73,7 +73,7 @@ export async function findUnreachable(
  * elections.
  */
 async function vgroupsWithoutLeader(
-  client: ClusterClient,
+  client: SqlClient,
   db: string,
 ): Promise<ReadonlyMap<number, string>> {
   const end = performance.now() + LEADER_WAIT_MS;
@@ -89,7 +89,7 @@ async function vgroupsWithoutLeader(
 const FIRST_DNODE = 4;
 
 async function withHosts(
-  client: ClusterClient,
+  client: SqlClient,
   vgroups: readonly (readonly CellValue[])[],
 ): Promise<ReadonlyMap<number, string>> {
   if (vgroups.length === 0) return new Map();

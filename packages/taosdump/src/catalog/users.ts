@@ -5,7 +5,7 @@
  */
 import * as fs from 'node:fs';
 import path from 'node:path';
-import { collectRows, type ClusterClient } from '@tdnode/client';
+import { collectRows, type SqlClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { parseStatement, printName } from '@tdnode/sql';
 import type { DumpFolder, DumpScope } from '../format/manifest.ts';
@@ -17,7 +17,7 @@ const BUILT_IN_USERS = new Set(['root', '_root', 'monitor']);
 
 /** Writes the file. Returns a warning if users are omitted. */
 export async function dumpUsers(
-  client: ClusterClient,
+  client: SqlClient,
   folder: DumpFolder,
   { databases, tables }: DumpScope,
 ): Promise<string | undefined> {
@@ -45,7 +45,7 @@ export async function dumpUsers(
  * failed.
  */
 export async function restoreUsers(
-  client: ClusterClient,
+  client: SqlClient,
   folder: DumpFolder,
 ): Promise<readonly string[]> {
   const file = path.join(folder.path, FILE);

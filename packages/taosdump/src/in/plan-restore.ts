@@ -2,7 +2,7 @@
  * Plans the schema changes that a restore needs, and detects anything that would lose or alter a
  * value. It changes nothing in the cluster.
  */
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import {
   ROW_BYTES_MAX,
   TAG_BYTES_MAX,
@@ -40,7 +40,7 @@ export interface RestorePlan {
 
 /** The inputs of `planRestore`. */
 export interface Planning {
-  readonly client: ClusterClient;
+  readonly client: SqlClient;
   readonly selection: Selection;
   readonly script: SchemaScript;
   readonly schemaOnly: boolean;

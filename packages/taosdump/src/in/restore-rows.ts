@@ -1,6 +1,6 @@
 /** Writes the rows of a dump into tables that exist, and skips the files that an interrupted restore has finished. */
 import * as fs from 'node:fs';
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import type { RowWrite, RowsWritten } from '@tdnode/contracts';
 import type { RestoreCommand } from '../arguments.ts';
 import { DumpError } from '../dump-error.ts';
@@ -17,7 +17,7 @@ import { RowSender, RowTally, type FileWrite } from './row-sender.ts';
 
 /** The inputs of `restoreRows`. */
 export interface RowsRestore {
-  readonly client: ClusterClient;
+  readonly client: SqlClient;
   readonly command: RestoreCommand;
   readonly selection: Selection;
   readonly output: Output;

@@ -1,5 +1,5 @@
 /** Creates and extends the databases and tables of a restore, once it is known that they will hold every value. */
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import { TaosError, type SqlDialect } from '@tdnode/common';
 import { DumpError } from '../dump-error.ts';
 import { planRestore, type Planning, type RestorePlan, type SchemaPlan } from './plan-restore.ts';
@@ -44,7 +44,7 @@ function requireNoConflict({ conflicts }: RestorePlan, state: string): void {
 }
 
 async function run(
-  client: ClusterClient,
+  client: SqlClient,
   sql: string,
   place: string,
   dialect: SqlDialect,

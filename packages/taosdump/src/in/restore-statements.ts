@@ -1,5 +1,5 @@
 /** Creates the stored statements of a dump, after its rows and users. */
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import { NO_STREAM_OWNER } from '@tdnode/contracts';
 import {
@@ -25,7 +25,7 @@ import type { RowsRestore } from './restore-rows.ts';
 import { RollupRestore } from './rollup-restore.ts';
 
 interface Target extends StatementListing {
-  readonly client: ClusterClient;
+  readonly client: SqlClient;
 }
 
 /**
@@ -82,7 +82,7 @@ export async function restoreStatements(restore: RowsRestore): Promise<readonly 
 
 /** A view is restored even if its tables are not in the dump. */
 async function warnOfUnreadableViews(
-  client: ClusterClient,
+  client: SqlClient,
   restored: readonly StatementDef[],
   output: Output,
 ): Promise<void> {

@@ -1,5 +1,5 @@
 /** Creates the child tables of a supertable with their tags, and completes the tags of those that exist. */
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import { SqlType, varbinaryText, type TagValue } from '@tdnode/common';
 import type { RowSetTable } from '@tdnode/contracts';
 import { isSameCell, type Cell, type ColumnDef } from '@tdnode/parquet';
@@ -17,7 +17,7 @@ const BYTES_PER_WRITE = 1 << 20;
 
 /** The inputs of `restoreTags`. */
 export interface TagsRestore {
-  readonly client: ClusterClient;
+  readonly client: SqlClient;
   readonly dump: Dump;
   /** Whether the dump's values replace those of existing tables. Otherwise they only replace NULL. */
   readonly replacesTags: boolean;

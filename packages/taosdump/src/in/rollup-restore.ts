@@ -1,4 +1,4 @@
-import { collectRows, type ClusterClient } from '@tdnode/client';
+import { collectRows, type SqlClient } from '@tdnode/client';
 import {
   MS_PER_DAY,
   stateSupertableName,
@@ -201,7 +201,7 @@ function sinceOf(shown: CatalogRow | undefined): number | undefined {
   return shown && parseRollup(String(shown['create_sql'])).since;
 }
 
-async function precisionOf(client: ClusterClient, db: string): Promise<Precision> {
+async function precisionOf(client: SqlClient, db: string): Promise<Precision> {
   const databases = await clusterCatalog(client).rows('show databases');
   return databases.find(({ name }) => name === db)!['precision'] as Precision;
 }

@@ -1,7 +1,7 @@
 /**
  * A restore: schemas, child tables, rows, table options, users and stored statements. Every step is idempotent.
  */
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import type { RestoreCommand } from '../arguments.ts';
 import { restoreTableOption } from '../catalog/table-options.ts';
 import { restoreUsers } from '../catalog/users.ts';
@@ -20,7 +20,7 @@ import { RowTally } from './row-sender.ts';
 
 /** Restores the selection, resuming an interrupted restore if there is one. */
 export async function runRestore(
-  client: ClusterClient,
+  client: SqlClient,
   command: RestoreCommand,
   output: Output,
 ): Promise<Outcome> {

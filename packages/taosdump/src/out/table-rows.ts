@@ -2,7 +2,7 @@
  * Reads a table's rows from the cluster in time order. A select of one table uses one cursor, which
  * sees only the rows that existed when it was opened, so the result is a snapshot of the table.
  */
-import { collectRows, type ClusterClient } from '@tdnode/client';
+import { collectRows, type SqlClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { cellsOf, type Cell, type ColumnDef } from '@tdnode/parquet';
 import { printName, printTableName } from '@tdnode/sql';
@@ -28,7 +28,7 @@ export interface TableQuery {
 
 /** Yields a table's rows batch by batch. `dnodeIndex` selects the dnode to try first. */
 export async function* tableRows(
-  client: ClusterClient,
+  client: SqlClient,
   { db, table, columns, scope }: TableQuery,
   dnodeIndex: number,
 ): AsyncGenerator<Rows> {
@@ -74,7 +74,7 @@ export interface Children {
  * queried by name.
  */
 export async function* childTables(
-  client: ClusterClient,
+  client: SqlClient,
   db: string,
   schema: Pick<TableSchemaDef, 'name' | 'tags'>,
   lost = new UnreachableTables(),
@@ -98,7 +98,7 @@ export async function* childTables(
 
 /** The values of the given tags, by child table. */
 export async function readTags(
-  client: ClusterClient,
+  client: SqlClient,
   db: string,
   schema: Pick<TableSchemaDef, 'name' | 'tags'>,
 ): Promise<ReadonlyMap<string, readonly Cell[]>> {
@@ -114,7 +114,7 @@ export async function readTags(
 }
 
 async function* childrenWhere(
-  client: ClusterClient,
+  client: SqlClient,
   db: string,
   { name, tags }: Pick<TableSchemaDef, 'name' | 'tags'>,
   where: string,

@@ -3,7 +3,7 @@
  * since a statement costs more than their rows; large ones are queried individually. Either way,
  * each table is read by one cursor, and so is a snapshot.
  */
-import { collectRows, type ClusterClient } from '@tdnode/client';
+import { collectRows, type SqlClient } from '@tdnode/client';
 import { SqlType } from '@tdnode/common';
 import { cellsOf, type Cell, type ColumnDef } from '@tdnode/parquet';
 import { printName, printTableName } from '@tdnode/sql';
@@ -54,7 +54,7 @@ export interface UnitReading {
  * skipped.
  */
 export async function* unitRows(
-  client: ClusterClient,
+  client: SqlClient,
   query: UnitQuery,
   { dnodeIndex, onGone }: UnitReading,
 ): AsyncGenerator<TableRows> {
@@ -115,7 +115,7 @@ function maxGroupRows(columns: readonly ColumnDef[]): number {
 
 /** Returns the row count of each non-empty table. */
 async function rowCounts(
-  client: ClusterClient,
+  client: SqlClient,
   query: UnitQuery,
   dnodeIndex: number,
 ): Promise<ReadonlyMap<string, number>> {
@@ -131,7 +131,7 @@ async function rowCounts(
 
 /** Reads a group of small tables with one query, and yields their rows table by table. */
 async function* groupRows(
-  client: ClusterClient,
+  client: SqlClient,
   query: UnitQuery,
   dnodeIndex: number,
 ): AsyncGenerator<TableRows> {

@@ -1,5 +1,5 @@
 /** Where a dump reads from: a TDnode cluster over RPC, or a server's REST API. */
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import { isStateTableName } from '@tdnode/common';
 import { clusterCatalog, type CatalogReader } from '../catalog/catalog-reader.ts';
 import { hasUnstoredRows, stateTables } from '../catalog/rollups.ts';
@@ -34,7 +34,7 @@ export interface DumpSource {
 }
 
 /** A cluster, which gives every value exactly. */
-export function clusterSource(client: ClusterClient): DumpSource {
+export function clusterSource(client: SqlClient): DumpSource {
   return {
     catalog: clusterCatalog(client),
     notes: [],

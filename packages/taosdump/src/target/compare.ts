@@ -3,7 +3,7 @@
  * to the dump's types, precision and column order, and checksummed in the same way. Columns that
  * the dump lacks and rows older than `keep` are not compared.
  */
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import { ticksPerSecond, type Precision } from '@tdnode/common';
 import { isSameCell, type Cell } from '@tdnode/parquet';
 import { printName } from '@tdnode/sql';
@@ -26,7 +26,7 @@ const SECONDS_PER_DAY = 86_400;
 const EXPIRY_MARGIN_SECONDS = 60;
 
 interface Subject {
-  readonly client: ClusterClient;
+  readonly client: SqlClient;
   readonly dump: Dump;
   readonly schema: SelectedSchema;
   readonly target: TargetDatabase;

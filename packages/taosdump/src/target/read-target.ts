@@ -1,5 +1,5 @@
 /** Reads the cluster's databases and tables that have the names in a dump. */
-import type { ClusterClient } from '@tdnode/client';
+import type { SqlClient } from '@tdnode/client';
 import type { Precision } from '@tdnode/common';
 import { printName } from '@tdnode/sql';
 import { clusterCatalog } from '../catalog/catalog-reader.ts';
@@ -25,7 +25,7 @@ export interface TargetDatabase {
 
 /** undefined if there is no such database. */
 export async function readTarget(
-  client: ClusterClient,
+  client: SqlClient,
   name: string,
 ): Promise<TargetDatabase | undefined> {
   const catalog = clusterCatalog(client);
@@ -49,7 +49,7 @@ export async function readTarget(
 
 /** The schema under that name; undefined if there is none. A child table counts as a normal one. */
 export async function readTargetSchema(
-  client: ClusterClient,
+  client: SqlClient,
   database: TargetDatabase | undefined,
   name: string,
 ): Promise<TableSchemaDef | undefined> {

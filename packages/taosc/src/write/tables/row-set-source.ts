@@ -126,9 +126,10 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       const { db, supertable, isByTags = false } = set;
       const database = cache.databaseOrdinal(db);
       if (database < 0) databases.add(db);
+      const isChildrenOnly = this.#write.isChildrenOnly === true && supertable !== undefined;
       for (const table of database < 0 ? [] : set.tables) {
         const found = isByTags ? -1 : cache.findTable(database, storedName(table.name));
-        if (found >= 0) {
+        if (found >= 0 && !isChildrenOnly) {
           this.#addTarget(targets, found, db, table.name);
           continue;
         }
@@ -136,7 +137,13 @@ export class RowSetSource implements WriteSource<RowsWritten> {
           supertable === undefined ? -1 : cache.findTable(database, storedName(supertable));
         const name = supertable ?? table.name;
         if (supertableOrdinal < 0) tables.set(tableKey(db, name), { db, name });
-        else if (isByTags) {
+        else if (found >= 0) {
+          if (cache.schema(found).schemaUid !== cache.schema(supertableOrdinal).schemaUid)
+            throw invalidOperation(
+              `table ${table.name} exists and is not a child table of ${name}`,
+            );
+          this.#addTarget(targets, found, db, table.name);
+        } else if (isByTags) {
           const child = this.#childOf(set, table, supertableOrdinal);
           const known = finder.findSeries(child.supertableSchema, child.tags);
           if (known < 0) series.push(child);

@@ -1,14 +1,6 @@
-/** Tests `ClusterClient` against two dnodes: load balancing and failover. */
-import { ClusterClient, collectRows } from '@tdnode/client';
-import {
-  Account,
-  ErrorCode,
-  SqlType,
-  TaosError,
-  systemClock,
-  type Batch,
-  type StrVector,
-} from '@tdnode/common';
+/** Tests `SqlClient` against two dnodes: load balancing and failover. */
+import { RETRY_EVERYTHING, SqlClient, collectRows } from '@tdnode/client';
+import { Account, ErrorCode, SqlType, TaosError, type Batch, type StrVector } from '@tdnode/common';
 import type { SqlCallResult } from '@tdnode/contracts';
 import { afterEach, expect, test } from 'vitest';
 import { listeningServer } from '../../../rpc/test/nodes.ts';
@@ -74,15 +66,14 @@ async function dnode(answer: Answer): Promise<FakeDnode> {
   return { endPoint, asked, close };
 }
 
-function clientOf(endPoint: string, silent: string[], retryTimeoutMs = 2000): ClusterClient {
-  const client = new ClusterClient({
-    endPoints: [endPoint],
+function clientOf(endPoint: string, silent: string[], retryTimeoutMs = 2000): SqlClient {
+  const client = new SqlClient({
+    ...RETRY_EVERYTHING,
+    endPoint,
     user: 'root',
     password: 'taosdata',
     program: 'test',
-    clock: systemClock,
     retryTimeoutMs,
-    pause: () => new Promise((resolve) => setImmediate(resolve)),
     onUnreachable: (one) => silent.push(one),
   });
   closing.push(() => client.close());
@@ -92,25 +83,27 @@ function clientOf(endPoint: string, silent: string[], retryTimeoutMs = 2000): Cl
 const stored: SqlCallResult = { kind: 'affected', rows: 1 };
 
 /** Starts two dnodes whose `show dnodes` also lists an offline and an unreachable one. */
-async function cluster(answer: Answer): Promise<readonly [FakeDnode, FakeDnode]> {
+async function cluster(answer: Answer): Promise<readonly [FakeDnode, FakeDnode, FakeDnode]> {
   const all: FakeDnode[] = [];
+  const stopped = await dnode(answer);
   const each: Answer = (sql) =>
     sql === 'show dnodes'
       ? dnodes([
           ...all.map(({ endPoint }) => [endPoint, 'ready'] as const),
-          ['nowhere.invalid:6030', 'ready'],
+          [stopped.endPoint, 'ready'],
           ['127.0.0.1:1', 'offline'],
         ])
       : answer(sql);
   all.push(await dnode(each), await dnode(each));
-  return [all[0]!, all[1]!];
+  await stopped.close();
+  return [all[0]!, all[1]!, stopped];
 }
 
 test('dnodes are discovered and used round-robin, and one that went down is skipped', async () => {
-  const [one, other] = await cluster(() => stored);
+  const [one, other, stopped] = await cluster(() => stored);
   const silent: string[] = [];
   const client = clientOf(one.endPoint, silent);
-  expect(await client.discover()).toEqual(['nowhere.invalid:6030']);
+  expect(await client.discover()).toEqual([stopped.endPoint]);
   expect(client.endPoints).toEqual([one.endPoint, other.endPoint]);
   for (let dnodeIndex = 0; dnodeIndex < 4; dnodeIndex++)
     await client.execute(`insert ${dnodeIndex}`, { dnodeIndex });
