@@ -12,6 +12,9 @@ test.each([CSV, '{"ts":1,"v":2,"s":"a"}'])('%j may be compressed', async (text) 
 });
 
 test('what is not read is named', async () => {
+  expect((await load(CSV, { options: { sheet: '2' } })).notes.join()).toContain(
+    'sheet is not used',
+  );
   await expect(load(await zipOf({ a: CSV, b: CSV }))).rejects.toThrow('2 files ("a", "b")');
   await expect(load(await zipOf({ a: CSV }), { isPipe: true })).rejects.toThrow('from a pipe');
   await expect(load(gzipSync(gzipSync(CSV)))).rejects.toThrow('holds a gzip file');

@@ -16,6 +16,22 @@ import { ParquetFile } from './parquet/parquet-file.ts';
 import { PACKAGE_RELATIONSHIPS } from './xlsx/workbook.ts';
 import { XlsxFile } from './xlsx/xlsx-file.ts';
 
+const CSV_SYNTAX = ['separator', 'quote', 'escape', 'formulas'] as const;
+/** `encoding` is not among them, since the shell may set it for all files. */
+const UNUSED_OPTIONS: Readonly<Record<TableFile['format'], readonly (keyof ImportOptions)[]>> = {
+  CSV: ['sheet'],
+  JSON: [...CSV_SYNTAX, 'sheet', 'header'],
+  Parquet: [...CSV_SYNTAX, 'sheet', 'header', 'skip'],
+  xlsx: CSV_SYNTAX,
+};
+
+/** Names the given options that mean nothing in the file's format. */
+export function unusedOptionNotes({ format }: TableFile, options: ImportOptions): string[] {
+  return UNUSED_OPTIONS[format]
+    .filter((name) => options[name] !== undefined)
+    .map((name) => `the file is ${format}, so the option ${name} is not used`);
+}
+
 /** Opens one file, once for each pass. */
 export class FileOpener {
   readonly #file: FileBytes;

@@ -24,7 +24,7 @@ export function declaredType(column: FileColumn, declared: DeclaredType, notes: 
       );
       return stringType(profile);
     case 'text':
-      if (profile.quantityLead > 0) notes.push(unitNote(column));
+      if (profile.markedLead > 0) notes.push(markedNumberNote(column));
       return stringType(profile);
     case 'bytes':
       return `var${stringType(profile)}`;
@@ -58,7 +58,7 @@ export function guessType(
         ? pointNumbers
         : commaNumbers;
   if (numbers < values) {
-    if (profile.quantityLead > 0 && !isTag) notes.push(unitNote(column));
+    if (profile.markedLead > 0 && !isTag) notes.push(markedNumberNote(column));
     else if (numbers * 2 >= values) {
       const cause =
         firstText === undefined
@@ -85,7 +85,10 @@ function stringType({ maxBytes }: ColumnProfile): string {
   return `binary(${Math.max(1, maxBytes)})`;
 }
 
-function unitNote({ name, profile }: FileColumn): string {
-  const { text } = profile.firstQuantity!;
-  return `column ${name} is stored as text; if ${shown(text)} is a number with a unit, units='${name} ${quantityOf(text)!.unit}' stores numbers`;
+function markedNumberNote({ name, profile }: FileColumn): string {
+  const { text, line } = profile.firstMarked!;
+  const unit = quantityOf(text)?.unit;
+  if (unit === undefined)
+    return `column ${name} is stored as text because line ${line} has ${shown(text)}, which is not a plain number`;
+  return `column ${name} is stored as text; if ${shown(text)} is a number with a unit, units='${name} ${unit}' stores numbers`;
 }

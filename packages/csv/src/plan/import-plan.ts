@@ -4,7 +4,7 @@
  */
 import type { Precision, TimeZone } from '@tdnode/common';
 import type { FileBytes } from '../bytes/byte-stream.ts';
-import { FileOpener } from '../formats/file-opener.ts';
+import { FileOpener, unusedOptionNotes } from '../formats/file-opener.ts';
 import { ImportError } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import { rowsOf, type TableFile } from '../read/table-file.ts';
@@ -89,7 +89,7 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
       await file.close();
       file = await opener.open();
     }
-    const notes: string[] = [];
+    const notes = unusedOptionNotes(file, job.options);
     const columns = fileColumns(file, job.options);
     const plan = { fileColumns: columns, notes, statements: [] };
     if (file.sample.length === 0 && file.isAtEnd)

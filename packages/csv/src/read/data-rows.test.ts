@@ -26,13 +26,21 @@ test.each([
   expect(notes).toEqual([expect.stringContaining('the header changes in line 3')]);
 });
 
-test.each(['# time, as shown, is late', 'timeout,no,reply', 'Time,1,2'])(
+test.each(['# time, as shown, is late', '# a, b', 'timeout,no,reply', 'Time,1,2'])(
   '%s is no header',
   async (line) => {
     const { rows } = await load(csv(`time,a,b|@1,1,2|${line}|@2,3,4`), { schema });
     expect(rows).toBe(`(${day(1)},1,2)(${day(2)},3,4)`);
   },
 );
+
+test('a summary above the header is no part of the table', async () => {
+  const { rows, refused } = await load(csv('of,a,b|max,3,4||time,a,b,c|@1,1,2,x|@2,3,4,x'), {
+    schema,
+    options: { ignore: 'c' },
+  });
+  expect([rows, refused]).toEqual([`(${day(1)},1,2)(${day(2)},3,4)`, 0]);
+});
 
 test('the rows of a column that is added after the sample are refused, with advice that works', async () => {
   const early = Array.from({ length: 3000 }, (_, i) => `${day(1) + i},1${' '.repeat(100)}|`);
@@ -50,6 +58,7 @@ test('the rows of a column that is added after the sample are refused, with advi
 test.each([
   '# Time reference: Universal time (UT)',
   '# All times UTC',
+  '# Times are UTC, not local',
   '# time_standard=UT',
   '# Dates are in GMT',
 ])('%s sets the zone', async (comment) => {

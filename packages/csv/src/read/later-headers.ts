@@ -1,10 +1,13 @@
 /** Headers within the data, as joined files and reconfigured loggers have them. */
 import type { ImportOptions } from '../options.ts';
+import { fieldKind, isTimeKind } from '../values/field-kind.ts';
 import { findLayout, isComment, isValue, type Layout } from './layout.ts';
 import type { CsvRecord } from './record-reader.ts';
 import { MAX_COLUMNS } from './table-file.ts';
 
 const PLAIN_TIME_NAME = /^(?:ts|time|timestamp|date|datetime|zeit|datum|时间|日期)$/;
+/** Much cheaper than `isValue`. */
+const DIGITS_AND_MARKS = /^-?\d[\d.,]*$/;
 const ZERO = 48;
 const NINE = 57;
 
@@ -19,13 +22,21 @@ export function firstLayout(
   if (header === undefined) return layout;
   const above = records.filter(({ line }) => line < header.line);
   const earlier = findLayout(above, options, expectedWidth);
-  if (earlier.header === undefined || earlier.firstDataLine > above.at(-1)!.line) return layout;
-  // A table of the station's data may also precede the readings, but it shares few of their names.
-  const names = new Set(namesOf(header));
-  const earlierNames = namesOf(earlier.header).filter((name) => name !== '');
-  const shared = earlierNames.filter((name) => names.has(name)).length;
-  const isSameTable = shared >= 2 && shared * 2 > Math.min(names.size, earlierNames.length);
-  return isSameTable ? firstLayout(above, options, expectedWidth) : layout;
+  const row = above.find(({ line }) => line === earlier.firstDataLine);
+  if (earlier.header === undefined || row === undefined) return layout;
+  return isSameTable(earlier.header, row, header)
+    ? firstLayout(above, options, expectedWidth)
+    : layout;
+}
+
+/** The station's data or a summary may also precede the readings, but with other names or without their time. */
+function isSameTable(header: CsvRecord, row: CsvRecord, laterHeader: CsvRecord): boolean {
+  const laterNames = new Set(namesOf(laterHeader).filter((name) => name !== ''));
+  const names = namesOf(header);
+  const shared = row.fields.filter((_, i) => laterNames.has(names[i] ?? ''));
+  const fewest = Math.min(laterNames.size, names.filter((name) => name !== '').length);
+  if (shared.length < 2 || shared.length * 2 <= fewest) return false;
+  return shared.some((field) => isTimeKind(fieldKind(field)));
 }
 
 /** The columns of a file by their names: those of its first header, and those that later ones add. */
@@ -53,15 +64,17 @@ export class HeaderColumns {
     const code = fields[this.#layout.keyColumn]?.charCodeAt(0) ?? 0;
     if (code >= ZERO && code <= NINE) return false;
     if (record.isBroken || fields.length < 2) return false;
-    if (fields.some((field) => isValue(field) && !this.#columnsByName.has(nameOf(field))))
-      return false;
+    // Names may be numbers, such as those of channels.
+    const isNew = (field: string | null): boolean => !this.#columnsByName.has(nameOf(field));
+    if (fields.some((field) => DIGITS_AND_MARKS.test(field ?? '') && isNew(field))) return false;
+    if (fields.some((field) => isValue(field) && isNew(field))) return false;
     if (this.#preamble.has(fields.join())) return false;
     const names = namesOf(record).filter((name) => name !== '');
     if (names.length < 2) return false;
     const known = names.filter((name) => this.#columnsByName.has(name) && !isValue(name)).length;
+    // Prose may mention some of the columns.
+    if (isComment(record) && !isComment(this.#first)) return known === this.#layout.width;
     if (known * 2 > names.length) return true;
-    // Prose may contain the word `time`.
-    if (isComment(record) && !isComment(this.#first)) return false;
     return names.some((name) => name === this.#keyName || PLAIN_TIME_NAME.test(name));
   }
 

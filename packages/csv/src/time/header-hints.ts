@@ -81,9 +81,9 @@ export function zoneInHeading(text: string): StatedZone | undefined {
 export function zoneInTitle(text: string): StatedZone | undefined {
   const label = ZONE_LABEL.exec(text);
   if (label === null) return undefined;
-  const value = text.slice(label.index + label[0].length).replace(/^[\s:=：]+/, '');
+  const rest = text.slice(label.index + label[0].length).replace(/^[\s:=：]+/, '');
   // `Times are local, not UTC` names the zone that it does not mean.
-  if (/\bnot\b/i.test(value)) return undefined;
+  const value = rest.replace(/\bnot (?:in )?(?:UTC|GMT)\b/i, '');
   if (/^(?:UT|Z)$/.test(value)) return { text, zone: timeZone('UTC') };
   const stated = zoneInHeading(/^[+-]\d/.test(value) ? `UTC${value}` : value);
   return stated === undefined ? undefined : { ...stated, text };

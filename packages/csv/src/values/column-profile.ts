@@ -13,7 +13,7 @@ import {
 } from './dates.ts';
 import { DistinctShare } from './distinct-share.ts';
 import { SQL_NUMBER, fitsDouble, infinityLiteral, isMissing, numberLiteral } from './numbers.ts';
-import { quantityOf } from './units.ts';
+import { isMarkedNumber, quantityOf } from './units.ts';
 
 /** The type that a file states for a column. */
 export type DeclaredType =
@@ -77,9 +77,9 @@ export class ColumnProfile {
   ambiguousNumber: Example | undefined;
   /** A declared decimal with more digits than a double keeps. */
   longDecimal: Example | undefined;
-  /** The first number with a unit, such as `980 W`, and their lead over other text that was examined. */
-  firstQuantity: Example | undefined;
-  quantityLead = 0;
+  /** The first value such as `980 W` or `(12)`, and their lead over the other text that was examined. */
+  firstMarked: Example | undefined;
+  markedLead = 0;
   /** From the option `units`. Numbers with a unit then count as numbers. */
   unit: string | undefined;
   readonly dateOrder = new DateOrderEvidence();
@@ -126,9 +126,9 @@ export class ColumnProfile {
       this.commaNumbers++;
       return;
     } else if (/^(?:true|false)$/i.test(text)) this.booleans++;
-    const isQuantity = quantityOf(text) !== undefined;
-    this.quantityLead += isQuantity ? 1 : -1;
-    if (isQuantity) this.firstQuantity ??= { text, line };
+    const isMarked = isMarkedNumber(text);
+    this.markedLead += isMarked ? 1 : -1;
+    if (isMarked) this.firstMarked ??= { text, line };
     if (NOW.test(text)) this.dates++;
     this.firstText ??= { text, line };
   }

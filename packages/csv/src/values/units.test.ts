@@ -37,3 +37,9 @@ test('without the option, it is named', async () => {
   expect((await load(file, { schema: null })).notes.join()).toContain("units='v W'");
   expect((await load(file)).refusedRows[0]?.reason).toContain("units='<column> W'");
 });
+
+test.each(['(1,200)', '12-', '$5', '<0.1'])('%s becomes text with a note', async (field) => {
+  expect((await load(fileOf(field), { schema: null })).notes.join()).toContain(
+    `line 2 has "${field}"`,
+  );
+});

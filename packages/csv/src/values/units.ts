@@ -49,3 +49,10 @@ export function scaled(literal: string, exponent: number): string {
   const [digits, own = '0'] = literal.split(/e/i);
   return String(Number(`${digits}e${Number(own) + exponent}`));
 }
+
+/** Whether a text is a number with a unit or with other marks, as are `980 W`, `$5`, `<0.1`, `(12)` and `12-`. */
+export function isMarkedNumber(text: string): boolean {
+  return (
+    quantityOf(text) !== undefined || /^(?:-?[\p{Sc}<>] ?[\d.,]+|\([\d.,]+\)|[\d.,]+-)$/u.test(text)
+  );
+}

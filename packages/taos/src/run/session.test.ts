@@ -5,7 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { ErrorCode, SqlType, TaosError, timeZone, type Batch } from '@tdnode/common';
+import { ErrorCode, SqlType, TaosError, f64Vector, timeZone, type Batch } from '@tdnode/common';
 import type { SqlCallResult } from '@tdnode/contracts';
 import { afterEach, expect, test } from 'vitest';
 import { FakeScreen, FakeServer, numbers, oneColumn, rowsOf } from '../testing/fakes.ts';
@@ -307,4 +307,18 @@ test('a folder is run in the order that taosdump needs', () => {
     first: ['dbs.sql', 'tables.sql'],
     rest: ['a.sql', 'b.sql'],
   });
+});
+
+test.each([
+  ['select v from t', false],
+  ['subscribe topic t', true],
+])('the Parquet file of an interrupted %s has a footer: %s', async (sql, hasFooter) => {
+  function* batches(): Generator<Batch> {
+    yield { rows: 1, columns: [f64Vector(Float64Array.of(7))] };
+    throw new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
+  }
+  const file = path.join(folder(), 'rows.parquet');
+  const { run } = session(() => rowsOf([{ name: 'v', type: SqlType.INT, bytes: 4 }], batches()));
+  await run.run(`${sql} >> ${file}`);
+  expect(readFileSync(file, 'latin1').endsWith('PAR1')).toBe(hasFooter);
 });

@@ -1,6 +1,11 @@
 /** The console's Import page, in Chromium. */
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { row, workbookOf } from '../../../csv/src/testing/workbooks.ts';
 import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
 import { TestCluster, sql } from '../cluster-harness.ts';
 import { CHROMIUM, HOSTILE, ask, logIn, useBrowser } from './console-harness.ts';
@@ -61,6 +66,44 @@ test('a file with devices gets tags and types from the preview', async () => {
   ]);
   expect(await sql(cluster.first, 'describe files.m')).toContainEqual(['v', 'FLOAT', 4, '']);
   await sql(cluster.first, 'drop database files');
+});
+
+test('each format loads its library under the policy of the page', async (context) => {
+  const page = await open({}, '/#import');
+  const [ts, s] = [Date.now(), 'a b=1'];
+  const files: Record<string, Uint8Array> = {
+    // It also looks like line protocol.
+    lines: Buffer.from(JSON.stringify({ s, ts })),
+    packed: gzipSync(`ts,s\n${ts},${s}`),
+    workbook: await workbookOf({ a: row('ts', 's') + row(ts, s) }),
+  };
+  const folder = mkdtempSync(path.join(tmpdir(), 'formats-'));
+  context.onTestFinished(() => rmSync(folder, { recursive: true }));
+  const duckdb = await (await DuckDBInstance.create()).connect();
+  for (const codec of ['zstd', 'brotli']) {
+    const file = path.join(folder, codec);
+    await duckdb.run(
+      `copy (select ${ts} as ts, '${s}' as s) to '${file}' (format parquet, compression ${codec})`,
+    );
+    files[codec] = readFileSync(file);
+  }
+  duckdb.closeSync();
+  await logIn(page);
+  await page.getByRole('combobox', { name: 'Database' }).fill('d');
+  for (const [name, bytes] of Object.entries(files)) {
+    await page
+      .locator('input[type=file]')
+      .setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(bytes) });
+    await page.getByText('1 rows written').waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Write' }).click();
+    await page.getByText('1 rows written').waitFor();
+    expect(await sql(cluster.first, `select s from d.${name} where ts = ${ts}`)).toEqual([[s]]);
+  }
+  const joined = Buffer.concat([files['packed']!, files['packed']!]);
+  await page
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'joined', mimeType: 'text/plain', buffer: joined });
+  await page.getByText('the gzip file cannot be read').waitFor();
 });
 
 test("times are read in the session's zone, and other data starts afresh", async () => {

@@ -9,7 +9,6 @@ import { ROWS_PER_GROUP, type Cell, type ColumnDef } from '@tdnode/parquet';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { SqlType } from '@tdnode/common';
-import { parquetMetadata } from 'hyparquet';
 import { CsvFile } from './csv-file.ts';
 import { readDataFile } from './parquet-reader.ts';
 import { DataFile } from './parquet-writer.ts';
@@ -132,10 +131,14 @@ test('more rows than a row group', async () => {
   expect(
     read.filter(({ table, cells }, i) => table !== rows[i]!.table || cells[0] !== BigInt(i)),
   ).toEqual([]);
-  const file = fs.readFileSync(path.join(folder, 'x.parquet'));
-  const copy = new Uint8Array(file);
-  expect(parquetMetadata(copy.buffer).row_groups.length).toBe(2);
+  expect(await groupSizes()).toHaveLength(2);
 });
+
+async function groupSizes(): Promise<number[]> {
+  const sizes: number[] = [];
+  for await (const { rows } of readDataFile(path.join(folder, 'x.parquet'), [])) sizes.push(rows);
+  return sizes;
+}
 
 test('wide strings make smaller row groups', async () => {
   const defs = [column('ts', SqlType.TIMESTAMP), column('v', SqlType.BINARY)];
@@ -145,10 +148,7 @@ test('wide strings make smaller row groups', async () => {
   expect(read.map(({ cells }) => Buffer.compare(cells[1] as Uint8Array, wide))).toEqual(
     rows.map(() => 0),
   );
-  const copy = new Uint8Array(fs.readFileSync(path.join(folder, 'x.parquet')));
-  expect(parquetMetadata(copy.buffer).row_groups.map((group) => Number(group.num_rows))).toEqual([
-    32, 8,
-  ]);
+  expect(await groupSizes()).toEqual([32, 8]);
 });
 
 test('an unfinished file lacks its final name, and a corrupt one is rejected', async () => {

@@ -72,10 +72,10 @@ test('a date and a time in two cells are one local time', async () => {
 test('shared strings keep their runs, entities and escapes', async () => {
   const strings = [
     '<t/>',
-    '<r><t>&#128512;&amp;lt;</t></r><r><t> _x000D__x005F_x0041_</t></r><rPh><t>ア</t></rPh>',
+    '<r><t>&#128512;&amp;lt;</t></r><r><t> _x000D_\r\n_x005F_x0041_</t></r><rPh><t>ア</t></rPh>',
   ];
   const file = await workbookOf({ a: row(MS, 1, '<c t="s"><v>1</v></c>') }, { strings });
-  expect((await load(file)).rows).toBe(`(${MS},1,'😀&lt; \r_x0041_')`);
+  expect((await load(file)).rows).toBe(`(${MS},1,'😀&lt; \r\n_x0041_')`);
 });
 
 test('text with decimal commas does not change the stored numbers beside it', async () => {

@@ -72,13 +72,15 @@ export async function openPart(
   return { input, advance };
 }
 
-/** Decodes entities. The library's function breaks characters above U+FFFF. */
+/** Decodes line ends and entities. The library's function breaks characters above U+FFFF. */
 export function xmlText(raw: string): string {
-  if (!raw.includes('&')) return raw;
-  return raw.replaceAll(
-    /&(amp|lt|gt|quot|apos|#\d+|#x[\da-fA-F]+);/g,
-    (_, name: string) => ENTITIES[name] ?? String.fromCodePoint(Number(name.replace('#', '0'))),
-  );
+  if (!/[&\r]/.test(raw)) return raw;
+  return raw
+    .replaceAll(/\r\n?/g, '\n')
+    .replaceAll(
+      /&(amp|lt|gt|quot|apos|#\d+|#x[\da-fA-F]+);/g,
+      (_, name: string) => ENTITIES[name] ?? String.fromCodePoint(Number(name.replace('#', '0'))),
+    );
 }
 
 /** A name without its namespace prefix. */
