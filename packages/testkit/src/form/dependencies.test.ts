@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 const root = path.resolve(import.meta.dirname, '../../../..');
 /** The package in a static import, or in a call of `import` or of a `require`. */
 const IMPORT =
-  /(?:^(?:import|export|\})[^\n']* from |\b(?:import|require)\(|\.url\)\()'((?:@[\w-]+\/)?\w[\w.-]*)['/]/gm;
+  /(?:^(?:import|export|\})[^\n']* from |\b(?:import|require)\(|\.url\)\()'((?:@[\w.-]+\/)?\w[\w.-]*)['/]/gm;
 const FOR_TESTS = /\.test\.ts$|\/(?:test|testing|fixtures)\//;
 /** They may list everything under `devDependencies`: one is built into a page, the other only tests. */
 const BUILD_TIME_ONLY = new Set(['console', 'sim']);
