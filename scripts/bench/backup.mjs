@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// npm run bench:backup
+// npm run bench -- backup
 //
 // Backup and restore beside `cp -r` and `sync`, and the longest wait of a statement during a split: docs/reference/performance.md.
 import { execFileSync } from 'node:child_process';
@@ -7,34 +7,24 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
+import { readFlags } from './flags.mjs';
 import { Fleet, shapes } from './fleet-data.mjs';
-import { DB, OwnServer } from './own-server.mjs';
+import { medians, secondsOf } from './measures.mjs';
+import { DB, startServer, stopServers } from './own-server.mjs';
 import { concurrently } from './writes.mjs';
 
-const { values } = parseArgs({
-  options: {
-    rows: { type: 'string', default: '200000000' },
-    runs: { type: 'string', default: '3' },
-    port: { type: 'string', default: '7030' },
-  },
-});
+const flags = readFlags({ rows: 200_000_000, runs: 3, port: 0 });
 
 const { dense } = shapes;
-const fleet = new Fleet({ ...dense, ticks: Math.ceil(Number(values.rows) / dense.devices) }, 1);
+const fleet = new Fleet({ ...dense, ticks: Math.ceil(flags.rows / dense.devices) }, 1);
 const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
-const [home, target, copy] = ['server', 'target', 'copy'].map((name) => path.join(folder, name));
+const [target, copy] = ['target', 'copy'].map((name) => path.join(folder, name));
 mkdirSync(target);
-const root = path.join(import.meta.dirname, '../..');
-const taosd = new OwnServer(root, home, Number(values.port), `backupTarget file://${target}\n`);
-const rows = (sql) => taosd.server.rows(sql);
-const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
-
-async function seconds(work) {
-  const start = performance.now();
-  await work();
-  return (performance.now() - start) / 1000;
-}
+const taosd = await startServer({
+  port: flags.port,
+  settings: { backupTarget: `file://${target}` },
+});
+const rows = (sql) => taosd.rows(sql);
 
 async function expectCount(db, expected) {
   const [[count]] = await rows(`select count(*) from ${db}.m`);
@@ -42,7 +32,7 @@ async function expectCount(db, expected) {
 }
 
 async function load() {
-  await taosd.server.recreate();
+  await taosd.recreate();
   for (const sql of fleet.createStatements()) await rows(sql);
   let written = 0;
   await concurrently(fleet.inserts(), async (insert) => {
@@ -60,11 +50,11 @@ async function timedRestore() {
   const [[id]] = await rows(`restore database ${DB} as restored async`);
   for (let state = 'waiting'; state !== 'done';) {
     await pause(20);
-    const [job] = await rows(`show jobs ${id}`);
-    state = job[4];
-    if (state === 'failed') throw new Error(job[8]);
+    const [job] = await taosd.query(`show jobs ${id}`);
+    state = job.state;
+    if (state === 'failed') throw new Error(job.message);
     const now = performance.now();
-    times[job[8].startsWith('checking') ? 'digest' : 'restore'] += (now - last) / 1000;
+    times[job.message.startsWith('checking') ? 'digest' : 'restore'] += (now - last) / 1000;
     last = now;
   }
   return times;
@@ -75,11 +65,11 @@ async function copyOnce() {
   for (const old of [copy, target]) rmSync(old, { recursive: true, force: true });
   mkdirSync(target);
   execFileSync('sync');
-  const cp = await seconds(() => {
-    execFileSync('cp', ['-r', '--reflink=never', path.join(home, 'data/vnode'), copy]);
+  const cp = await secondsOf(() => {
+    execFileSync('cp', ['-r', '--reflink=never', path.join(taosd.dnode.dir, 'data/vnode'), copy]);
     execFileSync('sync');
   });
-  const backup = await seconds(() => rows(`backup database ${DB}`));
+  const backup = await secondsOf(() => rows(`backup database ${DB}`));
   const { restore, digest } = await timedRestore();
   await expectCount('restored', fleet.rows);
   await rows('drop database restored');
@@ -89,17 +79,15 @@ async function copyOnce() {
 
 async function measureCopies() {
   const runs = [];
-  for (let run = 0; run < Number(values.runs); run++) runs.push(await copyOnce());
-  const [cp, ...others] = ['cp', 'backup', 'restore', 'digest'].map((key) =>
-    median(runs.map((run) => run[key])),
-  );
+  for (let run = 0; run < flags.runs; run++) runs.push(await copyOnce());
+  const { cp, ...others } = medians(runs);
   console.log(`cp -r and sync: ${cp.toFixed(2)} s`);
-  for (const [i, name] of ['backup', 'restore', 'digest'].entries())
-    console.log(`${name}: ${others[i].toFixed(2)} s, ${(others[i] / cp).toFixed(1)} times that`);
+  for (const [name, seconds] of Object.entries(others))
+    console.log(`${name}: ${seconds.toFixed(2)} s, ${(seconds / cp).toFixed(1)} times that`);
   await rows(`backup database ${DB}`);
-  const [bytes, sent] = (await rows('show backups')).at(-1).slice(7);
+  const { bytes, sent_bytes: sent } = (await taosd.query('show backups')).at(-1);
   console.log(
-    `unchanged: ${sent} of ${bytes} bytes sent again, ${((100 * sent) / bytes).toFixed(3)} %`,
+    `unchanged: ${sent} of ${bytes} bytes sent again, ${((100 * Number(sent)) / Number(bytes)).toFixed(3)} %`,
   );
 }
 
@@ -108,7 +96,7 @@ async function measureSplit() {
   const state = { isOver: false, ticks: fleet.ticks };
   const longest = async (statement) => {
     let most = 0;
-    while (!state.isOver) most = Math.max(most, await seconds(() => rows(statement())));
+    while (!state.isOver) most = Math.max(most, await secondsOf(() => rows(statement())));
     return most.toFixed(2);
   };
   const insert = () => {
@@ -116,8 +104,8 @@ async function measureSplit() {
     return `insert into ${Array.from({ length: fleet.devices }, (_, i) => `d${i} ${row}`).join(' ')}`;
   };
   const split = async () => {
-    const [[vgId]] = await rows('show vgroups');
-    const took = await seconds(() => rows(`split vgroup ${vgId}`));
+    const [{ vgId }] = await taosd.query('show vgroups');
+    const took = await secondsOf(() => rows(`split vgroup ${vgId}`));
     await pause(1000);
     state.isOver = true;
     return took.toFixed(2);
@@ -132,12 +120,11 @@ async function measureSplit() {
 }
 
 try {
-  await taosd.connect();
   await load();
-  console.log(`${fleet.rows} rows; median of ${values.runs} runs`);
+  console.log(`${fleet.rows} rows; median of ${flags.runs} runs`);
   await measureCopies();
   await measureSplit();
 } finally {
-  await taosd.stop();
+  await stopServers();
   rmSync(folder, { recursive: true });
 }

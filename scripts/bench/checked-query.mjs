@@ -1,9 +1,8 @@
 // Timing queries whose every result is compared with the expected rows.
+import { median } from './measures.mjs';
 
 /** REST prints doubles with nine decimals. */
 const TOLERANCE = 1e-8;
-
-export const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
 
 function isSameValue(got, wanted) {
   if (typeof got !== 'number' || typeof wanted !== 'number') return got === wanted;

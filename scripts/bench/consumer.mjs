@@ -15,9 +15,9 @@ export class Consumer {
   #messageId = 0;
 
   /** Reads the topic from its beginning, with table names and automatic commits. */
-  static async subscribe(restPort, topic, group) {
+  static async subscribe(host, topic, group) {
     const consumer = new Consumer();
-    consumer.#socket = new WebSocket(`ws://localhost:${restPort}/rest/tmq`);
+    consumer.#socket = new WebSocket(`ws://${host}/rest/tmq`);
     consumer.#responses = on(consumer.#socket, 'message');
     await once(consumer.#socket, 'open');
     const login = { user: 'root', password: 'taosdata' };

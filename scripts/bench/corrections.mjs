@@ -1,22 +1,13 @@
 // Deletes scattered rows by value, beside the select that finds them, and times scans beside those of an untouched copy.
-//   node scripts/bench/corrections.mjs [--rows 50000000] [--tables 100] [--port 22000]
+//   npm run bench -- corrections [--rows 50000000] [--tables 100]
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { DB, OwnServer } from './own-server.mjs';
+import { readFlags } from './flags.mjs';
+import { DB, startServer } from './own-server.mjs';
 
-const { values: options } = parseArgs({
-  options: {
-    rows: { type: 'string', default: '50000000' },
-    tables: { type: 'string', default: '100' },
-    port: { type: 'string', default: '22000' },
-  },
-});
-const ROWS = Number(options.rows);
-const TABLES = Number(options.tables);
+const flags = readFlags({ rows: 50_000_000, tables: 100, port: 0 });
+const ROWS = flags.rows;
+const TABLES = flags.tables;
 const ROWS_PER_TABLE = ROWS / TABLES;
 const ROWS_PER_INSERT = 20_000;
 /** Each round deletes the `WRONG_ROWS` rows that have its own value, from `WRONG_VALUE` on. */
@@ -33,14 +24,7 @@ const SCANS = [
   'select avg(v), max(f) from m',
 ];
 
-const home = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
-const root = path.resolve(import.meta.dirname, '../..');
-const own = new OwnServer(
-  root,
-  path.join(home, 'own'),
-  Number(options.port),
-  'maxSQLLength 1048576\n',
-);
+const own = await startServer({ port: flags.port, settings: { maxSQLLength: 1_048_576 } });
 
 function valuesOf(table, row) {
   const spacing = ROWS / WRONG_ROWS / ROUNDS;
@@ -54,12 +38,12 @@ function valuesOf(table, row) {
 
 async function fill(db) {
   await own.sql(`create database ${db}`);
-  await own.server.rows(`create table ${db}.m (ts timestamp, v int, f double) tags (g int)`);
+  await own.rows(`create table ${db}.m (ts timestamp, v int, f double) tags (g int)`);
   for (let table = 0; table < TABLES; table++)
     for (let from = 0; from < ROWS_PER_TABLE; from += ROWS_PER_INSERT) {
       const length = Math.min(ROWS_PER_INSERT, ROWS_PER_TABLE - from);
       const rows = Array.from({ length }, (_, i) => valuesOf(table, from + i));
-      await own.server.rows(
+      await own.rows(
         `insert into ${db}.t${table} using ${db}.m tags (${table}) values ${rows.join('')}`,
       );
     }
@@ -68,7 +52,7 @@ async function fill(db) {
 
 async function timed(sql) {
   const startedAt = performance.now();
-  const rows = await own.server.rows(sql);
+  const rows = await own.rows(sql);
   return { ms: performance.now() - startedAt, rows };
 }
 
@@ -92,32 +76,25 @@ async function scanSpeeds(runs) {
   return speeds.join(' ');
 }
 
-try {
-  await own.connect();
-  await Promise.all([DB, COPY].map(fill));
-  console.log(`${SCANS.join('\n')}\n  speed of these scans before: ${await scanSpeeds(10)}`);
-  for (let round = 0; round < ROUNDS; round++) {
-    const source = `from m where v = ${WRONG_VALUE + round}`;
-    const selectMs = await bestMs(`select tbname, ts, v ${source}`, 3);
-    const { ms, rows } = await timed(`delete ${source}`);
-    assert.deepEqual(rows, [[WRONG_ROWS]]);
-    const atOnce = await scanSpeeds(2);
-    await pause(SETTLE_MS);
-    const settled = await scanSpeeds(8);
-    console.log(
-      `select ${selectMs.toFixed(0)} ms, delete ${ms.toFixed(0)} ms: ${(ms / selectMs).toFixed(1)} times`,
-    );
-    console.log(`  speed of the scans at once: ${atOnce}; settled: ${settled}`);
-  }
-  for (const sql of [
-    'update m set f = f + 1 where g < 10',
-    'delete from m where g < 4 and v % 2 = 0',
-  ]) {
-    const { ms, rows } = await timed(sql);
-    console.log(`${sql}: ${rows[0][0]} rows in ${ms.toFixed(0)} ms`);
-  }
-} finally {
-  await own.server.close();
-  await own.stop();
-  rmSync(home, { recursive: true });
+await Promise.all([DB, COPY].map(fill));
+console.log(`${SCANS.join('\n')}\n  speed of these scans before: ${await scanSpeeds(10)}`);
+for (let round = 0; round < ROUNDS; round++) {
+  const source = `from m where v = ${WRONG_VALUE + round}`;
+  const selectMs = await bestMs(`select tbname, ts, v ${source}`, 3);
+  const { ms, rows } = await timed(`delete ${source}`);
+  assert.deepEqual(rows, [[WRONG_ROWS]]);
+  const atOnce = await scanSpeeds(2);
+  await pause(SETTLE_MS);
+  const settled = await scanSpeeds(8);
+  console.log(
+    `select ${selectMs.toFixed(0)} ms, delete ${ms.toFixed(0)} ms: ${(ms / selectMs).toFixed(1)} times`,
+  );
+  console.log(`  speed of the scans at once: ${atOnce}; settled: ${settled}`);
+}
+for (const sql of [
+  'update m set f = f + 1 where g < 10',
+  'delete from m where g < 4 and v % 2 = 0',
+]) {
+  const { ms, rows } = await timed(sql);
+  console.log(`${sql}: ${rows[0][0]} rows in ${ms.toFixed(0)} ms`);
 }

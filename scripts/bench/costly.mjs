@@ -1,26 +1,19 @@
 // Runs generated costly statements and sessions of one user beside another user's ingest and probe,
 // under a memory limit. Prints the outcomes, the peak of resident memory and the probe's waits.
 //
-//   node scripts/bench/costly.mjs [--seconds 600] [--limit 512] [--seed 1] [--port 22400]
+//   npm run bench -- costly [--seconds 600] [--limit 512] [--seed 1]
 //
 // Exits with 1 if a row is lost, or if memory exceeds 1.15 times the limit. Linux only.
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 import { seededRandom } from '@tdnode/common';
 import { WebSocket } from 'ws';
 import { costlyStatement } from '../../packages/query/test/costly-statements.mjs';
-import { OwnServer } from './own-server.mjs';
+import { readFlags } from './flags.mjs';
+import { memoryOf, percentile } from './measures.mjs';
+import { DB, startServer, stopServers } from './own-server.mjs';
 
-const defaults = { seconds: '600', limit: '512', seed: '1', port: '22400' };
-const options = Object.fromEntries(
-  Object.entries(defaults).map(([name, value]) => [name, { type: 'string', default: value }]),
-);
-const { values } = parseArgs({ options });
-const [seconds, limit, seed, port] = Object.keys(defaults).map((name) => Number(values[name]));
+const { seconds, limit, seed, port } = readFlags({ seconds: 600, limit: 512, seed: 1, port: 0 });
 
 const FIRST_MS = 1_600_000_000_000;
 const STATEMENT_CLIENTS = 3;
@@ -28,41 +21,32 @@ const STATEMENT_CLIENTS = 3;
 const MAX_OBJECTS = 150;
 const EVE = { user: 'eve', password: 'eve' };
 
-const address = `localhost:${port + 11}`;
+const own = await startServer({ port, settings: { memoryLimit: limit, sqlDialect: 3 } });
 const random = seededRandom(seed);
 const rows = (count, row) => Array.from({ length: count }, (_, i) => `(${row(i)})`).join('');
 const outcomes = new Map();
 const count = (outcome) => outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
 
-function post(sql, login, parameters = '') {
-  const headers = { authorization: `Basic ${btoa(login)}` };
-  return fetch(`http://${address}/rest/sql/d${parameters}`, { method: 'POST', body: sql, headers });
-}
-
-async function asRoot(sql) {
-  const result = await (await post(sql, 'root:taosdata')).json();
-  if (result.status !== 'succ') throw new Error(`${sql.slice(0, 60)}: ${result.desc}`);
-  return result.data;
-}
-
 async function createTables() {
-  await asRoot('create table st (ts timestamp, a int, s binary(16)) tags (g int)');
-  await asRoot('create table big (ts timestamp, s binary(1000))');
-  await asRoot('create table live (ts timestamp, v int)');
-  await asRoot('create topic tp as select * from big');
-  await asRoot("create user eve pass 'eve'");
+  await own.rows('create table st (ts timestamp, a int, s binary(16)) tags (g int)');
+  await own.rows('create table big (ts timestamp, s binary(1000))');
+  await own.rows('create table live (ts timestamp, v int)');
+  await own.rows('create topic tp as select * from big');
+  await own.rows("create user eve pass 'eve'");
   const short = rows(20_000, (i) => `${FIRST_MS + i * 1000},${i},'aa'`);
   for (const table of ['t', 'u1', 'u2', 'u3'])
-    await asRoot(`insert into ${table} using st tags (1) values ${short}`);
+    await own.rows(`insert into ${table} using st tags (1) values ${short}`);
   for (let from = 0; from < 18_000; from += 900)
-    await asRoot(
+    await own.rows(
       `insert into big values ${rows(900, (i) => `${FIRST_MS + from + i},'${'x'.repeat(1000)}'`)}`,
     );
 }
 
 async function runStatement() {
   const sql = costlyStatement(() => random.next());
-  const response = await post(sql, 'eve:eve', '?query_timeout=2').catch((error) => error);
+  const url = `http://${own.host}/rest/sql/${DB}?query_timeout=2`;
+  const headers = { authorization: `Basic ${btoa('eve:eve')}` };
+  const response = await fetch(url, { method: 'POST', body: sql, headers }).catch((error) => error);
   if (response instanceof Error) return count(`no response: ${response.cause?.message}`);
   if (!response.ok) return count((await response.json()).desc);
   const outcome = await response.body.pipeTo(new WritableStream()).then(
@@ -74,7 +58,7 @@ async function runStatement() {
 
 /** Opens a WebSocket, and returns a function that sends one request and awaits its response. */
 async function connect(route, sockets) {
-  const socket = new WebSocket(`ws://${address}${route}`);
+  const socket = new WebSocket(`ws://${own.host}${route}`);
   sockets.push(socket);
   await once(socket, 'open');
   return async (action, args = {}) => {
@@ -121,7 +105,7 @@ async function runSession() {
   const kind = Object.keys(openers)[Math.floor(random.next() * 3)];
   const sockets = [];
   const ask = await connect('/ws', sockets);
-  let response = await ask('conn', { ...EVE, db: 'd' });
+  let response = await ask('conn', { ...EVE, db: DB });
   for (let i = 0; i < MAX_OBJECTS && response.code === 0; i++)
     response = await openers[kind](ask, sockets);
   count(`open ${kind}: code ${response.code}`);
@@ -131,7 +115,7 @@ async function runSession() {
 
 let written = 0;
 async function write() {
-  await asRoot(`insert into live values ${rows(1000, (i) => `${FIRST_MS + written + i},1`)}`);
+  await own.rows(`insert into live values ${rows(1000, (i) => `${FIRST_MS + written + i},1`)}`);
   written += 1000;
   await pause(50);
 }
@@ -139,40 +123,29 @@ async function write() {
 const waits = [];
 async function probe() {
   const began = performance.now();
-  await asRoot('select last(v) from live');
+  await own.rows('select last(v) from live');
   waits.push(performance.now() - began);
   await pause(20);
 }
 
-const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-costly-'));
-const root = path.join(import.meta.dirname, '../..');
-const own = new OwnServer(root, `${folder}/taosd`, port, `memoryLimit ${limit}\nsqlDialect 3\n`);
-try {
-  await own.connect();
-  await own.sql('create database d keep 36500');
-  await createTables();
-  const endAt = Date.now() + seconds * 1000;
-  const progress = setInterval(() => console.log(`${written} rows written`), 60_000).unref();
-  const clients = [...Array(STATEMENT_CLIENTS).fill(runStatement), runSession, write, probe];
-  await Promise.all(
-    clients.map(async (step) => {
-      while (Date.now() < endAt) await step();
-    }),
-  );
-  clearInterval(progress);
-  const [[stored]] = await asRoot('select count(*) from live');
-  const status = readFileSync(`/proc/${own.process.pid}/status`, 'utf8');
-  const peak = Math.round(Number(/VmHWM:\s*(\d+)/u.exec(status)[1]) / 1024);
-  waits.sort((a, b) => b - a);
-  const wait = (share) => Math.round(waits[Math.floor(waits.length * share)]);
-  console.log(outcomes);
-  console.log(`${stored} of ${written} rows stored; peak memory ${peak} MiB of ${limit}`);
-  console.log(
-    `${waits.length} probes, ms: median ${wait(0.5)}, p99 ${wait(0.01)}, worst ${wait(0)}; ${waits.filter((ms) => ms > 250).length} over 250`,
-  );
-  if (stored !== written || peak > limit * 1.15) process.exitCode = 1;
-} finally {
-  await own.server.close();
-  await own.stop();
-  rmSync(folder, { recursive: true });
-}
+await own.recreate();
+await createTables();
+const endAt = Date.now() + seconds * 1000;
+const progress = setInterval(() => console.log(`${written} rows written`), 60_000).unref();
+const clients = [...Array(STATEMENT_CLIENTS).fill(runStatement), runSession, write, probe];
+await Promise.all(
+  clients.map(async (step) => {
+    while (Date.now() < endAt) await step();
+  }),
+);
+clearInterval(progress);
+const [[stored]] = await own.rows('select count(*) from live');
+const peak = memoryOf(own.pid).peakMib;
+const wait = (share) => Math.round(percentile(waits, share));
+console.log(outcomes);
+console.log(`${stored} of ${written} rows stored; peak memory ${peak} MiB of ${limit}`);
+console.log(
+  `${waits.length} probes, ms: median ${wait(0.5)}, p99 ${wait(0.99)}, worst ${wait(1)}; ${waits.filter((ms) => ms > 250).length} over 250`,
+);
+if (stored !== written || peak > limit * 1.15) process.exitCode = 1;
+await stopServers();

@@ -1,15 +1,11 @@
 // The part `costs`: queries that are easily planned badly, on a server of its own and on DuckDB with one thread.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Timings } from './checked-query.mjs';
 import { DEVICES, duckdbStatements, queriesOf, statementsOf } from './costs-queries.mjs';
 import { DuckDb } from './duckdb.mjs';
-import { OwnServer } from './own-server.mjs';
+import { startServer } from './own-server.mjs';
 
-const ROOT = path.resolve(import.meta.dirname, '../..');
-const SETTINGS = 'memoryLimit 1024\nqueryTimeout 240\n';
+const SETTINGS = { memoryLimit: 1024, queryTimeout: 240 };
 /** A query may take this many times DuckDB's CPU time, or `FREE_MS`. */
 const MAX_RATIO = 4;
 const FREE_MS = 200;
@@ -54,7 +50,7 @@ async function measure(server, duckdb, queries, { turns, showProgress }) {
     console.log(`  ${name.padEnd(22)}${cells.map((cell) => cell.padStart(10)).join('')}  ${rest}`);
   };
   print('CPU seconds', ['TDnode', 'DuckDB', 'ratio'], 'target');
-  let [isRight, topMs] = [true, NaN];
+  let topMs = NaN;
   for (const [name, { sql, duckdb: other = sql, isTopN }] of queries) {
     showProgress(`costs: ${name}`);
     try {
@@ -66,15 +62,15 @@ async function measure(server, duckdb, queries, { turns, showProgress }) {
       const verdict = verdictOf(ownMs, otherMs, isTopN ? topMs : undefined);
       print(name, [...seconds, (ownMs / otherMs).toFixed(2)], verdict);
     } catch (error) {
-      isRight = false;
+      process.exitCode = 1;
       print(name, [], `FAILED: ${error.message.slice(0, 400)}`);
     }
   }
-  return isRight;
 }
 
 /** The named queries, and `top` if one of them is compared with it. */
-function chosen(all, names = Object.keys(all)) {
+function chosen(all, list) {
+  const names = list === '' ? Object.keys(all) : list.split(',');
   for (const name of names)
     if (!Object.hasOwn(all, name))
       throw new Error(`--queries: ${name} is not one of ${Object.keys(all).join(', ')}`);
@@ -84,27 +80,23 @@ function chosen(all, names = Object.keys(all)) {
   );
 }
 
-/** Prints a line per query. Returns whether every query gave DuckDB's result. */
+/** Prints a line per query. The exit status tells whether each gave DuckDB's result. */
 export async function run(options) {
-  const { rows, only, port, showProgress } = options;
+  const { port, showProgress } = options;
+  const rows = options.rows * options.scale;
   if (!(rows > 0)) throw new Error('--rows: wanted a positive number');
   const perDevice = Math.ceil(rows / DEVICES);
-  const queries = chosen(queriesOf(perDevice), only);
-  const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
+  const queries = chosen(queriesOf(perDevice), options.queries);
+  const own = await startServer({ port, settings: SETTINGS });
   const duckdb = await DuckDb.open({ threads: '1' });
-  const own = new OwnServer(ROOT, path.join(folder, 'server'), port, SETTINGS);
   try {
     console.log(`costs: ${perDevice * DEVICES} rows under memoryLimit 1024, beside ${duckdb.name}`);
-    await own.connect();
     showProgress('costs: loading');
-    await own.server.refill(statementsOf(perDevice));
+    await own.refill(statementsOf(perDevice));
     for (const statement of duckdbStatements(perDevice)) await duckdb.rows(statement);
-    await untilIdle(own.server);
-    return await measure(own.server, duckdb, queries, options);
+    await untilIdle(own);
+    await measure(own, duckdb, queries, options);
   } finally {
     duckdb.close();
-    await own.server?.close();
-    await own.stop('SIGKILL');
-    rmSync(folder, { recursive: true });
   }
 }

@@ -1,22 +1,17 @@
 #!/usr/bin/env node
-// node scripts/bench/csv-import.mjs [--mb 1000] [--port 6030] [--create]
+// npm run bench -- csv-import [--mb 1000] [--port 6030] [--create]
 //
 // Generates a CSV file of 1,000 devices, imports it into a server on this machine with the shell, and prints the shell's throughput
 // and peak memory. It replaces the database tdnode_bench_csv and drops it afterwards.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { parseArgs } from 'node:util';
+import { readFlags } from './flags.mjs';
+import { memoryOf } from './measures.mjs';
 
-const { values } = parseArgs({
-  options: {
-    mb: { type: 'string', default: '1000' },
-    port: { type: 'string', default: '6030' },
-    create: { type: 'boolean', default: false },
-  },
-});
+const flags = readFlags({ mb: 1000, port: 6030, create: false });
 const TAOS = path.join(import.meta.dirname, '../../packages/taos/bin/taos.mjs');
 const DB = 'tdnode_bench_csv';
 const DEVICES = 1000;
@@ -39,20 +34,13 @@ function generate(file, bytes) {
   return rows;
 }
 
-/** The largest resident size of a process so far, in MiB; 0 once it has ended. */
-function peakMiB(pid) {
-  return (
-    Number(/VmHWM:\s+(\d+)/u.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1024
-  );
-}
-
-const shell = (sql) => [TAOS, '-h', 'localhost', '-P', values.port, '--strict', '-s', sql];
+const shell = (sql) => [TAOS, '-h', 'localhost', '-P', flags.port, '--strict', '-s', sql];
 const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-csv-'));
 try {
   const file = path.join(folder, 'meters.csv');
-  const rows = generate(file, Number(values.mb) * 1e6);
+  const rows = generate(file, flags.mb * 1e6);
   const table = `create table ${DB}.m (ts timestamp, current float, voltage int, phase float, mode binary(20)) tags (device binary(16))`;
-  const setup = `drop database if exists ${DB}; create database ${DB} keep 36500; ${values.create ? '' : table}`;
+  const setup = `drop database if exists ${DB}; create database ${DB} keep 36500; ${flags.create ? '' : table}`;
   execFileSync(process.execPath, shell(setup));
   const started = performance.now();
   const child = spawn(
@@ -61,12 +49,12 @@ try {
     { stdio: 'inherit' },
   );
   let peak = 0;
-  const watch = setInterval(() => (peak = Math.max(peak, peakMiB(child.pid))), 100);
+  const watch = setInterval(() => (peak = Math.max(peak, memoryOf(child.pid).peakMib)), 100);
   [process.exitCode] = await once(child, 'exit');
   clearInterval(watch);
   const seconds = (performance.now() - started) / 1000;
   console.log(
-    `${rows} rows in ${seconds.toFixed(1)} s, ${Math.round(rows / seconds)} per second; peak memory ${Math.round(peak)} MiB`,
+    `${rows} rows in ${seconds.toFixed(1)} s, ${Math.round(rows / seconds)} per second; peak memory ${peak} MiB`,
   );
   execFileSync(process.execPath, shell(`drop database ${DB}`));
 } finally {

@@ -1,51 +1,35 @@
 // CPU time of an idle cluster of three dnodes whose vgroups have three replicas, and its failover time.
-//   node scripts/bench/idle-cluster.mjs [--vgroups 300] [--seconds 90] [--failovers 3] [--port 22000]
-//     [--set 'a line of taos.cfg']... <taosd>...
+//   npm run bench -- idle-cluster [--vgroups 300] [--seconds 90] [--failovers 3]
+//     [--set 'a line of taos.cfg']... [<taosd>...]
 // Each <taosd> is the program of a build. Their clusters idle side by side, for --seconds to warm up
 // and as long again to be measured. Then they take turns to lose a dnode. Needs Linux.
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { DB, OwnServer, cpuMs } from './own-server.mjs';
+import { ownProgram } from '@tdnode/launch';
+import { readFlags } from './flags.mjs';
+import { secondsOf } from './measures.mjs';
+import { DB, cpuMs, startServers } from './own-server.mjs';
 
-const { values: options, positionals: programs } = parseArgs({
-  allowPositionals: true,
-  options: {
-    vgroups: { type: 'string', default: '300' },
-    seconds: { type: 'string', default: '90' },
-    failovers: { type: 'string', default: '3' },
-    set: { type: 'string', multiple: true, default: [] },
-    port: { type: 'string', default: '22000' },
-  },
+const { operands: programs, ...flags } = readFlags({
+  operands: [ownProgram()],
+  vgroups: 300,
+  seconds: 90,
+  failovers: 3,
+  set: [],
+  port: 0,
 });
-if (programs.length === 0) throw new Error('name at least one taosd program');
 
-const VGROUPS = Number(options.vgroups);
-const IDLE_MS = Number(options.seconds) * 1000;
+const VGROUPS = flags.vgroups;
+const IDLE_MS = flags.seconds * 1000;
 /** The least `minTablesPerVnode`. */
 const TABLES_PER_VGROUP = 4;
-const SETTINGS = [
-  `maxVgroupsPerDb ${VGROUPS}`,
-  `minTablesPerVnode ${TABLES_PER_VGROUP}`,
-  ...options.set,
-].join('\n');
+const SETTINGS = {
+  maxVgroupsPerDb: VGROUPS,
+  minTablesPerVnode: TABLES_PER_VGROUP,
+  ...Object.fromEntries(flags.set.map((line) => line.split(/[\s=](.*)/u))),
+};
 const RECOVERY_MS = 120_000;
 /** Time for the status reports after a change, and for the vgroups to become idle again. */
 const SETTLE_MS = 8000;
-
-const home = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
-const running = [];
-let nextPort = Number(options.port);
-
-function start(program, settings = '') {
-  const root = path.resolve(realpathSync(program), '../../../..');
-  const port = (nextPort += 20);
-  const dnode = new OwnServer(root, path.join(home, String(port)), port, settings + SETTINGS);
-  running.push(dnode);
-  return dnode;
-}
 
 /** Repeats `attempt` until it succeeds. Throws its error after `RECOVERY_MS`. */
 async function retry(attempt, pauseMs) {
@@ -62,12 +46,9 @@ async function retry(attempt, pauseMs) {
 
 /** Returns the id of each vgroup's leading dnode. Throws unless all replicas are in service. */
 async function leadersOf(dnode) {
-  const vgroups = await dnode.server.rows('show vgroups');
-  const whole = vgroups.filter(
-    (row) => row.includes('master') && row.filter((cell) => cell === 'slave').length === 2,
-  );
-  if (whole.length !== VGROUPS) throw new Error(`${whole.length} of ${VGROUPS} vgroups are whole`);
-  return whole.map((row) => row[row.indexOf('master') - 1]);
+  const leaders = await dnode.leaders();
+  if (leaders.length !== VGROUPS) throw new Error(`${leaders.length} of ${VGROUPS} vgroups exist`);
+  return leaders;
 }
 
 function writeToEveryVgroup(dnode) {
@@ -79,11 +60,8 @@ function writeToEveryVgroup(dnode) {
 }
 
 async function startCluster(program) {
-  const first = start(program);
-  await first.connect();
-  const others = [1, 2].map(() => start(program, `firstEp localhost:${first.port}\n`));
-  for (const { port } of others) await first.sql(`create dnode "localhost:${port}"`);
-  for (const dnode of others) await dnode.connect();
+  const dnodes = await startServers(3, { port: flags.port, program, settings: SETTINGS });
+  const [first] = dnodes;
   await first.sql(`create database ${DB} replica 3 quorum 2`);
   await first.sql(`create table ${DB}.m (ts timestamp, v int) tags (site int)`);
   // A few vgroups at a time: on a busy machine, creating hundreds at once causes elections.
@@ -96,7 +74,7 @@ async function startCluster(program) {
     await retry(() => first.sql(statement), 500);
   }
   await retry(() => leadersOf(first), 500);
-  return [first, ...others];
+  return dnodes;
 }
 
 /**
@@ -111,14 +89,9 @@ async function failOver(dnodes, signal) {
   const survivor = dnodes.find((dnode) => dnode !== victim);
   await writeToEveryVgroup(survivor); // it now knows the tables
   await pause(SETTLE_MS);
-  const began = performance.now();
-  victim.process.kill(signal);
-  await writeToEveryVgroup(survivor);
-  const seconds = (performance.now() - began) / 1000;
-  await victim.stop('SIGKILL');
-  await victim.server.close();
-  victim.start();
-  await victim.connect();
+  process.kill(victim.pid, signal);
+  const seconds = await secondsOf(() => writeToEveryVgroup(survivor));
+  await victim.killAndRestart();
   return seconds;
 }
 
@@ -127,27 +100,19 @@ function print(label, values) {
   console.log(`  ${label.padEnd(34)}${cells.join('   ')}`);
 }
 
-try {
-  const clusters = [];
-  for (const program of programs) clusters.push(await startCluster(program));
-  await pause(IDLE_MS);
-  console.log(`${VGROUPS} idle vgroups: ${programs.join(', ')}`);
-  const before = clusters.map(cpuMs);
-  await pause(IDLE_MS);
-  const usedMs = clusters.map((dnodes, c) => (cpuMs(dnodes) - before[c]) / dnodes.length);
-  const percents = usedMs.map((ms) => (100 * ms) / IDLE_MS);
-  print('% of a core per dnode', percents);
-  for (let round = 0; round < Number(options.failovers); round++) {
-    for (const signal of ['SIGKILL', 'SIGSTOP']) {
-      const seconds = [];
-      for (const dnodes of clusters) seconds.push(await failOver(dnodes, signal));
-      print(`seconds to fail over, ${signal}`, seconds);
-    }
+const clusters = [];
+for (const program of programs) clusters.push(await startCluster(program));
+await pause(IDLE_MS);
+console.log(`${VGROUPS} idle vgroups: ${programs.join(', ')}`);
+const before = clusters.map(cpuMs);
+await pause(IDLE_MS);
+const usedMs = clusters.map((dnodes, c) => (cpuMs(dnodes) - before[c]) / dnodes.length);
+const percents = usedMs.map((ms) => (100 * ms) / IDLE_MS);
+print('% of a core per dnode', percents);
+for (let round = 0; round < flags.failovers; round++) {
+  for (const signal of ['SIGKILL', 'SIGSTOP']) {
+    const seconds = [];
+    for (const dnodes of clusters) seconds.push(await failOver(dnodes, signal));
+    print(`seconds to fail over, ${signal}`, seconds);
   }
-} finally {
-  for (const dnode of running) {
-    await dnode.stop('SIGKILL');
-    await dnode.server?.close();
-  }
-  rmSync(home, { recursive: true, force: true });
 }

@@ -1,21 +1,16 @@
 #!/usr/bin/env node
-// npm run bench:limits
+// npm run bench -- limits
 //
 // Resident memory and stalls of the main thread under loads that must not raise them. Ends with status 1 if a limit is exceeded.
 // The figures depend on the machine, so run it while nothing else does. Linux only.
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { parseArgs } from 'node:util';
 import { WebSocket } from 'ws';
-import { OwnServer } from './own-server.mjs';
+import { readFlags } from './flags.mjs';
+import { memoryOf } from './measures.mjs';
+import { startServer, stopServers } from './own-server.mjs';
 
-const { values } = parseArgs({ options: { port: { type: 'string', default: '7030' } } });
-const port = Number(values.port);
-const rest = `localhost:${port + 11}`;
-const root = path.join(import.meta.dirname, '../..');
+const { port } = readFlags({ port: 0 });
 const START = Date.now() - 86_400_000;
 
 const list = (length, item) => Array.from({ length }, (_, i) => item(i));
@@ -24,12 +19,6 @@ function report(name, value, limit) {
   const verdict = value > limit ? '  EXCEEDED' : '';
   console.log(`${name.padEnd(64)}${value.toFixed(0).padStart(6)} of ${limit}${verdict}`);
   if (value > limit) process.exitCode = 1;
-}
-
-/** `VmRSS` is the resident memory now, `VmHWM` its peak. */
-function mebibytes(taosd, field) {
-  const status = readFileSync(`/proc/${taosd.process.pid}/status`, 'latin1');
-  return Number(new RegExp(`^${field}:\\s*(\\d+)`, 'mu').exec(status)[1]) / 1024;
 }
 
 async function stalls(taosd) {
@@ -51,7 +40,7 @@ async function stalls(taosd) {
     `select ${list(500, () => 'a').join()} from g.t0 limit 2000`,
   ])
     await taosd.sql(sql);
-  const lines = (await (await fetch(`http://${rest}/metrics`)).text()).split('\n');
+  const lines = (await (await fetch(`http://${taosd.host}/metrics`)).text()).split('\n');
   const upTo = (seconds) => {
     const name = `tdnode_thread_held_seconds_bucket{thread="main",le="${seconds}"} `;
     return Number(lines.find((line) => line.startsWith(name)).slice(name.length));
@@ -68,12 +57,12 @@ async function unreadResults(taosd) {
     await taosd.sql(`insert into d.t values ${list(2000, (i) => row(from + i)).join('')}`);
   const select = 'select * from d.t';
   await taosd.sql(select);
-  const before = mebibytes(taosd, 'VmRSS');
+  const before = memoryOf(taosd.pid).residentMib;
   const options = { method: 'POST', auth: 'root:taosdata', agent: false };
-  const clients = list(20, () => request(`http://${rest}/rest/sql`, options).end(select));
+  const clients = list(20, () => request(`http://${taosd.host}/rest/sql`, options).end(select));
   const responses = await Promise.all(clients.map((client) => once(client, 'response')));
   await taosd.sql(select);
-  report('20 clients that do not read: growth, MiB', mebibytes(taosd, 'VmRSS') - before, 250);
+  report('20 clients that do not read: growth, MiB', memoryOf(taosd.pid).residentMib - before, 250);
   for (const [response] of responses) response.destroy();
 }
 
@@ -81,7 +70,7 @@ async function stalledConsumer(taosd) {
   await taosd.sql('create database d cache 4 blocks 3');
   await taosd.sql('create table d.t (ts timestamp, pad binary(10000))');
   await taosd.sql('create topic t as select * from d.t');
-  const socket = new WebSocket(`ws://${rest}/rest/tmq`);
+  const socket = new WebSocket(`ws://${taosd.host}/rest/tmq`);
   await once(socket, 'open');
   const args = { req_id: 1, user: 'root', password: 'taosdata', group_id: 'g', topics: ['t'] };
   socket.send(JSON.stringify({ action: 'subscribe', args }));
@@ -90,7 +79,7 @@ async function stalledConsumer(taosd) {
   const row = (n) => `(${START + n},'${'x'.repeat(10_000)}')`;
   for (let from = 0; from < 64_000; from += 80)
     await taosd.sql(`insert into d.t values ${list(80, (i) => row(from + i)).join('')}`);
-  report('610 MiB past a stalled consumer: resident, MiB', mebibytes(taosd, 'VmRSS'), 450);
+  report('610 MiB past a stalled consumer: resident, MiB', memoryOf(taosd.pid).residentMib, 450);
   socket.terminate();
 }
 
@@ -113,27 +102,22 @@ async function memoryLimit(taosd) {
     const writes = databases.map((db) => taosd.sql(`insert into ${db}.t values ${rows}`));
     await Promise.all([...writes, read()]);
   }
-  report('memoryLimit 512: peak, MiB', mebibytes(taosd, 'VmHWM'), 512);
-  await taosd.stop('SIGKILL');
-  taosd.start();
-  await taosd.connect();
+  report('memoryLimit 512: peak, MiB', memoryOf(taosd.pid).peakMib, 512);
+  await taosd.killAndRestart();
   await read();
-  report('memoryLimit 512: peak of the recovery after a kill, MiB', mebibytes(taosd, 'VmHWM'), 512);
+  report(
+    'memoryLimit 512: peak of the recovery after a kill, MiB',
+    memoryOf(taosd.pid).peakMib,
+    512,
+  );
 }
 
 for (const [load, settings] of [
-  [stalls, 'restfulRowLimit 10000000\nqueryBufferSize 64\n'],
-  [unreadResults, 'restfulRowLimit 10000000\n'],
-  [stalledConsumer, 'feedMaxSize 1\n'],
-  [memoryLimit, 'memoryLimit 512\n'],
+  [stalls, { restfulRowLimit: 10_000_000, queryBufferSize: 64 }],
+  [unreadResults, { restfulRowLimit: 10_000_000 }],
+  [stalledConsumer, { feedMaxSize: 1 }],
+  [memoryLimit, { memoryLimit: 512 }],
 ]) {
-  const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
-  const taosd = new OwnServer(root, path.join(folder, 'server'), port, settings);
-  try {
-    await taosd.connect();
-    await load(taosd);
-  } finally {
-    await taosd.stop('SIGKILL');
-    rmSync(folder, { recursive: true });
-  }
+  await load(await startServer({ port, settings }));
+  await stopServers();
 }

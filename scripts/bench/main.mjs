@@ -1,194 +1,34 @@
 #!/usr/bin/env node
-// npm run bench -- taos=http://localhost:6041 [influx=http://localhost:8086 …]
-//
-// Runs the same writes and queries against each server and prints a table (docs/reference/performance.md).
-import { parseArgs } from 'node:util';
-import { median } from './checked-query.mjs';
-import { Server } from './server.mjs';
-import { loads, queryParameters, queries, scaled, workloads } from './workloads.mjs';
-import { concurrently, writeCell, WRITERS } from './writes.mjs';
+// npm run bench -- <name> [flags]: the entry point of the benchmarks (docs/reference/performance.md).
 
-const ofDialect3 = (file) => ({
-  needs: 'SQL dialect 3',
-  runsOn: (server) => server.hasDialect3(),
-  load: () => import(file),
-});
-const ofFleet = (shape) => ({
-  needs: "TDengine's REST",
-  runsOn: (server) => server.kind === 'taos',
-  load: async () => (await import('./fleet.mjs')).fleetSuite(shape),
-});
-
-/** Workloads with their own data and checked results. */
-const suites = {
-  iot: ofDialect3('./iot.mjs'),
-  analytics: ofDialect3('./analytics.mjs'),
-  'fleet-years': ofFleet('years'),
-  'fleet-wide': ofFleet('wide'),
-  'fleet-dense': ofFleet('dense'),
+/** Each is the script of that name in this folder. compare.mjs runs all other names. */
+const SCRIPTS = {
+  backup: 'backup, restore and split',
+  corrections: 'deletes and updates by value',
+  costly: 'costly statements under a memory limit',
+  'csv-import': "the shell's import into a running server",
+  'idle-cluster': 'idle vgroups, and their failover',
+  limits: 'resident memory and stalls, against their limits',
+  mqtt: 'a source beside mosquitto_sub',
+  neighbours: "other clients' latency beside heavy statements",
+  pipe: 'copying to a second server',
+  postgres: "PostgreSQL's protocol beside REST and PostgreSQL",
+  'replicated-ingest': 'three replicas beside one',
+  'short-cluster': 'CPU time of short requests in a cluster',
+  soak: 'an hour of mixed load, to find leaks',
+  subscribe: 'delay and throughput of consumers',
 };
-/** The parts that start their own servers. */
-const standalone = ['short', 'costs', 'rollups'];
-const names = [...Object.keys(workloads), ...Object.keys(suites), ...standalone];
 
-const HELP = `Measures servers that speak TDengine's REST (taos=) or InfluxDB's (influx=, victoria= for writes).
-
-  npm run bench -- taos=http://localhost:6041 taos=http://localhost:7041 influx=http://localhost:8086
-
-  --only meters,wide   some of: ${names.join(', ')}
-  --scale 0.1          fewer rows, to try it out
-  --turns 30           how often a question is asked
-
-The parts \`short\`, \`costs\` and \`rollups\` start a server of this build themselves, and need no address.
-
-  --baseline ../old    short: also a server of the build in this folder
-  --rows 50000000      costs: its rows before --scale; by default 5000000
-  --queries top,asof   costs: only these of its queries
-  --port 7030          the serverPort of their server
-
-It fills databases of its own, tdnode_bench_1, …, and leaves them there. CPU times are of servers on this machine.`;
-
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    only: { type: 'string', default: names.join(',') },
-    scale: { type: 'string', default: '1' },
-    turns: { type: 'string', default: '30' },
-    rows: { type: 'string', default: '5000000' },
-    queries: { type: 'string' },
-    baseline: { type: 'string' },
-    port: { type: 'string', default: '7030' },
-    help: { type: 'boolean', short: 'h' },
-  },
-});
-const needsAddress = values.only.split(',').some((name) => !standalone.includes(name));
-if (values.help === true || (positionals.length === 0 && needsAddress)) {
-  console.log(HELP);
-  process.exit(values.help === true ? 0 : 2);
+const [name = '--help'] = process.argv.slice(2);
+if (Object.hasOwn(SCRIPTS, name)) {
+  process.argv.splice(2, 1);
+  await import(`./${name}.mjs`);
+} else {
+  if (name === '--help' || name === '-h') {
+    console.log('npm run bench -- <name> [flags], where --help lists the flags\n');
+    for (const [script, about] of Object.entries(SCRIPTS))
+      console.log(`  ${script.padEnd(21)}${about}`);
+    console.log();
+  }
+  await import('./compare.mjs');
 }
-
-const WIDTH = 22;
-
-/** Shows progress on one line that is overwritten. */
-const showProgress = (text) => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`);
-
-/** Writes a workload's rows and returns a cell with the rate and the CPU cost. */
-function load(server, workload, requestsOf) {
-  const all = [...requestsOf(workload)];
-  const requests = all.map((parts) => server.dialect.write(workload, parts));
-  const rows = all.flat().reduce((sum, [, from, to]) => sum + to - from, 0);
-  return writeCell(server, rows, () => concurrently(requests, (request) => server.send(request)));
-}
-
-/** Runs one query repeatedly and returns a cell with its median time and CPU cost. */
-async function measureQuery(server, workload, name) {
-  const query = server.dialect.questions[name];
-  if (query === undefined) return undefined;
-  const wanted = queries[name].expect(workload);
-  const took = [];
-  const cpuMs = server.cpuMs;
-  for (let turn = 0; turn < Number(values.turns); turn++) {
-    const request = server.dialect.ask(query(queryParameters(workload, turn)));
-    const from = performance.now();
-    const rows = await server.send(request);
-    took.push(performance.now() - from);
-    if (wanted > 0 && rows !== wanted)
-      throw new Error(`${server.name}, ${name}: ${rows} rows instead of ${wanted}`);
-  }
-  const cost = cpuMs === undefined ? '' : ` ${((server.cpuMs - cpuMs) / took.length).toFixed(1)}`;
-  return { value: 1 / median(took), text: `${median(took).toFixed(1)} ms${cost}` };
-}
-
-/** Prints a table row. With two servers, it ends with the speedup of the first. */
-function print(name, cells) {
-  const [first, second] = cells;
-  const ratio =
-    first?.value && second?.value ? (first.value / second.value).toFixed(2).padStart(7) : '';
-  const texts = cells.map((cell) => (cell?.text ?? '–').padStart(WIDTH));
-  showProgress('');
-  console.log(`  ${name.padEnd(36)}${texts.join('')}${ratio}`);
-}
-
-/** Runs one of `suites` on the servers that support it, and prints its cells in their columns. */
-async function runSuite(name, servers) {
-  const { needs, runsOn, load: loadSuite } = suites[name];
-  const able = [];
-  for (const server of servers) if (await runsOn(server)) able.push(server);
-  if (able.length === 0) {
-    console.log(`${name}: skipped, because no server has ${needs}`);
-    return;
-  }
-  const { description, run } = await loadSuite();
-  console.log(`${name}: ${description}`);
-  await run(able, {
-    scale: Number(values.scale),
-    turns: Number(values.turns),
-    showProgress,
-    print: (title, cells) =>
-      print(
-        title,
-        servers.map((server) => cells[able.indexOf(server)]),
-      ),
-  });
-}
-
-const servers = positionals.map(
-  (word, i) => new Server(word, { db: `tdnode_bench_${i + 1}`, connections: WRITERS }),
-);
-if (servers.length > 0) {
-  console.log(`Rows a second and CPU seconds a million rows; median time and CPU ms a question.\n`);
-  console.log(' '.repeat(38) + servers.map(({ name }) => name.padStart(WIDTH)).join(''));
-}
-for (const name of values.only.split(',')) {
-  if (!names.includes(name)) throw new Error(`--only: there is no ${name}`);
-  if (name === 'short') {
-    const { run } = await import('./short.mjs');
-    const { scale, port, baseline } = values;
-    await run({ scale: Number(scale), port: Number(port), baseline, showProgress });
-    continue;
-  }
-  if (name === 'rollups') {
-    const { run } = await import('./rollups.mjs');
-    const { scale, turns, port } = values;
-    await run({ scale: Number(scale), turns: Number(turns), port: Number(port), showProgress });
-    continue;
-  }
-  if (name === 'costs') {
-    const { run } = await import('./costs.mjs');
-    const isRight = await run({
-      rows: Number(values.rows) * Number(values.scale),
-      only: values.queries?.split(','),
-      turns: Number(values.turns),
-      port: Number(values.port),
-      showProgress,
-    });
-    if (!isRight) process.exitCode = 1;
-    continue;
-  }
-  if (Object.hasOwn(suites, name)) {
-    await runSuite(name, servers);
-    continue;
-  }
-  const workload = scaled(workloads[name], Number(values.scale));
-  console.log(`${name}: ${workload.description}`);
-  for (const server of servers)
-    for (const statement of server.dialect.setUp(workload))
-      await server.send({ ...server.dialect.ask(statement), path: server.dialect.path });
-  for (const [way, requestsOf] of Object.entries(loads)) {
-    const cells = [];
-    for (const server of servers) {
-      showProgress(`${name}: ${way}, ${server.name}`);
-      cells.push(await load(server, workload, requestsOf));
-    }
-    print(way, cells);
-  }
-  for (const query of Object.keys(queries)) {
-    const cells = [];
-    for (const server of servers) {
-      showProgress(`${name}: ${query}, ${server.name}`);
-      cells.push(await measureQuery(server, workload, query));
-    }
-    print(query, cells);
-  }
-}
-for (const server of servers) await server.close();

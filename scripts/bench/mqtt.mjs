@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// node scripts/bench/mqtt.mjs [--root <another built checkout>]
+// npm run bench -- mqtt [--root <another built checkout>]
 //
 // Small JSON messages per second, with QoS 1, that a source stores and that mosquitto_sub receives: docs/reference/performance.md.
 // Each takes the same messages from the same mosquitto, which has its default limit of messages in flight unless --inflight is given.
@@ -9,27 +9,29 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { DB, OwnServer } from './own-server.mjs';
+import { reservePorts } from '@tdnode/launch';
+import { readFlags } from './flags.mjs';
+import { median, secondsOf } from './measures.mjs';
+import { DB, programIn, startServer } from './own-server.mjs';
 
-const { values } = parseArgs({
-  options: {
-    messages: { type: 'string', default: '200000' },
-    runs: { type: 'string', default: '3' },
-    inflight: { type: 'string', default: '20' },
-    root: { type: 'string', default: path.join(import.meta.dirname, '../..') },
-    port: { type: 'string', default: '7030' },
-  },
+const flags = readFlags({
+  messages: 200_000,
+  runs: 3,
+  inflight: 20,
+  root: path.join(import.meta.dirname, '../..'),
+  port: 0,
 });
 
 /** Of one mosquitto_pub, which ends early if its packet identifiers wrap around. */
 const PER_DEVICE = 20_000;
-const devices = Math.ceil(Number(values.messages) / PER_DEVICE);
+const devices = Math.ceil(flags.messages / PER_DEVICE);
 const total = devices * PER_DEVICE;
-const port = Number(values.port);
-const brokerPort = port + 1;
+const { port } = flags;
+const brokerPort = port === 0 ? (await reservePorts()).port : port + 1;
+const url = `mqtt://127.0.0.1:${brokerPort}`;
+const mqttBroker = [`v5 ${url} version=5`, `v311 ${url} version=3.1.1`];
+const taosd = await startServer({ port, program: programIn(flags.root), settings: { mqttBroker } });
 const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
-const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
 const firstMs = Date.now() - PER_DEVICE * 1000;
 const payloads = Array.from(
   { length: PER_DEVICE },
@@ -52,11 +54,7 @@ const publish = (topic) =>
     ),
   );
 
-async function rate(work) {
-  const start = performance.now();
-  await work();
-  return total / ((performance.now() - start) / 1000);
-}
+const rate = async (work) => total / (await secondsOf(work));
 
 async function ofSubscriber(topic, version, isBacklog) {
   const words = ['-V', version, '-c', '-i', topic, '-t', `${topic}/+`];
@@ -68,23 +66,24 @@ async function ofSubscriber(topic, version, isBacklog) {
 }
 
 async function ofSource(topic, version, isBacklog) {
-  const sql = (text) => taosd.server.rows(text);
+  const sql = (text) => taosd.rows(text);
+  const source = async () => (await taosd.query('show sources'))[0];
   const until = async (isReached) => {
-    while (!isReached((await sql('show sources'))[0])) await pause(20);
+    while (!isReached(await source())) await pause(20);
   };
   await sql(
     `create source s from v${version} topic '${topic}/{device}' into ${topic} time ts as ms`,
   );
-  await until(([, , status]) => status === 'running');
+  await until(({ status }) => status === 'running');
   if (isBacklog) {
     await sql('pause source s');
     await publish(topic);
     await sql('resume source s');
     // Up to the runner's next tick, the source has not begun.
-    while ((await sql('show sources'))[0][2] === 'waiting');
+    while ((await source()).status === 'waiting');
   }
   const result = await rate(() =>
-    Promise.all([until((row) => row[7] >= total), isBacklog || publish(topic)]),
+    Promise.all([until(({ messages }) => messages >= total), isBacklog || publish(topic)]),
   );
   const [[stored]] = await sql(`select count(*) from ${topic}`);
   if (stored !== total) throw new Error(`${stored} of ${total} messages are stored`);
@@ -92,21 +91,17 @@ async function ofSource(topic, version, isBacklog) {
   return result;
 }
 
-const settings = `listener ${brokerPort} 127.0.0.1\nallow_anonymous true\nmax_queued_messages ${total}\nmax_inflight_messages ${values.inflight}\n`;
+const settings = `listener ${brokerPort} 127.0.0.1\nallow_anonymous true\nmax_queued_messages ${total}\nmax_inflight_messages ${flags.inflight}\n`;
 writeFileSync(path.join(folder, 'mosquitto.conf'), settings);
 const broker = spawn('mosquitto', ['-c', path.join(folder, 'mosquitto.conf')], { stdio: 'ignore' });
 await once(broker, 'spawn');
-const url = `mqtt://127.0.0.1:${brokerPort}`;
-const brokers = `mqttBroker v5 ${url} version=5\nmqttBroker v311 ${url} version=3.1.1\n`;
-const taosd = new OwnServer(path.resolve(values.root), path.join(folder, 'taosd'), port, brokers);
 try {
-  await taosd.connect();
   await taosd.sql(`create database ${DB}`);
   let topics = 0;
   for (const version of ['5', '311'])
     for (const isBacklog of [false, true]) {
       const [received, stored] = [[], []];
-      for (let run = 0; run < Number(values.runs); run++) {
+      for (let run = 0; run < flags.runs; run++) {
         received.push(await ofSubscriber(`t${topics++}`, version, isBacklog));
         stored.push(await ofSource(`t${topics++}`, version, isBacklog));
       }
@@ -116,8 +111,6 @@ try {
       );
     }
 } finally {
-  await taosd.server.close();
-  await taosd.stop();
   broker.kill();
   rmSync(folder, { recursive: true, force: true });
 }

@@ -1,59 +1,90 @@
-// A taosd that a benchmark starts itself.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+// The servers that a benchmark starts itself. They and their folders go when it ends, if not before.
+import { readFileSync, readdirSync, realpathSync } from 'node:fs';
 import path from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { PortOffset, ownProgram, startCluster } from '@tdnode/launch';
+import { connect } from 'tdnode';
 import { Server } from './server.mjs';
 
 export const DB = 'bench';
 
-/** The server of the build in `root`, with its files in `home`. `settings` are further lines of taos.cfg. */
-export class OwnServer {
-  constructor(root, home, port, settings = '') {
-    this.root = path.resolve(root);
-    this.port = port;
-    mkdirSync(home);
-    const own = `fqdn localhost\nserverPort ${port}\ndataDir ${home}/data\nlogDir ${home}/log\nmonitor 0\n`;
-    writeFileSync(path.join(home, 'taos.cfg'), own + settings);
-    this.home = home;
-    this.start();
+const clusters = [];
+
+/** A dnode of `startCluster` under measurement. */
+class OwnServer extends Server {
+  #connection;
+
+  constructor(dnode, postgresUrl) {
+    super(`taos=${dnode.url}`, { db: DB });
+    this.dnode = dnode;
+    this.postgresUrl = postgresUrl;
+    this.port = Number(new URL(dnode.url).port) - PortOffset.rest;
   }
 
-  start() {
-    const taosd = path.join(this.root, 'packages/taosd/bin/taosd');
-    this.process = spawn(taosd, ['-c', this.home], { stdio: ['ignore', 'ignore', 'inherit'] });
-    this.exited = once(this.process, 'exit');
+  /** Rows by column name, for statements that are not measured. */
+  async query(sql) {
+    this.#connection ??= connect(`http://${this.dnode.endpoint}`, { database: DB, dialect: 3 });
+    return (await this.#connection).query(sql);
   }
 
-  async connect() {
-    for (let attempt = 1; ; attempt++) {
-      this.server = new Server(`taos=http://localhost:${this.port + 11}`, { db: DB });
-      try {
-        return await this.sql('show databases');
-      } catch (error) {
-        await this.server.close();
-        if (attempt === 100) throw error;
-        await pause(300);
-      }
-    }
+  /** The id of each vgroup's leading dnode. Throws unless each has three replicas in service. */
+  async leaders() {
+    return (await this.query('show vgroups')).map((vgroup) => {
+      const inRole = (role) => [1, 2, 3].filter((i) => vgroup[`v${i}_status`] === role);
+      const [leader] = inRole('master');
+      if (leader === undefined || inRole('slave').length < 2)
+        throw new Error(`a vgroup is not whole: ${JSON.stringify(vgroup)}`);
+      return vgroup[`v${leader}_dnode`];
+    });
   }
 
-  sql(body) {
-    return this.server.send({ path: '/rest/sql', body });
-  }
-
-  async stop(signal = 'SIGTERM') {
-    this.process.kill(signal);
-    await this.exited;
+  async killAndRestart() {
+    await this.dnode.stop('SIGKILL');
+    await this.dnode.start();
+    this.pid = this.dnode.pid;
   }
 }
 
-/** The CPU time of all threads of some `OwnServer`s. `Server.cpuMs` counts in steps of 10 ms. */
-export function cpuMs(dnodes) {
+/** The `taosd` of the build in a folder. */
+export const programIn = (root) => path.join(root, 'packages/taosd/bin/taosd');
+
+/**
+ * Starts a cluster and returns its dnodes. With `port` 0 they take free ports. Otherwise that is the
+ * serverPort of the first running server, and each further one adds 100.
+ */
+export async function startServers(
+  dnodes,
+  { port, program = ownProgram(), settings, hasPostgres },
+) {
+  const running = clusters.flatMap((cluster) => cluster.dnodes).length;
+  const cluster = await startCluster({
+    dnodes,
+    program: realpathSync(program),
+    settings: {
+      monitor: 0,
+      ...(!hasPostgres && { postgresPort: 0 }),
+      ...(port !== 0 && { serverPort: port + 100 * running }),
+      ...settings,
+    },
+  });
+  clusters.push(cluster);
+  return cluster.dnodes.map((dnode) => new OwnServer(dnode, cluster.postgresUrl));
+}
+
+export async function startServer(options) {
+  const [server] = await startServers(1, options);
+  return server;
+}
+
+/** Stops all servers, so that they do not disturb the next measurement. */
+export async function stopServers() {
+  for (const cluster of clusters.splice(0)) await cluster.stop();
+}
+
+/** The CPU time of the live threads of some servers. `Server.cpuMs` counts in steps of 10 ms. */
+export function cpuMs(servers) {
   let ns = 0;
-  for (const { process } of dnodes) {
-    const tasks = `/proc/${process.pid}/task`;
+  for (const { pid } of servers) {
+    const tasks = `/proc/${pid}/task`;
     for (const task of readdirSync(tasks))
       ns += Number.parseInt(readFileSync(`${tasks}/${task}/schedstat`, 'latin1'), 10);
   }

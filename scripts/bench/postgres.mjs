@@ -1,24 +1,15 @@
 // Measures PostgreSQL's protocol against REST and against a real PostgreSQL, both started here.
-// Usage: node scripts/bench/postgres.mjs [--port 17030] [--rounds 5000] [--runs 7]
+// Usage: npm run bench -- postgres [--rounds 5000] [--runs 7]
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseArgs, promisify } from 'node:util';
+import { promisify } from 'node:util';
 import pg from 'pg';
-import { median } from './checked-query.mjs';
+import { readFlags } from './flags.mjs';
+import { median, memoryOf } from './measures.mjs';
 import { POSTGRES_BIN, startPostgres } from './own-postgres.mjs';
-import { DB, OwnServer } from './own-server.mjs';
+import { DB, startServer } from './own-server.mjs';
 
-const { values: options } = parseArgs({
-  options: {
-    port: { type: 'string', default: '17030' },
-    rounds: { type: 'string', default: '5000' },
-    runs: { type: 'string', default: '7' },
-  },
-});
-const PORT = Number(options.port);
+const flags = readFlags({ port: 0, rounds: 5000, runs: 7 });
 const DEVICES = 200;
 /** For each device, 10 s apart. */
 const ROWS = 5000;
@@ -27,9 +18,16 @@ const START = (Math.floor(Date.now() / MINUTE) - 24 * 60) * MINUTE;
 const COLUMNS = 'ts, amps, volts, phase, site';
 const ALL = `select ${COLUMNS} from m`;
 
+const own = await startServer({
+  port: flags.port,
+  hasPostgres: true,
+  settings: { timezone: 'UTC' },
+});
+/** A spare port of the server's block. */
+const referencePort = own.port + 3;
 const urls = {
-  TDnode: `postgresql://root:taosdata@127.0.0.1:${PORT + 2}/${DB}`,
-  PostgreSQL: `postgresql://root:taosdata@127.0.0.1:${PORT + 3}/postgres`,
+  TDnode: `${own.postgresUrl}/${DB}`,
+  PostgreSQL: `postgresql://root:taosdata@127.0.0.1:${referencePort}/postgres`,
 };
 const iso = (ms) => new Date(ms).toISOString();
 const hourOf = (round) => [0, 60].map((m) => iso(START + (((round * 7) % 700) + m) * MINUTE));
@@ -67,7 +65,7 @@ async function withClient(connectionString, use) {
   }
 }
 
-async function fill(own, postgres) {
+async function fill(postgres) {
   await own.sql(`create database ${DB}`);
   await own.sql(
     `create table ${DB}.m (ts timestamp, amps float, volts int, phase double) tags (device int, site binary(16))`,
@@ -106,18 +104,17 @@ async function compare(name, rows, rounds, ways) {
   console.log(`  ${name}: ${times.join(', ')}, ratio ${(medians[0] / medians[1]).toFixed(2)}`);
 }
 
-async function shortQueries(own, client) {
+async function shortQueries(client) {
   console.log('One device:');
   for (const { name, rows, text, values } of SHORT)
-    await compare(name, rows, Number(options.rounds), {
+    await compare(name, rows, flags.rounds, {
       prepared: async (round) =>
         (await client.query({ name, text, values: values(round), rowMode: 'array' })).rows.length,
       async REST(round) {
         const literals = values(round).map((value) =>
           typeof value === 'string' ? `'${value}'` : value,
         );
-        return (await own.server.rows(text.replaceAll(/\$(\d)/g, (_, n) => literals[n - 1])))
-          .length;
+        return (await own.rows(text.replaceAll(/\$(\d)/g, (_, n) => literals[n - 1]))).length;
       },
     });
 }
@@ -146,18 +143,15 @@ async function allRows() {
     psql: (url) => psql(url, ALL),
   };
   for (const [name, read] of Object.entries(readers))
-    await compare(name, DEVICES * ROWS, Number(options.runs), {
+    await compare(name, DEVICES * ROWS, flags.runs, {
       TDnode: () => read(urls.TDnode),
       PostgreSQL: () => read(urls.PostgreSQL),
     });
 }
 
 /** Prints the server's peak memory while a client waits three seconds and then reads. */
-async function memory(own, client) {
-  const residentMb = () =>
-    Math.round(
-      /VmRSS:\s*(\d+)/u.exec(readFileSync(`/proc/${own.process.pid}/status`, 'utf8'))[1] / 1024,
-    );
+async function memory(client) {
+  const residentMb = () => memoryOf(own.pid).residentMib;
   console.log('Resident memory with a client that stalls:');
   for (const copies of [1, 5]) {
     const samples = [residentMb()];
@@ -172,22 +166,12 @@ async function memory(own, client) {
   }
 }
 
-const stopPostgres = await startPostgres(PORT + 3);
-const home = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
-const settings = `timezone UTC\npostgresHost 127.0.0.1\npostgresPort ${PORT + 2}\n`;
-const own = new OwnServer(
-  path.join(import.meta.dirname, '../..'),
-  path.join(home, 'taosd'),
-  PORT,
-  settings,
-);
+const stopPostgres = await startPostgres(referencePort);
 try {
-  await own.connect();
-  await withClient(urls.PostgreSQL, (client) => fill(own, client));
-  await withClient(urls.TDnode, (client) => shortQueries(own, client));
-  await withClient(urls.TDnode, (client) => memory(own, client));
+  await withClient(urls.PostgreSQL, fill);
+  await withClient(urls.TDnode, shortQueries);
+  await withClient(urls.TDnode, memory);
   await allRows();
 } finally {
-  await Promise.all([own.stop(), stopPostgres()]);
-  rmSync(home, { recursive: true });
+  await stopPostgres();
 }

@@ -1,24 +1,21 @@
 // Loads the same rows with and without an hourly rollup, and times an hourly chart of all devices.
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { median } from './checked-query.mjs';
-import { DB, OwnServer } from './own-server.mjs';
+import { median } from './measures.mjs';
+import { DB, startServer, stopServers } from './own-server.mjs';
 import { concurrently } from './writes.mjs';
 
 const ROWS = 100_000_000;
 const DEVICES = 100;
 /** Seconds of one device per insert. */
 const INSERT_ROWS = 5000;
-const SETTINGS = 'maxSQLLength 1048576\nmaxFirstStreamCompDelay 1000\n';
+const SETTINGS = { maxSQLLength: 1_048_576, maxFirstStreamCompDelay: 1000 };
 const ROLLUP = 'create tsma hourly on m function(avg(v), max(v)) interval(1h)';
 const CHART = 'avg(v), max(v) from m interval(1h)';
 const CATCH_UP_SECONDS = 300;
 
 /** Returns the rows per second. The devices advance together, as a live fleet does. */
-async function load({ server }, seconds, showProgress) {
+async function load(server, seconds, showProgress) {
   const start = Date.now() - seconds * 1000;
   const began = performance.now();
   for (let from = 0; from < seconds; from += INSERT_ROWS) {
@@ -36,7 +33,7 @@ async function load({ server }, seconds, showProgress) {
 }
 
 /** Waits until the chart reads no more than the states and the raw rows of two hours. */
-async function catchUp({ server }, seconds) {
+async function catchUp(server, seconds) {
   const most = DEVICES * (seconds / 3600 + 2 * 3600);
   for (let waited = 0; waited < CATCH_UP_SECONDS; waited++) {
     const plan = (await server.rows(`explain analyze select ${CHART}`)).join('\n');
@@ -47,7 +44,7 @@ async function catchUp({ server }, seconds) {
   throw new Error(`the rollup has not caught up after ${CATCH_UP_SECONDS} s`);
 }
 
-async function chart({ server }, hint, turns) {
+async function chart(server, hint, turns) {
   const took = [];
   let rows;
   for (let turn = 0; turn < turns; turn++) {
@@ -63,8 +60,9 @@ async function compareCharts(own, turns) {
   const rolled = await chart(own, '', turns);
   assert.equal(rolled.rows.length, raw.rows.length);
   for (const [i, [time, avg, max]] of raw.rows.entries()) {
-    assert.deepEqual([rolled.rows[i][0], rolled.rows[i][2]], [time, max]);
-    assert.ok(Math.abs(rolled.rows[i][1] - avg) < 1e-6, `the average at ${time}`);
+    const [rolledTime, rolledAvg, rolledMax] = rolled.rows[i];
+    assert.deepEqual([rolledTime, rolledMax], [time, max]);
+    assert.ok(Math.abs(rolledAvg - avg) < 1e-6, `the average at ${time}`);
   }
   const ratio = (raw.ms / rolled.ms).toFixed(1);
   console.log(
@@ -72,33 +70,24 @@ async function compareCharts(own, turns) {
   );
 }
 
-async function withServer(port, work) {
-  const home = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
-  const root = path.resolve(import.meta.dirname, '../..');
-  const own = new OwnServer(root, path.join(home, 'own'), port, SETTINGS);
-  try {
-    await own.connect();
-    await own.sql(`create database ${DB}`);
-    await own.server.rows('create table m (ts timestamp, v double) tags (g int)');
-    return await work(own);
-  } finally {
-    await own.server.close();
-    await own.stop();
-    rmSync(home, { recursive: true });
-  }
+async function newServer(port) {
+  const own = await startServer({ port, settings: SETTINGS });
+  await own.sql(`create database ${DB}`);
+  await own.rows('create table m (ts timestamp, v double) tags (g int)');
+  return own;
 }
 
 export async function run({ scale, turns, port, showProgress }) {
   const seconds = Math.ceil((ROWS * scale) / DEVICES);
   console.log(`rollups: ${DEVICES} devices with ${seconds} rows each, a second apart`);
-  const plain = await withServer(port, (own) => load(own, seconds, showProgress));
-  await withServer(port, async (own) => {
-    await own.server.rows(ROLLUP);
-    const rate = await load(own, seconds, showProgress);
-    showProgress('');
-    const ratio = (rate / plain).toFixed(2);
-    console.log(`  rows a second: ${plain.toFixed(0)} alone, ${rate.toFixed(0)} with it: ${ratio}`);
-    console.log(`  caught up after about ${await catchUp(own, seconds)} s`);
-    await compareCharts(own, turns);
-  });
+  const plain = await load(await newServer(port), seconds, showProgress);
+  await stopServers();
+  const own = await newServer(port);
+  await own.rows(ROLLUP);
+  const rate = await load(own, seconds, showProgress);
+  showProgress('');
+  const ratio = (rate / plain).toFixed(2);
+  console.log(`  rows a second: ${plain.toFixed(0)} alone, ${rate.toFixed(0)} with it: ${ratio}`);
+  console.log(`  caught up after about ${await catchUp(own, seconds)} s`);
+  await compareCharts(own, turns);
 }

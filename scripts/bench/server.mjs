@@ -51,6 +51,7 @@ export class Server {
     const url = new URL(word.slice(at + 1));
     const login = url.username === '' ? DEFAULT_LOGIN : `${url.username}:${url.password}`;
     this.name = kind === 'taos' ? url.host : `${kind} ${url.host}`;
+    this.host = url.host;
     this.headers = { authorization: `Basic ${btoa(login)}` };
     this.pool = new Pool(url.origin, { connections });
     this.pid = findProcess(Number(url.port));
@@ -64,6 +65,11 @@ export class Server {
   /** Sends one request and returns the row count of its response. */
   async send(request) {
     return this.dialect.rowsOf(await this.#post(request));
+  }
+
+  /** Runs a statement without a database, and returns its row count. */
+  sql(body) {
+    return this.send({ path: '/rest/sql', body });
   }
 
   /** The rows of a statement in SQL dialect 3 and UTC, with times as numbers. */
@@ -93,12 +99,9 @@ export class Server {
   }
 
   /** Replaces the database by an empty one. */
-  async recreate() {
-    for (const body of [
-      `drop database if exists ${this.db}`,
-      `create database ${this.db} keep 36500`,
-    ])
-      await this.send({ path: '/rest/sql', body });
+  async recreate(options = '') {
+    await this.sql(`drop database if exists ${this.db}`);
+    await this.sql(`create database ${this.db} keep 36500 ${options}`);
   }
 
   /** Replaces the database by what the SQL statements create, and flushes it, so that queries read data files. */

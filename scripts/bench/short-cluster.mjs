@@ -1,23 +1,18 @@
 // CPU time of short requests in a cluster of three dnodes, and on one dnode with 200 idle databases.
-//   node scripts/bench/short-cluster.mjs [--only cluster|idle] [--seconds 40] [--port 22000] <taosd>...
+//   npm run bench -- short-cluster [--only cluster|idle] [--seconds 40] [<taosd>...]
 // Each <taosd> is the program of a build. Their servers run side by side and take turns, with one
 // request at a time. The first third of each part's time warms up. Needs Linux.
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { DB, OwnServer, cpuMs } from './own-server.mjs';
+import { ownProgram } from '@tdnode/launch';
+import { readFlags } from './flags.mjs';
+import { DB, cpuMs, startServer, startServers, stopServers } from './own-server.mjs';
 
-const { values: options, positionals: programs } = parseArgs({
-  allowPositionals: true,
-  options: {
-    only: { type: 'string' },
-    seconds: { type: 'string', default: '40' },
-    port: { type: 'string', default: '22000' },
-  },
+const { operands: programs, ...flags } = readFlags({
+  operands: [ownProgram()],
+  only: '',
+  seconds: 40,
+  port: 0,
 });
-if (programs.length === 0) throw new Error('name at least one taosd program');
 
 const DEVICES = 50;
 const IDLE_DATABASES = 200;
@@ -27,9 +22,6 @@ const MINUTE = 60_000;
 const START = (Math.floor(Date.now() / MINUTE) - 600) * MINUTE;
 const END = START + 60 * MINUTE;
 
-const home = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
-const running = [];
-let nextPort = Number(options.port);
 let sequence = 0;
 
 /** Each returns a statement and, for a query, the number of rows in its result. */
@@ -39,21 +31,6 @@ const byMinute = (n) => [
   `select avg(a), max(b) from ${DB}.d${n % DEVICES} where ts >= ${START} and ts < ${END} interval(1m)`,
   60,
 ];
-
-function start(program, settings = '') {
-  const root = path.resolve(realpathSync(program), '../../../..');
-  const port = (nextPort += 20);
-  const dnode = new OwnServer(root, path.join(home, String(port)), port, settings);
-  running.push(dnode);
-  return dnode;
-}
-
-async function stopAll() {
-  for (const dnode of running.splice(0)) {
-    await dnode.stop('SIGKILL');
-    await dnode.server?.close();
-  }
-}
 
 async function fill(dnode, settings = '') {
   await dnode.sql(`create database ${DB} ${settings}`);
@@ -68,25 +45,17 @@ async function fill(dnode, settings = '') {
 
 /** Returns three dnodes that share one vgroup, its leader first. */
 async function startCluster(program) {
-  const first = start(program);
-  await first.connect();
   // Without follower reads, every query on a follower is forwarded.
-  const others = [1, 2].map(() =>
-    start(program, `firstEp localhost:${first.port}\nslaveQuery 0\n`),
-  );
-  for (const { port } of others) await first.sql(`create dnode "localhost:${port}"`);
-  for (const dnode of others) await dnode.connect();
+  const dnodes = await startServers(3, { port: flags.port, program, settings: { slaveQuery: 0 } });
+  const [first] = dnodes;
   await fill(first, 'replica 3 quorum 2');
   await pause(2000); // roles and the feature level travel with status reports
-  const [vgroup] = await first.server.rows('show vgroups');
-  if (!vgroup.includes('master')) throw new Error(`the vgroup has no leader: ${vgroup}`);
-  const dnodes = [first, ...others];
-  return [...dnodes.splice(vgroup[vgroup.indexOf('master') - 1] - 1, 1), ...dnodes];
+  const [leaderId] = await first.leaders();
+  return [...dnodes.splice(leaderId - 1, 1), ...dnodes];
 }
 
 async function startAlone(program, idleDatabases) {
-  const dnode = start(program);
-  await dnode.connect();
+  const dnode = await startServer({ port: flags.port, program });
   await fill(dnode);
   for (let i = 0; i < idleDatabases; i++) {
     await dnode.sql(`create database idle${i}`);
@@ -128,32 +97,27 @@ async function compare(title, clusters, kinds, seconds) {
     const cells = row.map((ms) => `${(ms / requests).toFixed(3)} (${(ms / row[0]).toFixed(2)})`);
     console.log(`  ${kinds[k][0].padEnd(30)}${cells.join('   ')}`);
   }
-  await stopAll();
+  await stopServers();
 }
 
-try {
-  if (options.only !== 'idle') {
-    const kinds = [
-      ['insert on the leader', 0, insert],
-      ['forwarded insert', 1, insert],
-      ['forwarded last row', 1, lastRow],
-      ['forwarded device by minute', 1, byMinute],
-    ];
-    const clusters = [];
-    for (const program of programs) clusters.push(await startCluster(program));
-    const title = `three dnodes, quorum 2: ${programs.join(', ')}`;
-    await compare(title, clusters, kinds, Number(options.seconds));
-  }
-  for (const program of options.only === 'cluster' ? [] : programs) {
-    const kinds = [
-      ['insert', 0, insert],
-      ['last row', 0, lastRow],
-    ];
-    const servers = [await startAlone(program, 0), await startAlone(program, IDLE_DATABASES)];
-    const title = `0 and ${IDLE_DATABASES} idle databases: ${program}`;
-    await compare(title, servers, kinds, options.seconds / programs.length);
-  }
-} finally {
-  await stopAll();
-  rmSync(home, { recursive: true, force: true });
+if (flags.only !== 'idle') {
+  const kinds = [
+    ['insert on the leader', 0, insert],
+    ['forwarded insert', 1, insert],
+    ['forwarded last row', 1, lastRow],
+    ['forwarded device by minute', 1, byMinute],
+  ];
+  const clusters = [];
+  for (const program of programs) clusters.push(await startCluster(program));
+  const title = `three dnodes, quorum 2: ${programs.join(', ')}`;
+  await compare(title, clusters, kinds, flags.seconds);
+}
+for (const program of flags.only === 'cluster' ? [] : programs) {
+  const kinds = [
+    ['insert', 0, insert],
+    ['last row', 0, lastRow],
+  ];
+  const servers = [await startAlone(program, 0), await startAlone(program, IDLE_DATABASES)];
+  const title = `0 and ${IDLE_DATABASES} idle databases: ${program}`;
+  await compare(title, servers, kinds, flags.seconds / programs.length);
 }

@@ -1,11 +1,9 @@
 // The part `short` of `npm run bench`: short requests, one at a time, to new servers and the floor.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { median } from './checked-query.mjs';
-import { DB, OwnServer } from './own-server.mjs';
+import { median } from './measures.mjs';
+import { DB, programIn, startServer } from './own-server.mjs';
 import { Server } from './server.mjs';
 
 const DEVICES = 500;
@@ -38,7 +36,6 @@ const REQUESTS = [
 ];
 
 async function fill(own) {
-  await own.connect();
   await own.sql(`create database ${DB}`);
   await own.sql(`create table ${DB}.m (ts timestamp, a float, b int, c int) tags (site int)`);
   for (let d = 0; d < DEVICES; d++) {
@@ -63,7 +60,7 @@ async function measure(targets, rounds, showProgress) {
         const { name, server, ms } = runs[(round + i) % runs.length];
         const body = sql(round);
         const from = performance.now();
-        const found = await server.send({ path: '/rest/sql', body });
+        const found = await server.sql(body);
         ms[kind].push(performance.now() - from);
         if (name !== 'floor' && found !== rows)
           throw new Error(`${name}: ${found} rows instead of ${rows} for ${body}`);
@@ -82,25 +79,23 @@ async function measure(targets, rounds, showProgress) {
   );
 }
 
-/** `baseline` is the folder of another build. It listens 100 ports above `port`. */
+/** `baseline` is the folder of another build. */
 export async function run({ scale, port, baseline, showProgress }) {
   console.log('short: one request at a time, to servers that have just started');
-  const home = mkdtempSync(path.join(tmpdir(), 'tdnode-short-'));
-  const roots = [path.resolve(import.meta.dirname, '../..'), ...(baseline ? [baseline] : [])];
-  const owns = roots.map((root, i) => new OwnServer(root, path.join(home, `${i}`), port + 100 * i));
-  const floor = fork(path.join(import.meta.dirname, 'floor.mjs'), [port + 1]);
+  const owns = [await startServer({ port })];
+  if (baseline !== '') owns.push(await startServer({ port, program: programIn(baseline) }));
+  const floorPort = owns[0].port + 1;
+  const floor = fork(path.join(import.meta.dirname, 'floor.mjs'), [floorPort]);
   try {
     await once(floor, 'message', { signal: AbortSignal.timeout(60_000) });
     for (const own of owns) await fill(own);
     const targets = [
-      ...owns.map(({ server }, i) => ({ name: i === 0 ? 'this build' : 'baseline', server })),
-      { name: 'floor', server: new Server(`taos=http://127.0.0.1:${port + 1}`, { db: DB }) },
+      ...owns.map((server, i) => ({ name: i === 0 ? 'this build' : 'baseline', server })),
+      { name: 'floor', server: new Server(`taos=http://127.0.0.1:${floorPort}`, { db: DB }) },
     ];
     await measure(targets, Math.ceil(ROUNDS * scale), showProgress);
     for (const { server } of targets) await server.close();
   } finally {
     floor.kill();
-    for (const own of owns) await own.stop();
-    rmSync(home, { recursive: true });
   }
 }

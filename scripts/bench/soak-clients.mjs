@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { gzipSync } from 'node:zlib';
 import pg from 'pg';
 import { WebSocket } from 'ws';
+import { DB } from './own-server.mjs';
 
 const LOGIN = { user: 'root', password: 'taosdata' };
-const authorization = `Basic ${btoa(`${LOGIN.user}:${LOGIN.password}`)}`;
 const DEVICES = 500;
 const ROWS_PER_INSERT = 1000;
 const PASSING_TABLES = 50;
@@ -19,46 +19,31 @@ export class SoakClients {
   #inserts = 0;
   #firstMs = Date.now() - 365 * 86_400_000;
 
-  constructor(restPort, postgresPort) {
-    this.address = `127.0.0.1:${restPort}`;
-    this.postgresPort = postgresPort;
-  }
-
-  async sql(body) {
-    const result = await (await this.#post('/rest/sql/d', body)).json();
-    if (result.status !== 'succ') throw new Error(`${body.slice(0, 80)}: ${result.desc}`);
-    return result.data;
+  constructor(server) {
+    this.server = server;
   }
 
   async createTables() {
-    await this.sql('create table fleet (ts timestamp, v int) tags (site int)');
-    await this.sql('create table passing (ts timestamp, v int) tags (name binary(20))');
-    await this.sql(
+    await this.server.rows('create table fleet (ts timestamp, v int) tags (site int)');
+    await this.server.rows('create table passing (ts timestamp, v int) tags (name binary(20))');
+    await this.server.rows(
       `create table ${times(DEVICES, (i) => `d${i} using fleet tags (${i % 50})`).join(' ')}`,
     );
-    await this.sql('create table fixed (ts timestamp, v int)');
-    await this.sql(`insert into fixed values ${this.#rows(0, 20_000)}`);
+    await this.server.rows('create table fixed (ts timestamp, v int)');
+    await this.server.rows(`insert into fixed values ${this.#rows(0, 20_000)}`);
   }
 
   /** One unit of the load. */
   async round() {
     for (let i = 0; i < 20; i++) {
       await this.#insert();
-      await this.sql(this.#newSelect());
+      await this.server.rows(this.#newSelect());
     }
     await this.#childTables();
     await this.#schemaless();
     await this.#view();
     await this.#webSocketSession();
     await this.#postgresSession();
-  }
-
-  #post(route, body, headers) {
-    return fetch(`http://${this.address}${route}`, {
-      method: 'POST',
-      body,
-      headers: { authorization, ...headers },
-    });
   }
 
   #rows(first, count) {
@@ -70,7 +55,9 @@ export class SoakClients {
   async #insert() {
     const insert = this.#inserts++;
     const first = Math.floor(insert / DEVICES) * ROWS_PER_INSERT;
-    await this.sql(`insert into d${insert % DEVICES} values ${this.#rows(first, ROWS_PER_INSERT)}`);
+    await this.server.rows(
+      `insert into d${insert % DEVICES} values ${this.#rows(first, ROWS_PER_INSERT)}`,
+    );
     this.written += ROWS_PER_INSERT;
   }
 
@@ -88,30 +75,32 @@ export class SoakClients {
   async #childTables() {
     const names = times(PASSING_TABLES, () => `p${this.#serial++}`);
     const inserts = names.map((name) => `${name} using passing tags ('${name}') values (now, 1)`);
-    await this.sql(`insert into ${inserts.join(' ')}`);
-    await this.sql(`drop table ${names.join(', ')}`);
+    await this.server.rows(`insert into ${inserts.join(' ')}`);
+    await this.server.rows(`drop table ${names.join(', ')}`);
   }
 
   async #schemaless() {
     const name = `m${this.#serial++}`;
     const lines = times(PASSING_TABLES, (i) => `${name},host=${name}_${i} v=${i}`);
-    const response = await this.#post('/influxdb/v1/write?db=d', gzipSync(lines.join('\n')), {
-      'content-encoding': 'gzip',
+    const response = await fetch(`http://${this.server.host}/influxdb/v1/write?db=${DB}`, {
+      method: 'POST',
+      body: gzipSync(lines.join('\n')),
+      headers: { ...this.server.headers, 'content-encoding': 'gzip' },
     });
     if (!response.ok) throw new Error(`line protocol: ${await response.text()}`);
-    await this.sql(`drop stable ${name}`);
+    await this.server.rows(`drop stable ${name}`);
   }
 
   async #view() {
     const name = `v${this.#serial++}`;
-    await this.sql(`create view ${name} as select v as ${name} from fixed`);
-    await this.sql(`select max(${name}) from ${name}`);
-    await this.sql(`drop view ${name}`);
+    await this.server.rows(`create view ${name} as select v as ${name} from fixed`);
+    await this.server.rows(`select max(${name}) from ${name}`);
+    await this.server.rows(`drop view ${name}`);
   }
 
   /** Disconnects with an open result. */
   async #webSocketSession() {
-    const socket = new WebSocket(`ws://${this.address}/ws`);
+    const socket = new WebSocket(`ws://${this.server.host}/ws`);
     await once(socket, 'open');
     const ask = async (action, args) => {
       socket.send(JSON.stringify({ action, args }));
@@ -119,7 +108,7 @@ export class SoakClients {
       if (response.code !== 0) throw new Error(`${action}: ${response.message}`);
       return response;
     };
-    await ask('conn', { ...LOGIN, db: 'd' });
+    await ask('conn', { ...LOGIN, db: DB });
     const { id } = await ask('query', { sql: 'select * from fixed' });
     await ask('fetch', { id });
     socket.terminate();
@@ -127,12 +116,7 @@ export class SoakClients {
 
   /** Disconnects with a prepared statement and an open cursor. */
   async #postgresSession() {
-    const client = new pg.Client({
-      ...LOGIN,
-      host: '127.0.0.1',
-      port: this.postgresPort,
-      database: 'd',
-    });
+    const client = new pg.Client(`${this.server.postgresUrl}/${DB}`);
     await client.connect();
     await client.query({ name: 'prepared', text: this.#newSelect() });
     await client.query(

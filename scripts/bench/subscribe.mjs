@@ -1,57 +1,32 @@
 #!/usr/bin/env node
-// npm run bench:subscribe
+// npm run bench -- subscribe
 //
 // The delay from acknowledgement to delivery, a consumer's catching up, and what it costs ingest: docs/reference/performance.md.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 import { Consumer } from './consumer.mjs';
+import { readFlags } from './flags.mjs';
 import { FIRST_MS, Fleet, shapes } from './fleet-data.mjs';
-import { DB, OwnServer } from './own-server.mjs';
+import { medians, percentile, secondsOf } from './measures.mjs';
+import { DB, startServer, startServers, stopServers } from './own-server.mjs';
 import { concurrently } from './writes.mjs';
 
-const { values } = parseArgs({
-  options: {
-    rows: { type: 'string', default: '5000000' },
-    seconds: { type: 'string', default: '20' },
-    runs: { type: 'string', default: '3' },
-    port: { type: 'string', default: '7030' },
-  },
-});
+const flags = readFlags({ rows: 5_000_000, seconds: 20, runs: 3, port: 0 });
 
 /** The steady load: one row for each of this many devices, every `STEADY_MS`. */
 const STEADY_DEVICES = 100;
 const STEADY_MS = 10;
 const WARM_UP_SECONDS = 5;
 
-const port = Number(values.port);
-const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
-const root = path.join(import.meta.dirname, '../..');
-const servers = [];
-const sql = (text) => servers[0].server.rows(text);
-const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
-
-async function addServer() {
-  const own = port + 100 * servers.length;
-  if (servers.length > 0) await sql(`create dnode 'localhost:${own}'`);
-  const settings = `firstEp localhost:${port}\ndropGrace 0\nfeedMaxSize 16384\n`;
-  servers.push(new OwnServer(root, path.join(folder, String(own)), own, settings));
-  await servers.at(-1).connect();
-}
+const setup = { port: flags.port, settings: { dropGrace: 0, feedMaxSize: 16_384 } };
+let server = await startServer(setup);
+const sql = (text) => server.rows(text);
 
 async function recreate(fleet, options = '') {
-  await servers[0].sql(`drop database if exists ${DB}`);
-  await servers[0].sql(`create database ${DB} keep 36500 ${options}`);
+  await server.recreate(options);
   for (const text of fleet.createStatements()) await sql(text);
 }
 
-async function rate(rows, work) {
-  const start = performance.now();
-  await work();
-  return rows / ((performance.now() - start) / 1000);
-}
+const rate = async (rows, work) => rows / (await secondsOf(work));
 
 /** Rows per second: of ingest alone, of ingest until a consumer has all rows too, and of a new consumer that reads them again. */
 async function throughput(fleet, inserts, source) {
@@ -60,12 +35,12 @@ async function throughput(fleet, inserts, source) {
   const alone = await rate(fleet.rows, ingest);
   await recreate(fleet);
   await sql(`create topic t as ${source}`);
-  const live = await Consumer.subscribe(port + 11, 't', 'live');
+  const live = await Consumer.subscribe(server.host, 't', 'live');
   const consumed = await rate(fleet.rows, () => Promise.all([ingest(), live.take(fleet.rows)]));
   await live.close();
   await sql(`compact database ${DB}`);
   const catchUp = await rate(fleet.rows, async () => {
-    const late = await Consumer.subscribe(port + 11, 't', 'late');
+    const late = await Consumer.subscribe(server.host, 't', 'late');
     await late.take(fleet.rows);
     await late.close();
   });
@@ -73,14 +48,11 @@ async function throughput(fleet, inserts, source) {
 }
 
 async function reportThroughput(name, shape, source) {
-  const fleet = new Fleet({ ...shape, ticks: Math.ceil(Number(values.rows) / shape.devices) }, 1);
+  const fleet = new Fleet({ ...shape, ticks: Math.ceil(flags.rows / shape.devices) }, 1);
   const inserts = [...fleet.inserts()];
   const runs = [];
-  for (let run = 0; run < Number(values.runs); run++)
-    runs.push(await throughput(fleet, inserts, source));
-  const [alone, consumed, catchUp] = ['alone', 'consumed', 'catchUp'].map((key) =>
-    median(runs.map((run) => run[key])),
-  );
+  for (let run = 0; run < flags.runs; run++) runs.push(await throughput(fleet, inserts, source));
+  const { alone, consumed, catchUp } = medians(runs);
   const cell = (value) => `${Math.round(value / 1000)} k/s (${(value / alone).toFixed(2)})`;
   console.log(
     `${name}: ingest ${cell(alone)}, with a consumer ${cell(consumed)}, catching up ${cell(catchUp)}`,
@@ -91,8 +63,8 @@ async function reportThroughput(name, shape, source) {
 async function reportDelay(name, options) {
   await recreate(new Fleet({ ...shapes.dense, devices: STEADY_DEVICES }, 1), options);
   await sql('create topic t as stable m');
-  const consumer = await Consumer.subscribe(port + 11, 't', 'live');
-  const count = ((WARM_UP_SECONDS + Number(values.seconds)) * 1000) / STEADY_MS;
+  const consumer = await Consumer.subscribe(server.host, 't', 'live');
+  const count = ((WARM_UP_SECONDS + flags.seconds) * 1000) / STEADY_MS;
   const acknowledged = [];
   const delivered = [];
   const writes = [];
@@ -111,24 +83,17 @@ async function reportDelay(name, options) {
   await Promise.all([...writes, reading]);
   await consumer.close();
   const all = delivered.map((time, i) => Math.max(0, time - acknowledged[i]));
-  const delays = all.slice((WARM_UP_SECONDS * 1000) / STEADY_MS).sort((a, b) => a - b);
-  const at = (share) => delays[Math.floor(share * (delays.length - 1))].toFixed(1);
+  const delays = all.slice((WARM_UP_SECONDS * 1000) / STEADY_MS);
+  const at = (share) => percentile(delays, share).toFixed(1);
   console.log(
     `${name}: ms from acknowledgement to delivery: median ${at(0.5)}, p99 ${at(0.99)}, longest ${at(1)}`,
   );
 }
 
-try {
-  await addServer();
-  await reportDelay('one replica', '');
-  await reportThroughput('500 rows per table and request', shapes.dense, 'stable m');
-  const wide = { ...shapes.wide, devices: 10_000 };
-  await reportThroughput('one row per table and request', wide, 'select *, tbname from m');
-  await addServer();
-  await addServer();
-  while ((await sql('show dnodes')).some((row) => !row.includes('ready'))) await pause(200);
-  await reportDelay('three replicas, quorum 2', 'replica 3 quorum 2');
-} finally {
-  await Promise.all(servers.map((server) => server.server?.close().then(() => server.stop())));
-  rmSync(folder, { recursive: true, force: true });
-}
+await reportDelay('one replica', '');
+await reportThroughput('500 rows per table and request', shapes.dense, 'stable m');
+const wide = { ...shapes.wide, devices: 10_000 };
+await reportThroughput('one row per table and request', wide, 'select *, tbname from m');
+await stopServers();
+[server] = await startServers(3, setup);
+await reportDelay('three replicas, quorum 2', 'replica 3 quorum 2');

@@ -1,4 +1,5 @@
 // Sending and timing writes.
+import { secondsOf } from './measures.mjs';
 
 /** The number of concurrent write requests. */
 export const WRITERS = 4;
@@ -17,9 +18,8 @@ export async function concurrently(items, work) {
  * million rows.
  */
 export async function writeCell(server, rows, write) {
-  const [cpuMs, from] = [server.cpuMs, performance.now()];
-  await write();
-  const seconds = (performance.now() - from) / 1000;
+  const { cpuMs } = server;
+  const seconds = await secondsOf(write);
   const cost =
     cpuMs === undefined ? '' : ` ${((server.cpuMs - cpuMs) / 1000 / (rows / 1e6)).toFixed(1)} s`;
   return { value: rows / seconds, text: `${Math.round(rows / seconds / 1000)} k/s${cost}` };

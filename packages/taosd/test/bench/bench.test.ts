@@ -5,7 +5,6 @@
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { reservePorts } from '@tdnode/launch';
 import { expect, test } from 'vitest';
 import { startTaosd } from '../harness.ts';
 
@@ -13,10 +12,9 @@ const PROGRAM = path.resolve(import.meta.dirname, '../../../../scripts/bench/mai
 
 test('every schema is written, and queried with SQL and InfluxQL', async () => {
   const taosd = await startTaosd();
-  const ports = await reservePorts();
   try {
     const words = ['taos', 'influx'].map((kind) => `${kind}=${taosd.rest}`);
-    const options = ['--turns', '1', '--scale', '0.01', '--port', String(ports.port)];
+    const options = ['--turns', '1', '--scale', '0.01'];
     // Rejects with the program's output if it fails.
     const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...words, ...options]);
     expect(stdout.match(/newest five minutes +[\d.]+ ms .* ms /gu)).toHaveLength(4);
@@ -29,7 +27,6 @@ test('every schema is written, and queried with SQL and InfluxQL', async () => {
     expect(stdout.match(/\d {2}(?:holds|MISSED)/gu)).toHaveLength(12);
     expect(stdout.match(/last 500 +[\d.]+ +[\d.]+$/gmu)).toHaveLength(4);
   } finally {
-    ports.release();
     await taosd.dispose();
   }
 });

@@ -4,7 +4,7 @@
  * Prints the probe's latencies, the server's memory, and the longest time that one task blocked the
  * main thread or an engine, as measured by the server.
  *
- *   node packages/taosd/test/bench/neighbours.bench.mjs [--tables 100] [--rows 20000] [--port 22000]
+ *   npm run bench -- neighbours [--tables 100] [--rows 20000]
  *        [--only <expression>] [--limit 60] [--buffer <queryBufferSize, MB>]
  *        [--taosd <bin/taosd of another build>]
  *
@@ -12,19 +12,16 @@
  * client disconnects after `limit` seconds. Results are read in a separate thread. Linux only,
  * because memory is read from /proc.
  */
-import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
+import { setTimeout as pause } from 'node:timers/promises';
 import { Worker, isMainThread, parentPort } from 'node:worker_threads';
+import { PortOffset, ownProgram } from '@tdnode/launch';
+import { readFlags } from './flags.mjs';
+import { median, memoryOf, percentile } from './measures.mjs';
+import { startServer } from './own-server.mjs';
 
-const REST_OFFSET = 11;
 const FIRST_MS = 1_600_000_000_000;
 const AUTHORIZATION = `Basic ${Buffer.from('root:taosdata').toString('base64')}`;
-const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Sends a statement, reads its whole response and resolves with the outcome. */
 function ask(agent, port, sql, limitMs = 600_000) {
@@ -148,91 +145,51 @@ class Probe {
     clearInterval(this.#timer);
     while (this.#waiting > 0) await pause(10);
     this.#agent.destroy();
-    const all = [...this.#latencies.values()].flat().toSorted((a, b) => a - b);
+    const all = [...this.#latencies.values()].flat();
     const most = [...this.#latencies].map(
       ([kind, values]) => `${kind} ${Math.max(...values).toFixed(0)}`,
     );
     return {
-      p50: at(all, 0.5),
-      p99: at(all, 0.99),
-      max: all.at(-1),
+      p50: median(all),
+      p99: percentile(all, 0.99),
+      max: percentile(all, 1),
       most: most.join(', '),
       failed: this.#failed,
     };
   }
 }
 
-function at(ascending, share) {
-  return ascending[Math.min(ascending.length - 1, Math.floor(ascending.length * share))];
-}
-
-function residentMib(pid) {
-  return Number(/VmRSS:\s+(\d+)/u.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]) / 1024;
-}
-
 async function main() {
-  const here = path.dirname(fileURLToPath(import.meta.url));
-  const { values: options } = parseArgs({
-    options: {
-      tables: { type: 'string', default: '100' },
-      rows: { type: 'string', default: '20000' },
-      port: { type: 'string', default: '22000' },
-      only: { type: 'string', default: '' },
-      limit: { type: 'string', default: '60' },
-      buffer: { type: 'string', default: '-1' },
-      taosd: { type: 'string', default: path.resolve(here, '../../bin/taosd') },
-    },
+  const flags = readFlags({
+    tables: 100,
+    rows: 20_000,
+    port: 0,
+    only: '',
+    limit: 60,
+    buffer: -1,
+    taosd: ownProgram(),
   });
-  const folder = mkdtempSync(path.join(tmpdir(), 'neighbours-'));
-  mkdirSync(path.join(folder, 'cfg'));
-  const settings = {
-    fqdn: 'localhost',
-    firstEp: `localhost:${options.port}`,
-    serverPort: options.port,
-    dataDir: path.join(folder, 'data'),
-    logDir: path.join(folder, 'log'),
-    monitor: 0,
-    queryBufferSize: options.buffer,
-    restfulRowLimit: 10_000_000,
-  };
-  const lines = Object.entries(settings).map(([name, value]) => `${name} ${value}\n`);
-  writeFileSync(path.join(folder, 'cfg/taos.cfg'), lines.join(''));
-  const server = spawn(options.taosd, ['-c', path.join(folder, 'cfg')], {
-    stdio: 'ignore',
-    env: { ...process.env, NODE: process.execPath },
-  });
-  const client = new Worker(fileURLToPath(import.meta.url));
-  const port = Number(options.port) + REST_OFFSET;
-  try {
-    await fill(port, Number(options.tables), Number(options.rows));
-    console.log(
-      '| statement | s | probe p50 | p99 | max ms | max of each | held main, engine | MiB before, peak, after | answer |\n|---|---|---|---|---|---|---|---|---|',
-    );
-    for (const [name, sqls] of cases) {
-      if (new RegExp(options.only, 'u').test(name))
-        await measure(name, sqls, { port, client, pid: server.pid, limitMs: options.limit * 1000 });
-      if (server.exitCode !== null) throw new Error('the server has ended');
-    }
-  } finally {
-    await client.terminate();
-    server.kill('SIGKILL');
-    await pause(200);
-    rmSync(folder, { recursive: true, force: true });
+  const settings = { queryBufferSize: flags.buffer, restfulRowLimit: 10_000_000 };
+  const server = await startServer({ port: flags.port, program: flags.taosd, settings });
+  const client = new Worker(import.meta.filename);
+  const port = server.port + PortOffset.rest;
+  await fill(server, flags.tables, flags.rows);
+  console.log(
+    '| statement | s | probe p50 | p99 | max ms | max of each | held main, engine | MiB before, peak, after | answer |\n|---|---|---|---|---|---|---|---|---|',
+  );
+  for (const [name, sqls] of cases) {
+    if (new RegExp(flags.only, 'u').test(name))
+      await measure(name, sqls, { port, client, pid: server.pid, limitMs: flags.limit * 1000 });
+    if (server.dnode.pid === undefined) throw new Error('the server has ended');
   }
+  await client.terminate();
 }
 
-async function fill(port, tables, rows) {
-  const agent = new http.Agent({ keepAlive: true });
-  const run = async (sql) => {
-    const { isGood, text } = await ask(agent, port, sql);
-    if (!isGood) throw new Error(text);
-  };
-  for (let i = 0; i < 2000 && !(await ask(agent, port, 'select server_status()')).isGood; i++)
-    await pause(50);
-  await run('create database g keep 36500');
-  await run('create table g.m (ts timestamp, a int, b int) tags (k int)');
-  await run("create database v precision 'us'");
-  await run('create table v.t (ts timestamp, a int)');
+async function fill(server, tables, rows) {
+  await server.sql('create database g keep 36500');
+  await server.sql('create table g.m (ts timestamp, a int, b int) tags (k int)');
+  await server.sql("create database v precision 'us'");
+  await server.sql('create table v.t (ts timestamp, a int)');
   const PART = 20_000;
   for (let from = 0; from < rows; from += PART)
     for (let t = 0; t < tables; t++) {
@@ -240,9 +197,8 @@ async function fill(port, tables, rows) {
       const values = part.map(
         (i) => `(${FIRST_MS + i * 1000},${i},${(i * 7 + t * 1009) % 100_003})`,
       );
-      await run(`insert into g.t${t} using g.m tags(${t}) values ${values.join('')}`);
+      await server.sql(`insert into g.t${t} using g.m tags(${t}) values ${values.join('')}`);
     }
-  agent.destroy();
 }
 
 /** Reads the cumulative histogram of blocking tasks, by thread and upper bound in seconds. */
@@ -272,9 +228,9 @@ function longest(before, after) {
 
 async function measure(name, sqls, { port, client, pid, limitMs }) {
   const heldBefore = await heldPieces(port);
-  const before = residentMib(pid);
+  const before = memoryOf(pid).residentMib;
   let peak = before;
-  const memory = setInterval(() => (peak = Math.max(peak, residentMib(pid))), 20);
+  const memory = setInterval(() => (peak = Math.max(peak, memoryOf(pid).residentMib)), 20);
   const probe = new Probe(port);
   await pause(300);
   const begun = performance.now();
@@ -290,7 +246,7 @@ async function measure(name, sqls, { port, client, pid, limitMs }) {
   const good = answers.filter(({ isGood }) => isGood).length;
   const refusal = answers.find(({ isGood }) => !isGood)?.text.slice(0, 150) ?? '';
   const answer = `${good} of ${answers.length}, ${(bytes / 2 ** 20).toFixed(1)} MiB ${refusal}`;
-  const mib = [before, peak, residentMib(pid)].map((one) => one.toFixed(0)).join(', ');
+  const mib = [before, peak, memoryOf(pid).residentMib].map((one) => one.toFixed(0)).join(', ');
   const figures = [
     seconds.toFixed(1),
     p50.toFixed(1),

@@ -3,9 +3,9 @@
  * into three on the same cores with three replicas at quorum 1 and 2. Prints rates, ratios to the
  * single taosd, CPU per million rows and the memory of the largest dnode.
  *
- *   node packages/taosd/test/bench/replicated-ingest.bench.mjs [--rows 1,100,1000] [--warm 8]
- *        [--seconds 2] [--rounds 3] [--connections 32] [--vgroups 6] [--port 21000]
- *        [--only one,q1,q2] [--taosd <bin/taosd.mjs of another build>]
+ *   npm run bench -- replicated-ingest [--rows 1,100,1000] [--warm 8]
+ *        [--seconds 2] [--rounds 3] [--connections 32] [--vgroups 6]
+ *        [--only one,q1,q2] [--taosd <bin/taosd of another build>]
  *
  * Each request inserts rows into one child table. Connections are spread over the dnodes, and each
  * has one request in flight. Every round runs the three targets, in the reverse order of the
@@ -14,106 +14,40 @@
  * are not measured, because nine threads are still JIT-compiling. Linux only, because CPU time is
  * read from /proc.
  */
-import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
+import { PortOffset, ownProgram } from '@tdnode/launch';
+import { readFlags } from './flags.mjs';
+import { median, memoryOf } from './measures.mjs';
+import { startServers } from './own-server.mjs';
 
-const here = path.dirname(fileURLToPath(import.meta.url));
-const { values: options } = parseArgs({
-  options: {
-    rows: { type: 'string', default: '1,100,1000' },
-    warm: { type: 'string', default: '8' },
-    seconds: { type: 'string', default: '2' },
-    rounds: { type: 'string', default: '3' },
-    connections: { type: 'string', default: '32' },
-    vgroups: { type: 'string', default: '6' },
-    port: { type: 'string', default: '21000' },
-    only: { type: 'string', default: 'one,q1,q2' },
-    taosd: { type: 'string', default: path.resolve(here, '../../bin/taosd.mjs') },
-  },
+const flags = readFlags({
+  rows: '1,100,1000',
+  warm: 8,
+  seconds: 2,
+  rounds: 3,
+  connections: 32,
+  vgroups: 6,
+  port: 0,
+  only: 'one,q1,q2',
+  taosd: ownProgram(),
 });
-const connections = Number(options.connections);
-const vgroups = Number(options.vgroups);
-const seconds = Number(options.seconds);
+const { connections, vgroups, seconds } = flags;
 const TABLES = 192;
 const FIRST_MS = 1_600_000_000_000;
 const AUTHORIZATION = `Basic ${Buffer.from('root:taosdata').toString('base64')}`;
-const CLOCK_TICKS = 100; // clock ticks per second in /proc/<pid>/stat
-
-const folder = mkdtempSync(path.join(tmpdir(), 'replicated-ingest-'));
-const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
-
-/** One taosd process. */
-class Dnode {
-  constructor(port, firstPort) {
-    this.port = port;
-    this.dir = path.join(folder, String(port));
-    mkdirSync(path.join(this.dir, 'cfg'), { recursive: true });
-    const settings = {
-      fqdn: 'localhost',
-      firstEp: `localhost:${firstPort}`,
-      serverPort: port,
-      dataDir: path.join(this.dir, 'data'),
-      logDir: path.join(this.dir, 'log'),
-      monitor: 0,
-      minTablesPerVnode: TABLES / vgroups,
-      tableIncStepPerVnode: TABLES / vgroups,
-      maxVgroupsPerDb: vgroups,
-    };
-    const lines = Object.entries(settings).map(([name, value]) => `${name} ${value}\n`);
-    writeFileSync(path.join(this.dir, 'cfg/taos.cfg'), lines.join(''));
-    const words = [...process.execArgv, options.taosd, '-c', path.join(this.dir, 'cfg')];
-    this.child = spawn(process.execPath, words, { stdio: 'ignore' });
-  }
-
-  async sql(text) {
-    const answer = await fetch(`http://127.0.0.1:${this.port + 11}/rest/sql`, {
-      method: 'POST',
-      body: text,
-      headers: { authorization: AUTHORIZATION },
-    });
-    const { status, code, desc, data } = await answer.json();
-    if (status !== 'succ') throw new Error(`${text}: ${code} ${desc}`);
-    return data;
-  }
-
-  /** CPU seconds of the process so far. */
-  get cpu() {
-    const stat = readFileSync(`/proc/${this.child.pid}/stat`, 'latin1');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return (Number(fields[11]) + Number(fields[12])) / CLOCK_TICKS;
-  }
-}
-
-/** Resident memory of a dnode, MiB. */
-function residentMib({ child }) {
-  const status = readFileSync(`/proc/${child.pid}/status`, 'latin1');
-  return Math.round(Number(/VmRSS:\s+(\d+)/.exec(status)[1]) / 1024);
-}
-
-async function until(isTrue) {
-  for (let i = 0; i < 400; i++) {
-    if (await isTrue().catch(() => false)) return;
-    await pause(50);
-  }
-  throw new Error(`not true after 20 s: ${isTrue}`);
-}
+const SETTINGS = {
+  minTablesPerVnode: TABLES / vgroups,
+  tableIncStepPerVnode: TABLES / vgroups,
+  maxVgroupsPerDb: vgroups,
+};
 
 /** Starts a cluster of `count` dnodes, with one database of tables for each of `quorums`. */
-async function startCluster(count, firstPort, quorums) {
-  const dnodes = [];
-  for (let i = 0; i < count; i++) {
-    const port = firstPort + 20 * i;
-    if (i > 0) await dnodes[0].sql(`create dnode 'localhost:${port}'`);
-    dnodes.push(new Dnode(port, firstPort));
-    started.push(dnodes[i]);
-    await until(() => dnodes[i].sql('show databases').then(() => true));
-  }
-  await until(async () => (await dnodes[0].sql('show dnodes')).every((row) => row[4] === 'ready'));
+async function startCluster(count, quorums) {
+  const dnodes = await startServers(count, {
+    port: flags.port,
+    program: flags.taosd,
+    settings: SETTINGS,
+  });
   for (const quorum of quorums) {
     const db = `q${quorum}`;
     await dnodes[0].sql(`create database ${db} replica ${count} quorum ${quorum}`);
@@ -158,7 +92,7 @@ function connection({ port, db, index, rows, end, from }) {
   const requests = own.map((table) => new InsertRequest(db, table, rows));
   let done = 0;
   return new Promise((resolve, reject) => {
-    const socket = net.connect({ host: '127.0.0.1', port: port + 11, noDelay: true });
+    const socket = net.connect({ host: '127.0.0.1', port: port + PortOffset.rest, noDelay: true });
     const send = () => {
       if (performance.now() >= end) {
         socket.destroy();
@@ -212,31 +146,29 @@ class Target {
   }
 
   get cpu() {
-    return this.dnodes.reduce((sum, dnode) => sum + dnode.cpu, 0);
+    return this.dnodes.reduce((sum, dnode) => sum + dnode.cpuMs / 1000, 0);
   }
 
   /** Checks that each dnode stores exactly the acknowledged rows. */
   async check() {
     for (const dnode of this.dnodes) {
-      const [[count]] = await dnode.sql(`select count(*) from ${this.db}.meters`);
+      const [[count]] = await dnode.rows(`select count(*) from ${this.db}.meters`);
       if (count !== this.stored)
         throw new Error(`${this.name}: ${this.stored} rows acknowledged, ${count} stored`);
     }
   }
 }
 
-const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
-
 async function measure(targets, rows) {
   const results = new Map(targets.map(({ name }) => [name, []]));
-  for (const target of targets) await target.run(rows, 1000 * Number(options.warm));
-  for (let round = 0; round < Number(options.rounds); round++) {
+  for (const target of targets) await target.run(rows, 1000 * flags.warm);
+  for (let round = 0; round < flags.rounds; round++) {
     const order = round % 2 === 0 ? targets : targets.toReversed();
     for (const target of order)
       results.get(target.name).push(await target.run(rows, seconds * 1000));
   }
   const cells = targets.map(({ name, dnodes }) => {
-    const resident = Math.max(...dnodes.map(residentMib));
+    const resident = Math.max(...dnodes.map(({ pid }) => memoryOf(pid).residentMib));
     const own = results.get(name);
     const rate = Math.round(median(own.map((one) => one.rate)));
     const cpu = median(own.map((one) => one.cpu));
@@ -247,30 +179,19 @@ async function measure(targets, rows) {
   process.stdout.write(`${String(rows).padStart(5)} rows  ${cells.join('  |  ')}\n`);
 }
 
-const started = [];
-try {
-  const port = Number(options.port);
-  const names = options.only.split(',');
-  const targets = [];
-  if (names.includes('one')) {
-    const single = await startCluster(1, port, [1]);
-    targets.push(new Target('one', single, 'q1'));
-  }
-  const quorums = [1, 2].filter((quorum) => names.includes(`q${quorum}`));
-  if (quorums.length > 0) {
-    const three = await startCluster(3, port + 100, quorums);
-    for (const quorum of quorums) targets.push(new Target(`q${quorum}`, three, `q${quorum}`));
-  }
-  process.stdout.write(
-    `requests a second, ratio to one taosd, CPU s per million rows, memory of a dnode; ${connections} connections, ${vgroups} vgroups\n`,
-  );
-  for (const rows of options.rows.split(',').map(Number)) await measure(targets, rows);
-  for (const target of targets) await target.check();
-} finally {
-  for (const { child } of started) {
-    const ended = new Promise((resolve) => child.once('exit', resolve));
-    child.kill('SIGTERM');
-    await ended;
-  }
-  rmSync(folder, { recursive: true, force: true });
+const names = flags.only.split(',');
+const targets = [];
+if (names.includes('one')) {
+  const single = await startCluster(1, [1]);
+  targets.push(new Target('one', single, 'q1'));
 }
+const quorums = [1, 2].filter((quorum) => names.includes(`q${quorum}`));
+if (quorums.length > 0) {
+  const three = await startCluster(3, quorums);
+  for (const quorum of quorums) targets.push(new Target(`q${quorum}`, three, `q${quorum}`));
+}
+process.stdout.write(
+  `requests a second, ratio to one taosd, CPU s per million rows, memory of a dnode; ${connections} connections, ${vgroups} vgroups\n`,
+);
+for (const rows of flags.rows.split(',').map(Number)) await measure(targets, rows);
+for (const target of targets) await target.check();
