@@ -110,8 +110,10 @@ class Cluster {
   /** Waits for the dnodes that are members or found the cluster, and adds those after them. */
   async #assemble(memberCount: number): Promise<void> {
     const first = this.#dnodes[0]!;
+    const members = this.#dnodes.slice(0, memberCount);
     const newcomers = this.#dnodes.slice(memberCount);
-    await Promise.all(this.#dnodes.slice(0, memberCount).map((dnode) => dnode.untilReady()));
+    await Promise.all(members.map((dnode) => dnode.untilKnows(members)));
+    await Promise.all(members.map((dnode) => dnode.untilReady()));
     if (newcomers.length === 0) return;
     for (const { endpoint } of newcomers) await first.sql(`create dnode '${endpoint}'`);
     await Promise.all(newcomers.map((dnode) => dnode.untilReady()));

@@ -4,6 +4,8 @@ import path from 'node:path';
 
 /** The file that a dnode writes into its dataDir when it becomes a member of a cluster. */
 const IDENTITY = 'dnode/dnodeCfg.json';
+/** The file in which it keeps the endpoints of all members. */
+const MEMBERS = 'dnode/dnodeEps.json';
 /** A copy of the configuration with which the dnode last ran. */
 const LAST_CONFIG = 'last-start.cfg';
 
@@ -41,6 +43,14 @@ export function openFolders(dir: string, count: number | undefined): DnodeFolder
 /** Saves a running dnode's configuration, for its next start and for taosd's offline commands. */
 export function recordConfig(dir: string, text: string): void {
   fs.writeFileSync(path.join(dir, LAST_CONFIG), headingOf(dir) + text, { mode: 0o600 });
+}
+
+/** Returns the endpoints at which a dnode looks for the members of its cluster. */
+export function knownEndpoints(dir: string): string[] {
+  const file = path.join(dir, 'data', MEMBERS);
+  if (!fs.existsSync(file)) return [];
+  const known = JSON.parse(fs.readFileSync(file, 'utf8')) as { dnodeInfos: { endPoint: string }[] };
+  return known.dnodeInfos.map(({ endPoint }) => endPoint);
 }
 
 function inspect(dir: string): DnodeFolder {

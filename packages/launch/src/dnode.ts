@@ -3,7 +3,7 @@ import { request, type IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { configText } from './config-text.ts';
-import { recordConfig } from './dnode-folder.ts';
+import { knownEndpoints, recordConfig } from './dnode-folder.ts';
 import { LOOPBACK, PortOffset } from './ports.ts';
 import { TaosdProcess } from './taosd-process.ts';
 import type { LocalDnode, Settings } from './types.ts';
@@ -83,6 +83,15 @@ export class Dnode implements LocalDnode {
   /** Needs no password, which may have changed in a folder that is opened again. */
   untilReady(): Promise<void> {
     return this.#untilPasses('/-/ready');
+  }
+
+  /** After a change of ports, a dnode can be ready and yet send statements to the former ones. */
+  untilKnows(members: readonly Dnode[]): Promise<void> {
+    return this.#process!.waitWhile(async () => {
+      const known = knownEndpoints(this.dir);
+      const unknown = members.find(({ endpoint }) => !known.includes(endpoint));
+      return unknown && `${this.endpoint} has not heard of ${unknown.endpoint}`;
+    });
   }
 
   /** Waits until all dnodes have reported and the mnodes are in sync, so that any dnode may fail. */

@@ -85,7 +85,8 @@ test('a given folder serves one server at a time, and opens again, also as a cop
 
 test('a cluster survives a crash at once, and opens again when its ports are taken', async () => {
   const dir = newFolder();
-  const old = await started({ dir, dnodes: 3 });
+  const settings = { monitor: 0 };
+  const old = await started({ dir, dnodes: 3, settings });
   await fill(old.url, 'replica 3 quorum 2');
   await old.dnodes[0]!.stop('SIGKILL');
   await sql(old.urls[1]!, 'create table d.u (ts timestamp, v int)');
@@ -95,13 +96,15 @@ test('a cluster survives a crash at once, and opens again when its ports are tak
   for (const { endpoint } of old.dnodes) await occupy(portOf(endpoint));
 
   await expect(start({ dir, dnodes: 2 })).rejects.toThrow('holds a cluster of 3');
-  const { urls } = await started({ dir });
+  const { urls, dnodes } = await started({ dir, settings });
   expect(new Set([...urls, ...old.urls]).size).toBe(6);
   const headers = { authorization: `Basic ${btoa('root:changed')}` };
-  for (const url of urls) {
-    const body = 'select v from d.t';
-    const response = await fetch(`${url}/rest/sql`, { method: 'POST', headers, body });
-    expect(await response.json()).toMatchObject({ data: [[7]] });
+  const ask = async (url: string, body: string) =>
+    (await fetch(`${url}/rest/sql`, { method: 'POST', headers, body })).text();
+  const shown = await ask(urls[2]!, 'show dnodes');
+  for (const { url, endpoint } of dnodes) {
+    expect(shown).toContain(endpoint);
+    expect(await ask(url, 'select v from d.t')).toContain('"data":[[7]]');
   }
 });
 
