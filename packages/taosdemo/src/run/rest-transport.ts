@@ -1,6 +1,6 @@
-import { Agent, request } from 'node:http';
 import type { CollectedRows, CellValue } from '@tdnode/client';
 import { ErrorCode, TaosError, type SqlType } from '@tdnode/common';
+import { Pool } from 'undici';
 import type { Connection } from '../job.ts';
 import type { Transport } from './transport.ts';
 
@@ -8,7 +8,6 @@ import type { Transport } from './transport.ts';
 const REST_OFFSET = 11;
 const ROUNDS = 20;
 const PAUSE_MS = 250;
-const IDLE_SOCKETS = 1000;
 
 /** The response of `/rest/sql`. */
 interface RestResponse {
@@ -21,13 +20,16 @@ interface RestResponse {
 
 /** Sends statements to `/rest/sql`, failing over to the next dnode if one does not respond. */
 export class RestTransport implements Transport {
-  readonly #endPoints: readonly string[];
+  readonly #pools: readonly Pool[];
   readonly #authorization: string;
-  readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: IDLE_SOCKETS });
 
   /** `endPoints` have the dnodes' serverPorts. */
   constructor(endPoints: readonly string[], { user, password }: Connection) {
-    this.#endPoints = endPoints;
+    // A query may take any time.
+    const limits = { headersTimeout: 0, bodyTimeout: 0 };
+    this.#pools = endPoints
+      .map(restAddress)
+      .map(({ host, port }) => new Pool(`http://${host}:${port}`, limits));
     this.#authorization = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
   }
 
@@ -45,19 +47,24 @@ export class RestTransport implements Transport {
     return { columns: meta.map(([name, type, bytes]) => ({ name, type, bytes })), rows: data };
   }
 
-  close(): Promise<void> {
-    this.#agent.destroy();
-    return Promise.resolve();
+  async close(): Promise<void> {
+    await Promise.all(this.#pools.map((pool) => pool.destroy()));
   }
 
   /** Tries the dnodes in rotation until one responds, for up to `ROUNDS` rounds. */
   async #send(sql: string | Uint8Array, dnodeIndex: number, path: string): Promise<RestResponse> {
     let failure: unknown;
     for (let round = 0; round < ROUNDS; round++) {
-      for (let i = 0; i < this.#endPoints.length; i++) {
-        const endPoint = this.#endPoints[(dnodeIndex + i) % this.#endPoints.length]!;
+      for (let i = 0; i < this.#pools.length; i++) {
+        const pool = this.#pools[(dnodeIndex + i) % this.#pools.length]!;
         try {
-          return parseResponse(await this.#post(endPoint, path, sql));
+          const { body } = await pool.request({
+            path: `${path}?dialect=2&response_format=2`,
+            method: 'POST',
+            headers: { authorization: this.#authorization },
+            body: sql,
+          });
+          return parseResponse(await body.text());
         } catch (error) {
           if (error instanceof TaosError) throw error;
           failure = error;
@@ -69,31 +76,6 @@ export class RestTransport implements Transport {
       detail: `no dnode answers REST: ${String(failure)}`,
     });
   }
-
-  #post(endPoint: string, path: string, body: string | Uint8Array): Promise<Buffer> {
-    return new Promise((resolve, reject) => {
-      const call = request(
-        {
-          ...restAddress(endPoint),
-          path: `${path}?dialect=2&response_format=2`,
-          method: 'POST',
-          agent: this.#agent,
-          headers: {
-            authorization: this.#authorization,
-            'content-length': Buffer.byteLength(body),
-          },
-        },
-        (response) => {
-          const chunks: Buffer[] = [];
-          response.on('data', (chunk: Buffer) => chunks.push(chunk));
-          response.once('end', () => resolve(Buffer.concat(chunks)));
-          response.once('error', reject);
-        },
-      );
-      call.once('error', reject);
-      call.end(body);
-    });
-  }
 }
 
 /** Returns the REST address of the dnode with this end point. */
@@ -103,8 +85,8 @@ export function restAddress(endPoint: string): { readonly host: string; readonly
 }
 
 /** Parses a response; throws TaosError if it is an error. */
-function parseResponse(body: Buffer): RestResponse {
-  const response = JSON.parse(body.toString('utf8')) as RestResponse;
+function parseResponse(body: string): RestResponse {
+  const response = JSON.parse(body) as RestResponse;
   if (response.status === 'succ') return response;
   throw new TaosError(response.code ?? ErrorCode.RPC_APP_ERROR, response.desc);
 }
