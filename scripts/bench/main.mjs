@@ -17,6 +17,7 @@ const SCRIPTS = {
   'short-cluster': 'CPU time of short requests in a cluster',
   soak: 'an hour of mixed load, to find leaks',
   subscribe: 'delay and throughput of consumers',
+  writer: 'the writer of connect() beside taosdemo',
 };
 
 const [name = '--help'] = process.argv.slice(2);

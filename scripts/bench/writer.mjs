@@ -3,29 +3,23 @@
 //   npm run bench -- writer [--tables 1000] [--rows 5000] [--turns 3] [--interlace <rows per table in turn>]
 import { execFile } from 'node:child_process';
 import path from 'node:path';
-import { parseArgs, promisify } from 'node:util';
+import { promisify } from 'node:util';
 import { connect, start } from 'tdnode';
+import { readFlags } from './flags.mjs';
+import { median } from './measures.mjs';
 
 const TAOSDEMO = path.resolve(import.meta.dirname, '../../packages/taosdemo/bin/taosdemo.mjs');
 const FIRST_MS = 1_500_000_000_000;
 
-const { values } = parseArgs({
-  options: {
-    tables: { type: 'string', default: '1000' },
-    rows: { type: 'string', default: '5000' },
-    turns: { type: 'string', default: '3' },
-    interlace: { type: 'string' },
-  },
-});
-const tables = Number(values.tables);
-const rows = Number(values.rows);
-const interlace = Number(values.interlace ?? rows);
+const flags = readFlags({ tables: 1000, rows: 5000, turns: 3, interlace: 0 });
+const { tables, rows } = flags;
+const interlace = flags.interlace || rows;
 
 /** Creates the database anew, and writes `count` rows per table. Returns the report. */
 async function taosdemo(server, count) {
   const [host, port] = server.dnodes[0].endpoint.split(':');
   const words = ['-h', host, '-p', port, '-c', server.dir, '-t', tables, '-n', count, '-y'];
-  if (values.interlace !== undefined) words.push('-B', interlace);
+  if (flags.interlace > 0) words.push('-B', interlace);
   const run = promisify(execFile)(process.execPath, [TAOSDEMO, ...words.map(String)], {
     cwd: server.dir,
   });
@@ -57,13 +51,11 @@ async function rateOfWriter(server, db) {
   return (tables * rows * 1000) / (performance.now() - startMs);
 }
 
-const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
-
 const server = await start();
 try {
   const db = await connect(server.url, { bigintAsNumber: true });
   const rates = { taosdemo: [], writer: [] };
-  for (let turn = 0; turn < Number(values.turns); turn++)
+  for (let turn = 0; turn < flags.turns; turn++)
     for (const [name, measure] of Object.entries({
       taosdemo: rateOfTaosdemo,
       writer: rateOfWriter,
