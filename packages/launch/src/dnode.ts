@@ -42,7 +42,7 @@ export class Dnode implements LocalDnode {
       listenHost: LOOPBACK,
       firstEp: `${LOOPBACK}:${firstPort}`,
       postgresPort: port + PortOffset.postgres,
-      // Relative, because taos.cfg cannot hold every path: one above 128 bytes is ignored.
+      // Relative, because taos.cfg cannot hold a path of more than 128 bytes.
       dataDir: 'data',
       logDir: 'log',
       ...options.settings,
