@@ -202,6 +202,7 @@ type ForeignWord =
   | 'do'
   | 'file'
   | 'information_schema'
+  | 'lateral'
   | 'nothing'
   | 'operator'
   | 'overlaps'

@@ -110,6 +110,11 @@ function parseJoin(cursor: Cursor): ast.FromItem[] {
 
 /** source ::= tableName alias? | ('(' query ')' | call) (alias names?)? — `f(x) a` is `(select f(x) a) a` */
 function parseSource(cursor: Cursor): ast.FromItem {
+  if (cursor.atClause('lateral'))
+    throw invalidOperation(
+      'lateral joins are not supported',
+      'use an asof join, a window function, or a correlated subquery in the select list',
+    );
   const call = cursor.postgres && parseTableFunction(cursor);
   if (call !== undefined || cursor.kind === TokenKind.LEFT_PAREN) {
     const { start } = call ?? cursor;
