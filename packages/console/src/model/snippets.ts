@@ -4,8 +4,8 @@
 export function snippetsFor(origin: string, user: string): Readonly<Record<string, string>> {
   const host = new URL(origin);
   return {
-    curl: `curl -u ${user} -d 'meters,site=north amps=10.3' '${origin}/write?db=power'
-curl -u ${user} -d 'select * from power.meters' ${origin}/rest/sql`,
+    curl: `curl -u ${user} -d 'rooms,room=hall celsius=20.5' '${origin}/write?db=demo'
+curl -u ${user} -d 'select * from demo.rooms' ${origin}/rest/sql`,
     Telegraf: `[[outputs.influxdb]]
   urls = ["${origin}"]
   database = "telegraf"
@@ -25,12 +25,11 @@ def sql(text):
 print(sql('show databases'))`,
     Java: `// taos-jdbcdriver 2.0.x
 Connection connection = DriverManager.getConnection(
-    "jdbc:TAOS-RS://${host.host}/power?user=${user}&password=…");`,
-    'Node.js': `const answer = await fetch('${origin}/rest/sql', {
-  method: 'POST',
-  headers: { authorization: \`Basic \${btoa('${user}:…')}\` },
-  body: 'show databases',
-});
-console.log((await answer.json()).data);`,
+    "jdbc:TAOS-RS://${host.host}/demo?user=${user}&password=…");`,
+    'Node.js': `import { connect } from 'tdnode';
+
+const db = await connect('${origin}', { user: '${user}', password: '…' });
+console.log(await db.query('show databases'));
+await db.close();`,
   };
 }

@@ -61,8 +61,7 @@ export async function postSql(
     signal,
     accept,
     onHeaders,
-  }: Pick<RunOptions, 'db' | 'dialect'> & {
-    readonly signal: AbortSignal;
+  }: Pick<RunOptions, 'db' | 'dialect' | 'signal'> & {
     readonly accept: string;
     readonly onHeaders?: (headers: Headers) => void;
   },
@@ -78,7 +77,7 @@ export async function postSql(
       Accept: accept,
     },
     body: sql,
-    signal,
+    signal: signal ?? null,
   });
   if (!response.ok || response.body === null) throw await serverErrorOf(response);
   onHeaders?.(response.headers);
@@ -145,7 +144,7 @@ export async function queryRows(
 export async function queryAllRows(
   session: Session,
   sql: string,
-  signal: AbortSignal,
+  signal: AbortSignal | undefined,
 ): Promise<Record<string, string | null>[]> {
   let text = '';
   for await (const piece of await postSql(session, sql, { dialect: 2, signal, accept: 'text/csv' }))

@@ -273,7 +273,7 @@ export const en = {
     from: 'From',
     to: 'To',
     help: (zone: string) =>
-      `For example “2026-03-01”, “2026-03-01 14:30” or “now - 3h” (units: s, m, h, d, w). Times are in ${zone}, and the end is not included.`,
+      `For example “2026-03-01”, “2026-03-01 14:30” or “now-3h” (units: s, m, h, d, w). Times are in ${zone}, and the end is not included.`,
     invalid: (text: string) => `“${text}” is not a valid time.`,
     reversed: 'The end must be after the start.',
     apply: 'Apply',

@@ -29,10 +29,10 @@ export function ImportPage({ live, session, onSample }: SampleProps) {
   const mayWrite = live.state?.here['dnode']?.privilege !== 'readable';
   return (
     <div class="import page">
-      <div class="headline">
+      <header>
         <h1>{words.pages.import}</h1>
         {mayCreate && <SampleButton live={live} session={session} onSample={onSample} />}
-      </div>
+      </header>
       {mayWrite ? <Importer live={live} session={session} /> : <p>{words.import.readOnly}</p>}
       <Snippets user={session.user} />
     </div>

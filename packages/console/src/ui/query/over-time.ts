@@ -3,7 +3,7 @@ import { quoteName } from '../../model/quote.ts';
 import { endsOf, type TimeRange } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
 import { queryRows } from '../../net/sql.ts';
-import type { ColumnInfo } from './schema.ts';
+import { columnsOf, type ColumnInfo } from './schema.ts';
 
 /** More lines than this are hard to tell apart. */
 const MAX_COLUMNS = 4;
@@ -38,7 +38,9 @@ export async function filledRange(
   table: string,
   range: TimeRange,
 ): Promise<TimeRange | undefined> {
-  const [row] = await queryRows(session, `select first(_c0), last(_c0) from ${table}`);
+  const time = timeColumnOf(await columnsOf(session, table));
+  if (time === undefined) return undefined;
+  const [row] = await queryRows(session, `select first(${time}), last(${time}) from ${table}`);
   const [first, last] = Object.values(row ?? {}).map(Number);
   if (first === undefined || last === undefined) return undefined;
   const { from, to } = endsOf(range, Date.now());

@@ -96,7 +96,7 @@ function TableBranch(props: TableProps) {
 function Columns(props: TableProps) {
   const { query } = useWords();
   const { session, table, onInsert } = props;
-  const listing = useCatalog((signal) => columnsOf(session, table, signal), []);
+  const listing = useCatalog((signal) => columnsOf(session, table.sql, signal), []);
   const columns = listing.rows;
   if (columns === undefined) return <ListingStatus listing={listing} empty="" />;
   return (

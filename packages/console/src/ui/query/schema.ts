@@ -67,13 +67,13 @@ export async function tablesOf(
   return tables.sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, limit);
 }
 
-/** Columns, then tags. */
+/** Columns, then tags. `table` is a name in SQL. */
 export async function columnsOf(
   session: Session,
-  table: TableInfo,
-  signal: AbortSignal,
+  table: string,
+  signal?: AbortSignal,
 ): Promise<ColumnInfo[]> {
-  const rows = await queryAllRows(session, `describe ${table.sql}`, signal);
+  const rows = await queryAllRows(session, `describe ${table}`, signal);
   return rows.map((row) => ({
     name: String(row['Field']),
     type: `${String(row['Type']).toLowerCase()}${LENGTHS.has(row['Type']) ? `(${row['Length']})` : ''}`,

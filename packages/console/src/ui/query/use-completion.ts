@@ -12,7 +12,7 @@ async function namesIn(session: Session, db: string, signal: AbortSignal): Promi
   for (const kind of TABLE_KINDS)
     for (const table of await tablesOf({ session, limit: MAX_TABLES, signal }, db, kind)) {
       // A view whose table was dropped has no columns. The sidebar says why.
-      const [columns] = await Promise.allSettled([columnsOf(session, table, signal)]);
+      const [columns] = await Promise.allSettled([columnsOf(session, table.sql, signal)]);
       names[table.name] =
         columns.status === 'fulfilled' ? columns.value.map(({ name }) => name) : [];
     }
