@@ -1,15 +1,15 @@
 import type { CompressionCodec, Compressors } from 'hyparquet';
 
+const TRAILER_BYTES = 8;
+
 /** Loads the decompressor of a codec, unless hyparquet has it. */
 export async function loadCodec(codec: CompressionCodec): Promise<Compressors> {
   switch (codec) {
     case 'UNCOMPRESSED':
     case 'SNAPPY':
       return {};
-    case 'GZIP': {
-      const { gunzip } = await import('hyparquet-compressors/src/gzip.js');
-      return { GZIP: (input, size) => gunzip(input, new Uint8Array(size)) };
-    }
+    case 'GZIP':
+      return loadGzip();
     case 'BROTLI': {
       const { decompressBrotli } = await import('hyparquet-compressors/src/brotli.js');
       return { BROTLI: decompressBrotli };
@@ -24,6 +24,27 @@ export async function loadCodec(codec: CompressionCodec): Promise<Compressors> {
     case 'LZO':
       throw new Error('its compression, LZO, is not supported');
   }
+}
+
+/** Loads a CRC-32 whose results are signed. Browsers have no zlib. */
+export async function loadCrc32(): Promise<(bytes: Uint8Array) => number> {
+  return (await import('crc-32')).default.buf;
+}
+
+/** The library ignores gzip's trailer, which has the CRC-32 and the length of the last member. */
+async function loadGzip(): Promise<Compressors> {
+  const { gunzip } = await import('hyparquet-compressors/src/gzip.js');
+  const crc32 = await loadCrc32();
+  return {
+    GZIP(input, size) {
+      const output = gunzip(input, new Uint8Array(size));
+      const trailer = new DataView(input.buffer, input.byteOffset + input.length - TRAILER_BYTES);
+      const lastMember = output.subarray(size - trailer.getUint32(4, true));
+      if (crc32(lastMember) !== trailer.getInt32(0, true))
+        throw new Error('a page has a wrong gzip checksum');
+      return output;
+    },
+  };
 }
 
 async function loadZstd(): Promise<Compressors> {

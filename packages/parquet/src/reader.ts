@@ -15,7 +15,7 @@ import type * as Columns from 'hyparquet/src/column.js';
 import type * as Conversions from 'hyparquet/src/convert.js';
 import type * as DataPages from 'hyparquet/src/datapage.js';
 import type { ColumnDecoder, DataPage, PageHeader } from 'hyparquet/src/types.js';
-import { loadCodec } from './codecs.ts';
+import { loadCodec, loadCrc32 } from './codecs.ts';
 
 /** A file that can be read at any position. */
 export interface ByteRanges {
@@ -61,7 +61,10 @@ export interface ReaderOptions {
   readonly checkPage?: (values: number, bytes: number) => void;
 }
 
-type Library = typeof Hyparquet & typeof Columns & typeof Conversions & typeof DataPages;
+type Library = typeof Hyparquet &
+  typeof Columns &
+  typeof Conversions &
+  typeof DataPages & { readonly crc32: (bytes: Uint8Array) => number };
 
 /** One file. A damaged one makes its methods throw errors of any class. */
 export class ParquetReader {
@@ -104,6 +107,7 @@ export class ParquetReader {
       ...(await import('hyparquet/src/column.js')),
       ...(await import('hyparquet/src/convert.js')),
       ...(await import('hyparquet/src/datapage.js')),
+      crc32: await loadCrc32(),
     };
     const footer = await library.parquetMetadataAsync(
       { byteLength: file.size, slice: (from, to = file.size) => file.read(from, to) },
@@ -138,7 +142,7 @@ export class ParquetReader {
   }
 
   *#decode(bytes: ArrayBuffer, decoder: ColumnDecoder, groupRows: number): Generator<Page, void> {
-    const { parquetHeader, readPage, convert } = this.#library;
+    const { parquetHeader, readPage, convert, crc32 } = this.#library;
     const input = { view: new DataView(bytes), offset: 0 };
     let dictionary: DecodedArray = [];
     for (let rowsLeft = groupRows; rowsLeft > 0;) {
@@ -149,6 +153,9 @@ export class ParquetReader {
         throw new Error(`a page of column ${decoder.element.name} has no valid header`);
       const { num_values: rows, encoding } = content;
       this.#options.checkPage?.(rows, header.uncompressed_page_size);
+      const body = new Uint8Array(bytes, input.offset, header.compressed_page_size);
+      if (header.crc !== undefined && header.crc !== crc32(body))
+        throw new Error(`a page of column ${decoder.element.name} has a wrong checksum`);
       if (header.type === 'DICTIONARY_PAGE') {
         const { data = [] } = readPage(input, header, decoder, undefined, undefined, 0);
         dictionary = convert(data, decoder);
@@ -158,7 +165,6 @@ export class ParquetReader {
         throw new Error(
           `a page of column ${decoder.element.name} has more rows than its row group`,
         );
-      const body = new Uint8Array(bytes, input.offset, header.compressed_page_size);
       input.offset += body.length;
       rowsLeft -= rows;
       const { dataPage, definitionLevels = [] } = this.#dataOf(body, header, decoder);
