@@ -1,4 +1,4 @@
-/** Chooses the type of a new column. It holds every value of the file's column unchanged. */
+/** Chooses the type of a new column. It holds the file's values unchanged, or a note says so. */
 import { shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import { orderInHeading } from '../time/header-hints.ts';
@@ -72,7 +72,12 @@ export function guessType(
   }
   if (profile.hasLeadingZero) return string;
   if (profile.integers === values) return integerType(column, notes);
-  return isTag ? string : 'double';
+  if (isTag) return string;
+  if (profile.largestInteger > Number.MAX_SAFE_INTEGER)
+    notes.push(
+      `column ${name} is a DOUBLE because it has fractions, so integers as large as ${profile.largestInteger} may be rounded; types='${name} ${string}' keeps every digit`,
+    );
+  return 'double';
 }
 
 function integerType({ name, profile }: FileColumn, notes: string[]): string {

@@ -6,6 +6,7 @@ import type { CsvRecord } from '../read/record-reader.ts';
 import type { TableFile } from '../read/table-file.ts';
 import { ColumnProfile } from '../values/column-profile.ts';
 import type { TimePattern } from '../values/time-pattern.ts';
+import { unitInLabel } from '../values/units.ts';
 
 /** One column of a file. */
 export interface FileColumn {
@@ -40,7 +41,7 @@ export interface TimeSource {
 
 /** The columns of a file, with empty profiles. Throws ImportError. */
 export function fileColumns(
-  { layout: { header, width }, types }: TableFile,
+  { layout: { header, width, units: unitLines }, types }: TableFile,
   { units }: ImportOptions,
 ): FileColumn[] {
   const taken = new Set<string>();
@@ -53,7 +54,14 @@ export function fileColumns(
     taken.add(name);
     return { index, heading, name, profile: new ColumnProfile(types?.[index]) };
   });
-  for (const [name, unit] of units ?? []) columnNamed(columns, name, 'units').profile.unit = unit;
+  for (const [name, unit] of units ?? []) {
+    const { index, heading, profile } = columnNamed(columns, name, 'units');
+    const labels = [heading, ...unitLines.map(({ fields }) => `(${fields[index] ?? ''})`)];
+    profile.unit = unit;
+    profile.statedUnit = labels
+      .map(unitInLabel)
+      .find((stated) => stated !== undefined && stated !== unit);
+  }
   return columns;
 }
 

@@ -73,7 +73,7 @@ export function columnsMatching(
   const [first, second] = matches;
   if (first === undefined)
     throw new ImportError(
-      `no adjacent columns of rows such as ${shown(rows[0]?.fields.join() ?? '')} match time_format='${pattern.format}'; correct it, or list the columns with time='<column>,…'`,
+      `no adjacent columns match time_format='${pattern.format}' in most of the first rows, which begin with ${shown(rows[0]?.fields.join() ?? '')}; correct it, or list the columns with time='<column>,…'`,
     );
   if (second !== undefined)
     throw new ImportError(

@@ -82,6 +82,8 @@ export class ColumnProfile {
   markedLead = 0;
   /** From the option `units`. Numbers with a unit then count as numbers. */
   unit: string | undefined;
+  /** With `unit`: another one that the file states for its bare numbers. */
+  statedUnit: string | undefined;
   readonly dateOrder = new DateOrderEvidence();
   readonly periods = new PeriodEvidence();
   readonly #unitCounts = new Map<TimeUnit, number>();

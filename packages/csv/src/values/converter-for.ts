@@ -27,6 +27,11 @@ export function converterFor(
   if (stringType !== undefined)
     return stringConverter(stringType as 'binary' | 'nchar', Number(width));
   if (type !== 'timestamp')
-    return new NumberConverter(type, decimalOf(profile, name, context), profile.unit);
+    return new NumberConverter(
+      type,
+      decimalOf(profile, name, context),
+      profile.unit,
+      profile.statedUnit,
+    );
   return new TimeConverter(timeReadingOf(column, context), context.precision);
 }

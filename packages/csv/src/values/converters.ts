@@ -83,15 +83,18 @@ export class NumberConverter implements Converter {
   readonly #isInteger: boolean;
   readonly #decimal: Decimal | undefined;
   readonly #unit: string | undefined;
+  readonly #statedUnit: string | undefined;
 
-  constructor(type: string, decimal: Decimal | undefined, unit?: string) {
+  constructor(type: string, decimal: Decimal | undefined, unit?: string, statedUnit?: string) {
+    this.#statedUnit = statedUnit;
     this.#unit = unit;
     this.#isBool = type === 'bool';
     this.#isInteger = type.includes('int');
     this.#decimal = decimal;
   }
 
-  convert(field: string): string | BadValue {
+  convert(given: string): string | BadValue {
+    const field = this.#withStatedUnit(given);
     const isPlain = SQL_NUMBER.test(field) && (this.#decimal !== ',' || !field.includes('.'));
     const literal = isPlain ? field : this.#convertOther(field.trim());
     if (this.#isInteger && typeof literal === 'string' && literal.includes('.')) {
@@ -99,6 +102,13 @@ export class NumberConverter implements Converter {
       if (!Number.isInteger(Number(literal))) this.reduced++;
     }
     return literal;
+  }
+
+  #withStatedUnit(field: string): string {
+    if (this.#statedUnit === undefined) return field;
+    const text = field.trim();
+    const isBare = /\d/.test(text) && quantityOf(text) === undefined;
+    return isBare ? `${text} ${this.#statedUnit}` : field;
   }
 
   #convertQuantity(text: string, { number, unit }: Quantity): string | BadValue {

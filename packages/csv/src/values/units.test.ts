@@ -43,3 +43,27 @@ test.each(['(1,200)', '12-', '$5', '<0.1'])('%s becomes text with a note', async
     `line 2 has "${field}"`,
   );
 });
+
+test.each([
+  ['v (kW)', '', '1500'],
+  ['v_kW', '', '1500'],
+  ['v', 'TS,kW\n', '1500'],
+  ['v', 'TS,[mW]\n', '0.0015'],
+  ['v (avg)', '', '1.5'],
+  ['phase A', '', '1.5'],
+])('a bare number under %j %j is converted to %s W', async (heading, unitLine, watts) => {
+  const file = `time,${heading}\n${unitLine}2024-01-13,1.5\n2024-01-14,7 W\n2024-01-15,N/A\n`;
+  const { rows } = await load(file, { schema: null, options: { units: `${heading} W` } });
+  expect(rows.match(/(?<=\d,)[^)]+/g)).toEqual([watts, '7', 'NULL']);
+});
+
+test("a heading's unit that cannot be converted refuses the rows", async () => {
+  const options = { units: 'v (°F) °C' };
+  const { refusedRows } = await load('time,v (°F)\n2024-01-13,70\n', { options });
+  expect(refusedRows[0]?.reason).toContain('"70 °F" cannot be converted to °C');
+});
+
+test('a large integer beside fractions gets a note', async () => {
+  const { notes } = await load(fileOf('9007199254740993', '1.5'), { schema: null });
+  expect(notes.join()).toContain('9007199254740993 may be rounded');
+});

@@ -32,6 +32,15 @@ export function quantityOf(text: string): Quantity | undefined {
   return { number: match[1]!, unit: match[2]! };
 }
 
+/** The known unit in a label such as `power (kW)`, `power_kW` or `[°F]`. */
+export function unitInLabel(label: string): string | undefined {
+  const [, enclosed, suffix] =
+    /[([] ?([^\s()[\]]{1,5}) ?[)\]]|[ _]([^\s_()[\]]{2,5})$/u.exec(label) ?? [];
+  // Without brackets, a single letter is more often a name, as in `phase A`.
+  const unit = (enclosed ?? suffix ?? '').normalize('NFKC');
+  return METRIC.test(unit) || /^(?:°[CF]|K)$/u.test(unit) ? unit : undefined;
+}
+
 /** The power of ten that converts one unit to another; undefined if there is none. */
 export function exponentBetween(from: string, to: string): number | undefined {
   // µ, Ω and °C each have two spellings in Unicode.
