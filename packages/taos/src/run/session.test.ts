@@ -180,6 +180,8 @@ test('rows go into a file; files that cannot be opened are named', async () => {
   expect(await run.run(`select v from t >> '${file}'`)).toBe('ok');
   expect(readFileSync(file, 'utf8')).toBe('v\n0\n1\n2\n');
   expect(screen.out).toContain('Query OK, 3 row(s) in set');
+  expect(await run.run(`select v from t >> '${file}.gz'`)).toBe('ok');
+  expect(screen.err).toContain('.gz gets plain CSV');
   expect(await run.run('insert into u file nowhere.csv')).toBe('failed');
   expect(screen.err).toContain('DB error: invalid operation: nowhere.csv cannot be read: ENOENT');
   expect(await run.run('select v from t >> /nowhere/x.csv')).toBe('failed');

@@ -293,6 +293,10 @@ export class Session {
       handle = opened;
       const write = async (text: string): Promise<void> => void (await opened.write(text));
       const to = { printer, maxRows: Infinity, write, ...how };
+      if (/\.(?:xlsx?|jsonl?|ndjson|gz|zip)$/i.test(file))
+        this.#options.screen.warn(
+          `Warning: ${file} gets plain CSV; only .parquet chooses another format\n`,
+        );
       if (!/\.parquet$/i.test(file)) return await this.#show(result, to);
       const batches = writtenAsParquet(result, how.isLive, (bytes) =>
         writeFileSync(opened.fd, bytes),
