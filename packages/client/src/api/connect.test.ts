@@ -35,12 +35,14 @@ const succeed: Answer = (response) => response.end(Buffer.concat([ONE_ROW, END])
 const cutOff: Answer = (response) => response.end(ONE_ROW);
 const hang: Answer = () => {};
 
-async function dnode(answer: Answer) {
+const welcome: Answer = (response) =>
+  response.end(encode(sqlWelcome, { version: '', timezone: 'UTC', endPoints: [] }));
+
+async function dnode(answer: Answer, greet = welcome) {
   const counts = { statements: 0, probes: 0 };
   const server = createServer(({ url }, response) => {
     response.setHeader('content-type', 'application/octet-stream');
-    if (url === SQL_HELLO_PATH)
-      response.end(encode(sqlWelcome, { version: '', timezone: 'UTC', endPoints: [] }));
+    if (url === SQL_HELLO_PATH) greet(response);
     else if (url === SQL_PATH) {
       counts.statements++;
       answer(response);
@@ -92,6 +94,16 @@ describe.each<[string, Answer]>([
     await db.execute('update t set v = 1', [], { repeatable: true });
     expect(second.counts.statements).toBe(1);
   });
+});
+
+test('connecting skips a dnode that hangs, and one that is cut off from its cluster', async () => {
+  const hung = await dnode(hang, hang);
+  const isolated = await dnode(succeed, (response) => response.writeHead(422).end(EXPIRED));
+  const healthy = await dnode(succeed);
+  const db = await connect([hung.url, isolated.url, healthy.url], { silenceTimeoutMs: 300 });
+  onTestFinished(() => db.close());
+  await db.execute('update t set v = v + 1');
+  expect(healthy.counts.statements).toBe(1);
 });
 
 test('a change that has not arrived goes to another dnode', async () => {

@@ -28,7 +28,10 @@ const TRANSIENT_CODES: ReadonlySet<number> = new Set([
 export interface RetrySettings {
   /** Whether executing the request twice does no harm. */
   readonly isRepeatable?: boolean | undefined;
-  /** How long it is retried after its first failure. With 0, the default, only unreachable dnodes are skipped. */
+  /**
+   * How long it is retried after its first failure; each dnode is tried at least once. By default,
+   * only unreachable dnodes are skipped.
+   */
   readonly retryTimeoutMs?: number | undefined;
   /** The dnode to try first, modulo their number. Default: the one that answered last. */
   readonly dnodeIndex?: number | undefined;
@@ -72,7 +75,7 @@ export class Failover {
 
   /** Calls `send` for one dnode after another, until it succeeds or must not be retried. */
   async run<T>(settings: RetrySettings, send: (endPoint: string) => Promise<T>): Promise<T> {
-    const { isRepeatable = false, retryTimeoutMs = 0, dnodeIndex, signal } = settings;
+    const { isRepeatable = false, retryTimeoutMs, dnodeIndex, signal } = settings;
     let untried = this.#inOrder(dnodeIndex);
     let deadline: number | undefined;
     let mayHaveRun = false;
@@ -87,15 +90,12 @@ export class Failover {
         this.noteFailure(endPoint, error);
         mayHaveRun ||= isOutcomeUnknown(error);
         if (mayHaveRun && !isRepeatable) throw error;
+        if (retryTimeoutMs === undefined && !(error instanceof NetworkError)) throw error;
 
-        deadline ??= systemClock.monotonic() + retryTimeoutMs;
-        if (systemClock.monotonic() >= deadline) {
-          if (!(error instanceof NetworkError)) throw error;
-          if (untried.length === 0)
-            throw new NetworkError(error.code, mayHaveRun, error.detail!, error.cause);
-        }
+        deadline ??= systemClock.monotonic() + (retryTimeoutMs ?? 0);
+        if (untried.length > 0) continue;
+        if (systemClock.monotonic() >= deadline) throw lastError(error, mayHaveRun);
       }
-      if (untried.length > 0) continue;
       await sleep(RETRY_PAUSE_MS, signal);
       untried = this.#inOrder(dnodeIndex);
     }
@@ -122,4 +122,10 @@ export class Failover {
       (this.#failedAt.get(endPoint) ?? -Infinity) > since;
     return rotated.sort((a, b) => Number(isUnreachable(a)) - Number(isUnreachable(b)));
   }
+}
+
+/** An earlier attempt may have arrived although the last one did not. */
+function lastError(error: TaosError, mayHaveRun: boolean): TaosError {
+  if (!(error instanceof NetworkError)) return error;
+  return new NetworkError(error.code, mayHaveRun, error.detail!, error.cause);
 }

@@ -269,7 +269,9 @@ export class SqlClient {
   }
 
   #greet(): Promise<SqlWelcome> {
-    return this.#failover.run({ isRepeatable: true }, async (endPoint) => {
+    // At most one round, so that a wrong address fails quickly.
+    const retryTimeoutMs = this.#options.retryTimeoutMs === undefined ? undefined : 0;
+    return this.#failover.run({ isRepeatable: true, retryTimeoutMs }, async (endPoint) => {
       const welcome = await this.#hello(endPoint, false);
       if (typeof this.#options.endPoint === 'string')
         this.#failover.endPoints = [...new Set([endPoint, ...welcome.endPoints])];
