@@ -119,7 +119,7 @@ export interface WriterOptions {
 
 /** Sends rows in batches, in their order. After a batch has failed, all calls reject. */
 export interface Writer {
-  /** The rows that the server has acknowledged. */
+  /** The rows that the server has acknowledged, including duplicates that it has discarded. */
   readonly writtenRows: number;
   /**
    * Takes a row, or an array of rows, with values by column name. For a supertable, `tbname` names

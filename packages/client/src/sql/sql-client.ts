@@ -60,7 +60,7 @@ export interface SqlSettings extends RetrySettings {
 /** A subscription. Its `retryTimeoutMs` and `dnodeIndex` apply only until it has started. */
 export interface FeedRequest extends RetrySettings {
   /** Empty for a topic. */
-  readonly sql: string;
+  readonly sql: string | Uint8Array;
   /** The URL's parameters, other than the dialect and the time zone. */
   readonly parameters: Readonly<Record<string, string | undefined>>;
   /** Replaces `JSON.parse`. */

@@ -3,13 +3,15 @@ import { invalidOperation } from '@tdnode/common';
 import type { Literal, TableName } from '../ast/name.ts';
 import { isIdentifier } from '../lexer/identifier.ts';
 import { Keyword, isKeyword } from '../lexer/keyword.ts';
-import { dequoteName } from '../lexer/quoted.ts';
+import { dequoteName, quoteEscaped } from '../lexer/quoted.ts';
 import { Lexer } from '../lexer/lexer.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
-import { printLiteral } from '../printer/name.ts';
 
-/** The value of a placeholder. */
-export type BoundLiteral = Pick<Literal, 'form' | 'text'>;
+/** The value of a placeholder. An `expression` is for a value that has no literal. */
+export interface BoundLiteral {
+  readonly form: Literal['form'] | 'expression';
+  readonly text: string;
+}
 
 interface Placeholder {
   readonly position: number;
@@ -77,9 +79,10 @@ function printBound(
   if (Array.isArray(value)) {
     if (role !== 'list') throw misfit(`parameter ${number} is a list, which only "in (?)" takes`);
     if (value.length === 0) throw misfit(`parameter ${number} is an empty list`);
-    return value.map(printLiteral).join(', ');
+    return value.map((item) => printBound(item, 'value', number)).join(', ');
   }
-  if (role !== 'pattern' || value.form !== 'string') return printLiteral(value);
+  if (value.form !== 'string') return value.text;
+  if (role !== 'pattern') return quoteEscaped(value.text);
   // The backslashes of a regular expression are read as they are; see `patternOf`.
   const pattern = value.text.replaceAll(/\\.?|'/gsu, (part) => {
     if (part === '\\') throw misfit(`parameter ${number} is a pattern that ends in a backslash`);

@@ -71,7 +71,7 @@ describe('values', () => {
     z: ['double', -0, 1e-7],
     s: ['binary(20)', "\uFEFFit's \\n ?\0", 'NULL'],
     n: ['nchar(3)', '电😀\uFFFD', ''],
-    v: ['varbinary(4)', Buffer.of(0, 255, 39, 92), Buffer.from('\\x41')],
+    v: ['varbinary(4)', Buffer.of(0, 255, 39, 92), Buffer.from('ok')],
   } as const;
   const definitions = Object.entries(COLUMNS).map(([name, [type]]) => `${name} ${type}`);
   const info = { id: 2n ** 63n + 1n, kw: 7.5, note: 'a "b" \\ 12345678901234567', spare: null };
@@ -153,6 +153,32 @@ describe('parameters', () => {
       ]);
     });
     await fc.assert(property, { numRuns: 40, examples: [['null'], [''], ['\\']] });
+  });
+
+  test.each(['binary', 'varbinary'])('any bytes are exact in %s, or refused', async (type) => {
+    const table = `bytes_${type}`;
+    await db.execute(
+      `create table ${table} (ts timestamp, b ${type}(256), n nchar(256)) tags (t ${type}(256))`,
+    );
+    const bytes = Buffer.from(Array.from({ length: 256 }, (_, i) => i));
+    const insert = `insert into ${table}_1 using ${table} tags (?) values (?, ?, ?)`;
+    await db.execute(insert, [bytes, T0, bytes, '电']);
+    expect(await db.query(`select b, n, t from ${table}`)).toEqual([
+      { b: bytes, n: '电', t: bytes },
+    ]);
+    const found = db.query(`select n from ${table} where b = ? and t in (?)`, [bytes, [bytes]]);
+    if (type === 'varbinary') expect(await found).toEqual([{ n: '电' }]);
+    else await expect(found).rejects.toThrow('argument types');
+    await expect(db.execute(insert, [bytes, T0, null, bytes])).rejects.toThrow(TdnodeError);
+    await expect(db.execute(`update ${table} set b = ?`, [bytes])).rejects.toThrow('not text');
+
+    const hexLike = Buffer.from('\\x41');
+    await expect(db.execute(insert, [null, T0, hexLike, null])).rejects.toThrow('use a writer');
+    const writer = await db.writer(`${table}_1`);
+    await writer.write({ ts: T0 + 1, b: hexLike });
+    await writer.close();
+    const [last] = await db.query<{ b: string | Buffer }>(`select last(b) as b from ${table}`);
+    expect(Buffer.from(last!.b)).toEqual(hexLike);
   });
 
   test('a regular expression keeps its backslashes', async () => {
