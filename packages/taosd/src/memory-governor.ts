@@ -75,11 +75,11 @@ export class MemoryGovernor {
       buffers: pool.takenBytes('buffers'),
     });
     this.ledger.limits = { ...this.#limits, writes: caps.writes };
-    this.ledger.isTight = isMemoryTight(caps, resident);
+    pool.isTight = isMemoryTight(caps, resident);
     pool.setLimit('queries', this.#limits.queries);
     pool.setLimit('buffers', this.#limits.buffers);
     // Much of a computing thread's memory is untracked.
-    pool.setLimit('threads', pool.isTight ? PAGE_BYTES : Infinity);
+    pool.setLimit('threads', pool.isNearlyFull ? PAGE_BYTES : Infinity);
     if (this.#limits.memtables < caps.memtables) this.#options.trimHeaps();
     if (resident > caps.total) this.#warn();
     return resident;

@@ -8,6 +8,7 @@ import { webSocketRoutes } from '@tdnode/websocket';
 import { clientRoutes } from './client-routes.ts';
 import type { Console } from './console.ts';
 import { startHttpWorkers, type HttpWorkersOptions } from './http-workers/http-workers.ts';
+import type { MemoryGovernor } from './memory-governor.ts';
 import { metricsSource } from './monitoring.ts';
 import { waitUntilIdle } from './wait-until-idle.ts';
 import { restSettings, subscribeSettings } from './serving.ts';
@@ -18,6 +19,7 @@ import { transferRoutes } from './transfer-routes.ts';
 export interface RestParts extends Omit<HttpWorkersOptions, 'metrics' | 'follow'> {
   readonly service: Coordinator;
   readonly audit: Audit;
+  readonly memory: MemoryGovernor;
   readonly protocols: Protocols;
   readonly console: Console;
   /** The continuous queries of this dnode, by uid. */

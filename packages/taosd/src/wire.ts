@@ -177,7 +177,7 @@ function divideResources(
     trimHeaps: () => void trimmer.trimIfDue(),
   });
   memory.start();
-  collectWhenTight(memory.ledger);
+  collectWhenTight(pool);
   return { cores, httpThreads, engines, pool, memory };
 }
 

@@ -88,7 +88,7 @@ const INDEXES: Readonly<Record<Resource, number>> = {
 /** A lease ends when its owner has not grown for this long: it may be idle, or wait on another dnode. */
 const LEASE_MS = 250;
 
-/** Positions of cells. Those before `userCap`, and `pages`, have one cell per resource. */
+/** Positions of cells. Those before `userCap`, and `pages`, have one cell per resource. `parents` is even. */
 const Header = {
   taken: 0,
   cap: 5,
@@ -102,7 +102,8 @@ const Header = {
   waits: 37,
   timeouts: 38,
   rowsUsed: 39,
-  parents: 40,
+  isTight: 40,
+  parents: 42,
 } as const;
 /** A time takes two cells, at an even position. `awaited` is a ticket's resource, counted from 1. */
 const Row = {
@@ -157,8 +158,17 @@ export class ResourcePool {
     return this.#cells[Header.cap + INDEXES[resource]]! * PAGE_BYTES;
   }
 
-  /** Whether the process has too little memory left for accounts to fill their cap of buffers. */
+  /** Whether threads should collect their garbage early; see `isMemoryTight`. */
   get isTight(): boolean {
+    return Atomics.load(this.#cells, Header.isTight) === 1;
+  }
+
+  set isTight(isTight: boolean) {
+    Atomics.store(this.#cells, Header.isTight, Number(isTight));
+  }
+
+  /** Whether the process has too little memory left for accounts to fill their cap of buffers. */
+  get isNearlyFull(): boolean {
     return this.limitBytes('buffers') < this.capBytes('buffers');
   }
 

@@ -51,11 +51,10 @@ const Header = {
   memtables: 0,
   caches: 1,
   writes: 2,
-  isTight: 3,
-  earlyFlushes: 4,
-  delayedWrites: 5,
-  refusedWrites: 6,
-  length: 7,
+  earlyFlushes: 3,
+  delayedWrites: 4,
+  refusedWrites: 5,
+  length: 6,
 } as const;
 const Row = {
   memtables: 0,
@@ -99,18 +98,6 @@ export class MemoryLedger {
     this.#setBytes(Header.memtables, memtables);
     this.#setBytes(Header.caches, caches);
     this.#setBytes(Header.writes, writes);
-  }
-
-  /**
-   * Whether the process uses enough of its memory limit (`isMemoryTight` in memory-plan.ts) that
-   * threads should collect their garbage early.
-   */
-  get isTight(): boolean {
-    return Atomics.load(this.#cells, Header.isTight) === 1;
-  }
-
-  set isTight(isTight: boolean) {
-    Atomics.store(this.#cells, Header.isTight, Number(isTight));
   }
 
   /** Replaces the recorded memory use of one engine. */

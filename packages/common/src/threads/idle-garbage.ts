@@ -1,12 +1,10 @@
 /**
- * Explicit garbage collection, for when a thread goes idle or memory is tight. V8 collects only
+ * Explicit garbage collection, for when a thread goes idle. V8 collects only
  * under allocation pressure, so on an idle server the garbage of a startup or a large query would
  * stay for hours and make up a sixth of the server's memory. A collection pauses the thread for 10
  * to 30 ms regardless of the number of tables, because rows and names are in typed arrays.
  */
 import { performance } from 'node:perf_hooks';
-import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
-import { Ticker } from './ticker.ts';
 
 /** Interval at which the event loop utilization is sampled. */
 const SAMPLE_MS = 5000;
@@ -50,50 +48,4 @@ export function collectWhenIdle(): void {
     if (detector.shouldCollect(utilization)) collect();
   };
   setInterval(poll, SAMPLE_MS).unref();
-}
-
-/** Polling interval while memory is tight. */
-const TIGHT_POLL_MS = 100;
-/**
- * After a collection, the thread must be active for this many times the collection's duration
- * before the next one, which bounds the share of time spent collecting.
- */
-const WORK_PER_COLLECTION = 15;
-/**
- * If `heldBytes` has grown by less than this since its lowest value after the last collection,
- * collecting is not worthwhile.
- */
-const GROWTH_BYTES = 16 * 1024 ** 2;
-
-/**
- * Returns the bytes of buffers and old-generation objects; V8 collects young objects often enough.
- */
-function heldBytes(): number {
-  const old = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space');
-  return getHeapStatistics().external_memory + (old?.space_used_size ?? 0);
-}
-
-/**
- * Collects this thread's garbage early while `memory.isTight`, that is, while the process uses much
- * of the dnode's memory limit. V8 is unaware of that limit, and lets tens of MiB of dead buffers
- * accumulate in each thread.
- */
-export function collectWhenTight(memory: { readonly isTight: boolean }): void {
-  const { gc: collect } = globalThis;
-  if (collect === undefined) return;
-  let earliestActiveMs = 0;
-  let lowestHeldBytes = Infinity;
-  void new Ticker(TIGHT_POLL_MS, () => {
-    if (!memory.isTight) return false;
-    const held = heldBytes();
-    lowestHeldBytes = Math.min(lowestHeldBytes, held);
-    const { active } = performance.eventLoopUtilization();
-    if (held - lowestHeldBytes > GROWTH_BYTES && active >= earliestActiveMs) {
-      const began = performance.now();
-      collect();
-      earliestActiveMs = active + (performance.now() - began) * (1 + WORK_PER_COLLECTION);
-      lowestHeldBytes = heldBytes();
-    }
-    return true;
-  });
 }

@@ -53,12 +53,12 @@ export class MergeThreads {
   readonly #logger: Logger;
   readonly #start: () => MergePort;
   readonly #idle: Thread[] = [];
-  readonly #memory: { readonly isTight: boolean };
+  readonly #memory: { readonly isNearlyFull: boolean };
 
   constructor(
     logger: Logger,
     start: () => MergePort,
-    memory = { isTight: false },
+    memory = { isNearlyFull: false },
     disk?: ScratchDisk,
   ) {
     this.disk = disk;
@@ -169,7 +169,7 @@ export class MergeThreads {
       if (at >= 0) this.#idle.splice(at, 1);
     };
     thread.onExit = forget;
-    if (!isKept || (this.#memory.isTight && this.#idle.length > 0)) {
+    if (!isKept || (this.#memory.isNearlyFull && this.#idle.length > 0)) {
       thread.port.terminate();
       return;
     }

@@ -24,7 +24,6 @@ import type { Monitor, StatusLogins } from '@tdnode/monitor';
 import type { ProtocolCounts } from '@tdnode/protocols';
 import { ThreadCalls, type CertificateFiles, type ThreadMessage, type TlsPem } from '@tdnode/rpc';
 import type { DatabaseChoice, CurrentDatabases } from '@tdnode/taosc';
-import type { MemoryGovernor } from '../memory-governor.ts';
 import type { WorkRegistry } from './work-registry.ts';
 import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
@@ -43,7 +42,6 @@ export interface HttpWorkersOptions {
   readonly work: WorkRegistry;
   readonly use: CurrentDatabases;
   readonly pool: ResourcePool;
-  readonly memory: MemoryGovernor;
   readonly setVariable: (name: string, value: string | undefined) => void;
   readonly isReady: ReadyProbe;
   readonly isHealthy: ReadyProbe;
@@ -63,8 +61,6 @@ export interface HttpWorkerData {
   readonly pem: TlsPem | undefined;
   readonly remotes: RemoteConfig;
   readonly pool: PoolHandle;
-  /** The buffer of the `MemoryLedger`. */
-  readonly ledger: SharedArrayBuffer;
   readonly connections: SharedArrayBuffer;
   /** One byte, which is 1 while this dnode is the only one in its cluster. */
   readonly singleDnodeFlag: SharedArrayBuffer;
@@ -214,7 +210,6 @@ export class HttpWorkers {
     const share = pool.newThread();
     const connections = this.#connections.cells;
     const { singleDnodeFlag } = dnode.directEngineAccess;
-    const ledger = this.#options.memory.ledger.buffer;
     const pem = this.#options.certificates.tls?.pem;
     const workerData: HttpWorkerData = {
       config,
@@ -223,7 +218,6 @@ export class HttpWorkers {
       pem,
       remotes: this.#options.remotes.config,
       pool: share,
-      ledger,
       connections,
       singleDnodeFlag,
       featureLevel: dnode.features.shared,

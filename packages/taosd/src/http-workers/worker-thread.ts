@@ -6,7 +6,6 @@ import { Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
 import { MnodeClient } from '@tdnode/client';
 import {
-  MemoryLedger,
   ReloadableRemotes,
   ResourcePool,
   SharedTimeZone,
@@ -198,4 +197,4 @@ serve(channel, workerCalls, {
 
 port.on('message', receive);
 collectWhenIdle();
-collectWhenTight(new MemoryLedger((workerData as HttpWorkerData).ledger));
+collectWhenTight(pool);

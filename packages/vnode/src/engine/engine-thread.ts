@@ -132,7 +132,7 @@ function attach({ requester, port: own }: Extract<ToEngine, { kind: 'attach' }>)
 port.on('message', (message: ToEngine) => drain(port, message));
 engine.start();
 collectWhenIdle();
-collectWhenTight(ledger);
+if (pool !== undefined) collectWhenTight(pool);
 if ((workerData as ThreadData).purgesDropped) {
   const dropGraceMs = (): number => Atomics.load(state, ClusterStateCell.dropGraceSeconds) * 1000;
   for (const folder of [dataDir, ...secondaryDirs]) {

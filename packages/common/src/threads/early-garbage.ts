@@ -1,0 +1,78 @@
+/**
+ * Explicit garbage collection while the process uses much of the dnode's memory limit. V8 is unaware
+ * of that limit, and lets each thread keep 32 MiB of dead young buffers, and more of old ones.
+ */
+import { performance } from 'node:perf_hooks';
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
+import { Ticker } from './ticker.ts';
+
+const MIB = 1024 ** 2;
+/** A thread can fill 20 MB of buffers in this time. */
+const POLL_MS = 25;
+/** The growth that is worth a collection of the young generation, and one of the whole heap. */
+const MINOR_GROWTH_BYTES = 4 * MIB;
+const MAJOR_GROWTH_BYTES = 16 * MIB;
+/**
+ * After a collection, the thread must be active for this many times the collection's duration
+ * before the next one of its kind, which bounds the share of time spent collecting.
+ */
+const WORK_PER_COLLECTION = 15;
+
+/** The measurements of one thread. */
+export interface HeapGauge {
+  /** Buffers and old-generation objects, dead or alive. */
+  heldBytes(): number;
+  /** The time that the thread has not been idle. */
+  activeMs(): number;
+}
+
+/** Runs one kind of collection, when the heap has grown and enough other work has been done. */
+export class PacedCollector {
+  readonly #gauge: HeapGauge;
+  readonly #growthBytes: number;
+  readonly #collect: () => void;
+  /** Since the last collection. Before the first, everything may be garbage. */
+  #lowestBytes = 0;
+  #earliestActiveMs = 0;
+
+  constructor(gauge: HeapGauge, growthBytes: number, collect: () => void) {
+    this.#gauge = gauge;
+    this.#growthBytes = growthBytes;
+    this.#collect = collect;
+  }
+
+  collectIfDue(): void {
+    const gauge = this.#gauge;
+    const held = gauge.heldBytes();
+    this.#lowestBytes = Math.min(this.#lowestBytes, held);
+    if (held - this.#lowestBytes <= this.#growthBytes) return;
+    const began = gauge.activeMs();
+    if (began < this.#earliestActiveMs) return;
+    this.#collect();
+    const ended = gauge.activeMs();
+    this.#earliestActiveMs = ended + (ended - began) * WORK_PER_COLLECTION;
+    this.#lowestBytes = gauge.heldBytes();
+  }
+}
+
+const ownHeap: HeapGauge = {
+  heldBytes() {
+    const old = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space');
+    return getHeapStatistics().external_memory + (old?.space_used_size ?? 0);
+  },
+  activeMs: () => performance.eventLoopUtilization().active,
+};
+
+/** Collects this thread's garbage early while `memory.isTight`. Needs `--expose-gc`. */
+export function collectWhenTight(memory: { readonly isTight: boolean }): void {
+  const { gc: collect } = globalThis;
+  if (collect === undefined) return;
+  const minor = new PacedCollector(ownHeap, MINOR_GROWTH_BYTES, () => collect({ type: 'minor' }));
+  const major = new PacedCollector(ownHeap, MAJOR_GROWTH_BYTES, () => collect());
+  void new Ticker(POLL_MS, () => {
+    if (!memory.isTight) return false;
+    minor.collectIfDue();
+    major.collectIfDue();
+    return true;
+  });
+}
