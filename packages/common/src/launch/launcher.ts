@@ -16,11 +16,12 @@ interface Program {
  * build calls this too.
  */
 export function setRuntimeFlags(): void {
-  // V8 11 (Node.js 20) has no mid-tier compiler and optimizes late. With these flags it collects
-  // type feedback from a function's second call instead of its eighth, and optimizes after a
+  // V8 11 (Node.js 20) has no mid-tier compiler and optimizes late. With these flags a function
+  // collects type feedback and leaves the interpreter at its second call, and is optimized after a
   // seventh of the usual work.
   if (process.versions.v8.startsWith('11.')) {
     setFlagsFromString('--interrupt-budget-factor-for-feedback-allocation=2');
+    setFlagsFromString('--no-baseline-batch-compilation');
     setFlagsFromString('--interrupt-budget=10000');
     // It also counts new buffers as growth of the heap, so an engine would collect all of its heap
     // after every 10 MB of rows. This skips full collections below 48 MB, in worker threads only,
@@ -28,7 +29,7 @@ export function setRuntimeFlags(): void {
     setFlagsFromString('--initial-old-space-size=48');
   }
   // Lets threads trigger garbage collection when they are idle or memory is tight
-  // (threads/idle-garbage.ts).
+  // (threads/idle-garbage.ts and early-garbage.ts).
   setFlagsFromString('--expose-gc');
 }
 

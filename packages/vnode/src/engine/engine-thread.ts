@@ -28,8 +28,9 @@ import { runFragment } from '@tdnode/query';
 import { CLUSTER_STATE_BYTES, ClusterStateCell } from './cluster-state.ts';
 import { ResponseRouter } from './response-router.ts';
 import { Engine } from './engine.ts';
-import { nodeScheduler, type Scheduler } from './port.ts';
-import type { FromEngine, ToEngine } from './protocol.ts';
+import { flattenResponse, restoreRequest, type PostedToEngine } from './flat-messages.ts';
+import { nodeScheduler, type PostFromEngine, type Scheduler } from './port.ts';
+import type { ToEngine } from './protocol.ts';
 import type { ThreadData } from './start-threads.ts';
 import { droppedVnodes } from './vnode-folder.ts';
 
@@ -53,9 +54,11 @@ const ledger = cells === undefined ? MemoryLedger.of(count) : new MemoryLedger(c
 const { clusterState } = workerData as ThreadData;
 const state = new Int32Array(clusterState ?? new SharedArrayBuffer(CLUSTER_STATE_BYTES));
 
-const post = (message: FromEngine, transfer: readonly ArrayBuffer[]): void => {
-  port.postMessage(message, transfer as ArrayBuffer[]);
-};
+function postOver(to: MessagePort): PostFromEngine {
+  return (message, transfer) => to.postMessage(flattenResponse(message), transfer as ArrayBuffer[]);
+}
+
+const post = postOver(port);
 
 const logger = threadLogger(`engine-${index}`, (entry) => post({ kind: 'log', ...entry }, []));
 
@@ -106,12 +109,12 @@ const engine = new Engine({
 });
 
 /** Passes `first` and the messages queued behind it on the port to the engine. */
-function drain(from: MessagePort, first: ToEngine): void {
-  const messages = [first];
+function drain(from: MessagePort, first: PostedToEngine): void {
+  const messages = [restoreRequest(first)];
   while (messages.length < DRAIN_MESSAGES_MAX) {
-    const next = receiveMessageOnPort(from) as { message: ToEngine } | undefined;
+    const next = receiveMessageOnPort(from) as { message: PostedToEngine } | undefined;
     if (next === undefined) break;
-    messages.push(next.message);
+    messages.push(restoreRequest(next.message));
   }
   for (const message of messages) if (message.kind === 'attach') attach(message);
   watched('(writes and calls)', () => engine.drain(messages));
@@ -119,17 +122,15 @@ function drain(from: MessagePort, first: ToEngine): void {
 
 /** Serves another thread on its own port, until that port closes. */
 function attach({ requester, port: own }: Extract<ToEngine, { kind: 'attach' }>): void {
-  const detach = router.add(requester, (message, transfer) =>
-    own.postMessage(message, transfer as ArrayBuffer[]),
-  );
-  own.on('message', (message: ToEngine) => drain(own, message));
+  const detach = router.add(requester, postOver(own));
+  own.on('message', (message: PostedToEngine) => drain(own, message));
   own.on('close', () => {
     detach();
     engine.drain([{ kind: 'detach', requester }]);
   });
 }
 
-port.on('message', (message: ToEngine) => drain(port, message));
+port.on('message', (message: PostedToEngine) => drain(port, message));
 engine.start();
 collectWhenIdle();
 if (pool !== undefined) collectWhenTight(pool);

@@ -1,6 +1,16 @@
-import type { MessagePort } from 'node:worker_threads';
+import type { MessagePort, Worker } from 'node:worker_threads';
+import { flattenRequest, restoreResponse, type PostedFromEngine } from './flat-messages.ts';
 import type { EnginePort } from './port.ts';
-import type { FromEngine } from './protocol.ts';
+
+/** Exchanges messages with the engine at the other end. */
+export function messagesOver(port: MessagePort | Worker): Pick<EnginePort, 'post' | 'listen'> {
+  return {
+    post: (message, transfer) =>
+      port.postMessage(flattenRequest(message), transfer as ArrayBuffer[]),
+    listen: (receive) =>
+      void port.on('message', (posted: PostedFromEngine) => receive(restoreResponse(posted))),
+  };
+}
 
 /**
  * Wraps a MessagePort as an `EnginePort`, for a thread that did not start the engine. The port
@@ -8,8 +18,7 @@ import type { FromEngine } from './protocol.ts';
  */
 export function toEnginePort(port: MessagePort): EnginePort {
   return {
-    post: (message, transfer) => port.postMessage(message, transfer as ArrayBuffer[]),
-    listen: (receive) => void port.on('message', (message: FromEngine) => receive(message)),
+    ...messagesOver(port),
     onExit: (gone) => void port.on('close', () => gone(new Error('its thread has exited'))),
     terminate: async () => port.close(),
   };

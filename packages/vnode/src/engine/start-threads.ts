@@ -10,8 +10,8 @@ import type {
 } from '@tdnode/common';
 import { EngineClient } from './engine-client.ts';
 import type { EngineStarter } from './engine-supervisor.ts';
+import { messagesOver } from './message-port.ts';
 import { nodeScheduler, type EnginePort, type StartEngine } from './port.ts';
-import type { FromEngine } from './protocol.ts';
 
 /** Settings for `startEngineThreads`. */
 export interface EngineThreadsOptions {
@@ -156,8 +156,7 @@ function threadPort(data: ThreadData, ended: () => void): EnginePort {
   worker.once('exit', ended);
   let isTerminating = false;
   return {
-    post: (message, transfer) => worker.postMessage(message, transfer as ArrayBuffer[]),
-    listen: (receive) => void worker.on('message', (message: FromEngine) => receive(message)),
+    ...messagesOver(worker),
     onExit: (listener) => {
       let cause: Error | undefined;
       worker.on('error', (error: Error) => (cause = error));
