@@ -7,7 +7,7 @@ import { sendInfluxFailure } from './responses.ts';
 import { writeRoutes } from './write-routes.ts';
 
 /** The InfluxDB version whose protocol is implemented. Clients treat a host without it as down. */
-const VERSION = { 'X-Influxdb-Version': '1.8.10', 'X-Influxdb-Build': 'TDnode' };
+const VERSION = { 'x-influxdb-version': '1.8.10', 'x-influxdb-build': 'TDnode' };
 /** Makes QuestDB's client use the text line protocol. */
 const SETTINGS = JSON.stringify({ config: { 'line.proto.support.versions': [1] } });
 

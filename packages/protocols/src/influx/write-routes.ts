@@ -2,14 +2,14 @@
  * `/write` of InfluxDB 1, also as `/influxdb/v1/write`, and `/api/v2/write` of InfluxDB 2: line
  * protocol into the database that is named (docs/write/influx.md).
  */
-import { cutText } from '@tdnode/common';
+import { BoundedCache, cutText } from '@tdnode/common';
 import type { PointsWritten } from '@tdnode/taosc';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { utf8Body } from '../body-text.ts';
 import { BadRequestError } from '../failure.ts';
-import { keyRewriteOf } from '../line-protocol/key-rewrite.ts';
+import { keyRewriteOf, type KeyRewrite } from '../line-protocol/key-rewrite.ts';
 import { LineParser } from '../line-protocol/line-parser.ts';
-import { timeUnitOf } from '../line-protocol/time-unit.ts';
+import { timeUnitOf, type TimeUnit } from '../line-protocol/time-unit.ts';
 import type { ProtocolServices } from '../services.ts';
 import { sendInfluxError } from './responses.ts';
 
@@ -20,6 +20,19 @@ const MAX_NAMED = 20;
  * precision `n`.
  */
 const QUESTDB = 'qdb';
+
+const MAX_CACHED_URLS = 64;
+
+/** What a write's URL asks for. */
+interface WriteParameters {
+  readonly db: string;
+  readonly unit: TimeUnit;
+  readonly rewrite: KeyRewrite | undefined;
+  readonly hasTtl: boolean;
+}
+
+/** A client sends the same URL with every write. */
+const parametersByUrl = new BoundedCache<string, WriteParameters>(MAX_CACHED_URLS);
 
 /** The plugin of line protocol. */
 export async function writeRoutes(app: FastifyInstance, services: ProtocolServices): Promise<void> {
@@ -36,17 +49,9 @@ async function write(
   parser: LineParser,
   { data, clock, noteUnstored }: ProtocolServices,
 ): Promise<void> {
-  const { searchParams: query, user } = request;
-  // InfluxDB 1.8 calls a database and its retention policy a bucket: `telegraf/autogen`.
-  const bucket = query.get('bucket')?.split('/', 2);
-  const db = query.get('db') ?? bucket?.[0] ?? questDatabase(query);
-  if (db === undefined || db === '') throw new BadRequestError('database is required');
-  const unit = timeUnitOf(query.get('precision') ?? '');
-  const rewrite = keyRewriteOf(
-    query.get('rp') ?? bucket?.[1] ?? '',
-    query.get('table_name_key') ?? '',
-  );
-  if (Number(query.get('ttl')) > 0) noteUnstored('ttl settings of child tables', 1);
+  const { user } = request;
+  const { db, unit, rewrite, hasTtl } = parametersOf(request);
+  if (hasTtl) noteUnstored('ttl settings of child tables', 1);
   const body = await utf8Body(request);
   const nowMs = clock.now();
   const written = await data.writePoints(
@@ -56,6 +61,24 @@ async function write(
   );
   if (written.refusals.length === 0) reply.code(204).send();
   else sendPartialWrite(reply, written);
+}
+
+function parametersOf(request: FastifyRequest): WriteParameters {
+  const known = parametersByUrl.get(request.url);
+  if (known !== undefined) return known;
+  const query = request.searchParams;
+  // InfluxDB 1.8 calls a database and its retention policy a bucket: `telegraf/autogen`.
+  const bucket = query.get('bucket')?.split('/', 2);
+  const db = query.get('db') ?? bucket?.[0] ?? questDatabase(query);
+  if (db === undefined || db === '') throw new BadRequestError('database is required');
+  const parameters = {
+    db,
+    unit: timeUnitOf(query.get('precision') ?? ''),
+    rewrite: keyRewriteOf(query.get('rp') ?? bucket?.[1] ?? '', query.get('table_name_key') ?? ''),
+    hasTtl: Number(query.get('ttl')) > 0,
+  };
+  parametersByUrl.set(request.url, parameters);
+  return parameters;
 }
 
 function questDatabase(query: URLSearchParams): string | undefined {

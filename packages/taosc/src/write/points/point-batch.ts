@@ -53,9 +53,9 @@ export class PointBatch {
 
   /** Forgets the rows and releases their memory. */
   clear(): void {
-    for (const rows of this.used) rows.isUsed = false;
-    this.used.length = 0;
-    this.refusals.length = 0;
+    // Setting an array's length is slow, and most requests have one measurement and no refusal.
+    while (this.used.length > 0) this.used.pop()!.isUsed = false;
+    if (this.refusals.length > 0) this.refusals.length = 0;
     if (this.newSeries.size > 0) this.newSeries.clear();
     this.series.digest.release();
     this.memory.release();

@@ -27,11 +27,12 @@ const KEPT_BYTES = 16 * 1024 * 1024;
 export class Payloads {
   readonly #order = new RowOrder();
   readonly #writers = new Map<number, SubmitWriter>();
-  readonly #tagHashes = new Map<number, number[]>();
+  #tagHashes = new Map<number, number[]>();
 
   /** Forgets the previous write. */
   begin(): void {
-    this.#tagHashes.clear();
+    // `clear` takes longer than a new map.
+    if (this.#tagHashes.size > 0) this.#tagHashes = new Map();
     if (this.#writers.size > KEPT_WRITERS) this.#writers.clear();
     for (const writer of this.#writers.values()) writer.clear(KEPT_BYTES / this.#writers.size);
   }
