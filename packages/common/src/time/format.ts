@@ -164,7 +164,7 @@ function putPair(target: Uint8Array, at: number, value: number): void {
 
 /** Writes exactly `digits` digits, zero-padded. */
 function putFraction(target: Uint8Array, at: number, fraction: number, digits: number): number {
-  let rest = fraction;
+  let rest = fraction | 0; // integer division is faster
   for (let i = digits - 1; i >= 0; i--) {
     const tenth = (rest / 10) | 0;
     target[at + i] = ZERO + rest - tenth * 10;

@@ -98,9 +98,10 @@ function sumPacked(
   let from = 0;
   let stop = offset + bounds[0]!;
   total[0] = 0;
-  for (let block = 0, w = header.widthsAt; block < rows; block += MINI_BLOCK, w++) {
+  for (let block = 0, end = 0, w = header.widthsAt; block < rows; block = end) {
     const packed = { words, order, width: bytes[w]! } as const;
-    const end = Math.min(block + MINI_BLOCK, rows);
+    // A full mini-block has no padding, so those of one width are read as one.
+    for (; end < rows && bytes[w] === packed.width; w++) end = Math.min(end + MINI_BLOCK, rows);
     for (let row = block; row < end;) {
       const to = Math.min(end, stop);
       distance = addRows(packed, wordAt, row - block, to - block, distance);
@@ -123,7 +124,7 @@ interface Packed {
   readonly width: number;
 }
 
-/** Adds values `[from, to)` of a mini-block that begins at `words[at]` to the total; returns the last distance. */
+/** Adds values `[from, to)` of mini-blocks that begin at `words[at]` to the total; returns the last distance. */
 function addRows(packed: Packed, at: number, from: number, to: number, distance: number): number {
   const { order, width } = packed;
   if (width === 0) {
