@@ -29,6 +29,7 @@ interface Table {
 
 /** The rows of one request. They arrive one by one, and leave as columns, grouped by table. */
 export class RowBatch {
+  rows = 0;
   readonly #target: Target;
   /** By name: the columns' positions, then those of the tags and of `tbname`. */
   readonly #positions: ReadonlyMap<string, number>;
@@ -40,7 +41,6 @@ export class RowBatch {
   #cells: Float64Array;
   /** The same memory, for the columns of 64-bit integers. */
   #wideCells: BigInt64Array;
-  #usedCells = 0;
   readonly #texts: (string | Buffer)[] = [];
   /** Counts a character as a byte, so a request may be three times as large. */
   #bytes = 0;
@@ -75,7 +75,7 @@ export class RowBatch {
       throw invalidCall(`the timestamp "${columns[0]!.name}" is missing in ${shown(row)}`);
     const table = this.#tables.get(row['tbname']) ?? this.#addTable(row);
     table.starts.push(start);
-    this.#usedCells += columns.length;
+    this.rows++;
     this.#bytes += columns.length * CELL_BYTES;
   }
 
@@ -83,7 +83,7 @@ export class RowBatch {
   toRowSet(): RowSet {
     const { db, name, precision, columns, tags } = this.#target;
     const tables = [...this.#tables.values()];
-    const starts = new Uint32Array(this.#usedCells / columns.length);
+    const starts = new Uint32Array(this.rows);
     let rows = 0;
     for (const table of tables) for (const start of table.starts) starts[rows++] = start;
     return {
@@ -103,7 +103,7 @@ export class RowBatch {
   /** Sets the cells after the last row to NULL, and returns where they start. */
   #blankRow(): number {
     const { columns } = this.#target;
-    const start = this.#usedCells;
+    const start = this.rows * columns.length;
     if (start === this.#cells.length) {
       const grown = new BigInt64Array(2 * start);
       grown.set(this.#wideCells);

@@ -11,6 +11,11 @@ import type { Row, Writer, WriterOptions } from './types.ts';
 const FLUSH_INTERVAL_MS = 100;
 /** Bounds the memory of a program that does not await its writes. */
 const MAX_QUEUED_BATCHES = 128;
+/**
+ * A loop of awaited writes would never yield to the event loop, which needs several iterations to
+ * send the previous batch.
+ */
+const ROWS_PER_ITERATION = 2048;
 
 /** What a writer needs from its connection. */
 export interface WriterHost {
@@ -103,11 +108,12 @@ export class BatchWriter implements Writer {
       // It keeps the process alive until the rows are sent.
       this.#timer = setTimeout(() => this.#enqueue(), this.#flushIntervalMs);
     }
-    if (!batch.isFull) return;
-    this.#enqueue();
-    this.#open = undefined;
-    // A loop of awaited writes never yields to the event loop, which has to send the request.
-    this.#room = this.#previous.then(() => nextIteration());
+    if (batch.isFull) {
+      this.#enqueue();
+      this.#open = undefined;
+      this.#room = this.#previous.then(() => nextIteration());
+    } else if (batch.rows % ROWS_PER_ITERATION === 0)
+      this.#room = this.#room.then(() => nextIteration());
   }
 
   #enqueue(): void {
