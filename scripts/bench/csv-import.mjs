@@ -1,8 +1,7 @@
 #!/usr/bin/env node
-// npm run bench -- csv-import [--mb 1000] [--port 6030] [--create]
+// npm run bench -- csv-import [--mb 1000] [--create]
 //
-// Generates a CSV file of 1,000 devices, imports it into a server on this machine with the shell, and prints the shell's throughput
-// and peak memory. It replaces the database tdnode_bench_csv and drops it afterwards.
+// Generates a CSV file of 1,000 devices, imports it with the shell, and prints the shell's throughput and peak memory.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
@@ -10,10 +9,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { readFlags } from './flags.mjs';
 import { memoryOf } from './measures.mjs';
+import { DB, startServer, stopServers } from './own-server.mjs';
 
-const flags = readFlags({ mb: 1000, port: 6030, create: false });
+const flags = readFlags({ mb: 1000, port: 0, create: false });
 const TAOS = path.join(import.meta.dirname, '../../packages/taos/bin/taos.mjs');
-const DB = 'tdnode_bench_csv';
 const DEVICES = 1000;
 const START = Date.UTC(2026, 0, 1);
 
@@ -34,13 +33,15 @@ function generate(file, bytes) {
   return rows;
 }
 
-const shell = (sql) => [TAOS, '-h', 'localhost', '-P', flags.port, '--strict', '-s', sql];
+const server = await startServer({ port: flags.port });
+const [host, port] = server.dnode.endpoint.split(':');
+const shell = (sql) => [TAOS, '-h', host, '-P', port, '--strict', '-s', sql];
 const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-csv-'));
 try {
   const file = path.join(folder, 'meters.csv');
   const rows = generate(file, flags.mb * 1e6);
   const table = `create table ${DB}.m (ts timestamp, current float, voltage int, phase float, mode binary(20)) tags (device binary(16))`;
-  const setup = `drop database if exists ${DB}; create database ${DB} keep 36500; ${flags.create ? '' : table}`;
+  const setup = `create database ${DB} keep 36500; ${flags.create ? '' : table}`;
   execFileSync(process.execPath, shell(setup));
   const started = performance.now();
   const child = spawn(
@@ -56,7 +57,7 @@ try {
   console.log(
     `${rows} rows in ${seconds.toFixed(1)} s, ${Math.round(rows / seconds)} per second; peak memory ${peak} MiB`,
   );
-  execFileSync(process.execPath, shell(`drop database ${DB}`));
 } finally {
   rmSync(folder, { recursive: true });
+  await stopServers();
 }

@@ -6,7 +6,7 @@ const SCRIPTS = {
   backup: 'backup, restore and split',
   corrections: 'deletes and updates by value',
   costly: 'costly statements under a memory limit',
-  'csv-import': "the shell's import into a running server",
+  'csv-import': "the shell's import of a large file",
   'idle-cluster': 'idle vgroups, and their failover',
   limits: 'resident memory and stalls, against their limits',
   mqtt: 'a source beside mosquitto_sub',
