@@ -233,7 +233,7 @@ export { readKernelFile } from './resources/cgroup.ts';
 export { residentBytes, systemResources } from './resources/resources.ts';
 export { MemoryLedger } from './resources/memory-ledger.ts';
 export type { EngineLimits, EngineUse } from './resources/memory-ledger.ts';
-export { isMemoryTight, memoryCaps, partLimits } from './resources/memory-plan.ts';
+export { memoryPressure, memoryCaps, partLimits } from './resources/memory-plan.ts';
 export type { MemoryCaps, MemoryParts } from './resources/memory-plan.ts';
 export type { CpuTimes } from './resources/resources.ts';
 export { release, releaseName } from './launch/release.ts';

@@ -6,7 +6,7 @@ import {
   MemoryLedger,
   PAGE_BYTES,
   Ticker,
-  isMemoryTight,
+  memoryPressure,
   isOutOfDescriptors,
   partLimits,
 } from '@tdnode/common';
@@ -75,7 +75,7 @@ export class MemoryGovernor {
       buffers: pool.takenBytes('buffers'),
     });
     this.ledger.limits = { ...this.#limits, writes: caps.writes };
-    pool.isTight = isMemoryTight(caps, resident);
+    pool.pressure = memoryPressure(caps, resident);
     pool.setLimit('queries', this.#limits.queries);
     pool.setLimit('buffers', this.#limits.buffers);
     // Much of a computing thread's memory is untracked.

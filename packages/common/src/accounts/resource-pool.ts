@@ -102,7 +102,7 @@ const Header = {
   waits: 37,
   timeouts: 38,
   rowsUsed: 39,
-  isTight: 40,
+  pressurePercent: 40,
   parents: 42,
 } as const;
 /** A time takes two cells, at an even position. `awaited` is a ticket's resource, counted from 1. */
@@ -158,13 +158,13 @@ export class ResourcePool {
     return this.#cells[Header.cap + INDEXES[resource]]! * PAGE_BYTES;
   }
 
-  /** Whether threads should collect their garbage early; see `isMemoryTight`. */
-  get isTight(): boolean {
-    return Atomics.load(this.#cells, Header.isTight) === 1;
+  /** The process's `memoryPressure`. */
+  get pressure(): number {
+    return Atomics.load(this.#cells, Header.pressurePercent) / 100;
   }
 
-  set isTight(isTight: boolean) {
-    Atomics.store(this.#cells, Header.isTight, Number(isTight));
+  set pressure(pressure: number) {
+    Atomics.store(this.#cells, Header.pressurePercent, Math.ceil(pressure * 100));
   }
 
   /** Whether the process has too little memory left for accounts to fill their cap of buffers. */

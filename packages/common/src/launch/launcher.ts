@@ -28,6 +28,8 @@ export function setRuntimeFlags(): void {
     // since the main thread's heap exists already.
     setFlagsFromString('--initial-old-space-size=48');
   }
+  // Otherwise dead buffers are freed by a helper thread, where they wait behind the compiler's jobs.
+  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
   // Lets threads trigger garbage collection when they are idle or memory is tight
   // (threads/idle-garbage.ts and early-garbage.ts).
   setFlagsFromString('--expose-gc');

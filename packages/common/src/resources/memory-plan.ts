@@ -87,7 +87,8 @@ export function partLimits(
   };
 }
 
-/** Whether garbage should be collected now instead of when V8 chooses. */
-export function isMemoryTight(caps: MemoryCaps, resident: number): boolean {
-  return resident > caps.total * TIGHT_SHARE;
+/** How urgent it is to collect garbage: 0 if V8 may choose, rising to 1 when the process is full. */
+export function memoryPressure(caps: MemoryCaps, resident: number): number {
+  const pressure = (resident / caps.total - TIGHT_SHARE) / (FULL_SHARE - TIGHT_SHARE);
+  return Math.max(0, Math.min(1, pressure));
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { PacedCollector } from './early-garbage.ts';
 
-/** Polls at each `[active ms, held bytes]`. A collection takes 2 ms and leaves 100 bytes. */
+/** Polls at each `[active ms, held bytes, pressure]`. A collection takes 2 ms and leaves 100 bytes. */
 function collectionsAt(...polls) {
   const times = [];
   let activeMs = 0;
@@ -12,7 +12,10 @@ function collectionsAt(...polls) {
     activeMs += 2;
     heldBytes = 100;
   });
-  for ([activeMs, heldBytes] of polls) collector.collectIfDue();
+  for (const poll of polls) {
+    [activeMs, heldBytes] = poll;
+    collector.collectIfDue(poll[2] ?? 0.5);
+  }
   return times;
 }
 
@@ -24,6 +27,7 @@ test('growth counts from the lowest size since the last collection', () => {
   expect(collectionsAt([0, 200], [100, 110], [200, 50], [300, 61])).toEqual([0, 300]);
 });
 
-test('collections take at most a sixteenth of the active time', () => {
-  expect(collectionsAt([0, 200], [31, 900], [32, 900])).toEqual([0, 32]);
+test('the pause after a collection shrinks as the process fills up', () => {
+  expect(collectionsAt([0, 200], [23, 900], [24, 900])).toEqual([0, 24]);
+  expect(collectionsAt([0, 200], [5, 900, 1], [6, 900, 1])).toEqual([0, 6]);
 });

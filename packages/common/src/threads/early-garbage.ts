@@ -14,9 +14,10 @@ const MINOR_GROWTH_BYTES = 4 * MIB;
 const MAJOR_GROWTH_BYTES = 16 * MIB;
 /**
  * After a collection, the thread must be active for this many times the collection's duration
- * before the next one of its kind, which bounds the share of time spent collecting.
+ * before the next one of its kind, which bounds the share of time spent collecting. The figure falls
+ * with the pressure, since a process that is full would be killed.
  */
-const WORK_PER_COLLECTION = 15;
+const WORK_PER_COLLECTION = { atFirst: 20, whenFull: 2 };
 
 /** The measurements of one thread. */
 export interface HeapGauge {
@@ -33,7 +34,9 @@ export class PacedCollector {
   readonly #collect: () => void;
   /** Since the last collection. Before the first, everything may be garbage. */
   #lowestBytes = 0;
-  #earliestActiveMs = 0;
+  /** When the last collection ended, in active time, and its duration. */
+  #endedMs = 0;
+  #tookMs = 0;
 
   constructor(gauge: HeapGauge, growthBytes: number, collect: () => void) {
     this.#gauge = gauge;
@@ -41,16 +44,18 @@ export class PacedCollector {
     this.#collect = collect;
   }
 
-  collectIfDue(): void {
+  collectIfDue(pressure: number): void {
     const gauge = this.#gauge;
     const held = gauge.heldBytes();
     this.#lowestBytes = Math.min(this.#lowestBytes, held);
     if (held - this.#lowestBytes <= this.#growthBytes) return;
     const began = gauge.activeMs();
-    if (began < this.#earliestActiveMs) return;
+    const { atFirst, whenFull } = WORK_PER_COLLECTION;
+    const workMs = this.#tookMs * (atFirst - (atFirst - whenFull) * pressure);
+    if (began < this.#endedMs + workMs) return;
     this.#collect();
-    const ended = gauge.activeMs();
-    this.#earliestActiveMs = ended + (ended - began) * WORK_PER_COLLECTION;
+    this.#endedMs = gauge.activeMs();
+    this.#tookMs = this.#endedMs - began;
     this.#lowestBytes = gauge.heldBytes();
   }
 }
@@ -63,16 +68,17 @@ const ownHeap: HeapGauge = {
   activeMs: () => performance.eventLoopUtilization().active,
 };
 
-/** Collects this thread's garbage early while `memory.isTight`. Needs `--expose-gc`. */
-export function collectWhenTight(memory: { readonly isTight: boolean }): void {
+/** Collects this thread's garbage early while there is `memoryPressure`. Needs `--expose-gc`. */
+export function collectWhenTight(memory: { readonly pressure: number }): void {
   const { gc: collect } = globalThis;
   if (collect === undefined) return;
   const minor = new PacedCollector(ownHeap, MINOR_GROWTH_BYTES, () => collect({ type: 'minor' }));
   const major = new PacedCollector(ownHeap, MAJOR_GROWTH_BYTES, () => collect());
   void new Ticker(POLL_MS, () => {
-    if (!memory.isTight) return false;
-    minor.collectIfDue();
-    major.collectIfDue();
+    const { pressure } = memory;
+    if (pressure === 0) return false;
+    minor.collectIfDue(pressure);
+    major.collectIfDue(pressure);
     return true;
   });
 }
