@@ -37,9 +37,9 @@ test('memtables and caches shrink first, then queries, each down to an eighth', 
   new Account(pool).claim('queries').set(200 * MIB);
   expect(limitsAt(600)).toEqual([80, 320, 320]);
   expect(pool.pressure).toBe(0);
-  expect(limitsAt(1056)).toEqual([40, 160, 320]);
+  expect(limitsAt(1056)).toEqual([40, 160, 232]);
   expect(pool.pressure).toBe(0.73);
-  expect(limitsAt(1194)).toEqual([10, 40, 222]);
+  expect(limitsAt(1194)).toEqual([10, 40, 94]);
   expect(new Account(pool).claim('queries').trySet(30 * MIB)).toBe(false);
   expect(pool.limitBytes('buffers')).toBe(120 * MIB);
   expect(limitsAt(2000)).toEqual([10, 40, 40]);

@@ -41,6 +41,8 @@ export interface MemoryUse {
 const TIGHT_SHARE = 0.5;
 const SHRINK_SHARE = 0.7;
 const FULL_SHARE = 0.95;
+/** Queries spill from here on, since growing and spilling leave garbage that no account counts. */
+const SPILL_SHARE = 0.85;
 /** The fraction of its cap that a part always keeps, so that work can continue. */
 const FLOOR_SHARE = 1 / 8;
 /** Buffers keep more, because even a plain select of many rows needs them. */
@@ -69,7 +71,7 @@ export function memoryCaps(total: number, queryBytes?: number): MemoryCaps {
  * Returns the current limits. Those of memtables and caches shrink linearly as the resident size
  * grows, regardless of how much these parts hold: the allocator may keep the memory that they free,
  * so emptying them hardly lowers the resident size. Accounts map new memory, so their limits are what
- * they already hold plus what is left below `FULL_SHARE`.
+ * they already hold plus what is left below `SPILL_SHARE` or `FULL_SHARE`.
  */
 export function partLimits(
   caps: MemoryCaps,
@@ -82,7 +84,7 @@ export function partLimits(
   return {
     memtables: within(caps.memtables, caps.memtables * scale),
     caches: within(caps.caches, caps.caches * scale),
-    queries: within(caps.queries, queries + left),
+    queries: within(caps.queries, queries + caps.total * SPILL_SHARE - resident),
     buffers: Math.max(caps.buffers * BUFFERS_FLOOR_SHARE, within(caps.buffers, buffers + left)),
   };
 }
