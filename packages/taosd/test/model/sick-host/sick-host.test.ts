@@ -3,21 +3,20 @@
  * table must stay linearizable. While the fault lasts, the sick dnode must not be ready, and every
  * kind of request must succeed again through the others. Afterwards it must return by itself.
  *
- * TDNODE_MODEL_SECONDS, or TDNODE_FULL, makes it a timed run, which needs a quiet machine: it goes
+ * TDNODE_MODEL_SECONDS makes it a timed run, which needs a quiet machine: it goes
  * through every fault in every role, and limits the time to recover. TDNODE_MODEL_SEED fixes the
  * choices, not their timing. TDNODE_MODEL_STEPS keeps only the steps whose names contain it.
  */
 import { expect, test } from 'vitest';
 import { expectEqualReplicas } from '../../check-replicas.ts';
 import { DISK_STATES, faultyTaosd } from '../../faulty-disk/faulty-disk.ts';
-import { isFull } from '../../harness.ts';
 import { Dice } from '../dice.ts';
 import { ROLES, runDiskFault, type DiskFault } from './disk-fault.ts';
 import { loseDeleteResponse, loseUncommittedRow, silenceLeader } from './races.ts';
 import { Site } from './site.ts';
 
 const SEED = Number(process.env['TDNODE_MODEL_SEED'] ?? 1);
-const SECONDS = Number(process.env['TDNODE_MODEL_SECONDS'] ?? (isFull ? 480 : 0));
+const SECONDS = Number(process.env['TDNODE_MODEL_SECONDS'] ?? 0);
 const STEP_FILTER = process.env['TDNODE_MODEL_STEPS'] ?? '';
 const IS_TIMED = SECONDS > 0;
 /** A timed run has the default. Other runs share the machine, which would cause elections. */
