@@ -1,7 +1,9 @@
 import { isLeaderChangeError, isRepeatable, type MnodeClient } from '@tdnode/client';
 import { ErrorCode, TaosError, updateOf, type TagValue } from '@tdnode/common';
 import {
+  Level,
   feedCalls,
+  lookUpInTwoCalls,
   routed,
   type AdminResult,
   type CatalogChange,
@@ -26,6 +28,7 @@ import type { VgroupPlacements } from './vnode-router.ts';
 /** Dependencies of `MnodeRouter`. */
 export interface MnodeRouterOptions {
   readonly remote: MnodeClient;
+  readonly featureLevel: () => number;
   /** Returns the error for all requests until this dnode has joined a cluster, then undefined. */
   readonly notReady: () => TaosError | undefined;
   /** While this returns a reason, only `show` statements run; see `ForeignContacts`. */
@@ -151,6 +154,7 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   }
 
   async lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
+    if (this.#options.featureLevel() < Level.lookUp) return lookUpInTwoCalls(this, db, names);
     const found = await this.#callLeader((service) => service.lookUp(db, names));
     if (this.#local !== undefined) return found;
     this.#recordPlacements(db, found?.database);

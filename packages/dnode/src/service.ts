@@ -254,6 +254,7 @@ export class Dnode {
     const { client } = this.#rpc;
     this.#mnodes = new MnodeRouter({
       remote: this.#remoteMnode(),
+      featureLevel: this.features.current,
       notReady: () => this.#membership.notReady(),
       claim: () => this.#foreign.claim,
       areWritesInOrder: () => this.#vnodes.areWritesInOrder,

@@ -8,8 +8,6 @@ import {
   type Precision,
 } from '@tdnode/common';
 import {
-  Level,
-  lookUpInTwoCalls,
   type DbMeta,
   type LookedUp,
   type MnodeService,
@@ -33,7 +31,6 @@ export interface SelectMetadata {
 /** Where metadata comes from. */
 export interface MetadataSource {
   readonly mnode: MnodeService;
-  readonly featureLevel: () => number;
   /** A view that is planned only for its columns. It hides what is stored under its name. */
   readonly described?: PlacedView;
 }
@@ -101,7 +98,7 @@ export async function lookUpSelect(
     }
     const byDatabase: LookedUpSelect['byDatabase'][number][] = [];
     for (const [db, names] of namesByDatabase(statement, session.db)) {
-      const found = await lookUp(db, names, source);
+      const found = await source.mnode.lookUp(db, names);
       byDatabase.push({ db, names, found });
       for (const view of found?.views ?? []) views.push({ ...view, db });
     }
@@ -153,17 +150,6 @@ function namesByDatabase(
     if (byDb.get(db)?.push(name) === undefined) byDb.set(db, [name]);
   }
   return byDb;
-}
-
-/** `MnodeService.lookUp`, at any feature level. */
-export function lookUp(
-  db: string,
-  names: readonly string[],
-  { mnode, featureLevel }: MetadataSource,
-): Promise<LookedUp | undefined> {
-  return featureLevel() >= Level.lookUp
-    ? mnode.lookUp(db, names)
-    : lookUpInTwoCalls(mnode, db, names);
 }
 
 function vgIdsOf(database: DbMeta | undefined): readonly number[] {

@@ -45,6 +45,7 @@ import type { ListedView } from '../system/system-table.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {
+  readonly featureLevel: () => number;
   readonly vnodes: VnodeService;
   readonly version: string;
   readonly keepColumnName: boolean;

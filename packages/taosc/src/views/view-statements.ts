@@ -12,7 +12,7 @@ import {
 import { codeOf } from '../sessions/observe.ts';
 import { parseSelect } from '../select/parse-select.ts';
 import { requireRights } from '../access/rights.ts';
-import { lookUp, lookUpSelect } from '../select/select-metadata.ts';
+import { lookUpSelect } from '../select/select-metadata.ts';
 import type { SelectEnvironment } from '../select/select.ts';
 import type { SqlResult } from '../sql-service.ts';
 import { tabulate, type TabulatedColumn } from '../select/tabulate.ts';
@@ -78,7 +78,7 @@ export async function describeView(
 ): Promise<SqlResult> {
   if (codeOf(refusal) !== ErrorCode.MND_INVALID_TABLE_TYPE) throw refusal;
   const { db = session.db!, name } = table;
-  const view = (await lookUp(db, [name], environment))?.views?.[0];
+  const view = (await environment.mnode.lookUp(db, [name]))?.views?.[0];
   if (view === undefined) throw refusal;
   const columns = await viewColumns({ ...view, db }, session, environment);
   const bytes = columns.reduce((most, one) => Math.max(most, Buffer.byteLength(one.name)), 64);

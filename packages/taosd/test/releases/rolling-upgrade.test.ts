@@ -234,6 +234,26 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
   },
 );
 
+test('each kind of work is possible at the oldest level, through a dnode without an mnode', async () => {
+  const target = mkdtempSync(path.join(tmpdir(), 'tdnode-backups-'));
+  onTestFinished(() => rmSync(target, { recursive: true }));
+  const cluster = new TestCluster({
+    ...WORK_SETTINGS,
+    maxFeatureLevel: Level.base,
+    numOfMnodes: 1,
+    mnodeEqualVnodeNum: 0,
+    balance: 0,
+    backupTarget: `file://${target}`,
+    maxStreamCompDelay: 100,
+    maxFirstStreamCompDelay: 1000,
+  });
+  onTestFinished(() => cluster.dispose());
+  await cluster.join();
+  await cluster.join();
+  await doEachKindOfWork(await cluster.join({ httpWorkers: 2 }), 'work', Level.base);
+  expect((await cluster.first.metrics())['tdnode_feature_level']).toBe(Level.base);
+});
+
 test('pipes run to and from 0.3.0, and go on when it is upgraded', async (context) => {
   const { commit } = RELEASES.find(({ version }) => version === '0.3.0')!;
   skipUnless(context, hasCommit(commit), `needs git, and commit ${commit} in the history`);
