@@ -56,6 +56,8 @@ export class Follower {
 
   /** Reads the next part of the feed while one is sent. */
   async #follow(): Promise<Interruption> {
+    // Before the pipe is called running, since the target follows renames only of what is defined.
+    await this.#changes.defineEmpty();
     await this.#report();
     let reading = this.#feed.next();
     try {

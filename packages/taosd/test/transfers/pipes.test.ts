@@ -703,3 +703,18 @@ test('a target with quorum 1 loses no copied row with its leader, and the pipe f
     await dnode.start();
   }
 });
+
+test('a running pipe has defined the supertables without tables, and follows their renames', async () => {
+  for (const server of [plant, centre]) {
+    await sql(server, 'create database childless');
+    await run(server, 'childless', `create table m ${METERS}`);
+  }
+  await sql(plant, 'create pipe childless from database childless to centre');
+  await untilPipe(plant, 'childless', { status: 'running' });
+  await sql(plant, 'alter table childless.m rename column v to volts');
+  await until(async () => {
+    const names = (await sql(centre, 'describe childless.m')).map(([name]) => name);
+    expect(names).toEqual(['ts', 'volts', 'note', 'site']);
+  });
+  await sql(plant, 'drop pipe childless');
+});
