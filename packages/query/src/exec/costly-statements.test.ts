@@ -68,7 +68,7 @@ async function measure(sql: string) {
     const isLimit =
       error instanceof TaosError &&
       (error.code === ErrorCode.QRY_NOT_ENOUGH_BUFFER ||
-        /too complex|too many/.test(error.message));
+        /too complex|too many|bytes, the limit is/.test(`${error.message} ${error.detail}`));
     if (isLimit) seen.refusal = error.detail ?? '';
     else if (!(error instanceof Enough)) throw error;
   }

@@ -81,6 +81,9 @@ export function printOptions(options: readonly Option[]): string {
 }
 
 function printOption({ name, values }: Option): string {
-  const printValue = name === 'state' ? ({ text }: Literal) => printName(text) : printLiteral;
+  // These have a string only where the statement had a bare word.
+  const takesWords = name === 'state' || name === 'keep';
+  const printValue = (value: Literal): string =>
+    takesWords && value.form === 'string' ? printName(value.text) : printLiteral(value);
   return `${name} ${values.map(printValue).join(', ')}`;
 }

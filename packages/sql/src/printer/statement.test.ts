@@ -44,6 +44,7 @@ test.each([
   'drop stable if exists d.s',
   'create table s (ts timestamp, `a ``b` varchar(8)) tags (`select` int) keep 30',
   'alter stable `D`.`s 1` keep 3',
+  'create database d keep 10, x',
   'select `A b`, t.`c` as `D` from `T` t where `now` > now - 1.5h order by `A b`',
   'alter table t add column b binary(-1), c int',
   'alter stable s modify tag t nchar(20)',
