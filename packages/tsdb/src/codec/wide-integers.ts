@@ -20,8 +20,11 @@ import { MINI_BLOCK, bitWidth, miniBlocks, pack, unpack } from './bit-packing.ts
 const TWO_32 = 2 ** 32;
 const WIDTHS_AT = 25;
 
-/** The widest range of residuals that a double represents exactly. */
-export const MAX_SPREAD = 2 ** 53;
+/**
+ * The widest range of values that is written. Up to it, the range itself and the residuals of every
+ * order are exact doubles. Stored blocks may have twice that range.
+ */
+export const MAX_SPREAD = 2 ** 52;
 
 /** Working memory with at least one entry per row. */
 export interface WideScratch {
