@@ -105,9 +105,13 @@ async function csv({ server, db, tag, readings }: Write): Promise<void> {
 
 async function postgres({ server, db, tag, readings }: Write): Promise<void> {
   const rows = readings.map(({ room, value }) => `(${msOf(value)}, ${value}, 7, '${room}')`);
-  await sessions
-    .get(server)!
-    .rows(`insert into ${db}.m (ts, value, floor, ${tag}) values ${rows.join()}`);
+  const insert = `insert into ${db}.m (ts, value, floor, ${tag}) values ${rows.join()}`;
+  // Two writes of a step may pick the same session, whose client has one reader.
+  const sent = (lastInserts.get(server) ?? Promise.resolve()).then(() =>
+    sessions.get(server)!.rows(insert),
+  );
+  lastInserts.set(server, sent);
+  await sent;
 }
 
 async function mqtt(write: Write): Promise<void> {
@@ -118,6 +122,7 @@ async function mqtt(write: Write): Promise<void> {
 }
 
 const sessions = new Map<Server, WireClient>();
+const lastInserts = new Map<Server, Promise<unknown>>();
 let broker: Mosquitto;
 let cluster: TestCluster;
 
