@@ -218,11 +218,12 @@ function printRight({ op, right }: Binary, level: number): string {
   return printAt(right, level);
 }
 
-/** Parenthesizes a nested sign, since `--` would begin a comment. */
+/** Sets a nested sign apart, since `--` would begin a comment. */
 function printSigned(operand: Expression): string {
-  return operand.kind === 'unary'
-    ? `(${printExpression(operand)})`
-    : printAt(operand, Level.POSTFIX);
+  if (operand.kind !== 'unary') return printAt(operand, Level.POSTFIX);
+  // Parentheses around each sign would double the depth, which is limited.
+  const isSign = operand.op === '-' || operand.op === '+';
+  return isSign ? ` ${printExpression(operand)}` : `(${printExpression(operand)})`;
 }
 
 /** Prints an expression, in parentheses if its precedence is below `level`. */

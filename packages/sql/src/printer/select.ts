@@ -138,9 +138,11 @@ function printReference({ table, name }: ColumnReference): string {
 }
 
 function printKey(expression: Expression): string {
-  return expression.kind === 'column' && expression.isPosition
-    ? expression.name
-    : printExpression(expression);
+  if (expression.kind !== 'column') return printExpression(expression);
+  if (expression.isPosition) return expression.name;
+  // Only a string, as in `group by ''`, can spell such a name.
+  if (/^$|\p{Cc}/u.test(expression.name)) return quoteEscaped(expression.name);
+  return printExpression(expression);
 }
 
 function printOrder(items: readonly ast.OrderItem[]): string | false {

@@ -45,6 +45,8 @@ test.each([
   'create table s (ts timestamp, `a ``b` varchar(8)) tags (`select` int) keep 30',
   'alter stable `D`.`s 1` keep 3',
   'create database d keep 10, x',
+  "select count(*) from t group by ''",
+  `select a from t where a < ${'- '.repeat(60)}1`,
   'select `A b`, t.`c` as `D` from `T` t where `now` > now - 1.5h order by `A b`',
   'alter table t add column b binary(-1), c int',
   'alter stable s modify tag t nchar(20)',
