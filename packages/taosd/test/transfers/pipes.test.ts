@@ -670,6 +670,21 @@ test('a pipe keeps to its rate', async () => {
   expect(bytes).toBeLessThan(16 * 1024 * ((performance.now() - began) / 1000 + 2));
 });
 
+test('a running pipe has defined the supertables without tables, and follows their renames', async () => {
+  for (const server of [plant, centre]) {
+    await sql(server, 'create database childless');
+    await run(server, 'childless', `create table m ${METERS}`);
+  }
+  await sql(plant, 'create pipe childless from database childless to centre');
+  await untilPipe(plant, 'childless', { status: 'running' });
+  await sql(plant, 'alter table childless.m rename column v to volts');
+  await until(async () => {
+    const names = (await sql(centre, 'describe childless.m')).map(([name]) => name);
+    expect(names).toEqual(['ts', 'volts', 'note', 'site']);
+  });
+  await sql(plant, 'drop pipe childless');
+});
+
 test('no token is logged', async () => {
   expect(await plant.finalLog()).not.toContain(token.slice(0, -4));
 });
@@ -702,19 +717,4 @@ test('a target with quorum 1 loses no copied row with its leader, and the pipe f
     await has(dnodes[(round + 1) % 3], 'select count(*) from d.m', [[2001 + round * 2000]]);
     await dnode.start();
   }
-});
-
-test('a running pipe has defined the supertables without tables, and follows their renames', async () => {
-  for (const server of [plant, centre]) {
-    await sql(server, 'create database childless');
-    await run(server, 'childless', `create table m ${METERS}`);
-  }
-  await sql(plant, 'create pipe childless from database childless to centre');
-  await untilPipe(plant, 'childless', { status: 'running' });
-  await sql(plant, 'alter table childless.m rename column v to volts');
-  await until(async () => {
-    const names = (await sql(centre, 'describe childless.m')).map(([name]) => name);
-    expect(names).toEqual(['ts', 'volts', 'note', 'site']);
-  });
-  await sql(plant, 'drop pipe childless');
 });
