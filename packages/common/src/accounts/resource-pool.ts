@@ -88,7 +88,7 @@ const INDEXES: Readonly<Record<Resource, number>> = {
 /** A lease ends when its owner has not grown for this long: it may be idle, or wait on another dnode. */
 const LEASE_MS = 250;
 
-/** Positions of cells. Those before `userCap`, and `pages`, have one cell per resource. `parents` is even. */
+/** Positions of cells. Those before `userCap`, and `pages`, have one cell per resource. */
 const Header = {
   taken: 0,
   cap: 5,
@@ -103,6 +103,7 @@ const Header = {
   timeouts: 38,
   rowsUsed: 39,
   pressurePercent: 40,
+  /** Even, so that the times in the rows after it are aligned. */
   parents: 42,
 } as const;
 /** A time takes two cells, at an even position. `awaited` is a ticket's resource, counted from 1. */

@@ -7,7 +7,7 @@ import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { Ticker } from './ticker.ts';
 
 const MIB = 1024 ** 2;
-/** A thread can fill 20 MB of buffers in this time. */
+/** Short, because a busy thread drops tens of MB of buffers within a second. */
 const POLL_MS = 25;
 /** The growth that is worth a collection of the young generation, and one of the whole heap. */
 const MINOR_GROWTH_BYTES = 4 * MIB;

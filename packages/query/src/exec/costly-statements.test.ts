@@ -68,7 +68,8 @@ async function measure(sql: string) {
     const isLimit =
       error instanceof TaosError &&
       (error.code === ErrorCode.QRY_NOT_ENOUGH_BUFFER ||
-        /too complex|too many|bytes, the limit is/.test(`${error.message} ${error.detail}`));
+        /too complex|too many/.test(error.message) ||
+        /^the result of \w+ can have \d+ bytes/.test(error.detail ?? ''));
     if (isLimit) seen.refusal = error.detail ?? '';
     else if (!(error instanceof Enough)) throw error;
   }

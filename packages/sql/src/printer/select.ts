@@ -4,6 +4,7 @@
  */
 import type * as ast from '../ast/query.ts';
 import type { ColumnReference, DurationLiteral, Expression } from '../ast/query.ts';
+import { isValidQuotedName } from '../insert/name-token.ts';
 import { isIdentifier } from '../lexer/identifier.ts';
 import { quote, quoteEscaped } from '../lexer/quoted.ts';
 import { printExpression, printList, printOrderItem, printOver } from './expression.ts';
@@ -141,7 +142,8 @@ function printKey(expression: Expression): string {
   if (expression.kind !== 'column') return printExpression(expression);
   if (expression.isPosition) return expression.name;
   // Only a string, as in `group by ''`, can spell such a name.
-  if (/^$|\p{Cc}/u.test(expression.name)) return quoteEscaped(expression.name);
+  if (!isValidQuotedName(new TextEncoder().encode(expression.name)))
+    return quoteEscaped(expression.name);
   return printExpression(expression);
 }
 

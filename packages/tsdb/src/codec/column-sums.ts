@@ -101,7 +101,10 @@ function sumPacked(
   for (let block = 0, end = 0, w = header.widthsAt; block < rows; block = end) {
     const packed = { words, order, width: bytes[w]! } as const;
     // A full mini-block has no padding, so those of one width are read as one.
-    for (; end < rows && bytes[w] === packed.width; w++) end = Math.min(end + MINI_BLOCK, rows);
+    while (end < rows && bytes[w] === packed.width) {
+      end = Math.min(end + MINI_BLOCK, rows);
+      w++;
+    }
     for (let row = block; row < end;) {
       const to = Math.min(end, stop);
       distance = addRows(packed, wordAt, row - block, to - block, distance);

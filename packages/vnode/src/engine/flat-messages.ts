@@ -8,6 +8,8 @@ import type { PackedQuery } from './engine-calls.ts';
 import type { BatchResponse, FromEngine, ToEngine } from './protocol.ts';
 
 const Form = { work: 0, query: 1, output: 2, rows: 3 } as const;
+/** How many keys each form carries: of the message, or for a query of its request. */
+const KEY_COUNTS = { work: 4, query: 3, output: 2, rows: 4 } as const;
 
 type FlatWork = [form: typeof Form.work, batchId: number, vgId: VgId, chunk: ArrayBuffer];
 type FlatQuery = [
@@ -28,19 +30,19 @@ export type PostedToEngine = ToEngine | FlatWork | FlatQuery;
 /** What a port from an engine carries. */
 export type PostedFromEngine = FromEngine | FlatOutput | FlatRows;
 
-/** Counting the keys makes sure that no optional field is lost, not even one that is added later. */
+/** An object with further keys is not flattened, since they would be lost. */
 function hasKeys(value: object, count: number): boolean {
   return Object.keys(value).length === count;
 }
 
 /** Flattens the writes of one vnode, and a query for the leader. */
 export function flattenRequest(message: ToEngine): PostedToEngine {
-  if (message.kind === 'work' && message.vgIds.length === 1 && hasKeys(message, 4))
+  if (message.kind === 'work' && message.vgIds.length === 1 && hasKeys(message, KEY_COUNTS.work))
     return [Form.work, message.batchId, message.vgIds[0]!, message.chunks[0]!];
   if (message.kind !== 'read' || message.method !== 'query') return message;
   const { stream, name, request } = message;
   const { vgId, fragment, owner } = request;
-  if (owner?.since === undefined || !hasKeys(request, 3)) return message;
+  if (owner?.since === undefined || !hasKeys(request, KEY_COUNTS.query)) return message;
   return [Form.query, stream, name, vgId, fragment, owner.user, owner.id, owner.since];
 }
 
@@ -56,11 +58,15 @@ export function restoreRequest(posted: PostedToEngine): ToEngine {
 
 /** Flattens the response to one batch of writes, and a single last batch of rows. */
 export function flattenResponse(message: FromEngine): PostedFromEngine {
-  if (message.kind === 'output' && message.responses.length === 1 && hasKeys(message, 2))
+  if (
+    message.kind === 'output' &&
+    message.responses.length === 1 &&
+    hasKeys(message, KEY_COUNTS.output)
+  )
     return [Form.output, message.responses[0]!];
   if (message.kind !== 'rows') return message;
   const { stream, batches, isLast } = message;
-  if (!isLast || batches.length !== 1 || !hasKeys(message, 4)) return message;
+  if (!isLast || batches.length !== 1 || !hasKeys(message, KEY_COUNTS.rows)) return message;
   return [Form.rows, stream, batches[0]!];
 }
 
