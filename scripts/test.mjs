@@ -33,28 +33,40 @@ if (tiers.length === 0 || tiers.some((tier) => !Object.hasOwn(TIERS, tier))) {
   process.exit(2);
 }
 const isFull = tiers.includes('full');
-const hasQuick = isFull || tiers.includes('quick');
-const report = '.test-report.json';
+const projects = tiers.flatMap((tier) => TIERS[tier]);
+const quickProjects = projects.filter((name) => QUICK.includes(name));
+const otherProjects = projects.filter((name) => !QUICK.includes(name));
 
-const projects = tiers.flatMap((tier) => TIERS[tier]).map((name) => `--project=${name}`);
-const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
-// One more than there are cores, because end-to-end tests spend much of their time waiting for timers.
-const workers = `--maxWorkers=${availableParallelism() + 1}`;
-const env = {
-  ...process.env,
-  TDNODE_FULL: isFull ? '1' : '',
-  // Unit tests share their modules, and must not see a package both as source and as build.
-  TDNODE_FROM_BUILD: hasQuick ? '' : '1',
-};
-const steps = [
-  ['build and type check', 'npm', ['run', '--silent', 'build']],
-  ...(hasQuick ? [['lint and format', 'npm', ['run', '--silent', 'lint']]] : []),
-  ['tests', 'node_modules/.bin/vitest', ['run', workers, ...projects, ...reporters]],
-];
+/** A step that runs test projects, which import other packages from their 'source' or their 'build'. */
+function testStep(names, imports) {
+  const report = `.test-report-${imports}.json`;
+  // One more than there are cores, because end-to-end tests spend much of their time waiting for timers.
+  const workers = `--maxWorkers=${availableParallelism() + 1}`;
+  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
+  return {
+    name: `tests (${names.join(', ')})`,
+    command: 'node_modules/.bin/vitest',
+    args: ['run', workers, ...names.map((name) => `--project=${name}`), ...reporters],
+    env: { TDNODE_FULL: isFull ? '1' : '', TDNODE_FROM_BUILD: imports === 'build' ? '1' : '' },
+    report,
+  };
+}
 
-/** Prints the slowest files and the skipped tests from the report, and returns its counts. */
+const npmStep = (name, script) => ({ name, command: 'npm', args: ['run', '--silent', script] });
+
+const steps = [npmStep('build and type check', 'build')];
+// Unit tests share their modules, and must not see a package both as source and as build.
+if (quickProjects.length > 0)
+  steps.push(npmStep('lint and format', 'lint'), testStep(quickProjects, 'source'));
+if (otherProjects.length > 0) steps.push(testStep(otherProjects, 'build'));
+const reportFiles = steps.flatMap((step) => step.report ?? []);
+
+/** Prints the slowest files and the skipped tests from the reports, and returns their counts. */
 function summarize() {
-  const { testResults, ...counts } = JSON.parse(readFileSync(report, 'utf8'));
+  const reports = reportFiles
+    .filter((file) => existsSync(file))
+    .map((file) => JSON.parse(readFileSync(file, 'utf8')));
+  const testResults = reports.flatMap((report) => report.testResults);
   const seconds = ({ startTime, endTime }) => (endTime - startTime) / 1000;
   console.log('\nslowest files:');
   for (const file of testResults
@@ -64,14 +76,19 @@ function summarize() {
   for (const { status, fullName, meta } of testResults.flatMap((file) => file.assertionResults))
     if (status === 'skipped' || status === 'pending')
       console.log(`skipped: ${fullName}: ${meta?.why ?? 'no reason given'}`);
-  const { numPassedTests: passed, numFailedTests: failed, numPendingTests: skipped } = counts;
-  return { passed, failed, skipped };
+  const total = (count) => reports.reduce((sum, report) => sum + report[count], 0);
+  return {
+    passed: total('numPassedTests'),
+    failed: total('numFailedTests'),
+    skipped: total('numPendingTests'),
+  };
 }
 
-rmSync(report, { force: true });
+for (const file of reportFiles) rmSync(file, { force: true });
 const failures = [];
 for (const step of steps) {
-  const [name, command, args] = step;
+  const { name, command, args } = step;
+  const env = { ...process.env, ...step.env };
   const started = Date.now();
   console.log(`\n== ${name}`);
   const { status } = spawnSync(command, args, { stdio: 'inherit', env });
@@ -81,7 +98,7 @@ for (const step of steps) {
   if (status !== 0 && step === steps[0]) break;
 }
 
-const { passed = 0, failed = 0, skipped = 0 } = existsSync(report) ? summarize() : {};
+const { passed, failed, skipped } = summarize();
 if (skipped > 0 && process.env.TDNODE_SKIP_NOTHING === '1') failures.push('tests were skipped');
 if (failures.length > 0) console.log(`\nfailed: ${failures.join(', ')}`);
 console.log(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
