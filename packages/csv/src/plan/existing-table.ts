@@ -1,7 +1,7 @@
 /** Matches the columns of a file to those of an existing table: by name where the header allows it, else by position. */
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
-import { looseName } from '../read/names.ts';
+import { looseName, withoutUnit } from '../read/names.ts';
 import type { TableFile } from '../read/table-file.ts';
 import { isTimeName } from '../values/field-kind.ts';
 import {
@@ -207,8 +207,7 @@ function slotNamed(slots: readonly Slot[], { heading, name }: FileColumn): Slot 
   if (heading === '') return undefined;
   const exact = slots.find((slot) => slot.name === name);
   if (exact !== undefined) return exact;
-  const withoutUnit = heading.replace(/^([^([（]*)[([（].*[)\]）]$/, '$1').trimEnd();
-  for (const spelling of [heading, withoutUnit].map(looseName)) {
+  for (const spelling of [heading, withoutUnit(heading)].map(looseName)) {
     const slot =
       spelling === '' ? undefined : slots.find((one) => looseName(one.name) === spelling);
     if (slot !== undefined) return slot;

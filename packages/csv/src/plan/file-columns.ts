@@ -1,7 +1,7 @@
 /** The columns of a file: their names and profiles, and their bindings to a table. */
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
-import { looseName, sqlName } from '../read/names.ts';
+import { looseName, sqlName, withoutUnit } from '../read/names.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
 import type { TableFile } from '../read/table-file.ts';
 import { ColumnProfile } from '../values/column-profile.ts';
@@ -90,6 +90,11 @@ export function columnNamed(
     columns.find((column) => column.name === name) ??
     columns.find((column) => column.heading === name || looseName(column.name) === looseName(name));
   if (found !== undefined) return found;
+  const withUnit = columns.filter(
+    ({ heading }) => looseName(withoutUnit(heading)) === looseName(name),
+  );
+  // Of `p (kW)` and `p (bar)`, `p` names neither.
+  if (withUnit.length === 1 && looseName(name) !== '') return withUnit[0]!;
   const known = columns.map((column) => column.name).join(', ');
   throw new ImportError(
     `option ${option}: the file has no column ${shown(name)}; its columns are ${known}`,

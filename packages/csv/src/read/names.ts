@@ -16,3 +16,8 @@ export function sqlName(heading: string): string {
 export function looseName(name: string): string {
   return sqlName(name).replaceAll('_', '');
 }
+
+/** A heading without the brackets at its end: `power` for `power (kW)`. */
+export function withoutUnit(heading: string): string {
+  return heading.replace(/^([^([（]*)[([（].*[)\]）]$/, '$1').trimEnd();
+}

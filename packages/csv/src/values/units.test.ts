@@ -57,6 +57,19 @@ test.each([
   expect(rows.match(/(?<=\d,)[^)]+/g)).toEqual([watts, '7', 'NULL']);
 });
 
+test.each(['p (kW)', 'P [kW]'])('an option names %j without its unit', async (heading) => {
+  const file = `time,${heading}\n2024-01-13,1.5\n`;
+  const { rows } = await load(file, { schema: null, options: { units: 'p W' } });
+  expect(rows).toContain(',1500)');
+});
+
+test('an option must have the unit if only that tells two columns apart', async () => {
+  const file = 'time,p (kW),p (bar)\n2024-01-13,1.5,2\n';
+  await expect(load(file, { schema: null, options: { units: 'p W' } })).rejects.toThrow(
+    'its columns are time, p_kw_, p_bar_',
+  );
+});
+
 test("a heading's unit that cannot be converted refuses the rows", async () => {
   const options = { units: 'v (°F) °C' };
   const { refusedRows } = await load('time,v (°F)\n2024-01-13,70\n', { options });
