@@ -3,14 +3,12 @@
  * which follow the source's.
  */
 import { createHash } from 'node:crypto';
-import { isStateTableName, stateTableName } from '@tdnode/common';
+import { TABLE_NAME_MAX, isStateTableName, stateTableName } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
 import { convertTag, type TableAccess } from '@tdnode/taosc';
 import { fingerprint, type TaggedTable } from './result-batch.ts';
 import type { ResultLayout } from './result-layout.ts';
 import { readTags, type Reader } from './stream-reads.ts';
-
-const NAME_BYTES_MAX = 192;
 
 /** Why the results of source tables were not stored, by the table's name. */
 export type TableFailures = Map<string, string>;
@@ -60,7 +58,7 @@ export class ResultChildTables {
     const { meta } = this.#layout;
     if (isStateTableName(meta.name)) return stateTableName(meta.uid, Number(source));
     const name = `${meta.name}_${source}`;
-    if (Buffer.byteLength(name) <= NAME_BYTES_MAX) return name;
+    if (Buffer.byteLength(name) <= TABLE_NAME_MAX) return name;
     return `t_${createHash('sha256').update(name).digest('hex')}`;
   }
 

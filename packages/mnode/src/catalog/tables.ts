@@ -3,6 +3,7 @@
  * tables are created in child-tables.ts.
  */
 import {
+  TABLE_NAME_MAX,
   ErrorCode,
   TaosError,
   invalidOperation,
@@ -28,8 +29,6 @@ import { checkSupertableKeep, supertableKeep } from './supertable-keep.ts';
 import { checkTableOptions, checkTimestampTags, optionRecords } from './table-options.ts';
 import { rowLimitOf } from './row-limit.ts';
 
-/** The longest name of a table. */
-export const NAME_BYTES_MAX = 192;
 /** A supertable belongs to no single vgroup. */
 const SUPERTABLE_VGID = 0 as VgId;
 
@@ -46,8 +45,8 @@ export function refuseView(db: DbState, name: string): void {
 /** Throws TSC_INVALID_OPERATION for a name that is too long, or reserved for rollups. */
 export function checkTableName(name: string): void {
   refuseStateTable(name);
-  if (Buffer.byteLength(name) > NAME_BYTES_MAX)
-    throw invalidOperation('name too long', `${name} is longer than ${NAME_BYTES_MAX} bytes`);
+  if (Buffer.byteLength(name) > TABLE_NAME_MAX)
+    throw invalidOperation('name too long', `${name} is longer than ${TABLE_NAME_MAX} bytes`);
 }
 
 /** Returns the error for a table name that is taken. */

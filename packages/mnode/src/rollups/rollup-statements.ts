@@ -1,5 +1,6 @@
 /** `create tsma`, `alter tsma` and `drop tsma`. */
 import {
+  TABLE_NAME_MAX,
   ErrorCode,
   ROOT_USER,
   STATE_TABLE_PREFIX,
@@ -21,7 +22,7 @@ import { done } from '../catalog/databases.ts';
 import { KEEP_MAX } from '../catalog/db-options.ts';
 import { dropAll } from '../catalog/drop-table.ts';
 import { supertableKeep } from '../catalog/supertable-keep.ts';
-import { NAME_BYTES_MAX, nameTaken, requireTable, schemaRecord } from '../catalog/tables.ts';
+import { nameTaken, requireTable, schemaRecord } from '../catalog/tables.ts';
 import { commit, requireDb, requireLevel, type Context } from '../context.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { streamRecords } from '../sdb/definitions.ts';
@@ -29,7 +30,7 @@ import { rollupOf, rollupsOf, type Rollup } from '../sdb/rollups.ts';
 import { checkedInterval } from './intervals.ts';
 import { SOURCE_TAG, bindFunctions, stateColumns, stateSelect, statesOf } from './states.ts';
 
-const ROLLUP_NAME_BYTES_MAX = NAME_BYTES_MAX - STATE_TABLE_PREFIX.length;
+const ROLLUP_NAME_BYTES_MAX = TABLE_NAME_MAX - STATE_TABLE_PREFIX.length;
 
 /** Creates the state supertable and its continuous query with one commit. */
 export async function createRollup(

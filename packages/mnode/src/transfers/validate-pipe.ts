@@ -1,8 +1,8 @@
 /** The checks of `create pipe` that need no connection to the target. */
-import { invalidOperation } from '@tdnode/common';
+import { TABLE_NAME_MAX, invalidOperation } from '@tdnode/common';
 import { prefixOfPipe, printTableName, type CreatePipe } from '@tdnode/sql';
 import { isColumnName } from '../catalog/column.ts';
-import { NAME_BYTES_MAX, refuseView, tableMeta } from '../catalog/tables.ts';
+import { refuseView, tableMeta } from '../catalog/tables.ts';
 import { noSuchTable } from '../context.ts';
 import { userSupertables, type DbState, type SchemaState } from '../sdb/db-state.ts';
 
@@ -22,10 +22,10 @@ export function checkPipeOptions(pipe: Pick<CreatePipe, 'tag' | 'prefix' | 'rate
       );
   }
   const prefix = prefixOfPipe(pipe);
-  if (Buffer.byteLength(prefix) >= NAME_BYTES_MAX || /\p{Cc}/u.test(prefix))
+  if (Buffer.byteLength(prefix) >= TABLE_NAME_MAX || /\p{Cc}/u.test(prefix))
     throw invalidOperation(
       'invalid prefix',
-      `${JSON.stringify(prefix)} cannot begin a table name, which has at most ${NAME_BYTES_MAX} bytes and no control characters`,
+      `${JSON.stringify(prefix)} cannot begin a table name, which has at most ${TABLE_NAME_MAX} bytes and no control characters`,
     );
   if (rateKiB < 1)
     throw invalidOperation('invalid rate', `rate ${rateKiB}: expected at least 1 (KiB per second)`);

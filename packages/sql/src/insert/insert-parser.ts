@@ -1,4 +1,5 @@
 import {
+  TABLE_NAME_MAX,
   ErrorCode,
   SubmitWriter,
   TaosError,
@@ -69,8 +70,6 @@ export type InsertResult =
 const BY_TAGS_HINT = '/*+ by_tags */';
 /** ENOENT, which TDengine passes on as an error code. */
 const NO_SUCH_FILE = 2;
-/** The longest table name that the catalog can have. */
-const MAX_NAME_BYTES = 192;
 
 /**
  * Parses INSERT statements from the request's bytes to submit payloads, one at a time, reusing its
@@ -477,7 +476,7 @@ export class InsertParser {
   #readName(start: number, whole: number): number {
     const next = this.#name.read(this.#sql, start, this.#end);
     const { bytes, from, to, isFolded } = this.#name;
-    if (next < 0 || to - from > MAX_NAME_BYTES || (isFolded && isDigit(bytes[from]!))) {
+    if (next < 0 || to - from > TABLE_NAME_MAX || (isFolded && isDigit(bytes[from]!))) {
       throw operationAt(this.#sql, whole, 'table name invalid');
     }
     // The names of state tables begin with `$`.

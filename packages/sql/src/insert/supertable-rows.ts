@@ -6,7 +6,7 @@
  * The readers of tags and of rows each get a copy of the statement in which the other values are
  * blanked out. So values are converted as in any other insert, and errors keep their positions.
  */
-import { invalidOperation, syntaxError } from '@tdnode/common';
+import { TABLE_NAME_MAX, invalidOperation, syntaxError } from '@tdnode/common';
 import { BACKQUOTE, CLOSE, COMMA, DOUBLE_QUOTE, OPEN, QUOTE, SPACE } from '../lexer/ascii.ts';
 import type { InsertCatalog } from './catalog.ts';
 import { NameToken, isValidQuotedName, decodeName, type InsertName } from './name-token.ts';
@@ -35,8 +35,6 @@ export interface SplitRows {
 }
 
 type Role = 'tbname' | 'tag' | 'column';
-
-const MAX_NAME_BYTES = 192;
 
 /** Splits the supertable clauses of one statement. */
 export class SupertableRows {
@@ -170,7 +168,7 @@ export class SupertableRows {
     const schema = catalog.schema(clause.supertable);
     const row = this.#marks[0]!;
     if (
-      name.to - name.from > MAX_NAME_BYTES ||
+      name.to - name.from > TABLE_NAME_MAX ||
       !isValidQuotedName(name.bytes.subarray(name.from, name.to))
     )
       throw operationAt(this.#sql, row, 'table name invalid');

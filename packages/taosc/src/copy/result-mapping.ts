@@ -1,5 +1,6 @@
 /** Maps the result of an `insert … select` to the columns, tags and child tables that it writes. Pure. */
 import {
+  TABLE_NAME_MAX,
   SqlType,
   invalidOperation,
   isTextType,
@@ -24,7 +25,6 @@ interface Link {
 
 /** The maximum number of tables per write, because creating them blocks the mnode's thread. */
 export const TABLES_PER_WRITE = 4096;
-const TABLE_NAME_BYTES = 192;
 
 /** The mapping of one statement. */
 export class ResultMapping {
@@ -165,9 +165,9 @@ function rowsByTable(names: Vector, count: number): Map<string, number[]> {
 
 function checkedName(bytes: Uint8Array): string {
   const name = Buffer.from(bytes).toString();
-  if (bytes.length <= TABLE_NAME_BYTES && isValidQuotedName(bytes)) return name;
+  if (bytes.length <= TABLE_NAME_MAX && isValidQuotedName(bytes)) return name;
   throw invalidOperation(
     'table name invalid',
-    `tbname ${JSON.stringify(name.slice(0, TABLE_NAME_BYTES))} must be 1 to ${TABLE_NAME_BYTES} bytes of UTF-8 without control characters`,
+    `tbname ${JSON.stringify(name.slice(0, TABLE_NAME_MAX))} must be 1 to ${TABLE_NAME_MAX} bytes of UTF-8 without control characters`,
   );
 }
