@@ -41,7 +41,8 @@ export function chooseTimeAxis(
   const deciding = hasWindow || timed.length === 0 ? calls : timed;
   const named = readBy([...deciding.map(({ call }) => call), ...partsOf(window)]);
   const bounded = mostBounded(axes, conditions, scope);
-  const axis = session[0] ?? decide(axes, named, bounded, hasWindow);
+  const signs = { named, bounded, lookUps: axes.filter(({ isLookUp }) => isLookUp), hasWindow };
+  const axis = session[0] ?? decide(axes, signs) ?? decide(axes, favouringShared(axes, signs));
   if (!hasWindow && timed.length === 0) return axis ?? axes[0];
   if (axis === undefined) throw ambiguous(hasWindow ? WINDOW : timed[0]!.call.name, axes, scope);
   for (const { call } of timed) {
@@ -63,30 +64,47 @@ function mostBounded(
       ? [one.op.startsWith('<') === columnsIn([one.left], scope).length > 0]
       : [false, true];
   const counts = axes.map(({ equal }) => {
-    const own = conditions.filter((one) => isOnly(columnsIn([one], scope), equal));
+    const own = conditions.filter((one) => isOneOf(columnsIn([one], scope), equal));
     return new Set(own.filter(({ kind }) => kind !== 'isNull').flatMap(sidesOf)).size;
   });
   const most = Math.max(1, ...counts);
   return axes.filter((_, i) => counts[i] === most);
 }
 
-/** `named`: the axes of the functions' arguments. `bounded`: see `mostBounded`. */
+/** What a select says about the time that it means. */
+interface Signs {
+  /** The axes of the functions' arguments. */
+  readonly named: readonly TimeAxis[];
+  /** See `mostBounded`. */
+  readonly bounded: readonly TimeAxis[];
+  readonly lookUps: readonly TimeAxis[];
+  readonly hasWindow: boolean;
+}
+
+/** The last resort: a time on which tables are joined counts as that of a series with a range. */
+function favouringShared(axes: readonly TimeAxis[], signs: Signs): Signs {
+  return {
+    ...signs,
+    bounded: axes.filter((axis) => axis.isShared || signs.bounded.includes(axis)),
+    lookUps: signs.lookUps.filter(({ isShared }) => !isShared),
+  };
+}
+
 function decide(
   axes: readonly TimeAxis[],
-  named: readonly TimeAxis[],
-  bounded: readonly TimeAxis[],
-  hasWindow: boolean,
+  { named, bounded, lookUps, hasWindow }: Signs,
 ): TimeAxis | undefined {
+  const isLookUp = (axis: TimeAxis): boolean => lookUps.includes(axis);
   if (named.length === 1 && !hasWindow) return named[0];
-  if (named.length === 1 && !named[0]!.isLookUp) {
+  if (named.length === 1 && !isLookUp(named[0]!)) {
     // With a range on the readings only, `sum(price)` per day may well mean their days.
-    const agrees = bounded.includes(named[0]!) || bounded.every(({ isLookUp }) => isLookUp);
+    const agrees = bounded.includes(named[0]!) || bounded.every(isLookUp);
     return agrees ? named[0] : undefined;
   }
   // `count(distinct owner)` per hour may well mean the hours of the table that is looked up for.
   if (named.length === 1) return only(bounded);
   const candidates = named.length > 1 ? named : axes;
-  const described = only(candidates.filter(({ isLookUp }) => !isLookUp));
+  const described = only(candidates.filter((axis) => !isLookUp(axis)));
   const ranged = only(candidates.filter((axis) => bounded.includes(axis)));
   // Readings in a plain table may just as well be joined to the tags of their devices.
   if (hasWindow && described && ranged && described !== ranged && !ranged.onlyFilters)
@@ -98,8 +116,9 @@ function only(axes: readonly TimeAxis[]): TimeAxis | undefined {
   return axes.length === 1 ? axes[0] : undefined;
 }
 
-function isOnly(columns: readonly Expr[], times: readonly Expr[]): boolean {
-  return columns.length > 0 && columns.every((column) => times.includes(column));
+/** Whether all columns are the same one of the times. A comparison of two times is no range. */
+function isOneOf(columns: readonly Expr[], times: readonly Expr[]): boolean {
+  return new Set(columns).size === 1 && times.includes(columns[0]!);
 }
 
 function isOrdered(definition: FunctionDefinition): boolean {

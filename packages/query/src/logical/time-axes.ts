@@ -24,6 +24,8 @@ export interface TimeAxis {
   readonly tags: ReadonlySet<Expr>;
   /** Its rows describe those of another axis: they are joined to its tags, or only filter it. */
   readonly isLookUp: boolean;
+  /** Tables are joined on this time, which suggests that they hold series. */
+  readonly isShared: boolean;
   /** It is the right side of a semi or anti join. */
   readonly onlyFilters?: true;
   /** An outer join adds rows that lack this time. */
@@ -69,7 +71,7 @@ function derived(node: LogicalNode, exprs: Exprs): readonly TimeAxis[] {
 }
 
 function axisOf(time: Expr, fields: readonly Expr[], tags: readonly Expr[] = []): TimeAxis {
-  const flags = { isLookUp: false, isOptional: false };
+  const flags = { isLookUp: false, isShared: false, isOptional: false };
   return { time, equal: [time], fields: new Set(fields), tags: new Set(tags), ...flags };
 }
 
@@ -233,12 +235,15 @@ function readsOnlyTags({ expr, axis }: Operand): boolean {
 }
 
 function merged(a: TimeAxis, b: TimeAxis): TimeAxis {
+  const onlyFilters = a.onlyFilters ?? b.onlyFilters;
   return {
     time: a.isOptional && !b.isOptional ? b.time : a.time,
     equal: [...a.equal, ...b.equal],
     fields: new Set([...a.fields, ...b.fields]),
     tags: new Set([...a.tags, ...b.tags]),
-    isLookUp: a.isLookUp && b.isLookUp,
+    // A join to tags counts alike before and after the join on time.
+    isLookUp: onlyFilters ? a.isLookUp && b.isLookUp : a.isLookUp || b.isLookUp,
+    isShared: a.isShared || b.isShared || !onlyFilters,
     isOptional: a.isOptional && b.isOptional,
   };
 }
