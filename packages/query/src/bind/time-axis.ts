@@ -63,8 +63,10 @@ function mostBounded(
     one.kind === 'binary' && ['<', '<=', '>', '>='].includes(one.op)
       ? [one.op.startsWith('<') === columnsIn([one.left], scope).length > 0]
       : [false, true];
+  // `a.ts = b.ts` joins two times, and bounds neither.
+  const ranges = conditions.filter((one) => !equatesColumns(one, scope));
   const counts = axes.map(({ equal }) => {
-    const own = conditions.filter((one) => isOneOf(columnsIn([one], scope), equal));
+    const own = ranges.filter((one) => isOnly(columnsIn([one], scope), equal));
     return new Set(own.filter(({ kind }) => kind !== 'isNull').flatMap(sidesOf)).size;
   });
   const most = Math.max(1, ...counts);
@@ -116,9 +118,14 @@ function only(axes: readonly TimeAxis[]): TimeAxis | undefined {
   return axes.length === 1 ? axes[0] : undefined;
 }
 
-/** Whether all columns are the same one of the times. A comparison of two times is no range. */
-function isOneOf(columns: readonly Expr[], times: readonly Expr[]): boolean {
-  return new Set(columns).size === 1 && times.includes(columns[0]!);
+function isOnly(columns: readonly Expr[], times: readonly Expr[]): boolean {
+  return columns.length > 0 && columns.every((column) => times.includes(column));
+}
+
+/** Whether a condition is an equality with columns on both sides. */
+function equatesColumns(condition: Expression, scope: Scope): boolean {
+  if (condition.kind !== 'binary' || condition.op !== '=') return false;
+  return [condition.left, condition.right].every((side) => columnsIn([side], scope).length > 0);
 }
 
 function isOrdered(definition: FunctionDefinition): boolean {
@@ -151,12 +158,9 @@ function equalitiesIn(
 ): Expr[] {
   const isForeign = (part: Expression): boolean =>
     'select' in part || (part.kind === 'column' && !scope.has(part));
-  const hasColumns = (part: Expression): boolean => columnsIn([part], scope).length > 0;
   const site = plainSite(context, scope, 'illegal column name');
   return conditions.flatMap((one) => {
-    const isEquality =
-      one.kind === 'binary' && one.op === '=' && [one.left, one.right].every(hasColumns);
-    if (!isEquality || someExpression(one, isForeign)) return [];
+    if (!equatesColumns(one, scope) || someExpression(one, isForeign)) return [];
     return bindConjuncts(context.dialect.condition(one, scope), site, 'where');
   });
 }
