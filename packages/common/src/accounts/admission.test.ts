@@ -42,6 +42,14 @@ test('large work is not overtaken by later work that would fit', async () => {
   expect([await later.outcome, pool.count('waits')]).toEqual(['admitted', 2]);
 });
 
+test("a query waits for its user's older queries, and never for younger ones", () => {
+  const { pool, ask } = dnode({ user: 40 * MIB });
+  const [oldest, second, third, youngest] = [1, 2, 3, 4].map((since) => newOwner('eve', since));
+  for (const owner of [second, third, oldest]) expect(ask(15, owner).outcome).toBeUndefined();
+  ask(15, youngest);
+  expect([pool.takenBytes('buffers'), pool.waiting('buffers')]).toEqual([45 * MIB, 1]);
+});
+
 test("small work, other users and the server's own work pass a user's queue", () => {
   const { pool, ask } = dnode();
   for (let i = 0; i < 20; i++) ask(12);

@@ -1,13 +1,15 @@
 /** Timeouts, the memory cap per user and the usage of queries, as clients see them. */
 import { ErrorCode } from '@tdnode/common';
 import { until } from '@tdnode/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { HttpStream } from '../http-stream.ts';
 import { SocketClient } from '../websocket-client.ts';
 
 const ENDLESS = 'select count(*) from d.t a, d.t b, d.t c where a.v + b.v + c.v < 0';
+/** What a query is charged for its merge thread. */
+const THREAD_BYTES = 15 * 1024 * 1024;
 
 let server: Taosd;
 beforeAll(async () => {
@@ -90,14 +92,19 @@ test("open results may be larger than one user's cap, and freeing them unread gi
 
 test('a query that waits is listed, and ends by kill, timeout or disconnect', async () => {
   const clients = new AbortController();
+  onTestFinished(() => clients.abort());
   const outcomes: unknown[] = [];
   const waiting = "select kill_id from performance_schema.perf_queries where waits_for = 'buffers'";
-  // The user's memory has room for two threads at most.
-  const running = [1, 2, 3, 4].map(async () =>
-    outcomes.push(await ask(ENDLESS, '', clients.signal).catch((error: Error) => error.name)),
-  );
-  let id: unknown;
-  await until(async () => (id = (await sql(server, waiting))[1]?.[0]) !== undefined);
+  const placed = `${waiting} or memory_bytes >= ${THREAD_BYTES}`;
+  // The user's memory has room for two threads at most. A query waits only for older ones, so each
+  // must have asked for its thread before the next starts.
+  const running: Promise<unknown>[] = [];
+  for (let count = 1; count <= 4; count++) {
+    const outcome = ask(ENDLESS, '', clients.signal).catch((error: Error) => error.name);
+    running.push(outcome.then((value) => outcomes.push(value)));
+    await until(async () => expect(await sql(server, placed)).toHaveLength(count));
+  }
+  const [id] = (await sql(server, waiting))[1]!;
   expect((await ask(ENDLESS, '?query_timeout=0.2')).detail).toContain('query_timeout');
   await sql(server, `kill query ${String(id)}`);
   await until(() => expect(outcomes).toMatchObject([{ code: ErrorCode.TSC_QUERY_CANCELLED }]));
