@@ -17,6 +17,7 @@ import {
 import type { ColumnScratch } from '../codec/column-scratch.ts';
 import { nullBits } from '../cursor/vectors.ts';
 import { arrayType, type BufferViews, type GroupPool } from './group-pool.ts';
+import { prefetchRuns } from './prefetch.ts';
 import type { RunRange } from './run-list.ts';
 import {
   copyFloat64,
@@ -69,6 +70,7 @@ export function gatherColumn(
   scratch: ColumnScratch,
 ): Vector {
   if (isStringType(column.type)) return gatherStrings(pool, range, column, rows, scratch);
+  prefetchRuns(pool, range, column.indexOf, rows);
   const target = scratch.f64(rows);
   const { runBegin, runLast } = range;
   let to = 0;
