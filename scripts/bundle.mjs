@@ -69,10 +69,18 @@ const script = {
 };
 
 /**
- * Libraries that are imported by name, and loaded at their first use. Prefer this to an `import()` of the module that uses
- * one: esbuild would wrap everything that the module imports in lazy initializers, and drop less unused code.
+ * Libraries that are imported by name, and loaded at their first use. Do not `import()` the module that uses one:
+ * esbuild would wrap everything that the module imports in lazy initializers. That keeps unused code, and turns constants and
+ * classes into variables, which V8 loads and checks at each use.
  */
-const DEFERRED = new Set(['re2js', 'pbf', 'prom-client', 'hyparquet-writer']);
+const DEFERRED = new Set([
+  're2js',
+  'pbf',
+  'prom-client',
+  'hyparquet-writer',
+  'flatbuffers',
+  '@aws-sdk/client-s3',
+]);
 /** What fastify requires only for features that are not used here, or shares with the programs. */
 const FASTIFY_PARTS = [
   '@fastify/ajv-compiler',
@@ -142,6 +150,11 @@ const own = await build({
   },
   plugins: [...optional.map(({ plugin }) => plugin), separateLibraries, ownModules],
 });
+for (const [file, { imports }] of Object.entries(own.metafile.inputs)) {
+  const lazy = imports.find(({ kind, external }) => kind === 'dynamic-import' && !external);
+  if (lazy !== undefined)
+    throw new Error(`${file} must import ${lazy.path} statically: see DEFERRED in this script`);
+}
 const foreign = await build({
   ...script,
   entryPoints: libraries,

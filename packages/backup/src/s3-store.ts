@@ -1,6 +1,16 @@
 /** A backup target in an S3 bucket. */
 import { createHash } from 'node:crypto';
-import * as s3 from '@aws-sdk/client-s3';
+import {
+  AbortMultipartUploadCommand,
+  CompleteMultipartUploadCommand,
+  CreateMultipartUploadCommand,
+  DeleteObjectCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  PutObjectCommand,
+  UploadPartCommand,
+  type CompletedPart,
+} from '@aws-sdk/client-s3';
 import { inParts } from './in-parts.ts';
 import {
   byKey,
@@ -65,7 +75,7 @@ export class S3Store implements ObjectStore {
     await this.#client.request(
       { action: 'write', key, bytes: body.length, signal },
       async (client, how) =>
-        required((await client.send(new s3.PutObjectCommand(input), how)).ETag, 'ETag'),
+        required((await client.send(new PutObjectCommand(input), how)).ETag, 'ETag'),
     );
     return body;
   }
@@ -75,31 +85,31 @@ export class S3Store implements ObjectStore {
     const write = <T>(bytes: number, attempt: Attempt<T>): Promise<T> =>
       this.#client.request({ action: 'write', key, bytes, signal }, attempt);
     const UploadId = await write(0, async (client, how) => {
-      const begun = await client.send(new s3.CreateMultipartUploadCommand(this.#place(key)), how);
+      const begun = await client.send(new CreateMultipartUploadCommand(this.#place(key)), how);
       return required(begun.UploadId, 'UploadId');
     });
     const upload = { ...this.#place(key), UploadId };
     try {
-      const Parts: s3.CompletedPart[] = [];
+      const Parts: CompletedPart[] = [];
       let last: Buffer = Buffer.alloc(0);
       for await (last of parts) {
         const part = { ...upload, PartNumber: Parts.length + 1, ...withChecksum(last) };
         const ETag = await write(last.length, async (client, how) =>
-          required((await client.send(new s3.UploadPartCommand(part), how)).ETag, 'ETag'),
+          required((await client.send(new UploadPartCommand(part), how)).ETag, 'ETag'),
         );
         Parts.push({ PartNumber: part.PartNumber, ETag });
       }
       const end = { ...upload, MultipartUpload: { Parts } };
       // If the response to an earlier attempt was lost, the upload has ended. `put` finds out how.
       await write(PART_BYTES, (client, how) =>
-        client.send(new s3.CompleteMultipartUploadCommand(end), how).catch(unless('NoSuchUpload')),
+        client.send(new CompleteMultipartUploadCommand(end), how).catch(unless('NoSuchUpload')),
       );
       return last;
     } catch (error) {
       // If this fails too, the first error is the one to report; a lifecycle rule of the bucket removes the parts.
       await Promise.allSettled([
         this.#client.attemptOnce(
-          (client, how) => client.send(new s3.AbortMultipartUploadCommand(upload), how),
+          (client, how) => client.send(new AbortMultipartUploadCommand(upload), how),
           AbortSignal.timeout(ABORT_UPLOAD_MS),
         ),
       ]);
@@ -117,7 +127,7 @@ export class S3Store implements ObjectStore {
     const request = { action: 'read', key, bytes: range?.length ?? 0, signal };
     return this.#client.request(request, async (client, how) => {
       try {
-        return await bytesOf(await client.send(new s3.GetObjectCommand(input), how), range);
+        return await bytesOf(await client.send(new GetObjectCommand(input), how), range);
       } catch (error) {
         return (error as Error).name === 'InvalidRange'
           ? new Uint8Array(0)
@@ -137,7 +147,7 @@ export class S3Store implements ObjectStore {
       const { objects, token } = await this.#client.request(
         { action: 'list', key: prefix, signal },
         async (client, how) =>
-          pageOf(await client.send(new s3.ListObjectsV2Command(input), how), Prefix),
+          pageOf(await client.send(new ListObjectsV2Command(input), how), Prefix),
       );
       const isRepeated = objects.length > 0 && objects.every(({ key }) => sizes.has(key));
       if (tokens.has(token) || (isRepeated && token !== undefined))
@@ -160,7 +170,7 @@ export class S3Store implements ObjectStore {
   /** S3 responds with 204. After any other success, the object must be seen to be gone. */
   async #remove(key: string, signal: AbortSignal): Promise<void> {
     const output = await this.#client.request({ action: 'remove', key, signal }, (client, how) =>
-      client.send(new s3.DeleteObjectCommand(this.#place(key)), how).catch(unless('NoSuchKey')),
+      client.send(new DeleteObjectCommand(this.#place(key)), how).catch(unless('NoSuchKey')),
     );
     if (output === undefined || output.$metadata.httpStatusCode === 204) return;
     if ((await this.get(key, signal, { offset: 0, length: 1 })) !== undefined)

@@ -6,6 +6,7 @@ import { EncryptingStore } from './encrypting-store.ts';
 import { FolderStore } from './folder-store.ts';
 import { invalidSetting, type ObjectStore } from './object-store.ts';
 import { checkBucket, type BucketSettings, type S3Style } from './s3-settings.ts';
+import { S3Store } from './s3-store.ts';
 
 /** The parameters that describe the target; each is empty if it is not set. */
 export type TargetSettings = Pick<
@@ -35,7 +36,6 @@ export async function openTarget(
   if (place === undefined) return undefined;
   const key = await readBackupKey(settings.backupKeyFile, environment['TAOS_BACKUP_KEY']);
   if ('folder' in place) return new EncryptingStore(new FolderStore(place.folder), key);
-  const { S3Store } = await import('./s3-store.ts');
   return new EncryptingStore(new S3Store(place), key);
 }
 

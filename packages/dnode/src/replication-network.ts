@@ -11,7 +11,7 @@ import {
 } from '@tdnode/common';
 import { vnodeCalls, type DnodeAddress, type VnodeService } from '@tdnode/contracts';
 import { MNODE_VGID } from '@tdnode/mnode';
-import type { PeerAddress, SendLane, Transport } from '@tdnode/sync';
+import { Transport, transportTiming, type PeerAddress, type SendLane } from '@tdnode/sync';
 import type { EngineClient } from '@tdnode/vnode';
 import type { ClusterMap } from './cluster-map.ts';
 import type { ClusterRpc } from './cluster-rpc.ts';
@@ -237,9 +237,8 @@ export class ReplicationNetwork {
 
   async #open(port: number): Promise<Transport> {
     const { config, rpc, engines, mnode, clock, logger, identity } = this.#options;
-    const sync = await import('@tdnode/sync');
     const { dnodeId, clusterId } = identity();
-    const transport = new sync.Transport({
+    const transport = new Transport({
       self: { dnodeId, endPoint: `${config.fqdn}:${config.serverPort}` },
       listen: listenAddress(config.listenHost, port),
       keys: rpc.secret.replication,
@@ -248,7 +247,7 @@ export class ReplicationNetwork {
       random: systemRandom,
       logger,
       tls: rpc.tls,
-      timing: sync.transportTiming(config.electionTimeout),
+      timing: transportTiming(config.electionTimeout),
     });
     transport.onFrame((from, vgId, bytes) => {
       if (vgId === NO_VGROUP) this.#receiveForwarded(from, bytes);

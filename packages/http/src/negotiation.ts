@@ -4,6 +4,7 @@
  */
 import { timeZone, type TimeZone } from '@tdnode/common';
 import { acceptsType } from './accept.ts';
+import { ArrowRows } from './arrow/arrow-rows.ts';
 import type { ResponseFormat } from './response-format.ts';
 import type { RowFormat, RowsResult, TimeForm, TimeOptions } from './row-format.ts';
 import { TextRows } from './text-rows.ts';
@@ -25,14 +26,13 @@ export interface TimePreferences {
 
 const UTC = timeZone('UTC');
 
-/** Chooses the row format. Only Arrow, whose code is loaded on demand, gives a promise. */
+/** Chooses the row format. */
 export function rowFormatOf(
   result: RowsResult,
   timePreferences: TimePreferences,
   { accept, responseFormat }: FormatPreferences,
-): RowFormat | Promise<RowFormat> {
-  if (acceptsType(accept, 'application/vnd.apache.arrow.stream'))
-    return import('./arrow/arrow-rows.ts').then(({ ArrowRows }) => new ArrowRows(result));
+): RowFormat {
+  if (acceptsType(accept, 'application/vnd.apache.arrow.stream')) return new ArrowRows(result);
   const times = timesOf(result, timePreferences);
   if (acceptsType(accept, 'text/csv')) return TextRows.of(result, times, 'csv');
   if (responseFormat === 2) return TextRows.of(result, times, 'json2');

@@ -111,7 +111,7 @@ export class RestApi {
       const sending = this.#sendRows(
         reply,
         result,
-        format instanceof Promise ? await format : format,
+        format,
         responseFormat === 3 && (assumesDrivers || isTdengine3Driver(raw)),
       );
       if (sending !== undefined) await sending;
