@@ -46,6 +46,16 @@ function drained(output: Writable): Promise<unknown> {
   });
 }
 
+/**
+ * When a thread first detaches a buffer, V8 discards all optimized code that reads typed arrays. A
+ * server's main thread does so at its first large request, so it is better done before any exists.
+ * Engines are left alone: they can ingest without detaching, and their code is faster until then.
+ */
+function detachFirstBuffer(): void {
+  const buffer = new ArrayBuffer(1);
+  structuredClone(buffer, { transfer: [buffer] });
+}
+
 /** Runs the program `name` with this process's arguments, and exits with its status. */
 export async function runProgram(name: string): Promise<never> {
   setRuntimeFlags();
@@ -55,6 +65,7 @@ export async function runProgram(name: string): Promise<never> {
     const code = `${readFileSync(file, 'utf8')}\n//# sourceURL=launcher.js`;
     const launcher = `data:text/javascript;base64,${Buffer.from(code).toString('base64')}`;
     shareLaunch({ folder, sources: pinSources(folder), launcher });
+    detachFirstBuffer();
   }
   const program = new Bundles(folder, sharedLaunch()?.sources).load(name) as Program;
   const status = await program.main(process.argv.slice(2));
