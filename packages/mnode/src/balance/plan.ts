@@ -233,9 +233,10 @@ class Draft {
 
   /** Returns the score that a dnode would have with `more` additional vnodes. */
   scoreWith(id: number, more: number): number {
-    const dnode = this.#dnodes.get(id)!;
+    const { cores, hasMnode, load, disks = [] } = this.#dnodes.get(id)!;
     const vnodes = (this.#vnodes.get(id) ?? 0) + more;
-    return placementScore({ ...dnode, vnodes }, this.#input.mnodeEqualVnodeNum);
+    const dnode = { id, cores, hasMnode, load, disks, vnodes };
+    return placementScore(dnode, this.#input.mnodeEqualVnodeNum);
   }
 
   /** Returns the dnodes that may get a replica of the vgroup. */

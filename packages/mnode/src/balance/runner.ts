@@ -327,6 +327,7 @@ export class BalanceRunner {
   }
 
   #isLost(vgId: number, dnodeId: number): boolean {
+    if (this.#missingSince.size === 0) return false;
     const { clock, config } = this.#context;
     const since = this.#missingSince.get(`${vgId}:${dnodeId}`);
     const limit = LOST_INTERVALS * config.cluster.statusInterval * 1000;

@@ -136,10 +136,15 @@ function tooFewDnodes({ cluster }: Context, db: DbState, usable: number): TaosEr
 
 /** Returns the dnodes that currently accept vnodes, with their vnode and leader counts. */
 export function placeableDnodes({ cluster }: Pick<Context, 'cluster'>): PlaceableDnode[] {
-  return usableDnodes(cluster).map((dnode) => ({
-    ...dnode,
-    vnodes: vnodeCount(cluster.state, dnode.id),
-    leaders: cluster.state.vgroups.firstsOn(dnode.id),
+  return usableDnodes(cluster).map(({ id, cores, hasMnode, load, disks = [], zone }) => ({
+    id,
+    cores,
+    hasMnode,
+    load,
+    disks,
+    zone,
+    vnodes: vnodeCount(cluster.state, id),
+    leaders: cluster.state.vgroups.firstsOn(id),
   }));
 }
 

@@ -80,7 +80,7 @@ function quoted(value: string | number): string {
  */
 export function versionMismatch(reported: string, expected: string): Mismatch | undefined {
   const line = (version: string): string => version.split('.').slice(0, 2).join('.');
-  if (line(reported) === line(expected)) return undefined;
+  if (reported === expected || line(reported) === line(expected)) return undefined;
   return {
     reason: 'version not match',
     detail: `it runs version ${reported}, the cluster ${expected}`,

@@ -43,11 +43,13 @@ export function mnodeList({ state, self }: ClusterView): DnodeAddress[] {
 
 /** Returns the newest version of each vgroup whose replica in `vnodes` is behind it. */
 export function leaderVersions(view: ClusterView, vnodes: readonly VnodeReport[]): LeaderVersion[] {
-  return vnodes.flatMap(({ vgId, version }) => {
+  const versions: LeaderVersion[] = [];
+  for (const { vgId, version } of vnodes) {
     const place = findVgroup(view.state, vgId);
     const newest = place === undefined ? 0 : newestVersionOf(view, place.vgroup);
-    return newest > version ? [{ vgId, version: newest }] : [];
-  });
+    if (newest > version) versions.push({ vgId, version: newest });
+  }
+  return versions;
 }
 
 /**
@@ -70,7 +72,8 @@ export function repairCommands(
     }
     return hashes.get(place.db)!;
   };
-  for (const { vgId, ...vnode } of report.vnodes) {
+  for (const vnode of report.vnodes) {
+    const { vgId } = vnode;
     reported.add(vgId);
     const place = findVgroup(view.state, vgId);
     if (place === undefined) {

@@ -1,6 +1,6 @@
 /** Pure queries over the sdb combined with the status reports. */
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
-import type { ReplicaRole, VgroupMembers } from '@tdnode/contracts';
+import type { ReplicaRole, VgroupMembers, VnodeReport } from '@tdnode/contracts';
 import { mayTakeVnode, type BalanceDnode } from '../balance/eligibility.ts';
 import type { BalanceVgroup } from '../balance/plan.ts';
 import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
@@ -54,10 +54,11 @@ export function vnodeCount(state: SdbState, dnodeId: number): number {
   return state.vgroups.on(dnodeId).size;
 }
 
-/** A vgroup's leader, and the membership in its log. */
+/** A vgroup's leader, the membership in its log, and its last report. */
 export interface Leader {
   readonly dnodeId: number;
   readonly members: VgroupMembers;
+  readonly report: VnodeReport;
 }
 
 /**
@@ -66,7 +67,7 @@ export interface Leader {
  */
 export function leaderOf(view: ClusterView, vgroup: VgroupState): Leader | undefined {
   const claimants = view.liveness.claimantsOf(vgroup.vgId);
-  if (claimants.length === 0) return undefined;
+  if (claimants.length < 2) return leaderAmong(view, vgroup.vgId, claimants);
   const holders = holdersOf(vgroup).filter((id) => claimants.includes(id));
   return leaderAmong(view, vgroup.vgId, holders) ?? leaderAmong(view, vgroup.vgId, claimants);
 }
@@ -79,12 +80,11 @@ function leaderAmong(
   let term = -1;
   let leader: Leader | undefined;
   for (const dnodeId of dnodeIds) {
-    const report = view.liveness.isOnline(dnodeId)
-      ? view.liveness.of(dnodeId).vnodes.get(vgId)
-      : undefined;
+    const { isOnline, vnodes } = view.liveness.of(dnodeId);
+    const report = isOnline ? vnodes.get(vgId) : undefined;
     if (report?.role !== 'master' || report.members === undefined || report.term <= term) continue;
     term = report.term;
-    leader = { dnodeId, members: report.members };
+    leader = { dnodeId, members: report.members, report };
   }
   return leader;
 }
@@ -106,8 +106,9 @@ export function roleOf(view: ClusterView, vgroup: VgroupState, dnodeId: number):
 /** Returns the last version that the leader has reported or, without a leader, that any replica has. */
 export function newestVersionOf(view: ClusterView, vgroup: VgroupState): number {
   const leader = leaderOf(view, vgroup);
-  const dnodeIds = leader === undefined ? vgroup.replicas : [leader.dnodeId];
-  const versions = dnodeIds.map((id) => view.liveness.of(id).vnodes.get(vgroup.vgId)?.version ?? 0);
+  if (leader !== undefined) return leader.report.version;
+  const { vgId, replicas } = vgroup;
+  const versions = replicas.map((id) => view.liveness.of(id).vnodes.get(vgId)?.version ?? 0);
   return Math.max(0, ...versions);
 }
 
@@ -275,11 +276,10 @@ export function balanceVgroups(
   return Array.from(allVgroups(view.state), ({ db, vgroup }) => {
     const { vgId, replicas, move } = vgroup;
     const leader = leaderOf(view, vgroup);
-    const report = leader && view.liveness.of(leader.dnodeId).vnodes.get(vgId);
     return {
       vgId,
       replicas,
-      bytes: report?.storage ?? 0,
+      bytes: leader?.report.storage ?? 0,
       wanted: db.options.replica,
       move,
       isPinned: vgroup.marks.pinnedAt === view.state.nextDnodeId,
@@ -310,7 +310,8 @@ export function memberOn(
   { voters, learners }: Pick<VgroupMembers, 'voters' | 'learners'>,
   dnodeId: number,
 ): number | undefined {
-  return [...voters, ...learners].find((id) => dnodeOf(id) === dnodeId);
+  const isThere = (id: number): boolean => dnodeOf(id) === dnodeId;
+  return voters.find(isThere) ?? learners.find(isThere);
 }
 
 /**
