@@ -1,5 +1,6 @@
 /** What clusters of different releases must agree on, and the decoding of any bytes. */
 import { createHash } from 'node:crypto';
+import { gzipSync } from 'node:zlib';
 import { decode, encode } from '@tdnode/codec';
 import { SqlType, TaosError, f64Vector, seededRandom, vectorValue } from '@tdnode/common';
 import { stringVector } from '@tdnode/query';
@@ -97,22 +98,44 @@ test('rows arrive exactly and in order, however they are cut into writes', () =>
   }
 });
 
-test('damaged bytes are refused, or decode to no more values than they have bytes', () => {
-  const bytes = encode(request, [blockOf(1, 20)]);
-  for (let at = 0; at < bytes.length; at++) {
-    expect(() => decode(request, bytes.subarray(0, at))).toThrow(TaosError);
-    for (const length of [1, 6]) {
-      let values = 0;
-      try {
-        for (const { batch } of decode(request, bytes.slice().fill(255, at, at + length)))
-          values += batch.rows * batch.columns.length;
-      } catch (error) {
-        if (!(error instanceof TaosError)) throw error;
-      }
-      expect(values).toBeLessThanOrEqual(bytes.length);
-    }
-  }
+test.each([[[7, 8]], [[2 ** 53 - 1, 1]], [[undefined, 2 ** 52]], [[undefined, undefined]]])(
+  'version 2 carries the uids %j of a block',
+  (uids) => {
+    const block = blockOf(1, 20);
+    const tables = block.tables.map((table, i) => ({ ...table, uid: uids[i] }));
+    const bytes = encode(request, [{ ...block, tables }], VERSION_2.level);
+    const [arrived] = decode(request, bytes, VERSION_2.level);
+    expect(arrived.tables).toEqual(tables);
+    expect(rowsOf(arrived)).toEqual(rowsOf(block));
+  },
+);
+
+test('consecutive uids add under a bit per table to a compressed write', () => {
+  const tables = Array.from({ length: 5000 }, (_, i) => ({ name: `d${i}`, uid: 1e6 + i, rows: 1 }));
+  const block = { ...blockOf(1, tables.length), tables };
+  const sizeAt = (level: number) => gzipSync(encode(request, [block], level)).length;
+  expect(sizeAt(VERSION_2.level) - sizeAt(0)).toBeLessThan(tables.length / 8);
 });
+
+test.each([0, VERSION_2.level])(
+  'level %i: damaged bytes are refused, or decode to no more values than they have bytes',
+  (level) => {
+    const bytes = encode(request, [blockOf(1, 20)], level);
+    for (let at = 0; at < bytes.length; at++) {
+      expect(() => decode(request, bytes.subarray(0, at), level)).toThrow(TaosError);
+      for (const length of [1, 6]) {
+        let values = 0;
+        try {
+          for (const { batch } of decode(request, bytes.slice().fill(255, at, at + length), level))
+            values += batch.rows * batch.columns.length;
+        } catch (error) {
+          if (!(error instanceof TaosError)) throw error;
+        }
+        expect(values).toBeLessThanOrEqual(bytes.length);
+      }
+    }
+  },
+);
 
 test('version 1 of the messages, columns and hashes does not change', () => {
   const calls = Object.values(targetCalls).map(
@@ -136,5 +159,5 @@ test('nor does version 2', () => {
     (call) =>
       `${call.name} ${requestShape(call.request).describe(level)} ${call.response.describe(level)}`,
   );
-  expect(sha(calls.join())).toMatchInlineSnapshot(`"e09ac9f3796f6913"`);
+  expect(sha(calls.join())).toMatchInlineSnapshot(`"c4b0fe40e8afc9ab"`);
 });

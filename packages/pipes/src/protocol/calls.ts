@@ -21,7 +21,15 @@ import {
   type Shape,
   type TypeOf,
 } from '@tdnode/codec';
-import { COLUMNS_MAX, SqlType, TAGS_MAX, f64Vector, type Batch } from '@tdnode/common';
+import {
+  COLUMNS_MAX,
+  SqlType,
+  TAGS_MAX,
+  f64Vector,
+  type Batch,
+  type ByteReader,
+  type ByteWriter,
+} from '@tdnode/common';
 import {
   Level,
   call,
@@ -36,7 +44,7 @@ import {
   type Service,
 } from '@tdnode/contracts';
 import { GROUP_TABLES } from '@tdnode/taosc';
-import { readColumn, writeColumn } from './columns.ts';
+import { readColumn, readDoubles, writeColumn } from './columns.ts';
 
 /** A path, which a call's name follows, and the level at which its shapes are encoded. */
 export const VERSION_1 = { path: '/pipe/1/', level: 0 } as const;
@@ -124,7 +132,7 @@ export type Conflict = TypeOf<typeof conflict>;
 
 const blockHead = struct({
   layout,
-  tables: list(struct({ ...table, rows: count }), BLOCK_TABLES),
+  tables: list(struct({ name, rows: count }), BLOCK_TABLES),
   /**
    * What a row does to a stored one: `fill` keeps that, `replace` overwrites the layout's columns,
    * and `erase` deletes it. Default: as the sender's `update` says. All blocks of a write have one mode.
@@ -134,22 +142,46 @@ const blockHead = struct({
 
 /** Rows of one schema, table after table, with their stored times. */
 export interface Block extends TypeOf<typeof blockHead> {
+  readonly tables: readonly BlockTable[];
   readonly batch: Batch;
+}
+
+interface BlockTable {
+  readonly name: string;
+  readonly uid?: number;
+  readonly rows: number;
+}
+
+/** As a column, consecutive uids compress to almost nothing. A missing one is NULL. */
+function writeUids(out: ByteWriter, tables: readonly BlockTable[]): void {
+  const uids = new Float64Array(tables.map(({ uid }) => uid ?? NaN));
+  writeColumn(out, f64Vector(uids), SqlType.BIGINT, uids.length);
+}
+
+function readUids(reader: ByteReader, tables: readonly BlockTable[]): BlockTable[] {
+  const uids = readDoubles(reader, tables.length);
+  return tables.map((one, i) => {
+    const uid = uids[i] ?? NaN;
+    return Number.isNaN(uid) ? one : { name: one.name, uid, rows: one.rows };
+  });
 }
 
 const block: Shape<Block> = {
   ...blockHead,
-  describe: (level) => `${blockHead.describe(level)} columns`,
+  describe: (level) =>
+    `${blockHead.describe(level)} ${level >= VERSION_2.level ? 'uids ' : ''}columns`,
   write(out, value, level) {
     const { rows, columns } = value.batch;
     blockHead.write(out, value, level);
+    if (level >= VERSION_2.level) writeUids(out, value.tables);
     value.layout.columns.forEach(({ type }, i) => writeColumn(out, columns[i]!, type, rows));
   },
   read(reader, level) {
     const head = blockHead.read(reader, level);
-    const rows = head.tables.reduce((sum, one) => sum + one.rows, 0);
+    const tables = level >= VERSION_2.level ? readUids(reader, head.tables) : head.tables;
+    const rows = tables.reduce((sum, one) => sum + one.rows, 0);
     const columns = head.layout.columns.map(({ type }) => readColumn(reader, type, rows));
-    return { ...head, batch: { rows, columns } };
+    return { ...head, tables, batch: { rows, columns } };
   },
 };
 
@@ -159,12 +191,7 @@ const times = leaf<Float64Array>(
     out.varint(values.length);
     writeColumn(out, f64Vector(values), SqlType.TIMESTAMP, values.length);
   },
-  (reader) => {
-    const vector = readColumn(reader, SqlType.TIMESTAMP, reader.varint());
-    if (vector.kind === 'f64') return vector.data;
-    reader.fail('times that are no doubles');
-    return new Float64Array(0);
-  },
+  (reader) => readDoubles(reader, reader.varint()),
 );
 
 /** The rows of a table in `[from, to]`. The spans of a table ascend. */

@@ -53,6 +53,14 @@ export function readColumn(reader: ByteReader, type: SqlType, rows: number): Vec
   return f64Vector(readDecimals(reader, rows, SCALES[form] ?? 1, type === SqlType.FLOAT));
 }
 
+/** Reads a column that must consist of doubles, as times and uids do. */
+export function readDoubles(reader: ByteReader, rows: number): Float64Array {
+  const vector = readColumn(reader, SqlType.DOUBLE, rows);
+  if (vector.kind === 'f64') return vector.data;
+  reader.fail('64-bit integers in a column of doubles');
+  return new Float64Array(0);
+}
+
 function unscaled(scaled: number, scale: number, isFloat: boolean): number {
   const value = scale === 1 ? scaled : scaled / scale;
   return isFloat ? Math.fround(value) : value;
