@@ -18,6 +18,11 @@ const MAJOR_GROWTH_BYTES = 16 * MIB;
  * with the pressure, since a process that is full would be killed.
  */
 const WORK_PER_COLLECTION = { atFirst: 20, whenFull: 2 };
+/**
+ * What survives a collection may die without further growth, as the cursors of a large query do. A
+ * full process therefore collects again after this time, or after the longest pause above if that is more.
+ */
+const SURVIVAL_MS = 1000;
 
 /** The measurements of one thread. */
 export interface HeapGauge {
@@ -25,6 +30,8 @@ export interface HeapGauge {
   heldBytes(): number;
   /** The time that the thread has not been idle. */
   activeMs(): number;
+  /** Monotonic time. */
+  nowMs(): number;
 }
 
 /** Runs one kind of collection, when the heap has grown and enough other work has been done. */
@@ -37,6 +44,8 @@ export class PacedCollector {
   /** When the last collection ended, in active time, and its duration. */
   #endedMs = 0;
   #tookMs = 0;
+  /** The monotonic time from which the survivors of the last collection may be garbage. */
+  #doubtfulAt = 0;
 
   constructor(gauge: HeapGauge, growthBytes: number, collect: () => void) {
     this.#gauge = gauge;
@@ -48,6 +57,7 @@ export class PacedCollector {
     const gauge = this.#gauge;
     const held = gauge.heldBytes();
     this.#lowestBytes = Math.min(this.#lowestBytes, held);
+    if (pressure === 1 && gauge.nowMs() >= this.#doubtfulAt) this.#lowestBytes = 0;
     if (held - this.#lowestBytes <= this.#growthBytes) return;
     const began = gauge.activeMs();
     const { atFirst, whenFull } = WORK_PER_COLLECTION;
@@ -57,6 +67,7 @@ export class PacedCollector {
     this.#endedMs = gauge.activeMs();
     this.#tookMs = this.#endedMs - began;
     this.#lowestBytes = gauge.heldBytes();
+    this.#doubtfulAt = gauge.nowMs() + Math.max(SURVIVAL_MS, this.#tookMs * atFirst);
   }
 }
 
@@ -66,6 +77,7 @@ const ownHeap: HeapGauge = {
     return getHeapStatistics().external_memory + (old?.space_used_size ?? 0);
   },
   activeMs: () => performance.eventLoopUtilization().active,
+  nowMs: () => performance.now(),
 };
 
 /** Collects this thread's garbage early while there is `memoryPressure`. Needs `--expose-gc`. */
