@@ -89,6 +89,8 @@ test.each([
   `select count(*) from t where repeat(s, 2000) like '%${'a'.repeat(500)}b'`,
   `select count(*) from t where position('${'a'.repeat(500)}b', repeat(s, 2000)) > 0`,
   `select count(*) from t x join t y on repeat(concat(x.s, y.s), 1000) like '%${'a'.repeat(500)}b'`,
+  `with w as (select time_bucket(1d, ts) as ts, repeat(s, 2000) as s from t limit 100)
+   select x.s from (select * from w order by ts) x join (select * from w order by ts) y on x.ts = y.ts`,
 ])('wide values and long patterns run in short slices, %#', async (sql) => {
   const { longestSlice, largestBatch, refusal } = await measure(sql);
   expect(refusal).toBe('');

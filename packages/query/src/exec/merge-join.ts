@@ -3,7 +3,14 @@
  * and all rows of one timestamp, which are joined through a hash of the other keys. Pairs are
  * recorded by row number, and copied when a batch is used up.
  */
-import { batchBytes, batchRows, type Batch, type Claim, type Precision } from '@tdnode/common';
+import {
+  MAX_BATCH_ROWS,
+  batchBytes,
+  batchRows,
+  type Batch,
+  type Claim,
+  type Precision,
+} from '@tdnode/common';
 import { grownInts } from '../functions/aggregator.ts';
 import { isNull } from '../functions/cells.ts';
 import { NO_ROW, concatBatches, sliceBatch, takeRows } from '../operators/vectors.ts';
@@ -71,6 +78,10 @@ class Side {
     this.#claim = claim;
   }
 
+  get rowBytes(): number {
+    return batchBytes(this.batch) / this.batch.rows;
+  }
+
   get isShort(): boolean {
     return this.row >= this.end;
   }
@@ -121,9 +132,11 @@ class Pairs {
   readonly #left: Side;
   readonly #right: Side;
   readonly #claim: Claim;
-  readonly #leftRows: Int32Array;
-  readonly #rightRows: Int32Array;
+  readonly #leftRows = new Int32Array(MAX_BATCH_ROWS);
+  readonly #rightRows = new Int32Array(MAX_BATCH_ROWS);
   #noted = 0;
+  /** The most pairs per batch, which is less for long strings. */
+  #size = 0;
   /** A key keeps its number from one time to the next, so nothing is cleared in between. */
   readonly #keys: Groups;
   /** By key: its first right row of the current time, and the round in which that was set. */
@@ -134,20 +147,18 @@ class Pairs {
   #next: Int32Array = new Int32Array(0);
 
   constructor(node: MergeJoin, left: Side, right: Side, claim: Claim) {
-    const size = batchRows(node.outputs.length);
     this.#node = node;
     this.#left = left;
     this.#right = right;
     this.#claim = claim;
-    this.#leftRows = new Int32Array(size);
-    this.#rightRows = new Int32Array(size);
     this.#keys = new Groups(node.leftKeys.length);
   }
 
   /** Joins until one side needs more rows. */
   *join(): Generator<Batch> {
     const [left, right] = [this.#left, this.#right];
-    const { areUnique, leftKeys } = this.#node;
+    const { areUnique, leftKeys, outputs } = this.#node;
+    this.#size = batchRows(outputs.length, left.rowBytes + right.rowBytes);
     const isOneToOne = areUnique[0] && areUnique[1] && leftKeys.length === 0;
     while (!left.isShort && !right.isShort) {
       const [a, b] = [left.times[left.row]!, right.times[right.row]!];
@@ -155,7 +166,7 @@ class Pairs {
       else if (a < b) left.row++;
       else if (a > b) right.row++;
       else yield* this.#joinRuns();
-      if (this.#noted === this.#leftRows.length) yield this.#take();
+      if (this.#noted === this.#size) yield this.#take();
     }
     if (this.#noted > 0) yield this.#take();
   }
@@ -164,7 +175,7 @@ class Pairs {
     const [left, right] = [this.#left, this.#right];
     const [a, b, leftRows, rightRows] = [left.times, right.times, this.#leftRows, this.#rightRows];
     let [i, j, noted] = [left.row, right.row, this.#noted];
-    while (i < left.end && j < right.end && noted < leftRows.length) {
+    while (i < left.end && j < right.end && noted < this.#size) {
       if (a[i]! < b[j]!) i++;
       else if (a[i]! > b[j]!) j++;
       else {
@@ -186,7 +197,7 @@ class Pairs {
       for (let match = this.#heads[key]!; match !== NO_ROW; match = this.#next[match]!) {
         this.#leftRows[this.#noted] = left.row;
         this.#rightRows[this.#noted++] = match;
-        if (this.#noted === this.#leftRows.length) yield this.#take();
+        if (this.#noted === this.#size) yield this.#take();
       }
     }
   }
