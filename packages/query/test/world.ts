@@ -131,6 +131,7 @@ export async function queryAt(
   const host: PlanHost = {
     open: (target) => stream(sent(target.fragment), scans.get(target.vgId)!),
     pause: () => Promise.resolve(),
+    isDue: () => false,
   };
   const rows: Value[][] = [];
   for await (const batch of runPlan(plan, host)) {

@@ -129,7 +129,7 @@ export class PartJoiner {
     for (const { rows, columns } of left) {
       const keys = leftKeys.map((at) => columns[at]!);
       for (let row = 0; row < rows; row = sameRowsEnd(keys, row, rows)) groups.groupAt(keys, row);
-      if (this.#host.isDue?.() ?? true) await this.#host.pause();
+      if (this.#host.isDue()) await this.#host.pause();
     }
     for await (const batch of right) {
       const keys = rightKeys.map((at) => batch.columns[at]!);

@@ -21,9 +21,6 @@ import { arrange, type Partitions } from './partitions.ts';
 import { UNITS_PER_ROW, type RunningHost } from './plan-host.ts';
 import { evaluateOver } from './row-steps.ts';
 
-/** Pairs tested between two pauses if the host has no `isDue`. */
-const PAIRS_PER_PAUSE = 65_536;
-
 /** The options of a `Probe`. */
 interface ProbeOptions {
   /** Whether to record in `used` which right rows matter. */
@@ -49,7 +46,6 @@ export class Probe {
   readonly #rightRowBytes: number;
   /** The cost of the condition for one pair. */
   readonly #cost = new RowCost();
-  #pausedAt = 0;
   #leftRows: number;
   /** The matches of the left row whose pairs are being decided, and whether its condition has been NULL. */
   #matches = 0;
@@ -100,14 +96,8 @@ export class Probe {
       for (const joined of this.#joinBatch(batch)) {
         host.expect?.(Math.max(this.#pairs, this.#units / UNITS_PER_ROW));
         if (joined.rows > 0) yield joined;
-        if (host.isDue?.() ?? this.#isDue()) await host.pause();
+        if (host.isDue()) await host.pause();
       }
-  }
-
-  #isDue(): boolean {
-    const isDue = this.#pairs - this.#pausedAt >= PAIRS_PER_PAUSE;
-    if (isDue) this.#pausedAt = this.#pairs;
-    return isDue;
   }
 
   /** The joined rows of a left batch. Batches may be empty. */

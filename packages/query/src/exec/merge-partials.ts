@@ -21,8 +21,6 @@ import type { RunningHost } from './plan-host.ts';
 import { partialTypes, slotKeys, sortPartials } from './sort-partials.ts';
 import { SpilledSets } from './spilled-sets.ts';
 
-/** Partial states merged between two pauses if the host has no `isDue`: a few ms of work. */
-const ROWS_PER_PAUSE = 8192;
 /** The share of the query's budget that slots may take before they spill. Other operators need memory too. */
 const SHARE_IN_MEMORY = 3 / 4;
 /** The slots, and the share of the budget, at which ordered states are turned into results. */
@@ -185,10 +183,7 @@ class Merging {
     const { isDue, pause } = this.#host;
     for (const added of this.#merger.add(batch)) {
       this.#rows += added;
-      if (
-        isDue === undefined ? this.#rows < ROWS_PER_PAUSE : this.#rows < ROWS_PER_STEP || !isDue()
-      )
-        continue;
+      if (this.#rows < ROWS_PER_STEP || !isDue()) continue;
       this.#rows = 0;
       await pause();
     }
@@ -218,7 +213,7 @@ class Merging {
     }
     for (const batch of this.#merger.finish(this.#columns))
       if (batch !== undefined) yield batch;
-      else if (isDue?.() === true) await pause();
+      else if (isDue()) await pause();
     this.#merger.release();
   }
 

@@ -19,10 +19,9 @@ export interface PlanHost {
   readonly pause: (iterationsAfter?: number) => Promise<void>;
   /**
    * Whether it is time to pause. Checked every few dozen rows, so that code which V8 has not
-   * optimized yet, and is twenty times slower, does not block the thread. If omitted, operators
-   * pause after fixed numbers of rows.
+   * optimized yet, and is twenty times slower, does not block the thread.
    */
-  readonly isDue?: () => boolean;
+  readonly isDue: () => boolean;
   /** Pays for the plan's memory. If omitted, only the plan's own budget applies. */
   readonly account?: Account;
   /** Creates a file to which a sort can spill. If omitted, nothing spills. */

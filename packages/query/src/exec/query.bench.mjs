@@ -108,7 +108,11 @@ async function run(sql) {
     for (const bytes of runFragment(fragment, scan)) if (bytes !== undefined) yield bytes;
   };
   let rows = 0;
-  const host = { open: ({ fragment }) => stream(fragment), pause: async () => {} };
+  const host = {
+    open: ({ fragment }) => stream(fragment),
+    pause: async () => {},
+    isDue: () => false,
+  };
   for await (const batch of runPlan(plan, host)) rows += batch.rows;
   return rows;
 }

@@ -67,7 +67,7 @@ export class RowStore {
     for (const index of this.#written.keys()) {
       if (!isWanted(index)) continue;
       yield this.at(index);
-      if (this.#host.isDue?.() ?? index % 16 === 0) await this.#host.pause();
+      if (this.#host.isDue()) await this.#host.pause();
     }
   }
 

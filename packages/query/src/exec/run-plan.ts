@@ -21,12 +21,11 @@ import { SequenceStep } from './sequence.ts';
 import { compareSets } from './set-operation.ts';
 import { withTicks } from './result-ticks.ts';
 
-/**
- * Values that an operator consumes between two pauses if the host has no `isDue`: a few ms of work.
- */
-const CELLS_PER_PAUSE = 65_536;
 /** The counted work after which an operator pauses within one batch. */
 const UNITS_PER_PAUSE = 500_000;
+
+/** Stops the operators that outlive their plan. It reaches no client. */
+const PLAN_ENDED = new Error('the plan has ended');
 
 type Rows = AsyncIterable<Batch>;
 
@@ -34,12 +33,25 @@ type Rows = AsyncIterable<Batch>;
  * Runs a physical plan at the coordinator. Each operator is a generator over the batches of its
  * inputs: it starts when its first row is requested, and ending the iteration early closes
  * everything below it. A batch is never empty, and is not modified after it is yielded.
+ *
+ * Some operators read several inputs at once. If one of those fails, the plan ends while the others
+ * are still running. They stop at their next pause, and start no further fragment.
  */
 export async function* runPlan(plan: QueryPlan, host: PlanHost): AsyncGenerator<Batch> {
   const memory = new QueryMemory(plan.memoryBudgetBytes, host.account ?? new Account());
+  let hasEnded = false;
+  const open: PlanHost['open'] = (target) => {
+    if (hasEnded) throw PLAN_ENDED;
+    return host.open(target);
+  };
+  const pause: PlanHost['pause'] = async (iterationsAfter) => {
+    await host.pause(iterationsAfter);
+    if (hasEnded) throw PLAN_ENDED;
+  };
   try {
-    yield* rowsOf(plan.root, plan.precision, { memory, ...host });
+    yield* rowsOf(plan.root, plan.precision, { memory, ...host, open, pause });
   } finally {
+    hasEnded = true;
     memory.release();
   }
 }
@@ -104,14 +116,10 @@ async function* paced(
   precision: Precision,
   host: RunningHost,
 ): AsyncGenerator<Batch> {
-  let cells = 0;
   for await (const batch of rowsOf(node, precision, host)) {
     if (batch.rows === 0) continue;
     yield batch;
-    cells += batch.rows * (batch.columns.length + 1);
-    if (!(host.isDue?.() ?? cells >= CELLS_PER_PAUSE)) continue;
-    cells = 0;
-    await host.pause();
+    if (host.isDue()) await host.pause();
   }
 }
 

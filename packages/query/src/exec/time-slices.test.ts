@@ -46,6 +46,7 @@ async function maxBatchesBetweenPauses(sql: string): Promise<number> {
   const plan = planSelect(statement, environmentOf(world));
   const answer = runPlan(plan, {
     open: ({ fragment, vgId }) => counted(runFragment(fragment, scanOf(world, vgId))),
+    isDue: () => drawn >= 2,
     pause: async () => void (drawn = 0),
   });
   // The consumer of the result pauses after each batch by itself.

@@ -94,6 +94,7 @@ export class Database {
       open: (target: PlanTarget) =>
         batches(new VnodeScan(vnodes.get(target.vgId)!), structuredClone(target.fragment)),
       pause: () => Promise.resolve(),
+      isDue: () => false,
     };
     const rows: Value[][] = [];
     for await (const batch of runPlan(plan, host)) {

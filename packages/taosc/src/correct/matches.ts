@@ -77,7 +77,8 @@ async function storeMatches(
   const disk = environment.merges?.disk;
   const store = new RowStore(MEMORY_BYTES, {
     memory: new QueryMemory(environment.memoryBudgetBytes, account),
-    pause: () => account.pause(),
+    pause: account.pause,
+    isDue: account.isDue,
     ...(disk === undefined ? {} : { newFile: () => disk.newFile(account) }),
   });
   let total = 0;

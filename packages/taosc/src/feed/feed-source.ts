@@ -9,7 +9,7 @@ import {
   assert,
   decodeOwnBatch,
   invalidOperation,
-  yieldToEventLoop,
+  Account,
   timeZone,
   type Batch,
   type Precision,
@@ -122,7 +122,8 @@ export async function planSource(
 }
 
 function resultOf(plan: QueryPlan, frames: AsyncIterable<Uint8Array>): AsyncGenerator<Batch> {
-  return runPlan(plan, { open: () => frames, pause: () => yieldToEventLoop() });
+  const account = new Account();
+  return runPlan(plan, { open: () => frames, account, pause: account.pause, isDue: account.isDue });
 }
 
 async function tableOf(

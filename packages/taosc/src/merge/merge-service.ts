@@ -83,6 +83,7 @@ export class MergeService {
     const host = {
       account,
       pause: account.pause,
+      isDue: account.isDue,
       ...(newFile && { newFile: () => newFile(account) }),
     };
     const targets = targetsOfPlan(plan);
@@ -102,6 +103,8 @@ export class MergeService {
       post({ kind: 'answer', batches: [], isLast: true }, []);
     } catch (error) {
       run.isOver = true;
+      // Other operators may still wait for input, with spill files open.
+      for (const input of this.#inputs.values()) input.end(error);
       post({ kind: 'answer', batches: [], isLast: true, failure: failureOf(error) }, []);
     } finally {
       account.close();

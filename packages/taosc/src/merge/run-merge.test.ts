@@ -97,6 +97,7 @@ class World {
     };
     return {
       open: ({ vgId }) => stream.call(this, vgId === 2 ? 0 : (batches * BATCH_ROWS) / 2),
+      isDue: () => false,
       pause: () => new Promise((resolve) => setImmediate(resolve)),
     };
   }
