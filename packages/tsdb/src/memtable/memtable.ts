@@ -3,6 +3,7 @@ import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import { PendingTombstones } from '../manifest/tombstones.ts';
 import type { PartitionSpan } from '../partition.ts';
+import { TidSlots } from '../tid-slots.ts';
 import { firstReaching } from '../time-ranges.ts';
 import { GroupPool } from './group-pool.ts';
 import { grownFloat64, grownInt32, grownUint8 } from './grow.ts';
@@ -12,7 +13,7 @@ import { SegmentSpans } from './segment-spans.ts';
 
 /** Bytes of one segment in the chains' arrays. */
 const SEGMENT_BYTES = 16;
-/** The bytes per table in the arrays indexed by tid, and the object overhead per buffer. */
+/** The bytes per slot in the arrays of the tables, and the object overhead per buffer. */
 const TABLE_BYTES = 41;
 const BUFFER_BYTES = 600;
 /**
@@ -79,7 +80,8 @@ export class MemTable {
   #to = new Int32Array(256);
   #next = new Int32Array(256);
   #segments = 1;
-  // The tables, by tid.
+  // The tables, by slot.
+  readonly #slots = new TidSlots();
   #first = new Int32Array(64);
   #last = new Int32Array(64);
   #count = new Int32Array(64);
@@ -111,9 +113,8 @@ export class MemTable {
   get footprint(): number {
     if (this.#bytes === 0) return 0;
     const spare = (this.#group.length - this.#segments) * SEGMENT_BYTES;
-    return (
-      this.#bytes + spare + this.#first.length * TABLE_BYTES + this.pool.buffers * BUFFER_BYTES
-    );
+    const tables = this.#first.length * TABLE_BYTES + this.#slots.byteSize;
+    return this.#bytes + spare + tables + this.pool.buffers * BUFFER_BYTES;
   }
 
   /** Rows held, including duplicates and rows that were deleted or dropped. */
@@ -129,7 +130,7 @@ export class MemTable {
   /** Removes all rows of a partition, whose time range is `[from, to]`. */
   deletePartition(partition: number, from: number, to: number): void {
     if (!this.#partitions.has(partition)) return;
-    for (let tid = 1; tid < this.#tidEnd; tid++) this.deleteRanges(tid, [{ from, to }]);
+    this.#slots.forEach((tid) => this.deleteRanges(tid, [{ from, to }]));
     this.#partitions.delete(partition);
   }
 
@@ -164,12 +165,12 @@ export class MemTable {
 
   /** Removes a table's rows. Their memory is freed only with the whole memtable. */
   drop(tid: number): void {
-    if (tid >= this.#tidEnd) return;
-    this.#first[tid] = 0;
-    this.#last[tid] = 0;
-    this.#count[tid] = 0;
-    this.#rows[tid] = 0;
-    this.#unordered[tid] = 0;
+    const slot = this.#slots.of(tid);
+    this.#first[slot] = 0;
+    this.#last[slot] = 0;
+    this.#count[slot] = 0;
+    this.#rows[slot] = 0;
+    this.#unordered[slot] = 0;
     this.#cachedRuns.delete(tid);
     this.#cachedSpans.delete(tid);
   }
@@ -177,8 +178,9 @@ export class MemTable {
   /** Removes a table's rows in some ascending ranges. Existing readers still see them. */
   deleteRanges(tid: number, ranges: readonly TimeRange[]): void {
     if (!ranges.some((range) => this.mayHave(tid, range))) return;
+    const slot = this.#slots.of(tid);
     const kept: [group: number, from: number, to: number][] = [];
-    for (let segment = this.#first[tid]!; segment !== 0; segment = this.#next[segment]!) {
+    for (let segment = this.#first[slot]!; segment !== 0; segment = this.#next[segment]!) {
       const group = this.#group[segment]!;
       const end = this.#to[segment]!;
       for (let begin = this.#from[segment]!; begin < end;) {
@@ -215,12 +217,13 @@ export class MemTable {
   }
 
   has(tid: number): boolean {
-    return tid < this.#tidEnd && this.#first[tid] !== 0;
+    return this.#first[this.#slots.of(tid)] !== 0;
   }
 
   /** Whether the span of the table's timestamps overlaps the range. */
   mayHave(tid: number, { from, to }: TimeRange): boolean {
-    return this.has(tid) && this.#tsMax[tid]! >= from && this.#tsMin[tid]! <= to;
+    const slot = this.#slots.of(tid);
+    return this.#first[slot] !== 0 && this.#tsMax[slot]! >= from && this.#tsMin[slot]! <= to;
   }
 
   /**
@@ -228,26 +231,27 @@ export class MemTable {
    * order.
    */
   orderedSpan(tid: number): TimeRange | undefined {
-    return this.#unordered[tid] === 1
+    const slot = this.#slots.of(tid);
+    return this.#unordered[slot] === 1
       ? undefined
-      : { from: this.#tsMin[tid]!, to: this.#tsMax[tid]! };
+      : { from: this.#tsMin[slot]!, to: this.#tsMax[slot]! };
   }
 
   /** A lower bound of a table's times; Infinity if it has no rows. */
   oldestOf(tid: number): number {
-    return this.has(tid) ? this.#tsMin[tid]! : Infinity;
+    return this.has(tid) ? this.#tsMin[this.#slots.of(tid)]! : Infinity;
   }
 
   /** Like `oldestOf`, for all tables. */
   oldest(): number {
     let oldest = Infinity;
-    for (let tid = 1; tid < this.#tidEnd; tid++) oldest = Math.min(oldest, this.oldestOf(tid));
+    this.#slots.forEach((tid) => (oldest = Math.min(oldest, this.oldestOf(tid))));
     return oldest;
   }
 
   /** Rows of a table, duplicates included. */
   rowsOf(tid: number): number {
-    return tid < this.#tidEnd ? this.#rows[tid]! : 0;
+    return this.#rows[this.#slots.of(tid)]!;
   }
 
   /**
@@ -256,19 +260,20 @@ export class MemTable {
    */
   runs(tid: number, duplicates: DuplicatePolicy): RunList {
     if (!this.has(tid)) return new RunList(0);
-    const isOrdered = this.#unordered[tid] === 0;
+    const slot = this.#slots.of(tid);
+    const isOrdered = this.#unordered[slot] === 0;
     const kept = this.#cachedRuns.get(tid);
-    if (kept !== undefined && kept.lastSegment === this.#last[tid]) return kept.list;
+    if (kept !== undefined && kept.lastSegment === this.#last[slot]) return kept.list;
     if (kept !== undefined && isOrdered) {
       this.#appendRuns(kept.list, this.#next[kept.lastSegment]!);
-      kept.lastSegment = this.#last[tid]!;
+      kept.lastSegment = this.#last[slot]!;
       return kept.list;
     }
-    let list = new RunList(this.#count[tid]!);
-    this.#appendRuns(list, this.#first[tid]!);
+    let list = new RunList(this.#count[slot]!);
+    this.#appendRuns(list, this.#first[slot]!);
     if (!isOrdered) list = sortRuns(this.pool, list, duplicates);
-    if (!isOrdered || this.#count[tid]! >= MIN_CACHED_RUNS) {
-      this.#cachedRuns.set(tid, { list, lastSegment: this.#last[tid]! });
+    if (!isOrdered || this.#count[slot]! >= MIN_CACHED_RUNS) {
+      this.#cachedRuns.set(tid, { list, lastSegment: this.#last[slot]! });
     }
     return list;
   }
@@ -286,20 +291,21 @@ export class MemTable {
     limit: number,
   ): number {
     if (!this.mayHave(tid, range)) return 0;
-    const isInside = this.#tsMin[tid]! >= range.from && this.#tsMax[tid]! <= range.to;
-    if (isInside && this.#rows[tid]! >= limit) return limit;
-    if (this.#unordered[tid] === 1 || (!isInside && this.#count[tid]! >= MIN_CACHED_RUNS)) {
+    const slot = this.#slots.of(tid);
+    const isInside = this.#tsMin[slot]! >= range.from && this.#tsMax[slot]! <= range.to;
+    if (isInside && this.#rows[slot]! >= limit) return limit;
+    if (this.#unordered[slot] === 1 || (!isInside && this.#count[slot]! >= MIN_CACHED_RUNS)) {
       const runs = this.runs(tid, duplicates);
       return runs.hasDuplicates
         ? limit
         : list.pushRange(clipRuns(this.pool, runs, range.from, range.to), limit);
     }
     if (isInside) {
-      this.#appendRuns(list, this.#first[tid]!);
-      return this.#rows[tid]!;
+      this.#appendRuns(list, this.#first[slot]!);
+      return this.#rows[slot]!;
     }
     let rows = 0;
-    for (let segment = this.#first[tid]!; segment !== 0; segment = this.#next[segment]!) {
+    for (let segment = this.#first[slot]!; segment !== 0; segment = this.#next[segment]!) {
       const group = this.#group[segment]!;
       let [from, to] = [this.#from[segment]!, this.#to[segment]!];
       const last = this.pool.ts(group, to - 1);
@@ -318,18 +324,20 @@ export class MemTable {
    * them never change.
    */
   view(): MemTableView {
-    const first = this.#first.slice(0, this.#tidEnd);
-    const last = this.#last.slice(0, this.#tidEnd);
-    const unordered = this.#unordered.slice(0, this.#tidEnd);
+    const slots = this.#slots.copy();
+    const first = this.#first.slice(0, slots.end);
+    const last = this.#last.slice(0, slots.end);
+    const unordered = this.#unordered.slice(0, slots.end);
     const runs = (tid: number, duplicates: DuplicatePolicy): RunList => {
       const list = new RunList(1);
-      this.#appendRuns(list, first[tid] ?? 0, last[tid]);
-      return unordered[tid] === 1 ? sortRuns(this.pool, list, duplicates) : list;
+      const slot = slots.of(tid);
+      this.#appendRuns(list, first[slot]!, last[slot]);
+      return unordered[slot] === 1 ? sortRuns(this.pool, list, duplicates) : list;
     };
     return {
       pool: this.pool,
       tombstones: this.tombstones.copy(),
-      mayHave: (tid) => (first[tid] ?? 0) !== 0,
+      mayHave: (tid) => first[slots.of(tid)] !== 0,
       runs,
     };
   }
@@ -351,21 +359,23 @@ export class MemTable {
   }
 
   #spansOf(tid: number): SegmentSpans {
-    if (this.#count[tid]! >= MIN_CACHED_RUNS && !this.#cachedSpans.has(tid))
+    const slot = this.#slots.of(tid);
+    if (this.#count[slot]! >= MIN_CACHED_RUNS && !this.#cachedSpans.has(tid))
       this.#cachedSpans.set(tid, new SegmentSpans());
     const spans = this.#cachedSpans.get(tid) ?? shortSpans.clear();
     const { lastSegment, segments } = spans;
-    this.#appendRuns(segments, lastSegment === 0 ? this.#first[tid]! : this.#next[lastSegment]!);
-    spans.lastSegment = this.#last[tid]!;
+    this.#appendRuns(segments, lastSegment === 0 ? this.#first[slot]! : this.#next[lastSegment]!);
+    spans.lastSegment = this.#last[slot]!;
     return spans;
   }
 
   /** Finds a table's newest row without sorting. Returns undefined if it has no rows. */
   newest(tid: number, duplicates: DuplicatePolicy): RowLocation | undefined {
-    if (!this.has(tid)) return undefined;
-    const ts = this.#tsMax[tid]!;
-    const found = (duplicates === 'first' ? this.#newestFirst : this.#newestLast)[tid]!;
-    const isDuplicate = this.#newestFirst[tid] !== this.#newestLast[tid];
+    const slot = this.#slots.of(tid);
+    if (this.#first[slot] === 0) return undefined;
+    const ts = this.#tsMax[slot]!;
+    const found = (duplicates === 'first' ? this.#newestFirst : this.#newestLast)[slot]!;
+    const isDuplicate = this.#newestFirst[slot] !== this.#newestLast[slot];
     assert(found !== 0, 'the newest row is the last of some segment');
     return { ts, group: this.#group[found]!, row: this.#to[found]! - 1, isDuplicate };
   }
@@ -378,24 +388,26 @@ export class MemTable {
   }
 
   #chain(tid: number, segment: number, tsFirst: number, tsLast: number): void {
-    if (tid >= this.#tidEnd) this.#growTables(tid + 1);
+    const slot = this.#slots.add(tid);
+    if (slot >= this.#first.length) this.#growTables(slot + 1);
+    if (tid >= this.#tidEnd) this.#tidEnd = tid + 1;
     this.#next[segment] = 0;
-    this.#count[tid]!++;
-    this.#rows[tid]! += this.#to[segment]! - this.#from[segment]!;
-    const last = this.#last[tid]!;
-    this.#last[tid] = segment;
-    if (last === 0 || tsLast > this.#tsMax[tid]!) this.#newestFirst[tid] = segment;
-    if (last === 0 || tsLast >= this.#tsMax[tid]!) this.#newestLast[tid] = segment;
+    this.#count[slot]!++;
+    this.#rows[slot]! += this.#to[segment]! - this.#from[segment]!;
+    const last = this.#last[slot]!;
+    this.#last[slot] = segment;
+    if (last === 0 || tsLast > this.#tsMax[slot]!) this.#newestFirst[slot] = segment;
+    if (last === 0 || tsLast >= this.#tsMax[slot]!) this.#newestLast[slot] = segment;
     if (last === 0) {
-      this.#first[tid] = segment;
-      this.#tsMin[tid] = tsFirst;
-      this.#tsMax[tid] = tsLast;
+      this.#first[slot] = segment;
+      this.#tsMin[slot] = tsFirst;
+      this.#tsMax[slot] = tsLast;
       return;
     }
     this.#next[last] = segment;
-    if (tsFirst <= this.#tsMax[tid]!) this.#unordered[tid] = 1;
-    if (tsFirst < this.#tsMin[tid]!) this.#tsMin[tid] = tsFirst;
-    if (tsLast > this.#tsMax[tid]!) this.#tsMax[tid] = tsLast;
+    if (tsFirst <= this.#tsMax[slot]!) this.#unordered[slot] = 1;
+    if (tsFirst < this.#tsMin[slot]!) this.#tsMin[slot] = tsFirst;
+    if (tsLast > this.#tsMax[slot]!) this.#tsMax[slot] = tsLast;
   }
 
   /** Records the partitions that a segment touches, with a binary search for each boundary. */
@@ -424,10 +436,8 @@ export class MemTable {
     this.#next = grownInt32(this.#next, length);
   }
 
-  #growTables(tidEnd: number): void {
-    this.#tidEnd = tidEnd;
-    if (tidEnd <= this.#first.length) return;
-    const length = Math.max(tidEnd, this.#first.length * 2);
+  #growTables(needed: number): void {
+    const length = Math.max(needed, this.#first.length * 2);
     this.#first = grownInt32(this.#first, length);
     this.#last = grownInt32(this.#last, length);
     this.#count = grownInt32(this.#count, length);

@@ -1,39 +1,48 @@
 import type { SubmitGroup } from '@tdnode/common';
 import { grownFloat64 } from '../memtable/grow.ts';
+import { NO_SLOT, TidSlots } from '../tid-slots.ts';
 
 /**
  * For each table, a time after which it has no rows. It proves with one comparison that rows which
  * arrive in order are no duplicates. A bound may be too high, as after a delete, but never too low.
  */
 export class NewestTimes {
-  /** The bound of all rows that the store was opened with. */
-  readonly #initial: number;
-  #byTid = new Float64Array(0);
+  readonly #slots = new TidSlots();
+  #times = new Float64Array(1);
 
+  /** `initial` is the bound of all rows that the store was opened with. */
   constructor(initial: number) {
-    this.#initial = initial;
+    this.#times[NO_SLOT] = initial;
   }
 
   of(tid: number): number {
-    return tid < this.#byTid.length ? this.#byTid[tid]! : this.#initial;
+    return this.#times[this.#slots.of(tid)]!;
   }
 
   /** Whether the table's bound is still the one that all tables began with. */
   isInitial(tid: number): boolean {
-    return this.of(tid) === this.#initial;
+    return this.of(tid) === this.#times[NO_SLOT];
   }
 
   set(tid: number, time: number): void {
-    const { length } = this.#byTid;
-    if (tid >= length) this.#byTid = grownFloat64(this.#byTid, tid + 1).fill(this.#initial, length);
-    this.#byTid[tid] = time;
+    const slot = this.#slots.add(tid);
+    if (slot >= this.#times.length) this.#times = grownFloat64(this.#times, slot + 1);
+    this.#times[slot] = time;
+  }
+
+  /** Forgets a dropped table. */
+  drop(tid: number): void {
+    this.#slots.remove(tid);
   }
 
   /** Raises the bounds to cover a group. `tids[i]` is the table of its segment i. */
   cover({ ts, rowFrom }: SubmitGroup, tids: Uint32Array): void {
     for (let i = 0; i < tids.length; i++) {
       const last = ts[rowFrom[i + 1]! - 1]!;
-      if (last > this.of(tids[i]!)) this.set(tids[i]!, last);
+      const slot = this.#slots.of(tids[i]!);
+      if (last <= this.#times[slot]!) continue;
+      if (slot === NO_SLOT) this.set(tids[i]!, last);
+      else this.#times[slot] = last;
     }
   }
 

@@ -277,6 +277,7 @@ export class Store {
     for (const tid of tids) {
       this.#dropped.add(tid, version);
       this.#removeFromHoles(version, tid, ALL_TIMES);
+      this.newest.drop(tid);
       this.#active.drop(tid);
       this.#frozen?.memtable.drop(tid);
     }

@@ -350,6 +350,7 @@ export class Meta {
     if (tid === 0) return [];
     const schema = this.#byNumber[this.tables.schema(tid)]!;
     this.tables.remove(tid);
+    this.series.forget(tid);
     if (!schema.isSupertable) this.#forget(schema);
     else if (schema.tids.noteRemoved((kept) => this.tables.has(kept))) {
       schema.tagIndexes.clear();
@@ -366,6 +367,7 @@ export class Meta {
     for (const tid of schema.tids.all()) if (this.tables.has(tid)) gone.push(tid);
     if (!this.marks.isEmpty) for (const tid of gone) this.marks.forget(this.tables.uid(tid));
     this.tables.removeAll(gone);
+    this.series.invalidate(schema, gone);
     this.#forget(schema);
     return gone;
   }

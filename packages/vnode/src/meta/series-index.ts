@@ -1,5 +1,6 @@
 import type { Column, Schema, TagValue } from '@tdnode/common';
-import { NO_TAG_HASH, tagHashOf } from '@tdnode/contracts';
+import { tagHashOf } from '@tdnode/contracts';
+import { NO_SLOT, TidSlots } from '@tdnode/tsdb';
 import type { TableMap } from './table-map.ts';
 import { findTag } from './tag-codec.ts';
 import type { TidList } from './tid-list.ts';
@@ -9,27 +10,33 @@ interface Supertable {
   readonly tids: TidList;
 }
 
-/** A hash table of one supertable's child tables, whose buckets are linked lists of tids. */
+/**
+ * A hash table of one supertable's child tables. Its buckets are linked lists of positions in the
+ * supertable's `tids`.
+ */
 interface Buckets {
-  /** The newest table of each bucket, or 0. The length is a power of two. */
+  /** The newest table of each bucket. The length is a power of two. */
   readonly heads: Int32Array;
-  /** The tables up to this tid are linked. */
-  lastTid: number;
+  /** By position: the next older table of the bucket. */
+  readonly older: Int32Array;
+  /** The tables before this position are linked. */
+  linked: number;
 }
 
+const END_OF_LIST = -1;
 const MIN_BUCKETS = 16;
 
 /**
  * Finds child tables by the hash of all their tags. It is not persisted: hashes are computed and
- * linked when they are first needed, at 12 to 16 bytes per table. A change of tags discards the
+ * linked when they are first needed, at 12 to 24 bytes per table. A change of tags discards the
  * supertable's links but only the hashes concerned, so linking again is fast.
  */
 export class SeriesIndex {
   readonly #tables: TableMap;
   readonly #buckets = new WeakMap<Supertable, Buckets>();
-  /** By tid: the hash, if it is known, and the next older table of the bucket. */
+  /** The tables whose hash is known. */
+  readonly #slots = new TidSlots();
   #hashes = new Int32Array(0);
-  #older = new Int32Array(0);
 
   constructor(tables: TableMap) {
     this.#tables = tables;
@@ -37,10 +44,13 @@ export class SeriesIndex {
 
   /** The hash of a live table's current tags. */
   hashOf(tid: number, tags: readonly Column[]): number {
-    if (tid >= this.#hashes.length) this.#grow();
-    if (this.#hashes[tid] === NO_TAG_HASH)
-      this.#hashes[tid] = tagHashOf(tags, this.valuesOf(tid, tags));
-    return this.#hashes[tid]!;
+    const known = this.#slots.of(tid);
+    if (known !== NO_SLOT) return this.#hashes[known]!;
+    const hash = tagHashOf(tags, this.valuesOf(tid, tags));
+    const slot = this.#slots.add(tid);
+    if (slot >= this.#hashes.length) this.#grow();
+    this.#hashes[slot] = hash;
+    return this.#hashes[slot];
   }
 
   valuesOf(tid: number, tags: readonly Column[]): TagValue[] {
@@ -54,55 +64,57 @@ export class SeriesIndex {
    */
   extend(schema: Supertable, budget: number): number {
     const buckets = this.#bucketsOf(schema);
-    const { heads } = buckets;
-    const tids = schema.tids.all();
-    let at = tids.length;
-    while (at > 0 && tids[at - 1]! > buckets.lastTid) at--;
+    const { heads, older } = buckets;
     let left = budget;
-    for (; at < tids.length && left > 0; at++) {
-      const tid = tids[at]!;
-      buckets.lastTid = tid;
+    while (buckets.linked < schema.tids.length && left > 0) {
+      const at = buckets.linked++;
+      const tid = schema.tids.at(at);
       if (!this.#tables.has(tid)) continue;
-      if ((this.#hashes[tid] ?? NO_TAG_HASH) === NO_TAG_HASH) left--;
+      if (this.#slots.of(tid) === NO_SLOT) left--;
       const bucket = this.hashOf(tid, schema.schema.tags) & (heads.length - 1);
-      this.#older[tid] = heads[bucket]!;
-      heads[bucket] = tid;
+      older[at] = heads[bucket]!;
+      heads[bucket] = at;
     }
     return left;
   }
 
   /** The linked live tables with this hash, oldest first. */
   candidates(schema: Supertable, hash: number): number[] {
-    const { heads } = this.#bucketsOf(schema);
+    const { heads, older } = this.#bucketsOf(schema);
     const tids: number[] = [];
-    for (let tid = heads[hash & (heads.length - 1)]!; tid !== 0; tid = this.#older[tid]!)
-      if (this.#hashes[tid] === hash && this.#tables.has(tid)) tids.push(tid);
+    for (let at = heads[hash & (heads.length - 1)]!; at !== END_OF_LIST; at = older[at]!) {
+      const tid = schema.tids.at(at);
+      if (this.#hashes[this.#slots.of(tid)] === hash && this.#tables.has(tid)) tids.push(tid);
+    }
     return tids.reverse();
   }
 
   /** Discards a supertable's links, and the hashes of the tables whose tags have changed. */
   invalidate(schema: Supertable, tids: Iterable<number>): void {
     this.#buckets.delete(schema);
-    for (const tid of tids) if (tid < this.#hashes.length) this.#hashes[tid] = NO_TAG_HASH;
+    for (const tid of tids) this.forget(tid);
+  }
+
+  /** Discards a table's hash. Only a dropped table may stay linked without it. */
+  forget(tid: number): void {
+    this.#slots.remove(tid);
   }
 
   /** Starts again with more buckets when the tables outnumber them. */
   #bucketsOf(schema: Supertable): Buckets {
     const known = this.#buckets.get(schema);
-    if (known !== undefined && known.heads.length >= schema.tids.size) return known;
+    if (known !== undefined && known.heads.length >= schema.tids.length) return known;
     let count = MIN_BUCKETS;
-    while (count < schema.tids.size) count *= 2;
-    const buckets = { heads: new Int32Array(count), lastTid: 0 };
+    while (count < schema.tids.length) count *= 2;
+    const heads = new Int32Array(count).fill(END_OF_LIST);
+    const buckets = { heads, older: new Int32Array(count), linked: 0 };
     this.#buckets.set(schema, buckets);
     return buckets;
   }
 
   #grow(): void {
-    const hashes = new Int32Array(this.#tables.end * 2);
-    const older = new Int32Array(hashes.length);
+    const hashes = new Int32Array(this.#slots.end * 2);
     hashes.set(this.#hashes);
-    older.set(this.#older);
     this.#hashes = hashes;
-    this.#older = older;
   }
 }

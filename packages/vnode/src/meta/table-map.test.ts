@@ -56,3 +56,16 @@ test('a hundred thousand tables take less than 250 bytes each', () => {
   }
   expect(map.byteSize / map.size).toBeLessThan(250);
 });
+
+test('dropped tables leave less than a byte each, and never show the name of another', () => {
+  const map = new TableMap();
+  const add = (uid) =>
+    map.add({ uid, schema: 1, name: encoder.encode(`t${uid}`), tags: Uint8Array.of(0) });
+  for (let uid = 1; uid <= 200; uid++) add(uid);
+  const before = map.view();
+  for (let uid = 201; uid <= 100_000; uid++) map.remove(add(uid) - 100);
+  const nameIn = (tables, tid) => Buffer.from(tables.name(tid)).toString();
+  expect(map.byteSize).toBeLessThan(100_000);
+  expect([100, 150, 100_000].map((tid) => nameIn(map, tid))).toEqual(['t100', '', 't100000']);
+  expect(nameIn(before, 150)).toBe('t150');
+});

@@ -1,3 +1,4 @@
+import { NO_SLOT, TidSlots } from '@tdnode/tsdb';
 import { ByteArena, startInChunk } from './byte-arena.ts';
 
 /** Tables by tid, unaffected by later changes. */
@@ -8,26 +9,28 @@ const TOMBSTONE = 0xffffffff;
 const NO_TAGS = Uint8Array.of(0);
 
 /**
- * A vnode's tables in typed arrays indexed by tid (uid, schema, name, tags), with a hash table from
+ * A vnode's tables in typed arrays (uid, schema, name, tags), with a hash table from
  * uid to tid. There is no object per table, so a table costs only about 50 bytes plus its name and
  * tags. Schema numbers are assigned by the owner (`Meta`) and start at 1.
  *
  * Invariants:
  * - Tids are dense from 1 and never reused.
- * - `#schema[tid]` is 0 for a dropped table.
+ * - A dropped table has schema 0, and keeps its slot until the arena is compacted. A running scan
+ *   that asks for it after that gets an empty name and no tags.
  * - The hash table holds exactly the live tables.
  */
 export class TableMap {
   #end = 1;
   #live = 0;
+  #slots = new TidSlots();
   #uids = new Float64Array(64);
   #schema = new Uint32Array(64);
   #nameAt = new Uint32Array(64);
   #nameLength = new Uint16Array(64);
   #tagsAt = new Uint32Array(64);
   #tagsLength = new Uint16Array(64);
-  #slots = new Uint32Array(128);
-  #usedSlots = 0;
+  #buckets = new Uint32Array(128);
+  #usedBuckets = 0;
   #arena = new ByteArena();
   #garbage = 0;
 
@@ -43,49 +46,56 @@ export class TableMap {
 
   /** Bytes allocated. */
   get byteSize(): number {
-    return this.#uids.length * 24 + this.#slots.byteLength + this.#arena.byteSize;
+    return (
+      this.#uids.length * 24 +
+      this.#slots.byteSize +
+      this.#buckets.byteLength +
+      this.#arena.byteSize
+    );
   }
 
   /** Returns the tid of a table, or 0. */
   find(uid: number): number {
-    const slots = this.#slots;
-    const mask = slots.length - 1;
-    for (let slot = hashUid(uid) & mask; ; slot = (slot + 1) & mask) {
-      const tid = slots[slot]!;
+    const buckets = this.#buckets;
+    const mask = buckets.length - 1;
+    for (let bucket = hashUid(uid) & mask; ; bucket = (bucket + 1) & mask) {
+      const tid = buckets[bucket]!;
       if (tid === 0) return 0;
-      if (tid !== TOMBSTONE && this.#uids[tid] === uid) return tid;
+      if (tid !== TOMBSTONE && this.uid(tid) === uid) return tid;
     }
   }
 
   /** Whether the tid belongs to a live table. */
   has(tid: number): boolean {
-    return tid > 0 && tid < this.#end && this.#schema[tid] !== 0;
+    return this.#schema[this.#slots.of(tid)] !== 0;
   }
 
   uid(tid: number): number {
-    return this.#uids[tid]!;
+    return this.#uids[this.#slots.of(tid)]!;
   }
 
   /** The schema number, or 0 for a dropped table. */
   schema(tid: number): number {
-    return this.#schema[tid]!;
+    return this.#schema[this.#slots.of(tid)]!;
   }
 
   name(tid: number): Uint8Array {
-    return this.#arena.view(this.#nameAt[tid]!, this.#nameLength[tid]!);
+    const slot = this.#slots.of(tid);
+    return this.#arena.view(this.#nameAt[slot]!, this.#nameLength[slot]!);
   }
 
   tags(tid: number): Uint8Array {
-    return this.#arena.view(this.#tagsAt[tid]!, this.#tagsLength[tid]!);
+    const slot = this.#slots.of(tid);
+    return this.#arena.view(this.#tagsAt[slot]!, this.#tagsLength[slot]!);
   }
 
   /** The buffer that has a child table's tags, from `tagsStart`. It spares scans a view for each. */
   tagsChunk(tid: number): Uint8Array {
-    return this.#arena.chunk(this.#tagsAt[tid]!);
+    return this.#arena.chunk(this.#tagsAt[this.#slots.of(tid)]!);
   }
 
   tagsStart(tid: number): number {
-    return startInChunk(this.#tagsAt[tid]!);
+    return startInChunk(this.#tagsAt[this.#slots.of(tid)]!);
   }
 
   /**
@@ -102,14 +112,16 @@ export class TableMap {
     tid = this.#end,
   ): number {
     this.skipTo(tid + 1);
-    this.#uids[tid] = table.uid;
-    this.#schema[tid] = table.schema;
-    this.#nameAt[tid] = this.#arena.add(table.name);
-    this.#nameLength[tid] = table.name.length;
-    this.#tagsAt[tid] = this.#arena.add(table.tags);
-    this.#tagsLength[tid] = table.tags.length;
+    const slot = this.#slots.add(tid);
+    if (slot >= this.#uids.length) this.#grow(slot + 1);
+    this.#uids[slot] = table.uid;
+    this.#schema[slot] = table.schema;
+    this.#nameAt[slot] = this.#arena.add(table.name);
+    this.#nameLength[slot] = table.name.length;
+    this.#tagsAt[slot] = this.#arena.add(table.tags);
+    this.#tagsLength[slot] = table.tags.length;
     this.#live++;
-    if ((this.#usedSlots + 1) * 2 > this.#slots.length) this.#rebuild();
+    if ((this.#usedBuckets + 1) * 2 > this.#buckets.length) this.#rebuild();
     else this.#place(tid);
     return tid;
   }
@@ -120,8 +132,9 @@ export class TableMap {
    */
   view(): TableView {
     const copy = new TableMap();
-    const end = this.#end;
-    copy.#end = end;
+    const { end } = this.#slots;
+    copy.#slots = this.#slots.copy();
+    copy.#end = this.#end;
     copy.#live = this.#live;
     copy.#uids = this.#uids.slice(0, end);
     copy.#schema = this.#schema.slice(0, end);
@@ -135,54 +148,55 @@ export class TableMap {
 
   /** Raises `end`. The skipped tids belonged to dropped tables. */
   skipTo(end: number): void {
-    if (end <= this.#end) return;
-    if (end > this.#uids.length) this.#grow(end);
-    this.#end = end;
+    this.#end = Math.max(this.#end, end);
   }
 
   setTags(tid: number, tags: Uint8Array): void {
-    this.#garbage += this.#tagsLength[tid]!;
-    this.#tagsAt[tid] = this.#arena.add(tags);
-    this.#tagsLength[tid] = tags.length;
+    const slot = this.#slots.of(tid);
+    this.#garbage += this.#tagsLength[slot]!;
+    this.#tagsAt[slot] = this.#arena.add(tags);
+    this.#tagsLength[slot] = tags.length;
     if (this.#garbage * 2 > this.#arena.end) this.#compact();
   }
 
   setName(tid: number, name: Uint8Array): void {
-    this.#garbage += this.#nameLength[tid]!;
-    this.#nameAt[tid] = this.#arena.add(name);
-    this.#nameLength[tid] = name.length;
+    const slot = this.#slots.of(tid);
+    this.#garbage += this.#nameLength[slot]!;
+    this.#nameAt[slot] = this.#arena.add(name);
+    this.#nameLength[slot] = name.length;
   }
 
   /**
    * Removes distinct live tables, rebuilding the hash table and compacting the arena at most once.
    */
   removeAll(tids: readonly number[]): void {
-    for (const tid of tids) {
-      this.#schema[tid] = 0;
-      this.#garbage += this.#nameLength[tid]! + this.#tagsLength[tid]!;
-    }
-    this.#live -= tids.length;
+    for (const tid of tids) this.#markDropped(tid);
     this.#rebuild();
     if (this.#garbage * 2 > this.#arena.end) this.#compact();
   }
 
   remove(tid: number): void {
-    const mask = this.#slots.length - 1;
-    let slot = hashUid(this.#uids[tid]!) & mask;
-    while (this.#slots[slot] !== tid) slot = (slot + 1) & mask;
-    this.#slots[slot] = TOMBSTONE;
-    this.#schema[tid] = 0;
-    this.#live--;
-    this.#garbage += this.#nameLength[tid]! + this.#tagsLength[tid]!;
+    const mask = this.#buckets.length - 1;
+    let bucket = hashUid(this.uid(tid)) & mask;
+    while (this.#buckets[bucket] !== tid) bucket = (bucket + 1) & mask;
+    this.#buckets[bucket] = TOMBSTONE;
+    this.#markDropped(tid);
     if (this.#garbage * 2 > this.#arena.end) this.#compact();
   }
 
+  #markDropped(tid: number): void {
+    const slot = this.#slots.of(tid);
+    this.#schema[slot] = 0;
+    this.#live--;
+    this.#garbage += this.#nameLength[slot]! + this.#tagsLength[slot]!;
+  }
+
   #place(tid: number): void {
-    const mask = this.#slots.length - 1;
-    let slot = hashUid(this.#uids[tid]!) & mask;
-    while (this.#slots[slot] !== 0) slot = (slot + 1) & mask;
-    this.#slots[slot] = tid;
-    this.#usedSlots++;
+    const mask = this.#buckets.length - 1;
+    let bucket = hashUid(this.uid(tid)) & mask;
+    while (this.#buckets[bucket] !== 0) bucket = (bucket + 1) & mask;
+    this.#buckets[bucket] = tid;
+    this.#usedBuckets++;
   }
 
   #grow(end: number): void {
@@ -200,28 +214,30 @@ export class TableMap {
    * next rebuild.
    */
   #rebuild(): void {
-    let slots = 128;
-    while (slots < this.#live * 4) slots *= 2;
-    this.#slots = new Uint32Array(slots);
-    this.#usedSlots = 0;
-    for (let tid = 1; tid < this.#end; tid++) if (this.#schema[tid] !== 0) this.#place(tid);
+    let buckets = 128;
+    while (buckets < this.#live * 4) buckets *= 2;
+    this.#buckets = new Uint32Array(buckets);
+    this.#usedBuckets = 0;
+    this.#slots.forEach((tid, slot) => {
+      if (this.#schema[slot] !== 0) this.#place(tid);
+    });
   }
 
-  /** Copies the names and tags of live tables into a new arena. */
+  /** Copies the names and tags of live tables into a new arena, and frees the others' slots. */
   #compact(): void {
     const old = this.#arena;
     this.#arena = new ByteArena();
     this.#garbage = 0;
-    const noTags = this.#arena.add(NO_TAGS);
-    for (let tid = 1; tid < this.#end; tid++) {
-      if (this.#schema[tid] === 0) {
-        // A running scan may still ask for them.
-        this.#tagsAt[tid] = noTags;
-        continue;
+    this.#tagsAt[NO_SLOT] = this.#arena.add(NO_TAGS);
+    this.#tagsLength[NO_SLOT] = NO_TAGS.length;
+    this.#slots.forEach((tid, slot) => {
+      if (this.#schema[slot] === 0) {
+        this.#slots.remove(tid);
+        return;
       }
-      this.#nameAt[tid] = this.#arena.add(old.view(this.#nameAt[tid]!, this.#nameLength[tid]!));
-      this.#tagsAt[tid] = this.#arena.add(old.view(this.#tagsAt[tid]!, this.#tagsLength[tid]!));
-    }
+      this.#nameAt[slot] = this.#arena.add(old.view(this.#nameAt[slot]!, this.#nameLength[slot]!));
+      this.#tagsAt[slot] = this.#arena.add(old.view(this.#tagsAt[slot]!, this.#tagsLength[slot]!));
+    });
   }
 }
 

@@ -12,6 +12,15 @@ export class TidList {
     return this.#count - this.#removed;
   }
 
+  /** Number of positions, including those of dropped tables. */
+  get length(): number {
+    return this.#count;
+  }
+
+  at(position: number): number {
+    return this.#tids[position]!;
+  }
+
   /** Appends a tid, which must be above all others. */
   add(tid: number): void {
     if (this.#count === this.#tids.length) {
