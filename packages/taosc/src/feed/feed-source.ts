@@ -4,12 +4,12 @@
  */
 import { decode } from '@tdnode/codec';
 import {
+  Account,
   ErrorCode,
   TaosError,
   assert,
   decodeOwnBatch,
   invalidOperation,
-  Account,
   timeZone,
   type Batch,
   type Precision,

@@ -2,11 +2,13 @@
  * Small results are merged on the calling thread and large ones on a merge thread, with the same
  * rows and no leaks.
  */
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import {
   Account,
   ErrorCode,
   PAGE_BYTES,
   ResourcePool,
+  ScratchDisk,
   SqlType,
   TaosError,
   encodeBatch,
@@ -16,10 +18,11 @@ import {
   vectorValue,
   type Batch,
 } from '@tdnode/common';
+import { failureOf } from '@tdnode/contracts';
 import { QueryMemory, planSelect, type PlanEnvironment, type PlanHost } from '@tdnode/query';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
-import { until } from '@tdnode/testkit';
-import { expect, test } from 'vitest';
+import { MemoryFileSystem, until } from '@tdnode/testkit';
+import { expect, test, vi } from 'vitest';
 import type { MergePort } from './merge-port.ts';
 import { BatchQueue } from './batch-queue.ts';
 import { MergeService } from './merge-service.ts';
@@ -236,4 +239,35 @@ test('a merge that waits for memory gives up its fragments, and returns each row
   other.close();
   await merging;
   expect(rows).toBe(30 * BATCH_ROWS);
+});
+
+test('when one input of a join fails, the other closes its spill file', async () => {
+  const sql =
+    'select x.ts from st x join (select ts from (select ts from st limit 1000000) u) y on x.ts = y.ts';
+  const small = { ...environment, vgroups: () => [2], memoryBudgetBytes: 1 << 20 };
+  const fs = new MemoryFileSystem();
+  fs.makeFolder('/spill');
+  const disk = new ScratchDisk({ fs, folder: '/spill', reserveBytes: 0 });
+  const closes = [];
+  const opened = [];
+  const service = new MergeService({
+    post: ({ kind, target }) => kind === 'open' && opened.push(target),
+    newFile(account) {
+      const file = disk.newFile(account);
+      closes.push(vi.spyOn(file, 'close'));
+      return file;
+    },
+  });
+  const { owner } = new Account();
+  service.receive({ kind: 'run', plan: planSelect(parseStatement(sql), small), owner });
+  await until(() => expect(opened).toEqual([0, 1]));
+  const batch = { rows: BATCH_ROWS, columns: [f64Vector(new Float64Array(BATCH_ROWS))] };
+  while (closes.length === 0) {
+    service.receive({ kind: 'input', target: 1, batches: [encodeBatch(batch)], isLast: false });
+    // The sort then waits for more input.
+    for (let i = 0; i < 100; i++) await nextIteration();
+  }
+  const failure = failureOf(new TaosError(ErrorCode.VND_IS_DROPPING));
+  service.receive({ kind: 'input', target: 0, batches: [], isLast: true, failure });
+  await until(() => expect(closes[0]).toHaveBeenCalled());
 });

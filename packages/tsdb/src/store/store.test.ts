@@ -51,6 +51,12 @@ test('a flush is due when the memtable reaches a third of the memory, or after t
   expect(model.store.beginFlush()).toBe(false);
 });
 
+test('a memtable does not pay for the tables that a vnode has had before', () => {
+  const { model } = newModel();
+  model.write(rowsAt(1_000_000, [BASE]));
+  expect(model.store.activeBytes).toBeLessThan(500_000);
+});
+
 const timesOf = (cursor: BlockCursor): number[] =>
   readAll(cursor, columns.slice(1))
     .flat()
