@@ -28,6 +28,9 @@ export function setRuntimeFlags(): void {
     // since the main thread's heap exists already.
     setFlagsFromString('--initial-old-space-size=48');
   }
+  // The `taosd` script sets this for the main thread. It would override the other threads' own limits.
+  if (process.execArgv.some((word) => word.startsWith('--max-semi-space-size')))
+    setFlagsFromString('--max-semi-space-size=0');
   // Otherwise dead buffers are freed by a helper thread, where they wait behind the compiler's jobs.
   setFlagsFromString('--no-concurrent-array-buffer-sweeping');
   // Lets threads trigger garbage collection when they are idle or memory is tight
