@@ -135,6 +135,10 @@ export const Level = {
   postgresDialect: 37,
   /** Queries keep their place in the admission queues of other dnodes. */
   admission: 37,
+
+  // Release 0.5.0
+  /** Databases are spread by their size and writes, which vnodes report. */
+  spreading: 38,
 } as const;
 
 /** The highest level that this build supports. */
