@@ -1,14 +1,7 @@
 import { strandedOn } from '../sdb/stranded.ts';
-import {
-  ErrorCode,
-  TaosError,
-  dnodeOf,
-  nextIncarnation,
-  errorMessageOf,
-  type VgId,
-} from '@tdnode/common';
-import type { MemberChange, Move, SdbRecord, VgroupMembers, VnodeReport } from '@tdnode/contracts';
-import { vnodeConfig, type ClusterContext } from '../cluster/cluster-context.ts';
+import { dnodeOf, nextIncarnation, type VgId } from '@tdnode/common';
+import type { MemberChange, SdbRecord, VgroupMembers, VnodeReport } from '@tdnode/contracts';
+import type { ClusterContext } from '../cluster/cluster-context.ts';
 import { planMnodes, type MnodeCandidate } from '../cluster/mnode-plan.ts';
 import { obstacleTo } from '../cluster/obstacles.ts';
 import { replicaGroups } from '../cluster/replica-groups.ts';
@@ -17,7 +10,6 @@ import {
   allVgroups,
   balanceDnodes,
   balanceVgroups,
-  canStore,
   dnodesAwaitingDisk,
   findVgroup,
   isMissing,
@@ -32,15 +24,10 @@ import { newMove } from '../sdb/db-state.ts';
 import { mnodeReplicaId } from '../sdb/state.ts';
 import { planLeaders } from './leader-plan.ts';
 import type { LeaderTransfer } from './leader-transfer.ts';
+import { logDeferred } from './log-deferred.ts';
+import { MoveDriver } from './move-driver.ts';
 import { planBalance } from './plan.ts';
 import { SteadyFollowers } from './steady-followers.ts';
-import { nextStep, type Step } from './step.ts';
-
-/** Delay before a failed step is retried. */
-const RETRY_MS = 1000;
-
-/** Maximum steps in one task of a vgroup. A move takes about six. */
-const MAX_STEPS_PER_TASK = 12;
 
 /** Lengthens the planning interval in large clusters, where each vgroup costs a few µs per plan. */
 const PLAN_INTERVAL_PER_VGROUP_MS = 0.1;
@@ -52,17 +39,13 @@ const LOST_INTERVALS = 5;
  * Executes the balancing plans: starts and advances moves, transfers leadership, adds and removes
  * mnodes, and removes dropped dnodes once they are empty.
  *
- * At most one task drives a vgroup at a time. Every decision is derived from the current sdb and
- * status reports, so a new mnode leader continues where the old one stopped. A failed step is
- * retried after `RETRY_MS` and does not block other vgroups.
+ * Every decision is derived from the current sdb and status reports, so a new mnode leader
+ * continues where the old one stopped.
  */
 export class BalanceRunner {
   readonly #context: ClusterContext;
   readonly #view: ClusterView;
-  /** The running task of each vgroup. */
-  readonly #driving = new Map<number, Promise<void>>();
-  /** Earliest retry time of each vgroup whose step failed. */
-  readonly #retryAt = new Map<number, number>();
+  readonly #moves: MoveDriver;
   /** When each member's vnode was first seen missing, by `vgId:dnodeId`. */
   readonly #missingSince = new Map<string, number>();
   /**
@@ -77,11 +60,11 @@ export class BalanceRunner {
   #plannedAt = -Infinity;
   /** Vgroups whose reported membership is newer than their sdb record. */
   readonly #changed = new Set<number>();
-  #isClosed = false;
 
   constructor(context: ClusterContext, view: ClusterView) {
     this.#context = context;
     this.#view = view;
+    this.#moves = new MoveDriver(context, view, (place) => this.#mirrorMembersOf(place));
   }
 
   /** Makes the next tick plan without waiting for the interval. */
@@ -94,7 +77,7 @@ export class BalanceRunner {
    * Running tasks end on their own.
    */
   reset(): void {
-    this.#retryAt.clear();
+    this.#moves.reset();
     this.#missingSince.clear();
     this.#replicasBefore.clear();
     this.wake();
@@ -131,18 +114,17 @@ export class BalanceRunner {
       await this.#changeMnodes();
       await this.#moveLeaders(now);
     }
-    for (const { vgroup } of this.#view.state.vgroups.moving) this.#drive(vgroup.vgId, now);
+    this.#moves.tick(now);
   }
 
   /** Resolves when no vgroup is being driven. */
-  async settled(): Promise<void> {
-    while (this.#driving.size > 0) await Promise.all(this.#driving.values());
+  settled(): Promise<void> {
+    return this.#moves.settled();
   }
 
   /** Starts no more steps and waits for the running ones. */
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    await this.settled();
+  close(): Promise<void> {
+    return this.#moves.close();
   }
 
   /** Copies the membership from the vgroups' Raft logs into their sdb records. */
@@ -155,6 +137,11 @@ export class BalanceRunner {
     }
     this.#changed.clear();
     await this.#propose(records);
+  }
+
+  async #mirrorMembersOf(place: VgroupPlace): Promise<void> {
+    const record = this.#membersRecord(place);
+    if (record !== undefined) await this.#propose([record]);
   }
 
   #membersRecord({ db, vgroup }: VgroupPlace): SdbRecord | undefined {
@@ -198,118 +185,6 @@ export class BalanceRunner {
       ];
     });
     await this.#propose(records);
-  }
-
-  #drive(vgId: number, now: number): void {
-    if (this.#isClosed || this.#driving.has(vgId)) return;
-    if (now < (this.#retryAt.get(vgId) ?? -Infinity)) return;
-    const work = this.#steps(vgId)
-      .then(() => void this.#retryAt.delete(vgId))
-      .catch((error: unknown) => {
-        this.#retryAt.set(vgId, this.#context.clock.monotonic() + RETRY_MS);
-        this.#logDeferred(`vgId:${vgId} cannot move yet`, error);
-      })
-      .finally(() => this.#driving.delete(vgId));
-    this.#driving.set(vgId, work);
-  }
-
-  async #steps(vgId: number): Promise<void> {
-    for (let i = 0; i < MAX_STEPS_PER_TASK && !this.#isClosed; i++) {
-      await this.#poll(vgId);
-      const place = findVgroup(this.#view.state, vgId);
-      if (place === undefined) return;
-      const record = this.#membersRecord(place);
-      if (record !== undefined) await this.#propose([record]);
-      const { move } = place.vgroup;
-      const leader = leaderOf(this.#view, place.vgroup);
-      if (move === undefined || leader === undefined) return;
-      const { state, liveness } = this.#view;
-      const step = nextStep({
-        move,
-        leader: leader.dnodeId,
-        members: leader.members,
-        wanted: place.db.options.replica,
-        isUsable: (id) => canStore(this.#view, id) && state.dnodes.get(id)?.isDropping === false,
-        isGone: (id) => !liveness.isOnline(id) && state.dnodes.get(id)?.isDropping !== false,
-        vnode: (id) => liveness.of(id).vnodes.get(vgId),
-      });
-      if (step.kind === 'wait') return;
-      // The replica that leaves may be the only one with WAL that change feed consumers or the WAL
-      // archive (for backups) have yet to read. So its removal, and the transfer that precedes the
-      // removal of a leader, wait until that WAL is copied to the other replicas.
-      const isRemovingSource =
-        step.kind === 'changeMembers' && ['remove', 'transfer'].includes(step.change.kind);
-      if (isRemovingSource && (await this.#context.copyRetainedWal?.(vgId)) === false) return;
-      await this.#executeStep(place, leader.dnodeId, step);
-    }
-  }
-
-  async #executeStep(
-    place: VgroupPlace,
-    leader: number,
-    step: Exclude<Step, { readonly kind: 'wait' }>,
-  ): Promise<void> {
-    const { commands } = this.#context;
-    const vgId = place.vgroup.vgId as VgId;
-    switch (step.kind) {
-      case 'createVnode': {
-        const replicas = [...place.vgroup.replicas, step.dnodeId];
-        const config = vnodeConfig(this.#context, place.db, vgId, replicas);
-        await commands(step.dnodeId).createVnode({ config, life: step.life });
-        return;
-      }
-      case 'changeMembers':
-        await commands(leader).changeMembers({ vgId, change: step.change });
-        return;
-      case 'setMove': {
-        const before = place.vgroup.move;
-        const record = { kind: 'setMove', db: place.db.name, vgId, move: step.move } as const;
-        await this.#propose([record]);
-        if (step.move === undefined && before !== undefined)
-          await this.#dropLeftover(place, before);
-        return;
-      }
-    }
-  }
-
-  /**
-   * Drops the vnode that a finished move left behind. If this fails, the response to the next
-   * status report drops it.
-   */
-  async #dropLeftover({ vgroup }: VgroupPlace, { source, target }: Move): Promise<void> {
-    const vgId = vgroup.vgId as VgId;
-    const members = leaderOf(this.#view, vgroup)?.members;
-    if (members === undefined) return;
-    this.#log(`vgId:${vgId} is on dnodes ${members.voters.map(dnodeOf).join(', ')} now`);
-    for (const id of [source, target]) {
-      if (id === 0 || memberOn(members, id) !== undefined) continue;
-      if (this.#view.liveness.isOnline(id)) await this.#context.commands(id).dropVnode({ vgId });
-    }
-  }
-
-  /**
-   * Refreshes the vnode reports of all dnodes in a move. The target is polled after the leader, so
-   * a target at the leader's version has caught up.
-   */
-  async #poll(vgId: number): Promise<void> {
-    const { liveness } = this.#view;
-    const place = findVgroup(this.#view.state, vgId);
-    if (place === undefined) return;
-    const { replicas, move } = place.vgroup;
-    const target = move?.target ?? 0;
-    const pollDnode = async (id: number): Promise<void> => {
-      if (!liveness.isOnline(id)) return;
-      liveness.putVnode(
-        id,
-        vgId,
-        await this.#context.commands(id).vnodeReport({ vgId: vgId as VgId }),
-      );
-    };
-    const others = replicas.filter((id) => id !== target);
-    const asked = await Promise.allSettled(others.map(pollDnode));
-    if (target !== 0) await pollDnode(target);
-    for (const answer of asked)
-      if (answer.status === 'rejected' && others.length === 1) throw answer.reason;
   }
 
   #watchMissing(now: number): void {
@@ -419,7 +294,11 @@ export class BalanceRunner {
     try {
       await commands(dnode.id).changeMembers({ vgId: MNODE_VGID as VgId, change });
     } catch (error) {
-      this.#logDeferred(`mnode membership cannot change yet (${change.kind})`, error);
+      logDeferred(
+        this.#context.logger,
+        `mnode membership cannot change yet (${change.kind})`,
+        error,
+      );
     }
   }
 
@@ -463,17 +342,8 @@ export class BalanceRunner {
       });
       this.#log(`vgId:${vgId} dnode ${from} transfers leadership to dnode ${to}`);
     } catch (error) {
-      this.#logDeferred(`vgId:${vgId} keeps its master for now`, error);
+      logDeferred(this.#context.logger, `vgId:${vgId} keeps its master for now`, error);
     }
-  }
-
-  /**
-   * Logs a failure that will be retried. Waiting for another membership change is normal; anything
-   * else is a warning.
-   */
-  #logDeferred(what: string, error: unknown): void {
-    const isWaiting = error instanceof TaosError && error.code === ErrorCode.VND_IS_BALANCING;
-    this.#context.logger[isWaiting ? 'info' : 'warn']('MND', `${what}: ${errorMessageOf(error)}`);
   }
 
   async #propose(records: readonly SdbRecord[]): Promise<void> {
