@@ -139,6 +139,8 @@ export const Level = {
   // Release 0.5.0
   /** Databases are spread by their size and writes, which vnodes report. */
   spreading: 38,
+  /** The result of an mnode's statement can have a warning. */
+  statementWarnings: 38,
 } as const;
 
 /** The highest level that this build supports. */

@@ -4,6 +4,8 @@
  */
 import {
   DISCARDED_HEADER,
+  WARNING_HEADER,
+  warningHeaderOf,
   ErrorCode,
   TaosError,
   loginAs,
@@ -195,12 +197,14 @@ export class RestApi {
 
 function sendAffected(
   response: FastifyReply['raw'],
-  { rows, columns, discarded }: Extract<SqlResult, { kind: 'affected' }>,
+  { rows, columns, discarded, warning }: Extract<SqlResult, { kind: 'affected' }>,
   format: 2 | 3,
 ): void {
-  const json = format === 3 ? affectedResponse3(rows) : affectedResponse(rows, columns);
+  const json =
+    format === 3 ? affectedResponse3(rows, warning) : affectedResponse(rows, columns, warning);
   const headers = commonHeaders.slice();
   headers.push('Content-Length', String(Buffer.byteLength(json)));
   if (discarded !== undefined) headers.push(DISCARDED_HEADER, String(discarded));
+  if (warning !== undefined) headers.push(WARNING_HEADER, warningHeaderOf(warning));
   response.writeHead(200, headers).end(json);
 }

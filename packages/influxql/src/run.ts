@@ -47,10 +47,10 @@ async function* run(statement: InfluxStatement, session: QuerySession): Statemen
     case 'createDatabase':
       return yield* createDatabase(statement.name, statement.duration, session);
     case 'dropDatabase':
-      return await execute(`drop database if exists ${printName(statement.name)}`, session);
+      return yield* execute(`drop database if exists ${printName(statement.name)}`, session);
     case 'dropMeasurement': {
       const { name: db } = await requireDatabase(undefined, session);
-      return await execute(
+      return yield* execute(
         `drop table if exists ${printTableName({ db, name: statement.name })}`,
         session,
       );
@@ -71,7 +71,7 @@ async function* createDatabase(
       keep === undefined
         ? `keep ${POINT_DATABASE_KEEP}`
         : `keep ${keep} days ${Math.min(keep, PARTITION_DAYS)}`;
-    return await execute(
+    return yield* execute(
       `create database if not exists ${printName(name)} ${retention} ${POINT_DATABASE_OPTIONS}`,
       session,
     );
@@ -83,6 +83,7 @@ async function* createDatabase(
   yield { warning };
 }
 
-async function execute(text: string, { data, context }: QuerySession): Promise<void> {
-  await data.execute(Buffer.from(text), context);
+async function* execute(text: string, { data, context }: QuerySession): StatementResult {
+  const { warning } = await data.execute(Buffer.from(text), context);
+  if (warning !== undefined) yield { warning };
 }

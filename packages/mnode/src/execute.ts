@@ -28,6 +28,7 @@ import { recalculate } from './streams/recalculate.ts';
 import * as cluster from './catalog/cluster.ts';
 import * as databases from './catalog/databases.ts';
 import * as dnodes from './catalog/dnodes.ts';
+import { optionsWarning, withWarning } from './catalog/replica-warnings.ts';
 import * as streams from './catalog/streams.ts';
 import { alterInflow, dropInflow } from './inflows/inflow-statements.ts';
 import * as tokens from './catalog/tokens.ts';
@@ -119,10 +120,13 @@ const kill: Handler<Kill> = (context, statement, session, { leadership }) => {
 
 const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   createDatabase: databases.createDatabase,
-  alterDatabase: (context, statement, session, { leadership }) =>
-    statement.vgroups === undefined
-      ? databases.alterDatabase(context, statement, session)
-      : leadership.jobs.alterVgroups(context, statement, session),
+  alterDatabase: async (context, statement, session, { leadership }) => {
+    const result =
+      statement.vgroups === undefined
+        ? await databases.alterDatabase(context, statement, session)
+        : await leadership.jobs.alterVgroups(context, statement, session);
+    return withWarning(result, optionsWarning(context, statement));
+  },
   dropDatabase: databases.dropDatabase,
   use: databases.useDatabase,
   syncDatabase: databases.syncDatabase,

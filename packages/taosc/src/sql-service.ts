@@ -80,6 +80,8 @@ export type SqlResult =
       /** See `Inserted`. */
       readonly discarded?: number;
       readonly repeatsTimeOf?: string;
+      /** A risk that the statement leaves, and its remedy. */
+      readonly warning?: string;
       /**
        * Replaces `affected_rows` as the count's column name. `alter … column` returns the altered
        * column's name.

@@ -261,14 +261,15 @@ export class TaosSession implements WebSocketListener {
       connection: this.#connection,
     });
     const result = applyTdengine3Names(executed);
+    const warned = result.warning === undefined ? undefined : { warning: result.warning };
     if (result.kind === 'affected') {
       if (result.db !== undefined) login.db = result.db;
-      return { is_update: true, affected_rows: result.rows, id: 0, ...noFields };
+      return { is_update: true, affected_rows: result.rows, id: 0, ...noFields, ...warned };
     }
     const id = this.#results.open(result, this.#requireAccount());
-    const { columns, precision, warning } = result;
+    const { columns, precision } = result;
     const members = { is_update: false, affected_rows: 0, id, ...fieldsOf(columns, precision) };
-    return warning === undefined ? members : { ...members, warning };
+    return warned === undefined ? members : { ...members, ...warned };
   }
 
   async #fetch(message: BinaryMessage, begun: number): Promise<void> {

@@ -158,7 +158,10 @@ class ClientConnection implements Connection {
       const bound = bind(sql, parameters);
       if (outlineOf(sql).verb === 'subscribe')
         throw invalidCall('the result of this statement never ends: use subscribe()');
-      return this.#client.consume(bound, settingsOf(options), read);
+      return this.#client.consume(bound, settingsOf(options), (result) => {
+        if (result.warning !== undefined) this.#warn(result.warning);
+        return read(result);
+      });
     });
   }
 
@@ -176,7 +179,6 @@ class ClientConnection implements Connection {
     { rowMode }: QueryOptions,
   ): AsyncGenerator<T[], void> {
     if (result.kind === 'affected') return;
-    if (result.warning !== undefined) this.#warn(result.warning);
     const format = { rowMode, bigintAsNumber: this.#bigintAsNumber };
     for await (const batch of result.batches) yield rowsOf(batch, result, format) as T[];
   }

@@ -25,7 +25,7 @@ export interface ConnectOptions {
   readonly retryTimeoutMs?: number | undefined;
   /** How long a dnode may leave even health checks unanswered. Default: 10,000. */
   readonly silenceTimeoutMs?: number | undefined;
-  /** Told of results that lack expired rows, and of rows that were not written. Default: `process.emitWarning`. */
+  /** Gets the warnings of statements, and those about rows that were not written. Default: `process.emitWarning`. */
   readonly onWarning?: ((message: string) => void) | undefined;
 }
 

@@ -13,6 +13,8 @@ export type StatementResult =
       readonly kind: 'affected';
       readonly rows: number;
       readonly discarded?: number;
+      /** A risk that the statement leaves; empty if there is none. */
+      readonly warning?: string;
       readonly elapsedMs: number;
     }
   | {
@@ -123,7 +125,7 @@ export async function runSql(
   const { table } = reader;
   const first = table.columns[0];
   if (first?.name === 'affected_rows' && table.columns.length === 1)
-    return { kind: 'affected', rows: first.numbers[0] ?? 0, discarded, elapsedMs };
+    return { kind: 'affected', rows: first.numbers[0] ?? 0, discarded, warning, elapsedMs };
   return { kind: 'rows', sql, session, dialect, table, elapsedMs, truncatedBy, warning };
 }
 

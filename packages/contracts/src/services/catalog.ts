@@ -73,15 +73,19 @@ export type Session = TypeOf<typeof session> & {
   readonly isStored?: true;
 };
 
+/** What the user should know about a statement that has succeeded. */
+const warning = advisory(Level.statementWarnings, text(4096));
+
 const adminResult = union({
   /**
    * `columns` replace the default header `affected_rows`, for statements that alter columns and
    * tags.
    */
-  affected: variant(0, { rows: count, columns: optional(resultColumns) }),
+  affected: variant(0, { rows: count, columns: optional(resultColumns), warning }),
   rows: variant(1, {
     columns: resultColumns,
     batches: list(batchOf(64 * 1024 * 1024, { isTrusted: true }), MAX_BATCHES),
+    warning,
   }),
 });
 export type AdminResult = TypeOf<typeof adminResult>;

@@ -80,7 +80,7 @@ export type SqlHead = TypeOf<typeof sqlHead>;
 
 /** A statement's result. */
 export type SqlCallResult =
-  | (Member<SqlHead, 'affected'> & { readonly discarded?: number })
+  | (Member<SqlHead, 'affected'> & { readonly discarded?: number; readonly warning?: string })
   | (Member<SqlHead, 'rows'> & {
       readonly batches: AsyncIterable<Batch> | Iterable<Batch>;
       readonly warning?: string;

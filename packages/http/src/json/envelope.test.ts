@@ -3,10 +3,11 @@ import { SqlType, TaosError, invalidOperation } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import {
   affectedResponse,
-  resultPrefix,
-  resultSuffix,
+  affectedResponse3,
   errorResponse,
   noticeResponse,
+  resultPrefix,
+  resultSuffix,
 } from './envelope.ts';
 
 const column = (name: string) => ({ name, type: SqlType.INT, bytes: 4 });
@@ -34,4 +35,10 @@ test('double quotes in an error become single quotes', () => {
     '{"status":"error","code":3,"desc":"Authentication failure"}',
   );
   expect(noticeResponse('t')).toBe('{"status":"succ","code":0,"desc":"t"}');
+});
+
+test('a row count carries its warning in both formats', () => {
+  const warning = 'database "d" has one copy';
+  for (const json of [affectedResponse(0, undefined, warning), affectedResponse3(0, warning)])
+    expect(JSON.parse(json)).toMatchObject({ data: [[0]], rows: 1, warning });
 });

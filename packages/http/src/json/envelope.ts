@@ -31,9 +31,17 @@ const ackPrefix =
  * The response to a statement that returns a row count. `columns` replaces the default
  * `affected_rows` column.
  */
-export function affectedResponse(rows: number, columns?: readonly ResultColumn[]): string {
-  if (columns === undefined) return `${ackPrefix}${rows}]],"rows":1}`;
-  return `${resultPrefix(columns)}[${rows}]${resultSuffix(1, false)}`;
+export function affectedResponse(
+  rows: number,
+  columns?: readonly ResultColumn[],
+  warning?: string,
+): string {
+  if (columns === undefined) return `${ackPrefix}${rows}${affectedSuffix(warning)}`;
+  return `${resultPrefix(columns)}[${rows}${affectedSuffix(warning)}`;
+}
+
+function affectedSuffix(warning: string | undefined): string {
+  return warning === undefined ? ']],"rows":1}' : `]${resultSuffix(1, false, warning)}`;
 }
 
 /** An error response. As in 2.1.2, double quotes in `desc` become single quotes. */
@@ -54,8 +62,8 @@ export function resultPrefix3(columns: readonly ResultColumn[]): string {
 }
 
 /** The TDengine 3 response to a statement that returns a row count. */
-export function affectedResponse3(rows: number): string {
-  return `{"code":0,"column_meta":[["affected_rows","INT",4]],"data":[[${rows}]],"rows":1}`;
+export function affectedResponse3(rows: number, warning?: string): string {
+  return `{"code":0,"column_meta":[["affected_rows","INT",4]],"data":[[${rows}${affectedSuffix(warning)}`;
 }
 
 /** A TDengine 3 error response. Its clients show only `desc`, so that includes the detail. */

@@ -21,6 +21,7 @@ import { databaseLossRecords } from '../streams/loss-records.ts';
 import { orphanRecords } from '../transfers/source-sessions.ts';
 import { changeOptions, newOptions } from './db-options.ts';
 import { retentionChange, withoutRetention } from './feed-retention.ts';
+import { optionsWarning, withWarning } from './replica-warnings.ts';
 import { softDropRecord } from './soft-drop.ts';
 
 const NAME_BYTES_MAX = 64;
@@ -58,7 +59,10 @@ export async function createDatabase(
     ...expiryChange(context, statement, options.keep[2]),
   ]);
   context.notify({ db: name, table: undefined });
-  return done;
+  const warning = optionsWarning(context, statement);
+  // Schemaless writes and imports also create databases, and show this result to no one.
+  if (warning !== undefined) context.logger.warn('MND', warning);
+  return withWarning(done, warning);
 }
 
 export async function alterDatabase(

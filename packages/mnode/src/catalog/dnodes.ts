@@ -8,6 +8,7 @@ import { commit, requireSuperRight, stateOf, type Context } from '../context.ts'
 import { newMove } from '../sdb/db-state.ts';
 import { zonesOf } from '../sdb/dnode-marks.ts';
 import { done } from './databases.ts';
+import { existingDatabasesWarning, withWarning } from './replica-warnings.ts';
 
 const END_POINT_BYTES_MAX = 133;
 
@@ -38,7 +39,7 @@ export async function createDnode(
       { kind: 'putDnode', dnode: { ...dnode, isDropping: false, ...invited } },
     ]);
     context.cluster.wake();
-    return done;
+    return withWarning(done, existingDatabasesWarning(context));
   }
   if (dnodes.size >= DNODES_MAX)
     throw refused(ErrorCode.COM_OPS_NOT_SUPPORT, `a cluster has at most ${DNODES_MAX} dnodes`);
@@ -50,7 +51,7 @@ export async function createDnode(
       dnode: { id: nextDnodeId, endPoint, created, role: 0, isDropping: false, hasJoined: false },
     },
   ]);
-  return done;
+  return withWarning(done, existingDatabasesWarning(context));
 }
 
 /**

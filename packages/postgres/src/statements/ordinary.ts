@@ -128,8 +128,7 @@ class OrdinaryStatement implements PreparedStatement {
       result.columns[0]?.name === 'affected_rows'
     )
       return { kind: 'done', tag: tagOf(statement, 0) };
-    if (result.kind === 'rows' && result.warning !== undefined)
-      this.#host.warn(SqlState.warning, result.warning);
+    if (result.warning !== undefined) this.#host.warn(SqlState.warning, result.warning);
     if (
       result.kind === 'rows' &&
       (statement.kind === 'showCreateView' || statement.kind === 'showCreateTable')

@@ -191,6 +191,7 @@ export class Session {
   ): Promise<Outcome> {
     const { server, screen, clock, isInteractive } = this.#options;
     const result = await server.execute(sql, { dialect: this.#dialect, signal });
+    if (result.warning !== undefined) screen.warn(`Warning: ${result.warning}\n`);
     if (result.kind === 'affected') {
       const { rows, discarded = 0 } = result;
       if (discarded > 0)
@@ -201,7 +202,6 @@ export class Session {
       await screen.write(`${isUse ? 'Database changed.' : message}\n\n`);
       return 'ok';
     }
-    if (result.warning !== undefined) screen.warn(`Warning: ${result.warning}\n`);
     const style = this.#style();
     if (output.kind === 'file')
       return this.#intoFile(result, csvPrinter(result.columns, result.precision, style), {

@@ -197,7 +197,9 @@ export class Dispatcher {
     const waitsForJob = 'isAsync' in statement ? !statement.isAsync : splitsVgroups;
     if (!waitsForJob) return adminResult(result);
     const finished = await awaitJob(result, { mnode, session, signal: context.signal });
-    return splitsVgroups ? { kind: 'affected', rows: 0 } : adminResult(finished);
+    if (!splitsVgroups) return adminResult(finished);
+    const { warning } = result;
+    return { kind: 'affected', rows: 0, ...(warning !== undefined && { warning }) };
   }
 
   /** Runs `use`. It also accepts a system database, which the mnode does not have. */

@@ -12,7 +12,10 @@ export function summaryOf(query: Words['query'], result: StatementResult): strin
       : query.rows(countText(result.table.rows));
   const discarded = result.kind === 'affected' ? (result.discarded ?? 0) : 0;
   const loss = discarded === 0 ? '' : query.discarded(countText(discarded));
-  return `${text}${loss} · ${durationText(result.elapsedMs)}`;
+  const summary = `${text}${loss} · ${durationText(result.elapsedMs)}`;
+  // A result with rows shows its warning beside them.
+  const warning = result.kind === 'affected' ? (result.warning ?? '') : '';
+  return warning === '' ? summary : `${summary} · ${warning}`;
 }
 
 /** The status of a statement in one line: its progress, its rows and time, or its error. */
