@@ -8,6 +8,7 @@
 //   dist/threads/<thread>.cjs.gz   one per kind of worker thread
 //   dist/lib/<library>.cjs.gz      one per library, the console, and each optional package; each is loaded when it is first needed
 //   dist/**/<name>.code            V8's code cache of a program or thread
+//   dist/**/<name>.cjs.map.gz      the source map of each bundle of this project's code, read only to log a bug
 //   dist/THIRD-PARTY-NOTICES.txt
 //
 // Only native addons stay outside: they are the `dependencies` of the top package.json. Bundling halves the CPU time of a start; the
@@ -67,6 +68,8 @@ const script = {
   minifySyntax: true,
   lineLimit: 200,
 };
+const mappedScript = { ...script, sourcemap: 'external', sourcesContent: false };
+const builtAt = new Date().toISOString().slice(0, 19).replace('T', ' ');
 
 /**
  * Libraries that are imported by name, and loaded at their first use. Do not `import()` the module that uses one:
@@ -130,19 +133,19 @@ const optional = await Promise.all(
   ['postgres', 'mqtt', 'pipes'].map((name) =>
     optionalPackage(
       { name, entry: compiled(`${name}/dist/index.js`) },
-      { ...script, plugins: [separateLibraries] },
+      { ...mappedScript, plugins: [separateLibraries] },
     ),
   ),
 );
 const own = await build({
-  ...script,
+  ...mappedScript,
   entryPoints: entries,
   define: {
     'import.meta.url': 'importMetaUrl',
     TDNODE_RELEASE: JSON.stringify({
       version: manifest.version,
       commit: commitOf(root),
-      builtAt: new Date().toISOString().slice(0, 19).replace('T', ' '),
+      builtAt,
     }),
   },
   banner: {
@@ -168,11 +171,23 @@ const launcher = await build({
 });
 const index = await buildLibrary(common);
 
+/** Names the sources from the project's root, and marks the map with its build (source-maps.ts). */
+function writeSourceMap(file, map) {
+  const from = path.dirname(file);
+  const sources = map.sources.map((source) => path.relative(root, path.resolve(from, source)));
+  const marked = { ...map, sourceRoot: path.relative(from, root), sources, x_built_at: builtAt };
+  writeFileSync(`${file}.gz`, gzipSync(JSON.stringify(marked)));
+}
+
 rmSync(folder, { recursive: true, force: true });
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 const results = [own, ...optional.map(({ library }) => library), foreign, launcher, index];
 for (const { path: file, text } of results.flatMap((one) => one.outputFiles)) {
   mkdirSync(path.dirname(file), { recursive: true });
+  if (file.endsWith('.map')) {
+    writeSourceMap(file, JSON.parse(text));
+    continue;
+  }
   const code = file.endsWith('.cjs') ? wrapBundle(text) : text;
   const ascii = code.replaceAll(/[\u0080-\uffff]/g, escaped);
   if (isCompressed(path.relative(folder, file))) writeFileSync(`${file}.gz`, gzipSync(ascii));

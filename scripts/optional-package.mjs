@@ -23,7 +23,13 @@ export async function optionalPackage({ name, entry }, options) {
     },
     footer: { js: 'return module.exports;};' },
   });
-  const asModule = await build({ ...alone, format: 'esm', minifyWhitespace: false, lineLimit: 0 });
+  const asModule = await build({
+    ...alone,
+    format: 'esm',
+    minifyWhitespace: false,
+    lineLimit: 0,
+    sourcemap: false,
+  });
   const imports = [...importsOf(asModule.outputFiles[0].text)];
   const shared = imports.map(
     ([id, names], i) => `'${id}': {${[...names].map((one) => `${one}: p${i}.${one}`).join()}}`,
