@@ -3,7 +3,7 @@
  * position.
  */
 import { count, list, optional, struct, text, type TypeOf } from '@tdnode/codec';
-import { cutText, ErrorCode, TaosError } from '@tdnode/common';
+import { cutText, ErrorCode, TaosError, reportIfBug } from '@tdnode/common';
 
 /** Holds any text of `ERROR_LENGTH_MAX`. */
 const MAX_TEXT_BYTES = 4096;
@@ -52,6 +52,7 @@ export type Failure = TypeOf<typeof failureShape>;
 /** Converts any error to a `Failure`. An error that is not a TaosError reveals only its message. */
 export function failureOf(error: unknown): Failure {
   if (!(error instanceof TaosError)) {
+    reportIfBug(error);
     const detail = error instanceof Error ? error.message : String(error);
     return {
       code: ErrorCode.RPC_APP_ERROR,

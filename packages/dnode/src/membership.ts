@@ -349,7 +349,7 @@ export class Membership {
       return this.#options.vnodes.applyCommand(command).then(
         () => logger.info('DND', `vgId:${vgId} ${command.kind} requested by a status response`),
         (error: unknown) =>
-          logger.error('DND', `vgId:${vgId} ${command.kind} failed: ${String(error)}`),
+          logger.error('DND', `vgId:${vgId} ${command.kind} failed: ${errorMessageOf(error)}`),
       );
     });
     void Promise.all(applied).then(() => this.#options.onConfirmed());

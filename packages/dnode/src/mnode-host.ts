@@ -3,6 +3,8 @@ import {
   IDLE_TICK_MS,
   Ticker,
   systemRandom,
+  errorMessageOf,
+  reportIfBug,
   type FileSystem,
   type Logger,
   type Random,
@@ -234,7 +236,7 @@ export class MnodeHost {
     this.#runTransition('is set aside', async () => {
       this.#mnode = undefined;
       onLeader(undefined);
-      await mnode.close().catch(() => undefined); // it has already failed
+      await mnode.close().catch(reportIfBug); // it has already failed
       this.#moveFilesToBackup();
     });
   }
@@ -259,7 +261,7 @@ export class MnodeHost {
     this.#reportBeforeFailure = undefined;
     this.#options.logger.error(
       'MND',
-      `the mnode is out of service: ${String(error)}; it will be resynchronized from the other mnodes. If they have no master, stop taosd and try taosd --repair`,
+      `the mnode is out of service: ${errorMessageOf(error)}; it will be resynchronized from the other mnodes. If they have no master, stop taosd and try taosd --repair`,
     );
   }
 
@@ -270,7 +272,7 @@ export class MnodeHost {
     this.#runTransition('is reopened', async () => {
       this.#mnode = undefined;
       onLeader(undefined);
-      await mnode.close().catch(() => undefined); // it has already failed
+      await mnode.close().catch(reportIfBug); // it has already failed
       while (!this.#isClosed) {
         try {
           await this.open(dnodeId());
@@ -278,7 +280,7 @@ export class MnodeHost {
           return;
         } catch (error) {
           if (this.#isReplaceable(error)) return this.#markDamaged(error);
-          logger.error('MND', `the mnode cannot be opened: ${String(error)}`);
+          logger.error('MND', `the mnode cannot be opened: ${errorMessageOf(error)}`);
           await new Promise((resolve) => setTimeout(resolve, REOPEN_MS));
         }
       }
@@ -295,7 +297,9 @@ export class MnodeHost {
     this.#isInTransition = true;
     this.#transition = work()
       .then(() => logger.info('MND', `the mnode of this dnode ${logPhrase}`))
-      .catch((error: unknown) => logger.error('MND', `the mnode ${logPhrase}: ${String(error)}`))
+      .catch((error: unknown) =>
+        logger.error('MND', `the mnode ${logPhrase}: ${errorMessageOf(error)}`),
+      )
       .finally(() => (this.#isInTransition = false));
   }
 }

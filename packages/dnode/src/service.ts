@@ -1,6 +1,7 @@
 import { LeaderFinder, MnodeClient, type LeaderFinderOptions } from '@tdnode/client';
 import {
   systemRandom,
+  errorMessageOf,
   type Clock,
   type Config,
   type DiskHealth,
@@ -457,7 +458,10 @@ export class Dnode {
     try {
       files.writeLostAt(dnodeId, clock.now());
     } catch (error) {
-      logger.warn('DND', `could not record when dnode ${dnodeId} went offline: ${String(error)}`);
+      logger.warn(
+        'DND',
+        `could not record when dnode ${dnodeId} went offline: ${errorMessageOf(error)}`,
+      );
     }
   }
 

@@ -1,5 +1,5 @@
 /** How the REST API reports a failure. Other protocols pass on to it what they do not know. */
-import { ErrorCode, type Logger } from '@tdnode/common';
+import { ErrorCode, describeUnexpected, type Logger } from '@tdnode/common';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { responseFormatOf, type ResponseFormatChoice } from './response-format.ts';
 import { asTaosError, sendError, sendError3 } from './responses.ts';
@@ -13,13 +13,11 @@ export function restErrorHandler(logger: Logger, choice?: ResponseFormatChoice):
     const error = asTaosError(thrown);
     // A disconnect ends a handler with errors of any kind.
     if (error.code === ErrorCode.RPC_APP_ERROR && !reply.raw.destroyed)
-      logger.error('HTP', `a request failed unexpectedly: ${describeError(error.cause ?? error)}`);
+      logger.error(
+        'HTP',
+        `a request failed unexpectedly: ${describeUnexpected(error.cause ?? error)}`,
+      );
     if (choice !== undefined && responseFormatOf(request, choice) === 3) sendError3(reply, error);
     else sendError(reply, error);
   };
-}
-
-/** Formats an unexpected error for the log. */
-export function describeError(error: unknown): string {
-  return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

@@ -3,7 +3,7 @@
  * (`/-/healthy`) and readiness to run statements (`/-/ready`). The responses reveal nothing about
  * the cluster. `/-/ping`, `/health` and `/ready` are aliases.
  */
-import { errorMessageOf } from '@tdnode/common';
+import { errorMessageOf, reportIfBug } from '@tdnode/common';
 import type { FastifyPluginAsync, RouteHandler } from 'fastify';
 
 /** Resolves if this dnode passes a check; otherwise rejects with the reason. */
@@ -47,6 +47,7 @@ async function reasonNotReady(isReady: ReadyProbe): Promise<string | undefined> 
     await Promise.race([isReady(), timeout]);
     return undefined;
   } catch (error) {
+    reportIfBug(error);
     return `not ready: ${error instanceof Error ? error.message : String(error)}`;
   } finally {
     clearTimeout(timer);

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { reportIfBug } from '@tdnode/common';
 import type { FastifyReply } from 'fastify';
 
 /** Sends an endless stream of messages, each of which must reach the client at once. */
@@ -14,7 +15,7 @@ export function sendLive(
 
   reply.header('Cache-Control', 'no-store');
   reply.header('X-Accel-Buffering', 'no'); // nginx would hold messages back
-  reply.send(Readable.from(messages, { objectMode: false }));
+  reply.send(Readable.from(messages, { objectMode: false }).on('error', reportIfBug));
   reply.raw.flushHeaders();
   return reply;
 }

@@ -10,6 +10,7 @@ import {
   TaosError,
   loginAs,
   tokenOwner,
+  describeUnexpected,
   type Logger,
   type TimeZone,
 } from '@tdnode/common';
@@ -29,7 +30,7 @@ import { HEARTBEAT, runPanelQueries, readPanelQueries } from './grafana/panel-qu
 import { JSON_TYPE, affectedResponse, affectedResponse3, noticeResponse } from './json/envelope.ts';
 import { rowFormatOf } from './negotiation.ts';
 import { argumentsOf, withSubpaths } from './request-url.ts';
-import { describeError, restErrorHandler } from './error-handler.ts';
+import { restErrorHandler } from './error-handler.ts';
 import type { RowFormat, RowsResult, TimeForm } from './row-format.ts';
 import { RowStream } from './row-stream.ts';
 import { sqlParametersOf } from './sql-parameters.ts';
@@ -163,7 +164,7 @@ export class RestApi {
     });
     return stream.send(result)?.catch((error: unknown) => {
       if (!stream.hasBegun) throw error;
-      logger.error('HTP', `a response failed midway: ${describeError(error)}`);
+      logger.error('HTP', `a response failed midway: ${describeUnexpected(error)}`);
       response.destroy();
     });
   }

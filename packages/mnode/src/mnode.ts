@@ -16,6 +16,7 @@ import {
   tokenOwner,
   updateOf,
   yieldToEventLoop,
+  errorMessageOf,
   type TagValue,
   type VgId,
 } from '@tdnode/common';
@@ -310,7 +311,10 @@ class LocalMnode implements Mnode {
     if (isLeader) {
       this.#leadership = new Leadership(this.#context, this.#openJobs);
       void this.#lead().catch((error: unknown) =>
-        logger.error('MND', `pending work of the previous master is delayed: ${String(error)}`),
+        logger.error(
+          'MND',
+          `pending work of the previous master is delayed: ${errorMessageOf(error)}`,
+        ),
       );
     } else {
       sender.abandon();
@@ -641,7 +645,10 @@ class LocalMnode implements Mnode {
     try {
       await sender.retry();
     } catch (error) {
-      logger.debug('MND', () => `the next master sends vnodes what they lack: ${String(error)}`);
+      logger.debug(
+        'MND',
+        () => `the next master sends vnodes what they lack: ${errorMessageOf(error)}`,
+      );
     }
   }
 
@@ -656,7 +663,7 @@ class LocalMnode implements Mnode {
       const trims = sender.trims();
       if (trims !== undefined) await sdb.checkpoint(trims);
     } catch (error) {
-      logger.error('SDB', `checkpoint failed: ${String(error)}`);
+      logger.error('SDB', `checkpoint failed: ${errorMessageOf(error)}`);
     }
   }
 }

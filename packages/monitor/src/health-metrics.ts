@@ -1,5 +1,5 @@
 /** The metrics of disks, peers and the cluster. */
-import type { DiskStatus } from '@tdnode/common';
+import { bugCount, type DiskStatus } from '@tdnode/common';
 import type { DnodeHealth } from '@tdnode/dnode';
 import type { ClusterHealth } from '@tdnode/mnode';
 import { Counter, Gauge, type Registry } from 'prom-client';
@@ -40,6 +40,12 @@ const DNODE_METRICS: readonly Definition<DnodeHealth>[] = [
   perDisk('tdnode_disk_syncs_total', 'Completed syncs', (disk) => disk.syncs),
   perDisk('tdnode_disk_sync_seconds_total', 'Duration of all syncs', (disk) => disk.syncMs / 1000),
   perDisk('tdnode_disk_probe_seconds', "The watchdog's last sync", (disk) => disk.probeMs / 1000),
+  {
+    name: 'tdnode_internal_errors_total',
+    help: 'Bugs that any thread has met; the log has their stacks',
+    labelNames: [],
+    samples: () => [[{}, bugCount()]],
+  },
   {
     name: 'tdnode_dnode_online',
     help: "1 if an mnode leader accepted this dnode's last status report",

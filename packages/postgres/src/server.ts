@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { TaosError, systemClock, type Logger } from '@tdnode/common';
+import { TaosError, systemClock, describeUnexpected, type Logger } from '@tdnode/common';
 import {
   ConnectionLimiter,
   RateLimitedLog,
@@ -145,7 +145,7 @@ export class PostgresServer {
       channel.socket.destroySoon();
     } catch (error) {
       if (!(error instanceof TaosError))
-        logger.error('HTP', `a PostgreSQL login failed: ${(error as Error).stack}`);
+        logger.error('HTP', `a PostgreSQL login failed: ${describeUnexpected(error)}`);
       channel.refuse(error);
     }
   }

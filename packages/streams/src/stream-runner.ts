@@ -7,7 +7,14 @@
  * dropped, killed or moved to another dnode, or if it makes no progress for a long time. After the
  * wall clock jumps in either direction, progress is read from the result table again.
  */
-import { TaosError, Ticker, fairStarts, type Clock, type Logger } from '@tdnode/common';
+import {
+  TaosError,
+  Ticker,
+  fairStarts,
+  reportIfBug,
+  type Clock,
+  type Logger,
+} from '@tdnode/common';
 import {
   NO_STREAM_PROGRESS,
   STREAM_ERROR_CHARACTERS,
@@ -329,6 +336,7 @@ function rulesOf({ options }: StreamDefinition, delays: DelayRules): DelayRules 
 }
 
 function reasonOf(error: unknown): string {
+  reportIfBug(error);
   if (!(error instanceof TaosError)) return String(error);
   return `${error.message} (${error.code})${error.detail === undefined ? '' : `: ${error.detail}`}`;
 }

@@ -1,4 +1,11 @@
-import { TaosError, backoffMs, type Backoff, type Clock, type Logger } from '@tdnode/common';
+import {
+  TaosError,
+  backoffMs,
+  reportIfBug,
+  type Backoff,
+  type Clock,
+  type Logger,
+} from '@tdnode/common';
 import type { TransferDefinition, TransferProgress } from '@tdnode/contracts';
 import { describeStored } from '@tdnode/sql';
 import type { RunTransfer } from './transfer-run.ts';
@@ -133,6 +140,7 @@ export class TransferRunner {
     try {
       await run[definition.kind](entry.tracker.begin(definition, abort.signal));
     } catch (error) {
+      reportIfBug(error);
       reason = reasonOf(error);
     }
     entry.abort = undefined;

@@ -12,6 +12,7 @@ import {
   releaseName,
   systemClock,
   timeZone,
+  logBugs,
 } from '@tdnode/common';
 import type { Config, FileLogger } from '@tdnode/common';
 import { featureFaults } from './config-faults.ts';
@@ -49,6 +50,7 @@ export async function runDaemon(
   for (const problem of problems) printToStderr(formatProblem(problem));
   let services: Services | undefined;
   let logger: FileLogger | undefined;
+  let stopLoggingBugs: (() => void) | undefined;
   const remotes = new ReloadableRemotes(config);
   onReloadSignal(() => {
     if (logger !== undefined) reloadConfig(file, remotes, logger);
@@ -64,6 +66,7 @@ export async function runDaemon(
     checkFolder('logDir', config.logDir);
     checkFolder('dataDir', config.dataDir);
     logger = await openLog(config, printToStderr);
+    stopLoggingBugs = logBugs(logger, systemClock);
     handleLogSignals(config, logger);
     for (const problem of problems) logger.warn('UTL', describeProblem(problem));
     logStart(config, logger);
@@ -101,6 +104,7 @@ export async function runDaemon(
     return 1;
   } finally {
     disks?.release();
+    stopLoggingBugs?.();
     await logger?.close();
   }
 }

@@ -1,6 +1,7 @@
 /** Runs the SQL scripts in testdata/*.txt. docs/internals/testing.md describes their commands. */
 import { readFileSync, readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { listenForBugs } from '@tdnode/common';
 import { runScript } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { SqlScript } from '../test/sql-script.ts';
@@ -11,6 +12,7 @@ const names = readdirSync(folder).filter((name) => name.endsWith('.txt'));
 test.each(names)('%s', async (name) => {
   const script = await SqlScript.open();
   onTestFinished(() => script.close());
+  onTestFinished(listenForBugs((stack) => script.faults.push(stack)));
   const file = folder + name;
   const actual = await runScript(readFileSync(file, 'utf8'), (command) => script.run(command));
   // Neither can become an expected result, not even through `-u`.

@@ -1,5 +1,5 @@
 /** Turns startup failures into one-line messages for the operator. */
-import { CorruptionError, TaosError } from '@tdnode/common';
+import { CorruptionError, TaosError, reportIfBug } from '@tdnode/common';
 
 /** An expected startup failure. Its message is printed and logged without a stack trace. */
 export class StartupError extends Error {
@@ -15,6 +15,7 @@ export function startupMessage(error: unknown): string {
     return `${error.message}: run taosd --check to list the damage, or taosd --repair to recover what it can`;
   }
   if (error instanceof TaosError && error.detail !== undefined) return error.detail;
+  reportIfBug(error);
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
@@ -41,6 +42,7 @@ export function reasonOf(error: unknown): string {
   // The numeric uid also works with `chown` on a container's host.
   if (code === 'EACCES') return `${words} (${code}) for user ${process.getuid?.()}`;
   if (words !== undefined) return `${words} (${code})`;
+  reportIfBug(error);
   return error instanceof Error ? error.message : String(error);
 }
 

@@ -1,7 +1,11 @@
-/** Runs before each end-to-end test file (`setupFiles`). Its logs are removed only if all of it passes. */
+/**
+ * Runs before each end-to-end test file (`setupFiles`). A bug in its logs fails it, and they are
+ * removed only if all of it passes.
+ */
 import { readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { afterAll, beforeEach, expect, type RunnerTask } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, type RunnerTask } from 'vitest';
+import { newBugsIn } from './logged-bugs.ts';
 import { openLogFolder } from './logs.ts';
 
 const PRINTED_LINES = 25;
@@ -23,6 +27,13 @@ function printLogsChangedSince(time: number): void {
   }
 }
 
+function failOnBugs(): void {
+  const bugs = newBugsIn(folder);
+  if (bugs.length > 0) throw new Error(`a server has logged a bug:\n${bugs.join('\n')}`);
+}
+
+afterEach(failOnBugs);
+
 beforeEach(({ onTestFailed }) => {
   const start = Date.now();
   onTestFailed(() => printLogsChangedSince(start));
@@ -31,6 +42,7 @@ beforeEach(({ onTestFailed }) => {
 // Vitest requires the first parameter to be destructured.
 // oxlint-disable-next-line no-empty-pattern
 afterAll(({}, file) => {
+  failOnBugs();
   if (hasFailed(file)) process.stderr.write(`the logs of ${file.name} are kept in ${folder}\n`);
   else rmSync(folder, { recursive: true });
 });

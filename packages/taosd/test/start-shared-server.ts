@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import type { TestProject } from 'vitest/node';
 import { WITH_POSTGRES, startTaosd } from './harness.ts';
+import { newBugsIn } from './logged-bugs.ts';
 import { openLogFolder } from './logs.ts';
 
 declare module 'vitest' {
@@ -16,6 +17,12 @@ export default async function setup(project: TestProject): Promise<() => Promise
   project.provide('sharedServer', { port: taosd.port, dir: taosd.dir });
   return async () => {
     await taosd.dispose();
-    if (project.vitest.state.getCountOfFailedTests() === 0) rmSync(logs, { recursive: true });
+    const bugs = newBugsIn(logs);
+    if (bugs.length > 0) {
+      // Files use this server at the same time, so the run fails instead of one test.
+      process.stderr.write(`the shared server has logged a bug:\n${bugs.join('\n')}\n`);
+      process.exitCode = 1;
+    } else if (project.vitest.state.getCountOfFailedTests() === 0)
+      rmSync(logs, { recursive: true });
   };
 }

@@ -11,6 +11,8 @@ import {
   releaseName,
   systemClock,
   timeZone,
+  logBugs,
+  reportIfBug,
   type Config,
   type FileLogger,
 } from '@tdnode/common';
@@ -29,6 +31,7 @@ const PRIVATE_MASK = 0o027;
 export async function main(args: readonly string[]): Promise<number> {
   process.umask(PRIVATE_MASK);
   let logger: FileLogger | undefined;
+  let stopLoggingBugs: (() => void) | undefined;
   try {
     const command = parseArguments(args);
     if (command.kind === 'help') {
@@ -42,14 +45,17 @@ export async function main(args: readonly string[]): Promise<number> {
       zone: timeZone(config.timezone),
       pid: process.pid,
     });
+    stopLoggingBugs = logBugs(logger, systemClock);
     await run(command, config, logger);
     return 0;
   } catch (error) {
+    reportIfBug(error);
     const message = errorMessageOf(error);
     process.stderr.write(`tarbitrator: ${message}\n`);
     logger?.error('SYN', message);
     return 1;
   } finally {
+    stopLoggingBugs?.();
     await logger?.close();
   }
 }

@@ -21,6 +21,7 @@ import {
   readMark,
   readSubmit,
   trailerOf,
+  reportIfBug,
 } from '@tdnode/common';
 import { Level, changeList, decodeChanges, encodeChanges, type Change } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
@@ -80,6 +81,7 @@ function persistBatch(vnode: Vnode): void {
   try {
     vnode.replica.persist();
   } catch (error) {
+    reportIfBug(error);
     vnode.waiting.reject(error);
   }
 }

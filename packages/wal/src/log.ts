@@ -1,5 +1,6 @@
 import {
   assert,
+  errorMessageOf,
   type Clock,
   type FileHandle,
   type FileSystem,
@@ -534,7 +535,7 @@ export class Log {
       this.#fs.unlink(path);
       this.#fs.syncFolder(this.#folder);
     } catch (error) {
-      this.#logger.error('WAL', `${path} cannot be removed: ${String(error)}`);
+      this.#logger.error('WAL', `${path} cannot be removed: ${errorMessageOf(error)}`);
     }
   }
 

@@ -1,5 +1,12 @@
 /** The results that one connection has open and fetches block by block. */
-import { TaosError, batchBytes, type Account, type Batch, type Claim } from '@tdnode/common';
+import {
+  TaosError,
+  batchBytes,
+  reportIfBug,
+  type Account,
+  type Batch,
+  type Claim,
+} from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
 import type { QueryResult } from '@tdnode/taosc';
 import { ADAPTER_ERROR } from './messages.ts';
@@ -93,7 +100,7 @@ export class OpenResults {
     this.#results.delete(id);
     result?.memory.set(0);
     result?.blockMemory.set(0);
-    void result?.batches.return?.().catch(() => undefined); // the result has no reader left
+    void result?.batches.return?.().catch(reportIfBug); // the result has no reader left
   }
 
   /** Closes all results. */

@@ -3,7 +3,7 @@
  * and without the response's body.
  */
 import { unescape } from 'node:querystring';
-import type { AlertTarget } from '@tdnode/common';
+import { reportIfBug, type AlertTarget } from '@tdnode/common';
 import type { Agent } from 'undici';
 
 /** Why a request did not succeed. */
@@ -49,6 +49,7 @@ export class HttpPoster {
       await response.body.dump(); // ends with the request's signal too
       return failureOf(response.statusCode);
     } catch (error) {
+      reportIfBug(error);
       const reason = signal.aborted
         ? `no response within ${this.#timeoutMs / 1000} s`
         : `the request failed with ${codeOf(error)}`;

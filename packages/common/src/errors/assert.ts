@@ -1,7 +1,10 @@
+/** Begins the message of a failed assertion. Unlike a class, it survives the way between threads. */
+export const ASSERTION_FAILED = 'assertion failed: ';
+
 /**
  * Throws a plain `Error` if an invariant does not hold. This is for bugs: unlike a `TaosError`,
  * which is returned to the client, a failure in a vnode stops that vnode.
  */
 export function assert(condition: boolean, message: string): asserts condition {
-  if (!condition) throw new Error(`assertion failed: ${message}`);
+  if (!condition) throw new Error(ASSERTION_FAILED + message);
 }

@@ -1,5 +1,6 @@
 /** `TaosError` and constructors for its most common codes. */
 import { cutText } from '../text/cut-text.ts';
+import { reportIfBug } from './bugs.ts';
 import { ErrorCode, errorText } from './codes.ts';
 
 /** An error that a client may see. Its message is cut to `ERROR_LENGTH_MAX`, so it may quote any input. */
@@ -45,8 +46,12 @@ export class TaosError extends BoundedError {
   }
 }
 
-/** Returns the most specific message of an error, for logs and for the detail of another error. */
+/**
+ * Returns the most specific message of an error, for logs and for the detail of another error. The
+ * stack is lost here, so a bug is reported.
+ */
 export function errorMessageOf(error: unknown): string {
+  reportIfBug(error);
   return error instanceof TaosError ? (error.detail ?? error.message) : cutText(String(error));
 }
 

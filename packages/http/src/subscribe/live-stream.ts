@@ -1,9 +1,8 @@
 /** One open response of `/rest/subscribe`, from its subscription to its last message. */
 import type { ServerResponse } from 'node:http';
-import { ErrorCode, type Logger, type TaosError } from '@tdnode/common';
+import { ErrorCode, describeUnexpected, type Logger, type TaosError } from '@tdnode/common';
 import type { Subscription } from '@tdnode/taosc';
 import { asTaosError } from '../responses.ts';
-import { describeError } from '../error-handler.ts';
 import type { StreamMessages } from './messages.ts';
 
 /** Time without rows after which a keep-alive message is sent. */
@@ -63,7 +62,10 @@ export class LiveStream {
   #fail(thrown: unknown): undefined {
     const error = asTaosError(thrown);
     if (error.code === ErrorCode.RPC_APP_ERROR)
-      this.#logger.error('HTP', `a subscription failed unexpectedly: ${describeError(thrown)}`);
+      this.#logger.error(
+        'HTP',
+        `a subscription failed unexpectedly: ${describeUnexpected(thrown)}`,
+      );
     this.end(error);
     return undefined;
   }

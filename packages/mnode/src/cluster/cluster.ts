@@ -269,7 +269,7 @@ export class Cluster implements ClusterView {
       await this.#fitMonitorReplicas();
       await this.#forgetDroppedSources();
     } catch (error) {
-      logger.error('MND', `cluster maintenance failed, will retry: ${String(error)}`);
+      logger.error('MND', `cluster maintenance failed, will retry: ${errorMessageOf(error)}`);
     }
   }
 

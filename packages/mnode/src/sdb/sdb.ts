@@ -4,6 +4,8 @@ import {
   dnodeOf,
   electionTicksOf,
   systemRandom,
+  errorMessageOf,
+  reportIfBug,
   type Clock,
   type FileSystem,
   type Logger,
@@ -329,7 +331,10 @@ export class Sdb {
     try {
       this.#replica.repairStateFile();
     } catch (error) {
-      this.#logger.error('SDB', `the replica's state could not be verified: ${String(error)}`);
+      this.#logger.error(
+        'SDB',
+        `the replica's state could not be verified: ${errorMessageOf(error)}`,
+      );
     }
   }
 
@@ -486,6 +491,7 @@ export class Sdb {
     try {
       work();
     } catch (error) {
+      reportIfBug(error);
       // If other mnodes go on, callers must look for the next leader, which may commit the changes.
       const isReplaced = this.#replica.role === 'offline';
       this.#machine.waiting.reject(isReplaced ? deposed() : error);
@@ -546,7 +552,7 @@ export class Sdb {
       if (error !== undefined) throw error;
       this.#replica.trimLog();
     } catch (cause) {
-      this.#logger.error('SDB', `no checkpoint could be written: ${String(cause)}`);
+      this.#logger.error('SDB', `no checkpoint could be written: ${errorMessageOf(cause)}`);
     }
   }
 }

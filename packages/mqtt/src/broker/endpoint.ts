@@ -2,7 +2,13 @@
 import { readFile } from 'node:fs/promises';
 import { connect, isIP, type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
-import { ErrorCode, TaosError, invalidOperation, type MqttBroker } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  invalidOperation,
+  reportIfBug,
+  type MqttBroker,
+} from '@tdnode/common';
 
 /** Throws TaosError if there is no such broker. */
 export function brokerNamed(brokers: readonly MqttBroker[], name: string): MqttBroker {
@@ -35,6 +41,7 @@ export function credentialsOf({ url }: MqttBroker): { username?: string; passwor
 export function brokerError({ name }: MqttBroker, cause: unknown): TaosError {
   // A host with several addresses fails with one error for each, and no message.
   const error: unknown = cause instanceof AggregateError ? cause.errors[0] : cause;
+  reportIfBug(error);
   const detail = `broker ${name}: ${error instanceof Error ? error.message : String(error)}`;
   return new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, { detail, cause });
 }

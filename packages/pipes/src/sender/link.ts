@@ -41,7 +41,7 @@ const RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
 const GZIP_LEVEL = 1;
 const GZIP = gzipUpTo(
   RESPONSE_BYTES_MAX,
-  () => new RangeError(`the response exceeds ${RESPONSE_BYTES_MAX} bytes`),
+  () => new Error(`the response exceeds ${RESPONSE_BYTES_MAX} bytes`),
 );
 
 /** The settings of a `Link`. */

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { ErrorCode, TaosError, type Logger } from '@tdnode/common';
+import { ErrorCode, TaosError, describeUnexpected, type Logger } from '@tdnode/common';
 import type { RunningWork } from '@tdnode/taosc';
 import { Session, type Login } from '../session/session.ts';
 import { SETTINGS, durationMs } from '../session/setting-table.ts';
@@ -229,7 +229,7 @@ export class Connection {
     const { logger, clientAddress } = this.#options;
     logger.error(
       'HTP',
-      `the PostgreSQL session of ${clientAddress} failed: ${(error as Error).stack}`,
+      `the PostgreSQL session of ${clientAddress} failed: ${describeUnexpected(error)}`,
     );
   }
 }

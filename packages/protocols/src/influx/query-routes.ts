@@ -3,7 +3,7 @@
  * (docs/write/influx.md).
  */
 import { Readable, finished } from 'node:stream';
-import { yieldToEventLoop } from '@tdnode/common';
+import { yieldToEventLoop, reportIfBug } from '@tdnode/common';
 import {
   parseInfluxQl,
   resultsJson,
@@ -95,7 +95,10 @@ async function query(
   finished(reply.raw, () => void parts.return(undefined).finally(() => account.close()));
   const first = await nextPiece(parts);
   if (first.length < PIECE_LENGTH) return sendJson(reply, first);
-  const body = Readable.from(piecesOf(first, parts), { objectMode: false });
+  const body = Readable.from(piecesOf(first, parts), { objectMode: false }).on(
+    'error',
+    reportIfBug,
+  );
   return reply.type('application/json').send(body);
 }
 

@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, reportIfBug } from '@tdnode/common';
 
 const CHECK_MS = 1000;
 
@@ -17,6 +17,7 @@ export function watchLogin(
     try {
       await authenticate();
     } catch (error) {
+      reportIfBug(error);
       if (isStopped) return;
       if (error instanceof TaosError && error.code === ErrorCode.RPC_AUTH_FAILURE)
         return onRefused(error);

@@ -1,7 +1,14 @@
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { decode, encode } from '@tdnode/codec';
-import { ErrorCode, TaosError, threadWatch, type Clock, type Logger } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  threadWatch,
+  describeUnexpected,
+  type Clock,
+  type Logger,
+} from '@tdnode/common';
 import {
   Level,
   RedirectError,
@@ -297,10 +304,7 @@ export class RpcServer implements CallServer {
         `a request from ${address} is refused: ${reason}`,
       );
     } else if (failure.code === ErrorCode.RPC_APP_ERROR) {
-      this.#log.warn(
-        'bug',
-        `internal error in an RPC call: ${String((error as Error).stack ?? error)}`,
-      );
+      this.#log.warn('bug', `internal error in an RPC call: ${describeUnexpected(error)}`);
     }
     if (!request.complete) {
       response.setHeader('connection', 'close');

@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import {
   ConnectionLimiter,
   hostOf,
@@ -150,7 +150,7 @@ export class Acceptor {
     try {
       caller = this.#authenticate(request);
     } catch (error) {
-      const reason = error instanceof TaosError ? (error.detail ?? error.message) : String(error);
+      const reason = errorMessageOf(error);
       this.#options.onRefused(hostOf(request.socket), reason);
       socket.end(
         `HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-type: text/plain; charset=utf-8\r\ncontent-length: ${Buffer.byteLength(reason)}\r\n\r\n${reason}`,

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { Clock } from '@tdnode/common';
+import { reportIfBug, type Clock } from '@tdnode/common';
 import { MessageTags, TAG_BYTES } from '@tdnode/rpc';
 import type { WebSocket } from 'ws';
 import { BulkAssembly } from './bulk-assembly.ts';
@@ -226,6 +226,7 @@ export class Link {
       if (this.#facts === undefined) this.#continueHandshake(data);
       else this.#dispatch(aligned(this.#checked(data)));
     } catch (error) {
+      reportIfBug(error);
       this.close(CloseCode.malformed, error instanceof Error ? error.message : String(error));
     }
   }

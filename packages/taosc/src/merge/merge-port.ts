@@ -7,6 +7,7 @@ import {
   ScratchDisk,
   nodeFileSystem,
   threadEntry,
+  reportIfBug,
   type PoolHandle,
   type ResourcePool,
 } from '@tdnode/common';
@@ -61,6 +62,7 @@ export function startMergeThread(pool: ResourcePool, spill: SpillFolder): MergeP
       let cause: Error | undefined;
       worker.on('error', (error: Error) => (cause = error));
       worker.on('exit', (code) => {
+        reportIfBug(cause);
         if (!isEnding) listener(cause ?? new Error(`exit code ${code}`));
       });
     },

@@ -1,4 +1,11 @@
-import { ErrorCode, TaosError, batchBytes, type Account, type Batch } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  batchBytes,
+  reportIfBug,
+  type Account,
+  type Batch,
+} from '@tdnode/common';
 import type { ResultReader, RightsCheck } from '../sql-service.ts';
 import type { Spool } from './spool.ts';
 import { UnreadRows } from './unread-rows.ts';
@@ -100,7 +107,7 @@ export class OpenResult implements ResultReader {
     this.#source = undefined;
     this.#failure = failure;
     // Not awaited, because the source may still be waiting for a vnode. It has no reader left.
-    source.return?.().catch(() => undefined);
+    source.return?.().catch(reportIfBug);
   }
 
   /** Called every `TICK_MS`. `memoryOf` tells what a query holds on this dnode. */

@@ -1,5 +1,5 @@
 /** Makes a stream of batches cancellable, so that a pending read fails at once. */
-import type { Batch, StopSignal } from '@tdnode/common';
+import { reportIfBug, type Batch, type StopSignal } from '@tdnode/common';
 import type { ResultReader } from '../sql-service.ts';
 
 /** The signal that cancels a stream, and the callbacks for its end. */
@@ -30,7 +30,7 @@ export function killable(
     signal.removeEventListener('abort', onAbort);
     onEnd();
     // Not awaited, because the source may still be waiting for a vnode.
-    batches.return?.().catch(() => undefined);
+    batches.return?.().catch(reportIfBug);
   };
   const onAbort = (): void => {
     isKilled = true;

@@ -6,6 +6,9 @@ import {
   TaosError,
   systemRandom,
   yieldToEventLoop,
+  errorMessageOf,
+  reportIfBug,
+  describeUnexpected,
   type Clock,
   type Random,
   type ResourcePool,
@@ -163,7 +166,7 @@ export class Engine {
       onFailure: (vgId, cause) => {
         this.#slots.markActive(vgId as VgId);
         if (cause instanceof Error && toWire(cause).code === ErrorCode.VND_APP_ERROR)
-          logger.error('VND', `vgId:${vgId}, a read failed: ${cause.stack}`);
+          logger.error('VND', `vgId:${vgId}, a read failed: ${describeUnexpected(cause)}`);
       },
     });
     this.#disks = new VnodeDisks(services);
@@ -381,7 +384,7 @@ export class Engine {
     try {
       vnode.close();
     } catch (error) {
-      logger.warn('VND', `vgId:${config.vgId}, not closed cleanly: ${String(error)}`);
+      logger.warn('VND', `vgId:${config.vgId}, not closed cleanly: ${errorMessageOf(error)}`);
     }
     const { failure } = replica;
     if (replica.isSuperseded)
@@ -418,6 +421,7 @@ export class Engine {
       this.#replication.touch(vnode);
       runWrites(vnode, writes);
     } catch (error) {
+      reportIfBug(error);
       this.#slots.find(vgId)?.waiting.reject(error);
       for (const write of writes) write.error ??= error;
       return;
@@ -434,6 +438,7 @@ export class Engine {
     try {
       work();
     } catch (error) {
+      reportIfBug(error);
       this.#services.logger.error(
         'VND',
         `vgId:${vnode.config.vgId}, ${error instanceof Error ? error.message : String(error)}`,
@@ -735,7 +740,10 @@ export class Engine {
     try {
       this.#images.expire(now);
     } catch (error) {
-      this.#services.logger.warn('VND', `an unfinished vnode was not removed: ${String(error)}`);
+      this.#services.logger.warn(
+        'VND',
+        `an unfinished vnode was not removed: ${errorMessageOf(error)}`,
+      );
     }
   }
 

@@ -11,6 +11,7 @@ import {
   CorruptionError,
   ErrorCode,
   TaosError,
+  reportIfBug,
   type ThreadStall,
   type LogEntry,
   type VgId,
@@ -188,6 +189,7 @@ export function toWire(error: unknown): WireError {
       ...(error instanceof RedirectError ? { where: error.where } : {}),
     };
   }
+  reportIfBug(error);
   const code =
     error instanceof CorruptionError ? ErrorCode.TDB_FILE_CORRUPTED : ErrorCode.VND_APP_ERROR;
   const { message, detail } = new TaosError(code, undefined, {

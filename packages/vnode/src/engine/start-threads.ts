@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads';
-import { nodeFileSystem, threadEntry } from '@tdnode/common';
+import { nodeFileSystem, threadEntry, reportIfBug } from '@tdnode/common';
 import type {
   DiskHealth,
   SharedDisk,
@@ -162,6 +162,7 @@ function threadPort(data: ThreadData, ended: () => void): EnginePort {
       worker.on('error', (error: Error) => (cause = error));
       // Wait for 'exit', since only then has the thread stopped writing files.
       worker.on('exit', (code) => {
+        reportIfBug(cause);
         if (!isTerminating) listener(cause ?? new Error(`exit code ${code}`));
       });
     },

@@ -2,6 +2,7 @@ import {
   CorruptionError,
   ErrorCode,
   TaosError,
+  reportIfBug,
   type Clock,
   type Logger,
   type VgId,
@@ -68,6 +69,7 @@ export class VnodeSlots {
 
   /** Takes a vnode out of service and returns `error`. */
   quarantine(vgId: VgId, error: unknown): unknown {
+    reportIfBug(error);
     const why = error instanceof Error ? error.message : String(error);
     this.#services.logger.error('VND', `vgId:${vgId}, not opened and out of service: ${why}`);
     this.#set(vgId, { vnode: undefined, error });

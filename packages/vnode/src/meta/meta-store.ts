@@ -2,6 +2,7 @@ import {
   ByteWriter,
   CorruptionError,
   replaceFile,
+  errorMessageOf,
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
@@ -155,7 +156,7 @@ export class MetaStore {
       this.#changesBytesMax = this.#changesBytes + this.#changesBytesMin;
       this.#logger.warn(
         'VND',
-        `checkpoint of tables and tags failed, will retry: ${String(error)}`,
+        `checkpoint of tables and tags failed, will retry: ${errorMessageOf(error)}`,
       );
     }
   }
