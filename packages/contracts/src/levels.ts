@@ -141,6 +141,8 @@ export const Level = {
   spreading: 38,
   /** The result of an mnode's statement can have a warning. */
   statementWarnings: 38,
+  /** Dnodes report broken links and stalls, and leaders avoid them. */
+  leaderFitness: 38,
 } as const;
 
 /** The highest level that this build supports. */

@@ -7,6 +7,7 @@ import {
   streamsHash,
   transfersHash,
   type DnodeRole,
+  type FitnessReport,
   type LeaderVersion,
   type StatusResponse,
   type StatusReport,
@@ -59,6 +60,7 @@ export interface MembershipOptions {
   /** Likewise for sources and pipes. */
   readonly transferRuns: ReadonlyMap<number, TransferProgress>;
   readonly load: { read(): Pick<StatusReport, 'load' | 'disks'> };
+  readonly fitness: () => FitnessReport;
   /** Finds the mnode leader among `candidates()`. */
   readonly finder: LeaderFinder;
   /** Returns the local mnode while it is the leader. */
@@ -112,6 +114,7 @@ export class Membership {
   #announceTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
   #isOnline = false;
+  #unreadiness: string | undefined;
   #reports = 0;
   #streams: readonly StreamDefinition[] = [];
   #transfers: readonly TransferDefinition[] = [];
@@ -130,6 +133,11 @@ export class Membership {
   /** Whether the mnode leader accepted the last report. */
   get isOnline(): boolean {
     return this.#isOnline;
+  }
+
+  /** Why clients should use other dnodes, according to the last response of the mnode leader. */
+  get unreadiness(): string | undefined {
+    return this.#unreadiness;
   }
 
   /** Empty before the first join. */
@@ -290,7 +298,7 @@ export class Membership {
   }
 
   async #buildReport(): Promise<StatusReport> {
-    const { self, settings, vnodes, load, streamRuns, transferRuns } = this.#options;
+    const { self, settings, vnodes, load, map, fitness, streamRuns, transferRuns } = this.#options;
     return {
       ...self,
       dnodeId: this.dnodeId,
@@ -299,6 +307,7 @@ export class Membership {
       parameters: settings.mnodeConfig.cluster,
       settings: settings.report,
       ...load.read(),
+      ...(!map.isAlone && { fitness: fitness() }),
       streams: { hash: streamsHash(this.#streams), runs: listRuns(streamRuns) },
       transfers: { hash: transfersHash(this.#transfers), runs: listRuns(transferRuns) },
     };
@@ -342,6 +351,7 @@ export class Membership {
       logger.info('DND', `dnode ${dnodeId} is online in its cluster`);
     if (answer.streams !== undefined) this.#streams = answer.streams;
     if (answer.transfers !== undefined) this.#transfers = answer.transfers;
+    this.#unreadiness = answer.unreadiness;
     this.#setOnline(true);
     this.#lastWarning = { text: '', at: 0 };
     const applied = answer.commands.map((command) => {

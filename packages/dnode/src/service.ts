@@ -23,6 +23,7 @@ import {
   type DnodeCommands,
   type DnodeOperations,
   type DnodeRole,
+  type FitnessReport,
   type ImageService,
   type MnodeService,
   type Service,
@@ -65,6 +66,7 @@ import { endPointOf } from './own-end-point.ts';
 import { checkReadiness, type ReadinessCheck } from './readiness.ts';
 import { ReplicationNetwork } from './replication-network.ts';
 import type { SqlBackend } from './serve/serve-sql.ts';
+import { StallMeter } from './stall-meter.ts';
 import { LastClusterFile, mountPointOf } from './startup/last-cluster.ts';
 import { Neighbours } from './startup/neighbours.ts';
 import { planStart } from './startup/plan-start.ts';
@@ -165,6 +167,7 @@ export class Dnode {
   readonly #plan: StartPlan;
   readonly #lastCluster: LastClusterFile;
   readonly #foreign: ForeignContacts;
+  readonly #stalls: StallMeter;
   /**
    * Verified client passwords. The cache is shared by the local mnode and the remote client, so it
    * survives leader changes.
@@ -244,6 +247,7 @@ export class Dnode {
       clusterId: () => this.#membership.clusterId,
       lone: () => this.#mnodes.local?.lone(),
     });
+    this.#stalls = new StallMeter(clock);
     this.settings = parts.settings;
     this.features = parts.features;
     this.#clusterState = parts.clusterState;
@@ -345,6 +349,8 @@ export class Dnode {
     // A conflict ends when the other host joins this cluster instead.
     if (conflict !== undefined && this.#mnodes.local?.lone() !== undefined)
       throw new Error(conflict);
+    const { unreadiness } = this.#membership;
+    if (unreadiness !== undefined) throw new Error(unreadiness);
     const engines = Array.from({ length: this.#engines.size }, (_, i) => ({
       name: `engine ${i}`,
       probe: () => this.#engines.ping(i),
@@ -440,6 +446,7 @@ export class Dnode {
     this.#vnodes.close();
     await this.#rpc.close();
     await this.#membership.close();
+    this.#stalls.close();
     try {
       await this.#host.close();
     } finally {
@@ -472,6 +479,11 @@ export class Dnode {
     const own = endPointOf(this.#options.config);
     const others = this.#map.mnodes.map(({ endPoint }) => endPoint).filter((one) => one !== own);
     throw new RedirectError(others, `${own} has no mnode`);
+  }
+
+  #fitness(): FitnessReport {
+    const lost = this.health().peers.filter(({ isReachable }) => !isReachable);
+    return { unreachable: lost.map(({ dnodeId }) => dnodeId), stalledShare: this.#stalls.read() };
   }
 
   #rememberCluster(): void {
@@ -553,6 +565,7 @@ export class Dnode {
         streamRuns: this.#options.streamRuns ?? new Map(),
         transferRuns: this.#options.transferRuns ?? new Map(),
         load: new LoadMeter(disks, config.minimalDataDirGB * GIB),
+        fitness: () => this.#fitness(),
         finder: new LeaderFinder({ ...this.#leaderFinderOptions(), searchMs: SEARCH_MS }),
         hasSecret: () => !this.#rpc.secret.isMissing,
         mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),

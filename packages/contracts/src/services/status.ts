@@ -85,6 +85,15 @@ const disk = struct({
 });
 export type DiskReport = TypeOf<typeof disk>;
 
+/** What decides whether a dnode would serve well as a leader. */
+const fitness = struct({
+  /** The dnodes to which it has no replication connection. */
+  unreachable: list(count, DNODES_MAX),
+  /** The share of the recent past in which its host did not let it run, from 0 to 1. */
+  stalledShare: f64,
+});
+export type FitnessReport = TypeOf<typeof fitness>;
+
 const report = struct({
   /** 0 if it has never joined a cluster. */
   dnodeId: count,
@@ -105,6 +114,8 @@ const report = struct({
   /** taos.cfg's `zone`, in lower case. */
   zone: advisory(Level.dnodeMarks, text(256)),
   settings: advisory(Level.clusterSettings, settingsReport),
+  /** Omitted by the only dnode of a cluster. */
+  fitness: advisory(Level.leaderFitness, fitness),
 });
 export type StatusReport = TypeOf<typeof report>;
 
@@ -146,6 +157,8 @@ const response = union({
     leaderVersions: advisory(Level.diskHealth, list(leaderVersion, MAX_VNODES)),
     /** Omitted if the dnode has reported this version. */
     settings: advisory(Level.clusterSettings, sentSettings),
+    /** Why this dnode must fail its readiness check, if it must. */
+    unreadiness: advisory(Level.leaderFitness, message),
     /** The cluster's committed feature level. */
     featureLevel: trailing(count),
   }),

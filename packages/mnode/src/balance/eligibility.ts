@@ -1,6 +1,16 @@
 /** Decides which dnodes may be given a replica or a leadership. All planners and statements ask here. */
 import { hasWritableDisk, type ScoredDnode } from './score.ts';
 
+/** Why a dnode would serve worse as a leader than others. It may still be given replicas. */
+export interface Handicap {
+  /** A running dnode has no connection to it, or its host is starved. */
+  readonly cause: 'link' | 'stall';
+  /** It is given no leadership in any phase, and gives up those that it has while `confirmed`. */
+  readonly phase: 'suspected' | 'confirmed' | 'recovering';
+  /** Words to follow the dnode's name. */
+  readonly reason: string;
+}
+
 /** A dnode as the planners see it. */
 export interface BalanceDnode extends Omit<ScoredDnode, 'vnodes'> {
   readonly isOnline: boolean;
@@ -15,6 +25,7 @@ export interface BalanceDnode extends Omit<ScoredDnode, 'vnodes'> {
   readonly zone: string;
   /** It is joining a cluster that has zones. A dnode's first report cannot carry its zone. */
   readonly isZoneAwaited: boolean;
+  readonly handicap?: Handicap | undefined;
 }
 
 /** Returns why a dnode may get neither a replica nor a leadership, as words to follow its name. */
@@ -26,15 +37,34 @@ export function ineligibilityOf(dnode: BalanceDnode): string | undefined {
   return hasWritableDisk(dnode) ? undefined : 'has no disk that takes writes';
 }
 
-export function mayLead(dnode: BalanceDnode): boolean {
+export function isEligible(dnode: BalanceDnode): boolean {
   return ineligibilityOf(dnode) === undefined;
+}
+
+/** Returns why a dnode may get no leadership, as words to follow its name. */
+export function obstacleToLeading(dnode: BalanceDnode): string | undefined {
+  return ineligibilityOf(dnode) ?? dnode.handicap?.reason;
+}
+
+export function mayLead(dnode: BalanceDnode): boolean {
+  return obstacleToLeading(dnode) === undefined;
+}
+
+/** Whether a leader that should resign may hand over to `successor`, if only as the lesser evil. */
+export function maySucceed(successor: BalanceDnode, leader: BalanceDnode): boolean {
+  const { handicap } = successor;
+  if (!isEligible(successor)) return false;
+  if (handicap === undefined || leader.isDrained || leader.isDropping) return true;
+  // A broken link fails requests, whereas a stall only delays them.
+  const isConnected = handicap.cause !== 'link' || handicap.phase === 'recovering';
+  return leader.handicap?.cause === 'link' && isConnected;
 }
 
 /** Free space is a further condition (`hasDiskSpace`), which a new vgroup waives as a last resort. */
 export function mayTakeVnode(dnode: BalanceDnode): boolean {
-  return dnode.takesVnodes && mayLead(dnode);
+  return dnode.takesVnodes && isEligible(dnode);
 }
 
 export function mayTakeMnode(dnode: BalanceDnode): boolean {
-  return dnode.takesMnode && mayLead(dnode);
+  return dnode.takesMnode && isEligible(dnode);
 }

@@ -1,12 +1,12 @@
 /**
  * Pure planning of who leads the vgroups and the mnodes. The first rule that applies decides:
- * - A drained dnode gives up leading.
+ * - A dnode that is drained, starved or cut off from another gives up leading.
  * - A vgroup goes to its fixed leader, if it has one.
  * - With `adjustMaster 1`, the other vgroups even out the number of leaders per dnode.
  */
 import type { ReplicaGroup } from '../cluster/replica-groups.ts';
 import { MNODE_VGID } from '../sdb/replication.ts';
-import { mayLead, type BalanceDnode } from './eligibility.ts';
+import { mayLead, maySucceed, type BalanceDnode } from './eligibility.ts';
 import { planLeaderTransfer, type LeaderTransfer, type LedVgroup } from './leader-transfer.ts';
 import { highestBy } from './rank.ts';
 import type { Follower } from './steady-followers.ts';
@@ -43,7 +43,9 @@ class LeaderPlanner {
   required(group: ReplicaGroup): LeaderTransfer[] {
     const { vgId, leader: from } = group;
     if (from === undefined) return [];
-    const to = this.#mustResign(vgId, from) ? this.#successor(group) : this.#returningLeader(group);
+    const leader = this.#dnodes.get(from);
+    const isResigning = leader !== undefined && this.#mustResign(vgId, leader);
+    const to = isResigning ? this.#successor(group, leader) : this.#returningLeader(group);
     if (to === undefined) return [];
     this.#count(to);
     return [{ vgId, from, to }];
@@ -63,17 +65,20 @@ class LeaderPlanner {
     return transfer === undefined ? [] : [transfer];
   }
 
-  #mustResign(vgId: number, leader: number): boolean {
-    const dnode = this.#dnodes.get(leader);
+  #mustResign(vgId: number, { isDrained, isDropping, handicap }: BalanceDnode): boolean {
+    if (isDrained || handicap?.phase === 'confirmed') return true;
     // Only another leader can remove a dropped dnode's mnode. Its vnodes resign in their moves.
-    return dnode !== undefined && (dnode.isDrained || (dnode.isDropping && vgId === MNODE_VGID));
+    return isDropping && vgId === MNODE_VGID;
   }
 
-  #successor(group: ReplicaGroup): number | undefined {
-    return highestBy(this.#followers(group), [
-      (id) => id === group.chosenLeader,
-      (id) => -(this.#leaders.get(id) ?? 0),
+  #successor(group: ReplicaGroup, leader: BalanceDnode): number | undefined {
+    const candidates = this.#followers(group).filter((one) => maySucceed(one, leader));
+    const best = highestBy(candidates, [
+      mayLead,
+      ({ id }) => id === group.chosenLeader,
+      ({ id }) => -(this.#leaders.get(id) ?? 0),
     ]);
+    return best?.id;
   }
 
   /**
@@ -91,16 +96,16 @@ class LeaderPlanner {
     return replicas.length === 2 && !this.#input.hasArbitrator;
   }
 
-  #followers({ inSync, leader, moving }: ReplicaGroup): number[] {
-    return inSync.filter((id) => {
-      const dnode = this.#dnodes.get(id);
-      return id !== leader && !moving.includes(id) && dnode !== undefined && mayLead(dnode);
-    });
+  #followers({ inSync, leader, moving }: ReplicaGroup): BalanceDnode[] {
+    const ids = inSync.filter((id) => id !== leader && !moving.includes(id));
+    return ids.flatMap((id) => this.#dnodes.get(id) ?? []);
   }
 
   #steadyFollowers(group: ReplicaGroup): number[] {
     const { vgId } = group;
-    return this.#followers(group).filter((dnodeId) => this.#input.isSteady({ vgId, dnodeId }));
+    return this.#followers(group)
+      .filter((one) => mayLead(one) && this.#input.isSteady({ vgId, dnodeId: one.id }))
+      .map(({ id }) => id);
   }
 
   #count(leader: number): void {

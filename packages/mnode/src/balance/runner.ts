@@ -79,6 +79,7 @@ export class BalanceRunner {
   reset(): void {
     this.#moves.reset();
     this.#missingSince.clear();
+    this.#steadyFollowers.clear();
     this.#replicasBefore.clear();
     this.wake();
   }

@@ -24,6 +24,11 @@ export class SteadyFollowers {
     this.#now = now;
   }
 
+  /** Call after a time in which the followers were not watched. */
+  clear(): void {
+    this.#since.clear();
+  }
+
   has(follower: Follower): boolean {
     const since = this.#since.get(keyOf(follower));
     return since !== undefined && this.#now - since >= STEADY_MS;

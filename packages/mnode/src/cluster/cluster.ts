@@ -25,6 +25,7 @@ import { dnodeList, leaderVersions, mnodeList, repairCommands } from './status-r
 import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
 import { AdmissionController } from './admission.ts';
 import { AssignedWork } from './assigned-work.ts';
+import { Handicaps } from './handicaps.ts';
 import { JoiningMnodes } from './joining-mnodes.ts';
 import { LevelGate } from './level-gate.ts';
 import { Liveness } from './liveness.ts';
@@ -42,6 +43,7 @@ export class Cluster implements ClusterView {
   readonly settings: SettingsKeeper;
   readonly joiningMnodes: JoiningMnodes;
   readonly repairTimer: RepairTimer;
+  readonly handicaps: Handicaps;
   readonly streams: AssignedWork<StreamDefinition, StreamProgress>;
   readonly transfers: AssignedWork<TransferDefinition, TransferProgress>;
   /**
@@ -79,6 +81,7 @@ export class Cluster implements ClusterView {
     this.liveness.putSelf(dnode.id, dnode.cores, this.#leaderSince);
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
     this.repairTimer = new RepairTimer(context, this.liveness);
+    this.handicaps = new Handicaps(context, this);
     this.streams = new AssignedWork(this, () => streamDefinitions(this.state), streamsHash);
     this.transfers = new AssignedWork(this, () => transfersToRun(this.state), transfersHash);
     this.#runner = new BalanceRunner(context, this);
@@ -102,6 +105,7 @@ export class Cluster implements ClusterView {
     this.liveness.putSelf(dnode.id, dnode.cores, this.#leaderSince);
     this.#lastLogged.clear();
     this.#awaitingReplacement.clear();
+    this.handicaps.clear();
     this.streams.clear();
     this.transfers.clear();
     this.#runner.reset();
@@ -159,6 +163,7 @@ export class Cluster implements ClusterView {
     );
     const streams = this.streams.onReport(dnode.id, report.streams);
     const transfers = this.transfers.onReport(dnode.id, report.transfers);
+    const unreadiness = this.handicaps.unreadinessOf(dnode.id);
     return {
       kind: 'welcome',
       dnodeId: dnode.id,
@@ -170,6 +175,7 @@ export class Cluster implements ClusterView {
       ...(streams && { streams }),
       ...(transfers && { transfers }),
       ...(settings && { settings }),
+      ...(unreadiness !== undefined && { unreadiness }),
       backup: this.#context.config.backup.parameters,
       leaderVersions: leaderVersions(this, report.vnodes),
       featureLevel,
@@ -202,6 +208,7 @@ export class Cluster implements ClusterView {
     // The running tick may be waiting for the very dnode that has stopped reporting.
     this.#applyTimeouts();
     this.repairTimer.tick();
+    this.handicaps.tick();
     this.#runningTick ??= this.#runTick().finally(() => (this.#runningTick = undefined));
     return this.#runningTick;
   }

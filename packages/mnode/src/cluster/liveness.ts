@@ -2,6 +2,7 @@ import {
   levelOfVersion,
   type DiskReport,
   type DnodeState,
+  type FitnessReport,
   type HostLoad,
   type StatusReport,
   type VnodeReport,
@@ -30,6 +31,7 @@ export interface DnodeStatus {
   readonly load: HostLoad;
   /** Empty before the first report, and below `Level.diskHealth`. */
   readonly disks: readonly DiskReport[];
+  readonly fitness?: FitnessReport | undefined;
   /** By vgId. */
   readonly vnodes: ReadonlyMap<number, VnodeReport>;
   /** The highest feature level that the dnode accepts; 0 before its first report. */
@@ -170,6 +172,7 @@ export class Liveness {
       statusInterval: report.parameters.statusInterval,
       load: report.load,
       disks: report.disks ?? [],
+      fitness: report.fitness,
       vnodes,
       featureLevel: levelOfVersion(report.version),
       lastSeenAt: now,

@@ -6,7 +6,15 @@ import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { ClusterHarness, oneTableEach } from '../testing/cluster-harness.ts';
 
 const version = versionWithLevel(defaultMnodeConfig.version);
-const COLUMN = { zone: 2, drained: 3, leaders: 4, chosenFor: 5, repair: 6, safeToStop: 7 };
+const COLUMN = {
+  zone: 2,
+  drained: 3,
+  leaders: 4,
+  chosenFor: 5,
+  repair: 6,
+  safeToStop: 7,
+  mayLead: 9,
+};
 
 /** Dnodes 1 to 3 have three vgroups, and the others none. Only dnode 1 has an mnode. */
 async function clusterOf(size: number, config: Partial<MnodeConfig> = {}): Promise<ClusterHarness> {
@@ -183,6 +191,93 @@ test('before the upgrade is complete, only the query for a safe stop works', asy
   for (const sql of ['alter dnode 1 drain', 'alter dnode 1 lead 1', 'show cluster zones'])
     expect(await codeOf(harness, sql)).toBe(ErrorCode.TSC_INVALID_OPERATION);
   expect(await harness.sql("show cluster maintenance 'h1:6030'")).toEqual([
-    [1, 'h1:6030', '', 'no', 1, '', '', 'no', 'the mnode has no replica elsewhere'],
+    [1, 'h1:6030', '', 'no', 1, '', '', 'no', 'the mnode has no replica elsewhere', 'yes'],
   ]);
+});
+
+/** Breaks exactly these links. */
+function cut({ cluster }: ClusterHarness, ...links: (readonly [number, number])[]): void {
+  for (const dnode of cluster.dnodes) {
+    const own = links.filter((link) => link.includes(dnode.dnodeId));
+    dnode.unreachable = own.flat().filter((id) => id !== dnode.dnodeId);
+  }
+}
+
+async function unready({ cluster, mnode }: ClusterHarness): Promise<number[]> {
+  const ids: number[] = [];
+  for (const dnode of cluster.dnodes.filter(({ isUp }) => isUp)) {
+    const response = await mnode.onStatus(cluster.reportOf(dnode));
+    if ('unreadiness' in response) ids.push(dnode.dnodeId);
+  }
+  return ids;
+}
+
+test('leaders leave both ends of a broken link, and return a minute after its repair', async () => {
+  const harness = await clusterOf(3);
+  await harness.sql('alter dnode 3 lead 2');
+  await harness.run(15);
+  const before = leaders(harness);
+  cut(harness, [2, 3]);
+  await harness.run(3);
+  expect(leaders(harness)).toEqual(before);
+  await harness.run(7);
+  expect(leaders(harness)).toEqual([1, 1, 1]);
+  expect(await unready(harness)).toEqual([]);
+  expect(await shown(harness, 'mayLead')).toEqual([
+    'yes',
+    'no: it has no connection to dnode 3',
+    'no: it has no connection to dnode 2',
+  ]);
+  cut(harness);
+  await harness.run(55);
+  expect(leaders(harness)).toEqual([1, 1, 1]);
+  expect((await shown(harness, 'mayLead'))[1]).toMatch(/may lead again in \d s/);
+  await harness.run(15);
+  expect(new Set(leaders(harness)).size).toBe(3);
+});
+
+test('a dnode that has just recovered leads if the others cannot', async () => {
+  const harness = await clusterOf(3);
+  cut(harness, [2, 3]);
+  await harness.run(10);
+  cut(harness, [1, 2]);
+  await harness.run(10);
+  expect(leaders(harness)).toEqual([3, 3, 3]);
+});
+
+test('a dnode is not ready while it misses a sole copy that others reach', async () => {
+  const harness = await clusterOf(3);
+  await harness.fill('sole', 12);
+  cut(harness, [2, 3]);
+  await harness.run(10);
+  expect(await unready(harness)).toEqual([2, 3]);
+  cut(harness, [1, 3], [2, 3]);
+  await harness.run(10);
+  expect(await unready(harness)).toEqual([3]);
+  harness.cluster.byId(3)!.isUp = false;
+  await harness.run(10);
+  expect(await unready(harness)).toEqual([]);
+  expect((await shown(harness, 'mayLead'))[2]).toBe('no: it is offline');
+  expect((await shown(harness, 'repair'))[2]).toMatch(/^no source for \d; no target for 3$/);
+});
+
+test.each([
+  [
+    [0, 0.05, 0.7],
+    [1, 2],
+  ],
+  [
+    [0, 0, 0.2],
+    [1, 2, 3],
+  ],
+  [
+    [0.3, 0.5, 0.9],
+    [1, 2, 3],
+  ],
+])('with stalled shares of %j, dnodes %j lead', async (shares, expected) => {
+  const harness = await clusterOf(3);
+  await harness.run(15);
+  harness.cluster.dnodes.forEach((dnode, i) => (dnode.stalledShare = shares[i]!));
+  await harness.run(10);
+  expect(new Set(leaders(harness))).toEqual(new Set(expected));
 });

@@ -3,7 +3,7 @@
  * otherwise in the order in which they joined. It makes one change at a time. An mnode moves in two:
  * one too many is added, and then the worst is removed.
  */
-import { mayLead, mayTakeMnode, type BalanceDnode } from '../balance/eligibility.ts';
+import { isEligible, mayTakeMnode, type BalanceDnode } from '../balance/eligibility.ts';
 import { highestBy } from '../balance/rank.ts';
 import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
 import {
@@ -50,7 +50,7 @@ export function planMnodes(
   const [target] = inEmptiestZones(zoneOf, idsOf(others), idsOf(free.filter(hasDiskSpace)));
   if (target === undefined) return undefined;
   const gain = spreadGain(zoneOf, idsOf(mnodes), { source: worst.id, target });
-  const shouldSpread = gain > 0 && mnodes.every(mayLead);
+  const shouldSpread = gain > 0 && mnodes.every(isEligible);
   return worst.isRepairDue || shouldSpread ? { kind: 'add', dnodeId: target } : undefined;
 }
 

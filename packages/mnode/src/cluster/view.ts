@@ -1,7 +1,7 @@
 /** Pure queries over the sdb combined with the status reports. */
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
 import type { ReplicaRole, VgroupMembers, VnodeReport } from '@tdnode/contracts';
-import { mayTakeVnode, type BalanceDnode } from '../balance/eligibility.ts';
+import { mayTakeVnode, type BalanceDnode, type Handicap } from '../balance/eligibility.ts';
 import type { BalanceVgroup } from '../balance/plan.ts';
 import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
 import { isHidden, type VgroupState } from '../sdb/db-state.ts';
@@ -32,6 +32,7 @@ export interface ClusterView {
    */
   readonly building?: ReadonlySet<number>;
   readonly repairTimer?: Pick<RepairTimer, 'remainingMs'>;
+  readonly handicaps?: { of(dnodeId: number): Handicap | undefined };
 }
 
 /** All vgroups, by database in order of creation. */
@@ -210,7 +211,12 @@ export function replicasLeaderFirst(view: ClusterView, vgroup: VgroupState): rea
 }
 
 /** Returns all dnodes as input for the balancing plan. */
-export function balanceDnodes({ state, liveness, repairTimer }: ClusterView): BalanceDnode[] {
+export function balanceDnodes({
+  state,
+  liveness,
+  repairTimer,
+  handicaps,
+}: ClusterView): BalanceDnode[] {
   const isZoned = hasZones(state);
   return [...state.dnodes.values()].map(({ id, role, isDropping, hasJoined }) => {
     const { zone, isDrained } = marksOf(state, id);
@@ -226,6 +232,7 @@ export function balanceDnodes({ state, liveness, repairTimer }: ClusterView): Ba
       isRepairDue: repairTimer?.remainingMs(id) === 0,
       zone,
       isZoneAwaited: isZoned && !hasJoined,
+      handicap: handicaps?.of(id),
       takesVnodes: role !== MNODE_ONLY,
       takesMnode: role !== VNODES_ONLY,
       hasMnode: state.mnodes.has(id),

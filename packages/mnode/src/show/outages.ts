@@ -1,10 +1,16 @@
 /** `show cluster maintenance` and `show cluster zones`: what the cluster could do without. */
 import { mayAccess } from '@tdnode/common';
 import { Level, type AdminResult, type Session } from '@tdnode/contracts';
+import {
+  mayTakeMnode,
+  mayTakeVnode,
+  obstacleToLeading,
+  type BalanceDnode,
+} from '../balance/eligibility.ts';
 import { requireDnode } from '../catalog/dnodes.ts';
 import { replicaGroups, type ReplicaGroup } from '../cluster/replica-groups.ts';
 import { riskOf, type Outage, type Risk } from '../cluster/survival.ts';
-import { MNODE_VGID, findVgroup, vnodeCount } from '../cluster/view.ts';
+import { MNODE_VGID, balanceDnodes, findVgroup } from '../cluster/view.ts';
 import { requireLevel, requireUser, stateOf, type Context } from '../context.ts';
 import { shownRoleOf } from '../feed/log-filler.ts';
 import { isHidden } from '../sdb/db-state.ts';
@@ -21,9 +27,10 @@ const maintenanceColumns = [
   text('drained', 3),
   int('leaders'),
   text('chosen_for', LIST_CHARACTERS),
-  text('repair', 16),
+  text('repair', 96),
   text('safe_to_stop', 4),
   text('reason', 128),
+  text('may_lead', 96),
 ];
 
 /** One row per dnode, or only that of the dnode `name`. */
@@ -32,11 +39,14 @@ export function showClusterMaintenance(context: Context, name: string | undefine
   const dnodes = name === undefined ? [...state.dnodes.values()] : [requireDnode(context, name)];
   const groups = servingGroups(context);
   const arbitrator = arbitratorOf(context);
+  const allGroups = replicaGroups(context.cluster);
+  const candidates = balanceDnodes(context.cluster);
   const rows = dnodes.map(({ id, endPoint }): Cell[] => {
     const { zone, isDrained } = marksOf(state, id);
     const led = groups.filter(({ leader }) => leader === id);
     const chosen = groups.filter(({ chosenLeader }) => chosenLeader === id);
     const risks = risksOf(groups, { dnodeIds: [id], isPlanned: true, arbitrator });
+    const obstacle = obstacleToLeading(candidates.find((one) => one.id === id)!);
     return [
       id,
       endPoint,
@@ -44,8 +54,9 @@ export function showClusterMaintenance(context: Context, name: string | undefine
       isDrained ? 'yes' : 'no',
       led.length,
       listOf(chosen.map(({ vgId }) => vgId)),
-      repairText(context, id),
+      repairText(context, id, allGroups, candidates),
       ...stopVerdict(risks),
+      obstacle === undefined ? 'yes' : `no: it ${obstacle}`,
     ];
   });
   return rowsResult(maintenanceColumns, rows);
@@ -59,13 +70,34 @@ function stopVerdict(risks: readonly GroupRisk[]): [verdict: string, reason: str
   return [first.isTemporary ? 'wait' : 'no', riskText(first) + more];
 }
 
-function repairText({ cluster }: Context, dnodeId: number): string {
-  const { state, repairTimer } = cluster;
-  const remainingMs = repairTimer.remainingMs(dnodeId);
+/** Promises a rebuild only of the replicas that have a leader to copy from, and a dnode to go to. */
+function repairText(
+  { cluster }: Context,
+  dnodeId: number,
+  groups: readonly ReplicaGroup[],
+  dnodes: readonly BalanceDnode[],
+): string {
+  const remainingMs = cluster.repairTimer.remainingMs(dnodeId);
   if (remainingMs === undefined) return '';
-  if (remainingMs > 0) return `in ${Math.ceil(remainingMs / 1000)} s`;
-  const left = vnodeCount(state, dnodeId) + Number(state.mnodes.has(dnodeId));
-  return left === 0 ? 'done' : `${left} left`;
+  const countdown = remainingMs > 0 ? `in ${Math.ceil(remainingMs / 1000)} s` : undefined;
+  const held = groups.filter(({ replicas }) => replicas.includes(dnodeId));
+  if (held.length === 0) return countdown ?? 'done';
+  const withSource = held.filter(({ leader }) => leader !== undefined);
+  const possible = withSource.filter((group) => hasRepairTarget(group, dnodes)).length;
+  const parts: string[] = [];
+  if (possible > 0) parts.push(countdown ?? `${possible} left`);
+  if (held.length > withSource.length)
+    parts.push(`no source for ${held.length - withSource.length}`);
+  if (withSource.length > possible) parts.push(`no target for ${withSource.length - possible}`);
+  return parts.join('; ');
+}
+
+function hasRepairTarget(
+  { vgId, replicas, moving }: ReplicaGroup,
+  dnodes: readonly BalanceDnode[],
+): boolean {
+  const mayTake = vgId === MNODE_VGID ? mayTakeMnode : mayTakeVnode;
+  return moving.length > 0 || dnodes.some((one) => mayTake(one) && !replicas.includes(one.id));
 }
 
 const zoneColumns = [

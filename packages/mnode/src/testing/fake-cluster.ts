@@ -63,6 +63,8 @@ export class FakeDnode {
   hasExited = false;
   cores = 4;
   zone = '';
+  unreachable: readonly number[] = [];
+  stalledShare = 0;
   role: 0 | 1 | 2 = 0;
   version = '2.1.2.0';
   load: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
@@ -206,6 +208,7 @@ export class FakeCluster {
     const zone = dnodeId === 0 ? {} : { zone: dnode.zone };
     return {
       ...zone,
+      fitness: { unreachable: dnode.unreachable, stalledShare: dnode.stalledShare },
       dnodeId,
       endPoint,
       clusterId,
