@@ -39,8 +39,9 @@ function linearReader(source: AlignedBytes, at: number): BodyReader {
   const step = source.doubles[(at >> 3) + 1]!;
   return {
     read(from, to, out, outAt) {
-      // Adding 0 would turn a constant -0 into 0.
-      for (let row = from; row < to; row++) out[outAt++] = step === 0 ? first : first + row * step;
+      // Adding 0 would turn a constant -0 into 0. For row 0, see `Encoding.LINEAR`.
+      for (let row = from; row < to; row++)
+        out[outAt++] = step === 0 || row === 0 ? first : first + row * step;
     },
   };
 }

@@ -160,6 +160,7 @@ function fillLinear(
 ): void {
   if (step === 0) out.fill(first, from, to);
   else for (let i = from; i < to; i++) out[i] = first + i * step;
+  if (from === 0) out[0] = first; // see `Encoding.LINEAR`
 }
 
 function wideScratch(scratch: ColumnScratch, rows: number) {

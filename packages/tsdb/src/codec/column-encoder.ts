@@ -291,7 +291,8 @@ function stepOf(values: Float64Array, rows: number): number {
   while (same < rows && Object.is(values[same], first)) same++;
   if (same === rows) return 0;
   const step = values[1]! - first;
-  for (let i = 1; i < rows; i++) if (!Object.is(values[i], first + i * step)) return NaN;
+  // Row 0 is checked too: releases up to 0.4.0 compute it, and may get this block from a replica.
+  for (let i = 0; i < rows; i++) if (!Object.is(values[i], first + i * step)) return NaN;
   return step;
 }
 

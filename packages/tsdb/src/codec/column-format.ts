@@ -15,7 +15,10 @@
 export const Encoding = {
   /** No body: every row is NULL. */
   ALL_NULL: 0,
-  /** f64 first value, f64 step: value i is first + i·step. Constants have step 0. */
+  /**
+   * f64 first value, f64 step: value i is first + i·step. Constants have step 0. Readers copy value 0,
+   * because releases up to 0.4.0 also stored columns where the formula gives 0·∞, or 0 for -0.
+   */
   LINEAR: 1,
   /** Values at their native width. */
   PLAIN: 2,
