@@ -114,7 +114,13 @@ function firstTimeSelect({ branches: [branch] }: SelectStatement, only?: string)
   assert(branch !== undefined && source?.kind === 'table', 'a continuous query reads one table');
   let { where } = branch;
   if (only !== undefined) {
-    const name: Expression = { kind: 'string', value: only, isValue: true, ...NO_SPAN };
+    const name: Expression = {
+      kind: 'string',
+      value: only,
+      isValue: true,
+      isExactName: true,
+      ...NO_SPAN,
+    };
     const left: Expression = { kind: 'binary', op: '=', left: TBNAME, right: name, ...NO_SPAN };
     where =
       where === undefined ? left : { kind: 'binary', op: 'and', left, right: where, ...NO_SPAN };

@@ -109,7 +109,8 @@ function checkLiteral({ expr }: ScopeColumn, literal: Expression, scope: Scope):
 function tableNamesOf(item: Expression, scope: Scope): readonly Expression[] {
   const { start, end } = item;
   const names = spellingsOf(item);
-  if (names !== undefined) return names.map((value) => ({ kind: 'string', value, start, end }));
+  if (names !== undefined)
+    return names.map((value) => ({ kind: 'string', value, isExactName: true, start, end }));
   if (
     foldNumber(item) === undefined &&
     (scope.find(item) !== undefined || item.kind === 'call' || item.kind === 'subquery')
@@ -120,13 +121,13 @@ function tableNamesOf(item: Expression, scope: Scope): readonly Expression[] {
 
 /**
  * The table names that a string or a name matches when compared with `tbname`. A string matches its
- * exact spelling and, since 2.1.2 has only lowercase names, its lowercase form. Undefined for any
- * other expression.
+ * exact spelling and, since 2.1.2 has only lowercase names, its lowercase form, unless it
+ * `isExactName`. Undefined for any other expression.
  */
 export function spellingsOf(expression: Expression): readonly string[] | undefined {
   const name = bareName(expression);
   if (name !== undefined) return [name];
-  return expression.kind === 'string'
-    ? [...new Set([expression.value, expression.value.toLowerCase()])]
-    : undefined;
+  if (expression.kind !== 'string') return undefined;
+  const { value, isExactName } = expression;
+  return isExactName ? [value] : [...new Set([value, value.toLowerCase()])];
 }

@@ -238,6 +238,8 @@ export interface StringLiteral extends Span {
   readonly value: string;
   /** It cannot be a column's name in the wrong quotes. */
   readonly isValue?: true;
+  /** Compared with `tbname` in dialect 2, it does not also match its lowercase form. */
+  readonly isExactName?: true;
   /** A parameter without a type. Among the alternatives of `case` or `coalesce`, it gets theirs. */
   readonly isUntyped?: true;
 }

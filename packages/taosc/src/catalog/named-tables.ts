@@ -32,7 +32,8 @@ function namesIn(condition: Expression): readonly string[] | undefined {
   return undefined;
 }
 
-function isTbname(expression: Expression): boolean {
+/** Whether it is the column `tbname`, of any table. */
+export function isTbname(expression: Expression): boolean {
   return expression.kind === 'column' && expression.name === 'tbname';
 }
 

@@ -27,6 +27,7 @@ import { killable } from '../sessions/killable.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { refuseView } from '../catalog/require-table.ts';
 import { targetOf } from '../catalog/write-targets.ts';
+import { findExactNames } from '../catalog/exact-names.ts';
 import { lookUpSelect, type LookedUpSelect } from '../select/select-metadata.ts';
 import { executeSelect, type SelectEnvironment } from '../select/select.ts';
 import type { RowWriter } from '../write/tables/row-writer.ts';
@@ -54,7 +55,8 @@ export async function executeInsertSelect(
   const { select, account } = environment;
   const { table, options } = await findTarget(statement, session, select.mnode);
   const { precision } = options;
-  const query = await lookUpSelect(statement.select, session, select);
+  const markExactNames = await findExactNames(statement.select, session, select.mnode);
+  const query = await lookUpSelect(markExactNames(statement.select), session, select);
   const mustBuffer = readsTarget(query, table);
   const result = await executeSelect(query.statement, session, select, account);
   const sources = result.columns.map(({ type, precision: own }) => ({

@@ -9,6 +9,7 @@ import {
   type SelectStatement,
   type Update,
 } from '@tdnode/sql';
+import { findExactNames, type MarkExactNames } from '../catalog/exact-names.ts';
 import { parseSelect } from '../select/parse-select.ts';
 import {
   planEnvironmentOf,
@@ -23,6 +24,7 @@ import { narrowedForStrings } from './conditions.ts';
 export interface Correction {
   readonly table: PlanTable;
   readonly where: Expression;
+  readonly markExactNames: MarkExactNames;
   readonly session: ZonedSession;
   /** Its clock stands still, so that all selects of the statement agree on `now`. */
   readonly environment: SelectEnvironment;
@@ -33,11 +35,12 @@ export interface Correction {
 
 /** Looks up the statement's table. Throws TaosError if it is missing, or is no stored table. */
 export async function openCorrection(
-  { table: name, where }: Delete | Update,
+  statement: Delete | Update,
   session: ZonedSession,
   shared: SelectEnvironment,
   account: Account,
 ): Promise<Correction> {
+  const { table: name, where } = statement;
   const nowMs = shared.clock.now();
   const clock = { now: () => nowMs, monotonic: () => shared.clock.monotonic() };
   const environment = { ...shared, clock };
@@ -49,6 +52,7 @@ export async function openCorrection(
   return {
     table,
     where: comparesStringsAsNumbers ? narrowedForStrings(where, table) : where,
+    markExactNames: await findExactNames(readsOf(statement, all), session, shared.mnode),
     session,
     environment,
     planEnvironment,
@@ -57,12 +61,21 @@ export async function openCorrection(
   };
 }
 
+/** Gives the select of `all` rows the statement's condition and new values. */
+function readsOf(statement: Delete | Update, all: SelectStatement): SelectStatement {
+  const branch = all.branches[0]!;
+  const assignments = statement.kind === 'update' ? statement.assignments : [];
+  const items = assignments.map(({ expression }) => ({ ...branch.items[0]!, expression }));
+  return { ...all, branches: [{ ...branch, items, where: statement.where }] };
+}
+
 /** A select on the statement's table. `rest` follows the condition. */
 export function selectFrom(
-  { table, where }: Pick<Correction, 'table' | 'where'>,
+  { table, where, markExactNames }: Correction,
   items: string,
   rest = '',
 ): SelectStatement {
   const from = printTableName(table);
-  return parseSelect(`select ${items} from ${from} where (${printExpression(where)}) ${rest}`);
+  const sql = `select ${items} from ${from} where (${printExpression(where)}) ${rest}`;
+  return markExactNames(parseSelect(sql));
 }

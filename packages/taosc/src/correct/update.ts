@@ -113,11 +113,11 @@ function looksLikeAssignment(part: Expression): boolean {
  * does not, so each such value is also planned as one.
  */
 async function requireValuesOfOneRow(values: NewValues, correction: Correction): Promise<void> {
-  const { table, session, environment, account } = correction;
+  const { session, environment, account } = correction;
   for (const [{ name }, operand] of values) {
     if (!someExpression(operand, ({ kind }) => kind === 'call' || kind === 'star')) continue;
     const where = { kind: 'isNull', operand, negated: false, start: 0, end: 0 } as const;
-    const select = selectFrom({ table, where }, 'count(*)');
+    const select = selectFrom({ ...correction, where }, 'count(*)');
     const error = await failureOf(planOnly(select, session, environment, account));
     if (error === undefined) continue;
     if (error.code !== ErrorCode.TSC_INVALID_OPERATION) throw error;
