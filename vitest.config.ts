@@ -50,6 +50,7 @@ const LONG = [
   'taosd/src/cookbook',
   'taosd/src/rollup-model',
   'taosd/src/data-statements',
+  'taosd/src/exact-names',
   'taosd/src/mqtt-sources',
   'taosd/src/postgres-sessions',
   'taosd/src/prepared-selects',

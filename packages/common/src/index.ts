@@ -1,5 +1,5 @@
 export { assert } from './errors/assert.ts';
-export { bugCount, describeUnexpected, listenForBugs, reportIfBug } from './errors/bugs.ts';
+export { bugCount, describeUnexpected, listenForBugs, reportIfBug } from './threads/bugs.ts';
 export { BUG_LOG_PREFIX, logBugs } from './log/bug-log.ts';
 export { BoundedCache } from './cache/bounded-cache.ts';
 export { backoffMs, withJitter, type Backoff } from './retry/backoff.ts';

@@ -1,6 +1,6 @@
 /** `TaosError` and constructors for its most common codes. */
 import { cutText } from '../text/cut-text.ts';
-import { reportIfBug } from './bugs.ts';
+import { reportIfBug } from '../threads/bugs.ts';
 import { ErrorCode, errorText } from './codes.ts';
 
 /** An error that a client may see. Its message is cut to `ERROR_LENGTH_MAX`, so it may quote any input. */

@@ -5,7 +5,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { until } from '@tdnode/testkit';
 import { beforeEach, expect, test } from 'vitest';
 import { assert } from '../errors/assert.ts';
-import { bugCount, describeUnexpected, reportIfBug } from '../errors/bugs.ts';
+import { bugCount, describeUnexpected, reportIfBug } from '../threads/bugs.ts';
 import { CorruptionError } from '../errors/corruption-error.ts';
 import { errorMessageOf, syntaxError } from '../errors/taos-error.ts';
 import { BUG_LOG_PREFIX, logBugs } from './bug-log.ts';
@@ -73,7 +73,7 @@ test('a repeated bug is always counted, and logged once a minute', () => {
 });
 
 test('the bugs of another thread arrive, also the one that ends it', async () => {
-  const module = new URL('../../dist/errors/bugs.js', import.meta.url).href;
+  const module = new URL('../../dist/threads/bugs.js', import.meta.url).href;
   const code = `import { reportIfBug } from '${module}';
     reportIfBug(new TypeError('caught'));
     throw new RangeError('fatal');`;

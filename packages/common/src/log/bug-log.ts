@@ -1,5 +1,5 @@
 import type { Clock } from '../clock/clock.ts';
-import { listenForBugs } from '../errors/bugs.ts';
+import { listenForBugs } from '../threads/bugs.ts';
 import { withSourcePositions } from '../launch/source-maps.ts';
 import type { Logger } from './logger.ts';
 

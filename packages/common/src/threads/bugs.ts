@@ -1,6 +1,6 @@
 /** Tells bugs from ordinary failures, and passes those of all threads to one listener. */
 import { BroadcastChannel, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
-import { ASSERTION_FAILED } from './assert.ts';
+import { ASSERTION_FAILED } from '../errors/assert.ts';
 
 const CHANNEL = 'tdnode:bugs';
 
