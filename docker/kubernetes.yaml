@@ -75,8 +75,17 @@ spec:
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
+        seccompProfile: { type: RuntimeDefault }
         fsGroup: 999
         fsGroupChangePolicy: OnRootMismatch
+      # A preference, so that pods also start on nodes without a zone.
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: tdnode
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -108,6 +117,10 @@ spec:
               value: tdnode-0.$(DNODE_DOMAIN):6030
             - name: TAOS_SECOND_EP
               value: tdnode-1.$(DNODE_DOMAIN):6030
+            # Kubernetes 1.35 and later copy this label from the node. Without it, each dnode is a zone of its own.
+            - name: TAOS_ZONE
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
             - name: TAOS_CLUSTER_SECRET
               valueFrom:
                 secretKeyRef: { name: tdnode, key: cluster-secret }

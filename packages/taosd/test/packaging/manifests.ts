@@ -103,6 +103,7 @@ function podEnvironment(container: PodContainer, pod: string, namespace: Namespa
   const fields = new Map([
     ['metadata.name', pod],
     ['metadata.namespace', namespace.name],
+    ["metadata.labels['topology.kubernetes.io/zone']", ''],
   ]);
   for (const { name, value, valueFrom: { fieldRef, secretKeyRef } = {} } of container.env) {
     const found =
