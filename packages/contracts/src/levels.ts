@@ -143,6 +143,8 @@ export const Level = {
   statementWarnings: 38,
   /** Dnodes report broken links and stalls, and leaders avoid them. */
   leaderFitness: 38,
+  /** Caches are used only under a lease, so a rename can do without a silent dnode. */
+  cacheLeases: 38,
 } as const;
 
 /** The highest level that this build supports. */

@@ -23,3 +23,5 @@ export const MAX_REPLICAS = 16;
 export const MAX_CHANGES_KEPT = 4096;
 /** How long an mnode holds a cache's long poll for the next change. */
 export const CHANGE_WAIT_MS = 10_000;
+/** How long cached users and names are used after a poll for changes. It outlasts the next poll. */
+export const CACHE_LEASE_MS = CHANGE_WAIT_MS + 5_000;

@@ -99,6 +99,11 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
     }
   }
 
+  /** Implements `MnodeSource`. Without the leader, it passes on the rest of this dnode's lease. */
+  grantLease(dnodeId: number | undefined): number {
+    return this.#local?.grantLease(dnodeId) ?? this.#options.remote.leaseMs;
+  }
+
   /** Implements `cacheCalls`. */
   async invalidate(changes: readonly CatalogChange[]): Promise<void> {
     for (const change of changes) {

@@ -11,7 +11,13 @@ import {
 } from '@tdnode/common';
 import { vnodeCalls, type DnodeAddress, type VnodeService } from '@tdnode/contracts';
 import { MNODE_VGID } from '@tdnode/mnode';
-import { Transport, transportTiming, type PeerAddress, type SendLane } from '@tdnode/sync';
+import {
+  Transport,
+  isSilence,
+  transportTiming,
+  type PeerAddress,
+  type SendLane,
+} from '@tdnode/sync';
 import type { EngineClient } from '@tdnode/vnode';
 import type { ClusterMap } from './cluster-map.ts';
 import type { ClusterRpc } from './cluster-rpc.ts';
@@ -75,6 +81,8 @@ export class ReplicationNetwork {
   readonly #queries: QueryForwarder;
   readonly #incomingQueries: IncomingQueries;
   readonly #arbitrator: KnownArbitrator;
+  /** When each dnode was last heard before its connection broke, in monotonic ms. */
+  readonly #heardAt = new Map<number, number>();
   #transport: Transport | undefined;
   #arbitratorSince = 0;
   #dialledArbitrator = '';
@@ -114,11 +122,13 @@ export class ReplicationNetwork {
    * Makes the set of peers match the cluster map, and starts the transport when it is first needed.
    */
   updatePeers(): void {
-    const { map, identity } = this.#options;
+    const { map, identity, clock } = this.#options;
     if (this.#isClosed || identity().dnodeId === 0) return;
     const arbitrator = this.#options.arbitrator();
     if (this.#transport !== undefined) {
       const peers = map.dnodes.map(peerOf);
+      for (const { dnodeId } of peers)
+        if (!this.#heardAt.has(dnodeId)) this.#heardAt.set(dnodeId, clock.monotonic());
       // A peer keeps its connection when its address changes, but this may be another arbitrator.
       if (arbitrator !== this.#dialledArbitrator) this.#transport.setPeers(peers);
       this.#dialledArbitrator = arbitrator;
@@ -131,6 +141,13 @@ export class ReplicationNetwork {
   /** Returns false only if the dnode is known to be unreachable at this moment. */
   mayBeReachable(dnodeId: number): boolean {
     return this.#transport?.isUp(dnodeId) ?? true;
+  }
+
+  /** Returns for how long a dnode has not been heard, or dialled in vain; 0 if it may be reachable. */
+  silentMs(dnodeId: number): number {
+    const heardAt = this.#heardAt.get(dnodeId);
+    if (heardAt === undefined || this.mayBeReachable(dnodeId)) return 0;
+    return this.#options.clock.monotonic() - heardAt;
   }
 
   /** When the arbitrator connected, in epoch ms; undefined while it is disconnected. */
@@ -238,6 +255,7 @@ export class ReplicationNetwork {
   async #open(port: number): Promise<Transport> {
     const { config, rpc, engines, mnode, clock, logger, identity } = this.#options;
     const { dnodeId, clusterId } = identity();
+    const timing = transportTiming(config.electionTimeout);
     const transport = new Transport({
       self: { dnodeId, endPoint: `${config.fqdn}:${config.serverPort}` },
       listen: listenAddress(config.listenHost, port),
@@ -247,7 +265,7 @@ export class ReplicationNetwork {
       random: systemRandom,
       logger,
       tls: rpc.tls,
-      timing: transportTiming(config.electionTimeout),
+      timing,
     });
     transport.onFrame((from, vgId, bytes) => {
       if (vgId === NO_VGROUP) this.#receiveForwarded(from, bytes);
@@ -258,6 +276,8 @@ export class ReplicationNetwork {
       const { kind, dnodeId } = event;
       if (kind === 'up' && dnodeId === ARBITRATOR_ID) this.#arbitratorSince = clock.now();
       if (kind !== 'down') return;
+      const wasSilent = isSilence(event.reason);
+      this.#heardAt.set(dnodeId, clock.monotonic() - (wasSilent ? timing.silenceMs : 0));
       this.#writes.peerLost(dnodeId);
       this.#queries.peerLost(dnodeId);
       this.#incomingQueries.peerLost(dnodeId);

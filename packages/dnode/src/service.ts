@@ -18,6 +18,7 @@ import {
   commandCalls,
   imageCalls,
   operationCalls,
+  ping,
   versionWithLevel,
   type CallTable,
   type DnodeCommands,
@@ -49,6 +50,7 @@ import {
   startEngineThreads,
   type EngineClient,
 } from '@tdnode/vnode';
+import { Absences } from './absences.ts';
 import { ClusterMap } from './cluster-map.ts';
 import { ClusterRpc } from './cluster-rpc.ts';
 import { ClusterSettings } from './cluster-settings.ts';
@@ -64,6 +66,7 @@ import { MnodeHost } from './mnode-host.ts';
 import { MnodeRouter } from './mnode-router.ts';
 import { endPointOf } from './own-end-point.ts';
 import { checkReadiness, type ReadinessCheck } from './readiness.ts';
+import { mnodeRemedy } from './mnode-remedy.ts';
 import { ReplicationNetwork } from './replication-network.ts';
 import type { SqlBackend } from './serve/serve-sql.ts';
 import { StallMeter } from './stall-meter.ts';
@@ -270,6 +273,13 @@ export class Dnode {
       hasLocal: (vgId) => this.#executor.has(vgId),
       placements: this.#mnodes,
       mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),
+      absences: new Absences({
+        silentMs: (dnodeId) => this.#replication.silentMs(dnodeId),
+        ping: async (dnodeId) => client.call(map.endPointOf(dnodeId), ping, undefined),
+        clock,
+        electionTimeoutMs: config.electionTimeout,
+      }),
+      hasArbitrator: () => this.settings.config.arbitrator !== '',
       connectionTo: (dnodeId) => this.#replication.connectionTo(dnodeId),
       map,
       client: this.#rpc.calls,
@@ -315,7 +325,7 @@ export class Dnode {
   }
 
   /** The cluster's metadata. */
-  get mnode(): MnodeService & Pick<MnodeRouter, 'trackDelivery'> {
+  get mnode(): MnodeService & Pick<MnodeRouter, 'trackDelivery' | 'grantLease'> {
     return this.#mnodes;
   }
 
@@ -601,7 +611,12 @@ export class Dnode {
 
   #remoteMnode(): MnodeClient {
     const mnodes = (): readonly string[] => this.#mnodeCandidates();
-    return new MnodeClient({ ...this.#leaderFinderOptions(), verified: this.#verified, mnodes });
+    return new MnodeClient({
+      ...this.#leaderFinderOptions(),
+      verified: this.#verified,
+      mnodes,
+      dnodeId: () => this.dnodeId,
+    });
   }
 
   /** Options for finding the mnode leader. */
@@ -613,6 +628,7 @@ export class Dnode {
         const dnodeId = this.#map.idOf(endPoint);
         return dnodeId === undefined || this.#replication.mayBeReachable(dnodeId);
       },
+      remedy: () => mnodeRemedy(this.#map.mnodes.length),
       clock: this.#options.clock,
       random: systemRandom,
       electionTimeoutMs: this.#options.config.electionTimeout,

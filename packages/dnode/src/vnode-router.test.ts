@@ -31,7 +31,14 @@ const lost = (wasSent: boolean): NetworkError =>
 function routerOf(
   script: Record<number, readonly Error[]>,
   replicas: number[][],
-  { local = false, keepsFirst = false, silent = 0, level = BUILD_LEVEL } = {},
+  {
+    local = false,
+    keepsFirst = false,
+    silent = 0,
+    down = [] as number[],
+    clock = systemClock,
+    level = BUILD_LEVEL,
+  } = {},
 ) {
   const asked: number[] = [];
   const queues = new Map(Object.entries(script).map(([id, errors]) => [Number(id), [...errors]]));
@@ -56,10 +63,12 @@ function routerOf(
         if (places.length > 1) places.shift();
       },
     },
-    mayBeReachable: (id) => id !== silent,
+    mayBeReachable: (id) => id !== silent && !down.includes(id),
+    hasArbitrator: () => false,
+    absences: { isDown: async (id) => down.includes(id) },
     map,
     client: { call: (at: string) => answer(map.idOf(at)!) } as unknown as RpcClient,
-    clock: systemClock,
+    clock,
     featureLevel: () => level,
     slaveQuery: false,
   });
@@ -87,6 +96,43 @@ test('an unreachable dnode is not called while another may become the leader', a
   const { router, asked } = routerOf({ 2: [lost(true)], 3: [none, none] }, [[2, 3]], { silent: 2 });
   await router.vnodes.stats({ vgId: VG });
   expect(asked).toEqual([3, 3, 3]);
+});
+
+test('a sole copy is waited for during a restart, but not once it is known to be down', async () => {
+  const restart = routerOf({ 2: [lost(false), lost(false)] }, [[2]], { silent: 2 });
+  await restart.router.vnodes.stats({ vgId: VG });
+  const { router, asked } = routerOf({}, [[2]], { down: [2] });
+  const error = { wasSent: false, detail: expect.stringMatching(/h2:6030.*drop vgroup 5/) };
+  await expect(router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toMatchObject(error);
+  const stream = router.vnodes.query({ vgId: VG, fragment: {} });
+  await expect(stream[Symbol.asyncIterator]().next()).rejects.toMatchObject(error);
+  expect(asked).toEqual([]);
+});
+
+test('an election is waited for, unless a majority is known to be down', async () => {
+  const script = { 1: [new RedirectError([])], 2: [new RedirectError([])] };
+  await routerOf(script, [[1, 2, 3]], { down: [3] }).router.vnodes.stats({ vgId: VG });
+  const { router } = routerOf(script, [[1, 2, 3]], { down: [2, 3] });
+  await expect(router.vnodes.stats({ vgId: VG })).rejects.toMatchObject({
+    detail: expect.stringMatching(/h2:6030, h3:6030.*--take-over/),
+  });
+  const pair = routerOf(script, [[1, 2]], { down: [2] });
+  await expect(pair.router.vnodes.stats({ vgId: VG })).rejects.toMatchObject({
+    detail: expect.stringContaining('arbitrator'),
+  });
+});
+
+test.each([
+  [[1, 2, 3], /no connection to h3:6030, the master of vgroup 5/],
+  [[1, 3], /no connection to h3:6030.*--take-over.*arbitrator/],
+])('the error for an unreachable leader of %j names the cause', async (replicas, detail) => {
+  let nowMs = 0;
+  const clock = { now: () => nowMs, monotonic: () => (nowMs += 10_000) };
+  const script = { 1: [new RedirectError(['h3:6030'])] };
+  const { router } = routerOf(script, [replicas], { silent: 3, clock });
+  await expect(router.vnodes.stats({ vgId: VG })).rejects.toMatchObject({
+    detail: expect.stringMatching(detail),
+  });
 });
 
 test('a vnode that moved is looked up again', async () => {
@@ -219,6 +265,8 @@ function readers(slaveQuery: boolean) {
     hasLocal: () => true,
     placements: { replicasOf: () => [1, 2, 3], keepsFirst: () => false, refresh: async () => {} },
     mayBeReachable: () => true,
+    hasArbitrator: () => false,
+    absences: { isDown: async () => false },
     map,
     client: {
       call: (at: string) => stats(map.idOf(at)!),

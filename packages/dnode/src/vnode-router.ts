@@ -26,7 +26,8 @@ import {
   type WriteKind,
   type WriteResult,
 } from '@tdnode/contracts';
-import { lostVgroup } from '@tdnode/mnode';
+import { lostVgroup, outageRemedy } from '@tdnode/mnode';
+import type { Absences } from './absences.ts';
 import { ChangeOrder } from './change-order.ts';
 import type { ClusterMap } from './cluster-map.ts';
 import { decideRetry, isMissingVnode, isReplicaFault, type FailedAttempt } from './retry-policy.ts';
@@ -61,6 +62,8 @@ export interface VnodeRouterOptions {
   readonly placements: VgroupPlacements;
   /** False for a dnode that is known to be unreachable; it is tried last. */
   readonly mayBeReachable: (dnodeId: number) => boolean;
+  readonly absences: Pick<Absences, 'isDown'>;
+  readonly hasArbitrator: () => boolean;
   /**
    * Returns the calls that use the replication connection to that dnode; undefined if all must
    * use RPC.
@@ -103,6 +106,10 @@ interface Search {
   guess?: number | undefined;
   /** The first `isReplicaFault`. It is reported if no other replica serves the call by the deadline. */
   fault?: TaosError;
+  /** The leader that the last redirect has named. */
+  named?: number | undefined;
+  /** Set if all replicas are known to be down. */
+  outage?: TaosError;
   /** The replica that a survey has chosen for the next attempt of a read. */
   reader?: CurrentReplica | undefined;
 }
@@ -111,7 +118,7 @@ interface Search {
  * Presents the vnodes of the whole cluster as one service. A call goes to the vgroup's leader, in
  * this process or by RPC; a read may go to a follower that has all of the leader's WAL
  * (docs/internals/protocols/sync.md). A failed call is retried until a deadline, as `decideRetry`
- * directs.
+ * directs. It fails at once if too many replicas have been down for longer than it would wait.
  */
 export class VnodeRouter {
   readonly vnodes: VnodeService = {
@@ -180,14 +187,17 @@ export class VnodeRouter {
     const search = this.#newSearch(vgId, true);
     const isResumable = (placements.replicasOf(vgId)?.length ?? 0) > 1;
     const maySpread = isSpread && slaveQuery && isResumable;
+    let ready: Promise<void> | undefined;
+    if (!this.#mayBeReachable(this.#choose(search))) ready = this.#checkOutage(search);
+    else if (maySpread)
+      ready = this.#spreader.spread(vgId, (waitMs) => this.#chooseReader(search, waitMs));
     let openedAt = 0;
     let hasFailed = false;
     return new RoutedStream({
       isResumable,
-      ready: maySpread
-        ? this.#spreader.spread(vgId, (waitMs) => this.#chooseReader(search, waitMs))
-        : undefined,
+      ready,
       open: () => {
+        if (search.outage !== undefined) throw search.outage;
         const { reader } = search;
         openedAt = clock.monotonic();
         search.dnodeId = reader?.dnodeId ?? this.#choose(search);
@@ -263,6 +273,7 @@ export class VnodeRouter {
   async #prepareRetry(search: Search, error: unknown): Promise<void> {
     const { vgId, dnodeId, failed } = search;
     const { clock, placements } = this.#options;
+    if (search.outage !== undefined) throw search.outage;
     const isFault =
       error instanceof TaosError && isReplicaFault(error, placements.replicasOf(vgId));
     if (isFault && search.fault === undefined) {
@@ -271,11 +282,12 @@ export class VnodeRouter {
       search.deadline = clock.monotonic() + (isFull ? FULL_DISK_SEARCH_MS : this.#searchMs);
     }
     const attempt = this.#describeFailure(search, error);
+    if (error instanceof RedirectError) search.named = attempt.redirectTo;
     let decision = decideRetry(attempt);
     // Also if this call ends here, so that the next one does not meet the same failure.
     if (decision !== 'fail' || isFault || error instanceof NetworkError) this.#leave(vgId, attempt);
     if (decision === 'fail') throw error;
-    if (decision === 'timeout') throw search.fault ?? this.#timeoutError(vgId, error);
+    if (decision === 'timeout') throw search.fault ?? this.#timeoutError(search, error);
     if (decision === 'refresh') {
       if (attempt.replicas === undefined && this.#guessHost(search)) return;
       const placement = await this.#refresh(vgId);
@@ -286,6 +298,7 @@ export class VnodeRouter {
       case 'next':
         return void failed.add(dnodeId);
       case 'backoff':
+        if (await this.#lacksMajority(search, error)) throw this.#timeoutError(search, error);
         failed.clear();
         return sleep(backoffMs(BACKOFF, search.round++));
       case 'lost':
@@ -347,16 +360,74 @@ export class VnodeRouter {
     );
   }
 
-  /** The error at the deadline. It names the vgroup and the hosts that should have it. */
-  #timeoutError(vgId: VgId, error: unknown): unknown {
-    if (error instanceof RedirectError) return noLeader(vgId, this.#searchMs);
+  /** Sets `search.outage` if no replica is worth an attempt, which could hang until its deadline. */
+  async #checkOutage(search: Search): Promise<void> {
+    const { vgId } = search;
+    const replicas = this.#options.placements.replicasOf(vgId);
+    if (replicas === undefined || (await this.#countDown(replicas)) < replicas.length) return;
+    const detail = this.#unreachableDetail(vgId, `no response for over ${this.#searchMs / 1000} s`);
+    search.outage = new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, false, detail);
+  }
+
+  /**
+   * Whether the replicas that have responded have no leader, and are too few to elect one. Only the
+   * first round asks, so that a call that began early in an outage keeps its whole deadline.
+   */
+  async #lacksMajority({ vgId, round, named }: Search, error: unknown): Promise<boolean> {
+    if (round > 1 || !(error instanceof RedirectError)) return false;
+    const replicas = this.#options.placements.replicasOf(vgId) ?? [];
+    // Of two replicas without an arbitrator, the one that does not lead is a standby.
+    if (replicas.length === 2 && !this.#options.hasArbitrator())
+      return (await this.#countDown(replicas)) > 0;
+    return named === undefined && 2 * (await this.#countDown(replicas)) > replicas.length;
+  }
+
+  async #countDown(dnodeIds: readonly number[]): Promise<number> {
+    const { absences } = this.#options;
+    const suspects = dnodeIds.filter((id) => !this.#mayBeReachable(id));
+    const areDown = await Promise.all(suspects.map((id) => absences.isDown(id, this.#searchMs)));
+    return areDown.filter(Boolean).length;
+  }
+
+  /** The error that ends a search. It names the vgroup and the hosts that should have it. */
+  #timeoutError(search: Search, error: unknown): unknown {
+    const { vgId } = search;
+    if (error instanceof RedirectError)
+      return new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
+        detail: this.#noLeaderDetail(search),
+      });
     if (isMissingVnode(error)) return this.#lostError(vgId) ?? error;
     if (!(error instanceof NetworkError)) return error;
-    const { placements, map } = this.#options;
-    const hosts = placements.replicasOf(vgId)?.map((id) => map.endPointOf(id)) ?? [];
-    const where = hosts.length === 0 ? '' : ` on ${hosts.join(', ')}`;
-    const detail = `vgroup ${vgId}${where} cannot be reached: ${errorMessageOf(error)}`;
+    const detail = this.#unreachableDetail(vgId, errorMessageOf(error));
     return new NetworkError(error.code, error.wasSent, detail, error);
+  }
+
+  #unreachableDetail(vgId: VgId, cause: string): string {
+    const replicas = this.#options.placements.replicasOf(vgId);
+    if (replicas === undefined) return `vgroup ${vgId} cannot be reached: ${cause}`;
+    const detail = `vgroup ${vgId} on ${this.#namesOf(replicas)} cannot be reached: ${cause}`;
+    if (replicas.every((id) => this.#mayBeReachable(id))) return detail;
+    return `${detail}; ${outageRemedy(vgId, replicas.length)}`;
+  }
+
+  #noLeaderDetail({ vgId, named }: Search): string {
+    const replicas = this.#options.placements.replicasOf(vgId) ?? [];
+    const lost = replicas.filter((id) => !this.#mayBeReachable(id));
+    // A standby starts no election, so the leader that it names may be dead.
+    if (named !== undefined && lost.includes(named) && replicas.length > 2)
+      return `this dnode has no connection to ${this.#namesOf([named])}, the master of vgroup ${vgId}: use another dnode, and check the network between the two`;
+    const detail = `vgroup ${vgId} has had no master for ${this.#searchMs / 1000} s`;
+    if (2 * lost.length < replicas.length || lost.length === 0)
+      return `${detail}: too few of its replicas reach each other, see show vgroups`;
+    return `${detail}, and this dnode has no connection to ${this.#namesOf(lost)}; ${outageRemedy(vgId, replicas.length)}`;
+  }
+
+  #namesOf(dnodeIds: readonly number[]): string {
+    const { dnodes } = this.#options.map;
+    const names = dnodeIds.map(
+      (id) => dnodes.find(({ dnodeId }) => dnodeId === id)?.endPoint ?? `dnode ${id}`,
+    );
+    return names.join(', ');
   }
 
   /**
@@ -388,6 +459,8 @@ export class VnodeRouter {
     for (;;) {
       try {
         const dnodeId = this.#choose(search);
+        if (search.round === 1 && !this.#mayBeReachable(dnodeId)) await this.#checkOutage(search);
+        if (search.outage !== undefined) throw search.outage;
         return await this.#silence.watch(vgId, dnodeId, call(this.#service(dnodeId)));
       } catch (error) {
         await this.#prepareRetry(search, error);
@@ -426,13 +499,4 @@ export class VnodeRouter {
     }
     return undefined;
   }
-}
-
-/**
- * The error at the deadline if the last attempt ended in a redirect, so that no leader was found.
- */
-function noLeader(vgId: number, searchMs: number): TaosError {
-  return new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
-    detail: `vgroup ${vgId} has had no master for ${searchMs / 1000} s: too few of its replicas reach each other, see show vgroups`,
-  });
 }

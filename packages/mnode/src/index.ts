@@ -7,7 +7,7 @@ export type { MnodeConfig } from './config.ts';
 export { defaultParameters } from './cluster/parameters.ts';
 export { encodeCheckpoint } from './sdb/checkpoint.ts';
 export { MONITOR_DATABASE } from './cluster/monitor-replicas.ts';
-export { lostVgroup } from './sdb/refusals.ts';
+export { lostVgroup, outageRemedy } from './sdb/refusals.ts';
 export { EarlyCheckpoint } from './sdb/early-checkpoint.ts';
 export { Sdb } from './sdb/sdb.ts';
 export { checkMnode, readLoneCluster, readVnodeConfigs, repairMnode } from './sdb/integrity.ts';

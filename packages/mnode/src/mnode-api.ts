@@ -151,6 +151,8 @@ export interface Mnode extends MnodeService {
    * it reports again.
    */
   dnodeLost(dnodeId: number): void;
+  /** See `CacheLeases.grant`. */
+  grantLease(dnodeId: number | undefined): number;
   /** Returns this dnode's report for vgId 1. */
   report(): VnodeReport;
   /** `DnodeCommands.changeMembers` of vgId 1. */

@@ -435,13 +435,16 @@ class LocalMnode implements Mnode {
   }
 
   async user(name: string): Promise<UserMeta> {
+    const { sdb, cluster } = this.#context;
     this.requireLeader();
+    // Every write begins here or in `peekUser`, and then uses cached names.
+    if (!cluster.cacheLeases.hasOwn()) await sdb.awaitLease();
     return userMetaOf(requireUser(this.#context, name));
   }
 
   peekUser(name: string, password?: string): UserMeta | undefined {
     const state = this.isLeader ? this.#context.sdb.state.users.get(name) : undefined;
-    if (state === undefined) return undefined;
+    if (state === undefined || !this.#context.cluster.cacheLeases.hasOwn()) return undefined;
     const user = userMetaOf(state);
     const isKnown = password === undefined || this.#verified.has(name, password, user.passwordId);
     return isKnown ? user : undefined;
@@ -582,6 +585,10 @@ class LocalMnode implements Mnode {
 
   peerLost(dnodeId: number): void {
     this.#context.sdb.peerLost(dnodeId);
+  }
+
+  grantLease(dnodeId: number | undefined): number {
+    return this.#context.cluster.cacheLeases.grant(dnodeId);
   }
 
   dnodeLost(dnodeId: number): void {

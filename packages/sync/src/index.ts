@@ -40,3 +40,4 @@ export type { PeerAddress } from './transport/peer.ts';
 export type { SendLane } from './transport/send-queue.ts';
 export { transportTiming } from './transport/limits.ts';
 export type { IdleCore } from './core/idle.ts';
+export { isSilence } from './transport/liveness.ts';

@@ -1,5 +1,14 @@
-import { backoffMs, sleep, withJitter, type Backoff, type Random } from '@tdnode/common';
+import { setMaxListeners } from 'node:events';
 import {
+  backoffMs,
+  sleep,
+  withJitter,
+  type Backoff,
+  type Clock,
+  type Random,
+} from '@tdnode/common';
+import {
+  CACHE_LEASE_MS,
   catalogCalls,
   type CatalogChange,
   type CatalogUpdate,
@@ -9,12 +18,22 @@ import type { LeaderFinder } from './leader-finder.ts';
 
 const BACKOFF: Backoff = { firstMs: 100, maxMs: 2_000 };
 
+/** A position in no log, so a poll with it is answered at once. */
+const NO_POSITION: ChangePosition = { epoch: '', sequence: 0 };
+
+export interface CatalogWatcherOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** The holder of the lease. An HTTP worker omits it, and shares the lease of its dnode. */
+  readonly dnodeId?: () => number;
+}
+
 /** Callbacks for the watcher's owner. */
 export interface CatalogWatcherEvents {
   /** Called with each change, before the listeners. */
   readonly onChange: (change: CatalogChange) => void;
-  /** Called after each successful poll, when all changes so far are known. */
-  readonly onUpToDate: () => void;
+  /** Called after each successful poll, with the end of its lease in monotonic ms. */
+  readonly onUpToDate: (leaseEnd: number) => void;
   /** Called when the watcher stops polling. */
   readonly onClose: () => void;
 }
@@ -27,19 +46,15 @@ export interface CatalogWatcherEvents {
  */
 export class CatalogWatcher {
   readonly #finder: LeaderFinder;
-  readonly #random: Random;
+  readonly #options: CatalogWatcherOptions;
   readonly #events: CatalogWatcherEvents;
   readonly #listeners = new Set<(change: CatalogChange) => void>();
-  #position: ChangePosition = { epoch: '', sequence: 0 };
+  #position = NO_POSITION;
   #stopping: AbortController | undefined;
 
-  constructor(
-    finder: LeaderFinder,
-    { random }: { readonly random: Random },
-    events: CatalogWatcherEvents,
-  ) {
+  constructor(finder: LeaderFinder, options: CatalogWatcherOptions, events: CatalogWatcherEvents) {
     this.#finder = finder;
-    this.#random = random;
+    this.#options = options;
     this.#events = events;
   }
 
@@ -57,6 +72,7 @@ export class CatalogWatcher {
     this.#listeners.add(own);
     if (this.#stopping === undefined) {
       this.#stopping = new AbortController();
+      setMaxListeners(0, this.#stopping.signal); // any number of requests may catch up at once
       void this.#poll(this.#stopping.signal);
     }
     return () => {
@@ -77,6 +93,18 @@ export class CatalogWatcher {
     else for (const change of news.changes.slice(sequence - news.sequence)) this.#notify(change);
   }
 
+  /** Delivers all changes so far and renews the lease, without waiting for the running poll. */
+  async catchUp(): Promise<void> {
+    const signal = this.#stopping?.signal;
+    if (signal === undefined) return; // without listeners, nothing is cached
+    try {
+      await this.#fetch(NO_POSITION, signal);
+    } catch (error) {
+      // The listeners have left meanwhile, as when the local mnode is elected.
+      if (!signal.aborted) throw error;
+    }
+  }
+
   /** Stops polling. */
   close(): void {
     this.#stopping?.abort();
@@ -89,18 +117,29 @@ export class CatalogWatcher {
     for (const listener of this.#listeners) listener(change);
   }
 
+  async #fetch(position: ChangePosition, signal: AbortSignal): Promise<void> {
+    const { clock, dnodeId } = this.#options;
+    const request = { ...position, ...(dnodeId && { dnodeId: dnodeId() }) };
+    const sentAt = clock.monotonic();
+    const news = await this.#finder.call(catalogCalls.changes, request, { signal });
+    this.apply(news);
+    if (signal.aborted) return;
+    // Below `Level.cacheLeases`, no rename relies on the end of a lease.
+    if (news.leaseMs === undefined) this.#events.onUpToDate(clock.monotonic() + CACHE_LEASE_MS);
+    else this.#events.onUpToDate(sentAt + news.leaseMs);
+  }
+
   async #poll(signal: AbortSignal): Promise<void> {
     let failures = 0;
     while (!signal.aborted) {
       try {
-        this.apply(await this.#finder.call(catalogCalls.changes, this.#position, { signal }));
-        if (!signal.aborted) this.#events.onUpToDate();
+        await this.#fetch(this.#position, signal);
         failures = 0;
       } catch {
         // There is no leader at the moment. Calls that need one report that, so it is not logged
         // here. The next successful poll returns the missed changes.
         if (signal.aborted) return;
-        await sleep(withJitter(backoffMs(BACKOFF, ++failures), this.#random), signal);
+        await sleep(withJitter(backoffMs(BACKOFF, ++failures), this.#options.random), signal);
       }
     }
   }

@@ -27,6 +27,8 @@ export interface LeaderFinderOptions {
   readonly mnodes: () => readonly string[];
   /** Returns false for an endpoint that is known to be unreachable, which is then deprioritized. */
   readonly mayAnswer?: (endPoint: string) => boolean;
+  /** Returns what an operator can do if no leader is found, and some endpoints are unreachable. */
+  readonly remedy?: () => string;
   readonly clock: Clock;
   readonly random: Random;
   /**
@@ -78,10 +80,11 @@ export class LeaderFinder {
 
   /** The last error names one dnode, but the lack of a leader is usually due to several. */
   #withUnreachable(error: TaosError): TaosError {
-    const { mnodes, mayAnswer = () => true } = this.#options;
+    const { mnodes, remedy, mayAnswer = () => true } = this.#options;
     const unreachable = [...new Set(mnodes())].filter((endPoint) => !mayAnswer(endPoint));
     if (unreachable.length === 0) return error;
-    const detail = `${error.detail ?? error.message}; this dnode finds no mnode master, and has no connection to ${unreachable.join(', ')}`;
+    const advice = remedy === undefined ? '' : `; ${remedy()}`;
+    const detail = `${error.detail ?? error.message}; this dnode finds no mnode master, and has no connection to ${unreachable.join(', ')}${advice}`;
     return error instanceof NetworkError
       ? new NetworkError(error.code, error.wasSent, detail, error)
       : new TaosError(error.code, undefined, { detail, cause: error });

@@ -23,7 +23,7 @@ import {
   type UserMeta,
 } from '@tdnode/contracts';
 import type { VerifiedCredentials } from '@tdnode/rpc';
-import { CatalogWatcher } from './catalog-watcher.ts';
+import { CatalogWatcher, type CatalogWatcherOptions } from './catalog-watcher.ts';
 import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
 import { isRepeatable } from './repeatable.ts';
 import { UserCache } from './user-cache.ts';
@@ -31,6 +31,9 @@ import { UserCache } from './user-cache.ts';
 /**
  * The metadata service for coordinators that do not share a thread with the mnode leader. It calls
  * the leader, caches users, and follows catalog changes.
+ *
+ * Every statement and write looks up its user before it resolves names. That lookup enforces the
+ * lease for the listeners' caches too: once it has ended, `user` first delivers the missed changes.
  */
 export class MnodeClient implements MnodeService {
   readonly feed: FeedService = implement(
@@ -42,12 +45,15 @@ export class MnodeClient implements MnodeService {
   readonly #users: UserCache;
 
   /** `verified` is a shared cache of verified passwords; by default the client has its own. */
-  constructor(options: LeaderFinderOptions & { readonly verified?: VerifiedCredentials }) {
+  constructor(
+    options: LeaderFinderOptions &
+      CatalogWatcherOptions & { readonly verified?: VerifiedCredentials },
+  ) {
     this.#finder = new LeaderFinder(options);
     this.#users = new UserCache(options.clock, options.verified);
     this.#changes = new CatalogWatcher(this.#finder, options, {
       onChange: (change) => this.forgetUsers(change),
-      onUpToDate: () => this.#users.markFresh(),
+      onUpToDate: (leaseEnd) => this.#users.markFresh(leaseEnd),
       onClose: () => this.#users.markStale(),
     });
   }
@@ -55,6 +61,11 @@ export class MnodeClient implements MnodeService {
   /** The endpoint that last responded as the leader, for heartbeats and the log. */
   get leader(): string | undefined {
     return this.#finder.leader;
+  }
+
+  /** For how much longer the caches may be used without news from the leader. */
+  get leaseMs(): number {
+    return this.#users.leaseMs;
   }
 
   async execute(sql: string, session: Session): Promise<AdminResult> {
@@ -106,6 +117,7 @@ export class MnodeClient implements MnodeService {
     const { generation } = this.#users;
     const found = await this.#finder.call(catalogCalls.user, { name });
     this.#users.remember(generation, found);
+    if (this.leaseMs === 0) await this.#changes.catchUp();
     return found;
   }
 

@@ -8,7 +8,7 @@ const reader = { name: 'r', privilege: 'readable', passwordId: '2' } as const;
 
 function cacheAt(clock: ManualClock): UserCache {
   const cache = new UserCache(clock);
-  cache.markFresh();
+  cache.markFresh(clock.monotonic() + 15_000);
   cache.remember(cache.generation, root, 'taosdata');
   cache.remember(cache.generation, reader, 'p');
   return cache;
@@ -24,7 +24,7 @@ test('only a verified password is accepted', () => {
 
 test('caching a user without a password does not verify one', () => {
   const cache = new UserCache(new ManualClock(0));
-  cache.markFresh();
+  cache.markFresh(Infinity);
   cache.remember(cache.generation, root);
   expect(cache.user('root')).toEqual(root);
   expect(cache.verifiedUser('root', '')).toBeUndefined();
@@ -58,14 +58,14 @@ test('a response requested before an invalidation is not cached', () => {
   expect(cache.verifiedUser('root', 'taosdata')).toBeUndefined();
 });
 
-test('the cache is not trusted after 15 s without a poll, or without a listener', () => {
+test('the cache is not trusted after its lease, or without a listener', () => {
   const clock = new ManualClock(0);
   const cache = cacheAt(clock);
   clock.advance(14_999);
   expect(cache.verifiedUser('root', 'taosdata')).toEqual(root);
   clock.advance(1);
   expect(cache.verifiedUser('root', 'taosdata')).toBeUndefined();
-  cache.markFresh();
+  cache.markFresh(Infinity);
   expect(cache.verifiedUser('root', 'taosdata')).toEqual(root);
   cache.markStale();
   expect(cache.user('root')).toBeUndefined();

@@ -1,12 +1,7 @@
 import { BoundedCache, type Clock } from '@tdnode/common';
-import { CHANGE_WAIT_MS, type UserMeta } from '@tdnode/contracts';
+import type { UserMeta } from '@tdnode/contracts';
 import { VerifiedCredentials } from '@tdnode/rpc';
 
-/**
- * How long the cache is trusted after a successful poll for catalog changes. A poll returns at
- * least once per `CHANGE_WAIT_MS`, even without changes.
- */
-const FRESH_MS = CHANGE_WAIT_MS + 5_000;
 const MAX_USERS = 10_000;
 
 /**
@@ -14,7 +9,7 @@ const MAX_USERS = 10_000;
  * to it.
  *
  * The cache is trusted only while catalog changes are being followed. A changed or dropped user is
- * evicted when the change arrives, and lookups miss if no poll has succeeded for `FRESH_MS`.
+ * evicted when the change arrives, and lookups miss once the lease of the last poll has ended.
  */
 export class UserCache {
   readonly #clock: Clock;
@@ -22,8 +17,8 @@ export class UserCache {
   readonly #users = new BoundedCache<string, UserMeta>(MAX_USERS);
   /** Incremented by each invalidation, so that a response requested before it is not cached. */
   #generation = 0;
-  /** The time of the last successful poll, on the monotonic clock. */
-  #freshAt = Number.NEGATIVE_INFINITY;
+  /** The end of the lease, on the monotonic clock. */
+  #leaseEnd = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, passwords = new VerifiedCredentials(clock)) {
     this.#clock = clock;
@@ -34,19 +29,24 @@ export class UserCache {
     return this.#generation;
   }
 
+  /** For how much longer the cache is trusted. */
+  get leaseMs(): number {
+    return Math.max(0, this.#leaseEnd - this.#clock.monotonic());
+  }
+
   /** Records that all changes so far are known. */
-  markFresh(): void {
-    this.#freshAt = this.#clock.monotonic();
+  markFresh(leaseEnd: number): void {
+    this.#leaseEnd = Math.max(this.#leaseEnd, leaseEnd);
   }
 
   /** Distrusts the cache, because changes are not being followed. */
   markStale(): void {
-    this.#freshAt = Number.NEGATIVE_INFINITY;
+    this.#leaseEnd = Number.NEGATIVE_INFINITY;
   }
 
   /** Returns the cached user, if the cache is fresh. */
   user(name: string): UserMeta | undefined {
-    return this.#clock.monotonic() - this.#freshAt < FRESH_MS ? this.#users.get(name) : undefined;
+    return this.#clock.monotonic() < this.#leaseEnd ? this.#users.get(name) : undefined;
   }
 
   /** Returns the cached user, if the password has been verified for it. */

@@ -169,13 +169,15 @@ const position = {
 export type ChangePosition = ObjectOf<typeof position>;
 const place = struct(position);
 
-/** The changes up to a position. */
-export const catalogUpdate = struct({
+const update = {
   ...position,
   changes: list(catalogChange, MAX_CHANGES_KEPT),
   /** The list does not reach back to the caller's position, so the caller must clear its cache. */
   isReset: bool,
-});
+};
+
+/** The changes up to a position. */
+export const catalogUpdate = struct(update);
 export type CatalogUpdate = TypeOf<typeof catalogUpdate>;
 
 /**
@@ -307,8 +309,12 @@ export const catalogCalls = service('mnode', {
    * Responds as soon as there is a change after the position, or with none after CHANGE_WAIT_MS.
    */
   changes: call({
-    request: place,
-    response: catalogUpdate,
+    request: struct({ ...position, dnodeId: advisory(Level.cacheLeases, count) }),
+    response: struct({
+      ...update,
+      /** How long the caller may use its caches, counted from the sending of its request. */
+      leaseMs: advisory(Level.cacheLeases, f64),
+    }),
     isIdempotent: true,
     lane: 'control',
     deadlineMs: CHANGE_WAIT_MS + 5_000,

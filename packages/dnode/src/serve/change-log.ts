@@ -44,11 +44,8 @@ export class ChangeLog {
     return { ...here, changes, isReset: false };
   }
 
-  /**
-   * Like `since`, but first waits for a change, for at most `CHANGE_WAIT_MS` or until `signal`
-   * aborts.
-   */
-  async wait(position: ChangePosition, signal: AbortSignal): Promise<CatalogUpdate> {
+  /** Waits for a change after a position, for at most `CHANGE_WAIT_MS` or until `signal` aborts. */
+  async wait(position: ChangePosition, signal: AbortSignal): Promise<void> {
     if (position.epoch === this.#epoch && position.sequence === this.#sequence && !signal.aborted) {
       await new Promise<void>((resolve) => {
         const wake = (): void => {
@@ -62,7 +59,6 @@ export class ChangeLog {
         signal.addEventListener('abort', wake);
       });
     }
-    return this.since(position);
   }
 
   /** Wakes all pollers. */

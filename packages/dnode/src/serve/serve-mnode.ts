@@ -1,4 +1,5 @@
 /** Serves the metadata to other dnodes, and to the HTTP workers of this one. */
+import { systemClock } from '@tdnode/common';
 import {
   catalogCalls,
   feedCalls,
@@ -21,6 +22,8 @@ export interface MnodeSource<S extends MnodeService = MnodeService> extends Pick
 > {
   /** The service for the next call. It may throw RedirectError instead. */
   readonly current: () => S;
+  /** Returns for how long a caller that has all changes so far may use its caches, in ms. */
+  readonly grantLease: (dnodeId: number | undefined) => number;
   /** Awaited before a statement returns, whether it failed or not. */
   readonly afterStatement?: () => Promise<void>;
   /** Called with each change, for a client that does not poll (`MnodeClient.applyChanges`). */
@@ -42,6 +45,7 @@ export function localLeaderSource(
       return router.local;
     },
     onChange: (listener) => router.onChange(listener),
+    grantLease: (dnodeId) => router.grantLease(dnodeId),
     afterStatement: () => router.changesDelivered(),
   };
 }
@@ -89,9 +93,11 @@ export function serveMnode(server: CallServer, source: MnodeSource): () => void 
     lookUp: ({ db, names }) => current().lookUp(db, names),
     changes: async (place, { signal }) => {
       current();
-      const news = await changes.wait(place, signal);
+      const arrivedAt = systemClock.monotonic();
+      await changes.wait(place, signal);
       current(); // the leadership may have ended meanwhile
-      return news;
+      const heldMs = systemClock.monotonic() - arrivedAt;
+      return { ...changes.since(place), leaseMs: heldMs + source.grantLease(place.dnodeId) };
     },
   });
   return () => {

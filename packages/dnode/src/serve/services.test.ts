@@ -255,6 +255,7 @@ async function listeningMnode(mnode: TestMnode, requireLeader = (): void => {}):
     stop = serveMnode(server, {
       current: () => (requireLeader(), mnode.service),
       onChange: mnode.service.onChange,
+      grantLease: () => 60_000,
     });
   });
   closing.push(() => stop());

@@ -25,6 +25,7 @@ import { dnodeList, leaderVersions, mnodeList, repairCommands } from './status-r
 import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
 import { AdmissionController } from './admission.ts';
 import { AssignedWork } from './assigned-work.ts';
+import { CacheLeases } from './cache-leases.ts';
 import { Handicaps } from './handicaps.ts';
 import { JoiningMnodes } from './joining-mnodes.ts';
 import { LevelGate } from './level-gate.ts';
@@ -44,6 +45,7 @@ export class Cluster implements ClusterView {
   readonly joiningMnodes: JoiningMnodes;
   readonly repairTimer: RepairTimer;
   readonly handicaps: Handicaps;
+  readonly cacheLeases: CacheLeases;
   readonly streams: AssignedWork<StreamDefinition, StreamProgress>;
   readonly transfers: AssignedWork<TransferDefinition, TransferProgress>;
   /**
@@ -82,6 +84,7 @@ export class Cluster implements ClusterView {
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
     this.repairTimer = new RepairTimer(context, this.liveness);
     this.handicaps = new Handicaps(context, this);
+    this.cacheLeases = new CacheLeases(context.sdb, clock);
     this.streams = new AssignedWork(this, () => streamDefinitions(this.state), streamsHash);
     this.transfers = new AssignedWork(this, () => transfersToRun(this.state), transfersHash);
     this.#runner = new BalanceRunner(context, this);
@@ -109,6 +112,7 @@ export class Cluster implements ClusterView {
     this.streams.clear();
     this.transfers.clear();
     this.#runner.reset();
+    this.cacheLeases.begin();
     this.repairTimer.begin();
     this.admission.begin();
   }

@@ -6,7 +6,7 @@ import type { BalanceVgroup } from '../balance/plan.ts';
 import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
 import { isHidden, type VgroupState } from '../sdb/db-state.ts';
 import { hasZones, marksOf } from '../sdb/dnode-marks.ts';
-import { lostVgroup } from '../sdb/refusals.ts';
+import { lostVgroup, outageRemedy } from '../sdb/refusals.ts';
 import { MNODE_VGID } from '../sdb/replication.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { holdersOf, type VgroupPlace } from '../sdb/vgroup-index.ts';
@@ -192,7 +192,7 @@ export function unavailabilityOf(
   if (offline.length * 2 <= replicas.length && offline.length < replicas.length) return undefined;
   const names = endPointsOf(view.state, offline).join(', ');
   const verb = offline.length === 1 ? 'is' : 'are';
-  const detail = `vgroup ${vgId} of ${db.name} cannot be reached: ${names} ${verb} offline`;
+  const detail = `vgroup ${vgId} of ${db.name} cannot be reached: ${names} ${verb} offline; ${outageRemedy(vgId, replicas.length)}`;
   return new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, { detail });
 }
 

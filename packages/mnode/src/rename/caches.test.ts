@@ -1,6 +1,6 @@
 import { ErrorCode } from '@tdnode/common';
-import { NetworkError } from '@tdnode/contracts';
-import { expect, test } from 'vitest';
+import { Level, NetworkError } from '@tdnode/contracts';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Context } from '../context.ts';
 import { invalidateCaches, requireReachableCaches } from './caches.ts';
 
@@ -12,7 +12,11 @@ function contextWith(...codes: string[]): Context {
     if (code !== undefined)
       throw new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, false, code, { code });
   };
-  const parts = { sdb: { state: { dnodes } }, dnode: { id: 1 }, caches: () => ({ invalidate }) };
+  const parts = {
+    sdb: { state: { dnodes, featureLevel: Level.renames } },
+    dnode: { id: 1 },
+    caches: () => ({ invalidate }),
+  };
   return parts as unknown as Context;
 }
 
@@ -25,8 +29,25 @@ test('a dnode that stops is not waited for', async () => {
 test.each([
   ['before', requireReachableCaches, /nothing was renamed.*Dnode 2/],
   ['after', invalidateCaches, /the rename is done.*Dnode 2/],
-])('a dnode that is cut off %s a rename is reported', async (_, call, detail) => {
+])('without leases, a dnode that is cut off %s a rename is reported', async (_, call, detail) => {
   await expect(call(contextWith('ETIMEDOUT', 'EHOSTUNREACH'), [])).rejects.toMatchObject({
     detail: expect.stringMatching(detail),
   });
+});
+
+test.each([
+  ['confirms', [], true],
+  ['is cut off', ['ETIMEDOUT', 'EHOSTUNREACH'], false],
+])('a dnode that %s delays a rename at most until its lease ends', async (_, codes, isEarly) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const context = contextWith(...codes);
+  Object.assign(context.sdb.state, { featureLevel: Level.cacheLeases });
+  Object.assign(context, { cluster: { cacheLeases: { remainingMs: () => 9000 } } });
+  let isDone = false;
+  void invalidateCaches(context, []).then(() => (isDone = true));
+  await vi.advanceTimersByTimeAsync(8999);
+  expect(isDone).toBe(isEarly);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(isDone).toBe(true);
 });

@@ -1,28 +1,33 @@
 /**
  * Makes a rename known to every dnode before it returns. Other changes need not wait for that,
  * because a vnode refuses rows for a dropped table or column. A renamed table keeps its uid, so its
- * vnode would accept rows that an outdated cache sends under the old name.
+ * vnode would accept rows that an outdated cache sends under the old name. A dnode that does not
+ * respond is waited for until its lease has ended (`CacheLeases`).
  */
-import { ErrorCode, TaosError, errorMessageOf, invalidOperation } from '@tdnode/common';
-import { MAX_CHANGES_KEPT, type CatalogChange } from '@tdnode/contracts';
+import { ErrorCode, TaosError, errorMessageOf, invalidOperation, sleep } from '@tdnode/common';
+import { Level, MAX_CHANGES_KEPT, type CatalogChange } from '@tdnode/contracts';
 import { isConnectionRefused } from '@tdnode/rpc';
 import { stateOf, type Context } from '../context.ts';
+import { levelInForce } from '../sdb/state.ts';
 
 /** A dnode that stops during a call breaks the connection, and refuses the next one. */
 const ATTEMPTS = 2;
 const EVERYTHING: CatalogChange = { db: '', table: undefined };
 
-/** Throws unless each dnode responds or is known not to run. */
+/**
+ * Waits out the silent dnodes before a rename, so that none uses a name that is already free. Below
+ * `Level.cacheLeases`, it throws unless each dnode responds or is known not to run.
+ */
 export async function requireReachableCaches(context: Context): Promise<void> {
   const failures = await sendToOthers(context, []);
   if (failures.length === 0) return;
   throw invalidOperation(
     'a dnode does not respond',
-    `nothing was renamed, because a dnode might go on writing under the old name; try again when it is back or dropped. ${failures.join('; ')}`,
+    `nothing was renamed, because a dnode might go on writing under the old name; try again when it is back or dropped, or the upgrade is complete. ${failures.join('; ')}`,
   );
 }
 
-/** Called after a rename is committed. Throws if a dnode that may be running has not confirmed. */
+/** Called after a rename is committed. Throws if a dnode may still use the old name. */
 export async function invalidateCaches(
   context: Context,
   changes: readonly CatalogChange[],
@@ -37,7 +42,7 @@ export async function invalidateCaches(
   });
 }
 
-/** Returns a reason for each dnode that has not confirmed. */
+/** Returns a reason for each dnode that may go on without the changes. */
 async function sendToOthers(
   context: Context,
   changes: readonly CatalogChange[],
@@ -45,8 +50,25 @@ async function sendToOthers(
   const others = [...stateOf(context).dnodes.values()].filter(
     ({ id, hasJoined }) => hasJoined && id !== context.dnode.id,
   );
+  if (levelInForce(stateOf(context)) >= Level.cacheLeases) {
+    await Promise.all(others.map(({ id }) => sendOrOutwait(context, id, changes)));
+    return [];
+  }
   const failures = await Promise.all(others.map(({ id }) => send(context, id, changes)));
   return failures.filter((failure) => failure !== undefined);
+}
+
+/** Leases that are granted from now on need no wait, because they come with the changes. */
+async function sendOrOutwait(
+  context: Context,
+  dnodeId: number,
+  changes: readonly CatalogChange[],
+): Promise<void> {
+  const remainingMs = context.cluster.cacheLeases.remainingMs(dnodeId);
+  if (remainingMs === 0) return;
+  const confirmed = new AbortController();
+  void send(context, dnodeId, changes).then((failure) => failure ?? confirmed.abort());
+  await sleep(remainingMs, confirmed.signal);
 }
 
 async function send(

@@ -1,6 +1,12 @@
 /** The result of a liveness check. */
 export type LivenessVerdict = 'alive' | 'peer is silent' | 'peer does not hear us';
 
+/** Whether a connection that ended for this reason had been dead for `silenceMs` by then. */
+export function isSilence(reason: string): boolean {
+  const verdicts: readonly LivenessVerdict[] = ['peer is silent', 'peer does not hear us'];
+  return verdicts.some((verdict) => verdict === reason);
+}
+
 /**
  * Detects whether both directions of a connection carry data. TCP takes minutes to notice a dead
  * link and may never notice a one-way failure, so each side sends heartbeats with the number of

@@ -301,6 +301,7 @@ export class HttpWorkers {
     return serveMnode(channel, {
       current: () => dnode.mnode,
       onChange: (listener) => dnode.mnode.onChange(listener),
+      grantLease: () => dnode.mnode.grantLease(dnode.dnodeId),
       push: (news) => dnode.mnode.trackDelivery(applied(handle, handle.calls.news(news))),
     });
   }

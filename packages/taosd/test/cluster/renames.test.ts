@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { until } from '@tdnode/testkit';
 import { Client } from 'pg';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { TestCluster, refusal, sql } from '../cluster-harness.ts';
+import { TestCluster, sql } from '../cluster-harness.ts';
 import { WITH_POSTGRES, startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 
@@ -165,14 +165,6 @@ test('a restored or undropped child table joins its renamed supertable', async (
   expect(await valuesOf('d.n')).toEqual([0, 2]);
   await run('undrop table d.a as again');
   expect(await sql(second, 'select tbname from d.n order by tbname')).toEqual([['a'], ['again']]);
-});
-
-test('a dnode that hangs prevents a rename', async () => {
-  process.kill(second.pid, 'SIGSTOP');
-  onTestFinished(() => void process.kill(second.pid, 'SIGCONT'));
-  expect(await refusal(first, 'alter table d.b rename to c')).toMatch(
-    /nothing was renamed.*Dnode 2/,
-  );
 });
 
 test('a stopped dnode learns of renames when it is back', async () => {
