@@ -626,7 +626,8 @@ export class Dnode {
       mnodes: () => this.#membership.candidates(),
       mayAnswer: (endPoint) => {
         const dnodeId = this.#map.idOf(endPoint);
-        return dnodeId === undefined || this.#replication.mayBeReachable(dnodeId);
+        if (dnodeId === undefined || dnodeId === this.dnodeId) return true;
+        return this.#replication.mayBeReachable(dnodeId);
       },
       remedy: () => mnodeRemedy(this.#map.mnodes.length),
       clock: this.#options.clock,

@@ -1,5 +1,6 @@
 import type { TagValue } from '@tdnode/common';
 import {
+  NetworkError,
   catalogCalls,
   feedCalls,
   implement,
@@ -24,7 +25,7 @@ import {
 } from '@tdnode/contracts';
 import type { VerifiedCredentials } from '@tdnode/rpc';
 import { CatalogWatcher, type CatalogWatcherOptions } from './catalog-watcher.ts';
-import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
+import { LeaderFinder, isLeaderChangeError, type LeaderFinderOptions } from './leader-finder.ts';
 import { isRepeatable } from './repeatable.ts';
 import { UserCache } from './user-cache.ts';
 
@@ -84,7 +85,11 @@ export class MnodeClient implements MnodeService {
     // Fetching the user and comparing its `passwordId`, which changes with the password, is much
     // cheaper for the mnode than hashing the password.
     if (this.#users.wasVerified(user, password)) {
-      const present = await this.user(user).catch(() => undefined); // a failure recurs below
+      const present = await this.user(user).catch((error: unknown) => {
+        // A second search for the leader would only double the wait.
+        if (error instanceof NetworkError || isLeaderChangeError(error, true)) throw error;
+        return undefined; // recurs below, as a failed login
+      });
       if (present !== undefined && this.#users.isVerified(present, password)) return present;
     }
     const { generation } = this.#users;
