@@ -267,27 +267,7 @@ export class Dnode {
       claim: () => this.#foreign.claim,
       areWritesInOrder: () => this.#vnodes.areWritesInOrder,
     });
-    this.#vnodes = new VnodeRouter({
-      self: () => this.#membership.dnodeId,
-      local: engines.vnodes,
-      hasLocal: (vgId) => this.#executor.has(vgId),
-      placements: this.#mnodes,
-      mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),
-      absences: new Absences({
-        silentMs: (dnodeId) => this.#replication.silentMs(dnodeId),
-        ping: async (dnodeId) => client.call(map.endPointOf(dnodeId), ping, undefined),
-        clock,
-        electionTimeoutMs: config.electionTimeout,
-      }),
-      hasArbitrator: () => this.settings.config.arbitrator !== '',
-      connectionTo: (dnodeId) => this.#replication.connectionTo(dnodeId),
-      map,
-      client: this.#rpc.calls,
-      clock,
-      electionTimeoutMs: config.electionTimeout,
-      featureLevel: this.features.current,
-      slaveQuery: config.slaveQuery === 1,
-    });
+    this.#vnodes = this.#newVnodeRouter();
     this.#membership = this.#newMembership(files, identity);
     engines.onRole(() => this.#membership.announce());
     this.#host = this.#newHost(parts.early);
@@ -607,6 +587,32 @@ export class Dnode {
     if (this.#membership.dnodeId === 0) return [];
     const others = this.#membership.candidates();
     return this.#host.mnode === undefined ? others : [endPointOf(this.#options.config), ...others];
+  }
+
+  #newVnodeRouter(): VnodeRouter {
+    const { config, clock } = this.#options;
+    const map = this.#map;
+    return new VnodeRouter({
+      self: () => this.#membership.dnodeId,
+      local: this.#engines.vnodes,
+      hasLocal: (vgId) => this.#executor.has(vgId),
+      placements: this.#mnodes,
+      mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),
+      absences: new Absences({
+        silentMs: (dnodeId) => this.#replication.silentMs(dnodeId),
+        ping: async (dnodeId) => this.#rpc.client.call(map.endPointOf(dnodeId), ping, undefined),
+        clock,
+        electionTimeoutMs: config.electionTimeout,
+      }),
+      hasArbitrator: () => this.settings.config.arbitrator !== '',
+      connectionTo: (dnodeId) => this.#replication.connectionTo(dnodeId),
+      map,
+      client: this.#rpc.calls,
+      clock,
+      electionTimeoutMs: config.electionTimeout,
+      featureLevel: this.features.current,
+      slaveQuery: config.slaveQuery === 1,
+    });
   }
 
   #remoteMnode(): MnodeClient {
