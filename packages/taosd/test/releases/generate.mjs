@@ -6,7 +6,8 @@
 //
 // Each scenario becomes <commit>/<scenario>.tar.br beside this file. An archive holds the data folders (dnode1, dnode2, ...)
 // or a dump, and expected.json: the dnodes' ports, and queries with the rows that the release returned.
-// The scenario `features` needs 0.2.0 or later, and `transfers` 0.3.0 and mosquitto. Their archives also hold a backup target.
+// The scenario `features` needs 0.2.0 or later, `transfers` 0.3.0 and `corrections` 0.4.0; the last two also need mosquitto.
+// Their archives also hold a backup target.
 // Generating needs Node.js 24, and 212 ports on loopback from PORT or 9030; the test runs on any ports.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,12 +23,14 @@ import { TmqClient } from '../tmq-client.ts';
 import {
   BACKUP_KEY,
   CONSUMED_ROWS,
+  CORRECTION_QUERIES,
   DATABASES,
   FEATURE_QUERIES,
   FEATURE_SETTINGS,
   QUERIES,
   SETTINGS,
   TRANSFER_QUERIES,
+  correctionStatementsOf,
   featureStatementsOf,
   pendingStatementsOf,
   statementsOf,
@@ -44,7 +47,21 @@ const SCENARIOS = {
   'two-stopped': { count: 2, signal: 'SIGTERM' },
   'three-killed': { count: 3, signal: 'SIGKILL' },
   features: { count: 1, signal: 'SIGKILL', write: generateFeatures },
-  transfers: { count: 1, signal: 'SIGKILL', write: generateTransfers },
+  transfers: {
+    count: 1,
+    signal: 'SIGKILL',
+    write: generateWithTransfers,
+    runRound: runTransfers,
+    queries: TRANSFER_QUERIES,
+  },
+  corrections: {
+    count: 1,
+    signal: 'SIGKILL',
+    write: generateWithTransfers,
+    runRound: runCorrections,
+    queries: CORRECTION_QUERIES,
+    settings: { zone: 'rack1' },
+  },
 };
 
 const [build, release, ...chosen] = process.argv.slice(2);
@@ -262,16 +279,26 @@ async function generateFeatures(name, root, [dnode]) {
   archive(name, root, [dnode.name, 'backups'], expected);
 }
 
+function untilRows(dnode, query, rows) {
+  return until(`${query} returns ${rows}`, async () => (await dnode.send(query)).includes(rows));
+}
+
+/** Sends a message to a round's source, once that is running. */
+async function publish(dnode, round, payload) {
+  await until(`source sensors${round} is running`, async () => {
+    const sources = JSON.parse(await dnode.rows('show sources'));
+    return sources.some((row) => row.includes(`sensors${round}`) && row.includes('running'));
+  });
+  const message = ['-q', '1', '-t', `sensors${round}/pump`, '-m', payload];
+  execFileSync('mosquitto_pub', ['-h', '127.0.0.1', '-p', BROKER_PORT, ...message]);
+}
+
 /** Creates a round's objects, and has one message pass through its source and its pipe. */
 async function runTransfers(dnode, round) {
-  const untilRows = (query, rows) =>
-    until(`${query} returns ${rows}`, async () => (await dnode.send(query)).includes(rows));
   for (const statement of transferStatementsOf(round)) await dnode.rows(statement, '?dialect=3');
-  await untilRows('select distinct status from information_schema.ins_sources', '[["running"]]');
-  const message = ['-q', '1', '-t', `sensors${round}/pump`, '-m', '{"v":7}'];
-  execFileSync('mosquitto_pub', ['-h', '127.0.0.1', '-p', BROKER_PORT, ...message]);
-  await untilRows(`select count(*) from centre${round}.readings`, '[[1]]');
-  await untilRows(`select count(*) from centre${round}.m`, '[[3]]');
+  await publish(dnode, round, '{"v":7}');
+  await untilRows(dnode, `select count(*) from centre${round}.readings`, '[[1]]');
+  await untilRows(dnode, `select count(*) from centre${round}.m`, '[[3]]');
   await dnode.rows(`check pipe up${round}`);
   for (const statement of pendingStatementsOf(round)) {
     await dnode.rows(statement);
@@ -279,8 +306,25 @@ async function runTransfers(dnode, round) {
   }
 }
 
+/** Leaves expired rows in rollups, a rejected message, and a correction that waits for a paused inflow. */
+async function runCorrections(dnode, round) {
+  for (const statement of correctionStatementsOf(round)) await dnode.rows(statement, '?dialect=3');
+  await publish(dnode, round, '{"v":');
+  await untilRows(dnode, 'select count(*) from mqtt_log.rejected', `[[${round + 1}]]`);
+  await untilRows(dnode, `select v from grid${round}.power`, '[[60]]');
+  await untilRows(dnode, `select count(*) from centre${round}.m`, '[[3]]');
+  const inflows = JSON.parse(await dnode.rows('show inflows'));
+  const [inflow] = inflows.find((row) => row.includes(`centre${round}`));
+  await dnode.rows(`pause inflow ${inflow}`);
+  await dnode.rows(`update grid${round}.m set v = 40 where v = 4`);
+  const [[vgId]] = JSON.parse(await dnode.rows(`show grid${round}.vgroups`));
+  await dnode.rows(`alter dnode 1 lead ${vgId}`);
+  await sleep(3000); // The WAL is archived every second.
+}
+
 /** The rounds are stored as in `generateFeatures`. */
-async function generateTransfers(name, root, [dnode]) {
+async function generateWithTransfers(name, root, [dnode]) {
+  const { runRound, queries, settings, signal } = SCENARIOS[name];
   await dnode.start();
   await dnode.rows("create user sender pass 'send-rows'");
   const [[pipeToken]] = JSON.parse(await dnode.rows('create token sender from user sender'));
@@ -288,6 +332,7 @@ async function generateTransfers(name, root, [dnode]) {
   fs.writeFileSync(backupKeyFile, BACKUP_KEY, { mode: 0o600 });
   addBackupTarget(root, dnode);
   dnode.configure({
+    ...settings,
     backupKeyFile,
     mqttBroker: `hall mqtt://127.0.0.1:${BROKER_PORT}`,
     pipeTarget: `self ${dnode.rest} token=${pipeToken}`,
@@ -298,10 +343,10 @@ async function generateTransfers(name, root, [dnode]) {
     for (const round of [0, 1]) {
       await dnode.stop('SIGTERM');
       await dnode.start();
-      await runTransfers(dnode, round);
+      await runRound(dnode, round);
     }
-    const answers = await record(dnode, TRANSFER_QUERIES);
-    await dnode.stop(SCENARIOS[name].signal);
+    const answers = await record(dnode, queries);
+    await dnode.stop(signal);
     const expected = { ports: [dnode.port], answers, pipeToken, time: Date.now() };
     archive(name, root, [dnode.name, 'backups', 'backup.key'], expected);
   } finally {

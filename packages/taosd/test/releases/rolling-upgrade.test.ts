@@ -24,6 +24,7 @@ import { pipeToken } from '../transfers/pipe-harness.ts';
 
 /** The newest is first, and is the only one without `isFull`. */
 const RELEASES = [
+  { version: '0.4.0', commit: '67a186d2', level: 37 },
   { version: '0.3.0', commit: '9f864d55', level: 36 },
   { version: '0.2.0', commit: 'ca3587d0', level: 35 },
 ];
@@ -208,7 +209,8 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     expect(values).toMatchObject({ balance: '0', backupWal: '1', backupWalInterval: '1' });
     // No file sets it, and its default is for new clusters.
     const differing = settings.filter(([, , , , differsOn]) => differsOn !== '');
-    expect(differing.map(([name, value]) => [name, value])).toEqual([['postgresResults', '0.3']]);
+    const kept = level < Level.postgresDialect ? [['postgresResults', '0.3']] : [];
+    expect(differing.map(([name, value]) => [name, value])).toEqual(kept);
     const before = variables.filter(([name]) => String(name) in values);
     expect(await sql(third, 'show variables')).toEqual(expect.arrayContaining(before));
 
@@ -254,8 +256,9 @@ test('each kind of work is possible at the oldest level, through a dnode without
   expect((await cluster.first.metrics())['tdnode_feature_level']).toBe(Level.base);
 });
 
-test('pipes run to and from 0.3.0, and go on when it is upgraded', async (context) => {
-  const { commit } = RELEASES.find(({ version }) => version === '0.3.0')!;
-  skipUnless(context, hasCommit(commit), `needs git, and commit ${commit} in the history`);
-  await upgradeLateEnd(await buildRelease(commit));
-});
+if (isFull)
+  test('pipes run to and from 0.3.0, and go on when it is upgraded', async (context) => {
+    const { commit } = RELEASES.find(({ version }) => version === '0.3.0')!;
+    skipUnless(context, hasCommit(commit), `needs git, and commit ${commit} in the history`);
+    await upgradeLateEnd(await buildRelease(commit));
+  });

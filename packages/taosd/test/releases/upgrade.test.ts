@@ -23,7 +23,7 @@ import { WITH_POSTGRES, isFull, skipUnless, type Taosd } from '../harness.ts';
 import { HttpStream } from '../http-stream.ts';
 import { runTool } from '../run-tool.ts';
 import { TmqClient } from '../tmq-client.ts';
-import { hasMosquitto, newMosquitto } from '../transfers/mosquitto.ts';
+import { hasMosquitto, newMosquitto, type Mosquitto } from '../transfers/mosquitto.ts';
 import { objectsOf } from '../transfers/pipe-harness.ts';
 
 const RELEASES = import.meta.dirname;
@@ -54,7 +54,7 @@ interface Fixture {
   readonly time: number;
   readonly resumeTokens: readonly string[];
   readonly accessTokens: readonly string[];
-  /** For the scenario `transfers`, which also has a `time`: the token of its pipes. */
+  /** For `transfers` and `corrections`, which also have a `time`: the token of their pipes. */
   readonly pipeToken: string;
 }
 
@@ -309,29 +309,39 @@ async function halfOfFive(dnode: Taosd): Promise<unknown> {
   return rows[0].half;
 }
 
-describe.each(releasesWith('transfers'))('release %s', (release) => {
-  const backupSettings = ({ folder }: Fixture) => ({
-    backupTarget: `file://${folder}/backups`,
-    backupKeyFile: path.join(folder, 'backup.key'),
-  });
-  const untilValues = (dnode: Taosd, table: string, values: number[]): Promise<void> =>
-    until(async () => expect(await valuesOf(dnode, table), table).toEqual(values));
+const backupSettings = ({ folder }: Fixture) => ({
+  backupTarget: `file://${folder}/backups`,
+  backupKeyFile: path.join(folder, 'backup.key'),
+});
+const untilValues = (dnode: Taosd, table: string, values: number[]): Promise<void> =>
+  until(async () => expect(await valuesOf(dnode, table), table).toEqual(values));
 
+/** Starts the broker and the dnode of a fixture with sources and pipes, and checks its recorded results. */
+async function openWithTransfers(
+  fixture: Fixture,
+  broker: Mosquitto,
+  settings: object,
+): Promise<Taosd> {
+  await broker.start();
+  const cluster = newCluster({ ...settings, ...backupSettings(fixture) });
+  await install(fixture, cluster);
+  const dnode = cluster.first;
+  dnode.change({
+    mqttBroker: `hall ${broker.url}`,
+    pipeTarget: `self ${dnode.rest} token=${fixture.pipeToken}`,
+  });
+  await startAt(dnode, fixture.time);
+  for (const [query, rows] of Object.entries(fixture.answers))
+    expect(await rowsOf(dnode, query), query).toBe(rows);
+  return dnode;
+}
+
+describe.each(releasesWith('transfers'))('release %s', (release) => {
   test('its views, SCRAM users, sources and pipes work', async (context) => {
     skipUnless(context, hasMosquitto, 'needs mosquitto and mosquitto_pub');
     const fixture = unpack(release, 'transfers');
     const broker = await newMosquitto();
-    await broker.start();
-    const cluster = newCluster({ ...WITH_POSTGRES, ...backupSettings(fixture) });
-    await install(fixture, cluster);
-    const dnode = cluster.first;
-    dnode.change({
-      mqttBroker: `hall ${broker.url}`,
-      pipeTarget: `self ${dnode.rest} token=${fixture.pipeToken}`,
-    });
-    await startAt(dnode, fixture.time);
-    for (const [query, rows] of Object.entries(fixture.answers))
-      expect(await rowsOf(dnode, query), query).toBe(rows);
+    const dnode = await openWithTransfers(fixture, broker, WITH_POSTGRES);
     await until(async () =>
       expect(await objectsOf(dnode, 'show sources')).toMatchObject([
         { status: 'running' },
@@ -349,7 +359,8 @@ describe.each(releasesWith('transfers'))('release %s', (release) => {
       await untilValues(dnode, `centre${round}.readings`, [7, 8]);
     }
 
-    expect(await halfOfFive(dnode)).toBe(2.5);
+    // A cluster that 0.3.0 founded keeps that release's results.
+    expect(await halfOfFive(dnode)).toBe(release === '9f864d55' ? 2.5 : 2);
     await sql(dnode, "alter cluster postgresResults 'postgres'");
     expect(await halfOfFive(dnode)).toBe(2);
 
@@ -371,5 +382,61 @@ describe.each(releasesWith('transfers'))('release %s', (release) => {
         { status: 'paused' },
         { status: 'paused' },
       ]);
+  });
+});
+
+describe.each(releasesWith('corrections'))('release %s', (release) => {
+  const corrected = [10, 40, 5_000_000_000];
+
+  test('its rollups, corrections, renames, zone, inflows and rejected messages work', async (context) => {
+    skipUnless(context, hasMosquitto, 'needs mosquitto and mosquitto_pub');
+    const fixture = unpack(release, 'corrections');
+    const dnode = await openWithTransfers(fixture, await newMosquitto(), { zone: 'rack1' });
+    const settings = await sql(dnode, 'show cluster settings');
+    expect(Object.fromEntries(settings)).toMatchObject({
+      repairDelay: '1234',
+      offlineThreshold: '4321',
+    });
+    expect(await objectsOf(dnode, 'show cluster maintenance')).toMatchObject([
+      { zone: 'rack1', chosen_for: expect.stringMatching(/^\d+\D+\d+$/u) },
+    ]);
+    expect(String(await sql(dnode, 'show tokens'))).toContain('south_');
+
+    const inflows = await objectsOf(dnode, 'show inflows');
+    expect(inflows).toMatchObject([{ status: 'paused' }, { status: 'paused' }]);
+    for (const { name } of inflows) await sql(dnode, `resume inflow ${String(name)}`);
+    for (const round of [0, 1]) {
+      const db = `grid${round}`;
+      await untilValues(dnode, `centre${round}.m`, corrected);
+      await sql(dnode, `insert into ${db}.p values (now - 1d, 5)`);
+      await sql(dnode, `flush database ${db}`);
+      await sql(dnode, `compact database ${db}`);
+      expect(await valuesOf(dnode, `${db}.m`)).toEqual(corrected);
+      // Only the rollups have the two expired rows.
+      expect(await valuesOf(dnode, `${db}.power`)).toEqual([5, 60]);
+      expect(await sql(dnode, `select sum(v) from ${db}.power`)).toEqual([[95]]);
+    }
+
+    await until(async () =>
+      expect(await objectsOf(dnode, 'show sources')).toMatchObject([{ kept: 1 }, { kept: 1 }]),
+    );
+    await sql(dnode, 'alter source sensors0 discard rejected');
+    await until(async () =>
+      expect(await objectsOf(dnode, 'show sources')).toMatchObject([{ kept: 0 }, { kept: 1 }]),
+    );
+  });
+
+  test('its WAL archive of corrections, renames and rollups is restored into a new cluster', async () => {
+    const fixture = unpack(release, 'corrections');
+    const dnode = await newCluster(backupSettings(fixture)).add();
+    await startAt(dnode, fixture.time);
+    for (const db of ['grid0', 'grid1']) {
+      await sql(dnode, `restore database ${db} until 'latest'`);
+      expect(await valuesOf(dnode, `${db}.m`)).toEqual(corrected);
+      expect(await valuesOf(dnode, `${db}.even`)).toEqual([40]);
+      await until(async () =>
+        expect(await sql(dnode, `select sum(v) from ${db}.power`)).toEqual([[90]]),
+      );
+    }
   });
 });

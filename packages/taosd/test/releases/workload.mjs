@@ -242,3 +242,56 @@ export const TRANSFER_QUERIES = [
   ]),
   'show statements',
 ];
+
+/** The start of the day that began `days` days before today. Raw rows must expire, so these times are not fixed. */
+const daysAgo = (days) => (Math.floor(Date.now() / (24 * HOUR_MS)) - days) * 24 * HOUR_MS;
+
+/**
+ * The statements of round 0 or 1 for what is stored since 0.4.0, in dialect 3. The first backup
+ * precedes the corrections, so that the WAL archive has them.
+ */
+export function* correctionStatementsOf(round) {
+  const db = `grid${round}`;
+  yield `create database draft${round} keep 36500 cache 1 blocks 3 vgroups 2`;
+  yield `create table draft${round}.old (ts timestamp, v int) tags (g int)`;
+  for (const v of [1, 2, 3, 4])
+    yield `insert into draft${round}.t${v % 2} using draft${round}.old tags (${v % 2}) values (${START_MS + v}, ${v})`;
+  yield `alter database draft${round} rename to ${db}`;
+  yield `backup database ${db}`;
+  yield `alter stable ${db}.old rename to m`;
+  yield `alter table ${db}.t0 rename to even`;
+  yield `alter stable ${db}.m modify column v bigint`;
+  yield `update ${db}.m set v = 10 where v = 1`;
+  yield `delete from ${db}.m where v = 2`;
+  yield `insert or replace into ${db}.t1 values (${START_MS + 3}, 5000000000)`;
+  yield `alter database ${db} update 2`;
+  yield `create table ${db}.trial (ts timestamp, v int) ttl 30000`;
+
+  yield `create table ${db}.power (ts timestamp, v int) tags (g int)`;
+  yield `insert into ${db}.p using ${db}.power tags (1) values (${daysAgo(100)}, 10) (${daysAgo(50)}, 20) (${daysAgo(2)}, 60)`;
+  yield `create tsma hourly on ${db}.power function(sum(v), max(v)) interval(1h) keep 36500`;
+  yield `create recursive tsma daily on ${db}.hourly interval(1d) keep 36500`;
+  yield `alter stable ${db}.power keep 30`;
+
+  yield `create database centre${round} keep 36500 cache 1 blocks 3`;
+  yield `create pipe up${round} from stable ${db}.m to self.centre${round} tag site 'north' with deletes`;
+  yield `create token plant${round} from user sender for inflow into centre${round} prefix 'south_'`;
+  yield `create source sensors${round} from hall topic 'sensors${round}/{device}' into ${db}.readings`;
+  yield round === 0 ? 'alter cluster repairDelay 1234' : 'alter cluster offlineThreshold 4321';
+}
+
+/** Queries on those objects whose results do not depend on the time. */
+export const CORRECTION_QUERIES = [
+  ...[0, 1].flatMap((round) => [
+    `select tbname, * from grid${round}.m order by ts`,
+    `select tbname, * from centre${round}.m order by ts`,
+    `select * from grid${round}.power`,
+    `select sum(v), max(v) from grid${round}.power interval(1h)`,
+    `select sum(v), max(v) from grid${round}.power interval(1d)`,
+    `show create table grid${round}.m`,
+    `show create table grid${round}.trial`,
+    `show create database grid${round}`,
+  ]),
+  "select ts, source, payload, reason from mqtt_log.rejected where mqtt_topic like '%pump' order by ts",
+  'show statements',
+];
