@@ -14,7 +14,7 @@ export {
   syntaxError,
   type TaosErrorOptions,
 } from './errors/taos-error.ts';
-export { CorruptionError } from './errors/corruption-error.ts';
+export { CorruptionError, REPAIR_ADVICE } from './errors/corruption-error.ts';
 export * from './types/sql-type.ts';
 export * from './types/postgres-types.ts';
 export type { LogicalType } from './types/logical-type.ts';

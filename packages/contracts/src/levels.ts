@@ -145,6 +145,8 @@ export const Level = {
   leaderFitness: 38,
   /** Caches are used only under a lease, so a rename can do without a silent dnode. */
   cacheLeases: 38,
+  /** A replica verifies its files on request, before another one is given up. */
+  verifiedCopies: 38,
 } as const;
 
 /** The highest level that this build supports. */

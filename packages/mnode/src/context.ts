@@ -4,7 +4,6 @@ import { ErrorCode, TaosError, invalidOperation, type ResourcePool } from '@tdno
 import type {
   CacheService,
   DnodeOperations,
-  ImageService,
   SdbRecord,
   Session,
   StreamProgress,
@@ -32,7 +31,6 @@ export interface Context extends ClusterContext {
   readonly operations: (dnodeId: number) => DnodeOperations;
   readonly caches: (dnodeId: number) => CacheService;
   readonly streamRuns: LocalRuns<StreamProgress>;
-  readonly images: (dnodeId: number) => ImageService;
   /** Pays for the memory of jobs. */
   readonly pool?: ResourcePool | undefined;
   /**

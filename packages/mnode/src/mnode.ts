@@ -175,6 +175,7 @@ class LocalMnode implements Mnode {
       dnode,
       notify,
       commands,
+      images,
       ping,
       courier,
       isConnected,

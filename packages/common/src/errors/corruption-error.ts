@@ -16,3 +16,7 @@ export class CorruptionError extends Error {
     this.what = what;
   }
 }
+
+/** The remedy for damage that no replica can repair. `--repair` comes last, since it gives up rows. */
+export const REPAIR_ADVICE =
+  'first look for a copy in vnode_bak of each dnode, and in backups (show backups); otherwise taosd --repair keeps what can be read';

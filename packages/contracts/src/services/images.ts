@@ -13,6 +13,7 @@ import {
   maybe,
   nothing,
   oneOf,
+  optional,
   since,
   string,
   struct,
@@ -31,6 +32,7 @@ import type { Service } from '../service.ts';
 import { dbOptions, vgId } from '../values.ts';
 import { replicaDigest } from './vnode.ts';
 import { vnodeConfig } from './vnode-config.ts';
+import { damageReport } from './vnode-state.ts';
 
 const bytes = blob(MAX_LARGE_BYTES);
 
@@ -130,6 +132,16 @@ const finishedSeed = struct({
 });
 export type FinishedSeed = TypeOf<typeof finishedSeed>;
 
+/** How far a replica is with verifying all its files. */
+const verificationReport = struct({
+  isComplete: bool,
+  /** Of its bytes. */
+  percent: count,
+  /** The damage that is known and not yet repaired. */
+  damaged: optional(damageReport),
+});
+export type VerificationReport = TypeOf<typeof verificationReport>;
+
 /** Declares an image call. The deadline allows for a flush. */
 function imageCall<F extends Fields, R>(
   fields: F,
@@ -197,6 +209,18 @@ export const imageCalls = service('image', {
   attach: imageCall({ config: vnodeConfig }, bool),
   /** Removes that vnode from `vnode_bak`. */
   purge: imageCall({}, nothing),
+  /**
+   * Verifies all files in the background, and responds at once. An operation sets `restarts` in its
+   * first call, so that no earlier result counts, and then polls without it.
+   */
+  verify: call({
+    since: Level.verifiedCopies,
+    request: struct({ vgId, restarts: bool }),
+    response: verificationReport,
+    isIdempotent: true,
+    lane: 'control',
+    deadlineMs: 15_000,
+  }),
 });
 
 export type ImageService = Service<typeof imageCalls>;

@@ -29,7 +29,7 @@ const members = struct({
 export type VgroupMembers = TypeOf<typeof members>;
 
 /** The damage of a replica that is still a working member of its vgroup. */
-const damageReport = struct({
+export const damageReport = struct({
   /** The first few files, relative to the replica's folder. */
   files: list(text(256), 16),
   count,

@@ -1,6 +1,7 @@
 /** Copies one database to the backup target: a snapshot of each vgroup, then the catalog, and last the manifest. */
 import { crc32 } from 'node:zlib';
 import {
+  backupId,
   databaseId,
   objectsOf,
   type DatabaseBackup,
@@ -21,7 +22,8 @@ import {
   type Context,
 } from '@tdnode/mnode';
 import { forEachLimited, unlessKilled, type Job } from '../jobs.ts';
-import { PinnedSnapshot } from '../vgroups/pinned-snapshot.ts';
+import type { PinnedSnapshot } from '../vgroups/pinned-snapshot.ts';
+import { withSnapshots, type TakeSnapshot } from '../vgroups/with-snapshots.ts';
 import { catalogProofOf, newArchive } from './archive-step.ts';
 import type { Archives } from './archives.ts';
 
@@ -51,7 +53,15 @@ export interface BackupRequest {
  * Takes a backup and resolves with its manifest once that is stored. Objects uploaded by a failed
  * backup are reused by the next.
  */
-export async function takeBackup(context: Context, order: BackupRequest): Promise<DatabaseBackup> {
+export function takeBackup(context: Context, order: BackupRequest): Promise<DatabaseBackup> {
+  return withSnapshots(context, order.job, (take) => attemptBackup(context, order, take));
+}
+
+async function attemptBackup(
+  context: Context,
+  order: BackupRequest,
+  take: TakeSnapshot,
+): Promise<DatabaseBackup> {
   const { id, db: name, job, repository, archives } = order;
   const { clusterId } = stateOf(context);
   const prefix = repository.filesPrefix(name, clusterId);
@@ -60,16 +70,17 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
     ({ key, needsRewrite }) => !needsRewrite && !damaged.has(key),
   );
   const upload = new Upload(order, prefix, new Map(stored.map(({ key, size }) => [key, size])));
-  const snapshots: PinnedSnapshot[] = [];
+  // Not the backup's id: an earlier attempt may have left steps of an archive that it began.
+  const archiveId = backupId(context.clock.now(), clusterId);
   let beginsArchive = false;
   try {
     job.message = `flushing ${name}`;
     const continued = archives && (await unlessKilled(job, archives.prepare(name, job.signal)));
-    const { records, ...taken } = await takeSnapshots(context, order, snapshots);
+    const { records, snapshots, ...taken } = await takeSnapshots(context, order, take);
     beginsArchive = archives !== undefined && continued === undefined;
     archives?.started(
       name,
-      beginsArchive ? newArchive({ id, ...taken, vgroups: snapshots }) : undefined,
+      beginsArchive ? newArchive({ id: archiveId, ...taken, vgroups: snapshots }) : undefined,
     );
     const keys = snapshots.flatMap(({ vgId, files }) =>
       files.map((file) => repository.objectOf(prefix, vgId, file).key),
@@ -79,7 +90,7 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
     job.totalBytes += snapshots.reduce((sum, { size }) => sum + size, 0);
     const vgroups = await upload.snapshots(snapshots);
     const catalog = await upload.bytes(1, 'catalog/', records, 0);
-    const wal = archives && { wal: continued ?? { archive: id, seq: 0 } };
+    const wal = archives && { wal: continued ?? { archive: archiveId, seq: 0 } };
     const { sentBytes } = upload;
     const { isForArchive } = order;
     const backup = {
@@ -105,8 +116,6 @@ export async function takeBackup(context: Context, order: BackupRequest): Promis
   } catch (error) {
     archives?.started(name, beginsArchive ? null : undefined);
     throw withRemedy(context, name, error);
-  } finally {
-    await Promise.all(snapshots.map((snapshot) => snapshot.release()));
   }
 }
 
@@ -127,13 +136,14 @@ function withRemedy(context: Context, name: string, error: unknown): unknown {
 async function takeSnapshots(
   context: Context,
   { db: name, previous, archives }: BackupRequest,
-  snapshots: PinnedSnapshot[],
+  take: TakeSnapshot,
 ): Promise<
   Pick<
     DatabaseBackup,
     'dbId' | 'takenAt' | 'beganAt' | 'followsRewind' | 'tables' | 'catalogVersion' | 'catalogProof'
   > & {
     readonly records: Uint8Array;
+    readonly snapshots: readonly PinnedSnapshot[];
   }
 > {
   const { sdb, sender, clock } = context;
@@ -141,12 +151,13 @@ async function takeSnapshots(
   const beganAt = Math.floor(clock.now());
   const [failure] = await sender.catchUp(db.vgroups);
   if (failure !== undefined) throw failure;
+  const snapshots: PinnedSnapshot[] = [];
   await forEachLimited(
     db.vgroups.filter(({ hasBegun }) => hasBegun),
     PINS_AT_ONCE,
     async (vgroup) => {
       const preferred = previous?.vgroups.find(({ vgId }) => vgId === vgroup.vgId)?.dnodeId;
-      snapshots.push(await PinnedSnapshot.take(context, vgroup, preferred));
+      snapshots.push(await take(vgroup, preferred));
     },
   );
   if (stateOf(context).dbs.get(name) !== db)
@@ -166,7 +177,7 @@ async function takeSnapshots(
   };
   const tables = userTableCount(db);
   await sdb.settled();
-  return { ...taken, tables, records };
+  return { ...taken, tables, records, snapshots };
 }
 
 /** Uploads the objects that the target lacks. */
@@ -241,7 +252,7 @@ class Upload {
     return objects;
   }
 
-  /** Throws after the last piece if the replica's file is damaged. */
+  /** Throws after the last piece if the file is damaged. Replicas before release 0.5.0 do not check. */
   async *#checked(
     { vgId, dnodeId }: PinnedSnapshot,
     file: ImageFile,

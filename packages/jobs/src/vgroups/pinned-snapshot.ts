@@ -1,7 +1,8 @@
 /** The source of a copy: one replica's snapshot, pinned while a job reads it. */
-import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
-import { encodeChanges, type ImageFile, type PinnedImage } from '@tdnode/contracts';
-import { replicasLeaderFirst, type Context, type VgroupState } from '@tdnode/mnode';
+import { errorMessageOf, type VgId } from '@tdnode/common';
+import type { ImageFile, PinnedImage } from '@tdnode/contracts';
+import type { Context } from '@tdnode/mnode';
+import { isDamageError } from './damaged-replica.ts';
 
 /** A quarter of a pin's lease. */
 const RENEW_MS = 15_000;
@@ -16,39 +17,13 @@ export class PinnedSnapshot {
   readonly files: readonly ImageFile[];
   /** The replica keeps its WAL from this version on. */
   logFrom = Infinity;
+  /** Whether a read has met a damaged file, which the replica then repairs if it can. */
+  isDamaged = false;
   readonly #context: Context;
   readonly #pinId: number;
   readonly #timer: NodeJS.Timeout;
 
-  /**
-   * Pins a snapshot that has every write acknowledged so far: on `preferred` if possible, else on
-   * the leader or any other replica.
-   */
-  static async take(
-    context: Context,
-    vgroup: VgroupState,
-    preferred?: number,
-  ): Promise<PinnedSnapshot> {
-    const { cluster, vnodes, images } = context;
-    const vgId = vgroup.vgId as VgId;
-    const { version: minVersion } = await vnodes.write(vgId, 'change', encodeChanges([]));
-    const replicas = replicasLeaderFirst(cluster, vgroup)
-      .filter((id) => cluster.liveness.isOnline(id))
-      .sort((a, b) => Number(b === preferred) - Number(a === preferred));
-    const problems: string[] = [];
-    for (const id of replicas) {
-      try {
-        return new PinnedSnapshot(context, vgId, id, await images(id).pin({ vgId, minVersion }));
-      } catch (error) {
-        problems.push(`dnode ${id}: ${errorMessageOf(error)}`);
-      }
-    }
-    throw new TaosError(ErrorCode.MND_VGROUP_NOT_READY, undefined, {
-      detail: `no replica of vgroup ${vgId} can be copied: ${problems.join('; ') || 'all are offline'}`,
-    });
-  }
-
-  private constructor(context: Context, vgId: VgId, dnodeId: number, image: PinnedImage) {
+  constructor(context: Context, vgId: VgId, dnodeId: number, image: PinnedImage) {
     this.#context = context;
     this.vgId = vgId;
     this.dnodeId = dnodeId;
@@ -70,7 +45,8 @@ export class PinnedSnapshot {
     const request = (offset: number): Promise<Uint8Array> => {
       const what = { vgId: this.vgId, pinId: this.#pinId, file, offset, length };
       const piece = this.#context.images(this.dnodeId).readFile(what);
-      piece.catch(() => undefined); // awaited below, unless the reader has stopped
+      // The error is thrown below, unless the reader has stopped.
+      piece.catch((error: unknown) => (this.isDamaged ||= isDamageError(error)));
       return piece;
     };
     let next = request(0);

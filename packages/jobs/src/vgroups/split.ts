@@ -41,7 +41,8 @@ import {
   type NewVgroup,
   type SeedTable,
 } from './new-vgroups.ts';
-import { PinnedSnapshot } from './pinned-snapshot.ts';
+import type { PinnedSnapshot } from './pinned-snapshot.ts';
+import { withSnapshots, type TakeSnapshot } from './with-snapshots.ts';
 
 /** Writes stop when one round of the WAL has at most this many bytes, or is no smaller than the one before. */
 const CAUGHT_UP_BYTES = 512 * 1024;
@@ -94,7 +95,8 @@ export async function splitVgroup(
     const { lastSplit } = requireVgroup(context, order.vgId).vgroup.marks;
     try {
       const { vgroups } = await building.reserve([replicas]);
-      return await split({ context, job, order, building, target: vgroups[0]! });
+      const work = { context, job, order, building, target: vgroups[0]! };
+      return await withSnapshots(context, job, (take) => split(work, take));
     } catch (error) {
       const isMade = findVgroup(stateOf(context), order.vgId)?.vgroup.marks.lastSplit !== lastSplit;
       if (attempt === ATTEMPTS || job.signal.aborted || isMade) throw error;
@@ -118,32 +120,29 @@ interface Split {
   readonly target: NewVgroup;
 }
 
-async function split(work: Split): Promise<string> {
+async function split(work: Split, take: TakeSnapshot): Promise<string> {
   const { context, job, order, target } = work;
   const { db, vgroup } = requireVgroup(context, order.vgId);
-  job.message = `copying vgroup ${order.vgId} to vgroup ${target.vgId}`;
+  job.message = `flushing vgroup ${order.vgId}`;
   await context.sender.catchUp([vgroup]);
-  const source = await PinnedSnapshot.take(context, vgroup);
-  try {
-    source.logFrom = source.version + 1;
-    job.totalBytes += source.size;
-    await target.begin(db.options);
-    for (const file of source.files) await target.write(file, source.read(file));
-    for (let before = Infinity; ;) {
-      const bytes = await follow(work, source);
-      await target.replay(new Uint8Array(0), true);
-      if (bytes <= CAUGHT_UP_BYTES || bytes >= before) break;
-      before = bytes;
-    }
-    await follow(work, source);
-    const tables = await release(work);
-    await follow(work, source);
-    await adopt(work, tables);
-    const moved = tables.filter(({ name }) => !isStateTableName(name));
-    return `${moved.length} tables moved from vgroup ${order.vgId} to the new vgroup ${target.vgId}`;
-  } finally {
-    await source.release();
+  const source = await take(vgroup);
+  job.message = `copying vgroup ${order.vgId} to vgroup ${target.vgId}`;
+  source.logFrom = source.version + 1;
+  job.totalBytes += source.size;
+  await target.begin(db.options);
+  for (const file of source.files) await target.write(file, source.read(file));
+  for (let before = Infinity; ;) {
+    const bytes = await follow(work, source);
+    await target.replay(new Uint8Array(0), true);
+    if (bytes <= CAUGHT_UP_BYTES || bytes >= before) break;
+    before = bytes;
   }
+  await follow(work, source);
+  const tables = await release(work);
+  await follow(work, source);
+  await adopt(work, tables);
+  const moved = tables.filter(({ name }) => !isStateTableName(name));
+  return `${moved.length} tables moved from vgroup ${order.vgId} to the new vgroup ${target.vgId}`;
 }
 
 /** Applies the WAL that the source has logged so far, and returns its size in bytes. */

@@ -1,5 +1,5 @@
-import { dnodeOf, type VgId } from '@tdnode/common';
-import type { Move } from '@tdnode/contracts';
+import { dnodeOf, errorMessageOf, type VgId } from '@tdnode/common';
+import { Level, type Move, type VerificationReport } from '@tdnode/contracts';
 import { vnodeConfig, type ClusterContext } from '../cluster/cluster-context.ts';
 import {
   canStore,
@@ -7,10 +7,13 @@ import {
   leaderOf,
   memberOn,
   type ClusterView,
+  type Leader,
   type VgroupPlace,
 } from '../cluster/view.ts';
+import { levelInForce } from '../sdb/state.ts';
 import { logDeferred } from './log-deferred.ts';
-import { nextStep, type Step } from './step.ts';
+import { judgeRemainingCopies } from './remaining-copies.ts';
+import { nextStep, type MovingVgroup, type Step } from './step.ts';
 
 /** Delay before a failed step is retried. */
 const RETRY_MS = 1000;
@@ -20,6 +23,16 @@ const MAX_STEPS_PER_TASK = 12;
 
 /** Copies the membership from a vgroup's Raft log into its sdb record, if that is older. */
 type MirrorMembers = (place: VgroupPlace) => Promise<void>;
+
+/** What this mnode leader has learned about a move. The next leader verifies the replicas again. */
+interface Progress {
+  /** By dnode. */
+  readonly verifications: Map<number, VerificationReport>;
+  /** Why the last step could not be taken. */
+  wait: string | undefined;
+  /** Whether a verified replica had all rows of the source when that was removed. */
+  isSourceRedundant: boolean;
+}
 
 /**
  * Advances the moves that are recorded in the sdb, step by step.
@@ -36,6 +49,8 @@ export class MoveDriver {
   readonly #driving = new Map<number, Promise<void>>();
   /** Earliest retry time of each vgroup whose step failed. */
   readonly #retryAt = new Map<number, number>();
+  /** Keyed by the sdb's object, so that nothing carries over to the vgroup's next move. */
+  #progress = new WeakMap<Move, Progress>();
   #isClosed = false;
 
   constructor(context: ClusterContext, view: ClusterView, mirrorMembers: MirrorMembers) {
@@ -49,9 +64,16 @@ export class MoveDriver {
     for (const { vgroup } of this.#view.state.vgroups.moving) this.#drive(vgroup.vgId, now);
   }
 
-  /** Forgets the retry times. Running tasks end on their own. */
+  /** Says what a vgroup's move waits for; undefined if it has none, or that is advancing. */
+  waitOf(vgId: number): string | undefined {
+    const move = this.#moveOf(vgId);
+    return move && this.#progress.get(move)?.wait;
+  }
+
+  /** Forgets the retry times and verifications. Running tasks end on their own. */
   reset(): void {
     this.#retryAt.clear();
+    this.#progress = new WeakMap();
   }
 
   /** Resolves when no vgroup is being driven. */
@@ -72,6 +94,8 @@ export class MoveDriver {
       .then(() => void this.#retryAt.delete(vgId))
       .catch((error: unknown) => {
         this.#retryAt.set(vgId, this.#context.clock.monotonic() + RETRY_MS);
+        const move = this.#moveOf(vgId);
+        if (move !== undefined) this.#progressOf(move).wait = errorMessageOf(error);
         logDeferred(this.#context.logger, `vgId:${vgId} cannot move yet`, error);
       })
       .finally(() => this.#driving.delete(vgId));
@@ -86,26 +110,75 @@ export class MoveDriver {
       await this.#mirrorMembers(place);
       const { move } = place.vgroup;
       const leader = leaderOf(this.#view, place.vgroup);
-      if (move === undefined || leader === undefined) return;
-      const { state, liveness } = this.#view;
-      const step = nextStep({
-        move,
-        leader: leader.dnodeId,
-        members: leader.members,
-        wanted: place.db.options.replica,
-        isUsable: (id) => canStore(this.#view, id) && state.dnodes.get(id)?.isDropping === false,
-        isGone: (id) => !liveness.isOnline(id) && state.dnodes.get(id)?.isDropping !== false,
-        vnode: (id) => liveness.of(id).vnodes.get(vgId),
-      });
-      if (step.kind === 'wait') return;
+      if (move === undefined) return;
+      const progress = this.#progressOf(move);
+      if (leader === undefined) {
+        progress.wait = 'the vgroup has no master';
+        return;
+      }
+      const vgroup = this.#movingVgroup(place, move, leader);
+      const step = nextStep(vgroup);
+      if (step.kind === 'wait') {
+        progress.wait = step.why;
+        await this.#verify(vgId as VgId, step.verifies ?? [], progress);
+        return;
+      }
       // The replica that leaves may be the only one with WAL that change feed consumers or the WAL
       // archive (for backups) have yet to read. So its removal, and the transfer that precedes the
       // removal of a leader, wait until that WAL is copied to the other replicas.
       const isRemovingSource =
         step.kind === 'changeMembers' && ['remove', 'transfer'].includes(step.change.kind);
-      if (isRemovingSource && (await this.#context.copyRetainedWal?.(vgId)) === false) return;
+      if (isRemovingSource && (await this.#context.copyRetainedWal?.(vgId)) === false) {
+        progress.wait = 'retained WAL is being copied to the other replicas';
+        return;
+      }
+      if (isRemovingSource)
+        progress.isSourceRedundant = judgeRemainingCopies(vgroup).kind === 'verified';
       await this.#executeStep(place, leader.dnodeId, step);
+      progress.wait = undefined;
     }
+  }
+
+  #moveOf(vgId: number): Move | undefined {
+    return findVgroup(this.#view.state, vgId)?.vgroup.move;
+  }
+
+  #progressOf(move: Move): Progress {
+    let progress = this.#progress.get(move);
+    if (progress === undefined) {
+      progress = { verifications: new Map(), wait: undefined, isSourceRedundant: false };
+      this.#progress.set(move, progress);
+    }
+    return progress;
+  }
+
+  #movingVgroup({ db, vgroup }: VgroupPlace, move: Move, leader: Leader): MovingVgroup {
+    const { state, liveness } = this.#view;
+    const canVerify = levelInForce(state) >= Level.verifiedCopies;
+    return {
+      move,
+      leader: leader.dnodeId,
+      members: leader.members,
+      wanted: db.options.replica,
+      verifications: canVerify ? this.#progressOf(move).verifications : undefined,
+      isUsable: (id) => canStore(this.#view, id) && state.dnodes.get(id)?.isDropping === false,
+      isGone: (id) => !liveness.isOnline(id) && state.dnodes.get(id)?.isDropping !== false,
+      vnode: (id) => (liveness.isOnline(id) ? liveness.of(id).vnodes.get(vgroup.vgId) : undefined),
+    };
+  }
+
+  /** Starts or polls the verification of replicas. One that fails does not hold up the others. */
+  async #verify(
+    vgId: VgId,
+    dnodeIds: readonly number[],
+    { verifications }: Progress,
+  ): Promise<void> {
+    const poll = async (id: number): Promise<void> => {
+      const restarts = !verifications.has(id);
+      verifications.set(id, await this.#context.images(id).verify({ vgId, restarts }));
+    };
+    for (const outcome of await Promise.allSettled(dnodeIds.map(poll)))
+      if (outcome.status === 'rejected') throw outcome.reason;
   }
 
   async #executeStep(
@@ -138,9 +211,10 @@ export class MoveDriver {
 
   /**
    * Drops the vnode that a finished move left behind. If this fails, the response to the next
-   * status report drops it.
+   * status report drops it, and its files stay in vnode_bak.
    */
-  async #dropLeftover({ vgroup }: VgroupPlace, { source, target }: Move): Promise<void> {
+  async #dropLeftover({ vgroup }: VgroupPlace, move: Move): Promise<void> {
+    const { source, target } = move;
     const vgId = vgroup.vgId as VgId;
     const members = leaderOf(this.#view, vgroup)?.members;
     if (members === undefined) return;
@@ -150,7 +224,11 @@ export class MoveDriver {
     );
     for (const id of [source, target]) {
       if (id === 0 || memberOn(members, id) !== undefined) continue;
-      if (this.#view.liveness.isOnline(id)) await this.#context.commands(id).dropVnode({ vgId });
+      if (!this.#view.liveness.isOnline(id)) continue;
+      await this.#context.commands(id).dropVnode({ vgId });
+      // Any other copy may have rows that the vgroup lacks, so it stays in vnode_bak.
+      if (id === source && this.#progressOf(move).isSourceRedundant)
+        await this.#context.images(id).purge({ vgId });
     }
   }
 

@@ -118,6 +118,11 @@ export class BalanceRunner {
     this.#moves.tick(now);
   }
 
+  /** See `MoveDriver.waitOf`. */
+  moveWaitOf(vgId: number): string | undefined {
+    return this.#moves.waitOf(vgId);
+  }
+
   /** Resolves when no vgroup is being driven. */
   settled(): Promise<void> {
     return this.#moves.settled();

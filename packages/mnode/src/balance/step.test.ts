@@ -258,3 +258,25 @@ test('the last intact replica stays until the others are repaired or beyond repa
   expect(nextStep(withDamage(true))).toEqual(removal);
   expect(nextStep(sound)).toEqual(removal);
 });
+
+test("a dead source stops holding up a damaged leader's snapshot once its dnode is dropped", () => {
+  const step: Step = { kind: 'changeMembers', change: { kind: 'remove', replicaId: 3 } };
+  const vnodes = { 1: ['master', 9], 2: ['syncing', 0] } as const;
+  const sound = vgroupOf({
+    move: [2, 3],
+    voters: [1, 3],
+    learners: [two],
+    offline: [3],
+    vnodes,
+    step,
+  });
+  const damaged = { files: ['tsdb/1-1.seg'], count: 1, isBeyondRepair: false };
+  const vnode: MovingVgroup['vnode'] = (id) =>
+    id === 1 ? { ...sound.vnode(1)!, damaged } : sound.vnode(id);
+  const isGone = (id: number): boolean => id === 3;
+  expect(nextStep({ ...sound, vnode })).toMatchObject({
+    why: expect.stringContaining('may need dnode 3'),
+  });
+  expect(nextStep({ ...sound, vnode, isGone })).toEqual(step);
+  expect(nextStep({ ...sound, isGone }).kind).toBe('wait');
+});

@@ -4,31 +4,30 @@
  * the sdb, the vgroup's membership and the status reports, so there is no progress to lose in a
  * crash.
  *
- * The sequence is: add a learner on the target, let it catch up, promote it, transfer leadership
- * away from the source, remove the source, drop its vnode. The vgroup serves throughout.
+ * The sequence is: add a learner on the target, let it catch up, promote it, verify a remaining
+ * replica, transfer leadership away from the source, remove the source, drop its vnode. The vgroup
+ * serves throughout.
  *
  * A replica that is lost after it became a member may have voted, so it is never recreated under
  * the same id. It is removed, and the next move gives the dnode a new incarnation.
  */
 import { dnodeOf, replicaIdOf } from '@tdnode/common';
-import type { MemberChange, Move, VgroupMembers, VnodeReport } from '@tdnode/contracts';
+import type { MemberChange, Move } from '@tdnode/contracts';
 import { memberOn } from '../cluster/view.ts';
+import {
+  isAbsent,
+  isServing,
+  judgeRemainingCopies,
+  repairText,
+  type Copies,
+} from './remaining-copies.ts';
 
 /** The inputs of a step, for a vgroup that has a leader. */
-export interface MovingVgroup {
-  readonly move: Move;
+export interface MovingVgroup extends Copies {
   /** Dnode of the leader. */
   readonly leader: number;
-  /** The membership in the leader's log. */
-  readonly members: VgroupMembers;
   /** The database's replica count. */
   readonly wanted: number;
-  /** Whether a dnode is online, has a writable disk and is not being dropped. */
-  isUsable(dnodeId: number): boolean;
-  /** Whether a dnode is offline and being dropped, so that its replica will not return. */
-  isGone?(dnodeId: number): boolean;
-  /** The latest report of the vgroup's vnode on an online dnode. */
-  vnode(dnodeId: number): VnodeReport | undefined;
 }
 
 export type Step =
@@ -36,8 +35,8 @@ export type Step =
   | { readonly kind: 'createVnode'; readonly dnodeId: number; readonly life: number }
   /** Request a membership change from the leader. */
   | { readonly kind: 'changeMembers'; readonly change: MemberChange }
-  /** Poll again later. */
-  | { readonly kind: 'wait'; readonly why: string }
+  /** Poll again later, and meanwhile have the replicas on the dnodes `verifies` verify their files. */
+  | { readonly kind: 'wait'; readonly why: string; readonly verifies?: readonly number[] }
   /** Replace the goal, or end the move if `move` is undefined. */
   | { readonly kind: 'setMove'; readonly move: Move | undefined };
 
@@ -53,6 +52,8 @@ function addTarget(vgroup: MovingVgroup): Step {
   const member = memberOn(members, target);
   if (!vgroup.isUsable(target)) return member === undefined ? done : removal(target);
   if (members.voters.includes(id)) {
+    // A target that has lost its files cannot stand in for the source.
+    if (isAbsent(vgroup.vnode(target))) return removal(target);
     // If the replica count was raised meanwhile, the source is kept as one of the replicas.
     const isNeeded = members.voters.length <= vgroup.wanted && vgroup.isUsable(move.source);
     return move.source === 0 || isNeeded ? done : removeSource(vgroup);
@@ -71,6 +72,8 @@ function addTarget(vgroup: MovingVgroup): Step {
   const leaderReport = vgroup.vnode(leader);
   const hasCaughtUp = leaderReport !== undefined && targetReport.version >= leaderReport.version;
   if (hasCaughtUp && targetReport.role === 'slave') return change('promote', id);
+  if (leaderReport?.damaged?.isBeyondRepair === false)
+    return unblockRepair(vgroup) ?? { kind: 'wait', why: repairText(vgroup, leader) };
   return {
     kind: 'wait',
     why: `dnode ${target} is at version ${targetReport.version} of ${leaderReport?.version ?? '?'}`,
@@ -81,9 +84,11 @@ function removeSource(vgroup: MovingVgroup): Step {
   const { members, move, leader } = vgroup;
   const member = memberOn(members, move.source);
   if (member === undefined) return done;
-  if (members.voters.includes(member) && members.voters.length === 1) return done;
-  if (members.voters.includes(member) && isNeededForRepair(vgroup))
-    return { kind: 'wait', why: `the other replicas are being repaired from dnode ${move.source}` };
+  if (members.voters.includes(member)) {
+    if (members.voters.length === 1 || isRemovalOutdated(vgroup)) return done;
+    const verdict = judgeRemainingCopies(vgroup);
+    if (verdict.kind === 'wait') return unblockRepair(vgroup) ?? verdict;
+  }
   if (move.source !== leader) return change('remove', member);
   const transferTarget = transferTargetOf(vgroup);
   if (transferTarget === undefined)
@@ -92,18 +97,28 @@ function removeSource(vgroup: MovingVgroup): Step {
 }
 
 /**
- * Returns whether the source may hold the only intact copy of some rows, because all other voters
- * have damage that may still be repaired.
+ * Whether the removal of a sound replica without a replacement has lost its reason while it waited:
+ * the replica count was raised again, or another replica has failed and should go instead.
  */
-function isNeededForRepair(vgroup: MovingVgroup): boolean {
-  const { source } = vgroup.move;
-  // A quarantined vnode (one that is out of service because of damage) is not lost:
-  // `taosd --repair` can bring it back with its segments.
-  const isLost = vgroup.vnode(source) === undefined && vgroup.isUsable(source);
-  if (isLost || vgroup.isGone?.(source) === true) return false;
-  return vgroup.members.voters
-    .map(dnodeOf)
-    .every((id) => id === source || vgroup.vnode(id)?.damaged?.isBeyondRepair === false);
+function isRemovalOutdated(vgroup: MovingVgroup): boolean {
+  const { move, members, wanted } = vgroup;
+  const isSound = vgroup.isUsable(move.source) && isServing(vgroup.vnode(move.source));
+  if (move.target !== 0 || !isSound) return false;
+  const hasFailed = (id: number): boolean => !vgroup.isUsable(id) || isAbsent(vgroup.vnode(id));
+  return members.voters.length <= wanted || members.voters.map(dnodeOf).some(hasFailed);
+}
+
+/**
+ * A repair waits for every voter that may have the missing rows, and so does a damaged leader's
+ * snapshot. Returns the step that removes a voter that will never answer, if there is one.
+ */
+function unblockRepair(vgroup: MovingVgroup): Step | undefined {
+  const { voters } = vgroup.members;
+  const isRepairing = voters.some(
+    (id) => vgroup.vnode(dnodeOf(id))?.damaged?.isBeyondRepair === false,
+  );
+  const gone = voters.find((id) => vgroup.isGone?.(dnodeOf(id)) === true);
+  return isRepairing && gone !== undefined ? change('remove', gone) : undefined;
 }
 
 /** Picks the next leader: the move's target, else the most up-to-date follower. */

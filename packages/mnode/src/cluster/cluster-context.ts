@@ -2,6 +2,7 @@ import type { Clock, Logger, VgId } from '@tdnode/common';
 import type {
   CatalogChange,
   DnodeCommands,
+  ImageService,
   TransferProgress,
   VnodeConfig,
 } from '@tdnode/contracts';
@@ -36,6 +37,7 @@ export interface ClusterContext {
   /** Invalidates catalog caches. */
   readonly notify: (change: CatalogChange) => void;
   readonly commands: (dnodeId: number) => DnodeCommands;
+  readonly images: (dnodeId: number) => ImageService;
   /**
    * Copies a vgroup's retained WAL to its replicas that lack it; resolves with false while there is
    * more to copy. If omitted, no WAL is copied.

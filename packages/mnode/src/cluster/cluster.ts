@@ -248,6 +248,11 @@ export class Cluster implements ClusterView {
     this.#runner.wake();
   }
 
+  /** Says what a vgroup's move waits for; undefined if it has none, or that is advancing. */
+  moveWaitOf(vgId: number): string | undefined {
+    return this.#runner.moveWaitOf(vgId);
+  }
+
   /** Resolves when no move step is in progress. For tests. */
   settled(): Promise<void> {
     return this.#runner.settled();

@@ -24,7 +24,7 @@ test.for(FAULTS)('a %s disk shows until it is ok again', async (state) => {
   );
   const [, , , onlines] = (await harness.sql('show d.vgroups'))[0]!;
   expect(onlines).toBe(2);
-  expect((await harness.sql('show cluster vnodes')).map((row) => row.at(-1))).toEqual([1, 1, 1]);
+  expect((await harness.sql('show cluster vnodes')).map((row) => row.at(-2))).toEqual([1, 1, 1]);
 
   sick.disks = [disk('ok')];
   await harness.run(5);

@@ -22,6 +22,7 @@ import { reasonOf, roleNames } from './cluster.ts';
 import { bigint, float, int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
 const DAMAGE_CHARACTERS = 128;
+const WAIT_CHARACTERS = 128;
 
 const dnodeColumns = [
   smallint('id'),
@@ -104,11 +105,12 @@ const vnodeColumns = [
   text('move', 4),
   text('damage', DAMAGE_CHARACTERS),
   smallint('missing_replicas'),
+  text('move_wait', WAIT_CHARACTERS),
 ];
 
 /**
  * One row per replica. `lag` is the number of versions behind the leader. `move` is `in` for a
- * move's target and `out` for its source. `missing_replicas` is that of the vgroup.
+ * move's target and `out` for its source. `missing_replicas` and `move_wait` are those of the vgroup.
  */
 export function showClusterVnodes(context: Context, session: Session): AdminResult {
   const user = requireUser(context, session.user);
@@ -143,6 +145,7 @@ function vnodeRow(context: Context, { db, vgroup }: VgroupPlace, dnodeId: number
     isComing ? 'in' : move?.source === dnodeId ? 'out' : '',
     damage.slice(0, DAMAGE_CHARACTERS),
     missingReplicas(context, { db, vgroup }),
+    (cluster.moveWaitOf(vgId) ?? '').slice(0, WAIT_CHARACTERS),
   ];
 }
 

@@ -5,7 +5,7 @@ import type { Ping } from '../cluster/prober.ts';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { openMnode, type Mnode } from '../mnode.ts';
 import { FakeCluster, type FakeDnode } from './fake-cluster.ts';
-import { noImages, noJobs } from './fake-vnodes.ts';
+import { noJobs } from './fake-vnodes.ts';
 import { responseOf, type RestResponse } from './harness.ts';
 
 /** Interval of `Mnode.tick`. */
@@ -70,7 +70,7 @@ export class ClusterHarness {
       isConnected: (dnodeId) => !this.cutOff.has(dnodeId),
       ping: (endPoint) => (this.ping ?? silent)(endPoint),
       commands: (dnodeId) => this.cluster.commandsOf(generation, dnodeId),
-      images: noImages,
+      images: (dnodeId) => this.cluster.imagesOf(dnodeId),
       openJobs: noJobs,
     });
   }

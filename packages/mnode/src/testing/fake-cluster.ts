@@ -21,6 +21,8 @@ import {
   type DnodeCommands,
   type DiskReport,
   type HostLoad,
+  type ImageService,
+  type VerificationReport,
   type MemberChange,
   type StatusResponse,
   type StatusReport,
@@ -31,7 +33,7 @@ import {
 import { defaultParameters } from '../cluster/parameters.ts';
 import { MNODE_VGID } from '../cluster/view.ts';
 import { defaultMnodeConfig } from '../config.ts';
-import { FakeVnodes } from './fake-vnodes.ts';
+import { FakeVnodes, noImages } from './fake-vnodes.ts';
 
 const mnodeReplica: VnodeConfig = {
   vgId: MNODE_VGID as VgId,
@@ -73,6 +75,11 @@ export class FakeDnode {
   lastResponse: StatusResponse | undefined;
   readonly endPoint: string;
   readonly replicas = new Map<number, FakeReplica>();
+  /** The vgroups that have a copy in its vnode_bak. */
+  readonly dropped = new Set<number>();
+  /** What its replicas report when they verify their files, and how often they began to. */
+  verification: VerificationReport = { isComplete: true, percent: 100 };
+  verifications = 0;
 
   constructor(endPoint: string) {
     this.endPoint = endPoint;
@@ -124,6 +131,19 @@ export class FakeCluster {
     };
   }
 
+  /** Returns the image calls of a dnode that moves use. */
+  imagesOf(id: number): ImageService {
+    return {
+      ...noImages(),
+      purge: async ({ vgId }) => void this.#reach(id).dropped.delete(vgId),
+      verify: async ({ restarts }) => {
+        const dnode = this.#reach(id);
+        if (restarts) dnode.verifications++;
+        return dnode.verification;
+      },
+    };
+  }
+
   async createVnode(dnodeId: number, config: VnodeConfig, life: number): Promise<void> {
     const dnode = this.#reach(dnodeId);
     const { vgId } = config;
@@ -161,7 +181,7 @@ export class FakeCluster {
     const id = dnode.replicas.get(vgId)?.id ?? -1;
     if (isWanted && [...voters, ...learners].includes(id) && !this.dropping.has(vgId))
       throw new Error(`vgId:${vgId} loses its member on dnode ${dnodeId}`);
-    dnode.replicas.delete(vgId);
+    if (dnode.replicas.delete(vgId)) dnode.dropped.add(vgId);
   }
 
   /** Vgroups whose database a test is dropping. */

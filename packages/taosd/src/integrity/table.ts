@@ -1,5 +1,5 @@
 /** Formats the output of `--check` and `--repair`. */
-import type { FileFinding, RepairReport } from '@tdnode/common';
+import { REPAIR_ADVICE, type FileFinding, type RepairReport } from '@tdnode/common';
 
 /** Formats findings as a table of component, file (relative to `dataDir`) and state. */
 export function findingLines(findings: readonly FileFinding[], dataDir: string): string[] {
@@ -22,7 +22,7 @@ export function summaryLine(findings: readonly FileFinding[]): string {
   const torn = files('torn');
   const tornText = torn === 0 ? '' : `, ${torn} with a torn tail`;
   if (damaged === 0) return `${all} files, none damaged${tornText}`;
-  return `${all} files, ${damaged} damaged${tornText}: taosd --repair keeps what can be read`;
+  return `${all} files, ${damaged} damaged${tornText}: ${REPAIR_ADVICE}`;
 }
 
 /** Formats the repair report of one component. Empty if nothing was done. */

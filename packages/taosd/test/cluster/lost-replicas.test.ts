@@ -9,6 +9,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
+import { waitForLog } from '../logs.ts';
 
 /** With a secret in taos.cfg an emptied host comes back without another `create dnode`. */
 const cluster = new TestCluster({ clusterSecret: 'of-this-test' });
@@ -64,6 +65,7 @@ test('damaged replicas of a vnode and of the mnode are rebuilt from the others',
   for (const copy of ['vnode/vnode2', 'mnode'])
     writeFileSync(path.join(second.dataDir, copy, 'replica'), 'not what was written');
   await second.start();
+  await waitForLog(second, 'vgId:2, not opened and out of service');
   await untilFilled();
   await untilMnodesFollow();
   expect(existsSync(path.join(second.dataDir, 'mnode_bak'))).toBe(true);
@@ -78,6 +80,7 @@ test('two dnodes of three that start with a corrupt config.json and checkpoint h
       writeFileSync(path.join(dataDir, file), 'not what was written');
   await Promise.all([cluster.first, ...damaged].map((dnode) => dnode.start()));
   for (const dnode of damaged) {
+    await waitForLog(dnode, 'config.json was rewritten');
     await until(async () => {
       const metrics = await (await fetch(`${dnode.rest}/metrics`)).text();
       return metrics.match(/^tdnode_[vm]node_damaged_files\S* 0$/gmu)?.length === 2;

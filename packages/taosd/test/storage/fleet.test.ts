@@ -9,6 +9,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster, sql } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
+import { waitForLog } from '../logs.ts';
 
 const DEVICES = 600;
 const SITES = 7;
@@ -146,5 +147,6 @@ test('a new replica gets a snapshot, and restores the tables of a damaged shared
   await until(async () => (await first.sql('select sum(v) from f.m')).status === 'succ');
   await expectModel();
   await expectEqualReplicas(first, 'f');
+  await waitForLog(first, 'corrupt segment');
   await expectModel();
 });

@@ -95,7 +95,7 @@ test('rows that no replica has any more fail, and the damage is shown', async ()
   });
   await until(async () => {
     const rows = await sql(cluster.first, 'show cluster vnodes');
-    return rows.every((row) => /^no sound copy: tsdb\/.*\.seg$/u.test(String(row.at(-2))));
+    return rows.every((row) => /^no sound copy: tsdb\/.*\.seg$/u.test(String(row.at(-3))));
   });
   expect((await metrics()).match(/^tdnode_vnode_damaged_files\S* 1$/gmu)).toHaveLength(2);
   expect(await sql(cluster.first, `select v from d.t where ts = ${START + ROWS - 1}`)).toHaveLength(

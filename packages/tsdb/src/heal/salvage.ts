@@ -9,7 +9,7 @@ import { compactionJob, type JobContext } from '../store/jobs.ts';
 import { subtractRanges } from '../time-ranges.ts';
 import { holesOf, rangesOf } from './holes.ts';
 import { storedColumns } from './stored-columns.ts';
-import { verifySegment, type Verdict } from './verify.ts';
+import { verdictOf, type Verdict } from './verify.ts';
 
 /**
  * Creates the job. A file without a readable index is removed from the manifest and becomes one
@@ -34,10 +34,7 @@ export function salvageJob(
   return {
     kind: 'salvage',
     *run(output) {
-      const steps = verifySegment(file);
-      let step = steps.next();
-      for (; step.done !== true; step = steps.next()) yield;
-      verdict = step.value;
+      verdict = yield* verdictOf(file);
       if (verdict.index !== undefined) yield* rewrite.run(output);
     },
     edit: (added) => {

@@ -49,3 +49,11 @@ export function* verifySegment(file: SegmentFile): Generator<number, Verdict> {
     badBlocks: regionsOf(bad.filter(({ block }) => block !== undefined)),
   };
 }
+
+/** `verifySegment` as steps of a background job, which does not count bytes. */
+export function* verdictOf(file: SegmentFile): Generator<void, Verdict> {
+  const steps = verifySegment(file);
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) yield;
+  return step.value;
+}

@@ -1,13 +1,13 @@
 /**
  * Restores expired files. If an operator renames `removed/` to `back/`, the store adopts its
- * segments when it next opens (docs/operate/recovery.md).
+ * segments when it next opens (docs/operate/recovery.md). So it does with those of a former replica.
  *
  * `back/` is removed last. If it exists after a crash, files that the manifest does not list are
  * moved back into it.
  */
 import { CorruptionError, type FileSystem, type Logger } from '@tdnode/common';
 import { prepareManifest, replaceManifest } from '../manifest/manifest-file.ts';
-import type { Manifest, SegmentEntry } from '../manifest/manifest.ts';
+import { segmentName, type Manifest, type SegmentEntry } from '../manifest/manifest.ts';
 import { SegmentReader } from '../segment/segment-reader.ts';
 
 const NAME = /^(-?\d+)-(\d+)\.seg$/;
@@ -27,17 +27,23 @@ export function restoreExpiredFiles(
   const { fs, dir, logger } = place;
   const folder = restoreFolder(dir);
   if (!fs.exists(folder)) return manifest;
-  const restored: SegmentEntry[] = [];
-  for (const name of fs.list(folder)) {
+  const found = fs.list(folder).flatMap((name) => {
     const entry = entryOf(fs, folder, name);
-    const isKnown = manifest.segments.some(({ seq }) => seq === entry?.seq);
-    if (entry === undefined || isKnown) continue;
-    fs.rename(`${folder}/${name}`, `${dir}/${name}`);
-    restored.push(entry);
-    logger.warn('TDB', `${dir}/${name} was restored: ${entry.info.rows} rows`);
+    return entry === undefined ? [] : [{ name, entry }];
+  });
+  const segments = [...manifest.segments];
+  let nextSeq = Math.max(manifest.nextSeq, ...found.map(({ entry }) => entry.seq + 1));
+  for (const { name, entry } of found) {
+    const namesake = segments.find(({ seq }) => seq === entry.seq);
+    if (namesake !== undefined && isSameFile(namesake, entry)) continue;
+    // Each replica numbers its own files, so the number of another's file may be in use.
+    const seq = namesake === undefined ? entry.seq : nextSeq++;
+    const path = `${dir}/${segmentName(entry.partition, seq)}`;
+    fs.rename(`${folder}/${name}`, path);
+    segments.push({ ...entry, seq });
+    logger.warn('TDB', `${path} was restored: ${entry.info.rows} rows`);
   }
-  const segments = [...manifest.segments, ...restored].sort(byAge);
-  const nextSeq = Math.max(manifest.nextSeq, ...restored.map(({ seq }) => seq + 1));
+  segments.sort(byAge);
   const next = { ...manifest, segments, nextSeq };
   fs.syncFolder(dir);
   prepareManifest(fs, dir, next);
@@ -46,6 +52,10 @@ export function restoreExpiredFiles(
   fs.removeFolder(folder);
   fs.syncFolder(dir);
   return next;
+}
+
+function isSameFile(a: SegmentEntry, b: SegmentEntry): boolean {
+  return byAge(a, b) === 0 && a.info.rows === b.info.rows && a.info.sizeBytes === b.info.sizeBytes;
 }
 
 /** Returns undefined if the file is not a complete segment. */

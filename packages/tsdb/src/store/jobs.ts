@@ -8,6 +8,7 @@ import { BlockScratch, type ScratchPool } from '../cursor/scratch.ts';
 import { mayHaveRun, type FileSet } from '../manifest/file-set.ts';
 import type { Hole, SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
 import type { RetentionClockState } from '../retention/retention-clock.ts';
+import { verdictOf } from '../heal/verify.ts';
 import { runChecksum } from '../manifest/pinned-segments.ts';
 import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
 import { neededTombstones } from '../manifest/tombstones.ts';
@@ -144,6 +145,9 @@ export function checksumJob(
   return {
     kind: 'checksum',
     *run() {
+      // A checksum of damaged bytes would make every later transfer accept them.
+      const { error } = yield* verdictOf(file);
+      if (error !== undefined) throw error;
       crc = yield* runChecksum(file);
     },
     edit: () => ({

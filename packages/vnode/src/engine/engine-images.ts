@@ -1,6 +1,12 @@
 import { ErrorCode, TaosError, type DbOptions, type VgId } from '@tdnode/common';
 import type { FinishedSeed, ImageService, SeedEnd, VnodeConfig } from '@tdnode/contracts';
-import { LOG_COPY_BYTES, copyLog, pinImage, type ImageSource } from '../image/read-image.ts';
+import {
+  LOG_COPY_BYTES,
+  copyLog,
+  pinImage,
+  readPiece,
+  type ImageSource,
+} from '../image/read-image.ts';
 import { Seed, type SeedServices } from '../image/seed.ts';
 import type { Vnode } from '../vnode.ts';
 import type { EngineHandlers } from './engine-calls.ts';
@@ -59,8 +65,7 @@ export class EngineImages {
     const host = this.#host;
     return {
       pin: ({ vgId, minVersion }) => pinImage(this.#source(vgId), minVersion),
-      readFile: ({ vgId, pinId, file, offset, length }) =>
-        host.get(vgId).pins.use(pinId).snapshot.read(file, offset, length),
+      readFile: ({ vgId, ...piece }) => readPiece(host.get(vgId), piece),
       renew: ({ vgId, pinId, logFrom }) => void (host.get(vgId).pins.use(pinId).logFrom = logFrom),
       unpin: ({ vgId, pinId }) => host.get(vgId).pins.release(pinId),
       readLog: ({ vgId, from, after }) => copyLog(this.#source(vgId), from, after),
@@ -80,6 +85,12 @@ export class EngineImages {
       discardSeed: ({ vgId }) => this.#discard(vgId),
       attach: ({ config }) => this.#attach(config),
       purge: ({ vgId }) => host.disks.purge(vgId),
+      verify: ({ vgId, restarts }) => {
+        const vnode = host.get(vgId);
+        const report = vnode.healer.verify(restarts);
+        host.touch(vnode);
+        return report;
+      },
     };
   }
 

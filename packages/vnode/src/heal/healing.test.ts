@@ -3,7 +3,12 @@
  * simulated time.
  */
 import { ErrorCode, replicaIdOf, silentLogger, type RepairReport, type VgId } from '@tdnode/common';
-import { encodeChanges, type VnodeConfig, type VnodeStats } from '@tdnode/contracts';
+import {
+  encodeChanges,
+  type VerificationReport,
+  type VnodeConfig,
+  type VnodeStats,
+} from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../test/test-cluster.ts';
 import { writeConfigFile } from '../engine/vnode-folder.ts';
@@ -497,4 +502,43 @@ test('the scrub rewrites a state file of which both copies are corrupt', async (
   await group.offline([1], () => {});
   await group.cluster.advance(3000);
   await group.expectHealthy([1, 2]);
+});
+
+test('a verification flushes, finds unread damage, and does not reuse an earlier result', async () => {
+  const group = await Group.of([1, 2]);
+  const { cluster } = group;
+  const verify = (restarts: boolean): Promise<VerificationReport> =>
+    cluster.wait(cluster.node(2).client.images.verify({ vgId: VG, restarts }));
+  await group.write(3);
+  await cluster.advance(500);
+  expect(await verify(true)).toEqual({ isComplete: false, percent: 0 });
+  await cluster.advance(4000);
+  expect(await verify(false)).toEqual({ isComplete: true, percent: 100 });
+  expect((await group.stats(2)).commits).toBe(2);
+
+  group.flip(2, FIRST_BLOCK);
+  group.corruptMeta(2);
+  await verify(true);
+  await cluster.advance(4000);
+  expect(group.errors.join()).toMatch(/corrupt table metadata.*corrupt segment/u);
+  expect(await verify(false)).toEqual({ isComplete: true, percent: 100 });
+  await group.expectHealthy([1, 2]);
+});
+
+test('the reader of an image fails at the end of a damaged file, which is then repaired', async () => {
+  const group = await Group.of([1, 2]);
+  const { cluster } = group;
+  const { images } = cluster.node(1).client;
+  const readSegment = async (): Promise<void> => {
+    const { pinId, files } = await cluster.wait(images.pin({ vgId: VG, minVersion: 0 }));
+    const file = files.findIndex(({ name }) => name.endsWith('.seg'));
+    const length = 1000;
+    for (let offset = 0; offset < files[file]!.size; offset += length)
+      await cluster.wait(images.readFile({ vgId: VG, pinId, file, offset, length }));
+  };
+  group.flip(1, FIRST_BLOCK);
+  await expect(readSegment()).rejects.toMatchObject(CORRUPT);
+  await cluster.advance(3000);
+  expect((await group.stats(1)).repairs).toBe(1);
+  await readSegment();
 });

@@ -18,8 +18,14 @@
  * accepted once `taosd --repair` has reported its rows as lost. It is then dropped if no replica
  * can fill it.
  */
-import { CorruptionError, type Clock, type FileSystem, type Logger } from '@tdnode/common';
-import type { DamageReport } from '@tdnode/contracts';
+import {
+  CorruptionError,
+  REPAIR_ADVICE,
+  type Clock,
+  type FileSystem,
+  type Logger,
+} from '@tdnode/common';
+import type { DamageReport, VerificationReport } from '@tdnode/contracts';
 import type {
   RefillMachine,
   Replica,
@@ -38,6 +44,7 @@ import { PatchWriter } from './patch-writer.ts';
 import { planRebuild } from './rebuild-manifest.ts';
 import { decodeRefillRequest, encodeRefillRequest, type RefillRequest } from './refill-request.ts';
 import { Scrub } from './scrub.ts';
+import { Verification } from './verification.ts';
 
 /**
  * Average rate at which the table metadata is verified, in bytes per ms. It is verified in one
@@ -51,6 +58,8 @@ const RETRY_MS = 1000;
  * after this long.
  */
 const FINAL_WAIT_MS = 5000;
+/** How long a verification waits for its flush. Removing replicas must work on a full disk too. */
+const VERIFY_FLUSH_MS = 30_000;
 /** A leader whose files cannot be restored tries to transfer leadership at this interval. */
 const RESIGN_MS = 5000;
 /** Maximum number of files named in a report. */
@@ -95,6 +104,7 @@ export class VnodeHealer implements RefillMachine {
   readonly #writers = new Set<PatchWriter>();
   #lastPatchNumber = 0;
   #repairs = 0;
+  #verification: Verification | undefined;
 
   constructor(fs: FileSystem, folder: string, host: HealerHost) {
     this.#fs = fs;
@@ -134,6 +144,29 @@ export class VnodeHealer implements RefillMachine {
     const isBeyondRepair =
       replica.isAlone || (this.#isRequestUnsatisfiable && !store.healer.hasCorruptSegment);
     return { files: files.slice(0, REPORTED_FILES), count: files.length, isBeyondRepair };
+  }
+
+  /** Starts or polls a verification of all files. Damage that it finds is repaired like any other. */
+  verify(restarts: boolean): VerificationReport {
+    const { clock, store, openError } = this.#host;
+    if (restarts || this.#verification === undefined || this.#verification.state === 'failed')
+      this.#verification = this.#beginVerification();
+    const { start, state, percent } = this.#verification;
+    // The WAL is not read. A flush puts its rows, which are also in memory, into new files.
+    const canFlush =
+      store.flushError === undefined && clock.monotonic() - start.at < VERIFY_FLUSH_MS;
+    const isFlushing = canFlush && this.#requestFlush(start.version);
+    const isComplete = state === 'read' && !isFlushing && openError === undefined;
+    const damaged = this.report();
+    return { isComplete, percent, ...(damaged && { damaged }) };
+  }
+
+  #beginVerification(): Verification {
+    const { clock, store, appliedVersion: version } = this.#host;
+    this.#metaScrubAt = -Infinity;
+    this.#host.hasWork = true;
+    const start = { at: clock.monotonic(), version, fileBytes: store.stats().fileBytes };
+    return new Verification(start, this.#verifyAll());
   }
 
   /** If `error` is a CorruptionError, tells the store and schedules a repair. */
@@ -180,7 +213,7 @@ export class VnodeHealer implements RefillMachine {
     }
   }
 
-  /** Writes patches and scrubs until `deadline` (monotonic ms); returns whether there is more to do. */
+  /** Writes patches and verifies files until `deadline` (monotonic ms); returns whether there is more to do. */
   runSlice(deadline: number): boolean {
     const { clock } = this.#host;
     do {
@@ -193,6 +226,7 @@ export class VnodeHealer implements RefillMachine {
   stop(): void {
     for (const writer of this.#writers) this.#cancel(writer);
     this.scrub.stop();
+    this.#verification = undefined;
     this.#isMetaCorrupt = false;
   }
 
@@ -308,7 +342,7 @@ export class VnodeHealer implements RefillMachine {
       this.#log('warn', `${files}: no other replica has the rows that --repair reported as lost`);
     } else if (!this.#isRequestUnsatisfiable && !this.#rebuildManifest()) {
       this.#unsatisfiedRequest = this.request();
-      this.#log('error', `${files}: no other replica can restore this; run taosd --repair`);
+      this.#log('error', `${files}: no other replica can restore this; ${REPAIR_ADVICE}`);
     }
   }
 
@@ -437,7 +471,7 @@ export class VnodeHealer implements RefillMachine {
     let writer: PatchWriter | undefined;
     for (const one of this.#writers) if (!one.isWritten) writer ??= one;
     try {
-      if (writer === undefined) return this.scrub.step();
+      if (writer === undefined) return this.#verification?.step() === true || this.scrub.step();
       writer.step();
     } catch (error) {
       if (!(error instanceof CorruptionError) && !isDiskError(error)) throw error;

@@ -7,8 +7,10 @@ import type { SnapshotSource } from '@tdnode/sync';
  */
 const LEASE_MS = 60_000;
 
-interface Pin {
+export interface Pin {
   readonly snapshot: SnapshotSource;
+  /** By file, how far it has been read from its start, and the CRC-32 of those bytes. */
+  readonly reads: Map<number, { readonly size: number; readonly crc: number }>;
   logFrom: number;
   expiresAt: number;
 }
@@ -33,7 +35,12 @@ export class ImagePins {
     const clock = this.#clock;
     this.#lastId = Math.max(this.#lastId + 1, Math.floor(clock.now()));
     const expiresAt = clock.monotonic() + LEASE_MS;
-    this.#pins.set(this.#lastId, { snapshot, logFrom: snapshot.version + 1, expiresAt });
+    this.#pins.set(this.#lastId, {
+      snapshot,
+      reads: new Map(),
+      logFrom: snapshot.version + 1,
+      expiresAt,
+    });
     return this.#lastId;
   }
 

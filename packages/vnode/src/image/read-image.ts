@@ -2,9 +2,11 @@
  * The source side of copying a vnode as an image, which is a snapshot plus the WAL after it: pins a
  * replica's snapshot, so that its files stay readable, and reads its WAL.
  */
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { crc32 } from 'node:zlib';
+import { CorruptionError, ErrorCode, TaosError } from '@tdnode/common';
 import type { LogCopy, PinnedImage, RecordProof } from '@tdnode/contracts';
 import type { Vnode } from '../vnode.ts';
+import type { Pin } from './pins.ts';
 
 /** Bytes of WAL in one response, unless a single record is longer. */
 export const LOG_COPY_BYTES = 4 * 1024 * 1024;
@@ -36,6 +38,44 @@ export async function pinImage(source: ImageSource, minVersion: number): Promise
   const files = snapshot.files.map(({ name, size, crc }) => ({ name, size, crc }));
   const { version } = snapshot;
   return { pinId: pins.add(snapshot), version, files, proof: proofs.at(version + 1) };
+}
+
+/** A range of bytes in a file of a pinned snapshot. */
+export interface Piece {
+  readonly pinId: number;
+  readonly file: number;
+  readonly offset: number;
+  readonly length: number;
+}
+
+/**
+ * Reads a piece of a file. If the file is damaged, this reports it to the healer and throws, with
+ * its last piece at the latest.
+ */
+export function readPiece({ pins, healer }: Vnode, piece: Piece): Uint8Array {
+  const pin = pins.use(piece.pinId);
+  try {
+    return readChecked(pin, piece);
+  } catch (error) {
+    if (error instanceof CorruptionError) healer.noteCorrupt(pin.snapshot.files[piece.file]!.name);
+    throw error;
+  }
+}
+
+function readChecked({ snapshot, reads }: Pin, { file, offset, length }: Piece): Uint8Array {
+  const expected = snapshot.files[file]!;
+  const bytes = snapshot.read(file, offset, length);
+  const size = offset + bytes.length;
+  if (size < Math.min(expected.size, offset + length))
+    throw new CorruptionError(expected.name, size, 'the file is truncated');
+  const before = offset === 0 ? { size: 0, crc: 0 } : reads.get(file);
+  // Only pieces that are read in order add up to the file's checksum.
+  if (before?.size !== offset || bytes.length === 0) return bytes;
+  const crc = crc32(bytes, before.crc);
+  if (size === expected.size && crc !== expected.crc)
+    throw new CorruptionError(expected.name, 0, 'wrong file checksum');
+  reads.set(file, { size, crc });
+  return bytes;
 }
 
 /**

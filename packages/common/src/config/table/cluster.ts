@@ -96,7 +96,7 @@ export const clusterParameters = {
     0,
     1,
     'server show strict',
-    '1: the folder of a moved or dropped vnode is kept in dataDir/vnode_bak for 7 days of uptime (dropGrace, if that is longer), or until free space falls below minimalDataDirGB. 0: it is deleted at once.',
+    '1: the folder of a dropped vnode, or of a moved one without a verified copy, is kept in dataDir/vnode_bak for 7 days of uptime (dropGrace, if that is longer), or until free space falls below minimalDataDirGB. 0: it is deleted at once.',
   ),
   telemetryReporting: int8(1, 0, 1, 'server show unused', 'No telemetry is sent.'),
   balance: int8(

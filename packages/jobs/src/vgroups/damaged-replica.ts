@@ -1,0 +1,83 @@
+/** How a job waits for a replica to find and repair its damage. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
+import { Level, type DamageReport } from '@tdnode/contracts';
+import { findVgroup, levelInForce, missingReplicas, stateOf, type Context } from '@tdnode/mnode';
+import type { Job } from '../jobs.ts';
+
+const POLL_MS = 100;
+/**
+ * How long a repair may show no progress. With all replicas in sync, it may be rewriting a large
+ * file. Otherwise it probably waits for the missing replica, which may never return.
+ */
+const STALLED_MS = { allInSync: 600_000, incomplete: 20_000 } as const;
+
+/** One replica of a vgroup. */
+export interface ReplicaPlace {
+  readonly vgId: VgId;
+  readonly dnodeId: number;
+}
+
+/** Whether a call has failed on a replica's damaged files. */
+export function isDamageError(error: unknown): boolean {
+  return error instanceof TaosError && error.code === ErrorCode.TDB_FILE_CORRUPTED;
+}
+
+/** Has a replica read all its files, so that a job does not start over for each damaged one. */
+export async function findAllDamage(
+  context: Context,
+  job: Job,
+  { vgId, dnodeId }: ReplicaPlace,
+): Promise<void> {
+  if (levelInForce(stateOf(context)) < Level.verifiedCopies) return;
+  for (let restarts = true; ; restarts = false) {
+    const { percent, damaged } = await context.images(dnodeId).verify({ vgId, restarts });
+    // A replica that is beyond repair cannot be copied, whatever else it would find.
+    if (percent === 100 || damaged?.isBeyondRepair === true) return;
+    job.message = `dnode ${dnodeId} is verifying its files of vgroup ${vgId} (${percent}%)`;
+    await pause(job);
+  }
+}
+
+/** Waits until a replica reports no damage. Throws if its repair is impossible or stalls. */
+export async function waitForRepair(
+  context: Context,
+  job: Job,
+  { vgId, dnodeId }: ReplicaPlace,
+): Promise<void> {
+  const { clock, commands } = context;
+  let files = '';
+  let changedAt = 0;
+  for (;;) {
+    const damaged = (await commands(dnodeId).vnodeReport({ vgId }))?.damaged;
+    if (damaged === undefined) return;
+    if (damaged.isBeyondRepair) throw unrepaired(damaged, 'no other replica has its rows');
+    const current = `${damaged.count} ${damaged.files.join()}`;
+    if (current !== files) changedAt = clock.monotonic();
+    files = current;
+    const limitMs = STALLED_MS[areAllInSync(context, vgId) ? 'allInSync' : 'incomplete'];
+    if (clock.monotonic() - changedAt > limitMs)
+      throw unrepaired(
+        damaged,
+        'its repair has stalled; see show cluster vnodes for a missing replica',
+      );
+    job.message = `dnode ${dnodeId} is repairing its files of vgroup ${vgId}`;
+    await pause(job);
+  }
+}
+
+function areAllInSync(context: Context, vgId: VgId): boolean {
+  const place = findVgroup(stateOf(context), vgId);
+  return place !== undefined && missingReplicas(context, place) === 0;
+}
+
+function unrepaired({ files }: DamageReport, reason: string): TaosError {
+  return new TaosError(ErrorCode.TDB_FILE_CORRUPTED, undefined, {
+    detail: `${files[0]} is damaged, and ${reason}`,
+  });
+}
+
+async function pause({ signal }: Job): Promise<void> {
+  await sleep(POLL_MS);
+  signal.throwIfAborted();
+}

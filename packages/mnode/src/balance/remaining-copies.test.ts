@@ -1,0 +1,107 @@
+/** When a move gives up its source, and whether that copy stays in vnode_bak. */
+import { BUILD_LEVEL, Level, versionWithLevel, type VerificationReport } from '@tdnode/contracts';
+import { expect, test } from 'vitest';
+import { ClusterHarness } from '../testing/cluster-harness.ts';
+
+const HALF_READ = { isComplete: false, percent: 50 };
+const READ = { isComplete: true, percent: 100 };
+const REPAIRING = { files: ['tsdb/1-1.seg'], count: 1, isBeyondRepair: false };
+const BEYOND_REPAIR = { ...REPAIRING, isBeyondRepair: true };
+
+/** One vgroup among three dnodes, whose verifications do not end by themselves. */
+async function open(replica: number, level = BUILD_LEVEL): Promise<ClusterHarness> {
+  const harness = await ClusterHarness.open();
+  await harness.join('h2:6030');
+  await harness.join('h3:6030');
+  for (const dnode of harness.cluster.dnodes) dnode.version = versionWithLevel('2.1.2.0', level);
+  await harness.fill('d', 1, `replica ${replica}`);
+  await report(harness, HALF_READ);
+  return harness;
+}
+
+async function report(harness: ClusterHarness, verification: VerificationReport): Promise<void> {
+  for (const dnode of harness.cluster.dnodes) dnode.verification = verification;
+  await harness.run(3);
+}
+
+/** The number of replicas, of copies in vnode_bak, and of verifications so far. */
+function counts({ cluster: { dnodes } }: ClusterHarness): Record<string, number> {
+  return {
+    replicas: dnodes.filter(({ replicas }) => replicas.has(2)).length,
+    kept: dnodes.filter(({ dropped }) => dropped.has(2)).length,
+    verifications: dnodes.reduce((sum, { verifications }) => sum + verifications, 0),
+  };
+}
+
+async function shownWait(harness: ClusterHarness): Promise<unknown> {
+  return (await harness.sql('show cluster vnodes'))[0]!.at(-1);
+}
+
+async function lowered(replica: number, level?: number): Promise<ClusterHarness> {
+  const harness = await open(replica, level);
+  await harness.sql(`alter database d replica ${replica - 1}`);
+  await harness.run(3);
+  return harness;
+}
+
+test('a replica is deleted after the remaining one is verified and repaired', async () => {
+  const harness = await lowered(2);
+  expect(await shownWait(harness)).toMatch(/^dnode \d is verifying its files \(50%\)$/u);
+  await report(harness, { ...READ, damaged: REPAIRING });
+  expect(await shownWait(harness)).toMatch(/^dnode \d is repairing its files$/u);
+  expect(counts(harness)).toEqual({ replicas: 2, kept: 0, verifications: 1 });
+  await report(harness, READ);
+  expect(await shownWait(harness)).toBe('');
+  expect(counts(harness)).toEqual({ replicas: 1, kept: 0, verifications: 1 });
+});
+
+test('damage beyond repair ends the wait once all files are read, and the copy is kept', async () => {
+  const harness = await lowered(2);
+  await report(harness, { ...HALF_READ, damaged: BEYOND_REPAIR });
+  expect(counts(harness)).toMatchObject({ replicas: 2 });
+  await report(harness, { ...READ, damaged: BEYOND_REPAIR });
+  expect(counts(harness)).toMatchObject({ replicas: 1, kept: 1 });
+});
+
+test('a new mnode leader verifies again', async () => {
+  const harness = await lowered(2);
+  await harness.restartMnode();
+  await harness.run(5);
+  expect(counts(harness)).toEqual({ replicas: 2, kept: 0, verifications: 2 });
+});
+
+test('raising the count again cancels a removal that waits', async () => {
+  const harness = await lowered(2);
+  const { members } = harness.cluster.vgroups.get(2)!;
+  await harness.sql('alter database d replica 2');
+  await report(harness, READ);
+  expect(harness.cluster.vgroups.get(2)!.members).toBe(members);
+  expect(await shownWait(harness)).toBe('');
+});
+
+test('a replica whose host dies during the wait is removed instead', async () => {
+  const harness = await lowered(3);
+  const dead = harness.cluster.dnodes.findLast(({ verifications }) => verifications > 0)!;
+  dead.isUp = false;
+  await harness.run(10);
+  await report(harness, READ);
+  const others = [1, 2, 3].filter((id) => id !== dead.dnodeId);
+  expect(harness.cluster.vgroups.get(2)!.members.voters).toEqual(others);
+});
+
+test('below the feature level, nothing is verified and the copy is kept', async () => {
+  const harness = await lowered(2, Level.verifiedCopies - 1);
+  expect(counts(harness)).toEqual({ replicas: 1, kept: 1, verifications: 0 });
+});
+
+test.each([1, 2])(
+  'a move of one of %i replicas reads nothing twice, and frees its source',
+  async (replica) => {
+    const harness = await open(replica);
+    const source = harness.cluster.dnodes.findLast(({ replicas }) => replicas.has(2))!;
+    await harness.sql(`drop dnode ${source.dnodeId}`);
+    await harness.run(8);
+    expect(source.replicas.has(2)).toBe(false);
+    expect(counts(harness)).toEqual({ replicas: replica, kept: 0, verifications: 0 });
+  },
+);
