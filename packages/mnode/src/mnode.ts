@@ -439,7 +439,7 @@ class LocalMnode implements Mnode {
     const { sdb, cluster } = this.#context;
     this.requireLeader();
     // Every write begins here or in `peekUser`, and then uses cached names.
-    if (!cluster.cacheLeases.hasOwn()) await sdb.awaitLease();
+    if (!cluster.cacheLeases.hasOwn()) await sdb.awaitLease(this.#context.clock.monotonic());
     return userMetaOf(requireUser(this.#context, name));
   }
 
@@ -452,9 +452,9 @@ class LocalMnode implements Mnode {
   }
 
   async database(name: string): Promise<DbMeta | undefined> {
-    const { sdb } = this.#context;
+    const { sdb, clock } = this.#context;
     // Every query begins here. A deposed leader would lack the newest tables and vgroups.
-    if (!sdb.hasLease) await sdb.awaitLease();
+    if (!sdb.hasLease) await sdb.awaitLease(clock.monotonic());
     const meta = this.#databaseNow(name);
     await sdb.settled();
     return meta;

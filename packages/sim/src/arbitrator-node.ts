@@ -2,6 +2,7 @@ import { silentLogger, type Random } from '@tdnode/common';
 import { ARBITRATOR, Arbitrator, type HardState, type ReplicaId } from '@tdnode/sync';
 import { CrashError, FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import type { HostServices } from './node.ts';
+import { TICK_MS } from './process.ts';
 
 const FOLDER = '/arbitrator';
 
@@ -36,6 +37,7 @@ export class ArbitratorNode {
         fs: this.#faulty,
         logger: silentLogger,
         folder: FOLDER,
+        tickMs: TICK_MS,
         electionTicks: this.#electionTicks,
         send: (to, parts) => this.#send(ARBITRATOR, to, parts, 0),
       });

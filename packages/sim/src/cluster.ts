@@ -233,7 +233,7 @@ export class Cluster {
 
   #onDown(node: SimNode, downMs: number): void {
     for (const other of this.nodes.values())
-      if (other !== node && this.random.next() < 0.5) this.#notifyPeerLost(other.id, node.id);
+      if (other !== node && this.random.next() < 0.5) this.notifyPeerLost(other.id, node.id);
     if (downMs < Infinity) this.queue.after(downMs, () => this.restart(node));
   }
 
@@ -243,12 +243,12 @@ export class Cluster {
    */
   breakConnection(a: ReplicaId, b: ReplicaId): void {
     this.network.breakConnection(a, b);
-    this.#notifyPeerLost(a, b);
-    this.#notifyPeerLost(b, a);
+    this.notifyPeerLost(a, b);
+    this.notifyPeerLost(b, a);
   }
 
   /** Notifies `to`, after a short delay, that its connection to `lost` broke. */
-  #notifyPeerLost(to: ReplicaId, lost: ReplicaId): void {
+  notifyPeerLost(to: ReplicaId, lost: ReplicaId): void {
     this.queue.after(1 + this.random.next() * 5, () => {
       if (to === ARBITRATOR) {
         this.arbitrator?.peerLost(lost);

@@ -36,6 +36,8 @@ export class SimNetwork {
   /** The arrival time of each link's last frame, in ms. */
   readonly #arrivals = new Map<number, number>();
   faults: NetworkFaults = NO_NETWORK_FAULTS;
+  /** An extra delay of all frames to a replica, in ms. */
+  readonly inboundDelays = new Map<ReplicaId, number>();
 
   constructor(
     random: Random,
@@ -57,7 +59,7 @@ export class SimNetwork {
     const copies = this.#random.next() < this.faults.repeat ? 2 : 1;
     const kept = copies > 1 ? new Uint8Array(frame) : frame;
     for (let i = 0; i < copies; i++) {
-      const delay = this.#delay(from, to, afterMs);
+      const delay = this.#delay(from, to, afterMs + (this.inboundDelays.get(to) ?? 0));
       this.#schedule(delay, () => {
         // Each delivery gets its own buffer, because receivers may retain and modify it.
         if (!this.#isCut(from, to) && !this.#isLost(from, to, number))

@@ -140,6 +140,10 @@ class ChangedCore implements Core {
     return this.#core.isReadable;
   }
 
+  get leaseTicks(): number {
+    return this.#core.leaseTicks;
+  }
+
   get keepLogFrom(): number {
     return this.#core.keepLogFrom;
   }

@@ -18,6 +18,16 @@ const PLANTED = {
     from: 'const { syncedVersion } = log;',
     to: 'const syncedVersion = log.lastVersion;',
   },
+  "the lease counts from a response's arrival": {
+    file: 'sync/src/core/peer-lease.ts',
+    from: 'this.#extend(pledge.sentTick +',
+    to: 'this.#extend(nowTick +',
+  },
+  'a broken connection ends a pledge': {
+    file: 'sync/src/core/lease.ts',
+    from: 'state.electionElapsed, state.pledgedTicks)',
+    to: 'state.electionElapsed)',
+  },
   'no pre-vote': {
     file: 'sync/src/core/election.ts',
     from: 'if (!tallyVotes(state)) requestVotes(state, state.term + 1);',

@@ -9,6 +9,7 @@ import { CheckError } from './check-error.ts';
 import { Faults } from './faults.ts';
 import { SNAPSHOT_KINDS } from './file-damage.ts';
 import type { Operation } from './history.ts';
+import { checkLateResponses } from './late-responses.ts';
 import type { SimNode } from './node.ts';
 import type { MachineKind } from './process.ts';
 
@@ -73,8 +74,12 @@ export async function runSeed(seed: number, options: SeedOptions = {}): Promise<
     await checkHealed(cluster, await converge(cluster));
     await checkRestarted(cluster);
     const members = await converge(cluster);
-    if (cluster.random.next() < 0.5) await checkUndisturbed(cluster, members);
-    else await checkSurvived(cluster, members);
+    if (cluster.random.next() < 0.5) {
+      await checkUndisturbed(cluster, members);
+      await checkLateResponses(cluster);
+    } else {
+      await checkSurvived(cluster, members);
+    }
     return reportOf(seed, cluster);
   } catch (error) {
     throw new SeedError(seed, error);

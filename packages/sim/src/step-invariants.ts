@@ -172,15 +172,17 @@ export class StepInvariants {
           this.#require(activity.hasMajority(config, id), id, 'idles without an active majority');
         return action;
       },
-      receive: (index) => {
+      pledgeToSend: (index) => idle.pledgeToSend(index),
+      receive: (index, pledge) => {
         const { sent, expected } = exchanges[index]!;
-        const input: Input = { kind: 'message', message: expected };
-        idle.receive(index);
+        const input: Input = { kind: 'message', message: { ...expected, pledge } };
+        idle.receive(index, pledge);
         activity.note(input, isLeader, config);
         if (!unchecked.delete(index)) return;
         const output = core.step(input);
         const stepped = [output.messages, output.role, core.idle()?.exchanges];
-        const isSame = isDeepStrictEqual(stepped, [isLeader ? [] : [sent], role, exchanges]);
+        const responses = isLeader ? [] : [{ ...sent, pledge: idle.pledgeToSend(index) }];
+        const isSame = isDeepStrictEqual(stepped, [responses, role, exchanges]);
         this.#require(isSame, id, `is idle, but a step for its ${expected.kind} does more`);
       },
     };

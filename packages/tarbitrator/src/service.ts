@@ -102,6 +102,7 @@ async function startVoting(
     fs,
     logger,
     folder: dataDir,
+    tickMs: TICK_MS,
     electionTicks: electionTicksOf(TICK_MS, options.electionTimeoutMs),
     send: (to, parts) => void transport.send(to, vgroupOf(parts[0]!), parts, 'live'),
   });

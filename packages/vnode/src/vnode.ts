@@ -320,11 +320,11 @@ export class Vnode {
   /**
    * Whether this replica may serve a read. A follower may once it has applied `atLeast`; without
    * `atLeast`, only the leader may. 'soon' means that a follower is still catching up, or that the
-   * leader waits for its lease.
+   * leader waits for its lease. `arrivedAt` is the monotonic time since which a read has waited.
    */
-  readiness(atLeast: number | undefined): 'ready' | 'soon' | 'no' {
+  readiness(atLeast: number | undefined, arrivedAt?: number): 'ready' | 'soon' | 'no' {
     const { replica } = this;
-    if (replica.role === 'master') return replica.isReadable ? 'ready' : 'soon';
+    if (replica.role === 'master') return replica.hasLease(arrivedAt) ? 'ready' : 'soon';
     if (atLeast === undefined || replica.failure !== undefined) return 'no';
     if (replica.isReadable && this.appliedVersion >= atLeast) return 'ready';
     return replica.role === 'slave' || replica.role === 'syncing' ? 'soon' : 'no';

@@ -82,6 +82,8 @@ export class TestCluster {
   readonly #segmentBytes: number | undefined;
   /** Decides which frames are lost. By default none are. */
   dropsFrame: () => boolean = () => false;
+  /** How long the frames of dnodes take. */
+  delayMs = 0;
   /** Whether the dnodes are configured with an arbitrator. */
   hasArbitrator = false;
   /** Whether the replicas of dnodes started from now on obey `TestNode.disk`. */
@@ -129,7 +131,9 @@ export class TestCluster {
     const node: TestNode = { id, fs, faults, disk, client: await starting, incarnation };
     node.client.onSend((frame) => {
       const own = { ...frame, bytes: frame.bytes.slice() };
-      this.#soon.push({ incarnation, run: () => this.#deliver(id, own) });
+      const task = { incarnation, run: () => this.#deliver(id, own) };
+      if (this.delayMs === 0) this.#soon.push(task);
+      else this.#later.push({ ...task, at: this.clock.monotonic() + this.delayMs });
     });
     this.nodes.set(id, node);
     await this.settle();

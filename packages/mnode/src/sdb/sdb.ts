@@ -101,7 +101,8 @@ export class Sdb {
   #handover: { ticks: number; readonly end: () => void } | undefined;
   #isCheckpointRequested = false;
   #ticks = 0;
-  readonly #leaseWaiters: (() => void)[] = [];
+  /** In the order of their arrival. */
+  readonly #leaseWaiters: { readonly arrivedAt: number; readonly resolve: () => void }[] = [];
 
   /**
    * Reads the checkpoint, opens the WAL and, on a sole mnode, replays it. Throws CorruptionError.
@@ -264,14 +265,17 @@ export class Sdb {
   /** Whether this mnode leads, and no other can have been elected without its knowledge. */
   get hasLease(): boolean {
     const replica = this.#replica;
-    return this.isLeader && (replica.isAlone || (replica.isReadable && !replica.hasMissedTicks));
+    return this.isLeader && (replica.isAlone || replica.hasLease());
   }
 
-  /** Resolves when the lease is renewed. Rejects if this mnode is not, or ceases to be, the leader. */
-  async awaitLease(): Promise<void> {
+  /**
+   * Resolves when the lease covers the monotonic time `arrivedAt`. Rejects if this mnode is not, or
+   * ceases to be, the leader.
+   */
+  async awaitLease(arrivedAt: number): Promise<void> {
     this.requireLeader();
     this.#persistSoon(); // also takes the ticks that a pause has missed
-    await new Promise<void>((resolve) => this.#leaseWaiters.push(resolve));
+    await new Promise<void>((resolve) => this.#leaseWaiters.push({ arrivedAt, resolve }));
     this.requireLeader();
   }
 
@@ -499,8 +503,13 @@ export class Sdb {
       this.#changes.reject(error);
     }
     this.#settle(); // Runs before any resolved waiter continues.
-    if (this.#leaseWaiters.length > 0 && (this.hasLease || !this.isLeader))
-      for (const resolve of this.#leaseWaiters.splice(0)) resolve();
+    this.#wakeLeaseWaiters();
+  }
+
+  #wakeLeaseWaiters(): void {
+    const waiters = this.#leaseWaiters;
+    while (waiters.length > 0 && (!this.isLeader || this.#replica.hasLease(waiters[0]!.arrivedAt)))
+      waiters.shift()!.resolve();
   }
 
   /**

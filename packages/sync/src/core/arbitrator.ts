@@ -1,8 +1,18 @@
 import { assert } from '@tdnode/common';
 import type { Envelope } from '../messages/envelope.ts';
+import type { Heartbeat } from '../messages/heartbeat.ts';
 import type { Message } from '../messages/message.ts';
+import { EMPTY_PLEDGE, type Pledge } from '../messages/pledge.ts';
 import type { Vote } from '../messages/vote.ts';
-import { ARBITRATOR, NO_REPLICA, type HardState, type InSyncSet, type ReplicaId } from './types.ts';
+import { givenPledge } from './peer-lease.ts';
+import {
+  ARBITRATOR,
+  DEFAULT_TICK_MS,
+  NO_REPLICA,
+  type HardState,
+  type InSyncSet,
+  type ReplicaId,
+} from './types.ts';
 
 /** The state that the arbitrator persists per vgroup. It is synced before any response is sent. */
 export interface ArbitratorState extends HardState {
@@ -30,6 +40,13 @@ export const NEW_ARBITRATOR_STATE: ArbitratorState = {
   inSync: { members: [], epoch: 0, era: -1 },
 };
 
+export interface ArbitratorOptions {
+  /** Must match the replicas' setting. Default: 10. */
+  readonly electionTicks?: number;
+  /** Default: `DEFAULT_TICK_MS`. */
+  readonly tickMs?: number;
+}
+
 const ELECTION_TICKS = 10;
 
 /**
@@ -48,25 +65,29 @@ const ELECTION_TICKS = 10;
  * - The term and the set's epoch never decrease.
  */
 export class ArbitratorCore {
-  readonly #electionTicks: number;
+  readonly #timing: Required<ArbitratorOptions>;
   #state: ArbitratorState;
   #saved: ArbitratorState;
   #leader: ReplicaId = NO_REPLICA;
   /** Ticks since the last message from the leader. */
   #silentTicks = 0;
+  /** The time until all pledges have ended; negative after that. They outlast a connection. */
+  #pledgedMs = 0;
   #messages: Message[] = [];
 
-  /** `electionTicks` must match the replicas' setting. Default: 10. */
-  constructor(state: ArbitratorState, options: { readonly electionTicks?: number }) {
+  constructor(
+    state: ArbitratorState,
+    { electionTicks = ELECTION_TICKS, tickMs = DEFAULT_TICK_MS }: ArbitratorOptions,
+  ) {
     this.#state = state;
     this.#saved = state;
-    this.#electionTicks = options.electionTicks ?? ELECTION_TICKS;
+    this.#timing = { electionTicks, tickMs };
   }
 
   /** Processes one event and returns the resulting actions. */
   step(input: ArbitratorInput): ArbitratorOutput {
     this.#messages = [];
-    if (input.kind === 'tick') this.#silentTicks++;
+    if (input.kind === 'tick') this.#tick();
     else if (input.kind === 'message') this.#onMessage(input.message);
     else if (input.peer === this.#leader) this.#leader = NO_REPLICA;
     const messages = this.#messages;
@@ -84,13 +105,19 @@ export class ArbitratorCore {
     return this.#leader;
   }
 
+  #tick(): void {
+    this.#silentTicks++;
+    this.#pledgedMs -= this.#timing.tickMs;
+  }
+
   #onMessage(message: Message): void {
     assert(message.to === ARBITRATOR, 'the message must be addressed to the arbitrator');
     if (message.kind === 'vote') {
       this.#onVote(message);
     } else if (message.kind === 'heartbeat' || message.kind === 'inSync') {
       if (message.term >= this.#state.term) this.#acceptLeader(message);
-      if (message.kind === 'heartbeat') this.#sendHeartbeatAck(message.from);
+      if (message.kind === 'heartbeat')
+        this.#sendHeartbeatAck(message.from, this.#givePledge(message));
       else this.#onInSync(message.from, message.term, message.inSync);
     }
   }
@@ -106,7 +133,15 @@ export class ArbitratorCore {
     this.#silentTicks = 0;
   }
 
-  #sendHeartbeatAck(to: ReplicaId): void {
+  #givePledge({ term, pledge: asked }: Heartbeat): Pledge | undefined {
+    if (asked === undefined) return undefined;
+    if (term < this.#state.term) return EMPTY_PLEDGE;
+    const pledge = givenPledge(asked, this.#timing);
+    this.#pledgedMs = Math.max(this.#pledgedMs, pledge.durationMs);
+    return pledge;
+  }
+
+  #sendHeartbeatAck(to: ReplicaId, pledge: Pledge | undefined): void {
     const { term, inSync } = this.#state;
     this.#messages.push({
       kind: 'heartbeatAck',
@@ -119,6 +154,7 @@ export class ArbitratorCore {
       sentVersion: 0,
       wanted: 0,
       inSync,
+      pledge,
     });
   }
 
@@ -136,9 +172,11 @@ export class ArbitratorCore {
   }
 
   #onVote(message: Vote): void {
-    const hasLiveLeader = this.#leader !== NO_REPLICA && this.#silentTicks < this.#electionTicks;
+    const hasLiveLeader =
+      this.#leader !== NO_REPLICA && this.#silentTicks < this.#timing.electionTicks;
+    const isBound = hasLiveLeader || this.#pledgedMs > 0;
     const isEligible =
-      (!hasLiveLeader || message.isTransfer) &&
+      (!isBound || message.isTransfer) &&
       this.#state.inSync.era === message.era &&
       this.#state.inSync.members.includes(message.from);
     if (message.isPreVote) {

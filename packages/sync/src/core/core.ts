@@ -1,5 +1,6 @@
 import { assert } from '@tdnode/common';
 import type { Message } from '../messages/message.ts';
+import { EMPTY_PLEDGE } from '../messages/pledge.ts';
 import { onChange, onTransfer, advanceTransfer } from './change.ts';
 import { isResponsive } from './commit.ts';
 import { arbitratorEra, votersAndStandby } from './config.ts';
@@ -16,7 +17,7 @@ import { epochOf } from './epoch.ts';
 import type { Follower } from './follower.ts';
 import { idleCore, type IdleCore } from './idle.ts';
 import { onInSyncReported } from './in-sync.ts';
-import { expediteElection, hasLease } from './lease.ts';
+import { expediteElection, leaseTicks } from './lease.ts';
 import { wantFinal } from './replicate.ts';
 import { becomeLeader, becomeFollower, becomeLeaderless, mayCampaign, takeOver } from './roles.ts';
 import {
@@ -284,6 +285,7 @@ export class ReplicaCore {
       sentVersion: 0,
       wanted: 0,
       inSync: NO_IN_SYNC,
+      pledge: EMPTY_PLEDGE,
     });
   }
 
@@ -446,8 +448,14 @@ export class ReplicaCore {
    */
   get isReadable(): boolean {
     const state = this.#state;
-    if (state.leading !== undefined) return hasLease(state, state.leading);
+    if (state.leading !== undefined) return this.leaseTicks > 0;
     return this.role === 'slave' && hasLiveLeader(state);
+  }
+
+  /** The ticks from the last one to the end of this replica's lease; negative if it has none. */
+  get leaseTicks(): number {
+    const { leading } = this.#state;
+    return leading === undefined ? -Infinity : leaseTicks(this.#state, leading);
   }
 
   /** On the leader, the followers whose full disks keep writes from being acknowledged. */

@@ -42,6 +42,7 @@ export function tickElection(
   { jitter, elapsedTicks }: { readonly jitter: number; readonly elapsedTicks: number },
 ): void {
   state.electionElapsed += elapsedTicks;
+  state.pledgedTicks -= elapsedTicks;
   if (state.electionTimeout === 0)
     state.electionTimeout =
       state.electionBaseTicks + Math.floor(jitter * state.electionJitterTicks) + 1;

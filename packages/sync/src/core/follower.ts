@@ -1,4 +1,5 @@
 import { assert } from '@tdnode/common';
+import { PeerLease } from './peer-lease.ts';
 import type { ReplicaId } from './types.ts';
 
 /** An unacknowledged append: its last version and payload size. */
@@ -30,6 +31,7 @@ export interface Window {
  */
 export class Follower {
   readonly id: ReplicaId;
+  readonly lease = new PeerLease();
   /** The replication state; `files` means that a snapshot is being sent. */
   progress: 'probe' | 'stream' | 'files' = 'probe';
   /** Raft's matchIndex: the follower has persisted the leader's log up to this version. */

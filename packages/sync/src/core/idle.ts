@@ -1,20 +1,22 @@
 /**
  * A shortcut for idle replicas. A replica is *idle* while its whole log is final and it waits for
- * nothing but heartbeats or their responses. These are then the same each time, and change only
- * timers. The shortcut updates the same timers as a step, so the lease and the election timeout need
- * no rules of their own, and peers cannot tell the difference.
+ * nothing but heartbeats or their responses. These are then the same each time, apart from their
+ * pledges, and change only timers. The shortcut updates the same timers as a step, so the lease and
+ * the election timeout need no rules of their own, and peers cannot tell the difference.
  */
 import type { Heartbeat } from '../messages/heartbeat.ts';
 import type { HeartbeatAck } from '../messages/heartbeat-ack.ts';
+import type { Pledge } from '../messages/pledge.ts';
 import { isResponsive } from './commit.ts';
 import { usesArbitrator } from './config.ts';
 import { PAUSE_TICKS } from './election.ts';
 import type { Follower } from './follower.ts';
+import { givePledge } from './lease.ts';
 import { becomeFollower } from './roles.ts';
 import { currentConfig, type CoreState, type LeaderState } from './state.ts';
 import { NO_IN_SYNC, NO_REPLICA, type ReplicaId } from './types.ts';
 
-/** The two messages that an idle replica keeps exchanging with one peer. */
+/** The two messages that an idle replica keeps exchanging with one peer, without their pledges. */
 export interface Exchange {
   readonly sent: Heartbeat | HeartbeatAck;
   readonly expected: Heartbeat | HeartbeatAck;
@@ -35,7 +37,9 @@ export interface IdleCore {
    */
   tick(elapsedTicks: number, tickNumber: number): IdleAction;
   /** The expected message of `exchanges[index]` has arrived. A follower's driver sends the response. */
-  receive(index: number): void;
+  receive(index: number, pledge: Pledge | undefined): void;
+  /** The pledge that goes with the message of `exchanges[index]` that is due now. */
+  pledgeToSend(index: number): Pledge | undefined;
 }
 
 /** Returns the shortcut if the replica is idle. Call it after a tick, which starts automatic changes. */
@@ -68,6 +72,7 @@ function isIdleLeader(state: CoreState, leading: LeaderState): boolean {
 class IdleFollower implements IdleCore {
   readonly exchanges: readonly Exchange[];
   readonly #state: CoreState;
+  #given: Pledge | undefined;
 
   constructor(state: CoreState) {
     const { leader, settings } = state;
@@ -81,12 +86,18 @@ class IdleFollower implements IdleCore {
     const elapsed = state.electionElapsed + elapsedTicks;
     if (elapsedTicks >= PAUSE_TICKS || elapsed >= state.electionBaseTicks) return 'step';
     state.electionElapsed = elapsed;
+    state.pledgedTicks -= elapsedTicks;
     return 'none';
   }
 
-  receive(): void {
+  receive(_index: number, pledge: Pledge | undefined): void {
     const state = this.#state;
     becomeFollower(state, state.term, state.leader);
+    this.#given = givePledge(state, pledge);
+  }
+
+  pledgeToSend(): Pledge | undefined {
+    return this.#given;
   }
 }
 
@@ -116,19 +127,27 @@ class IdleLeader implements IdleCore {
     if (settings.hasArbitrator?.() !== this.#hadArbitrator) return 'step';
     for (const { silentTicks } of this.#followers)
       if (silentTicks + elapsedTicks >= settings.electionTicks) return 'step';
+    leading.elapsedTicks += elapsedTicks;
     leading.arbitratorSilentTicks += elapsedTicks;
     for (const follower of this.#followers) {
       follower.silentTicks += elapsedTicks;
       follower.measureLag(final);
     }
-    const isDue = ++leading.heartbeatElapsed >= settings.heartbeatTicks;
+    leading.heartbeatElapsed += elapsedTicks;
+    const isDue = leading.heartbeatElapsed >= settings.heartbeatTicks;
     if (!isDue && tickNumber % settings.heartbeatTicks !== 0) return 'none';
     leading.heartbeatElapsed = 0;
     return 'heartbeat';
   }
 
-  receive(index: number): void {
-    this.#followers[index]!.onResponse();
+  receive(index: number, pledge: Pledge | undefined): void {
+    const follower = this.#followers[index]!;
+    follower.onResponse();
+    follower.lease.onHeartbeatAck(pledge, this.#leading.elapsedTicks, this.#state.settings);
+  }
+
+  pledgeToSend(index: number): Pledge {
+    return this.#followers[index]!.lease.request(this.#leading.elapsedTicks, this.#state.settings);
   }
 }
 

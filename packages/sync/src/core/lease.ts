@@ -2,31 +2,47 @@
  * The leader's lease: the time in which no other replica can have been elected, so that the leader
  * has every acknowledged write and may serve reads without asking its followers.
  *
- * After a message from its leader, a follower neither campaigns nor votes for an election timeout,
- * or for `PROMISE_HEARTBEATS` if their connection breaks. The lease is shorter than both; the
- * difference is for the delay of the follower's response.
+ * After a message from its leader, a follower neither campaigns nor votes for an election timeout.
+ * If their connection breaks, it waits only as long as it has pledged. The follower counts a pledge
+ * from the heartbeat's arrival and the leader from its sending, so no delay can make the lease
+ * outlast it.
  */
+import type { Pledge } from '../messages/pledge.ts';
 import { electorate } from './config.ts';
+import { MIN_PLEDGE_HEARTBEATS, givenPledge } from './peer-lease.ts';
 import { majority } from './quorum.ts';
 import { currentConfig, type CoreState, type LeaderState } from './state.ts';
-import { ARBITRATOR, NO_REPLICA } from './types.ts';
+import { ARBITRATOR, NO_REPLICA, type ReplicaId } from './types.ts';
 
-const LEASE_HEARTBEATS = 2;
-const PROMISE_HEARTBEATS = 3;
+/** The ticks from the last one to the end of the lease; negative if it ended before. */
+export function leaseTicks(state: CoreState, leading: LeaderState): number {
+  if (leading.followers.size === 0) return Infinity;
+  // Pledges do not hold against a successor that has been told to campaign.
+  if (leading.hasSentTimeoutNow && leading.transferTo !== NO_REPLICA) return -Infinity;
+  const ends = electorate(currentConfig(state)).map((id) => endTickOf(state, leading, id));
+  let latest = -Infinity;
+  for (const end of ends) {
+    let backers = 0;
+    for (const other of ends) if (other >= end) backers++;
+    if (backers >= majority(ends.length)) latest = Math.max(latest, end);
+  }
+  return latest - leading.elapsedTicks;
+}
 
-/** Whether a majority has responded within the lease, and no successor has been told to campaign. */
-export function hasLease(state: CoreState, leading: LeaderState): boolean {
-  if (leading.followers.size === 0) return true;
-  if (leading.hasSentTimeoutNow && leading.transferTo !== NO_REPLICA) return false;
-  const leaseTicks = LEASE_HEARTBEATS * state.settings.heartbeatTicks;
-  const ids = electorate(currentConfig(state));
-  const recent = ids.filter((id) => {
-    if (id === ARBITRATOR) return leading.arbitratorSilentTicks < leaseTicks;
-    const follower = leading.followers.get(id);
-    if (follower === undefined) return id === state.settings.id;
-    return follower.hasResponded && !follower.isLost && follower.silentTicks < leaseTicks;
-  });
-  return recent.length >= majority(ids.length);
+function endTickOf(state: CoreState, leading: LeaderState, id: ReplicaId): number {
+  if (id === state.settings.id) return Infinity;
+  if (id === ARBITRATOR) return leading.arbitratorLease.endTick;
+  const follower = leading.followers.get(id);
+  // A follower whose connection broke may have restarted, and forgotten its pledge.
+  return follower === undefined || follower.isLost ? -Infinity : follower.lease.endTick;
+}
+
+/** Binds a follower to what a heartbeat asks for, and returns the pledge for its response. */
+export function givePledge(state: CoreState, asked: Pledge | undefined): Pledge | undefined {
+  if (asked === undefined) return undefined;
+  const pledge = givenPledge(asked, state.settings);
+  state.pledgedTicks = Math.max(state.pledgedTicks, pledge.durationMs / state.settings.tickMs);
+  return pledge;
 }
 
 /**
@@ -35,8 +51,9 @@ export function hasLease(state: CoreState, leading: LeaderState): boolean {
  */
 export function expediteElection(state: CoreState): void {
   const { electionTicks, heartbeatTicks } = state.settings;
-  const promisedTicks = Math.min(electionTicks, PROMISE_HEARTBEATS * heartbeatTicks);
-  state.electionElapsed = electionTicks - Math.max(0, promisedTicks - state.electionElapsed);
+  const leastTicks = Math.min(electionTicks, MIN_PLEDGE_HEARTBEATS * heartbeatTicks);
+  const waitTicks = Math.max(0, leastTicks - state.electionElapsed, state.pledgedTicks);
+  state.electionElapsed = electionTicks - waitTicks;
   state.electionTimeout = 0; // the next tick chooses a new timeout
   state.electionBaseTicks = electionTicks;
   state.electionJitterTicks = 2 * heartbeatTicks;

@@ -1,5 +1,6 @@
 /** Sends the leader's appends and heartbeats, within each follower's window. */
 import type { TermRun } from '../messages/append.ts';
+import { EMPTY_PLEDGE } from '../messages/pledge.ts';
 import { usesArbitrator } from './config.ts';
 import type { Follower } from './follower.ts';
 import { currentConfig, envelope, type CoreState, type LeaderState } from './state.ts';
@@ -100,9 +101,11 @@ function termRuns({ log }: CoreState, from: number, to: number): readonly TermRu
   return runs;
 }
 
-/** Sends a heartbeat to every follower, and to the arbitrator if it is in use. */
+/** Sends the heartbeats that renew the lease: to every follower, and to an arbitrator in use. */
 export function sendHeartbeats(state: CoreState, leading: LeaderState): void {
-  for (const follower of leading.followers.values()) sendHeartbeat(state, follower);
+  const { elapsedTicks } = leading;
+  for (const follower of leading.followers.values())
+    sendHeartbeat(state, follower, follower.lease.request(elapsedTicks, state.settings));
   if (!usesArbitrator(currentConfig(state))) return;
   state.draft.messages.push({
     kind: 'heartbeat',
@@ -111,10 +114,11 @@ export function sendHeartbeats(state: CoreState, leading: LeaderState): void {
     final: state.final,
     wanted: state.wanted,
     sentVersion: 0,
+    pledge: leading.arbitratorLease.request(elapsedTicks, state.settings),
   });
 }
 
-function sendHeartbeat(state: CoreState, follower: Follower): void {
+function sendHeartbeat(state: CoreState, follower: Follower, pledge = EMPTY_PLEDGE): void {
   follower.commitSent = state.commit;
   follower.finalSent = state.final;
   state.draft.messages.push({
@@ -124,5 +128,6 @@ function sendHeartbeat(state: CoreState, follower: Follower): void {
     final: state.final,
     wanted: state.wanted,
     sentVersion: follower.progress === 'stream' ? follower.next - 1 : follower.matched,
+    pledge,
   });
 }

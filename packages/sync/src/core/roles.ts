@@ -21,6 +21,7 @@
 import { assert } from '@tdnode/common';
 import { firstTermOfNextEpoch } from './epoch.ts';
 import { Follower } from './follower.ts';
+import { PeerLease } from './peer-lease.ts';
 import {
   currentConfig,
   isAlone,
@@ -110,7 +111,9 @@ export function becomeLeader(state: CoreState): void {
   const leading: LeaderState = {
     followers: new Map(),
     termStart: log.lastVersion + 1,
+    elapsedTicks: 0,
     heartbeatElapsed: 0,
+    arbitratorLease: new PeerLease(),
     arbitratorSilentTicks: 0,
     acknowledged: state.commit,
     isWriting: false,
@@ -193,6 +196,7 @@ function follow(state: CoreState, leader: ReplicaId): void {
   leaveRole(state);
   state.role = currentConfig(state).voters.includes(state.settings.id) ? 'follower' : 'learner';
   state.leader = leader;
+  state.pledgedTicks = 0;
   state.matched = 0;
   state.isCaughtUp = false;
   state.knownCommit = state.commit;

@@ -9,8 +9,10 @@
 import type { Message } from '../messages/message.ts';
 import { replicas } from './config.ts';
 import type { Follower, Window } from './follower.ts';
+import type { PeerLease } from './peer-lease.ts';
 import type { AppendRange, InternalEntry } from './step-types.ts';
 import {
+  DEFAULT_TICK_MS,
   NO_REPLICA,
   type Config,
   type ConfigAt,
@@ -31,6 +33,7 @@ export interface Settings extends Window {
   /** Changed by `alter database`. */
   quorum: number | 'majority';
   readonly applyOn: 'persisted' | 'committed';
+  readonly tickMs: number;
   readonly heartbeatTicks: number;
   readonly electionTicks: number;
   readonly appendBytesMax: number;
@@ -56,7 +59,10 @@ export interface LeaderState {
    * The version of this term's first entry. Earlier entries are committed only together with it.
    */
   readonly termStart: number;
+  /** Ticks since the election: the clock of the lease. */
+  elapsedTicks: number;
   heartbeatElapsed: number;
+  readonly arbitratorLease: PeerLease;
   /** Ticks since the arbitrator's last response. */
   arbitratorSilentTicks: number;
   acknowledged: number;
@@ -142,6 +148,8 @@ export interface CoreState {
   isFull: boolean;
   /** Ticks since the last message from the leader, or since the campaign began. */
   electionElapsed: number;
+  /** On a follower: the ticks until all its pledges have ended; negative after that. */
+  pledgedTicks: number;
   /**
    * Ticks spent as pre-candidate since this replica last knew a leader. Limits how long a sole
    * voter waits for its standby.
@@ -188,6 +196,7 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
       id: options.id,
       quorum: options.quorum,
       applyOn: options.applyOn,
+      tickMs: options.tickMs ?? DEFAULT_TICK_MS,
       heartbeatTicks,
       electionTicks,
       appendBytesMax: options.appendBytesMax ?? MIB,
@@ -216,6 +225,7 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
     isCaughtUp: false,
     isFull: false,
     electionElapsed: 0,
+    pledgedTicks: 0,
     preCandidateTicks: 0,
     electionTimeout: 0,
     electionBaseTicks: leadsNow ? FIRST_LEADER_TICKS : electionTicks,

@@ -9,6 +9,7 @@
 import { assert } from '@tdnode/common';
 import type { Append } from '../messages/append.ts';
 import type { Heartbeat } from '../messages/heartbeat.ts';
+import { givePledge } from './lease.ts';
 import { adoptConfig, becomeFollower } from './roles.ts';
 import { envelope, type CoreState } from './state.ts';
 import { NO_REPLICA, NO_IN_SYNC, type ConfigAt } from './types.ts';
@@ -178,6 +179,7 @@ export function onHeartbeat(state: CoreState, message: Heartbeat): void {
     wanted: Math.min(state.wanted, state.matched),
     inSync: NO_IN_SYNC,
     ...(state.isFull ? { isFull: true } : {}),
+    pledge: givePledge(state, message.pledge),
   });
 }
 
@@ -186,7 +188,8 @@ export function onHeartbeat(state: CoreState, message: Heartbeat): void {
  * acknowledged, and a response would add nothing. One follows every lone write. If the
  * acknowledgement was lost, the next heartbeat announces nothing new and gets a response.
  */
-function isCommitNotice(state: CoreState, { commit, sentVersion }: Heartbeat): boolean {
+function isCommitNotice(state: CoreState, { commit, sentVersion, pledge }: Heartbeat): boolean {
+  if (pledge !== undefined && pledge.durationMs > 0) return false;
   const hasAll = state.matched === sentVersion && state.persisted === sentVersion;
   return (
     hasAll && commit === sentVersion && commit > state.knownCommit && state.wanted <= state.final

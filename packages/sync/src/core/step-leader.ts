@@ -94,6 +94,7 @@ export function onAppendAck(state: CoreState, leading: LeaderState, message: App
   const follower = leading.followers.get(message.from);
   if (follower === undefined) return;
   follower.onResponse();
+  follower.lease.onUndatedResponse(leading.elapsedTicks, state.settings);
   if (message.isRefused) onRejection(state, follower, message);
   else
     follower.recordAccepted(
@@ -127,6 +128,7 @@ export function onHeartbeatAck(
   message: HeartbeatAck,
 ): void {
   if (message.from === ARBITRATOR) {
+    leading.arbitratorLease.onHeartbeatAck(message.pledge, leading.elapsedTicks, state.settings);
     onInSyncReported(leading, message.inSync);
     reconcile(state, leading);
     return;
@@ -135,6 +137,7 @@ export function onHeartbeatAck(
   const follower = leading.followers.get(message.from);
   if (follower === undefined) return;
   follower.onResponse();
+  follower.lease.onHeartbeatAck(message.pledge, leading.elapsedTicks, state.settings);
   follower.isFull = message.isFull === true;
   if (follower.progress === 'probe') {
     follower.isProbeSent = false;
@@ -156,6 +159,7 @@ export function onHeartbeatAck(
  * anything else.
  */
 export function tickLeader(state: CoreState, leading: LeaderState, elapsedTicks: number): void {
+  leading.elapsedTicks += elapsedTicks;
   // A sole voter cannot be replaced while it is paused, so its pause counts as only one tick of its
   // followers' silence.
   const silence = isOnlyVoter(state) ? 1 : elapsedTicks;
@@ -169,7 +173,9 @@ export function tickLeader(state: CoreState, leading: LeaderState, elapsedTicks:
     return;
   }
   tickChange(state, leading);
-  if (++leading.heartbeatElapsed >= state.settings.heartbeatTicks) {
+  // After a pause, only a new heartbeat can renew the lease, so it is due at once.
+  leading.heartbeatElapsed += elapsedTicks;
+  if (leading.heartbeatElapsed >= state.settings.heartbeatTicks) {
     leading.heartbeatElapsed = 0;
     sendHeartbeats(state, leading);
     sendInSyncRequest(state, leading);

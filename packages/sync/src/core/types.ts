@@ -96,6 +96,8 @@ export interface LogView {
   take(from: number, maxBytes: number): { readonly to: number; readonly bytes: number };
 }
 
+export const DEFAULT_TICK_MS = 100;
+
 /** Options of one replica's core. Times are in ticks, whose length the driver chooses. */
 export interface CoreOptions {
   readonly id: ReplicaId;
@@ -109,6 +111,8 @@ export interface CoreOptions {
    * (metadata).
    */
   readonly applyOn: 'persisted' | 'committed';
+  /** The length of a tick, which only pledges need. Default: `DEFAULT_TICK_MS`. */
+  readonly tickMs?: number;
   /** The heartbeat interval. Default: 2. */
   readonly heartbeatTicks?: number;
   /**

@@ -11,6 +11,7 @@ import { crc32 } from 'node:zlib';
 import {
   ArbitratorCore,
   NEW_ARBITRATOR_STATE,
+  type ArbitratorOptions,
   type ArbitratorOutput,
   type ArbitratorState,
 } from '../core/arbitrator.ts';
@@ -22,13 +23,12 @@ const MAGIC = 0x42_52_41_54;
 const HEADER_BYTES = 8;
 
 /** The dependencies of an `Arbitrator`. */
-export interface ArbitratorServices {
+export interface ArbitratorServices extends ArbitratorOptions {
   readonly fs: FileSystem;
   readonly logger: Logger;
   /** An existing folder for the state files. */
   readonly folder: string;
   readonly send: (dnodeId: number, parts: readonly Uint8Array[]) => void;
-  readonly electionTicks?: number;
 }
 
 /**
@@ -86,8 +86,7 @@ export class Arbitrator {
   }
 
   #open(vgId: number, state: ArbitratorState): ArbitratorCore {
-    const { electionTicks } = this.#services;
-    const core = new ArbitratorCore(state, electionTicks === undefined ? {} : { electionTicks });
+    const core = new ArbitratorCore(state, this.#services);
     this.#cores.set(vgId, core);
     return core;
   }

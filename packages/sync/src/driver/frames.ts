@@ -8,6 +8,7 @@ import { DamagedRecordError } from '@tdnode/wal';
 import type { ReplicaId } from '../core/types.ts';
 import { decodeMessage, encodeMessage } from '../messages/codec.ts';
 import type { Message } from '../messages/message.ts';
+import { encodePledge, type Pledge } from '../messages/pledge.ts';
 import { checkRecords, type ReplicaLog } from './replica-log.ts';
 
 /**
@@ -39,6 +40,13 @@ export function encodeFrameHead(vgId: number, message: Message): Uint8Array<Arra
   writer.reset();
   encodeMessage(writer, vgId, message);
   writer.align(8);
+  return writer.copy();
+}
+
+/** Encodes the part of a frame that follows a head which was encoded without its pledge. */
+export function encodeFramePledge(pledge: Pledge): Uint8Array<ArrayBuffer> {
+  writer.reset();
+  encodePledge(writer, pledge);
   return writer.copy();
 }
 

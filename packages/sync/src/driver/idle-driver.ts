@@ -1,19 +1,20 @@
-import { dnodeOf } from '@tdnode/common';
+import { ByteReader, dnodeOf } from '@tdnode/common';
 import type { IdleCore } from '../core/idle.ts';
-import { encodeFrameHead } from './frames.ts';
+import { decodePledge } from '../messages/pledge.ts';
+import { encodeFrameHead, encodeFramePledge } from './frames.ts';
 import type { ReplicaServices } from './replica-services.ts';
 import type { TickClock } from './tick-clock.ts';
 
 interface EncodedExchange {
   readonly dnodeId: number;
-  readonly sent: readonly Uint8Array[];
+  readonly sent: Uint8Array;
   readonly expected: Uint8Array;
   readonly isResponse: boolean;
 }
 
 /**
- * Drives an idle replica (`core/idle.ts`). Its frames are encoded once, and incoming ones are
- * recognized by their bytes.
+ * Drives an idle replica (`core/idle.ts`). Up to their pledges, its frames are encoded once, and
+ * incoming ones are recognized by their bytes.
  */
 export class IdleDriver {
   readonly #core: IdleCore;
@@ -25,7 +26,7 @@ export class IdleDriver {
     this.#send = send;
     this.#exchanges = core.exchanges.map(({ sent, expected }) => ({
       dnodeId: dnodeOf(sent.to),
-      sent: [encodeFrameHead(vgId, sent)],
+      sent: encodeFrameHead(vgId, sent),
       expected: encodeFrameHead(vgId, expected),
       isResponse: sent.kind === 'heartbeatAck',
     }));
@@ -35,25 +36,34 @@ export class IdleDriver {
   tick(ticks: TickClock): boolean {
     const action = ticks.offer(this.#core);
     if (action === 'heartbeat')
-      for (const { dnodeId, sent } of this.#exchanges) this.#send(dnodeId, sent, 'lazy');
+      for (let index = 0; index < this.#exchanges.length; index++) this.#sendFrame(index);
     return action !== 'step';
   }
 
   /** Returns false, and does nothing, if the frame needs a step. */
   receive(frame: Uint8Array): boolean {
     for (let index = 0; index < this.#exchanges.length; index++) {
-      const { dnodeId, sent, expected, isResponse } = this.#exchanges[index]!;
-      if (!isSameFrame(frame, expected)) continue;
-      this.#core.receive(index);
-      if (isResponse) this.#send(dnodeId, sent, 'lazy');
+      const { expected, isResponse } = this.#exchanges[index]!;
+      if (!startsWith(frame, expected)) continue;
+      const reader = new ByteReader(frame);
+      reader.skip(expected.length);
+      this.#core.receive(index, decodePledge(reader));
+      if (isResponse) this.#sendFrame(index);
       return true;
     }
     return false;
   }
+
+  #sendFrame(index: number): void {
+    const { dnodeId, sent } = this.#exchanges[index]!;
+    const pledge = this.#core.pledgeToSend(index);
+    const parts = pledge === undefined ? [sent] : [sent, encodeFramePledge(pledge)];
+    this.#send(dnodeId, parts, 'lazy');
+  }
 }
 
-function isSameFrame(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
+function startsWith(frame: Uint8Array, head: Uint8Array): boolean {
+  if (frame.length < head.length) return false;
+  for (let at = 0; at < head.length; at++) if (frame[at] !== head[at]) return false;
   return true;
 }

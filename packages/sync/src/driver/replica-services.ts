@@ -25,6 +25,7 @@ export type Core = Pick<
   | 'needsSnapshot'
   | 'isAlone'
   | 'isReadable'
+  | 'leaseTicks'
   | 'blockingFullFollowers'
   | 'keepLogFrom'
   | 'peers'

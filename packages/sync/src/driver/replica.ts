@@ -258,7 +258,20 @@ export class Replica {
    */
   get isReadable(): boolean {
     if (this.#role === 'offline') return false;
-    return this.#core.isReadable && (this.#role === 'master' || this.applied <= this.commit);
+    if (this.#role === 'master') return this.hasLease();
+    return this.#core.isReadable && this.applied <= this.commit;
+  }
+
+  /**
+   * Whether this replica leads, and had no successor at a monotonic time, by default now. A read
+   * that has waited needs that only for its arrival, so it is served even if responses take longer
+   * than any lease lasts.
+   */
+  hasLease(time?: number): boolean {
+    if (this.#role !== 'master') return false;
+    const { leaseTicks } = this.#core;
+    // A sole voter's reads need no look at the clock.
+    return leaseTicks === Infinity || this.#ticks.ticksTo(time) < leaseTicks;
   }
 
   /** The leader's view of its followers. Empty on other replicas. */

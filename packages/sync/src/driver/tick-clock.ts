@@ -24,6 +24,11 @@ export class TickClock {
     return this.#clock.monotonic() - this.#at >= OVERDUE_TICKS * this.#tickMs;
   }
 
+  /** The ticks from the last one to a monotonic time; negative for an earlier time. */
+  ticksTo(time = this.#clock.monotonic()): number {
+    return (time - this.#at) / this.#tickMs;
+  }
+
   /** Returns the ticks elapsed since the last call: at least 1, because a timer may fire early. */
   take(): number {
     const now = this.#clock.monotonic();

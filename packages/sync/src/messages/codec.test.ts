@@ -121,3 +121,15 @@ test('the bytes change only with the version', () => {
   for (const message of MESSAGES) hash.update(bytesOf(message));
   expect(hash.digest('hex').slice(0, 16)).toBe(HASHES[PROTOCOL_VERSION]);
 });
+
+test('a pledge round-trips, and follows the padded message that older releases read', () => {
+  const pledge = { sentTick: 12.5, durationMs: 600 };
+  const heartbeat = MESSAGES.find((one) => one.kind === 'heartbeat')!;
+  const ack = MESSAGES.find((one) => one.kind === 'heartbeatAck')!;
+  const ofOneMember = { ...ack, inSync: { ...inSync, members: [1] } };
+  for (const older of [heartbeat, ack, ofOneMember, { ...ack, isFull: true as const }]) {
+    const bytes = bytesOf({ ...older, pledge });
+    expect(decodeMessage(new ByteReader(bytes))?.message).toEqual({ ...older, pledge });
+    expect(decodeMessage(new ByteReader(bytes.subarray(0, -16)))?.message).toEqual(older);
+  }
+});

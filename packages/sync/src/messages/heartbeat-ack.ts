@@ -6,6 +6,7 @@ import type { ByteReader, ByteWriter } from '@tdnode/common';
 import { decodeInSyncSet, encodeInSyncSet } from './in-sync-set.ts';
 import type { InSyncSet } from '../core/types.ts';
 import type { Envelope } from './envelope.ts';
+import { decodePledge, encodePledge, type Pledge } from './pledge.ts';
 
 export interface HeartbeatAck extends Envelope {
   readonly kind: 'heartbeatAck';
@@ -26,6 +27,8 @@ export interface HeartbeatAck extends Envelope {
    * padding, which older releases ignore, so it needs no feature level.
    */
   readonly isFull?: true;
+  /** What the sender gives. */
+  readonly pledge?: Pledge | undefined;
 }
 
 /** Writes the fields that follow the envelope. See docs/internals/protocols/sync.md for the layout. */
@@ -37,6 +40,7 @@ export function encodeHeartbeatAck(writer: ByteWriter, message: HeartbeatAck): v
   writer.f64(message.wanted);
   encodeInSyncSet(writer, message.inSync);
   if (message.isFull === true) writer.u8(1);
+  if (message.pledge !== undefined) encodePledge(writer, message.pledge);
 }
 
 /** Reads the fields that `encodeHeartbeatAck` wrote. */
@@ -51,5 +55,6 @@ export function decodeHeartbeatAck(reader: ByteReader, envelope: Envelope): Hear
     wanted: reader.f64(),
     inSync: decodeInSyncSet(reader),
     ...(reader.remaining > 0 && reader.u8() === 1 ? { isFull: true } : {}),
+    pledge: decodePledge(reader),
   };
 }

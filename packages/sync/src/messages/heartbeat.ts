@@ -4,6 +4,7 @@
  */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import type { Envelope } from './envelope.ts';
+import { decodePledge, encodePledge, type Pledge } from './pledge.ts';
 
 export interface Heartbeat extends Envelope {
   readonly kind: 'heartbeat';
@@ -18,6 +19,8 @@ export interface Heartbeat extends Envelope {
    * the leader can detect a lost append.
    */
   readonly sentVersion: number;
+  /** What the leader asks for. */
+  readonly pledge?: Pledge | undefined;
 }
 
 /** Writes the fields that follow the envelope. See docs/internals/protocols/sync.md for the layout. */
@@ -26,6 +29,7 @@ export function encodeHeartbeat(writer: ByteWriter, message: Heartbeat): void {
   writer.f64(message.final);
   writer.f64(message.wanted);
   writer.f64(message.sentVersion);
+  if (message.pledge !== undefined) encodePledge(writer, message.pledge);
 }
 
 /** Reads the fields that `encodeHeartbeat` wrote. */
@@ -37,5 +41,6 @@ export function decodeHeartbeat(reader: ByteReader, envelope: Envelope): Heartbe
     final: reader.f64(),
     wanted: reader.f64(),
     sentVersion: reader.f64(),
+    pledge: decodePledge(reader),
   };
 }

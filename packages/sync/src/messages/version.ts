@@ -1,6 +1,7 @@
 /**
- * The versions of the replication protocol, newest last. Any change to a message's encoding needs a
- * new one, which `codec.test.ts` enforces. Peers with different versions refuse to connect.
+ * The versions of the replication protocol, newest last. Any change to the bytes that older peers
+ * read needs a new one, which `codec.test.ts` enforces. Peers with different versions refuse to
+ * connect.
  */
 const PROTOCOL_VERSIONS = [
   /** append, appendAck, heartbeat, heartbeatAck, vote, voteAck, timeoutNow, inSync, inSyncAck. */

@@ -238,22 +238,25 @@ export class Engine {
     return {
       ...this.#images.handlers(),
       tids: ({ vgId, uids }) =>
-        Uint32Array.from(uids, (uid) => this.#leaderVnode(vgId).meta.tables.find(uid)),
-      tags: ({ vgId, uid }) => this.#readTags(vgId, uid),
-      findSeries: (search) => this.#findSeries(search),
+        this.#withLease(vgId, ({ meta }) => Uint32Array.from(uids, (uid) => meta.tables.find(uid))),
+      tags: ({ vgId, uid }) => this.#withLease(vgId, (vnode) => this.#readTags(vnode, uid)),
+      findSeries: (search) => this.#withLease(search.vgId, () => this.#findSeries(search)),
       diskUsage: ({ vgId, lastSplit }) =>
-        measureDiskUsage(() => this.#leaderVnode(vgId), lastSplit),
+        this.#withLease(vgId, () => measureDiskUsage(() => this.#leaderVnode(vgId), lastSplit)),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),
       statsChanges: () =>
         this.#sentStats.changes(this.#slots.vgIds, (vgId) => this.#wokenVnode(vgId).stats()),
-      catalog: ({ vgId, withTables }) => this.#leaderVnode(vgId).meta.catalog(withTables),
-      expiredTables: (request) => expiredTables(this.#leaderVnode(request.vgId), request),
-      removeExpired: (order) => {
-        this.#leaderVnode(order.vgId).remover.order(order);
-        this.#slots.markActive(order.vgId);
-      },
+      catalog: ({ vgId, withTables }) =>
+        this.#withLease(vgId, ({ meta }) => meta.catalog(withTables)),
+      expiredTables: (request) =>
+        this.#withLease(request.vgId, (vnode) => expiredTables(vnode, request)),
+      removeExpired: (order) =>
+        this.#withLease(order.vgId, ({ remover }) => {
+          remover.order(order);
+          this.#slots.markActive(order.vgId);
+        }),
       flush: (request) => this.#flush(request),
-      rowRanges: ({ vgId, uids }) => rowRanges(this.#leaderVnode(vgId), uids),
+      rowRanges: ({ vgId, uids }) => this.#withLease(vgId, (vnode) => rowRanges(vnode, uids)),
       create: ({ config, incarnation }) => this.#create(config, incarnation),
       alter: (config) => this.#alter(config),
       drop: ({ vgId }) => this.#drop(vgId),
@@ -552,8 +555,7 @@ export class Engine {
     }
   }
 
-  #readTags(vgId: VgId, uid: number): Promise<TagValue[] | undefined> {
-    const vnode = this.#leaderVnode(vgId);
+  #readTags(vnode: Vnode, uid: number): Promise<TagValue[] | undefined> {
     const tags = vnode.meta.tagsOf(uid);
     return new Promise((resolve, reject) =>
       this.#replication.gate.pass(vnode, () => resolve(tags), reject),
@@ -604,13 +606,23 @@ export class Engine {
     }
   }
 
+  /** Runs `work` on the leader as soon as its lease covers this call, which is usually at once. */
+  #withLease<T>(vgId: VgId, work: (vnode: Vnode) => T | Promise<T>): T | Promise<T> {
+    const vnode = this.#leaderVnode(vgId);
+    if (vnode.replica.hasLease()) return work(vnode);
+    const leased = new Promise<void>((start, refuse) =>
+      this.#replication.read({ vgId, atLeast: undefined, start, refuse }, vnode),
+    );
+    return leased.then(() => work(this.#leaderVnode(vgId)));
+  }
+
   /**
    * Returns the vnode if it is the leader; otherwise throws a redirect. Also throws if the leader's
    * files could not be opened.
    */
   #leaderVnode(vgId: VgId): Vnode {
     const vnode = this.#wokenVnode(vgId);
-    if (vnode.readiness(undefined) !== 'ready') throw vnode.redirect();
+    if (vnode.replica.role !== 'master') throw vnode.redirect();
     if (vnode.openError !== undefined) throw vnode.openError;
     return vnode;
   }

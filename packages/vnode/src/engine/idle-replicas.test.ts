@@ -41,6 +41,23 @@ test('the leader keeps its lease without a step, and loses it after two silent h
   expect(await leaderSeenBy(cluster, leader)).not.toBe(leader.id);
 });
 
+test('on a slow network the lease lasts, and on one slower than any lease, reads wait', async () => {
+  const { cluster, leader } = await idleGroup();
+  cluster.delayMs = 250;
+  await cluster.advance(2000);
+  for (let i = 0; i < 20; i++) {
+    await cluster.advance(50);
+    expect(await leaderSeenBy(cluster, leader)).toBe(leader.id);
+  }
+  while (cluster.delayMs < 1500) {
+    cluster.delayMs += 125;
+    await cluster.advance(2000);
+  }
+  expect(await leaderSeenBy(cluster, leader)).not.toBe(leader.id);
+  expect(await cluster.values(leader, vgId)).toEqual([]);
+  expect(await cluster.wait(leader.client.vnodes.tags({ vgId, uid: 7 }))).toBeDefined();
+});
+
 test('a leader whose engine hangs is replaced, and knows that when it resumes', async () => {
   const { cluster, leader } = await idleGroup();
   const others = IDS.filter((id) => id !== leader.id);

@@ -31,8 +31,11 @@ import { outcomeOf } from './write-batch.ts';
 
 /** How long a read waits for a lagging follower to catch up before it is redirected. */
 const READ_WAIT_MS = 100;
-/** Likewise for a leader's lease. No other replica can serve meanwhile, so the wait is longer. */
-const LEASE_WAIT_MS = 1000;
+/**
+ * Likewise for a leader's lease, whose heartbeats may queue behind appends. No other replica can
+ * serve meanwhile, and a leader that gets no responses at all steps down, which ends the wait.
+ */
+const LEASE_WAIT_MS = 8000;
 /** How long a membership change may take before its caller gets a redirect and has to retry. */
 const CHANGE_WAIT_MS = 10_000;
 
@@ -93,7 +96,8 @@ export class EngineReplication {
   #dnodeId: number | undefined;
   readonly #outgoing = new OutgoingFrames();
   #roles: RoleChange[] = [];
-  #reads: { readonly query: PendingRead; readonly deadline: number }[] = [];
+  #reads: { readonly query: PendingRead; readonly arrivedAt: number; readonly deadline: number }[] =
+    [];
   #changes: WaitingChange[] = [];
   readonly #handovers: Handovers;
   readonly #feeds: FeedWaits;
@@ -190,8 +194,10 @@ export class EngineReplication {
     }
     const { clock, scheduler } = this.#host;
     const waitMs = vnode.replica.role === 'master' ? LEASE_WAIT_MS : READ_WAIT_MS;
-    this.#reads.push({ query, deadline: clock.monotonic() + waitMs });
-    scheduler.later(waitMs, () => this.endIteration());
+    const arrivedAt = clock.monotonic();
+    this.#reads.push({ query, arrivedAt, deadline: arrivedAt + waitMs });
+    // A leader's ticks come often enough for its longer deadline.
+    scheduler.later(READ_WAIT_MS, () => this.endIteration());
   }
 
   /**
@@ -380,9 +386,9 @@ export class EngineReplication {
     this.#reads = [];
     const host = this.#host;
     for (const read of reads) {
-      const { query, deadline } = read;
+      const { query, arrivedAt, deadline } = read;
       const vnode = host.find(query.vgId);
-      const readiness = vnode?.readiness(query.atLeast) ?? 'no';
+      const readiness = vnode?.readiness(query.atLeast, arrivedAt) ?? 'no';
       if (readiness === 'ready') {
         query.start();
       } else if (readiness === 'soon' && host.clock.monotonic() < deadline) {
