@@ -23,7 +23,7 @@ export interface CallOptions {
   readonly lane?: 'control' | 'data' | 'query' | 'feed';
   /** Maximum bytes of the request, and of the response. Default `MAX_SMALL_BYTES`. */
   readonly maxBytes?: number;
-  /** Timeout for the response, or for the start of a stream. Default 30 s. */
+  /** Timeout for the response, or for the start of a stream. Default 30 s. It grows with `electionTimeout`. */
   readonly deadlineMs?: number;
 }
 

@@ -38,6 +38,8 @@ export interface AdmissionOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tls: TlsOptions | undefined;
+  /** `electionTimeout` of taos.cfg, with which deadlines grow; omitted: its default. */
+  readonly electionTimeoutMs?: number | undefined;
   /** Called after this dnode has received and stored the secret. */
   readonly onSecretReceived: () => void;
 }
@@ -221,10 +223,10 @@ export class Admission {
 
   /** Verifies a received secret by pinging the seed nodes with it; throws if none accepts it. */
   async #verifyWithSeedNodes(text: string): Promise<void> {
-    const { endPoint, clock, tls, seedNodes } = this.#options;
+    const { endPoint, clock, tls, seedNodes, electionTimeoutMs } = this.#options;
     const { rpc } = deriveClusterKeys(text);
     const auth = new Authenticator(() => [rpc], { clusterId: () => '', endPoint }, clock);
-    const client = new RpcClient({ auth, clock, tls });
+    const client = new RpcClient({ auth, clock, tls, electionTimeoutMs });
     let last = 'taos.cfg names no other dnode';
     try {
       for (const seedNode of seedNodes) {

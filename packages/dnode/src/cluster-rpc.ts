@@ -132,9 +132,17 @@ export class ClusterRpc {
     this.featureLevel = options.featureLevel;
     const auth = new Authenticator(this.secret.rpc, { clusterId, endPoint: this.#endPoint }, clock);
     this.#server = new RpcServer({ auth, clock, logger, tls: this.tls });
-    this.client = new RpcClient({ auth, clock, tls: this.tls, level: options.featureLevel });
+    const electionTimeoutMs = config.electionTimeout;
+    this.client = new RpcClient({
+      auth,
+      clock,
+      tls: this.tls,
+      level: options.featureLevel,
+      electionTimeoutMs,
+    });
     this.calls = withFallbacks(this.client, options.featureLevel);
     this.admission = new Admission({
+      electionTimeoutMs,
       secret: this.secret,
       endPoint: this.#endPoint,
       version: config.version,

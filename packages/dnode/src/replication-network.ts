@@ -97,6 +97,7 @@ export class ReplicationNetwork {
     const { engines, map, clock, files, logger, rpc, identity } = options;
     this.#arbitrator = new KnownArbitrator(files, logger, clock);
     this.#writes = new WriteForwarder({
+      electionTimeoutMs: options.config.electionTimeout,
       vnodes: engines.vnodes,
       clock,
       send: (dnodeId, vgId, parts) => this.send(dnodeId, vgId, parts, 'live'),

@@ -22,7 +22,7 @@ const ROWS = Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8);
 type Write = (vgId: VgId, kind: WriteKind, payload: Uint8Array) => Promise<WriteResult>;
 
 /** Connects dnode 1, the sender, to dnode 2, whose vnodes are implemented by `write`. */
-function pair(write: Write) {
+function pair(write: Write, electionTimeoutMs?: number) {
   const clock = new ManualClock();
   const queue: { to: number; bytes: Uint8Array }[] = [];
   let isFull = false;
@@ -30,6 +30,7 @@ function pair(write: Write) {
     new WriteForwarder({
       vnodes,
       clock,
+      electionTimeoutMs,
       send: (to, vgId, parts) => {
         expect([vgId, to]).toEqual([NO_VGROUP, 3 - self]);
         if (isFull) return false;
@@ -118,6 +119,17 @@ test('a write without a response fails after the deadline', async () => {
   vi.advanceTimersByTime(1_000);
   vi.useRealTimers();
   expect(await write).toMatchObject({ wasSent: true, code: ErrorCode.RPC_TOO_SLOW });
+});
+
+test('the deadline grows with the election timeout', async () => {
+  vi.useFakeTimers();
+  const { sender, clock, drain } = pair(() => Promise.resolve({ version: 1 }), 3000);
+  const write = sender.write(2, VG, 'submit', ROWS);
+  clock.advance(89_000);
+  vi.advanceTimersByTime(1_000);
+  vi.useRealTimers();
+  await drain();
+  expect(await write).toEqual({ version: 1 });
 });
 
 test('a stopping dnode finishes running writes and refuses new ones', async () => {

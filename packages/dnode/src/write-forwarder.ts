@@ -1,4 +1,11 @@
-import { ErrorCode, InFlightMap, TaosError, type Clock, type VgId } from '@tdnode/common';
+import {
+  ErrorCode,
+  InFlightMap,
+  TaosError,
+  scaledTimeoutMs,
+  type Clock,
+  type VgId,
+} from '@tdnode/common';
 import {
   NetworkError,
   type VnodeService,
@@ -31,6 +38,8 @@ export interface WriteForwarderOptions {
   /** The vnodes of this dnode. */
   readonly vnodes: Pick<VnodeService, 'write'>;
   readonly clock: Clock;
+  /** `electionTimeout` of taos.cfg, with which deadlines grow; omitted: its default. */
+  readonly electionTimeoutMs?: number | undefined;
 }
 
 interface PendingWrite {
@@ -52,6 +61,7 @@ interface PendingWrite {
  */
 export class WriteForwarder {
   readonly #options: WriteForwarderOptions;
+  readonly #deadlineMs: number;
   /** By dnode id and request id. */
   readonly #inFlight = new Map<number, InFlightMap<PendingWrite>>();
   #lastRequest = 0;
@@ -63,6 +73,7 @@ export class WriteForwarder {
 
   constructor(options: WriteForwarderOptions) {
     this.#options = options;
+    this.#deadlineMs = scaledTimeoutMs(DEADLINE_MS, options.electionTimeoutMs);
   }
 
   /** Like `VnodeService.write`, on the given dnode. The payload is copied before this returns. */
@@ -75,7 +86,7 @@ export class WriteForwarder {
       inFlight.size < MAX_IN_FLIGHT && this.#options.send(dnodeId, NO_VGROUP, parts);
     if (!isAccepted) return Promise.reject(notAccepted(dnodeId));
     this.#timer ??= setInterval(() => this.#expireWrites(), DEADLINE_CHECK_MS).unref();
-    const deadline = this.#options.clock.monotonic() + DEADLINE_MS;
+    const deadline = this.#options.clock.monotonic() + this.#deadlineMs;
     const waiting = inFlight;
     return new Promise((resolve, reject) =>
       waiting.set(request, { request, resolve, reject, deadline }),
@@ -152,7 +163,7 @@ export class WriteForwarder {
       for (const { request, deadline, reject } of inFlight.values()) {
         if (deadline > now) continue;
         inFlight.take(request);
-        reject(tooSlow(dnodeId));
+        reject(tooSlow(dnodeId, this.#deadlineMs));
       }
       hasPending ||= inFlight.size > 0;
     }
@@ -167,8 +178,8 @@ function notAccepted(dnodeId: number): NetworkError {
   return new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, false, why);
 }
 
-function tooSlow(dnodeId: number): NetworkError {
-  const why = `dnode ${dnodeId} did not answer a write within ${DEADLINE_MS} ms`;
+function tooSlow(dnodeId: number, deadlineMs: number): NetworkError {
+  const why = `dnode ${dnodeId} did not answer a write within ${deadlineMs} ms`;
   return new NetworkError(ErrorCode.RPC_TOO_SLOW, true, why);
 }
 

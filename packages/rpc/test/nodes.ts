@@ -15,6 +15,7 @@ export interface NodeSettings {
   readonly logger?: Logger;
   readonly tls?: TlsOptions;
   readonly maxSockets?: number;
+  readonly electionTimeoutMs?: number;
   /** The cluster's feature level, as a client knows it. */
   readonly level?: number;
   /** Overrides the node's own endpoint, which for a server is `127.0.0.1:port`. */
@@ -62,5 +63,9 @@ export function newClient(settings: NodeSettings = {}): { client: RpcClient; aut
     endPoint: settings.endPoint ?? 'asker:6030',
   };
   const auth = new Authenticator(() => (key === undefined ? [] : [key]), identity, clock);
-  return { client: new RpcClient({ auth, clock, tls: settings.tls, level: () => level }), auth };
+  const { tls, electionTimeoutMs } = settings;
+  return {
+    client: new RpcClient({ auth, clock, tls, level: () => level, electionTimeoutMs }),
+    auth,
+  };
 }

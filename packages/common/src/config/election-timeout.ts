@@ -24,6 +24,6 @@ export function leaderSearchMs(leastMs: number, timeoutMs: number = DEFAULT_MS):
  * Scales `baseMs`, a network timeout that was chosen for the default election timeout, in
  * proportion to the configured election timeout `timeoutMs`. The result is never below `baseMs`.
  */
-export function scaledTimeoutMs(baseMs: number, timeoutMs: number): number {
+export function scaledTimeoutMs(baseMs: number, timeoutMs: number = DEFAULT_MS): number {
   return Math.max(baseMs, Math.round((baseMs * timeoutMs) / DEFAULT_MS));
 }

@@ -13,7 +13,7 @@ import { greet, type GreetResponse, type JoinCaller } from '@tdnode/contracts';
 import { Authenticator, RpcClient, RpcServer, type TlsOptions } from '@tdnode/rpc';
 import { endPointOf } from '../own-end-point.ts';
 
-/** Attempts, of 3 s each, to reach a host that accepts the request but responds too slowly. */
+/** Attempts to reach a host that accepts the request but responds too slowly. */
 const MAX_ATTEMPTS = 10;
 
 /** How long a connection to this dnode's own name may take. Behind NAT it may never complete. */
@@ -45,8 +45,9 @@ export class Neighbours {
 
   /** Returns the identity of the dnode at an endpoint, or undefined if none answers. */
   async identify(peer: string, attempts = MAX_ATTEMPTS): Promise<GreetResponse | undefined> {
-    const { clock, tls, logger } = this.#options;
-    const client = new RpcClient({ auth: this.#auth, clock, tls });
+    const { config, clock, tls, logger } = this.#options;
+    const electionTimeoutMs = config.electionTimeout;
+    const client = new RpcClient({ auth: this.#auth, clock, tls, electionTimeoutMs });
     try {
       return await withRetries(attempts, () => client.call(peer, greet, this.#caller));
     } catch (error) {

@@ -31,12 +31,14 @@ export type Lane = keyof typeof SOCKETS;
  */
 export class Connections {
   readonly #tls: ClientTls | undefined;
+  readonly #connectTimeoutMs: number;
   readonly #pools = new Map<string, Undici.Pool>();
   #loading: Promise<typeof Undici> | undefined;
   #isClosed = false;
 
-  constructor(tls: ClientTls | undefined) {
+  constructor(tls: ClientTls | undefined, connectTimeoutMs = CONNECT_TIMEOUT_MS) {
     this.#tls = tls;
+    this.#connectTimeoutMs = connectTimeoutMs;
   }
 
   /** Sends one request to `fqdn:port`. The caller enforces timeouts through the signal. */
@@ -99,7 +101,11 @@ export class Connections {
     return (options, callback) => {
       if (connect === undefined || ca !== this.#tls?.ca) {
         ca = this.#tls?.ca;
-        connect = undici.buildConnector({ timeout: CONNECT_TIMEOUT_MS, minVersion: 'TLSv1.2', ca });
+        connect = undici.buildConnector({
+          timeout: this.#connectTimeoutMs,
+          minVersion: 'TLSv1.2',
+          ca,
+        });
       }
       return connect(options, callback);
     };

@@ -1,5 +1,5 @@
 import { decode, encode, levelNotReached, malformed } from '@tdnode/codec';
-import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
+import { ErrorCode, TaosError, scaledTimeoutMs, type Clock } from '@tdnode/common';
 import {
   BUILD_LEVEL,
   Level,
@@ -24,7 +24,7 @@ import {
 } from '../auth/authenticator.ts';
 import { MessageTags } from '../auth/message-tags.ts';
 import type { ClientTls } from '../auth/tls.ts';
-import { MAX_CALLS_IN_FLIGHT, MAX_DEADLINE_MS } from '../limits/limits.ts';
+import { CONNECT_TIMEOUT_MS, MAX_CALLS_IN_FLIGHT, MAX_DEADLINE_MS } from '../limits/limits.ts';
 import {
   LEVEL_HEADER,
   PROTOCOL_VERSION,
@@ -45,6 +45,8 @@ export interface RpcClientOptions {
   readonly tls?: ClientTls | undefined;
   /** The cluster's feature level, above which nothing is sent. Omitted: the base level. */
   readonly level?: () => number;
+  /** `electionTimeout` of taos.cfg, with which deadlines grow; omitted: its default. */
+  readonly electionTimeoutMs?: number | undefined;
 }
 
 /** An encoded request. */
@@ -76,6 +78,7 @@ export class RpcClient implements CallClient {
   readonly #clock: Clock;
   readonly #connections: Connections;
   readonly #inFlight = new Map<string, number>();
+  readonly #electionTimeoutMs: number | undefined;
   readonly #hasTls: boolean;
   readonly #level: () => number;
   /**
@@ -86,11 +89,12 @@ export class RpcClient implements CallClient {
   /** The errors created by `drop`. Calls that fail with one are not retried. */
   readonly #dropErrors = new WeakSet<Error>();
 
-  constructor({ auth, clock, tls, level = () => Level.base }: RpcClientOptions) {
+  constructor({ auth, clock, tls, level = () => Level.base, electionTimeoutMs }: RpcClientOptions) {
     this.#level = level;
     this.#auth = auth;
     this.#clock = clock;
-    this.#connections = new Connections(tls);
+    this.#electionTimeoutMs = electionTimeoutMs;
+    this.#connections = new Connections(tls, this.#scaled(CONNECT_TIMEOUT_MS));
     this.#hasTls = tls !== undefined;
   }
 
@@ -102,7 +106,7 @@ export class RpcClient implements CallClient {
     limits: CallLimits = {},
   ): Promise<R> {
     const message = this.#encode(call, request);
-    const deadlineMs = Math.min(limits.deadlineMs ?? call.deadlineMs, MAX_DEADLINE_MS);
+    const deadlineMs = this.#scaled(limits.deadlineMs ?? call.deadlineMs);
     const end = this.#clock.monotonic() + deadlineMs;
     this.#enter(endPoint);
     try {
@@ -160,6 +164,11 @@ export class RpcClient implements CallClient {
     return this.#connections.close();
   }
 
+  /** Deadlines are declared for the default election timeout. A longer one means slower hosts or links. */
+  #scaled(deadlineMs: number): number {
+    return Math.min(scaledTimeoutMs(deadlineMs, this.#electionTimeoutMs), MAX_DEADLINE_MS);
+  }
+
   /** Throws if the call, or a field that the request sets, needs a level that the cluster has not reached. */
   #encode(call: AnyCall, request: unknown): Message {
     if (call.since > this.#level()) throw levelNotReached(call.since);
@@ -207,11 +216,12 @@ export class RpcClient implements CallClient {
     // Streams of the change feed have a limit of their own.
     const target = call.lane === 'feed' ? `the change feed of ${endPoint}` : endPoint;
     this.#enter(target);
+    const deadlineMs = this.#scaled(call.deadlineMs);
     let isLate = false;
     const timer = setTimeout(() => {
       isLate = true;
       controller.abort();
-    }, call.deadlineMs);
+    }, deadlineMs);
     try {
       const response = await this.#send(endPoint, call, message, controller.signal);
       const { statusCode, signature } = response;
@@ -225,7 +235,7 @@ export class RpcClient implements CallClient {
       const bytes = await this.#readVerified(endPoint, response, MAX_SMALL_BYTES);
       throw errorOf(decode(failureShape, bytes));
     } catch (error) {
-      if (isLate) throw tooSlow(endPoint, call.name, call.deadlineMs);
+      if (isLate) throw tooSlow(endPoint, call.name, deadlineMs);
       throw error instanceof TaosError ? error : networkFailure(endPoint, error);
     } finally {
       clearTimeout(timer);

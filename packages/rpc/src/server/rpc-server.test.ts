@@ -377,6 +377,21 @@ test("a call times out, and its handler's signal is aborted", async () => {
   await gone;
 });
 
+test.each([
+  [600, 20],
+  [4000, 80],
+])('with electionTimeout %i, a deadline of 20 ms becomes %i', async (electionTimeoutMs, ms) => {
+  const endPoint = await serve((server) => server.handle(echo, () => new Promise(() => {})));
+  const calling = client({ electionTimeoutMs }).client.call(
+    endPoint,
+    { ...echo, deadlineMs: 20 },
+    { word: 'a' },
+  );
+  expect(await refusalOf(calling)).toMatchObject({
+    detail: `${endPoint} did not answer test.echo within ${ms} ms`,
+  });
+});
+
 test('a refused connection is reported as not sent, and a broken socket as possibly sent', async () => {
   const { client: rpcClient } = client();
   const { server, endPoint } = await listeningServer(() => {});

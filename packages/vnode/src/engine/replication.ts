@@ -1,6 +1,7 @@
 import {
   ErrorCode,
   TaosError,
+  scaledTimeoutMs,
   type Clock,
   type Logger,
   type Random,
@@ -192,8 +193,11 @@ export class EngineReplication {
       query.start();
       return;
     }
-    const { clock, scheduler } = this.#host;
-    const waitMs = vnode.replica.role === 'master' ? LEASE_WAIT_MS : READ_WAIT_MS;
+    const { clock, scheduler, electionTimeoutMs } = this.#host;
+    const waitMs =
+      vnode.replica.role === 'master'
+        ? scaledTimeoutMs(LEASE_WAIT_MS, electionTimeoutMs)
+        : READ_WAIT_MS;
     const arrivedAt = clock.monotonic();
     this.#reads.push({ query, arrivedAt, deadline: arrivedAt + waitMs });
     // A leader's ticks come often enough for its longer deadline.
@@ -230,7 +234,8 @@ export class EngineReplication {
   change(vnode: Vnode, change: MemberChange): Promise<void> {
     const { replica } = vnode;
     const { vgId } = vnode.config;
-    const deadline = this.#host.clock.monotonic() + CHANGE_WAIT_MS;
+    const { clock, electionTimeoutMs } = this.#host;
+    const deadline = clock.monotonic() + scaledTimeoutMs(CHANGE_WAIT_MS, electionTimeoutMs);
     if (replica.role !== 'master') throw vnode.redirect();
     const isDone =
       change.kind === 'transfer' ? change.replicaId === replica.id : isInEffect(replica, change);

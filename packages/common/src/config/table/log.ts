@@ -186,7 +186,7 @@ export const logParameters = {
     600,
     10000,
     'server',
-    'Raft election timeout of vnodes and mnodes. A follower starts an election after one to two timeouts without a message from its leader; a leader without a majority steps down after one. Raise it for slow networks or hosts that pause. Set the same value on all dnodes and the arbitrator; values may differ during a rolling restart.',
+    'Raft election timeout of vnodes and mnodes. A follower starts an election after one to two timeouts without a message from its leader; a leader without a majority steps down after one. Raise it for slow networks or hosts that pause: the deadlines of calls between dnodes grow in proportion. Set the same value on all dnodes and the arbitrator; values may differ during a rolling restart.',
     'ms',
   ),
   diskTimeout: int32(
