@@ -389,7 +389,7 @@ export class Vnode {
     if (isSyncDue) this.#syncDue = Infinity;
     if (this.#isOutOfService) return;
     if (isSyncDue) this.replica.syncLater();
-    this.waiting.expire(now);
+    this.waiting.expire(now, this.#services.replication.electionTimeoutMs);
     // Other replicas have joined, so records can now be rolled back and flushes must wait until
     // they are final.
     if (!this.replica.isAlone && this.store.flushPermittedVersion === Infinity)

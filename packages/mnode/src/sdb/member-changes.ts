@@ -1,12 +1,14 @@
+import { scaledTimeoutMs } from '@tdnode/common';
 import type { MemberChange } from '@tdnode/contracts';
 import { votersAndStandby, type Config, type Refusal, type Replica } from '@tdnode/sync';
 import { notReady } from './refusals.ts';
+import { MNODE_TICK_MS } from './replication.ts';
 
 /**
- * A change that is not committed within this many ticks is rejected with MND_NOT_READY, but may
+ * A change that is not committed within this time is rejected with MND_NOT_READY, but may
  * still commit.
  */
-const TIMEOUT_TICKS = 40;
+const TIMEOUT_MS = 2000;
 
 interface Pending {
   readonly change: MemberChange;
@@ -21,9 +23,11 @@ interface Pending {
  */
 export class MemberChanges {
   readonly #replica: Replica;
+  readonly #timeoutTicks: number;
   #pending: Pending[] = [];
 
-  constructor(replica: Replica) {
+  constructor(replica: Replica, electionTimeoutMs: number | undefined) {
+    this.#timeoutTicks = scaledTimeoutMs(TIMEOUT_MS, electionTimeoutMs) / MNODE_TICK_MS;
     this.#replica = replica;
   }
 
@@ -59,7 +63,7 @@ export class MemberChanges {
 
   tick(): void {
     for (const pending of this.#pending.splice(0)) {
-      if (++pending.ticks < TIMEOUT_TICKS) this.#pending.push(pending);
+      if (++pending.ticks < this.#timeoutTicks) this.#pending.push(pending);
       else pending.reject(notReady('the mnodes have not committed the change yet'));
     }
   }

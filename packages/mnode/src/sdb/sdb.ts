@@ -134,7 +134,7 @@ export class Sdb {
     const gone = lostLog(fs, dir, Math.max(filesVersion, openError === undefined ? 0 : 1));
     if (gone !== undefined) throw gone;
     this.#replica = openReplica(options, this.#machine, () => this.#persistSoon());
-    this.#changes = new MemberChanges(this.#replica);
+    this.#changes = new MemberChanges(this.#replica, options.replication?.electionTimeoutMs);
     try {
       this.#replica.start();
       if (openError !== undefined && this.#replica.isAlone) throw openError; // No peer can send this mnode a checkpoint.

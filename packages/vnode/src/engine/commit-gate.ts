@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError, type Clock, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, scaledTimeoutMs, type Clock, type VgId } from '@tdnode/common';
 import type { Vnode } from '../vnode.ts';
 
 /** How long a result waits for followers that respond but do not write. */
@@ -22,9 +22,11 @@ interface HeldResult {
 export class CommitGate {
   readonly #clock: Clock;
   readonly #find: (vgId: VgId) => Vnode | undefined;
+  readonly #maxWaitMs: number;
   readonly #held = new Map<VgId, HeldResult[]>();
 
-  constructor(clock: Clock, find: (vgId: VgId) => Vnode | undefined) {
+  constructor(clock: Clock, find: (vgId: VgId) => Vnode | undefined, electionTimeoutMs?: number) {
+    this.#maxWaitMs = scaledTimeoutMs(MAX_WAIT_MS, electionTimeoutMs);
     this.#clock = clock;
     this.#find = find;
   }
@@ -35,7 +37,8 @@ export class CommitGate {
     const isSafe = config.options.quorum < 2 || replica.isAlone || version <= replica.commit;
     const queue = this.#held.get(config.vgId);
     if (isSafe && queue === undefined) return release();
-    const held = { store, version, deadline: this.#clock.monotonic() + MAX_WAIT_MS, release, fail };
+    const deadline = this.#clock.monotonic() + this.#maxWaitMs;
+    const held = { store, version, deadline, release, fail };
     if (queue === undefined) this.#held.set(config.vgId, [held]);
     else queue.push(held);
   }

@@ -111,7 +111,7 @@ export class EngineReplication {
   constructor(host: ReplicationHost, dnodeId: number | undefined) {
     this.#host = host;
     this.#dnodeId = dnodeId;
-    this.gate = new CommitGate(host.clock, (vgId) => host.find(vgId));
+    this.gate = new CommitGate(host.clock, (vgId) => host.find(vgId), host.electionTimeoutMs);
     this.#handovers = new Handovers(host);
     this.#feeds = new FeedWaits({
       scheduler: host.scheduler,

@@ -1,4 +1,10 @@
-import { CorruptionError, ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
+import {
+  CorruptionError,
+  ErrorCode,
+  TaosError,
+  errorMessageOf,
+  scaledTimeoutMs,
+} from '@tdnode/common';
 import type { VnodeWrite } from '../vnode-write.ts';
 
 /** Shorter than the 30 s after which another dnode abandons a forwarded write without a reason. */
@@ -60,12 +66,14 @@ export class WaitingWrites {
   }
 
   /** Fails the writes if none has succeeded for `MAX_WAIT_MS`: followers respond, but do not write. */
-  expire(now: number): void {
+  expire(now: number, electionTimeoutMs?: number): void {
     const oldest = this.#writes[0];
     if (oldest !== this.#oldest) this.#oldestSince = now;
     this.#oldest = oldest;
-    if (oldest === undefined || now - this.#oldestSince < MAX_WAIT_MS) return;
-    const detail = `too few replicas have stored the write within ${MAX_WAIT_MS / 1000} s: it may or may not survive`;
+    if (oldest === undefined) return;
+    const maxWaitMs = scaledTimeoutMs(MAX_WAIT_MS, electionTimeoutMs);
+    if (now - this.#oldestSince < maxWaitMs) return;
+    const detail = `too few replicas have stored the write within ${maxWaitMs / 1000} s: it may or may not survive`;
     this.reject(new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, { detail }));
   }
 
