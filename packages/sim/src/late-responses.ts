@@ -22,6 +22,8 @@ export async function checkLateResponses(cluster: Cluster): Promise<void> {
     network.inboundDelays.set(leader.id, ticks * TICK_MS);
     await cluster.run(TICK_MS);
   }
+  // The leader measures the delay, and then gets the longer pledges.
+  await cluster.run(2 * delayTicks * TICK_MS);
 
   for (const id of [...cluster.nodes.keys(), ARBITRATOR]) {
     if (id === leader.id) continue;
