@@ -31,6 +31,8 @@ const LONG = [
   'common/src/time/zone',
   'mnode/src/auth/credentials',
   'mnode/src/balance/moves',
+  'mnode/src/balance/planner',
+  'mnode/src/balance/simulation',
   'mnode/src/cluster/maintenance',
   'mnode/src/durability',
   'mnode/src/sdb/integrity',

@@ -240,7 +240,7 @@ export type { MemoryCaps, MemoryParts } from './resources/memory-plan.ts';
 export type { CpuTimes } from './resources/resources.ts';
 export { release, releaseName } from './launch/release.ts';
 export { threadEntry } from './launch/thread-entry.ts';
-export { combinedSpace } from './disks/combined-space.ts';
+export { CROWDED_DISK_SHARE, combinedSpace } from './disks/combined-space.ts';
 export type { DataDirLine } from './config/load.ts';
 export { electionTicksOf, leaderSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';
 export { cutText } from './text/cut-text.ts';

@@ -7,6 +7,8 @@ import {
 } from '@tdnode/common';
 import type { HostLoad, StatusReport } from '@tdnode/contracts';
 
+type Capacity = NonNullable<StatusReport['capacity']>;
+
 const PERCENT = 100;
 /** CPU and memory are measured at one in this many calls: it takes up to a dozen kernel files. */
 const CALLS_PER_READING = 5;
@@ -18,21 +20,22 @@ const CALLS_PER_READING = 5;
  */
 export class LoadMeter {
   readonly #disks: readonly DiskHealth[];
-  readonly #reserveBytes: number;
+  readonly #capacity: Capacity;
   #before: CpuTimes = systemResources().cpuTimes();
   #usage = { cpu: 0, memory: 0 };
   #calls = 0;
 
   /** In the load, `disks` count as one, which is full if none of them has `reserveBytes` free. */
-  constructor(disks: readonly DiskHealth[], reserveBytes: number) {
+  constructor(disks: readonly DiskHealth[], capacity: Capacity) {
     this.#disks = disks;
-    this.#reserveBytes = reserveBytes;
+    this.#capacity = capacity;
   }
 
-  read(): Pick<StatusReport, 'load' | 'disks'> {
+  read(): Pick<StatusReport, 'load' | 'disks' | 'capacity'> {
     if (this.#calls++ % CALLS_PER_READING === 0) this.#usage = this.#readUsage();
     const disks = this.#disks.map((disk) => disk.status());
-    return { load: { ...this.#usage, disk: this.#usedPercent(disks), bandwidth: 0 }, disks };
+    const load = { ...this.#usage, disk: this.#usedPercent(disks), bandwidth: 0 };
+    return { load, disks, capacity: this.#capacity };
   }
 
   /** A failed or stalled disk must not count as full: at 100, the mnode purges dropped objects. */
@@ -40,7 +43,7 @@ export class LoadMeter {
     const { totalBytes, freeBytes } = combinedSpace(disks);
     if (totalBytes === 0) return 0;
     const isShort = disks.every(
-      (disk) => disk.totalBytes > 0 && disk.freeBytes < this.#reserveBytes,
+      (disk) => disk.totalBytes > 0 && disk.freeBytes < this.#capacity.reserveBytes,
     );
     return isShort ? PERCENT : PERCENT * (1 - freeBytes / totalBytes);
   }

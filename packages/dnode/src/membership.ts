@@ -59,7 +59,7 @@ export interface MembershipOptions {
   readonly streamRuns: ReadonlyMap<number, StreamProgress>;
   /** Likewise for sources and pipes. */
   readonly transferRuns: ReadonlyMap<number, TransferProgress>;
-  readonly load: { read(): Pick<StatusReport, 'load' | 'disks'> };
+  readonly load: { read(): Pick<StatusReport, 'load' | 'disks' | 'capacity'> };
   readonly fitness: () => FitnessReport;
   /** Finds the mnode leader among `candidates()`. */
   readonly finder: LeaderFinder;

@@ -46,6 +46,7 @@ export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(conf
       timezone: config.timezone,
     },
     adjustMaster: config.adjustMaster === 1,
+    autoSplit: config.autoSplit === 1,
     repairDelayMs: config.repairDelay * 1000,
     dropGraceMs: config.dropGrace * 1000,
     splitGraceMs: config.splitGrace * 1000,

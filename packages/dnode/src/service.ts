@@ -554,7 +554,10 @@ export class Dnode {
         },
         streamRuns: this.#options.streamRuns ?? new Map(),
         transferRuns: this.#options.transferRuns ?? new Map(),
-        load: new LoadMeter(disks, config.minimalDataDirGB * GIB),
+        load: new LoadMeter(disks, {
+          reserveBytes: config.minimalDataDirGB * GIB,
+          engines: this.#engines.size,
+        }),
         fitness: () => this.#fitness(),
         finder: new LeaderFinder({ ...this.#leaderFinderOptions(), searchMs: SEARCH_MS }),
         hasSecret: () => !this.#rpc.secret.isMissing,

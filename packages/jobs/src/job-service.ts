@@ -1,5 +1,5 @@
-/** The statements that start, list and kill jobs, and the automatic backups. */
-import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
+/** The statements that start, list and kill jobs, and the automatic backups and splits. */
+import { ErrorCode, ROOT_USER, TaosError, invalidOperation } from '@tdnode/common';
 import type { AdminResult, Session, StoredJob } from '@tdnode/contracts';
 import {
   alterDatabase,
@@ -27,8 +27,7 @@ import { showBackups, verifyBackups } from './backup/inspect.ts';
 import { restoreJob } from './backup/restore.ts';
 import { Jobs, type ListedJob, type NewJob } from './jobs.ts';
 import { recordEnd, recordStart, requireAttemptLeft, type JobOrigin } from './stored-jobs.ts';
-import { Loads } from './vgroups/loads.ts';
-import { balanceDatabase, explainBalance, splitUntil } from './vgroups/rebalance.ts';
+import { balanceDatabase, splitAutomatically, splitUntil } from './vgroups/rebalance.ts';
 import { abandonSplits, requireSplittable, splitVgroup } from './vgroups/split.ts';
 
 const JOB_COLUMNS = [
@@ -51,7 +50,6 @@ export function openJobs(context: Context, signal: AbortSignal): JobService {
 class LeaderJobs implements JobService {
   readonly #context: Context;
   readonly #jobs: Jobs;
-  readonly #loads: Loads;
   readonly #backups: Backups;
   readonly #signal: AbortSignal;
   #hasResumed = false;
@@ -60,7 +58,6 @@ class LeaderJobs implements JobService {
     this.#context = context;
     this.#signal = signal;
     this.#jobs = new Jobs(context.clock, context.logger);
-    this.#loads = new Loads(context.cluster);
     this.#backups = new Backups(context, this.#jobs, signal);
     signal.addEventListener('abort', () => this.#jobs.abandon());
   }
@@ -90,13 +87,8 @@ class LeaderJobs implements JobService {
     if (splits) this.#requireReady();
     await alterDatabase(context, statement, session);
     if (!splits) return done;
-    const run: NewJob['run'] = (job) =>
-      splitUntil(this.#context, job, this.#loads, { name, count });
+    const run: NewJob['run'] = (job) => splitUntil(this.#context, job, { name, count });
     return this.#start(statement, session, { databases: [name], run });
-  }
-
-  explainBalance(db: string | undefined): AdminResult {
-    return explainBalance(this.#context, this.#loads, db);
   }
 
   /** A superuser sees all jobs, others their own. */
@@ -161,8 +153,25 @@ class LeaderJobs implements JobService {
 
   tick(): void {
     this.#resume();
-    this.#loads.sample(this.#context.clock.monotonic());
     this.#backups.tick();
+    this.#startDueSplit();
+  }
+
+  /** Splits load the disks and the mnode leader, so only one database is split at a time. */
+  #startDueSplit(): void {
+    const context = this.#context;
+    const { splits } = context.cluster.planner;
+    const databases = [...stateOf(context).dbs.values()];
+    if (databases.some((db) => splits.isRunning(db))) return;
+    const due = databases.find((db) => splits.isDue(db) && !this.#jobs.firstOn(db.name));
+    if (due === undefined || this.#jobs.isFull) return;
+    const { name } = due;
+    this.#jobs.start({
+      statement: `automatic split of ${name}`,
+      user: ROOT_USER,
+      databases: [name],
+      run: (job) => splitAutomatically(context, job, name),
+    });
   }
 
   /** Starts the jobs that an earlier leader left unfinished, before any new one. */
@@ -213,14 +222,18 @@ class LeaderJobs implements JobService {
         return restoreJob(context, backups, statement, session);
       case 'splitVgroup': {
         const { vgId } = statement;
-        const databases = [requireSplittable(context, vgId).db.name];
-        return { databases, run: (job) => splitVgroup(context, job, { vgId, parts: 2 }) };
+        const { db } = requireSplittable(context, vgId);
+        const run: NewJob['run'] = (job) =>
+          context.cluster.planner.splits.during(db, () =>
+            splitVgroup(context, job, { vgId, parts: 2 }),
+          );
+        return { databases: [db.name], run };
       }
       case 'balanceDatabase': {
         const { name } = dbByName(context, statement.name);
         return {
           databases: [name],
-          run: (job) => balanceDatabase(context, job, this.#loads, name),
+          run: (job) => balanceDatabase(context, job, name),
         };
       }
     }

@@ -66,13 +66,18 @@ export class Jobs {
     this.#logger = logger;
   }
 
+  /** Whether `start` would refuse a new job. */
+  get isFull(): boolean {
+    return this.#unfinished.size >= UNFINISHED_MAX;
+  }
+
   /**
    * Queues a job and returns it immediately. Its id is a timestamp, so that another leader does not
    * reuse it.
    */
   start(order: NewJob): ListedJob {
     const { statement, user, databases } = order;
-    if (order.id === undefined && this.#unfinished.size >= UNFINISHED_MAX)
+    if (order.id === undefined && this.isFull)
       throw new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
         detail: `${UNFINISHED_MAX} jobs are waiting or running; see show jobs`,
       });

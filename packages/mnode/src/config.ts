@@ -12,6 +12,8 @@ export interface MnodeConfig {
   readonly cluster: ClusterParameters;
   /** taos.cfg `adjustMaster`: whether to spread leaders evenly. */
   readonly adjustMaster: boolean;
+  /** taos.cfg `autoSplit`: whether large or busy databases are split by themselves. */
+  readonly autoSplit: boolean;
   /** taos.cfg `repairDelay`: how long a dnode is offline before it is replaced; 0 means never. */
   readonly repairDelayMs: number;
   /** taos.cfg `dropGrace`: how long a drop can be undone; 0 makes drops irreversible. */
@@ -69,6 +71,7 @@ export const defaultMnodeConfig: MnodeConfig = {
   },
   cluster: defaultParameters,
   adjustMaster: true,
+  autoSplit: true,
   repairDelayMs: 600_000,
   dropGraceMs: 0,
   splitGraceMs: 600_000,

@@ -22,6 +22,7 @@ import { showCreateUser } from './show/create-user.ts';
 import { showCreateDatabase } from './show/databases.ts';
 import { describe, showCreateTable } from './show/definition.ts';
 import { alterCluster } from './settings/alter-cluster.ts';
+import { explainBalance } from './show/balance.ts';
 import { show } from './show/show.ts';
 import { explainDrop } from './stored/explain-drop.ts';
 import { recalculate } from './streams/recalculate.ts';
@@ -206,8 +207,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   restore: startJob,
   splitVgroup: startJob,
   balanceDatabase: startJob,
-  explainBalance: (_context, { name }, _session, { leadership }) =>
-    leadership.jobs.explainBalance(name),
+  explainBalance: (context, { name }) => explainBalance(context, name),
 
   select: refuse,
   showTags: refuse,

@@ -20,18 +20,19 @@ export { MESSAGE_EVENTS, type AlertStore, type AlertTransition } from './alerts/
 export { alertKey, sizeOfAlert } from './sdb/alert-state.ts';
 
 // For package jobs, which works on the leader's state.
-export { chooseReplicas } from './allocate/replicas.ts';
-export { hasDiskSpace, placementScore } from './balance/score.ts';
-export { pickSpread, spreadGain, type ZoneOf } from './balance/zones.ts';
-export { zonesOf } from './sdb/dnode-marks.ts';
+export { planNewVgroups, type VgroupsRequest } from './allocate/new-vgroups.ts';
+export { leastReplicas } from './allocate/replicas.ts';
+export { NO_SPLITS, forecast, splitsInto } from './balance/forecast.ts';
+export { roomText } from './balance/space.ts';
+export { isSpread, spreadRecords } from './sdb/spread.ts';
 export { alterDatabase, dbByName, done, requireFreeDbName } from './catalog/databases.ts';
 export { requireNoCopy } from './catalog/drop-vgroup.ts';
-export { placeableDnodes } from './catalog/place.ts';
 export { checkTableName, nameTaken } from './catalog/tables.ts';
 export { vnodeConfig } from './cluster/cluster-context.ts';
 export {
   allVgroups,
   replicasLeaderFirst,
+  dnodesWithDiskSpace,
   findVgroup,
   leaderOf,
   unavailabilityOf,
@@ -64,7 +65,6 @@ export {
   NO_MARKS,
   isHidden,
   shownVgroups,
-  newMove,
   schemaOfTable,
   ownKeepOf,
   type DbState,

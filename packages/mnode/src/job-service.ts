@@ -24,7 +24,6 @@ export interface JobService {
   start(statement: JobStatement, session: Session): AdminResult;
   /** `alter database … vgroups n`, which may start a job; its options are changed in the statement's `context`. */
   alterVgroups(context: Context, statement: AlterDatabase, session: Session): Promise<AdminResult>;
-  explainBalance(db: string | undefined): AdminResult;
   show(id: string | undefined, session: Session): AdminResult;
   kill(id: number, session: Session): AdminResult;
   showBackups(session: Session): Promise<AdminResult>;
@@ -41,7 +40,7 @@ export interface JobService {
    * Abandons the unfinished splits that have no running job, such as those of an earlier leader.
    */
   abandonSplits(): Promise<void>;
-  /** Samples the load, and starts the backups that are due. To be called about once a second. */
+  /** Starts the backups and splits that are due. To be called about once a second. */
   tick(): void;
 }
 

@@ -133,6 +133,7 @@ export class Vnode {
   hasWork = true;
   readonly #flusher = new Flusher(this);
   #syncDue = Infinity;
+  #writtenRows = 0;
 
   /** Opens the vnode in `folder` and replays its WAL. Throws CorruptionError or a disk error. */
   static open(services: VnodeServices, folder: string, config: VnodeConfig): Vnode {
@@ -235,6 +236,7 @@ export class Vnode {
     if (group.mode !== 'insert' && !this.meta.hasCorrections)
       this.metaStore.apply(version, encodeChanges([{ kind: 'corrected' }]));
     this.store.append(version, group, tids);
+    this.#writtenRows += group.rows;
     this.recentChanges.noteRows(version, group);
   }
 
@@ -454,6 +456,11 @@ export class Vnode {
       logRecords: this.replica.lastVersion - this.replica.firstVersion + 1,
       commits: stats.flushes,
       duplicates: this.duplicates.counts,
+      usage: {
+        writtenRows: this.#writtenRows,
+        memoryRows: stats.memoryRows,
+        memoryBytes: stats.memoryBytes,
+      },
       compactionBacklog: stats.compactionBacklog,
       ...(stats.lastFlushMs === undefined ? {} : { lastCommitMs: stats.lastFlushMs }),
       replication: replicationStats(this.replica),

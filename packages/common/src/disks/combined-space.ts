@@ -10,3 +10,6 @@ export function combinedSpace(
     freeBytes: distinct.reduce((sum, disk) => sum + disk.freeBytes, 0),
   };
 }
+
+/** A disk of which this share is used gets new vnodes only if no other can take them. */
+export const CROWDED_DISK_SHARE = 0.8;

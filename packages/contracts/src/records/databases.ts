@@ -100,6 +100,8 @@ export const databaseRecords = {
   /** Creates a database, or replaces its options. */
   putDb: variant(6, { name: string, created: f64, options }),
   setAutomaticReplica: variant(87, { db: string, replica: u8 }, { since: Level.monitorReplicas }),
+  /** From now on, the database is evened out by its load instead of by scores. */
+  markSpread: variant(88, { db: string }, { since: Level.spreading }),
   dropDb: variant(7, { name: string, vgIds: list(u32) }),
   /** The grants on the database follow it. */
   renameDb: variant(94, { name: string, newName: string }, { since: Level.renames }),

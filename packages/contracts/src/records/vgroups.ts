@@ -63,8 +63,8 @@ const marks = struct({
   parent: u32,
   parentVersion: f64,
   /**
-   * Set when `balance database` placed it. Score-based balancing does not move it while
-   * `nextDnodeId` has this value.
+   * Below `Level.spreading`, `balance database` sets it to `nextDnodeId`. Any value but 0 has the
+   * effect of `markSpread`.
    */
   pinnedAt: u32,
   /** The lost vgroup that it was restored in place of. */

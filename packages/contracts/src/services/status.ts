@@ -116,6 +116,8 @@ const report = struct({
   settings: advisory(Level.clusterSettings, settingsReport),
   /** Omitted by the only dnode of a cluster. */
   fitness: advisory(Level.leaderFitness, fitness),
+  /** Its `minimalDataDirGB`, and its number of engine threads. */
+  capacity: advisory(Level.spreading, struct({ reserveBytes: f64, engines: count })),
 });
 export type StatusReport = TypeOf<typeof report>;
 

@@ -60,6 +60,15 @@ const retainedLog = struct({
 });
 export type RetainedLogReport = TypeOf<typeof retainedLog>;
 
+/** What the balancer needs besides the size of the files. */
+const usage = struct({
+  /** Rows that it has applied since it was opened, including those that replace others. */
+  writtenRows: count,
+  /** What it has not flushed yet. */
+  memoryRows: count,
+  memoryBytes: count,
+});
+
 /** The statistics of one replica. */
 export const vnodeStats = struct({
   db: text(255),
@@ -89,6 +98,7 @@ export const vnodeStats = struct({
   retainedLog: advisory(Level.retainedLog, retainedLog),
   /** Rows that it discarded as the leader since it was opened, and those that it did not look up. */
   duplicates: advisory(Level.duplicateRules, struct({ discarded: count, unchecked: count })),
+  usage: advisory(Level.spreading, usage),
 });
 export type VnodeStats = TypeOf<typeof vnodeStats>;
 
@@ -120,5 +130,7 @@ export const vnodeReport = struct({
   isSilent: advisory(Level.diskHealth, bool),
   /** The database in its configuration, which is outdated if it has missed a rename. */
   db: advisory(Level.renames, name),
+  /** Only leaders report it. */
+  usage: advisory(Level.spreading, usage),
 });
 export type VnodeReport = TypeOf<typeof vnodeReport>;

@@ -31,9 +31,9 @@ import {
   expiryRecords,
   feedRecords,
   fillRecord,
-  hasDiskSpace,
+  isSpread,
   levelInForce,
-  placeableDnodes,
+  dnodesWithDiskSpace,
   requireFreeDbName,
   restoredCopyRecords,
   restoredTransfer,
@@ -58,7 +58,7 @@ import {
 import { describePaused, describeStored, isTransferKind, parseView } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
 import {
-  placeVgroups,
+  restoredLoad,
   seedCatalog,
   type NewVgroup,
   type NewVgroups,
@@ -101,8 +101,6 @@ export class DatabaseRestore implements RestorePart {
   readonly #job: Job;
   readonly #order: RestoreRequest;
   readonly #options: DbOptions;
-  /** The replicas that are built now. */
-  readonly #copies: number;
   /** The new vgroups, by old vgroup id. */
   readonly #vgroups = new Map<number, NewVgroup>();
   /** The new schemas, by their counterparts in the selection. */
@@ -126,7 +124,7 @@ export class DatabaseRestore implements RestorePart {
     this.#level = levelInForce(stateOf(context));
     this.#checkRollups();
     const options = this.#storable((order.target ?? order.point.db).options);
-    const dnodes = Math.max(1, placeableDnodes(context).filter(hasDiskSpace).length);
+    const dnodes = Math.max(1, dnodesWithDiskSpace(context.cluster).length);
     const members = [...stateOf(context).dnodes.values()].filter(
       ({ isDropping }) => !isDropping,
     ).length;
@@ -134,15 +132,10 @@ export class DatabaseRestore implements RestorePart {
     const possible = dnodes >= options.quorum ? members : dnodes;
     const replica =
       order.target === undefined ? Math.min(options.replica, possible) : options.replica;
-    this.#copies = order.target === undefined ? Math.min(replica, dnodes) : replica;
     this.#options = { ...options, replica, quorum: Math.min(options.quorum, replica) };
     if (replica < options.replica)
       this.remarks.push(
         `${order.name} has replica ${replica} instead of ${options.replica}, for lack of dnodes`,
-      );
-    else if (this.#copies < replica)
-      this.remarks.push(
-        `${order.name} has ${this.#copies} of its ${replica} replicas until more dnodes are online`,
       );
   }
 
@@ -216,7 +209,18 @@ export class DatabaseRestore implements RestorePart {
     for (const table of selection.tables) byVgroup.get(table.vgId)!.push(table);
     const used = [...byVgroup].filter(([, tables]) => tables.length > 0);
     for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
-    const places = placeVgroups(this.#context, used.length, this.#copies);
+    const { replica, quorum } = this.#options;
+    const places = building.place({
+      db: { name, replica, isSpread: isSpread(this.#order.target ?? point.db) },
+      loads: used.map(([vgId, { length }]) => restoredLoad(length, point.sourceOf(vgId).files)),
+      least: quorum,
+      purpose: 'restore',
+    });
+    const copies = Math.min(replica, ...places.map(({ length }) => length));
+    if (copies < replica)
+      this.remarks.push(
+        `${name} has ${copies} of its ${replica} replicas until more dnodes are online`,
+      );
     const positions = uidPositions(selection, this.#level >= Level.restoredIds);
     let uids = ([...positions.values()].at(-1) ?? -1) + 1;
     for (const uid of point.db.transfers.keys()) positions.set(uid, uids++);
@@ -327,6 +331,13 @@ export class DatabaseRestore implements RestorePart {
       `table comments are left out, because they need feature level ${Level.tableComments}`,
     );
     return [];
+  }
+
+  /** Otherwise the scores would gather the vgroups of a database that was spread. */
+  #spreadRecords(): SdbRecord[] {
+    const { point, name, target } = this.#order;
+    const isKept = target === undefined && isSpread(point.db) && this.#level >= Level.spreading;
+    return isKept ? [{ kind: 'markSpread', db: name }] : [];
   }
 
   /** The options count from now, or else the tables of an old backup would be dropped at once. */
@@ -517,6 +528,7 @@ export class DatabaseRestore implements RestorePart {
       { kind: 'putTables', db, rows },
       ...this.#commentRecords(),
       ...this.#expiryRecords(created),
+      ...this.#spreadRecords(),
       ...(target === undefined ? feedRecords(db, this.#feed) : this.#copyRecords(target)),
       ...this.#statementRecords(),
       ...this.#pipeNoteRecords(),

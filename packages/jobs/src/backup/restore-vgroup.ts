@@ -10,10 +10,9 @@ import {
   commentRecords,
   encodeTableRows,
   findVgroup,
-  hasDiskSpace,
+  isSpread,
   inflowResetRecords,
   nameTaken,
-  placeableDnodes,
   requireNoCopy,
   restoredTableRecords,
   schemaChange,
@@ -29,7 +28,7 @@ import {
 import { describeStored } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
 import {
-  placeVgroups,
+  restoredLoad,
   seedCatalog,
   type NewVgroup,
   type NewVgroups,
@@ -150,10 +149,15 @@ export class VgroupRestore implements RestorePart {
     this.#job.totalBytes += point.sizeOf(point.sourceOf(oldId));
     this.#job.message = `reading vgroup ${this.#lostId}`;
     const { replica, quorum } = db.options;
-    // The balancer adds the other replicas, but writes need a quorum at once.
-    const dnodes = placeableDnodes(context).filter(hasDiskSpace).length;
-    const copies = Math.max(quorum, Math.min(replica, dnodes));
-    const vgroup = (await building.reserve(placeVgroups(context, 1, copies))).vgroups[0]!;
+    const places = building.place({
+      db: { name: db.name, replica, isSpread: isSpread(db) },
+      loads: [restoredLoad(this.#tables.length, point.sourceOf(oldId).files)],
+      // The balancer adds the other replicas, but writes need a quorum at once.
+      least: quorum,
+      purpose: 'restore',
+    });
+    const vgroup = (await building.reserve(places)).vgroups[0]!;
+    const copies = vgroup.replicas.length;
     if (copies < replica)
       this.remarks.push(`it has ${copies} of its ${replica} replicas until more dnodes are online`);
     await sendImage(this.#job, { point, oldId }, vgroup, db.options);

@@ -19,26 +19,38 @@ import {
 } from '@tdnode/contracts';
 import {
   NO_MARKS,
-  chooseReplicas,
   commit,
-  hasDiskSpace,
+  dnodesWithDiskSpace,
   normalTableChanges,
-  placeableDnodes,
+  planNewVgroups,
+  roomText,
   schemaChange,
   stateOf,
   type Context,
   type SchemaDefinition,
+  type VgroupsRequest,
 } from '@tdnode/mnode';
 import type { Job } from '../jobs.ts';
 
-/** The least loaded dnodes with free disk space for each of `count` vgroups. Throws if there are too few. */
-export function placeVgroups(context: Context, count: number, replica: number): number[][] {
-  const dnodes = placeableDnodes(context).filter(hasDiskSpace);
-  const places = chooseReplicas(dnodes, count, replica, context.config.cluster.mnodeEqualVnodeNum);
-  if (places !== undefined) return places;
-  throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
-    detail: `a new vgroup needs ${replica} dnodes, and ${dnodes.length} are online with free disk space`,
-  });
+/** New vgroups that begin as copies. */
+export type CopiesRequest = VgroupsRequest & Required<Pick<VgroupsRequest, 'purpose'>>;
+
+/** The load of a vgroup that is restored from a snapshot. The WAL after it shrinks to an unknown size, and is left out. */
+export function restoredLoad(
+  tables: number,
+  files: readonly Pick<ImageFile, 'size'>[],
+): VgroupsRequest['loads'][number] {
+  const bytes = files.reduce((sum, { size }) => sum + size, 0);
+  return { tables, bytes, copyBytes: bytes, rowsPerSecond: 0 };
+}
+
+function noPlace({ loads, least, purpose }: CopiesRequest, online: number): TaosError {
+  const bytes = loads.reduce((sum, { copyBytes }) => sum + copyBytes, 0);
+  const detail =
+    online < least
+      ? `a new vgroup needs ${least} dnodes, and ${online} are online with free disk space`
+      : `too few dnodes have ${roomText(bytes, purpose)}: free some space, or add a dnode`;
+  return new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, { detail });
 }
 
 /** A table that a seed keeps. */
@@ -161,11 +173,35 @@ export class NewVgroups {
   readonly #context: Context;
   readonly #job: Job;
   readonly #vgroups: NewVgroup[] = [];
+  /** The ends of their reservations of disk space. */
+  readonly #releases: (() => void)[] = [];
   #mayBeCommitted = false;
 
   constructor(context: Context, job: Job) {
     this.#context = context;
     this.#job = job;
+  }
+
+  /**
+   * Chooses the dnodes of each vgroup, and sets their space aside. It takes `planned` if all of those
+   * dnodes can still take a replica. Throws if too few can.
+   */
+  place(request: CopiesRequest, planned: readonly number[] = []): number[][] {
+    const { cluster } = this.#context;
+    const input = cluster.planner.input();
+    const usable = dnodesWithDiskSpace(cluster)
+      .map(({ id }) => id)
+      .filter((id) => !cluster.liveness.of(id).isDisconnected);
+    const candidates = usable.filter((id) => planned.includes(id));
+    // Replicas are left out for dnodes that are down, but not for those that are full.
+    const least = Math.max(request.least, Math.min(request.db.replica, usable.length));
+    const places =
+      planNewVgroups(input, { ...request, candidates, least: request.db.replica }) ??
+      planNewVgroups(input, { ...request, candidates: usable, least });
+    if (places === undefined) throw noPlace(request, usable.length);
+    for (const [i, { copyBytes }] of request.loads.entries())
+      for (const id of places[i]!) this.#releases.push(cluster.planner.reserve(id, copyBytes));
+    return places;
   }
 
   /** Reserves ids for a vgroup on each of `places`, and `uids` consecutive table uids. */
@@ -222,6 +258,7 @@ export class NewVgroups {
   async close(): Promise<void> {
     const { cluster, commands, images, logger } = this.#context;
     for (const { vgId } of this.#vgroups) cluster.building.delete(vgId);
+    for (const release of this.#releases) release();
     if (this.#mayBeCommitted) return;
     const remove = async (id: number, vgId: VgId): Promise<void> => {
       try {

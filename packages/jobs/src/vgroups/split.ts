@@ -24,6 +24,8 @@ import {
   changeRecord,
   commit,
   findVgroup,
+  isSpread,
+  leastReplicas,
   marksRecord,
   schemaChange,
   schemaOfTable,
@@ -36,8 +38,8 @@ import { printTableName } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
 import {
   NewVgroups,
-  placeVgroups,
   seedCatalog,
+  type CopiesRequest,
   type NewVgroup,
   type SeedTable,
 } from './new-vgroups.ts';
@@ -54,7 +56,7 @@ export interface SplitRequest {
   readonly vgId: number;
   /** One in this many tables moves. */
   readonly parts: number;
-  /** The dnodes to which the new vgroup is pinned. If omitted, it goes to the least loaded ones. */
+  /** The dnodes that a plan has chosen for the new vgroup. If omitted, it goes to the least loaded ones. */
   readonly replicas?: readonly number[];
 }
 
@@ -89,12 +91,12 @@ export async function splitVgroup(
   order: SplitRequest,
 ): Promise<string> {
   for (let attempt = 1; ; attempt++) {
-    const { db } = requireSplittable(context, order.vgId);
-    const replicas = order.replicas ?? placeVgroups(context, 1, db.options.replica)[0]!;
+    const place = requireSplittable(context, order.vgId);
     const building = new NewVgroups(context, job);
-    const { lastSplit } = requireVgroup(context, order.vgId).vgroup.marks;
+    const places = building.place(requestFor(context, place, order.parts), order.replicas);
+    const { lastSplit } = place.vgroup.marks;
     try {
-      const { vgroups } = await building.reserve([replicas]);
+      const { vgroups } = await building.reserve(places);
       const work = { context, job, order, building, target: vgroups[0]! };
       return await withSnapshots(context, job, (take) => split(work, take));
     } catch (error) {
@@ -110,6 +112,23 @@ export async function splitVgroup(
       await closing;
     }
   }
+}
+
+/** The new vgroup takes a part of the load, but begins as a copy of the whole. */
+function requestFor(context: Context, { db, vgroup }: VgroupPlace, parts: number): CopiesRequest {
+  const whole = context.cluster.planner.meter.of(db)[db.vgroups.indexOf(vgroup)]!;
+  const load = {
+    tables: whole.tables / parts,
+    bytes: whole.bytes / parts,
+    rowsPerSecond: whole.rowsPerSecond / parts,
+    copyBytes: whole.copyBytes,
+  };
+  return {
+    db: { name: db.name, replica: db.options.replica, isSpread: isSpread(db) },
+    loads: [load],
+    least: leastReplicas(db.options),
+    purpose: 'required',
+  };
 }
 
 interface Split {
@@ -226,8 +245,7 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
     );
   const normals = [...schemas].filter(({ isStable: isSupertable }) => !isSupertable);
   const current = normals.map(({ uid }) => db.schemaByUid.get(uid)!);
-  const pinnedAt = order.replicas === undefined ? 0 : stateOf(context).nextDnodeId;
-  const marks = { parent: order.vgId, parentVersion: version - 1, needsCompaction: true, pinnedAt };
+  const marks = { parent: order.vgId, parentVersion: version - 1, needsCompaction: true };
   await building.commit([
     ...target.records(db.name, marks, [...db.supertables.values(), ...current].map(schemaChange)),
     {

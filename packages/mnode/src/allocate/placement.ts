@@ -1,7 +1,7 @@
 /**
  * Pure placement of new tables in vgroups.
  *
- * A database with the option `vgroups` is filled evenly (`planEvenPlacement`). In any other,
+ * A spread database (sdb/spread.ts) is filled evenly (`planEvenPlacement`). In any other,
  * vgroups fill strictly in order, starting with the one that took the last table. When all are
  * full, a vgroup is added. Once the vgroup limit is reached, the capacity of all vgroups grows and
  * filling restarts at the first. Capacity that dropped tables have freed in other vgroups is reused

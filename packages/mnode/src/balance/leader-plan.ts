@@ -2,11 +2,14 @@
  * Pure planning of who leads the vgroups and the mnodes. The first rule that applies decides:
  * - A dnode that is drained, starved or cut off from another gives up leading.
  * - A vgroup goes to its fixed leader, if it has one.
- * - With `adjustMaster 1`, the other vgroups even out the number of leaders per dnode.
+ * - With `adjustMaster 1`, the other vgroups even out the leaders: a spread database by its load,
+ *   and the rest by the number of all leaders per dnode.
  */
 import type { ReplicaGroup } from '../cluster/replica-groups.ts';
 import { MNODE_VGID } from '../sdb/replication.ts';
 import { mayLead, maySucceed, type BalanceDnode } from './eligibility.ts';
+import type { Layout } from './layout.ts';
+import { planSpreadLeaders } from './leader-spread.ts';
 import { planLeaderTransfer, type LeaderTransfer, type LedVgroup } from './leader-transfer.ts';
 import { highestBy } from './rank.ts';
 import type { Follower } from './steady-followers.ts';
@@ -14,6 +17,7 @@ import type { Follower } from './steady-followers.ts';
 export interface LeaderInput {
   readonly dnodes: readonly BalanceDnode[];
   readonly groups: readonly ReplicaGroup[];
+  readonly layout: Layout;
   /** Whether a follower has been in sync for a while. */
   readonly isSteady: (follower: Follower) => boolean;
   readonly hasArbitrator: boolean;
@@ -51,7 +55,7 @@ class LeaderPlanner {
     return [{ vgId, from, to }];
   }
 
-  /** Returns at most one transfer, and none while a vnode moves. */
+  /** Returns the next step towards even leaders, and none while a vnode moves. */
   balancing(): LeaderTransfer[] {
     const vgroups = this.#input.groups.filter(({ vgId }) => vgId !== MNODE_VGID);
     if (vgroups.some(({ moving }) => moving.length > 0)) return [];
@@ -61,7 +65,14 @@ class LeaderPlanner {
       const followers = leader === chosenLeader ? [] : this.#steadyFollowers(group);
       return [{ vgId, preferredLeader: replicas[0]!, leader, followers }];
     });
-    const transfer = planLeaderTransfer(led);
+    const { layout } = this.#input;
+    const byLoad = planSpreadLeaders(layout, led);
+    if (byLoad.length > 0) return byLoad;
+    const spread = layout.allPieces().filter(({ db }) => db.isSpread);
+    const staying = new Set(spread.map(({ vgroup }) => vgroup.vgId));
+    const transfer = planLeaderTransfer(
+      led.map((vgroup) => (staying.has(vgroup.vgId) ? { ...vgroup, followers: [] } : vgroup)),
+    );
     return transfer === undefined ? [] : [transfer];
   }
 

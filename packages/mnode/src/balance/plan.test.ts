@@ -1,16 +1,31 @@
 /** Checks where vnodes end up and that they stay there, by applying plans until none is left. */
 import { seededRandom } from '@tdnode/common';
 import { expect, test } from 'vitest';
-import { chooseReplicas } from '../allocate/replicas.ts';
+import { planNewVgroups } from '../allocate/new-vgroups.ts';
 import { balanceDnode as dnode } from '../testing/balance-dnode.ts';
 import type { BalanceDnode } from './eligibility.ts';
 import {
-  MOVES_PER_DNODE,
-  planBalance,
-  type BalanceInput,
-  type BalanceVgroup,
-  type MoveGoal,
-} from './plan.ts';
+  balanceDatabase,
+  balanceInput,
+  balanceVgroup,
+  withDisk,
+} from '../testing/balance-input.ts';
+import { MOVES_PER_DNODE } from './draft.ts';
+import type * as planned from './input.ts';
+import { Layout } from './layout.ts';
+import { planBalance as planLayout } from './plan.ts';
+
+/** Each vgroup here is a database of its own, with `wanted` replicas. */
+type BalanceVgroup = planned.BalanceVgroup & { wanted: number; isSpread?: boolean };
+type BalanceInput = { dnodes: BalanceDnode[]; vgroups: BalanceVgroup[]; isBalancing: boolean };
+
+function planBalance({ dnodes, vgroups, isBalancing }: BalanceInput) {
+  const databases = vgroups.map(({ wanted, isSpread = false, ...one }) =>
+    balanceDatabase([one], { name: `d${one.vgId}`, replica: wanted, isSpread, isBalancing }),
+  );
+  const moves = planLayout(Layout.of(balanceInput(dnodes, databases)));
+  return moves.map(({ vgId, target, source }) => ({ vgId, target, source }));
+}
 
 const idle = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
 
@@ -19,8 +34,7 @@ function vgroup(
   replicas: number[],
   more: Partial<BalanceVgroup> = {},
 ): BalanceVgroup {
-  const usual = { bytes: 0, wanted: replicas.length, move: undefined, lost: [], strays: [] };
-  return { vgId, replicas, leader: replicas[0], ...usual, ...more };
+  return { wanted: replicas.length, ...balanceVgroup(vgId, replicas, more) };
 }
 
 const many = (count: number, replicas: number[]): BalanceVgroup[] =>
@@ -31,10 +45,13 @@ function inputOf(
   vgroups: BalanceVgroup[],
   isBalancing = true,
 ): BalanceInput {
-  return { dnodes, vgroups, isBalancing, mnodeEqualVnodeNum: 4 };
+  return { dnodes, vgroups, isBalancing };
 }
 
-function moved({ replicas, ...rest }: BalanceVgroup, { target, source }: MoveGoal): BalanceVgroup {
+function moved(
+  { replicas, ...rest }: BalanceVgroup,
+  { target, source }: planned.MoveGoal,
+): BalanceVgroup {
   const after = replicas.filter((id) => id !== source);
   if (target !== 0) after.push(target);
   return { ...rest, replicas: after, leader: after[0], lost: [], strays: [], move: undefined };
@@ -172,11 +189,25 @@ const scripts: readonly {
     moves: 1,
   },
   {
-    name: 'a dnode with a nearly full disk is emptied',
-    dnodes: [dnode(1, { load: { ...idle, disk: 85 } }), dnode(2)],
-    vgroups: many(4, [1]),
-    vnodes: [0, 4],
-    moves: 4,
+    name: 'disks at 76, 76 and 81 % cause no move',
+    dnodes: [76, 76, 81].map((used, i) => dnode(i + 1, withDisk(100, used))),
+    vgroups: Array.from({ length: 12 }, (_, i) => vgroup(i + 2, [1 + (i % 3)], { bytes: 12 })),
+    vnodes: [4, 4, 4],
+    moves: 0,
+  },
+  {
+    name: 'vnodes stay on a disk that other files have filled',
+    dnodes: [dnode(1, withDisk(1e6, 9e5)), dnode(2, withDisk(1e6, 0))],
+    vgroups: [vgroup(2, [1], { bytes: 9 }), vgroup(3, [2], { bytes: 9 })],
+    vnodes: [1, 1],
+    moves: 0,
+  },
+  {
+    name: 'small vnodes still spread over dnodes that share a nearly full disk',
+    dnodes: [1, 2].map((id) => dnode(id, withDisk(1e6, 9.5e5))),
+    vgroups: [vgroup(2, [1], { bytes: 9 }), vgroup(3, [1], { bytes: 9 })],
+    vnodes: [1, 1],
+    moves: 1,
   },
   {
     name: 'high CPU load triggers no moves, since moves cause CPU load',
@@ -253,16 +284,7 @@ test('a repair is limited in rate, and waits for a busy dnode in the right zone'
 });
 
 test('a repair copies only what fits, and never just removes a replica', () => {
-  const disk = {
-    folder: '/',
-    state: 'ok',
-    reason: '',
-    totalBytes: 900,
-    freeBytes: 500,
-    errors: 0,
-    probeMs: 0,
-  } as const;
-  const dnodes = [dnode(1), dnode(2), dnode(3, dead), dnode(4, { disks: [disk] })];
+  const dnodes = [dnode(1), dnode(2), dnode(3, dead), dnode(4, withDisk(1000, 650))];
   const vgroups = [300, 200, 100, 50].map((bytes, i) => vgroup(i + 2, [1, 2, 3], { bytes }));
   expect(planBalance(inputOf(dnodes, vgroups)).map(({ vgId }) => vgId)).toEqual([3, 5]);
   expect(planBalance(inputOf(dnodes.slice(0, 3), vgroups))).toEqual([]);
@@ -303,14 +325,41 @@ test('on random clusters, new and moved vgroups span as many zones as they can, 
     const vgroups = Array.from({ length: upTo(20) }, (_, i) => {
       const replicas = ids.toSorted(() => random.next() - 0.5).slice(0, 1 + upTo(3));
       if (upTo(3) === 0) replicas.push(20);
-      return vgroup(i + 2, replicas, { wanted: 1 + upTo(3), isPinned: upTo(4) === 0 });
+      return vgroup(i + 2, replicas, { wanted: 1 + upTo(3), isSpread: upTo(4) === 0 });
     });
     const end = settle(inputOf(dnodes, vgroups, upTo(2) === 0));
     for (const { replicas, wanted } of end.vgroups) expectSpread(replicas, wanted);
 
     const replica = 1 + upTo(3);
-    const placeable = sound.map((one) => ({ ...one, vnodes: upTo(9), leaders: 0 }));
-    for (const replicas of chooseReplicas(placeable, 3, replica, 4)!)
+    const db = { name: 'new', replica, isSpread: upTo(2) === 0 };
+    const input = balanceInput(dnodes, [balanceDatabase(end.vgroups, { isSpread: false })]);
+    for (const replicas of planNewVgroups(input, { db, loads: many(3, []), least: replica })!)
       expectSpread(replicas, replica);
   }
 });
+
+test('a full disk sheds the smallest vnode that is enough, and only to a disk that stays uncrowded', () => {
+  const vgroups = [30, 8, 2].map((bytes, i) => vgroup(i + 2, [1], { bytes }));
+  const planWith = (used: number) => {
+    const other = dnode(2, { ...withDisk(100, used), hasMnode: true });
+    return planBalance(inputOf([dnode(1, withDisk(100, 90)), other], vgroups)).map(
+      ({ vgId }) => vgId,
+    );
+  };
+  expect([10, 75, 79].map(planWith)).toEqual([[3], [4], []]);
+});
+
+test.each([
+  ['a dropped dnode', { isDropping: true }, 1],
+  ['a raised replica count', {}, 2],
+])(
+  'the copies for %s stop at the limit of their target, and at its reserve',
+  (_, first, wanted) => {
+    const vgroups = [2, 3, 4, 5].map((vgId) => vgroup(vgId, [1], { bytes: 10, wanted }));
+    const copiesWith = (reserveBytes: number) => {
+      const target = dnode(2, { ...withDisk(100, 65), reserveBytes });
+      return planBalance(inputOf([dnode(1, first), target], vgroups)).length;
+    };
+    expect([0, 20].map(copiesWith)).toEqual([2, 1]);
+  },
+);

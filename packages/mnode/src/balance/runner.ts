@@ -3,37 +3,31 @@ import { dnodeOf, nextIncarnation, type VgId } from '@tdnode/common';
 import type { MemberChange, SdbRecord, VgroupMembers, VnodeReport } from '@tdnode/contracts';
 import type { ClusterContext } from '../cluster/cluster-context.ts';
 import { planMnodes, type MnodeCandidate } from '../cluster/mnode-plan.ts';
-import { obstacleTo } from '../cluster/obstacles.ts';
+import { obstacleTo, type PlannedView } from '../cluster/obstacles.ts';
 import { replicaGroups } from '../cluster/replica-groups.ts';
 import {
   MNODE_VGID,
-  allVgroups,
   balanceDnodes,
-  balanceVgroups,
-  dnodesAwaitingDisk,
   findVgroup,
-  isMissing,
   leaderOf,
   memberOn,
   replicasAfter,
   vnodeCount,
-  type ClusterView,
   type VgroupPlace,
 } from '../cluster/view.ts';
 import { newMove } from '../sdb/db-state.ts';
 import { mnodeReplicaId } from '../sdb/state.ts';
+import type { PlannedMove } from './input.ts';
+import type { Layout } from './layout.ts';
 import { planLeaders } from './leader-plan.ts';
 import type { LeaderTransfer } from './leader-transfer.ts';
 import { logDeferred } from './log-deferred.ts';
 import { MoveDriver } from './move-driver.ts';
-import { planBalance } from './plan.ts';
+import { Planner } from './planner.ts';
 import { SteadyFollowers } from './steady-followers.ts';
 
 /** Lengthens the planning interval in large clusters, where each vgroup costs a few µs per plan. */
 const PLAN_INTERVAL_PER_VGROUP_MS = 0.1;
-
-/** Status intervals for which a member's vnode must be missing before it counts as lost. */
-const LOST_INTERVALS = 5;
 
 /**
  * Executes the balancing plans: starts and advances moves, transfers leadership, adds and removes
@@ -44,10 +38,9 @@ const LOST_INTERVALS = 5;
  */
 export class BalanceRunner {
   readonly #context: ClusterContext;
-  readonly #view: ClusterView;
+  readonly #view: PlannedView;
   readonly #moves: MoveDriver;
-  /** When each member's vnode was first seen missing, by `vgId:dnodeId`. */
-  readonly #missingSince = new Map<string, number>();
+  #planner: Planner;
   /**
    * By vgId, the replica order before a lost replica was removed, so that the replica regains its
    * position when it is recreated on the same dnode.
@@ -61,10 +54,15 @@ export class BalanceRunner {
   /** Vgroups whose reported membership is newer than their sdb record. */
   readonly #changed = new Set<number>();
 
-  constructor(context: ClusterContext, view: ClusterView) {
+  constructor(context: ClusterContext, view: PlannedView) {
     this.#context = context;
     this.#view = view;
+    this.#planner = new Planner(context, view);
     this.#moves = new MoveDriver(context, view, (place) => this.#mirrorMembersOf(place));
+  }
+
+  get planner(): Planner {
+    return this.#planner;
   }
 
   /** Makes the next tick plan without waiting for the interval. */
@@ -73,12 +71,12 @@ export class BalanceRunner {
   }
 
   /**
-   * Forgets the retry times, missing vnodes and saved replica orders, and makes the next tick plan.
+   * Forgets the retry times, measurements and saved replica orders, and makes the next tick plan.
    * Running tasks end on their own.
    */
   reset(): void {
     this.#moves.reset();
-    this.#missingSince.clear();
+    this.#planner = new Planner(this.#context, this.#view);
     this.#steadyFollowers.clear();
     this.#replicasBefore.clear();
     this.wake();
@@ -109,11 +107,13 @@ export class BalanceRunner {
     );
     if (now - this.#plannedAt >= planIntervalMs) {
       this.#plannedAt = now;
-      this.#watchMissing(now);
-      await this.#beginMoves();
+      this.#planner.observe(now);
+      await this.#propose(this.#planner.newlySpread());
+      const { moves, layout } = this.#planner.plan();
+      await this.#beginMoves(moves);
       await this.#finishDrops();
       await this.#changeMnodes();
-      await this.#moveLeaders(now);
+      await this.#moveLeaders(layout, now);
     }
     this.#moves.tick(now);
   }
@@ -166,53 +166,19 @@ export class BalanceRunner {
     };
   }
 
-  async #beginMoves(): Promise<void> {
-    const { config } = this.#context;
-    const plan = planBalance({
-      dnodes: balanceDnodes(this.#view),
-      vgroups: balanceVgroups(this.#view, (vgId, dnodeId) => this.#isLost(vgId, dnodeId)),
-      awaitingDisk: dnodesAwaitingDisk(this.#view),
-      isBalancing: config.cluster.balance === 1,
-      mnodeEqualVnodeNum: config.cluster.mnodeEqualVnodeNum,
-    });
-    const records = plan.flatMap(({ vgId, target, source }): SdbRecord[] => {
-      const place = findVgroup(this.#view.state, vgId);
-      if (place === undefined) return [];
-      if (target === 0 && this.#isLost(vgId, source))
-        this.#replicasBefore.set(vgId, place.vgroup.replicas);
-      this.#log(`vgId:${vgId} moves:${sideOf('to', target)}${sideOf('from', source)}`);
-      return [
-        {
-          kind: 'setMove',
-          db: place.db.name,
-          vgId,
-          move: newMove(place.vgroup, { target, source }),
-        },
-      ];
+  async #beginMoves(moves: readonly PlannedMove[]): Promise<void> {
+    const records = moves.map((move): SdbRecord => {
+      const { vgId, target, source, reason } = move;
+      const { db, vgroup } = findVgroup(this.#view.state, vgId)!;
+      if (target === 0 && this.#planner.lost.has(vgId, source))
+        this.#replicasBefore.set(vgId, vgroup.replicas);
+      this.#planner.noteBegun(db, move);
+      this.#log(
+        `vgId:${vgId} moves:${sideOf('to', target)}${sideOf('from', source)}, because ${reason}`,
+      );
+      return { kind: 'setMove', db: db.name, vgId, move: newMove(vgroup, move) };
     });
     await this.#propose(records);
-  }
-
-  #watchMissing(now: number): void {
-    const missing = new Set<string>();
-    for (const { vgroup } of allVgroups(this.#view.state)) {
-      for (const id of vgroup.replicas) {
-        if (!isMissing(this.#view, vgroup, id)) continue;
-        const key = `${vgroup.vgId}:${id}`;
-        missing.add(key);
-        if (!this.#missingSince.has(key)) this.#missingSince.set(key, now);
-      }
-    }
-    for (const key of this.#missingSince.keys())
-      if (!missing.has(key)) this.#missingSince.delete(key);
-  }
-
-  #isLost(vgId: number, dnodeId: number): boolean {
-    if (this.#missingSince.size === 0) return false;
-    const { clock, config } = this.#context;
-    const since = this.#missingSince.get(`${vgId}:${dnodeId}`);
-    const limit = LOST_INTERVALS * config.cluster.statusInterval * 1000;
-    return since !== undefined && clock.monotonic() - since >= limit;
   }
 
   /** Removes dropping dnodes that are empty. */
@@ -308,7 +274,7 @@ export class BalanceRunner {
     }
   }
 
-  async #moveLeaders(now: number): Promise<void> {
+  async #moveLeaders(layout: Layout, now: number): Promise<void> {
     const { config } = this.#context;
     const groups = replicaGroups(this.#view);
     const followers = groups.flatMap(({ vgId, inSync, leader }) =>
@@ -318,6 +284,7 @@ export class BalanceRunner {
     const transfers = planLeaders({
       dnodes: balanceDnodes(this.#view),
       groups,
+      layout,
       isSteady: (follower) => this.#steadyFollowers.has(follower),
       hasArbitrator: config.cluster.arbitrator !== '',
       adjustMaster: config.adjustMaster,

@@ -12,6 +12,8 @@ export interface ScoredDnode {
   readonly hasMnode: boolean;
   readonly load: HostLoad;
   readonly disks?: readonly DiskReport[];
+  /** Its `minimalDataDirGB`, if it reports that. */
+  readonly reserveBytes?: number | undefined;
   /** Vnode count once the running moves have finished. */
   readonly vnodes: number;
 }
@@ -42,11 +44,11 @@ export function scoreOf(dnode: ScoredDnode, mnodeEqualVnodeNum: number): Score {
 /**
  * Returns the slowly changing part of the score, which drives placement and moves. CPU, memory and
  * bandwidth fluctuate with the workload, including the moves themselves, so using them would make
- * vnodes oscillate.
+ * vnodes oscillate. Disks have their own rules, in space.ts.
  */
 export function placementScore(dnode: ScoredDnode, mnodeEqualVnodeNum: number): number {
   const { module, vnode } = scoreOf(dnode, mnodeEqualVnodeNum);
-  return grade(dnode.load.disk) + module + vnode;
+  return module + vnode;
 }
 
 /** Returns false if a dnode reports its disks, and none of them is `ok`. */
@@ -62,15 +64,6 @@ export function isShortOfSpace({ load }: Pick<ScoredDnode, 'load'>): boolean {
 /** Returns whether a dnode's disks can take another vnode. */
 export function hasDiskSpace(dnode: Pick<ScoredDnode, 'load' | 'disks'>): boolean {
   return hasWritableDisk(dnode) && !isShortOfSpace(dnode);
-}
-
-/** A copy may fill half of the free space. The rest is for its WAL, its compaction and new rows. */
-const COPY_SHARE = 0.5;
-
-/** Returns whether a dnode can take copies of this size. True if it does not report its disks. */
-export function hasSpaceFor({ disks = [] }: Pick<ScoredDnode, 'disks'>, bytes: number): boolean {
-  if (disks.length === 0) return true;
-  return disks.some(({ state, freeBytes }) => state === 'ok' && bytes <= freeBytes * COPY_SHARE);
 }
 
 /** Converts a resource's utilization to score points. */

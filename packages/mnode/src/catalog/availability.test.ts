@@ -32,10 +32,8 @@ test('while a dnode is down, new tables go to the existing vgroup; afterwards to
 test('maxTablesPerVnode still holds while a dnode is down', async () => {
   const { harness, tableCounts } = await withDnodeDown(2);
   await harness.sql('create table t1 using s tags (1)', 'd');
-  expect(await harness.responseTo('create table t2 using s tags (2)', 'd')).toMatchObject({
-    code: 820,
-  });
-  expect(await tableCounts()).toEqual([2]);
+  await harness.sql('create table t2 using s tags (2)', 'd');
+  expect(await tableCounts()).toEqual([2, 1]);
 });
 
 test.each(['alter table s add column w int', 'alter table s add tag h int', 'drop table s'])(

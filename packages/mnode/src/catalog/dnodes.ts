@@ -2,6 +2,7 @@
 import { ErrorCode, TaosError, invalidOperation, splitEndPoint } from '@tdnode/common';
 import { DNODES_MAX, type AdminResult, type DnodeState, type Session } from '@tdnode/contracts';
 import type { CreateDnode } from '@tdnode/sql';
+import { roomText } from '../balance/space.ts';
 import { spreadGain } from '../balance/zones.ts';
 import { findVgroup, dnodesWithDiskSpace } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
@@ -123,6 +124,16 @@ export async function balanceManually(
     );
   if (move !== undefined)
     throw refused(ErrorCode.MND_ACTION_IN_PROGRESS, `vgroup ${vgId} is moving already`);
+  const { planner } = context.cluster;
+  const layout = planner.layout();
+  const bytes = layout.pieceOf(place).copyBytes;
+  if (!layout.space.fits(target, bytes, 'required'))
+    throw refused(
+      ErrorCode.MND_DNODE_NOT_FREE,
+      `dnode ${target} has no ${roomText(bytes, 'required')}`,
+    );
+  const reason = 'alter dnode has ordered it';
+  planner.noteBegun(place.db, { vgId, source: source.id, target, bytes, reason });
   const wanted = newMove(place.vgroup, { target, source: source.id });
   await commit(context, [{ kind: 'setMove', db: place.db.name, vgId, move: wanted }]);
   context.cluster.wake();

@@ -7,7 +7,9 @@ import {
   vgroupLimit,
   type Placement,
 } from '../allocate/placement.ts';
-import { chooseReplicas, type PlaceableDnode } from '../allocate/replicas.ts';
+import { planNewVgroups } from '../allocate/new-vgroups.ts';
+import { leastReplicas } from '../allocate/replicas.ts';
+import type { VgroupLoad } from '../balance/input.ts';
 import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
 import { faultOf } from '../cluster/health.ts';
 import {
@@ -15,12 +17,13 @@ import {
   balanceDnodes,
   coresOnline,
   dnodesAwaitingDisk,
+  maxReplicas,
   usableDnodes,
-  vnodeCount,
 } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import { firstChanges } from '../sdb/change-queue.ts';
 import { isHidden, shownVgroups, type DbState, type VgroupState } from '../sdb/db-state.ts';
+import { isSpread } from '../sdb/spread.ts';
 
 export interface TableAssignment {
   /** `count` tables go to `vgId`, in this order. */
@@ -69,8 +72,8 @@ function isUnreachable({ cluster }: Context, db: DbState, vgroup: VgroupState): 
 /**
  * Plans the tables' vgroups and the replicas of each new vgroup beyond the `spare` ones. If too few
  * dnodes are connected for a new vgroup, the existing vgroups take the tables beyond their
- * capacity. If they cannot, disconnected dnodes that have not timed out yet are used too. Throws
- * MND_NO_ENOUGH_DNODES if those are also too few.
+ * capacity. If they cannot, disconnected dnodes that have not timed out yet are used too, and at
+ * last the vgroup begins with a majority of its replicas. Throws MND_NO_ENOUGH_DNODES without one.
  */
 function planWithReplicas(
   context: Context,
@@ -90,20 +93,34 @@ function planWithReplicas(
     room,
     current,
   };
-  const planner = db.options.vgroups === undefined ? planPlacement : planEvenPlacement;
-  const limit = db.options.vgroups ?? vgroupLimit(config.placement, coresOnline(cluster));
-  const plan = planner(before, count, config.placement, limit);
+  const planner = isSpread(db) ? planEvenPlacement : planPlacement;
+  const plan = planner(before, count, config.placement, vgroupLimitOf(context, db, count));
   if (plan.newVgroups <= spare) return { plan, places: [] };
-  const usable = placeableDnodes(context);
+  const usable = usableDnodes(cluster);
   const { replica } = db.options;
-  const placesOn = (dnodes: typeof usable): number[][] | undefined =>
-    chooseReplicas(dnodes, plan.newVgroups - spare, replica, config.cluster.mnodeEqualVnodeNum);
+  const loads = Array.from({ length: plan.newVgroups - spare }, (_, i) =>
+    emptyLoad(plan, vgroups.length + spare + i),
+  );
+  const placesOn = (dnodes: typeof usable, least: number): number[][] | undefined => {
+    if (dnodes.length < least) return undefined;
+    const candidates = dnodes.map(({ id }) => id);
+    const target = { name: db.name, replica, isSpread: isSpread(db) };
+    return planNewVgroups(cluster.planner.input(), { db: target, loads, least, candidates });
+  };
   const connected = usable.filter(({ id }) => !cluster.liveness.of(id).isDisconnected);
   const withSpace = connected.filter(hasDiskSpace);
   const awaitingDisk = dnodesAwaitingDisk(cluster);
   const settled = withSpace.filter(({ id }) => !awaitingDisk.includes(id));
-  const onConnected = placesOn(settled) ?? placesOn(withSpace) ?? placesOn(connected);
-  if (onConnected !== undefined) return { plan, places: onConnected };
+  const onConnected = (least: number): number[][] | undefined =>
+    placesOn(settled, least) ?? placesOn(withSpace, least) ?? placesOn(connected, least);
+  // A majority is enough only if there are dnodes for the other replicas, and they are known to be out.
+  const mayBeginPartly = !cluster.isAwaitingReports && maxReplicas(cluster) >= replica;
+  const onMajority = (): number[][] | undefined =>
+    mayBeginPartly ? onConnected(leastReplicas(db.options)) : undefined;
+  // Tables that overfill a vgroup stay there, which the option `vgroups` is meant to prevent.
+  const preferred =
+    onConnected(replica) ?? (db.options.vgroups === undefined ? undefined : onMajority());
+  if (preferred !== undefined) return { plan, places: preferred };
   // A new mnode leader does not overfill vgroups, because dnodes may only seem offline: the client
   // retries until they have reported.
   if (!cluster.isAwaitingReports && vgroups.some((_, at) => !before.isUnreachable(at))) {
@@ -112,9 +129,26 @@ function planWithReplicas(
     // enough dnodes.
     if (overfilled.refused === 0) return { plan: { ...overfilled, room }, places: [] };
   }
-  const places = placesOn(usable);
+  const places = placesOn(usable, replica) ?? onMajority();
   if (places !== undefined) return { plan, places };
   throw tooFewDnodes(context, db, usable.length);
+}
+
+/** Returns how many vgroups a database may have with `count` more tables. */
+function vgroupLimitOf({ cluster, config }: Context, db: DbState, count: number): number {
+  if (db.options.vgroups !== undefined) return db.options.vgroups;
+  const limit = vgroupLimit(config.placement, coresOnline(cluster));
+  if (!isSpread(db)) return limit;
+  // Even placement would open all vgroups at once, so it gets only as many as the tables fill.
+  const { minTablesPerVnode, maxTablesPerVnode } = config.placement;
+  const tables = db.vgroups.reduce((sum, vgroup) => sum + vgroup.tables, count);
+  return Math.min(limit, Math.ceil(tables / Math.min(minTablesPerVnode, maxTablesPerVnode)));
+}
+
+/** The load of the new vgroup at an index of the plan. */
+function emptyLoad({ runs }: Placement, index: number): VgroupLoad {
+  const tables = runs.reduce((sum, { vgroup, count }) => sum + (vgroup === index ? count : 0), 0);
+  return { tables, bytes: 0, copyBytes: 0, rowsPerSecond: 0 };
 }
 
 /** The error for a vgroup that cannot be placed. It blames disk space if that alone is lacking. */
@@ -132,20 +166,6 @@ function tooFewDnodes({ cluster }: Context, db: DbState, usable: number): TaosEr
   return new TaosError(code, undefined, {
     detail: `${db.name} has replica ${replica}, but only ${usable} online dnodes accept vnodes${causes}${drained}`,
   });
-}
-
-/** Returns the dnodes that currently accept vnodes, with their vnode and leader counts. */
-export function placeableDnodes({ cluster }: Pick<Context, 'cluster'>): PlaceableDnode[] {
-  return usableDnodes(cluster).map(({ id, cores, hasMnode, load, disks = [], zone }) => ({
-    id,
-    cores,
-    hasMnode,
-    load,
-    disks,
-    zone,
-    vnodes: vnodeCount(cluster.state, id),
-    leaders: cluster.state.vgroups.firstsOn(id),
-  }));
 }
 
 /** Returns the error for a database whose vgroups are all full. */

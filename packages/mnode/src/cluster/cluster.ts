@@ -16,6 +16,7 @@ import {
   type TransferDefinition,
   type TransferProgress,
 } from '@tdnode/contracts';
+import type { Planner } from '../balance/planner.ts';
 import { BalanceRunner } from '../balance/runner.ts';
 import { markDnode, marksOf } from '../sdb/dnode-marks.ts';
 import { levelInForce, mnodeReplicaId } from '../sdb/state.ts';
@@ -128,6 +129,10 @@ export class Cluster implements ClusterView {
     return [...this.state.dnodes.values()].some(
       ({ id, hasJoined }) => id !== this.self && hasJoined && !this.liveness.of(id).hasReported,
     );
+  }
+
+  get planner(): Planner {
+    return this.#runner.planner;
   }
 
   get state(): ClusterView['state'] {

@@ -32,6 +32,9 @@ export interface DnodeStatus {
   /** Empty before the first report, and below `Level.diskHealth`. */
   readonly disks: readonly DiskReport[];
   readonly fitness?: FitnessReport | undefined;
+  /** Its `minimalDataDirGB` and its number of engine threads, from `Level.spreading` on. */
+  readonly reserveBytes?: number;
+  readonly engines?: number;
   /** By vgId. */
   readonly vnodes: ReadonlyMap<number, VnodeReport>;
   /** The highest feature level that the dnode accepts; 0 before its first report. */
@@ -172,6 +175,7 @@ export class Liveness {
       statusInterval: report.parameters.statusInterval,
       load: report.load,
       disks: report.disks ?? [],
+      ...report.capacity,
       fitness: report.fitness,
       vnodes,
       featureLevel: levelOfVersion(report.version),

@@ -6,6 +6,10 @@
  * vgroup that can continue without it.
  */
 import { errorMessageOf } from '@tdnode/common';
+import type { Layout } from '../balance/layout.ts';
+import { targetsOfCopy } from '../balance/required-moves.ts';
+import { sumOf } from '../balance/shares.ts';
+import { roomText } from '../balance/space.ts';
 import { strandedOn } from '../sdb/stranded.ts';
 import { followsMnodes } from './monitor-replicas.ts';
 import {
@@ -20,15 +24,18 @@ import {
 
 /** Why a dnode cannot be emptied automatically. */
 export interface Obstacle {
-  readonly kind: 'onlyCopy' | 'noMaster' | 'noDnode';
+  readonly kind: 'onlyCopy' | 'noMaster' | 'noDnode' | 'noRoom';
   /** The first affected vgroup. */
   readonly vgId: number;
   /** Names the vgroups and the remedy. */
   readonly message: string;
 }
 
+/** A view that can also project the space of copies. */
+export type PlannedView = ClusterView & { readonly planner: { layout(): Layout } };
+
 /** Returns the first problem that an operator must fix before the dnode can be emptied, if any. */
-export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undefined {
+export function obstacleTo(view: PlannedView, dnodeId: number): Obstacle | undefined {
   const places = dataOn(view.state, dnodeId);
   const lost = places.filter((place) => isOnlyCopy(view, place, dnodeId));
   if (lost.length > 0) {
@@ -40,8 +47,9 @@ export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undef
     const message = noLeader(view, place, dnodeId);
     if (message !== undefined) return { kind: 'noMaster', vgId: place.vgroup.vgId, message };
   }
-  const stuck = places.filter((place) => !canLeave(view, place, dnodeId));
-  if (stuck.length === 0) return undefined;
+  const copied = places.filter((place) => needsCopy(view, place, dnodeId));
+  const stuck = copied.filter((place) => !hasOtherDnode(view, place, dnodeId));
+  if (stuck.length === 0) return lackOfRoom(view, copied, dnodeId);
   const needed = Math.max(...stuck.map(({ db }) => db.options.replica));
   const left = dnodesWithDiskSpace(view).filter(({ id }) => id !== dnodeId).length;
   const drained = balanceDnodes(view).find(({ id, isDrained }) => isDrained && id !== dnodeId);
@@ -55,16 +63,14 @@ export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undef
  * replacement dnode if it would leave a vgroup with one copy, because a dropped dnode cannot rejoin
  * with the other copy.
  */
-export function obstacleToExpiry(view: ClusterView, dnodeId: number): Obstacle | undefined {
+export function obstacleToExpiry(view: PlannedView, dnodeId: number): Obstacle | undefined {
   const obstacle = obstacleTo(view, dnodeId);
   if (obstacle !== undefined) return obstacle;
-  const stuck = dataOn(view.state, dnodeId).filter(
+  const pairs = dataOn(view.state, dnodeId).filter(
     ({ db, vgroup: { replicas } }) =>
-      db.options.replica > 1 &&
-      !followsMnodes(view.state, db) &&
-      replicas.length === 2 &&
-      dnodesWithDiskSpace(view).every(({ id }) => replicas.includes(id)),
+      db.options.replica > 1 && !followsMnodes(view.state, db) && replicas.length === 2,
   );
+  const stuck = withoutTarget(view, pairs, dnodeId);
   if (stuck.length === 0) return undefined;
   const message = `${vgroupsOf(stuck)} would be left with one copy: add a dnode, or run drop dnode ${dnodeId}`;
   return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, message };
@@ -79,6 +85,8 @@ export function shortReason({ kind, vgId }: Obstacle): string {
       return `no master of vgroup ${vgId}`;
     case 'noDnode':
       return `no dnode for vgroup ${vgId}`;
+    case 'noRoom':
+      return `no room for vgroup ${vgId}`;
   }
 }
 
@@ -107,12 +115,48 @@ function noLeader(view: ClusterView, place: VgroupPlace, dnodeId: number): strin
   return `vgroup ${place.vgroup.vgId} of ${place.db.name} has no master: too few of its replicas are online to elect one; start the others, or use taosd --take-over`;
 }
 
-function canLeave(view: ClusterView, { db, vgroup }: VgroupPlace, dnodeId: number): boolean {
+function needsCopy(view: ClusterView, { db, vgroup }: VgroupPlace, dnodeId: number): boolean {
   const { replicas } = vgroup;
-  if (replicas.length > db.options.replica) return true;
-  if (replicas.length > 1 && followsMnodes(view.state, db)) return true; // its count will be lowered
-  if (replicas.length > 1 && !view.liveness.isOnline(dnodeId)) return true;
-  return dnodesWithDiskSpace(view).some(({ id }) => id !== dnodeId && !replicas.includes(id));
+  if (replicas.length > db.options.replica) return false;
+  if (replicas.length > 1 && followsMnodes(view.state, db)) return false; // its count will be lowered
+  return replicas.length === 1 || view.liveness.isOnline(dnodeId);
+}
+
+function hasOtherDnode(view: ClusterView, { vgroup }: VgroupPlace, dnodeId: number): boolean {
+  return dnodesWithDiskSpace(view).some(
+    ({ id }) => id !== dnodeId && !vgroup.replicas.includes(id),
+  );
+}
+
+function lackOfRoom(
+  view: PlannedView,
+  places: readonly VgroupPlace[],
+  dnodeId: number,
+): Obstacle | undefined {
+  const stuck = withoutTarget(view, places, dnodeId);
+  if (stuck.length === 0) return undefined;
+  const room = roomText(sumOf(stuck.map(({ bytes }) => bytes)), 'required');
+  const message = `${vgroupsOf(stuck)} would fit nowhere, since no other dnode has ${room}: free some space, or add a dnode`;
+  return { kind: 'noRoom', vgId: stuck[0]!.vgroup.vgId, message };
+}
+
+/** Projects the copies of vgroups off a dnode, and returns those for which no target is left. */
+function withoutTarget(
+  view: PlannedView,
+  places: readonly VgroupPlace[],
+  source: number,
+): (VgroupPlace & { readonly bytes: number })[] {
+  if (places.length === 0) return [];
+  const layout = view.planner.layout();
+  return places.flatMap((place) => {
+    const piece = layout.pieceOf(place);
+    const isLeaving = !piece.replicas.includes(source);
+    if (isLeaving || !place.vgroup.replicas.includes(source)) return [];
+    const [target] = targetsOfCopy(layout, piece, source);
+    if (target === undefined) return [{ ...place, bytes: piece.copyBytes }];
+    layout.apply(piece, { source, target });
+    return [];
+  });
 }
 
 function idsOf(places: readonly VgroupPlace[]): number[] {

@@ -2,7 +2,6 @@
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
 import type { ReplicaRole, VgroupMembers, VnodeReport } from '@tdnode/contracts';
 import { mayTakeVnode, type BalanceDnode, type Handicap } from '../balance/eligibility.ts';
-import type { BalanceVgroup } from '../balance/plan.ts';
 import { hasDiskSpace, hasWritableDisk } from '../balance/score.ts';
 import { isHidden, type VgroupState } from '../sdb/db-state.ts';
 import { hasZones, marksOf } from '../sdb/dnode-marks.ts';
@@ -220,12 +219,13 @@ export function balanceDnodes({
   const isZoned = hasZones(state);
   return [...state.dnodes.values()].map(({ id, role, isDropping, hasJoined }) => {
     const { zone, isDrained } = marksOf(state, id);
-    const { cores, load, disks, isOnline } = liveness.of(id);
+    const { cores, load, disks, reserveBytes, isOnline } = liveness.of(id);
     return {
       id,
       cores,
       load,
       disks,
+      reserveBytes,
       isOnline,
       isDropping,
       isDrained,
@@ -270,32 +270,6 @@ export function coresOnline({ state, liveness }: ClusterView): number {
     if (status.isOnline) cores += status.cores;
   }
   return cores;
-}
-
-/**
- * Returns all vgroups as input for the balancing plan. `isReplicaLost` reports the replicas that
- * have been missing for too long.
- */
-export function balanceVgroups(
-  view: ClusterView,
-  isReplicaLost: (vgId: number, dnodeId: number) => boolean,
-): BalanceVgroup[] {
-  return Array.from(allVgroups(view.state), ({ db, vgroup }) => {
-    const { vgId, replicas, move } = vgroup;
-    const leader = leaderOf(view, vgroup);
-    return {
-      vgId,
-      replicas,
-      bytes: leader?.report.storage ?? 0,
-      wanted: db.options.replica,
-      move,
-      isPinned: vgroup.marks.pinnedAt === view.state.nextDnodeId,
-      leader: leader?.dnodeId,
-      lost: replicas.filter((id) => isReplicaLost(vgId, id)),
-      damaged: replicas.filter((id) => view.liveness.of(id).vnodes.get(vgId)?.damaged),
-      strays: move === undefined ? (leader?.members.learners ?? []).map(dnodeOf) : [],
-    };
-  });
 }
 
 /**

@@ -100,6 +100,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     if (db === undefined) state.dbs.set(name, emptyDb(name, created, options));
     else db.options = options;
   },
+  markSpread: inDb((db) => void (db.isMarkedSpread = true)),
   setAutomaticReplica: inDb((db, { replica }) => void (db.automaticReplica = replica)),
   dropDb(state, { name }) {
     for (const vgroup of state.dbs.get(name)?.vgroups ?? []) state.vgroups.drop(vgroup);

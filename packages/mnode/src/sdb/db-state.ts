@@ -98,6 +98,8 @@ export interface DbState {
   options: DbOptions;
   /** The replica count that the mnode last chose (monitor-replicas.ts), or else 1. */
   automaticReplica: number;
+  /** Set by `balance database`, or once it is large or busy; see `isSpread`. */
+  isMarkedSpread: boolean;
   /** In order of creation. */
   readonly vgroups: VgroupState[];
   /** The current table capacity of each vgroup; 0 before the first vgroup. */
@@ -154,6 +156,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     inheritedId: undefined,
     options,
     automaticReplica: 1,
+    isMarkedSpread: false,
     vgroups: [],
     room: 0,
     current: 0,

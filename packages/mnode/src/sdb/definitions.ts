@@ -21,6 +21,7 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
     { kind: 'putDb', name, created, options },
     ...(id === undefined ? [] : [{ kind: 'setDbId', db: name, id } as const]),
     ...(replica === 1 ? [] : [{ kind: 'setAutomaticReplica', db: name, replica } as const]),
+    ...(db.isMarkedSpread ? [{ kind: 'markSpread', db: name } as const] : []),
     ...db.vgroups.flatMap((vgroup) => vgroupRecords(name, vgroup)),
     ...[...db.schemaByUid.values()].flatMap((entry) => schemaRecords(name, entry)),
     ...commentRecords(name, db, db.comments.keys()),

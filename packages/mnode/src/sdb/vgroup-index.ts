@@ -19,8 +19,6 @@ export function holdersOf({ replicas, move }: VgroupState): readonly number[] {
 export class VgroupIndex {
   readonly #places = new Map<number, VgroupPlace>();
   readonly #onDnode = new Map<number, Set<VgroupPlace>>();
-  /** How many vgroups have a dnode as their first replica. */
-  readonly #firsts = new Map<number, number>();
   readonly #moving = new Set<VgroupPlace>();
 
   get size(): number {
@@ -34,11 +32,6 @@ export class VgroupIndex {
   /** Returns the vgroups that have a vnode on a dnode or are moving there. */
   on(dnodeId: number): ReadonlySet<VgroupPlace> {
     return this.#onDnode.get(dnodeId) ?? noVgroups;
-  }
-
-  /** Counts the vgroups whose first replica, normally the leader, is on this dnode. */
-  firstsOn(dnodeId: number): number {
-    return this.#firsts.get(dnodeId) ?? 0;
   }
 
   /** Vgroups whose members are changing. */
@@ -73,7 +66,6 @@ export class VgroupIndex {
       if (vgroups === undefined) this.#onDnode.set(id, new Set([place]));
       else vgroups.add(place);
     }
-    this.#countFirst(place, 1);
     if (place.vgroup.move !== undefined) this.#moving.add(place);
   }
 
@@ -83,13 +75,7 @@ export class VgroupIndex {
       vgroups.delete(place);
       if (vgroups.size === 0) this.#onDnode.delete(id);
     }
-    this.#countFirst(place, -1);
     this.#moving.delete(place);
-  }
-
-  #countFirst({ vgroup }: VgroupPlace, more: number): void {
-    const [first] = vgroup.replicas;
-    if (first !== undefined) this.#firsts.set(first, this.firstsOn(first) + more);
   }
 }
 

@@ -85,3 +85,8 @@ test('an upgraded cluster keeps the earlier results for PostgreSQL, whatever the
   expect(await term(1, 'postgres', 'postgres', 'postgres')).toBe('0.3');
   expect(await term(2, 'postgres', 'postgres', 'postgres')).toBe('0.3');
 });
+
+test('an upgraded cluster starts without automatic splits', async () => {
+  const { term } = clusterWith('autoSplit');
+  expect(await term(1, '1', '1', '1')).toBe('0');
+});

@@ -12,6 +12,12 @@ import { levelInForce } from '../sdb/state.ts';
 
 type KeeperContext = Pick<ClusterContext, 'sdb' | 'clock' | 'logger' | 'dnode' | 'settingsHost'>;
 
+/** Settings whose default would change what the programs of an older cluster may rely on. */
+const VALUES_AFTER_UPGRADE: ReadonlyMap<string, string> = new Map([
+  ['postgresResults', '0.3'],
+  ['autoSplit', '0'],
+]);
+
 /**
  * Keeps the cluster's settings on the mnode leader. A setting begins with the value of the leader's
  * taos.cfg. It changes by a statement, or when the files that decide it agree on a new value.
@@ -121,9 +127,9 @@ export class SettingsKeeper {
         continue;
       }
       if (stored?.fileValue === value) continue;
-      if (stored === undefined && name === 'postgresResults' && !this.isNewCluster) {
-        // Its programs may rely on the results that they have had so far.
-        edits.push({ name, value: '0.3', origin: 'upgrade', ...own });
+      const kept = this.isNewCluster ? undefined : VALUES_AFTER_UPGRADE.get(name);
+      if (stored === undefined && kept !== undefined) {
+        edits.push({ name, value: kept, origin: 'upgrade', ...own });
         continue;
       }
       const isAgreed = deciders.every((id) => this.fileValue(id, name) === value);

@@ -11,6 +11,7 @@ import { showSettings } from '../settings/show-settings.ts';
 import { showStatements } from '../stored/show-statements.ts';
 import { showTransfers } from '../transfers/show-transfers.ts';
 import { showViews } from '../views/show-views.ts';
+import { showClusterBalance, showClusterMoves } from './balance.ts';
 import { showClusterDisks, showClusterDnodes, showClusterVnodes } from './cluster-overview.ts';
 import { showDatabases } from './databases.ts';
 import { showDropped } from './dropped.ts';
@@ -57,6 +58,8 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   views: showViews,
   cluster: cluster.showCluster,
   'cluster alive': cluster.showClusterAlive,
+  'cluster balance': forUser(showClusterBalance),
+  'cluster moves': forUser(showClusterMoves),
   'cluster disks': showClusterDisks,
   'cluster dnodes': showClusterDnodes,
   'cluster settings': (context) => showSettings(context),

@@ -93,6 +93,8 @@ export class FakeCluster {
   readonly vgroups = new Map<number, FakeVgroup>();
   /** Receives the metadata changes, with one vnode per vgroup. */
   readonly vnodes = new FakeVnodes();
+  /** What the vnodes of a vgroup report as their size and stored rows, by vgId. */
+  readonly loads = new Map<number, Partial<Pick<VnodeReport, 'storage' | 'rows'>>>();
   /** Fraction of commands that are lost. */
   lossRate = 0;
   /** Incremented at each mnode restart. Commands from an earlier generation are lost. */
@@ -340,7 +342,7 @@ export class FakeCluster {
     const isLeader = vgroup.leader === id;
     const isVoter = vgroup.members.voters.includes(id);
     const behind = isVoter || version === vgroup.committed ? 'slave' : 'syncing';
-    const sizes = { tables: 0, rows: 0, points: 0, storage: 0 };
+    const sizes = { tables: 0, rows: 0, points: 0, storage: 0, ...this.loads.get(vgId) };
     const common = { vgId, replicaId: id, term: vgroup.term, version, ...sizes };
     const hash = optionsHash(config.options, config.stableKeeps);
     if (isLeader) return { ...common, role: 'master', optionsHash: hash, members: vgroup.members };

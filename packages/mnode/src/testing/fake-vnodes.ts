@@ -204,7 +204,6 @@ export function noJobs(): JobService {
     catalogFrom: Infinity,
     start: refuse,
     alterVgroups: refuse,
-    explainBalance: refuse,
     show: refuse,
     kill: refuse,
     showBackups: refuse,

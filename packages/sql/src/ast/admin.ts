@@ -76,6 +76,8 @@ export type ShowWhat =
   | 'child tables'
   | 'cluster'
   | 'cluster alive'
+  | 'cluster balance'
+  | 'cluster moves'
   | 'cluster disks'
   | 'cluster settings'
   | 'cluster dnodes'

@@ -95,6 +95,7 @@ const contextual = [
   'line',
   'maintenance',
   'mb',
+  'moves',
   'ms',
   'next',
   'nmatch',

@@ -62,7 +62,7 @@ type ShowStatement =
 
 /**
  * show ::= 'show' (create | user | tags | (name '.')? ('comments' | 'tsmas' | 'ttls') | 'cluster'
- * ('alive' | 'disks' | 'dnodes' | 'maintenance' word? | 'streams' | 'vnodes' | 'zones')? | 'alerts'
+ * ('alive' | 'balance' | 'disks' | 'dnodes' | 'maintenance' word? | 'moves' | 'streams' | 'vnodes' | 'zones')? | 'alerts'
  * | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources'
  * | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')?
  * ofDatabase)
@@ -162,22 +162,15 @@ function parseViews(cursor: Cursor, start: number, db: string | undefined): ast.
 function parseShowCluster(cursor: Cursor, start: number): ast.Show {
   if (cursor.kind === TokenKind.END || cursor.kind === TokenKind.SEMICOLON)
     return plainShow(cursor, start, 'cluster');
-  if (cursor.atWord('alive')) {
+  for (const word of ['alive', 'balance', 'disks', 'moves', 'zones'] as const) {
+    if (!cursor.atWord(word)) continue;
     cursor.next();
-    return plainShow(cursor, start, 'cluster alive');
-  }
-  if (cursor.atWord('zones')) {
-    cursor.next();
-    return plainShow(cursor, start, 'cluster zones');
+    return plainShow(cursor, start, `cluster ${word}`);
   }
   if (cursor.atWord('maintenance')) {
     cursor.next();
     const argument = cursor.atName() ? parseWord(cursor) : undefined;
     return { ...plainShow(cursor, start, 'cluster maintenance'), argument };
-  }
-  if (cursor.atWord('disks')) {
-    cursor.next();
-    return plainShow(cursor, start, 'cluster disks');
   }
   if (cursor.atWord('settings') || cursor.kind === Keyword.variables) {
     cursor.next();

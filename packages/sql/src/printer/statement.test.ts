@@ -138,6 +138,8 @@ test.each([
   'show cluster maintenance',
   'show cluster maintenance 2',
   'show cluster alive',
+  'show cluster balance',
+  'show cluster moves',
   'show cluster disks',
   'show user databases',
   "show views.views like 'a%'",

@@ -207,10 +207,13 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     const settings = await sql(third, 'show cluster settings');
     const values = Object.fromEntries(settings.map(([name, value]) => [name, value]));
     expect(values).toMatchObject({ balance: '0', backupWal: '1', backupWalInterval: '1' });
-    // No file sets it, and its default is for new clusters.
+    // No file sets them, and their defaults are for new clusters.
     const differing = settings.filter(([, , , , differsOn]) => differsOn !== '');
-    const kept = level < Level.postgresDialect ? [['postgresResults', '0.3']] : [];
-    expect(differing.map(([name, value]) => [name, value])).toEqual(kept);
+    const kept = level < Level.postgresDialect ? { postgresResults: '0.3' } : {};
+    expect(Object.fromEntries(differing.map(([name, value]) => [name, value]))).toEqual({
+      autoSplit: '0',
+      ...kept,
+    });
     const before = variables.filter(([name]) => String(name) in values);
     expect(await sql(third, 'show variables')).toEqual(expect.arrayContaining(before));
 

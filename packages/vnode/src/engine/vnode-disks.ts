@@ -1,4 +1,11 @@
-import { ErrorCode, TaosError, errorMessageOf, type Logger, type VgId } from '@tdnode/common';
+import {
+  CROWDED_DISK_SHARE,
+  ErrorCode,
+  TaosError,
+  errorMessageOf,
+  type Logger,
+  type VgId,
+} from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
 import { ambiguousCopies, isNewerCopy, newestCopy } from './vnode-copies.ts';
 import {
@@ -138,8 +145,8 @@ export class VnodeDisks {
   }
 
   /**
-   * Ranks disks by fewest vnodes, with those below the free space reserve last. Ties go to the most
-   * free space.
+   * Ranks disks by fewest vnodes, with those that are crowded or below the free space reserve last.
+   * Ties go to the most free space. The mnode relies on this order when it checks for room.
    */
   #ranked(): VnodePlace[] {
     const usable = this.#all.flatMap((disk) => {
@@ -149,7 +156,9 @@ export class VnodeDisks {
         const isUnused = disk === this.#services.place && !fs.exists(`${dataDir}/vnode`);
         const count = isUnused ? 0 : vnodeCount(disk);
         const free = fs.freeBytes?.(dataDir) ?? Infinity;
-        return [{ disk, free, rank: free < reserveBytes ? Number.MAX_SAFE_INTEGER : count }];
+        const totalBytes = fs.diskOf?.(dataDir)?.status().totalBytes ?? 0;
+        const isCrowded = free < Math.max(reserveBytes, (1 - CROWDED_DISK_SHARE) * totalBytes);
+        return [{ disk, free, rank: isCrowded ? Number.MAX_SAFE_INTEGER : count }];
       } catch (error) {
         this.#logUnusableDisk(disk, error);
         return [];

@@ -144,6 +144,13 @@ export const clusterParameters = {
     'A dnode that is offline for this long is dropped from the cluster and cannot rejoin with its data. Set it longer than your longest repair.',
     's',
   ),
+  autoSplit: int8(
+    1,
+    0,
+    1,
+    'server clusterWide strict',
+    '1: with balance 1, a large or busy database without the option vgroups is split, so that more dnodes and cores work on it. A cluster that was upgraded from 0.4.0 or earlier starts with 0.',
+  ),
   repairDelay: int32(
     600,
     0,

@@ -1,0 +1,217 @@
+import { fairShares, type Member } from './shares.ts';
+import { shareOf, totalOf, type Weight } from './weights.ts';
+
+/** A dnode's skew is its load divided by its fair share. Up to this one, a database counts as even. */
+export const TOLERATED_SKEW = 1.2;
+
+/** How much more a database's own evenness counts than that of all databases together. */
+const OWN_FACTOR = 3;
+
+/** A change must lower the cost of what it moves by this share, so that noise moves nothing. */
+const MARGIN = 0.05;
+
+const EPSILON = 1e-9;
+
+/** A weight that goes from one dnode to another; 0 means none. */
+export interface Shift {
+  readonly weight: Weight;
+  readonly source: number;
+  readonly target: number;
+}
+
+/** What a dnode holds and what it should hold, of one database or of all. */
+interface Holding {
+  bytes: number;
+  writes: number;
+  fairBytes: number;
+  fairWrites: number;
+}
+type Holdings = ReadonlyMap<number, Holding>;
+
+/**
+ * Predicts whether a change makes a cluster more even. It holds the load of each spread database on
+ * each dnode, and their sum, the pool.
+ *
+ * A vnode's cost on a dnode is the skew that it meets there: that of its own database, and that of
+ * the pool, which matters for databases with few vgroups. The costs are the increments of one sum of
+ * squares over the whole cluster. Every accepted change lowers that sum, so changes come to an end.
+ */
+export class Evenness {
+  readonly members: readonly Member[];
+  readonly #databases = new Map<string, Holdings>();
+  /** By database, how much of a vnode's own weight counts in its cost; see `countVgroups`. */
+  readonly #selfShares = new Map<string, number>();
+  #pool: Holdings;
+  #total: Weight = { bytes: 0, writes: 0 };
+  /** The fair shares by replica count. */
+  #shares = new Map<number, readonly number[]>();
+
+  constructor(members: readonly Member[]) {
+    this.members = members;
+    this.#pool = emptyHoldings(members);
+  }
+
+  /** Returns a copy in which changes of one database can be tried. */
+  fork(db: string): Evenness {
+    const fork = new Evenness(this.members);
+    const own = this.#databases.get(db);
+    if (own !== undefined) fork.#databases.set(db, copyOf(own));
+    fork.#selfShares.set(db, this.#selfShares.get(db) ?? 0);
+    fork.#pool = copyOf(this.#pool);
+    fork.#total = this.#total;
+    fork.#shares = this.#shares;
+    return fork;
+  }
+
+  /** Adds a database with the weights of its vgroups. `apply` puts their replicas on dnodes. */
+  expect(db: string, replica: number, weights: readonly Weight[]): void {
+    const { bytes, writes } = totalOf(weights);
+    const own = emptyHoldings(this.members);
+    this.countVgroups(db, replica, weights.length);
+    this.#databases.set(db, own);
+    this.#total = { bytes: this.#total.bytes + bytes, writes: this.#total.writes + writes };
+    const shares = this.sharesFor(replica);
+    for (const holdings of [own, this.#pool]) {
+      for (const [i, { id }] of this.members.entries()) {
+        const holding = holdings.get(id)!;
+        holding.fairBytes += bytes * shares[i]!;
+        holding.fairWrites += writes * shares[i]!;
+      }
+    }
+  }
+
+  /**
+   * Notes how many vgroups a database has. A vnode weighs less on a large dnode, but that counts only
+   * as far as its database can cover all dnodes. Otherwise every database of one vgroup would want
+   * the largest.
+   */
+  countVgroups(db: string, replica: number, vgroups: number): void {
+    const coverage = (Math.max(0, vgroups - 1) * replica) / Math.max(1, this.members.length);
+    this.#selfShares.set(db, Math.min(1, coverage) / 2);
+  }
+
+  /** See `fairShares`. */
+  sharesFor(replica: number): readonly number[] {
+    const shares = this.#shares.get(replica) ?? fairShares(this.members, replica);
+    this.#shares.set(replica, shares);
+    return shares;
+  }
+
+  apply(db: string, { weight, source, target }: Shift): void {
+    this.#add(db, source, weight, -1);
+    this.#add(db, target, weight, 1);
+  }
+
+  /** Returns a dnode's skew in one database, in the measure in which it is higher. */
+  skewOf(db: string, dnodeId: number): number {
+    return skewOf(this.#databases.get(db)?.get(dnodeId));
+  }
+
+  /** Returns the skew of the database's busiest dnode. */
+  worstSkew(db: string): number {
+    return Math.max(0, ...this.members.map(({ id }) => this.skewOf(db, id)));
+  }
+
+  /** Returns the cost of a vnode on a dnode that does not have it. */
+  costOn(db: string, weight: Weight, dnodeId: number): number {
+    return this.#cost(db, weight, dnodeId, 0);
+  }
+
+  /** Returns the cost of a vnode on a dnode that has it. */
+  costOfStaying(db: string, weight: Weight, dnodeId: number): number {
+    return this.#cost(db, weight, dnodeId, 1);
+  }
+
+  /** Returns the dnodes on which a vnode of `source` would cost clearly less, the cheapest and newest first. */
+  cheaperDnodes(db: string, weight: Weight, source: number): number[] {
+    const staying = this.costOfStaying(db, weight, source);
+    const highest = staying - this.#marginOf(weight, staying);
+    const cheaper: { id: number; cost: number }[] = [];
+    for (const { id } of this.members) {
+      const cost = this.costOn(db, weight, id);
+      if (cost < highest) cheaper.push({ id, cost });
+    }
+    cheaper.sort((a, b) => compareCosts(a.cost, b.cost) || b.id - a.id);
+    return cheaper.map(({ id }) => id);
+  }
+
+  /** Returns how much the shifts, together, improve the cluster; 0 if they are not worth making. */
+  gainOf(db: string, shifts: readonly Shift[]): number {
+    const own = this.#databases.get(db)!;
+    const ownBefore = worstAmong(own, shifts);
+    const poolBefore = worstAmong(this.#pool, shifts);
+    let gain = 0;
+    let threshold = 0;
+    for (const shift of shifts) {
+      const { weight, source, target } = shift;
+      const staying = this.costOfStaying(db, weight, source);
+      gain += staying - this.costOn(db, weight, target);
+      threshold += this.#marginOf(weight, staying);
+      this.apply(db, shift);
+    }
+    // A gain in one measure must not buy a higher peak in the other.
+    const raisesPeak =
+      worstAmong(own, shifts) > ownBefore + EPSILON &&
+      worstAmong(this.#pool, shifts) > poolBefore + EPSILON;
+    for (const { weight, source, target } of shifts)
+      this.apply(db, { weight, source: target, target: source });
+    return gain > threshold && !raisesPeak ? gain : 0;
+  }
+
+  #marginOf(weight: Weight, cost: number): number {
+    const costIfEven = (OWN_FACTOR + 1) * shareOf(weight, this.#total);
+    return MARGIN * Math.max(cost, costIfEven);
+  }
+
+  /** `held` is 1 if the dnode's load includes the vnode. */
+  #cost(db: string, { bytes, writes }: Weight, dnodeId: number, held: 0 | 1): number {
+    const own = this.#databases.get(db)?.get(dnodeId);
+    const pool = this.#pool.get(dnodeId);
+    if (own === undefined || pool === undefined || bytes === 0) return 0;
+    const inOwn = this.#selfShares.get(db)! - held;
+    const inPool = 1 / 2 - held;
+    const ownBytes = (own.bytes + inOwn * bytes) / own.fairBytes;
+    const ownWrites = (own.writes + inOwn * writes) / own.fairWrites;
+    const poolBytes = (pool.bytes + inPool * bytes) / pool.fairBytes;
+    const poolWrites = (pool.writes + inPool * writes) / pool.fairWrites;
+    const byBytes = (bytes / this.#total.bytes) * (OWN_FACTOR * ownBytes + poolBytes);
+    const byWrites = (writes / this.#total.writes) * (OWN_FACTOR * ownWrites + poolWrites);
+    return (byBytes + byWrites) / 2;
+  }
+
+  #add(db: string, dnodeId: number, { bytes, writes }: Weight, sign: 1 | -1): void {
+    const own = this.#databases.get(db)?.get(dnodeId);
+    const pool = this.#pool.get(dnodeId);
+    if (own === undefined || pool === undefined) return;
+    own.bytes += sign * bytes;
+    own.writes += sign * writes;
+    pool.bytes += sign * bytes;
+    pool.writes += sign * writes;
+  }
+}
+
+/** Compares two costs or gains, and takes a rounding error for a tie. */
+export function compareCosts(a: number, b: number): number {
+  return Math.abs(a - b) <= EPSILON * Math.max(a, b) ? 0 : a - b;
+}
+
+function emptyHoldings(members: readonly Member[]): Holdings {
+  const empty = { bytes: 0, writes: 0, fairBytes: 0, fairWrites: 0 };
+  return new Map(members.map(({ id }) => [id, { ...empty }]));
+}
+
+function copyOf(holdings: Holdings): Holdings {
+  return new Map(Array.from(holdings, ([id, holding]) => [id, { ...holding }]));
+}
+
+function skewOf(holding: Holding | undefined): number {
+  if (holding === undefined || holding.fairBytes === 0) return 0;
+  return Math.max(holding.bytes / holding.fairBytes, holding.writes / holding.fairWrites);
+}
+
+function worstAmong(holdings: Holdings, shifts: readonly Shift[]): number {
+  let worst = 0;
+  for (const { source, target } of shifts)
+    worst = Math.max(worst, skewOf(holdings.get(source)), skewOf(holdings.get(target)));
+  return worst;
+}

@@ -1,0 +1,210 @@
+import type { VnodeReport } from '@tdnode/contracts';
+import type { DbState, VgroupState } from '../sdb/db-state.ts';
+import type { VgroupLoad } from './input.ts';
+import { sumOf } from './shares.ts';
+
+/** The write rate that `show` prints is averaged over about this long. */
+const RECENT_MS = 30_000;
+
+/** The rate to plan with is averaged for longer, by a second per MiB of a vgroup, up to six hours. */
+const LASTING_MS_PER_BYTE = 1000 / 2 ** 20;
+const LASTING_MAX_MS = 6 * 3_600_000;
+
+/** A sustained rate is the lowest of this many periods in a row. */
+const SUSTAINED_PERIODS = 4;
+const PERIOD_MS = 15_000;
+
+/** The size of a row in files, until a database has flushed enough rows to tell. */
+const USUAL_ROW_BYTES = 16;
+const TELLING_ROWS = 1000;
+
+/** Samples for which reports may still have the size from before a compaction. */
+const STALE_SAMPLES = 3;
+
+/** What is known of a vgroup's load. */
+export interface Measured extends VgroupLoad {
+  readonly fileBytes: number;
+  readonly recentRowsPerSecond: number;
+  /** False while its files have the rows of other tables too, and nothing tells how many. */
+  readonly isSizeKnown: boolean;
+}
+
+/** The load of a whole database. */
+export interface Demand {
+  readonly bytes: number;
+  /** The rows per second that it has taken throughout the last minute. */
+  readonly sustainedRate: number;
+}
+
+interface Sample {
+  tables: number;
+  lastSplit: number;
+  report: VnodeReport | undefined;
+  bytes: number;
+  /** The last size that could be trusted. */
+  bytesPerTable: number | undefined;
+  /** While this is positive, the reported size includes rows of removed tables. */
+  staleSamples: number;
+  /** Rows and time, both decayed. */
+  recentRows: number;
+  recentMs: number;
+  lastingRate: number;
+}
+
+/** A database's write rates in the last periods, and the rows of the open one. */
+interface Periods {
+  rates: number[];
+  rows: number;
+  elapsedMs: number;
+}
+
+/** Measures the size and write rate of vgroups, from the status reports of their leaders. */
+export class LoadMeter {
+  readonly #samples = new WeakMap<VgroupState, Sample>();
+  readonly #periods = new WeakMap<DbState, Periods>();
+  readonly #reportOf: (vgroup: VgroupState) => VnodeReport | undefined;
+
+  /** `reportOf` returns the last report of a vgroup's leader. */
+  constructor(reportOf: (vgroup: VgroupState) => VnodeReport | undefined) {
+    this.#reportOf = reportOf;
+  }
+
+  /** To be called about once per status interval, with the time since the last call. */
+  sample(db: DbState, passedMs: number): void {
+    this.#followTables(db);
+    const samples = db.vgroups.map((vgroup) => this.#samples.get(vgroup)!);
+    const meanBytes = sumOf(samples.map(({ bytes }) => bytes)) / Math.max(1, samples.length);
+    const lastingMs = Math.min(LASTING_MAX_MS, RECENT_MS + meanBytes * LASTING_MS_PER_BYTE);
+    let allRows = 0;
+    for (const [i, vgroup] of db.vgroups.entries()) {
+      const sample = samples[i]!;
+      const report = this.#reportOf(vgroup);
+      const rows = rowsBetween(sample.report, report);
+      sample.report = report ?? sample.report;
+      sample.staleSamples = Math.max(0, sample.staleSamples - 1);
+      // Without a count, as after a change of leader, the rates stay as they were.
+      if (rows === undefined || passedMs <= 0) continue;
+      const recentDecay = Math.exp(-passedMs / RECENT_MS);
+      sample.recentRows = sample.recentRows * recentDecay + rows;
+      sample.recentMs = sample.recentMs * recentDecay + passedMs;
+      const rate = (rows * 1000) / passedMs;
+      sample.lastingRate += (rate - sample.lastingRate) * (1 - Math.exp(-passedMs / lastingMs));
+      allRows += rows;
+    }
+    this.#countPeriod(db, allRows, passedMs);
+  }
+
+  /** Returns the loads of all of a database's vgroups, in their order. */
+  of(db: DbState): Measured[] {
+    this.#followTables(db);
+    const samples = db.vgroups.map((vgroup) => this.#samples.get(vgroup)!);
+    const reports = db.vgroups.map((vgroup, i) => this.#reportOf(vgroup) ?? samples[i]!.report);
+    this.#measureSizes(db, reports);
+    return samples.map((sample, i) => {
+      const { storage = 0, usage } = reports[i] ?? {};
+      return {
+        tables: sample.tables,
+        bytes: sample.bytes,
+        fileBytes: storage,
+        copyBytes: storage + (usage?.memoryBytes ?? 0),
+        rowsPerSecond: sample.lastingRate,
+        recentRowsPerSecond: (sample.recentRows * 1000) / Math.max(1, sample.recentMs),
+        isSizeKnown: sample.staleSamples === 0 || sample.bytesPerTable !== undefined,
+      };
+    });
+  }
+
+  /** Returns the load of a whole database, as of the last call of `of`. */
+  demandOf(db: DbState): Demand {
+    const { rates = [] } = this.#periods.get(db) ?? {};
+    return {
+      bytes: sumOf(db.vgroups.map((vgroup) => this.#samples.get(vgroup)?.bytes ?? 0)),
+      sustainedRate: rates.length < SUSTAINED_PERIODS ? 0 : Math.min(...rates),
+    };
+  }
+
+  /** A split samples tables evenly, so both vgroups begin with the old load per table. */
+  #followTables({ vgroups }: DbState): void {
+    for (const vgroup of vgroups) {
+      if (this.#samples.has(vgroup)) continue;
+      const parent = vgroups.find(({ vgId }) => vgId === vgroup.marks.parent);
+      this.#samples.set(vgroup, firstSample(vgroup, parent && this.#samples.get(parent)));
+    }
+    for (const vgroup of vgroups) {
+      const sample = this.#samples.get(vgroup)!;
+      if (sample.lastSplit === vgroup.marks.lastSplit) sample.tables = vgroup.tables;
+      else this.#samples.set(vgroup, firstSample(vgroup, sample));
+    }
+  }
+
+  #measureSizes({ vgroups }: DbState, reports: readonly (VnodeReport | undefined)[]): void {
+    const rowBytes = rowBytesIn(reports.filter((report) => report !== undefined));
+    const perTable = new Map<number, number | undefined>();
+    // The newest comes first, because it tells the size of the vgroup that it was split from.
+    for (let i = vgroups.length - 1; i >= 0; i--) {
+      const { vgId, tables, marks } = vgroups[i]!;
+      const sample = this.#samples.get(vgroups[i]!)!;
+      const report = reports[i];
+      const reported = report && report.storage + (report.usage?.memoryRows ?? 0) * rowBytes;
+      if (marks.hasMovedTables || marks.needsCompaction) sample.staleSamples = STALE_SAMPLES;
+      if (sample.staleSamples === 0 && reported !== undefined) {
+        sample.bytes = reported;
+        sample.bytesPerTable = reported / Math.max(1, tables);
+      } else {
+        const ofSibling = marks.hasMovedTables ? perTable.get(marks.lastSplit) : undefined;
+        sample.bytesPerTable = ofSibling ?? sample.bytesPerTable;
+        const estimate =
+          sample.bytesPerTable === undefined ? reported : sample.bytesPerTable * tables;
+        sample.bytes = Math.min(estimate ?? 0, reported ?? Infinity);
+      }
+      perTable.set(vgId, sample.bytesPerTable);
+    }
+  }
+
+  #countPeriod(db: DbState, rows: number, passedMs: number): void {
+    const periods = this.#periods.get(db) ?? { rates: [], rows: 0, elapsedMs: 0 };
+    this.#periods.set(db, periods);
+    periods.rows += rows;
+    periods.elapsedMs += passedMs;
+    if (periods.elapsedMs < PERIOD_MS) return;
+    const rate = (periods.rows * 1000) / periods.elapsedMs;
+    const rates = [...periods.rates, rate].slice(-SUSTAINED_PERIODS);
+    this.#periods.set(db, { rates, rows: 0, elapsedMs: 0 });
+  }
+}
+
+function firstSample({ tables, marks }: VgroupState, origin: Sample | undefined): Sample {
+  const share = tables / Math.max(1, origin?.tables ?? 0);
+  return {
+    tables,
+    lastSplit: marks.lastSplit,
+    report: undefined,
+    bytes: (origin?.bytes ?? 0) * share,
+    bytesPerTable: origin?.bytesPerTable,
+    staleSamples: 0,
+    recentRows: 0,
+    recentMs: 0,
+    lastingRate: (origin?.lastingRate ?? 0) * share,
+  };
+}
+
+/** Returns the rows that were written between two reports, if both count from the same start. */
+function rowsBetween(
+  before: VnodeReport | undefined,
+  after: VnodeReport | undefined,
+): number | undefined {
+  if (before === undefined || after === undefined) return undefined;
+  if (before.replicaId !== after.replicaId || before.term !== after.term) return undefined;
+  // Earlier releases report only the stored rows, which misses those that replace others.
+  const hasCounts = before.usage !== undefined && after.usage !== undefined;
+  const rows = hasCounts
+    ? after.usage.writtenRows - before.usage.writtenRows
+    : after.rows - before.rows;
+  return rows < 0 ? undefined : rows;
+}
+
+function rowBytesIn(reports: readonly VnodeReport[]): number {
+  const fileBytes = sumOf(reports.map(({ storage }) => storage));
+  const fileRows = sumOf(reports.map(({ rows, usage }) => rows - (usage?.memoryRows ?? 0)));
+  return fileRows < TELLING_ROWS ? USUAL_ROW_BYTES : fileBytes / fileRows;
+}

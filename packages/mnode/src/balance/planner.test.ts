@@ -1,0 +1,168 @@
+/** The planner with its measurements and statements, on fake dnodes in virtual time. */
+import { ErrorCode } from '@tdnode/common';
+import { versionWithLevel } from '@tdnode/contracts';
+import { expect, test } from 'vitest';
+import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
+import { withDisk } from '../testing/balance-input.ts';
+import { ClusterHarness } from '../testing/cluster-harness.ts';
+
+const MIB = 2 ** 20;
+const version = versionWithLevel(defaultMnodeConfig.version);
+const withoutBalance = { cluster: { ...defaultMnodeConfig.cluster, balance: 0 } };
+
+/** Only dnode 1 has an mnode. */
+async function clusterOf(size: number, config: Partial<MnodeConfig> = {}): Promise<ClusterHarness> {
+  const harness = await ClusterHarness.open(1, { version, ...config });
+  harness.first.version = version;
+  await growTo(harness, size);
+  await harness.run(3);
+  return harness;
+}
+
+async function growTo(harness: ClusterHarness, size: number): Promise<void> {
+  for (let id = harness.cluster.dnodes.length + 1; id <= size; id++)
+    await harness.join(`h${id}:6030`, (dnode) => (dnode.version = version));
+}
+
+async function balanceOf(harness: ClusterHarness) {
+  const rows = await harness.sql('show cluster balance');
+  return {
+    vnodes: rows.map(([, , vnodes]) => vnodes),
+    leaders: rows.map(([, , , leaders]) => leaders),
+    status: rows[0]!.at(-1),
+  };
+}
+
+async function writeFor(harness: ClusterHarness, seconds: number, rowsPerSecond: number) {
+  const { loads } = harness.cluster;
+  await harness.run(
+    seconds,
+    () => void loads.set(2, { rows: (loads.get(2)?.rows ?? 0) + rowsPerSecond / 10 }),
+  );
+}
+
+test('replicas and leaders of a database with vgroups follow a cluster from three dnodes to six', async () => {
+  const harness = await clusterOf(3);
+  await harness.fill('d', 6, 'replica 3 vgroups 6');
+  await growTo(harness, 6);
+  const planned = await harness.sql('show cluster moves');
+  expect(planned).toHaveLength(9);
+  expect(planned[0]!.slice(-3)).toEqual([
+    'planned',
+    expect.stringContaining('has 2.00 times its share of d'),
+    'a dnode has just come online',
+  ]);
+  await harness.run(40);
+  expect(await balanceOf(harness)).toEqual({
+    vnodes: Array(6).fill(3),
+    leaders: Array(6).fill(1),
+    status: 'even',
+  });
+});
+
+test('a database leaves the scores once it is large, and stays spread after it shrinks and a restart', async () => {
+  const placement = { ...defaultMnodeConfig.placement, minTablesPerVnode: 1 };
+  const harness = await clusterOf(2, { placement });
+  await harness.fill('d', 2);
+  for (const vgId of [2, 3]) harness.cluster.loads.set(vgId, { storage: 127 * MIB });
+  await harness.run(5);
+  expect(await balanceOf(harness)).toMatchObject({
+    vnodes: [0, 2],
+    status: expect.stringContaining('below 256 MiB'),
+  });
+  harness.cluster.loads.set(2, { storage: 129 * MIB });
+  await harness.run(8);
+  expect(await balanceOf(harness)).toMatchObject({ vnodes: [1, 1], status: 'even' });
+  harness.cluster.loads.clear();
+  await harness.restartMnode();
+  await harness.run(10);
+  expect(await balanceOf(harness)).toMatchObject({ vnodes: [1, 1], status: 'even' });
+});
+
+test('sustained writes make a split due, but a burst does not', async () => {
+  const harness = await clusterOf(2);
+  await harness.fill('d', 8);
+  await writeFor(harness, 20, 1e6);
+  await writeFor(harness, 45, 0);
+  expect(await harness.sql('show cluster moves')).toEqual([]);
+  await writeFor(harness, 80, 1500);
+  expect((await harness.sql('show cluster moves')).map((row) => row.slice(1, 5))).toEqual([
+    [2, 'split', '', '1'],
+  ]);
+  expect((await balanceOf(harness)).status).toBe('waiting: it is about to be split');
+});
+
+test.each([
+  ['autoSplit is 0', { autoSplit: false }, ''],
+  ['balance is 0', withoutBalance, ''],
+  ['it has the option vgroups 1', {}, 'vgroups 1'],
+  [
+    'maxVgroupsPerDb allows 1',
+    { placement: { ...defaultMnodeConfig.placement, maxVgroupsPerDb: 1 } },
+    '',
+  ],
+])('a large database is not split, and says that %s', async (why, config, options) => {
+  const harness = await clusterOf(2, config);
+  await harness.fill('d', 8, options);
+  harness.cluster.loads.set(2, { storage: 1000 * MIB });
+  await harness.run(5);
+  expect(await harness.sql('show cluster moves')).toEqual([]);
+  expect((await balanceOf(harness)).status).toContain(why);
+});
+
+test('no statement copies a vnode to a disk without room, and each says so', async () => {
+  const harness = await clusterOf(2, withoutBalance);
+  await harness.fill('d', 2);
+  harness.cluster.loads.set(2, { storage: 30 * MIB });
+  Object.assign(harness.first, withDisk(100 * MIB, 70 * MIB));
+  await harness.run(2);
+  expect((await balanceOf(harness)).status).toMatch(
+    /^uneven: dnode 1 has no room for 30 MiB within 80 %/,
+  );
+  expect(await harness.responseTo('drop dnode 2')).toMatchObject({
+    code: ErrorCode.MND_NO_ENOUGH_DNODES,
+  });
+  expect(await harness.responseTo('alter dnode 2 balance "vnode:2-dnode:1"')).toMatchObject({
+    code: ErrorCode.MND_DNODE_NOT_FREE,
+  });
+  await harness.sql('alter database d replica 2');
+  await harness.run(3);
+  expect(await harness.sql('show cluster moves')).toEqual([
+    [
+      'd',
+      2,
+      'add',
+      '',
+      '',
+      30 * MIB,
+      'blocked',
+      'd has replica 2',
+      expect.stringContaining('room for 30 MiB within 90 %'),
+    ],
+  ]);
+  Object.assign(harness.first, withDisk(100 * MIB, 55 * MIB));
+  await harness.run(5);
+  expect(await balanceOf(harness)).toMatchObject({ vnodes: [1, 1], status: 'even' });
+});
+
+test('a disk whose report lags behind a move is not filled twice', async () => {
+  const harness = await clusterOf(1);
+  await harness.fill('d', 8, 'vgroups 8');
+  for (let vgId = 2; vgId < 10; vgId++) harness.cluster.loads.set(vgId, { storage: 10 * MIB });
+  await harness.join('h2:6030', (dnode) =>
+    Object.assign(dnode, { version }, withDisk(100 * MIB, 65 * MIB)),
+  );
+  await harness.run(6);
+  expect(harness.copies()).toEqual({ 1: 7, 2: 1 });
+});
+
+test('with one of three dnodes down, a first table gets two replicas, and the third later', async () => {
+  const harness = await clusterOf(3);
+  harness.cluster.dnodes[2]!.isUp = false;
+  await harness.run(5);
+  await harness.fill('d', 2, 'replica 3 quorum 2 vgroups 2');
+  expect(harness.copies()).toEqual({ 1: 2, 2: 2, 3: 0 });
+  harness.cluster.dnodes[2]!.isUp = true;
+  await harness.run(8);
+  expect(harness.copies()).toEqual({ 1: 2, 2: 2, 3: 2 });
+});

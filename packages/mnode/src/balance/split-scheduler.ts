@@ -1,0 +1,148 @@
+import { Level } from '@tdnode/contracts';
+import { vgroupLimit } from '../allocate/placement.ts';
+import type { ClusterContext } from '../cluster/cluster-context.ts';
+import { MONITOR_DATABASE } from '../cluster/monitor-replicas.ts';
+import { coresOnline, type ClusterView } from '../cluster/view.ts';
+import { shownVgroups, type DbState } from '../sdb/db-state.ts';
+import { levelInForce } from '../sdb/state.ts';
+import { NO_SPLITS, forecast, type SplitRule } from './forecast.ts';
+import type { Layout } from './layout.ts';
+import type { LoadMeter } from './load-meter.ts';
+import { sumOf } from './shares.ts';
+import { SMALL_TEXT, isLarge, lopsidedVgroups, vgroupRange } from './split-rule.ts';
+
+/** A forecast with splits is costly, so it is repeated only this often. */
+const REVIEW_MS = 10_000;
+/** After splits, the new vgroups' own write rates are measured for this long. */
+const AFTER_SPLITS_MS = 30_000;
+/** Each attempt copies a vgroup, and a job that was killed must not be back at once. */
+const AFTER_FAILURE_MS = 600_000;
+
+/** `balance database` does not split beyond this many vgroups per dnode. */
+const VGROUPS_PER_DNODE = 4;
+
+type Schedule =
+  | { readonly state: 'due' }
+  | { readonly state: 'running' }
+  | { readonly state: 'reviewed'; readonly until: number; readonly dnodes: string }
+  | { readonly state: 'resting'; readonly until: number; readonly why: string };
+
+/** Decides when a database is split by itself. Package `jobs` carries that out. */
+export class SplitScheduler {
+  readonly #context: Pick<ClusterContext, 'config' | 'clock'>;
+  readonly #view: ClusterView;
+  readonly #meter: LoadMeter;
+  readonly #schedules = new WeakMap<DbState, Schedule>();
+
+  constructor(
+    context: Pick<ClusterContext, 'config' | 'clock'>,
+    view: ClusterView,
+    meter: LoadMeter,
+  ) {
+    this.#context = context;
+    this.#view = view;
+    this.#meter = meter;
+  }
+
+  isDue(db: DbState): boolean {
+    return this.#schedules.get(db)?.state === 'due' && this.obstacleTo(db) === undefined;
+  }
+
+  isRunning(db: DbState): boolean {
+    return this.#schedules.get(db)?.state === 'running';
+  }
+
+  /** Checks whether splits would help, unless that was done lately with the same dnodes. */
+  review(layout: Layout, db: DbState): void {
+    const now = this.#context.clock.monotonic();
+    const dnodes = layout.targets.join();
+    const last = this.#schedules.get(db);
+    if (last?.state === 'reviewed' && last.dnodes === dnodes && now < last.until) return;
+    if (this.obstacleTo(db) !== undefined) return;
+    const { splits } = forecast(layout, layout.database(db.name), this.automaticRule(layout, db));
+    if (splits.length > 0) this.#schedules.set(db, { state: 'due' });
+    else this.#schedules.set(db, { state: 'reviewed', until: now + REVIEW_MS, dnodes });
+  }
+
+  /** Runs splits of any origin. Meanwhile the database makes no moves for balance. */
+  async during<T>(db: DbState, split: () => Promise<T>): Promise<T> {
+    const rest = (ms: number, why: string): void => {
+      this.#schedules.set(db, {
+        state: 'resting',
+        until: this.#context.clock.monotonic() + ms,
+        why,
+      });
+    };
+    this.#schedules.set(db, { state: 'running' });
+    try {
+      const result = await split();
+      rest(AFTER_SPLITS_MS, 'its last splits are still being measured');
+      return result;
+    } catch (error) {
+      rest(AFTER_FAILURE_MS, 'its last split failed or was killed (see show jobs)');
+      throw error;
+    }
+  }
+
+  /** Returns what forbids automatic splits of a database, whatever its load. */
+  vetoOn(db: DbState): string | undefined {
+    const { config } = this.#context;
+    const { state } = this.#view;
+    if (db.options.vgroups !== undefined) return `it has the option vgroups ${db.options.vgroups}`;
+    if (config.cluster.balance !== 1) return 'balance is 0';
+    if (levelInForce(state) < Level.spreading) return 'the upgrade of the cluster is not finished';
+    if (!config.autoSplit) return 'autoSplit is 0';
+    if (db.name === MONITOR_DATABASE) return "it is the monitor's database";
+    if (db.droppedRollups.size > 0) return 'it has a dropped rollup that is not purged yet';
+    if (shownVgroups(db).length >= this.#limit)
+      return `maxVgroupsPerDb allows ${this.#limit} vgroups`;
+    return undefined;
+  }
+
+  /** Returns why none of a database's vgroups is split by itself now. */
+  obstacleTo(db: DbState): string | undefined {
+    const { clock } = this.#context;
+    const veto = this.vetoOn(db);
+    if (veto !== undefined) return veto;
+    if (!isLarge(this.#meter.demandOf(db))) return SMALL_TEXT;
+    const schedule = this.#schedules.get(db);
+    const isResting = schedule?.state === 'resting' && clock.monotonic() < schedule.until;
+    return isResting ? schedule.why : undefined;
+  }
+
+  automaticRule(layout: Layout, db: DbState): SplitRule {
+    if (this.obstacleTo(db) !== undefined) return NO_SPLITS;
+    const threads = sumOf(layout.targets.map((id) => this.#view.liveness.of(id).engines ?? 1));
+    const engines = threads / db.options.replica;
+    const lopsided = lopsidedVgroups(db.vgroups, this.#meter.of(db));
+    return {
+      ...vgroupRange(this.#meter.demandOf(db), { engines, limit: this.#limit }),
+      maySplit: (piece) => layout.isWhole(piece) && !lopsided.has(piece.vgroup.vgId),
+    };
+  }
+
+  /** Says where `automaticRule` is stricter than `orderedRule`, for a database without an obstacle. */
+  boundOn(layout: Layout, db: DbState): string {
+    const [lopsided] = lopsidedVgroups(db.vgroups, this.#meter.of(db));
+    if (lopsided !== undefined)
+      return `the last split of vgroup ${lopsided} did not divide its load`;
+    const partial = layout.piecesOf(db).find((piece) => !layout.isWhole(piece));
+    if (partial !== undefined)
+      return `a replica of vgroup ${partial.vgroup.vgId} is out of service`;
+    return `its load and maxVgroupsPerDb allow ${this.automaticRule(layout, db).most} vgroups`;
+  }
+
+  /** The rule of `balance database`, which splits also where the cluster would not by itself. */
+  orderedRule(layout: Layout, db: DbState): SplitRule {
+    const { least, most } = this.automaticRule(layout, db);
+    return {
+      least,
+      most: Math.max(most, VGROUPS_PER_DNODE * layout.targets.length),
+      maySplit: () => true,
+    };
+  }
+
+  get #limit(): number {
+    return vgroupLimit(this.#context.config.placement, coresOnline(this.#view));
+  }
+}
