@@ -8,7 +8,7 @@ export interface Load {
   readonly tables: number;
   readonly bytes: number;
   readonly rowsPerSecond: number;
-  /** The load divided by the mean of its kind. */
+  /** A vgroup's load divided by the mean, or a dnode's by its fair share. */
   readonly skew: number;
 }
 

@@ -445,6 +445,8 @@ test('a skewed database is balanced by a job, its backup is listed, and its outa
     .getByRole('group', { name: 'Disk use' })
     .getByRole('cell', { name: String(TABLES), exact: true })
     .waitFor();
+  await page.getByRole('group', { name: 'Dnodes' }).getByText('100.0 %').first().waitFor();
+  await page.getByText('uneven: balance is 0').waitFor();
   await page.getByText('Split into 2 vgroups, new on dnode 2').waitFor();
   await page.getByRole('button', { name: 'Balance …' }).click();
   await confirm(page, 'Balance database d');

@@ -1,8 +1,9 @@
-/** `explain balance` for one database, and the button that carries out its plan. */
+/** One database's shares and moves, and the plan of `explain balance` with the button that carries it out. */
 import { balanceOf, type Load, type Step } from '../../model/balance.ts';
 import type { Vnode } from '../../model/cluster-state.ts';
 import { bytesText, countText } from '../../model/format.ts';
 import { quoteName } from '../../model/quote.ts';
+import type { Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
@@ -51,6 +52,41 @@ function loadColumns(
   ];
 }
 
+/** A dnode's part of the database, from the rows of `show cluster balance`. */
+function shareColumns({ balance }: Words, shares: readonly Row[]): ListColumn<Load>[] {
+  const column = (header: string, name: string): ListColumn<Load> => ({
+    header,
+    cell: ({ id }) => {
+      const row = shares.find((one) => Number(one['dnode']) === id);
+      return row === undefined ? '' : `${Number(row[name]).toFixed(1)} %`;
+    },
+    isNumber: true,
+  });
+  return [
+    column(balance.bytesShare, 'bytes_percent'),
+    column(balance.writesShare, 'writes_percent'),
+    column(balance.fairShare, 'fair_percent'),
+  ];
+}
+
+/** For the rows of `show cluster moves`. */
+function moveColumns({ balance, jobs }: Words): ListColumn<Row>[] {
+  const column = (header: string, name: string): ListColumn<Row> => ({
+    header,
+    cell: (row) => String(row[name]),
+  });
+  return [
+    column('vgroup', 'vgroup'),
+    column(balance.step, 'action'),
+    column(balance.from, 'from_dnode'),
+    column(balance.to, 'to_dnode'),
+    { header: balance.size, cell: (row) => bytesText(Number(row['bytes'])), isNumber: true },
+    column(jobs.state, 'state'),
+    column(balance.reason, 'reason'),
+    column(balance.waitsFor, 'waits_for'),
+  ];
+}
+
 function StartButton({ db, live, onStarted }: Omit<Props, 'session'>) {
   const { balance } = useWords();
   const act = useOpenAction();
@@ -77,11 +113,16 @@ export function DatabaseBalance({ db, live, session, onStarted }: Props) {
   const { balance } = words;
   const listing = useRows(session, `explain balance database ${quoteName(db)}`, EVERY_MS);
   const { vgroups, dnodes, steps } = balanceOf(listing.rows ?? []);
+  const own = (rows: readonly Row[]): Row[] => rows.filter((row) => row['db_name'] === db);
+  const shares = mapRows(useRows(session, 'show cluster balance', EVERY_MS), own);
+  const moves = mapRows(useRows(session, 'show cluster moves', EVERY_MS), own);
+  const status = shares.errorMessage || String(shares.rows?.[0]?.['status'] ?? '');
   const vnodes = Object.values(live.state?.vnodes ?? {}).filter((vnode) => vnode.db === db);
   const ofDnodes: ListColumn<Load>[] = [
     { header: 'dnode', cell: ({ id }) => id },
     { header: words.cluster.endPoint, cell: ({ id }) => live.state?.dnodes[id]?.endPoint },
     ...loadColumns(words, dnodes, (id) => vnodes.filter(({ dnode }) => dnode === id)),
+    ...shareColumns(words, shares.rows ?? []),
   ];
   const ofVgroups: ListColumn<Load>[] = [
     { header: 'vgroup', cell: ({ id }) => id },
@@ -103,6 +144,14 @@ export function DatabaseBalance({ db, live, session, onStarted }: Props) {
         empty={balance.noVgroups}
       >
         <p class="hint">{balance.skewHelp}</p>
+      </List>
+      <List
+        title={balance.moves}
+        listing={moves}
+        columns={moveColumns(words)}
+        empty={balance.noMoves}
+      >
+        <p class="hint">{status}</p>
       </List>
       <List
         title={balance.vgroups}
