@@ -70,6 +70,13 @@ export async function startServers(
   return cluster.dnodes.map((dnode) => new OwnServer(dnode, cluster.postgresUrl));
 }
 
+/** Adds dnodes to the cluster that was started last, until it has `count`. Returns the new ones. */
+export async function growServers(count) {
+  const cluster = clusters.at(-1);
+  const added = await cluster.growTo(count);
+  return added.map((dnode) => new OwnServer(dnode, cluster.postgresUrl));
+}
+
 export async function startServer(options) {
   const [server] = await startServers(1, options);
   return server;

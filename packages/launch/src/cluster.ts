@@ -7,7 +7,7 @@ import { Dnode, INITIAL_LOGIN } from './dnode.ts';
 import { guardFolder } from './guard.ts';
 import { LOOPBACK, PortOffset, reservePorts, reservePortsAt, type PortBlock } from './ports.ts';
 import { PortTakenError, ownProgram } from './taosd-process.ts';
-import type { LocalServer, StartOptions } from './types.ts';
+import type { LocalDnode, LocalServer, StartOptions } from './types.ts';
 
 /** With a given `serverPort`, each further dnode adds this, as in scripts/cluster.sh. */
 const PORT_STEP = 100;
@@ -22,8 +22,14 @@ export interface ClusterOptions extends StartOptions {
   readonly isStrict?: boolean;
 }
 
+/** A cluster that can take more dnodes while it runs. */
+export interface GrowingCluster extends LocalServer {
+  /** Starts and adds dnodes until there are `count`, and returns the new ones. */
+  growTo(count: number): Promise<readonly LocalDnode[]>;
+}
+
 /** Founds, opens or enlarges a cluster on loopback. A start that fails leaves no process behind. */
-export async function startCluster(options: ClusterOptions): Promise<LocalServer> {
+export async function startCluster(options: ClusterOptions): Promise<GrowingCluster> {
   for (let attempt = 1; ; attempt++) {
     const cluster = new Cluster(options);
     try {
@@ -51,18 +57,12 @@ class Cluster {
     this.#options = options;
   }
 
-  async start(): Promise<LocalServer> {
-    const { program = ownProgram(), env = process.env, settings = {} } = this.#options;
+  async start(): Promise<GrowingCluster> {
     const tempDir = this.#tempDir;
     const dir = path.resolve(this.#options.dir ?? tempDir);
     const folders = openFolders(dir, this.#options.dnodes);
-    for (const index of folders.keys()) this.#blocks.push(await this.#reserve(folders, index));
+    const dnodes = await this.#prepare(folders);
     const firstPort = this.#blocks[0]!.port;
-    const shared = { program, env, settings, tempDir };
-    const dnodes = this.#blocks.map(
-      ({ port }, i) => new Dnode(folders[i]!.dir, port, firstPort, shared),
-    );
-    this.#dnodes = dnodes;
     await this.#listen();
     await this.#assemble(Math.max(1, folders.filter(({ isMember }) => isMember).length));
     return {
@@ -71,6 +71,7 @@ class Cluster {
       postgresUrl: `postgresql://${INITIAL_LOGIN}@${LOOPBACK}:${firstPort + PortOffset.postgres}`,
       dir,
       dnodes: [...dnodes],
+      growTo: (count) => this.#growInto(openFolders(dir, count)),
       // Data that is about to be removed needs no flush.
       stop: () => this.stop(dir === tempDir ? 'SIGKILL' : 'SIGTERM'),
     };
@@ -79,6 +80,28 @@ class Cluster {
   stop(signal: NodeJS.Signals): Promise<void> {
     this.#stopped ??= this.#release(signal);
     return this.#stopped;
+  }
+
+  /** Returns a dnode, not yet started, for each of the folders that has none. */
+  async #prepare(folders: readonly DnodeFolder[]): Promise<Dnode[]> {
+    const { program = ownProgram(), env = process.env, settings = {} } = this.#options;
+    const shared = { program, env, settings, tempDir: this.#tempDir };
+    const added: Dnode[] = [];
+    for (let index = this.#dnodes.length; index < folders.length; index++) {
+      const block = await this.#reserve(folders, index);
+      this.#blocks.push(block);
+      added.push(new Dnode(folders[index]!.dir, block.port, this.#blocks[0]!.port, shared));
+    }
+    this.#dnodes = [...this.#dnodes, ...added];
+    return added;
+  }
+
+  async #growInto(folders: readonly DnodeFolder[]): Promise<Dnode[]> {
+    const memberCount = this.#dnodes.length;
+    const added = await this.#prepare(folders);
+    await Promise.all(added.map((dnode) => dnode.listen()));
+    await this.#assemble(memberCount);
+    return added;
   }
 
   /** A dnode keeps its ports if it can. On others, the cluster treats it as renamed. */
