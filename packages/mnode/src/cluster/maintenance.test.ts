@@ -236,6 +236,14 @@ test('leaders leave both ends of a broken link, and return a minute after its re
   expect(new Set(leaders(harness)).size).toBe(3);
 });
 
+test('a link that a starved dnode loses does not count against its peer', async () => {
+  const harness = await clusterOf(3);
+  harness.cluster.byId(3)!.stalledShare = 0.8;
+  cut(harness, [2, 3]);
+  await harness.run(10);
+  expect(await shown(harness, 'mayLead')).toEqual(['yes', 'yes', expect.stringMatching(/^no/)]);
+});
+
 test('a dnode that has just recovered leads if the others cannot', async () => {
   const harness = await clusterOf(3);
   cut(harness, [2, 3]);

@@ -28,17 +28,19 @@ export function findSymptoms(view: ClusterView): Map<number, Symptom> {
     const { isOnline, isDisconnected, fitness } = view.liveness.of(id);
     if (isOnline && !isDisconnected && fitness !== undefined) reports.set(id, fitness);
   }
-  const links = brokenLinks(view, reports);
+  const starvedShare = Math.max(STARVED_SHARE, STARVED_FACTOR * medianStall(reports));
+  const isStarved = (id: number): boolean =>
+    (view.liveness.of(id).fitness?.stalledShare ?? 0) >= starvedShare;
+  const links = brokenLinks(view, reports, isStarved);
   const countOf = (id: number): number => links.get(id)?.size ?? 0;
   const fewest = Math.min(...Array.from(reports.keys(), countOf));
-  const starvedShare = Math.max(STARVED_SHARE, STARVED_FACTOR * medianStall(reports));
   const symptoms = new Map<number, Symptom>();
   for (const [id, { stalledShare }] of reports) {
     if (countOf(id) > fewest) {
       const peers = [...links.get(id)!].sort((a, b) => a - b);
       const soundPeers = peers.filter((peer) => countOf(peer) <= countOf(id));
       symptoms.set(id, { cause: 'link', peers, soundPeers });
-    } else if (stalledShare >= starvedShare) {
+    } else if (isStarved(id)) {
       symptoms.set(id, { cause: 'stall', share: stalledShare });
     }
   }
@@ -46,9 +48,15 @@ export function findSymptoms(view: ClusterView): Map<number, Symptom> {
 }
 
 /** Returns, for both ends of each broken link between running dnodes, the other ends. */
-function brokenLinks(view: ClusterView, reports: Reports): Map<number, Set<number>> {
+function brokenLinks(
+  view: ClusterView,
+  reports: Reports,
+  isStarved: (id: number) => boolean,
+): Map<number, Set<number>> {
   const links = new Map<number, Set<number>>();
   const add = (from: number, to: number): void => {
+    // Stalls break connections, which is no fault of the other end.
+    if (isStarved(to)) return;
     links.set(from, (links.get(from) ?? new Set<number>()).add(to));
   };
   for (const [id, { unreachable }] of reports) {
