@@ -1,6 +1,6 @@
 /** How a job waits for a replica to find and repair its damage. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, type Clock, type VgId } from '@tdnode/common';
 import { Level, type DamageReport } from '@tdnode/contracts';
 import { findVgroup, levelInForce, missingReplicas, stateOf, type Context } from '@tdnode/mnode';
 import type { Job } from '../jobs.ts';
@@ -11,6 +11,24 @@ const POLL_MS = 100;
  * file. Otherwise it probably waits for the missing replica, which may never return.
  */
 const STALLED_MS = { allInSync: 600_000, incomplete: 20_000 } as const;
+
+/** Tells for how long a polled value has stayed the same. */
+class StallTimer {
+  readonly #clock: Clock;
+  #value: string | number | undefined;
+  #changedAt = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  unchangedMs(value: string | number): number {
+    const now = this.#clock.monotonic();
+    if (value !== this.#value) this.#changedAt = now;
+    this.#value = value;
+    return now - this.#changedAt;
+  }
+}
 
 /** One replica of a vgroup. */
 export interface ReplicaPlace {
@@ -30,10 +48,13 @@ export async function findAllDamage(
   { vgId, dnodeId }: ReplicaPlace,
 ): Promise<void> {
   if (levelInForce(stateOf(context)) < Level.verifiedCopies) return;
+  const timer = new StallTimer(context.clock);
   for (let restarts = true; ; restarts = false) {
     const { percent, damaged } = await context.images(dnodeId).verify({ vgId, restarts });
     // A replica that is beyond repair cannot be copied, whatever else it would find.
     if (percent === 100 || damaged?.isBeyondRepair === true) return;
+    // A replica on a sick disk reads nothing. The next snapshot may come from another.
+    if (timer.unchangedMs(percent) > stallLimitMs(context, vgId)) return;
     job.message = `dnode ${dnodeId} is verifying its files of vgroup ${vgId} (${percent}%)`;
     await pause(job);
   }
@@ -46,17 +67,13 @@ export async function waitForRepair(
   { vgId, dnodeId }: ReplicaPlace,
 ): Promise<void> {
   const { clock, commands } = context;
-  let files = '';
-  let changedAt = 0;
+  const timer = new StallTimer(clock);
   for (;;) {
     const damaged = (await commands(dnodeId).vnodeReport({ vgId }))?.damaged;
     if (damaged === undefined) return;
     if (damaged.isBeyondRepair) throw unrepaired(damaged, 'no other replica has its rows');
-    const current = `${damaged.count} ${damaged.files.join()}`;
-    if (current !== files) changedAt = clock.monotonic();
-    files = current;
-    const limitMs = STALLED_MS[areAllInSync(context, vgId) ? 'allInSync' : 'incomplete'];
-    if (clock.monotonic() - changedAt > limitMs)
+    const files = `${damaged.count} ${damaged.files.join()}`;
+    if (timer.unchangedMs(files) > stallLimitMs(context, vgId))
       throw unrepaired(
         damaged,
         'its repair has stalled; see show cluster vnodes for a missing replica',
@@ -66,9 +83,10 @@ export async function waitForRepair(
   }
 }
 
-function areAllInSync(context: Context, vgId: VgId): boolean {
+function stallLimitMs(context: Context, vgId: VgId): number {
   const place = findVgroup(stateOf(context), vgId);
-  return place !== undefined && missingReplicas(context, place) === 0;
+  const areAllInSync = place !== undefined && missingReplicas(context, place) === 0;
+  return areAllInSync ? STALLED_MS.allInSync : STALLED_MS.incomplete;
 }
 
 function unrepaired({ files }: DamageReport, reason: string): TaosError {

@@ -45,10 +45,7 @@ type CopyState =
 export function judgeRemainingCopies(copies: Copies): Verdict {
   const { move, members } = copies;
   const source = copies.vnode(move.source);
-  // A quarantined vnode (one that is out of service because of damage) is not lost:
-  // `taosd --repair` can bring it back with its segments.
-  const isLost = source === undefined && copies.isUsable(move.source);
-  if (isLost || copies.isGone?.(move.source) === true) return { kind: 'unverified' };
+  if (isLostForGood(copies, move.source)) return { kind: 'unverified' };
 
   const others = members.voters.map(dnodeOf).filter((id) => id !== move.source);
   const remaining = others.filter((id) => isServing(copies.vnode(id)));
@@ -74,6 +71,15 @@ export function judgeRemainingCopies(copies: Copies): Verdict {
   const repairing = firstIn('repairing');
   if (repairing === undefined) return { kind: 'unverified' };
   return { kind: 'wait', why: repairText(copies, repairing), verifies };
+}
+
+/**
+ * Whether a replica will never supply rows again. A quarantined vnode (one that is out of service
+ * because of damage) may: `taosd --repair` can bring it back with its segments.
+ */
+export function isLostForGood(copies: Copies, dnodeId: number): boolean {
+  const isMissing = copies.vnode(dnodeId) === undefined && copies.isUsable(dnodeId);
+  return isMissing || copies.isGone?.(dnodeId) === true;
 }
 
 /** Whether a replica is the leader, or in sync with it. */

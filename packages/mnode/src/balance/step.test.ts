@@ -279,4 +279,6 @@ test("a dead source stops holding up a damaged leader's snapshot once its dnode 
   });
   expect(nextStep({ ...sound, vnode, isGone })).toEqual(step);
   expect(nextStep({ ...sound, isGone }).kind).toBe('wait');
+  // The same holds if its dnode returns without the vnode.
+  expect(nextStep({ ...sound, vnode, isUsable: () => true })).toEqual(step);
 });

@@ -16,6 +16,7 @@ import type { MemberChange, Move } from '@tdnode/contracts';
 import { memberOn } from '../cluster/view.ts';
 import {
   isAbsent,
+  isLostForGood,
   isServing,
   judgeRemainingCopies,
   repairText,
@@ -117,7 +118,7 @@ function unblockRepair(vgroup: MovingVgroup): Step | undefined {
   const isRepairing = voters.some(
     (id) => vgroup.vnode(dnodeOf(id))?.damaged?.isBeyondRepair === false,
   );
-  const gone = voters.find((id) => vgroup.isGone?.(dnodeOf(id)) === true);
+  const gone = voters.find((id) => isLostForGood(vgroup, dnodeOf(id)));
   return isRepairing && gone !== undefined ? change('remove', gone) : undefined;
 }
 
