@@ -21,6 +21,7 @@ const BACKOFF: Backoff = { firstMs: 100, maxMs: 2_000 };
 /** A position in no log, so a poll with it is answered at once. */
 const NO_POSITION: ChangePosition = { epoch: '', sequence: 0 };
 
+/** Dependencies of `CatalogWatcher`. */
 export interface CatalogWatcherOptions {
   readonly clock: Clock;
   readonly random: Random;

@@ -70,7 +70,7 @@ export class UndecidedError extends TaosError {
 /** What an operator can do for a vgroup of which too few replicas run. */
 export function outageRemedy(vgId: number, replicas: number): string {
   if (replicas === 1)
-    return `that is its only copy: start or reconnect the dnode; if it is lost for good, run drop vgroup ${vgId} and restore a backup`;
+    return `that is its only copy: start or reconnect the dnode; if it is lost for good, run restore vgroup ${vgId} or, without a backup, drop vgroup ${vgId}`;
   const remedy =
     'start or reconnect its dnodes; if they are lost for good, run taosd --take-over on one that is left';
   return replicas === 2 ? `${remedy}; two replicas fail over only with an arbitrator` : remedy;
