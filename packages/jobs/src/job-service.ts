@@ -143,8 +143,12 @@ class LeaderJobs implements JobService {
     return this.#backups.databaseRenamed(name, newName);
   }
 
+  worksOn(db: string): boolean {
+    return this.#jobs.firstOn(db) !== undefined;
+  }
+
   needs(place: VgroupPlace): boolean {
-    return this.#jobs.firstOn(place.db.name) !== undefined || this.#backups.needs(place);
+    return this.worksOn(place.db.name) || this.#backups.needs(place);
   }
 
   abandonSplits(): Promise<void> {
@@ -163,7 +167,7 @@ class LeaderJobs implements JobService {
     const { splits } = context.cluster.planner;
     const databases = [...stateOf(context).dbs.values()];
     if (databases.some((db) => splits.isRunning(db))) return;
-    const due = databases.find((db) => splits.isDue(db) && !this.#jobs.firstOn(db.name));
+    const due = databases.find((db) => splits.isDue(db) && !this.worksOn(db.name));
     if (due === undefined || this.#jobs.isFull) return;
     const { name } = due;
     this.#jobs.start({

@@ -34,6 +34,8 @@ export interface JobService {
   requireIdle(databases: readonly string[]): void;
   /** Continues a database's WAL archive, if it has one, under its new name. Never rejects, and waits only briefly. */
   databaseRenamed(name: string, newName: string): Promise<void>;
+  /** Whether a job is waiting or running on a database. */
+  worksOn(db: string): boolean;
   /** See `Context.jobsNeed`. */
   needs(place: VgroupPlace): boolean;
   /**

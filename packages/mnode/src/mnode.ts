@@ -181,6 +181,7 @@ class LocalMnode implements Mnode {
       isConnected,
       transferRuns,
       settingsHost: options.settingsHost,
+      hasJob: (db) => this.#leadership.jobs.worksOn(db),
       copyRetainedWal: async (vgId) => (await this.#leadership.feeds.filler.fill(vgId)).isDone,
     });
     const isOnline = (dnodeId: number): boolean => cluster.liveness.isOnline(dnodeId);

@@ -26,7 +26,14 @@ interface Holding {
   fairBytes: number;
   fairWrites: number;
 }
-type Holdings = ReadonlyMap<number, Holding>;
+
+/** A database, or the pool. */
+interface Tally {
+  /** In the order of the members. */
+  readonly holdings: readonly Holding[];
+  /** How much of a vnode's own weight counts in its cost. With a half, it is the plain sum of squares. */
+  selfShare: number;
+}
 
 /**
  * Predicts whether a change makes a cluster more even. It holds the load of each spread database on
@@ -38,17 +45,18 @@ type Holdings = ReadonlyMap<number, Holding>;
  */
 export class Evenness {
   readonly members: readonly Member[];
-  readonly #databases = new Map<string, Holdings>();
-  /** By database, how much of a vnode's own weight counts in its cost; see `countVgroups`. */
-  readonly #selfShares = new Map<string, number>();
-  #pool: Holdings;
+  /** Each member's index, by dnode id. */
+  readonly #indexes: ReadonlyMap<number, number>;
+  readonly #databases = new Map<string, Tally>();
+  #pool: Tally;
   #total: Weight = { bytes: 0, writes: 0 };
   /** The fair shares by replica count. */
   #shares = new Map<number, readonly number[]>();
 
   constructor(members: readonly Member[]) {
     this.members = members;
-    this.#pool = emptyHoldings(members);
+    this.#indexes = new Map(members.map(({ id }, i) => [id, i]));
+    this.#pool = emptyTally(members);
   }
 
   /** Returns a copy in which changes of one database can be tried. */
@@ -56,24 +64,26 @@ export class Evenness {
     const fork = new Evenness(this.members);
     const own = this.#databases.get(db);
     if (own !== undefined) fork.#databases.set(db, copyOf(own));
-    fork.#selfShares.set(db, this.#selfShares.get(db) ?? 0);
     fork.#pool = copyOf(this.#pool);
     fork.#total = this.#total;
     fork.#shares = this.#shares;
     return fork;
   }
 
+  has(db: string): boolean {
+    return this.#databases.has(db);
+  }
+
   /** Adds a database with the weights of its vgroups. `apply` puts their replicas on dnodes. */
   expect(db: string, replica: number, weights: readonly Weight[]): void {
     const { bytes, writes } = totalOf(weights);
-    const own = emptyHoldings(this.members);
-    this.countVgroups(db, replica, weights.length);
+    const own = emptyTally(this.members);
     this.#databases.set(db, own);
+    this.countVgroups(db, replica, weights.length);
     this.#total = { bytes: this.#total.bytes + bytes, writes: this.#total.writes + writes };
     const shares = this.sharesFor(replica);
-    for (const holdings of [own, this.#pool]) {
-      for (const [i, { id }] of this.members.entries()) {
-        const holding = holdings.get(id)!;
+    for (const { holdings } of [own, this.#pool]) {
+      for (const [i, holding] of holdings.entries()) {
         holding.fairBytes += bytes * shares[i]!;
         holding.fairWrites += writes * shares[i]!;
       }
@@ -87,7 +97,7 @@ export class Evenness {
    */
   countVgroups(db: string, replica: number, vgroups: number): void {
     const coverage = (Math.max(0, vgroups - 1) * replica) / Math.max(1, this.members.length);
-    this.#selfShares.set(db, Math.min(1, coverage) / 2);
+    this.#databases.get(db)!.selfShare = Math.min(1, coverage) / 2;
   }
 
   /** See `fairShares`. */
@@ -104,7 +114,16 @@ export class Evenness {
 
   /** Returns a dnode's skew in one database, in the measure in which it is higher. */
   skewOf(db: string, dnodeId: number): number {
-    return skewOf(this.#databases.get(db)?.get(dnodeId));
+    return this.#skewIn(this.#databases.get(db), dnodeId);
+  }
+
+  /** Returns the members that have some of a database, the highest skew first. */
+  busiestFirst(db: string): number[] {
+    return this.members
+      .map(({ id }) => ({ id, skew: this.skewOf(db, id) }))
+      .filter(({ skew }) => skew > EPSILON)
+      .sort((a, b) => compareCosts(b.skew, a.skew))
+      .map(({ id }) => id);
   }
 
   /** Returns the skew of the database's busiest dnode. */
@@ -114,12 +133,12 @@ export class Evenness {
 
   /** Returns the cost of a vnode on a dnode that does not have it. */
   costOn(db: string, weight: Weight, dnodeId: number): number {
-    return this.#cost(db, weight, dnodeId, 0);
+    return this.#cost(this.#databases.get(db), weight, this.#indexes.get(dnodeId), 0);
   }
 
   /** Returns the cost of a vnode on a dnode that has it. */
   costOfStaying(db: string, weight: Weight, dnodeId: number): number {
-    return this.#cost(db, weight, dnodeId, 1);
+    return this.#cost(this.#databases.get(db), weight, this.#indexes.get(dnodeId), 1);
   }
 
   /** Returns the dnodes on which a vnode of `source` would cost clearly less, the cheapest and newest first. */
@@ -127,9 +146,10 @@ export class Evenness {
     const staying = this.costOfStaying(db, weight, source);
     const highest = staying - this.#marginOf(weight, staying);
     const cheaper: { id: number; cost: number }[] = [];
-    for (const { id } of this.members) {
-      const cost = this.costOn(db, weight, id);
-      if (cost < highest) cheaper.push({ id, cost });
+    const own = this.#databases.get(db);
+    for (let index = 0; index < this.members.length; index++) {
+      const cost = this.#cost(own, weight, index, 0);
+      if (cost < highest) cheaper.push({ id: this.members[index]!.id, cost });
     }
     cheaper.sort((a, b) => compareCosts(a.cost, b.cost) || b.id - a.id);
     return cheaper.map(({ id }) => id);
@@ -138,8 +158,8 @@ export class Evenness {
   /** Returns how much the shifts, together, improve the cluster; 0 if they are not worth making. */
   gainOf(db: string, shifts: readonly Shift[]): number {
     const own = this.#databases.get(db)!;
-    const ownBefore = worstAmong(own, shifts);
-    const poolBefore = worstAmong(this.#pool, shifts);
+    const ownBefore = this.#worstAmong(own, shifts);
+    const poolBefore = this.#worstAmong(this.#pool, shifts);
     let gain = 0;
     let threshold = 0;
     for (const shift of shifts) {
@@ -151,8 +171,8 @@ export class Evenness {
     }
     // A gain in one measure must not buy a higher peak in the other.
     const raisesPeak =
-      worstAmong(own, shifts) > ownBefore + EPSILON &&
-      worstAmong(this.#pool, shifts) > poolBefore + EPSILON;
+      this.#worstAmong(own, shifts) > ownBefore + EPSILON &&
+      this.#worstAmong(this.#pool, shifts) > poolBefore + EPSILON;
     for (const { weight, source, target } of shifts)
       this.apply(db, { weight, source: target, target: source });
     return gain > threshold && !raisesPeak ? gain : 0;
@@ -164,12 +184,17 @@ export class Evenness {
   }
 
   /** `held` is 1 if the dnode's load includes the vnode. */
-  #cost(db: string, { bytes, writes }: Weight, dnodeId: number, held: 0 | 1): number {
-    const own = this.#databases.get(db)?.get(dnodeId);
-    const pool = this.#pool.get(dnodeId);
-    if (own === undefined || pool === undefined || bytes === 0) return 0;
-    const inOwn = this.#selfShares.get(db)! - held;
-    const inPool = 1 / 2 - held;
+  #cost(
+    db: Tally | undefined,
+    { bytes, writes }: Weight,
+    index: number | undefined,
+    held: 0 | 1,
+  ): number {
+    if (db === undefined || index === undefined || bytes === 0) return 0;
+    const own = db.holdings[index]!;
+    const pool = this.#pool.holdings[index]!;
+    const inOwn = db.selfShare - held;
+    const inPool = this.#pool.selfShare - held;
     const ownBytes = (own.bytes + inOwn * bytes) / own.fairBytes;
     const ownWrites = (own.writes + inOwn * writes) / own.fairWrites;
     const poolBytes = (pool.bytes + inPool * bytes) / pool.fairBytes;
@@ -179,9 +204,28 @@ export class Evenness {
     return (byBytes + byWrites) / 2;
   }
 
+  #worstAmong(tally: Tally, shifts: readonly Shift[]): number {
+    let worst = 0;
+    for (const { source, target } of shifts)
+      worst = Math.max(worst, this.#skewIn(tally, source), this.#skewIn(tally, target));
+    return worst;
+  }
+
+  #skewIn(tally: Tally | undefined, dnodeId: number): number {
+    const holding = this.#holdingIn(tally, dnodeId);
+    if (holding === undefined || holding.fairBytes === 0) return 0;
+    return Math.max(holding.bytes / holding.fairBytes, holding.writes / holding.fairWrites);
+  }
+
+  /** Undefined for a database that is not spread, and for a dnode without a share. */
+  #holdingIn(tally: Tally | undefined, dnodeId: number): Holding | undefined {
+    const index = this.#indexes.get(dnodeId);
+    return index === undefined ? undefined : tally?.holdings[index];
+  }
+
   #add(db: string, dnodeId: number, { bytes, writes }: Weight, sign: 1 | -1): void {
-    const own = this.#databases.get(db)?.get(dnodeId);
-    const pool = this.#pool.get(dnodeId);
+    const own = this.#holdingIn(this.#databases.get(db), dnodeId);
+    const pool = this.#holdingIn(this.#pool, dnodeId);
     if (own === undefined || pool === undefined) return;
     own.bytes += sign * bytes;
     own.writes += sign * writes;
@@ -195,23 +239,11 @@ export function compareCosts(a: number, b: number): number {
   return Math.abs(a - b) <= EPSILON * Math.max(a, b) ? 0 : a - b;
 }
 
-function emptyHoldings(members: readonly Member[]): Holdings {
-  const empty = { bytes: 0, writes: 0, fairBytes: 0, fairWrites: 0 };
-  return new Map(members.map(({ id }) => [id, { ...empty }]));
+function emptyTally(members: readonly Member[]): Tally {
+  const holdings = members.map(() => ({ bytes: 0, writes: 0, fairBytes: 0, fairWrites: 0 }));
+  return { holdings, selfShare: 1 / 2 };
 }
 
-function copyOf(holdings: Holdings): Holdings {
-  return new Map(Array.from(holdings, ([id, holding]) => [id, { ...holding }]));
-}
-
-function skewOf(holding: Holding | undefined): number {
-  if (holding === undefined || holding.fairBytes === 0) return 0;
-  return Math.max(holding.bytes / holding.fairBytes, holding.writes / holding.fairWrites);
-}
-
-function worstAmong(holdings: Holdings, shifts: readonly Shift[]): number {
-  let worst = 0;
-  for (const { source, target } of shifts)
-    worst = Math.max(worst, skewOf(holdings.get(source)), skewOf(holdings.get(target)));
-  return worst;
+function copyOf({ holdings, selfShare }: Tally): Tally {
+  return { holdings: holdings.map((holding) => ({ ...holding })), selfShare };
 }

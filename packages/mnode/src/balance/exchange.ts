@@ -2,11 +2,20 @@
 import { TOLERATED_SKEW, compareCosts, type Evenness, type Shift } from './evenness.ts';
 import type { MoveGoal } from './input.ts';
 import type { Layout, Piece } from './layout.ts';
+import { highestBy } from './rank.ts';
 import type { Purpose } from './space.ts';
 import { spreadGain } from './zones.ts';
 
-/** Among the exchanges with at least this share of the highest gain, the one that copies least is taken. */
-const SIMILAR_GAIN = 0.5;
+/**
+ * Among the exchanges with at least such a share of the highest gain, the one that copies least is
+ * taken. With few vgroups, one choice can cost a later copy, so each share is tried.
+ */
+const GAIN_SHARES = [0.5, 0.75, 1] as const;
+const FEW_VGROUPS = 32;
+
+/** Planning runs on the mnode's thread, so these bound the exchanges that it compares, and plays ahead. */
+const ENOUGH_CHOICE = 16;
+const LOOKAHEAD = 200;
 
 /** The move of one piece. */
 export interface PieceMove<P extends Piece> extends Shift {
@@ -31,51 +40,68 @@ export function mayMove(layout: Layout, piece: Piece, goal: MoveGoal, purpose: P
  * Returns the best move off the busiest dnode that has one. `pieces` are those of one database that
  * may move. A swap costs two copies, so it is the last resort of a database that stays uneven.
  */
-export function nextExchange<P extends Piece>(layout: Layout, pieces: readonly P[]): Exchange<P> {
+export function nextExchange<P extends Piece>(
+  layout: Layout,
+  pieces: readonly P[],
+  gainShare: number = GAIN_SHARES[0],
+): Exchange<P> {
   const db = pieces[0]?.db.name;
   if (db === undefined) return [];
-  const skewOf = (id: number): number => layout.evenness.skewOf(db, id);
-  const sources = [...new Set(pieces.flatMap(({ replicas }) => replicas))];
-  sources.sort((a, b) => compareCosts(skewOf(b), skewOf(a)));
+  const sources = layout.evenness.busiestFirst(db);
   for (const source of sources) {
-    const move = bestOf(layout, db, movesOff(layout, pieces, source));
+    const move = bestOf(layout, db, movesOff(layout, pieces, source), gainShare);
     if (move.length > 0) return move;
   }
-  const busiest = sources[0]!;
-  if (skewOf(busiest) <= TOLERATED_SKEW) return [];
-  return bestOf(layout, db, swapsOff(pieces, busiest));
+  const [busiest] = sources;
+  if (busiest === undefined || layout.evenness.skewOf(db, busiest) <= TOLERATED_SKEW) return [];
+  return bestOf(layout, db, swapsOff(pieces, busiest), gainShare);
+}
+
+/** Returns the moves that take the pieces to rest with the least copying. It changes nothing. */
+export function movesToRest<P extends Piece>(layout: Layout, pieces: readonly P[]): PieceMove<P>[] {
+  if (nextExchange(layout, pieces).length === 0) return [];
+  const gainShares = pieces.length <= FEW_VGROUPS ? GAIN_SHARES : [GAIN_SHARES[0]];
+  const outcomes = gainShares.map((gainShare) => playOut(layout, pieces, gainShare));
+  const best = highestBy(outcomes, [
+    ({ skew }) => -Math.fround(Math.max(TOLERATED_SKEW, skew)),
+    ({ moves }) => -bytesOf(moves),
+  ])!;
+  return best.moves;
 }
 
 /**
- * Applies one exchange after another to a fork, until none helps or `limit` are made. Returns the
- * moves that lead to the same places directly, so that no replica is copied twice.
+ * Tries one exchange after another, until none helps or `LOOKAHEAD` are made. Returns the moves that
+ * lead to the same places directly, so that no replica is copied twice.
  */
-export function playOut<P extends Piece>(
-  fork: Layout,
+function playOut<P extends Piece>(
+  layout: Layout,
   pieces: readonly P[],
-  limit = Infinity,
-): PieceMove<P>[] {
-  const origins = new Map<P, readonly number[]>();
-  for (let made = 0; made < limit; made++) {
-    const exchange = nextExchange(fork, pieces);
+  gainShare: number,
+): { readonly moves: PieceMove<P>[]; readonly skew: number } {
+  const { db } = pieces[0]!;
+  const fork = layout.fork(db);
+  const trials = pieces.map((piece) => ({ ...piece, original: piece }));
+  const moved = new Set<(typeof trials)[number]>();
+  for (let made = 0; made < LOOKAHEAD; made++) {
+    const exchange = nextExchange(fork, trials, gainShare);
     if (exchange.length === 0) break;
     for (const move of exchange) {
-      if (!origins.has(move.piece)) origins.set(move.piece, move.piece.replicas);
+      moved.add(move.piece);
       fork.apply(move.piece, move);
     }
   }
   // In this order, a replica that stays in its zone is paired with its target there.
   const byZone = (a: number, b: number): number => fork.zoneOf(a).localeCompare(fork.zoneOf(b));
-  return [...origins].flatMap(([piece, origin]) => {
-    const sources = origin.filter((id) => !piece.replicas.includes(id)).sort(byZone);
-    const targets = piece.replicas.filter((id) => !origin.includes(id)).sort(byZone);
-    return sources.map((source, i) => ({
-      piece,
-      weight: piece.weight,
-      source,
-      target: targets[i]!,
-    }));
+  const moves = [...moved].flatMap(({ original: piece, weight, replicas }) => {
+    const sources = piece.replicas.filter((id) => !replicas.includes(id)).sort(byZone);
+    const targets = replicas.filter((id) => !piece.replicas.includes(id)).sort(byZone);
+    return sources.map((source, i) => ({ piece, weight, source, target: targets[i]! }));
   });
+  return { moves, skew: fork.evenness.worstSkew(db.name) };
+}
+
+function bytesOf(moves: readonly PieceMove<Piece>[]): number {
+  return moves.reduce((sum, { piece }) => sum + piece.copyBytes, 0);
 }
 
 /** Yields, for each piece on `source`, the worthwhile move to the cheapest target. */
@@ -98,6 +124,8 @@ function* movesOff<P extends Piece>(
 
 function* swapsOff<P extends Piece>(pieces: readonly P[], source: number): Generator<Exchange<P>> {
   const own = pieces.filter(({ replicas }) => replicas.includes(source));
+  // With more vnodes than this, single moves are fine enough, and pairs too many to try.
+  if (own.length > ENOUGH_CHOICE) return;
   for (const other of pieces.filter(({ replicas }) => !replicas.includes(source))) {
     for (const target of other.replicas) {
       const back = { piece: other, weight: other.weight, source: target, target: source };
@@ -110,18 +138,20 @@ function bestOf<P extends Piece>(
   layout: Layout,
   db: string,
   exchanges: Iterable<Exchange<P>>,
+  gainShare: number,
 ): Exchange<P> {
   const worthwhile: { exchange: Exchange<P>; gain: number; bytes: number }[] = [];
   let highest = 0;
   for (const exchange of exchanges) {
     const gain = layout.evenness.gainOf(db, exchange);
-    if (gain === 0 || gain < SIMILAR_GAIN * highest) continue;
+    if (gain === 0 || gain < gainShare * highest) continue;
     if (!exchange.every((move) => mayMove(layout, move.piece, move, 'balance'))) continue;
-    const bytes = exchange.reduce((sum, { piece }) => sum + piece.copyBytes, 0);
+    const bytes = bytesOf(exchange);
     worthwhile.push({ exchange, gain, bytes });
     highest = Math.max(highest, gain);
+    if (worthwhile.length === ENOUGH_CHOICE) break;
   }
-  const best = worthwhile.filter(({ gain }) => gain >= SIMILAR_GAIN * highest);
+  const best = worthwhile.filter(({ gain }) => gain >= gainShare * highest);
   best.sort((a, b) => a.bytes - b.bytes || compareCosts(b.gain, a.gain));
   return best[0]?.exchange ?? [];
 }

@@ -63,6 +63,11 @@ test('a busy vgroup is split although the tables are even', () => {
   expect(skew).toBeLessThanOrEqual(1.2);
 });
 
+test('on one dnode, the vgroup with most of the load is split for the cores', () => {
+  const vgroups = [1e9, 1e6, 1e6].map((bytes, i) => vgroup(i + 2, [1], { bytes }));
+  expect(forecastOf(hosts(1), vgroups, { least: 2 }).splits).toMatchObject([{ vgId: 2, parts: 2 }]);
+});
+
 test('splits stay within the rule, and within the disks', () => {
   const one = [vgroup(2, [1], { bytes: 30 })];
   const countOf = (dnodes: BalanceDnode[], rule = {}): number =>

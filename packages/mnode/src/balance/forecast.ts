@@ -1,9 +1,10 @@
 /** Pure prediction of the splits and moves that take one database to rest. */
 import { chooseReplicas } from '../allocate/replicas.ts';
 import { TOLERATED_SKEW } from './evenness.ts';
-import { playOut, reasonFor } from './exchange.ts';
+import { movesToRest, nextExchange, reasonFor } from './exchange.ts';
 import type { BalanceDatabase, PlannedMove } from './input.ts';
 import type { Layout, Piece, VgroupPiece } from './layout.ts';
+import { sumOf } from './shares.ts';
 import { scaled, shareOf, totalOf } from './weights.ts';
 
 /** Splits cannot be undone, so more of them must lower the skew by this share. */
@@ -27,12 +28,15 @@ export interface Forecast {
   readonly moves: readonly PlannedMove[];
   /** The skew of the busiest dnode afterwards. */
   readonly skew: number;
+  /** False if more moves will follow than one forecast looks ahead. */
+  readonly isAtRest: boolean;
 }
 
 /** How far a database may be split. */
 export interface SplitRule {
-  /** The number of vgroups that it should have even if it is even, so that more cores work. */
+  /** Among how many cores its load should be divided, even if the dnodes are even. */
   readonly least: number;
+  /** The most vgroups that it may have. */
   readonly most: number;
   readonly maySplit: (piece: VgroupPiece) => boolean;
 }
@@ -49,7 +53,9 @@ export function forecast(layout: Layout, db: BalanceDatabase, rule: SplitRule): 
     outcomeOf(layout.fork(db), db, partsOf(pieces, total - count, maySplit), reason);
 
   const unsplit = attempt(count, '')!;
-  const forCores = rule.least > count ? attempt(rule.least, 'more cores can work') : undefined;
+  if (!unsplit.isAtRest) return unsplit;
+  const wanted = Math.min(rule.most, count + splitsForCores(pieces, rule.least, maySplit));
+  const forCores = wanted > count ? attempt(wanted, 'more cores can work') : undefined;
   const tolerated = Math.max(TOLERATED_SKEW, unsplit.skew);
   let best = forCores !== undefined && forCores.skew <= tolerated ? forCores : unsplit;
   const reason = `moves alone leave a dnode with ${unsplit.skew.toFixed(2)} times its share`;
@@ -81,6 +87,19 @@ export function splitsInto(
   return pieces.flatMap(({ vgroup: { vgId } }, i) =>
     Array.from({ length: parts[i]! - 1 }, (_, made) => ({ vgId, parts: parts[i]! - made })),
   );
+}
+
+/** Counts the splits after which no vgroup has much more than the load of one of `cores`. */
+function splitsForCores(
+  pieces: readonly VgroupPiece[],
+  cores: number,
+  maySplit: (piece: VgroupPiece) => boolean,
+): number {
+  const total = totalOf(pieces.map(({ weight }) => weight));
+  const parts = pieces
+    .filter(maySplit)
+    .map(({ weight }) => Math.round(shareOf(weight, total) * cores));
+  return sumOf(parts.map((count) => Math.max(0, count - 1)));
 }
 
 /** Never skips a multiple of the dnode count, where equal vgroups are even. */
@@ -137,9 +156,11 @@ function outcomeOf(
   }
 
   // A new vgroup that "moves" is only created elsewhere, so those are tried first.
-  playOut(fork, added);
+  for (const move of movesToRest(fork, added)) fork.apply(move.piece, move);
   const afterSplits = fork.evenness.fork(db.name);
-  const moves = playOut(fork, [...added, ...kept.filter((piece) => fork.isWhole(piece))]);
+  const movable = [...added, ...kept.filter((piece) => fork.isWhole(piece))];
+  const moves = movesToRest(fork, movable);
+  for (const move of moves) fork.apply(move.piece, move);
   return {
     splits: added.map((piece) => {
       const { vgId, replicas, copyBytes: bytes } = piece;
@@ -152,6 +173,7 @@ function outcomeOf(
       return [{ vgId, source, target, bytes, reason: reasonFor(afterSplits, move) }];
     }),
     skew: fork.evenness.worstSkew(db.name),
+    isAtRest: moves.length === 0 || nextExchange(fork, movable).length === 0,
   };
 }
 

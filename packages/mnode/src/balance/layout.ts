@@ -69,7 +69,7 @@ export class Layout {
     for (const [id, count] of this.#vnodes) fork.#vnodes.set(id, count);
     const pieces = this.piecesOf(db).map((piece) => ({ ...piece }));
     fork.#pieces.set(db.name, pieces);
-    if (!db.isSpread) fork.#weigh(db, pieces);
+    if (!fork.evenness.has(db.name)) fork.#weigh(db, pieces);
     return fork;
   }
 

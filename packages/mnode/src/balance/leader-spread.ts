@@ -66,8 +66,7 @@ function nextChain(evenness: Evenness, db: string, led: readonly Led[]): Chain {
     links.sort((a, b) => Number(b.isReturn) - Number(a.isReturn));
     return links.map((link) => [...chain, link]);
   };
-  const sources = [...ledBy.keys()];
-  sources.sort((a, b) => compareCosts(evenness.skewOf(db, b), evenness.skewOf(db, a)));
+  const sources = evenness.busiestFirst(db);
   const [busiest] = sources;
   if (busiest === undefined) return [];
   let best = bestOf(

@@ -11,6 +11,9 @@ import { planRequired } from './required-moves.ts';
 import { roomText } from './space.ts';
 import { SMALL_TEXT } from './split-rule.ts';
 
+/** Enough parts per vgroup to tell whether splits would help, without searching for the best number. */
+const PROBED_PARTS = 4;
+
 /** What has yet to begin in one database. */
 export interface Prospect extends Pick<Forecast, 'splits' | 'moves'> {
   readonly blocked: readonly BlockedMove[];
@@ -67,7 +70,9 @@ export class Outlook {
     const { layout } = this.#draft;
     const scheduler = this.#planner.splits;
     const input = layout.database(db.name);
-    const { splits, moves } = forecast(layout, input, scheduler.orderedRule(layout, db));
+    const rule = scheduler.orderedRule(layout, db);
+    const most = Math.min(rule.most, PROBED_PARTS * db.vgroups.length);
+    const { splits, moves } = forecast(layout, input, { ...rule, most });
     if (splits.length + moves.length === 0) return undefined;
     const remedy = 'balance database would spread it further';
     if (!input.isBalancing) return `balance is 0; ${remedy}`;

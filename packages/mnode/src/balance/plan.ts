@@ -16,7 +16,7 @@
  */
 import { Draft } from './draft.ts';
 import type { BalanceDnode } from './eligibility.ts';
-import { mayMove, nextExchange, playOut, reasonFor, type Exchange } from './exchange.ts';
+import { mayMove, movesToRest, nextExchange, reasonFor, type Exchange } from './exchange.ts';
 import type { BalanceDatabase, PlannedMove } from './input.ts';
 import type { Layout, VgroupPiece } from './layout.ts';
 import { planRequired } from './required-moves.ts';
@@ -29,9 +29,6 @@ const SCORE_EPSILON = 1e-6;
 
 /** Vnodes that are together smaller than this share of a disk's excess cannot relieve it. */
 const LEAST_RELIEF_SHARE = 0.1;
-
-/** How many exchanges a plan looks ahead. */
-const LOOKAHEAD = 100;
 
 /** Returns the moves to start in addition to those that are running, and projects them in `layout`. */
 export function planBalance(layout: Layout): PlannedMove[] {
@@ -93,20 +90,11 @@ function relieve(draft: Draft, dnode: BalanceDnode): boolean {
 /** Begins those of the moves towards a database's resting place that also help on their own. */
 function planSpread(draft: Draft, db: BalanceDatabase): void {
   const { layout } = draft;
-  const all = layout.piecesOf(db);
-  const idle = (): VgroupPiece[] => movable(draft, all).filter((piece) => layout.isWhole(piece));
-  const best = nextExchange(layout, idle());
+  const whole = layout.piecesOf(db).filter((piece) => layout.isWhole(piece));
+  const best = nextExchange(layout, movable(draft, whole));
   if (best.length === 0) return;
-  const fork = layout.fork(db);
-  const forked = fork.piecesOf(db);
-  const ahead = playOut(
-    fork,
-    forked.filter((piece) => fork.isWhole(piece)),
-    LOOKAHEAD,
-  );
   let isUnderway = db.vgroups.some(({ move }) => move !== undefined);
-  for (const planned of ahead) {
-    const move = { ...planned, piece: all[forked.indexOf(planned.piece)]! };
+  for (const move of movesToRest(layout, whole)) {
     if (draft.idle([move.piece]).length === 0 || !mayMove(layout, move.piece, move, 'balance'))
       continue;
     if (layout.evenness.gainOf(db.name, [move]) === 0) continue;

@@ -26,6 +26,8 @@ const AWAITED_JOIN_MS = 30_000;
 /** A disk is measured every two seconds, and the next status report carries the result. */
 const DISK_MEASURE_MS = 3000;
 
+type PlannerContext = Pick<ClusterContext, 'config' | 'clock' | 'hasJob'>;
+
 /** The moves that have begun since `balance database`. */
 export interface BalanceOrder {
   moves: number;
@@ -39,7 +41,7 @@ export class Planner {
   readonly meter: LoadMeter;
   readonly splits: SplitScheduler;
   readonly lost = new LostReplicas();
-  readonly #context: Pick<ClusterContext, 'config' | 'clock'>;
+  readonly #context: PlannerContext;
   readonly #view: ClusterView;
   readonly #copies = new PendingCopies();
   readonly #orders = new WeakMap<DbState, BalanceOrder>();
@@ -49,7 +51,7 @@ export class Planner {
   #targets: readonly number[] = [];
   #lastJoinAt = -Infinity;
 
-  constructor(context: Pick<ClusterContext, 'config' | 'clock'>, view: ClusterView) {
+  constructor(context: PlannerContext, view: ClusterView) {
     this.#context = context;
     this.#view = view;
     this.#sampledAt = context.clock.monotonic();
@@ -182,6 +184,8 @@ export class Planner {
   ): string | undefined {
     if (this.splits.isRunning(db)) return 'it is being split';
     if (!isSpread(db) || this.#orders.has(db)) return undefined;
+    // A move would take away the replica that a backup is reading.
+    if (this.#context.hasJob?.(db.name) === true) return 'a job works on it (see show jobs)';
     if (this.splits.isDue(db)) return 'it is about to be split';
     if (loads.some(({ isSizeKnown }) => !isSizeKnown))
       return 'its sizes are unknown until a compaction ends';

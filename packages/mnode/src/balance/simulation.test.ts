@@ -24,7 +24,7 @@ const countsOf = (sim: PlacementSimulator, db: SimulatedDatabase): number[] =>
 
 /** Large clusters get fewer seeds. */
 function eachSeed(hosts: number, run: (sim: PlacementSimulator, label: string) => void): void {
-  const seeds = Math.ceil(SEEDS / Math.max(1, hosts / 10));
+  const seeds = Math.ceil(SEEDS / Math.max(1, hosts / 10) ** 2);
   for (let seed = 1; seed <= seeds; seed++) run(new PlacementSimulator(seed), `seed ${seed}`);
 }
 

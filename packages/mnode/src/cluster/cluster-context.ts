@@ -43,6 +43,8 @@ export interface ClusterContext {
    * more to copy. If omitted, no WAL is copied.
    */
   readonly copyRetainedWal?: (vgId: number) => Promise<boolean>;
+  /** Whether a job, such as a backup, is waiting or running on a database. */
+  readonly hasJob?: (db: string) => boolean;
   /** Whether replication currently has a connection to a dnode. */
   readonly isConnected: (dnodeId: number) => boolean;
   /** Asks an endpoint for its identity. Undefined disables probing. */

@@ -211,6 +211,7 @@ export function noJobs(): JobService {
     archiveNow: async () => {},
     requireIdle: () => {},
     databaseRenamed: async () => {},
+    worksOn: () => false,
     needs: () => false,
     abandonSplits: async () => {},
     tick: () => {},
