@@ -312,7 +312,8 @@ describe('balance 1', () => {
     const ended = dnodes[leaving - 1]!.ended();
     await sql(first, `drop dnode ${leaving}`);
     expect(await ended).toBe(DROPPED_STATUS);
-    expect(Object.values(await counts(first))).toEqual([1, 1]);
+    // The dropped database d was opened to be moved, and its vnodes count until it is closed again.
+    await until(async () => expect(Object.values(await counts(first))).toEqual([1, 1]));
     expect(await sql(first, 'select count(*) from f.s')).toEqual([[10 * TABLES_PER_VNODE]]);
     await expectEqualReplicas(first, 'f');
     await sql(first, 'insert into f.t0 values (now, 1)');
