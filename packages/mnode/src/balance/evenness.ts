@@ -141,6 +141,20 @@ export class Evenness {
     return this.#cost(this.#databases.get(db), weight, this.#indexes.get(dnodeId), 1);
   }
 
+  /**
+   * Returns a quick test of whether `cheaperDnodes` may find any, which holds until the next change.
+   * It compares with a dnode that would be the emptiest and the largest in both measures.
+   */
+  mayBeCheaper(db: string): (weight: Weight, source: number) => boolean {
+    const own = this.#databases.get(db)!;
+    const [idealOwn, idealPool] = [own, this.#pool].map(({ holdings }) => idealOf(holdings));
+    return (weight, source) => {
+      const staying = this.costOfStaying(db, weight, source);
+      const lowest = this.#costAt(own, weight, idealOwn!, idealPool!, 0);
+      return lowest < staying - this.#marginOf(weight, staying);
+    };
+  }
+
   /** Returns the dnodes on which a vnode of `source` would cost clearly less, the cheapest and newest first. */
   cheaperDnodes(db: string, weight: Weight, source: number): number[] {
     const staying = this.costOfStaying(db, weight, source);
@@ -184,15 +198,13 @@ export class Evenness {
   }
 
   /** `held` is 1 if the dnode's load includes the vnode. */
-  #cost(
-    db: Tally | undefined,
-    { bytes, writes }: Weight,
-    index: number | undefined,
-    held: 0 | 1,
-  ): number {
-    if (db === undefined || index === undefined || bytes === 0) return 0;
-    const own = db.holdings[index]!;
-    const pool = this.#pool.holdings[index]!;
+  #cost(db: Tally | undefined, weight: Weight, index: number | undefined, held: 0 | 1): number {
+    if (db === undefined || index === undefined) return 0;
+    return this.#costAt(db, weight, db.holdings[index]!, this.#pool.holdings[index]!, held);
+  }
+
+  #costAt(db: Tally, { bytes, writes }: Weight, own: Holding, pool: Holding, held: 0 | 1): number {
+    if (bytes === 0) return 0;
     const inOwn = db.selfShare - held;
     const inPool = this.#pool.selfShare - held;
     const ownBytes = (own.bytes + inOwn * bytes) / own.fairBytes;
@@ -246,4 +258,13 @@ function emptyTally(members: readonly Member[]): Tally {
 
 function copyOf({ holdings, selfShare }: Tally): Tally {
   return { holdings: holdings.map((holding) => ({ ...holding })), selfShare };
+}
+
+/** Returns a holding with the largest fair shares of all, and the lowest skews. */
+function idealOf(holdings: readonly Holding[]): Holding {
+  const fairBytes = Math.max(...holdings.map((one) => one.fairBytes));
+  const fairWrites = Math.max(...holdings.map((one) => one.fairWrites));
+  const bytes = fairBytes * Math.min(...holdings.map((one) => one.bytes / one.fairBytes));
+  const writes = fairWrites * Math.min(...holdings.map((one) => one.writes / one.fairWrites));
+  return { bytes, writes, fairBytes, fairWrites };
 }

@@ -29,7 +29,7 @@ export type Exchange<P extends Piece> = readonly PieceMove<P>[];
 export function mayMove(layout: Layout, piece: Piece, goal: MoveGoal, purpose: Purpose): boolean {
   return (
     !piece.replicas.includes(goal.target) &&
-    layout.targets.includes(goal.target) &&
+    layout.isTarget(goal.target) &&
     !layout.awaitsDisk(goal.target) &&
     spreadGain(layout.zoneOf, piece.replicas, goal) >= 0 &&
     layout.space.fits(goal.target, piece.copyBytes, purpose)
@@ -48,8 +48,12 @@ export function nextExchange<P extends Piece>(
   const db = pieces[0]?.db.name;
   if (db === undefined) return [];
   const sources = layout.evenness.busiestFirst(db);
-  for (const source of sources) {
-    const move = bestOf(layout, db, movesOff(layout, pieces, source), gainShare);
+  const mayBeCheaper = layout.evenness.mayBeCheaper(db);
+  const piecesOn = new Map<number, P[]>(sources.map((id) => [id, []]));
+  for (const piece of pieces) for (const id of piece.replicas) piecesOn.get(id)?.push(piece);
+  for (const [source, own] of piecesOn) {
+    const promising = own.filter(({ weight }) => mayBeCheaper(weight, source));
+    const move = bestOf(layout, db, movesOff(layout, promising, source), gainShare);
     if (move.length > 0) return move;
   }
   const [busiest] = sources;
@@ -112,7 +116,6 @@ function* movesOff<P extends Piece>(
 ): Generator<Exchange<P>> {
   const { evenness } = layout;
   for (const piece of pieces) {
-    if (!piece.replicas.includes(source)) continue;
     const { db, weight } = piece;
     const target = evenness.cheaperDnodes(db.name, weight, source).find((id) => {
       const move = { weight, source, target: id };

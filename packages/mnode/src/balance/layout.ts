@@ -96,6 +96,11 @@ export class Layout {
     return this.#dnodes.get(id);
   }
 
+  isTarget(id: number): boolean {
+    const dnode = this.#dnodes.get(id);
+    return dnode !== undefined && mayTakeVnode(dnode);
+  }
+
   isInService(id: number): boolean {
     const dnode = this.#dnodes.get(id);
     return dnode !== undefined && dnode.isOnline && !dnode.isDrained && !dnode.isDropping;

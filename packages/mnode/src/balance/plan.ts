@@ -121,7 +121,7 @@ function lowerScore(draft: Draft): boolean {
     .filter(({ id, takesVnodes }) => takesVnodes && layout.isInService(id))
     .map(({ id }) => id)
     .sort((a, b) => layout.scoreWith(a, 0) - layout.scoreWith(b, 0) || b - a);
-  const targets = byScore.filter((id) => layout.targets.includes(id));
+  const targets = byScore.filter((id) => layout.isTarget(id));
   for (const source of byScore.toReversed()) {
     let own: VgroupPiece[] | undefined;
     for (const target of targets) {

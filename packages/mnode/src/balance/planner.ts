@@ -48,7 +48,7 @@ export class Planner {
   /** The moves that this leader has begun, until it sees their end. */
   readonly #begun = new Map<number, PlannedMove>();
   #sampledAt: number;
-  #targets: readonly number[] = [];
+  #targets: ReadonlySet<number> = new Set();
   #lastJoinAt = -Infinity;
 
   constructor(context: PlannerContext, view: ClusterView) {
@@ -64,8 +64,8 @@ export class Planner {
     const intervalMs = this.#context.config.cluster.statusInterval * 1000;
     this.lost.watch(this.#view, now, LOST_INTERVALS * intervalMs);
     const targets = balanceDnodes(this.#view).filter(mayTakeVnode);
-    if (targets.some(({ id }) => !this.#targets.includes(id))) this.#lastJoinAt = now;
-    this.#targets = targets.map(({ id }) => id);
+    if (targets.some(({ id }) => !this.#targets.has(id))) this.#lastJoinAt = now;
+    this.#targets = new Set(targets.map(({ id }) => id));
     if (now - this.#sampledAt < intervalMs) return;
     for (const db of this.#view.state.dbs.values()) this.meter.sample(db, now - this.#sampledAt);
     this.#sampledAt = now;

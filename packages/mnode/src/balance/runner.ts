@@ -26,9 +26,8 @@ import { MoveDriver } from './move-driver.ts';
 import { Planner } from './planner.ts';
 import { SteadyFollowers } from './steady-followers.ts';
 
-/** Lengthens the planning interval in large clusters: a plan compares each vgroup with each dnode. */
+/** Lengthens the planning interval in large clusters, where each vgroup costs a few µs per plan. */
 const PLAN_INTERVAL_PER_VGROUP_MS = 0.1;
-const PLAN_INTERVAL_PER_PAIR_MS = 0.01;
 
 /**
  * Executes the balancing plans: starts and advances moves, transfers leadership, adds and removes
@@ -102,10 +101,9 @@ export class BalanceRunner {
     const { clock, config } = this.#context;
     if (this.#changed.size > 0) await this.#mirrorMembers();
     const now = clock.monotonic();
-    const { vgroups, dnodes } = this.#view.state;
     const planIntervalMs = Math.max(
       config.cluster.statusInterval * 1000,
-      vgroups.size * (PLAN_INTERVAL_PER_VGROUP_MS + dnodes.size * PLAN_INTERVAL_PER_PAIR_MS),
+      this.#view.state.vgroups.size * PLAN_INTERVAL_PER_VGROUP_MS,
     );
     if (now - this.#plannedAt >= planIntervalMs) {
       this.#plannedAt = now;

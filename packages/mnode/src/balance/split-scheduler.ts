@@ -6,7 +6,7 @@ import { coresOnline, type ClusterView } from '../cluster/view.ts';
 import { shownVgroups, type DbState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { NO_SPLITS, forecast, type SplitRule } from './forecast.ts';
-import type { Layout } from './layout.ts';
+import type { Layout, VgroupPiece } from './layout.ts';
 import type { LoadMeter } from './load-meter.ts';
 import { sumOf } from './shares.ts';
 import { SMALL_TEXT, isLarge, lopsidedVgroups, vgroupRange } from './split-rule.ts';
@@ -117,7 +117,7 @@ export class SplitScheduler {
     const lopsided = lopsidedVgroups(db.vgroups, this.#meter.of(db));
     return {
       ...vgroupRange(this.#meter.demandOf(db), { engines, limit: this.#limit }),
-      maySplit: (piece) => layout.isWhole(piece) && !lopsided.has(piece.vgroup.vgId),
+      maySplit: (piece) => isSound(layout, piece) && !lopsided.has(piece.vgroup.vgId),
     };
   }
 
@@ -126,9 +126,9 @@ export class SplitScheduler {
     const [lopsided] = lopsidedVgroups(db.vgroups, this.#meter.of(db));
     if (lopsided !== undefined)
       return `the last split of vgroup ${lopsided} did not divide its load`;
-    const partial = layout.piecesOf(db).find((piece) => !layout.isWhole(piece));
+    const partial = layout.piecesOf(db).find((piece) => !isSound(layout, piece));
     if (partial !== undefined)
-      return `a replica of vgroup ${partial.vgroup.vgId} is out of service`;
+      return `a replica of vgroup ${partial.vgroup.vgId} is damaged or out of service`;
     return `its load and maxVgroupsPerDb allow ${this.automaticRule(layout, db).most} vgroups`;
   }
 
@@ -145,4 +145,9 @@ export class SplitScheduler {
   get #limit(): number {
     return vgroupLimit(this.#context.config.placement, coresOnline(this.#view));
   }
+}
+
+/** A split would only wait for the repair of known damage, or fail on it. */
+function isSound(layout: Layout, piece: VgroupPiece): boolean {
+  return layout.isWhole(piece) && piece.vgroup.damaged.length === 0;
 }

@@ -117,9 +117,9 @@ function planWithReplicas(
   const mayBeginPartly = !cluster.isAwaitingReports && maxReplicas(cluster) >= replica;
   const onMajority = (): number[][] | undefined =>
     mayBeginPartly ? onConnected(leastReplicas(db.options)) : undefined;
-  // Tables that overfill a vgroup stay there, which the option `vgroups` is meant to prevent.
-  const preferred =
-    onConnected(replica) ?? (db.options.vgroups === undefined ? undefined : onMajority());
+  // Overfilling is worth it only for vgroups that have all their replicas.
+  const hasWholeVgroup = vgroups.some(({ replicas }) => replicas.length >= replica);
+  const preferred = onConnected(replica) ?? (hasWholeVgroup ? undefined : onMajority());
   if (preferred !== undefined) return { plan, places: preferred };
   // A new mnode leader does not overfill vgroups, because dnodes may only seem offline: the client
   // retries until they have reported.
