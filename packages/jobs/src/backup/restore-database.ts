@@ -508,7 +508,7 @@ export class DatabaseRestore implements RestorePart {
       }
     });
     const marksOf = (vgId: number): Partial<VgroupMarks> => ({
-      needsCompaction: !isWhole,
+      needsCompaction: !isWhole || point.hasSplitRemains,
       parentVersion: this.#versions.get(vgId)! - 1,
     });
     const supertables = this.#supertables().map(schemaChange);

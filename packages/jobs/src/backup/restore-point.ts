@@ -220,6 +220,15 @@ export class RestorePoint {
     return [...files, ...chunks].reduce((sum, { size }) => sum + size, 0);
   }
 
+  /** Whether snapshots have rows of tables that a split has since moved to another vgroup. */
+  get hasSplitRemains(): boolean {
+    return this.db.vgroups.some(({ vgId, marks }) => {
+      const isLaterSplit =
+        marks.parent !== 0 && !this.backup.vgroups.some((one) => one.vgId === vgId);
+      return marks.hasMovedTables || isLaterSplit;
+    });
+  }
+
   /** Streams a snapshot file in pieces. */
   async *read({ objects }: StoredFile): AsyncGenerator<Uint8Array> {
     for (const object of objects) yield* this.#repository.read(object);

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   NO_SPLITS,
+  Outlook,
   commit,
   dbByName,
   forecast,
@@ -65,8 +66,12 @@ export async function balanceDatabase(context: Context, job: Job, name: string):
       const layout = planner.layout();
       const { moves, skew } = forecast(layout, layout.database(name), NO_SPLITS);
       // The order does not pass to a new database of the same name.
-      if (moves.length === 0 || dbByName(context, name) !== db)
-        return `splits: ${made}, moves: ${order.moves}, skew of the busiest dnode: ${Number(skew.toFixed(2))}`;
+      if (dbByName(context, name) !== db) return `${name} was dropped meanwhile`;
+      if (moves.length === 0) {
+        const status = new Outlook(planner).statusOf(db);
+        const remark = status === 'even' ? '' : `; ${status}`;
+        return `splits: ${made}, moves: ${order.moves}, skew of the busiest dnode: ${Number(skew.toFixed(2))}${remark}`;
+      }
       job.message = `moves that wait for their turn: ${moves.length}`;
       cluster.wake();
       await sleep(context.config.cluster.statusInterval * 1000);

@@ -169,6 +169,17 @@ export class Evenness {
     return cheaper.map(({ id }) => id);
   }
 
+  /** Returns whether a shift evens out its own database, and not only the pool. */
+  helpsOwn(db: string, { weight, source, target }: Shift): boolean {
+    const own = this.#databases.get(db)!;
+    // With the database in the place of the pool, the cost depends on nothing else.
+    const costAlone = (dnodeId: number, held: 0 | 1): number => {
+      const holding = this.#holdingIn(own, dnodeId)!;
+      return this.#costAt(own, weight, holding, holding, held);
+    };
+    return costAlone(target, 0) < (1 - MARGIN) * costAlone(source, 1);
+  }
+
   /** Returns how much the shifts, together, improve the cluster; 0 if they are not worth making. */
   gainOf(db: string, shifts: readonly Shift[]): number {
     const own = this.#databases.get(db)!;

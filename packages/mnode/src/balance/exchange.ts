@@ -160,10 +160,12 @@ function bestOf<P extends Piece>(
 }
 
 /** Says why a move evens out a database. To be called before the move is applied. */
-export function reasonFor(evenness: Evenness, { piece, source, target }: PieceMove<Piece>): string {
+export function reasonFor(evenness: Evenness, move: PieceMove<Piece>): string {
+  const { piece, source, target } = move;
   const { name } = piece.db;
   const from = evenness.skewOf(name, source);
   const to = evenness.skewOf(name, target);
-  if (from <= to) return `it trades places with other vnodes, to even out ${name}`;
+  if (!evenness.helpsOwn(name, move))
+    return `together with the other vnodes and moves, it evens out dnodes ${source} and ${target}`;
   return `dnode ${source} has ${from.toFixed(2)} times its share of ${name}, and dnode ${target} has ${to.toFixed(2)}`;
 }

@@ -49,6 +49,9 @@ test('unflushed rows count at their size in files, but a copy needs their WAL', 
     usage: { writtenRows: 0, memoryRows: 1000, memoryBytes: 50_000 },
   });
   expect(meter.of(db)).toMatchObject([{ bytes: 12_000, copyBytes: 58_000 }]);
+  // The flushed rows are far wider than the new ones.
+  report(2, { storage: 8e6 });
+  expect(meter.of(db)).toMatchObject([{ bytes: 8e6 + 50_000 }]);
 });
 
 test('the counter of a new leader is not taken for writes', () => {
@@ -86,6 +89,8 @@ test('after a split, the rows that both vgroups have count once', () => {
       .of(db)
       .map(({ isSizeKnown }) => isSizeKnown),
   ).toEqual([false, false]);
+
+  expect(meter.of(db)[1]!.recentRowsPerSecond).toBeCloseTo(100);
 
   // The compaction has ended, but its report is late.
   db.vgroups[1]!.marks = { ...NO_MARKS, parent: 2 };

@@ -6,6 +6,9 @@ import { sumOf } from './shares.ts';
 /** The write rate that `show` prints is averaged over about this long. */
 const RECENT_MS = 30_000;
 
+/** After a split, the old rate counts as a measurement of this length. */
+const INHERITED_MS = 2000;
+
 /** The rate to plan with is averaged for longer, by a second per MiB of a vgroup, up to six hours. */
 const LASTING_MS_PER_BYTE = 1000 / 2 ** 20;
 const LASTING_MAX_MS = 6 * 3_600_000;
@@ -83,13 +86,13 @@ export class LoadMeter {
       sample.report = report ?? sample.report;
       sample.staleSamples = Math.max(0, sample.staleSamples - 1);
       // Without a count, as after a change of leader, the rates stay as they were.
-      if (rows === undefined || passedMs <= 0) continue;
+      allRows += rows ?? (recentRateOf(sample) * passedMs) / 1000;
+      if (rows === undefined) continue;
       const recentDecay = Math.exp(-passedMs / RECENT_MS);
       sample.recentRows = sample.recentRows * recentDecay + rows;
       sample.recentMs = sample.recentMs * recentDecay + passedMs;
       const rate = (rows * 1000) / passedMs;
       sample.lastingRate += (rate - sample.lastingRate) * (1 - Math.exp(-passedMs / lastingMs));
-      allRows += rows;
     }
     this.#countPeriod(db, allRows, passedMs);
   }
@@ -108,7 +111,7 @@ export class LoadMeter {
         fileBytes: storage,
         copyBytes: storage + (usage?.memoryBytes ?? 0),
         rowsPerSecond: sample.lastingRate,
-        recentRowsPerSecond: (sample.recentRows * 1000) / Math.max(1, sample.recentMs),
+        recentRowsPerSecond: recentRateOf(sample),
         isSizeKnown: sample.staleSamples === 0 || sample.bytesPerTable !== undefined,
       };
     });
@@ -145,7 +148,7 @@ export class LoadMeter {
       const { vgId, tables, marks } = vgroups[i]!;
       const sample = this.#samples.get(vgroups[i]!)!;
       const report = reports[i];
-      const reported = report && report.storage + (report.usage?.memoryRows ?? 0) * rowBytes;
+      const reported = report && sizeOf(report, rowBytes);
       if (marks.hasMovedTables || marks.needsCompaction) sample.staleSamples = STALE_SAMPLES;
       if (sample.staleSamples === 0 && reported !== undefined) {
         sample.bytes = reported;
@@ -182,8 +185,8 @@ function firstSample({ tables, marks }: VgroupState, origin: Sample | undefined)
     bytes: (origin?.bytes ?? 0) * share,
     bytesPerTable: origin?.bytesPerTable,
     staleSamples: 0,
-    recentRows: 0,
-    recentMs: 0,
+    recentRows: origin === undefined ? 0 : (recentRateOf(origin) * share * INHERITED_MS) / 1000,
+    recentMs: origin === undefined ? 0 : INHERITED_MS,
     lastingRate: (origin?.lastingRate ?? 0) * share,
   };
 }
@@ -201,6 +204,17 @@ function rowsBetween(
     ? after.usage.writtenRows - before.usage.writtenRows
     : after.rows - before.rows;
   return rows < 0 ? undefined : rows;
+}
+
+/** Unflushed rows may be narrower than those in files, but a flush does not make them larger. */
+function sizeOf({ storage, usage }: VnodeReport, rowBytes: number): number {
+  return (
+    storage + (usage === undefined ? 0 : Math.min(usage.memoryRows * rowBytes, usage.memoryBytes))
+  );
+}
+
+function recentRateOf({ recentRows, recentMs }: Sample): number {
+  return (recentRows * 1000) / Math.max(1, recentMs);
 }
 
 function rowBytesIn(reports: readonly VnodeReport[]): number {

@@ -18,7 +18,7 @@ const PROBED_PARTS = 4;
 export interface Prospect extends Pick<Forecast, 'splits' | 'moves'> {
   readonly blocked: readonly BlockedMove[];
   /** What the moves for balance wait for. */
-  readonly pause: string | undefined;
+  readonly pause: string;
 }
 
 /** What the planner will do by itself if the load stays as it is, and why it will do no more. */
@@ -39,15 +39,16 @@ export class Outlook {
     const input = layout.database(db.name);
     const vgIds = new Set(db.vgroups.map(({ vgId }) => vgId));
     const isOwn = ({ vgId }: PlannedMove): boolean => vgIds.has(vgId);
+    // What follows running splits is planned only when they have ended.
     const evening =
-      input.isSpread && input.isBalancing
+      input.isSpread && input.isBalancing && !this.#planner.splits.isRunning(db)
         ? forecast(layout, input, this.#planner.splits.automaticRule(layout, db))
         : { splits: [], moves: [] };
     return {
       splits: evening.splits,
       moves: [...moves.filter(isOwn), ...evening.moves],
       blocked: blocked.filter(isOwn),
-      pause: input.pause,
+      pause: input.pause ?? 'its turn has not come yet',
     };
   }
 
@@ -56,7 +57,7 @@ export class Outlook {
     const { splits, moves, blocked, pause } = this.prospectOf(db);
     if (this.#planner.splits.isRunning(db)) return 'splitting: see show jobs';
     if (db.vgroups.some(({ move }) => move !== undefined)) return 'moving: see show cluster moves';
-    if (splits.length + moves.length > 0) return `waiting: ${pause ?? 'see show cluster moves'}`;
+    if (splits.length + moves.length > 0) return `waiting: ${pause}`;
     const [stuck] = blocked;
     if (stuck !== undefined) return `blocked: ${stuck.reason}, but ${stuck.obstacle}`;
     const { layout } = this.#draft;
@@ -76,7 +77,7 @@ export class Outlook {
     if (splits.length + moves.length === 0) return undefined;
     const remedy = 'balance database would spread it further';
     if (!input.isBalancing) return `balance is 0; ${remedy}`;
-    if (!input.isSpread) return `it is placed by scores while ${SMALL_TEXT}; ${remedy}`;
+    if (!input.isSpread) return `it is placed by scores, because ${SMALL_TEXT}; ${remedy}`;
     const why = scheduler.obstacleTo(db) ?? scheduler.boundOn(layout, db);
     return `it is not split by itself, because ${why}; ${remedy}`;
   }

@@ -36,8 +36,7 @@ export function planBalance(layout: Layout): PlannedMove[] {
   planRequired(draft);
   if (draft.moves.length > 0) return draft.moves;
   planRelief(draft);
-  for (const db of layout.input.databases)
-    if (db.isSpread && db.pause === undefined) planSpread(draft, db);
+  planSpread(draft);
   planScores(draft);
   return draft.moves;
 }
@@ -87,14 +86,33 @@ function relieve(draft: Draft, dnode: BalanceDnode): boolean {
   return false;
 }
 
+/** Databases that are uneven themselves go first, because their moves even out the pool as well. */
+function planSpread(draft: Draft): void {
+  const { input, evenness } = draft.layout;
+  const improvable = input.databases
+    .filter(({ isSpread, pause }) => isSpread && pause === undefined)
+    .map((db) => ({ db, best: bestExchange(draft, db) }))
+    .filter(({ best }) => best.length > 0);
+  const uneven = improvable.filter(({ db, best }) => evenness.helpsOwn(db.name, best[0]!));
+  for (const { db } of uneven.length > 0 ? uneven : improvable) evenOut(draft, db);
+}
+
+function bestExchange(draft: Draft, db: BalanceDatabase): Exchange<VgroupPiece> {
+  return nextExchange(draft.layout, movable(draft, wholePieces(draft.layout, db)));
+}
+
+function wholePieces(layout: Layout, db: BalanceDatabase): VgroupPiece[] {
+  return layout.piecesOf(db).filter((piece) => layout.isWhole(piece));
+}
+
 /** Begins those of the moves towards a database's resting place that also help on their own. */
-function planSpread(draft: Draft, db: BalanceDatabase): void {
+function evenOut(draft: Draft, db: BalanceDatabase): void {
   const { layout } = draft;
-  const whole = layout.piecesOf(db).filter((piece) => layout.isWhole(piece));
-  const best = nextExchange(layout, movable(draft, whole));
+  // The moves of other databases may have changed it.
+  const best = bestExchange(draft, db);
   if (best.length === 0) return;
   let isUnderway = db.vgroups.some(({ move }) => move !== undefined);
-  for (const move of movesToRest(layout, whole)) {
+  for (const move of movesToRest(layout, wholePieces(layout, db))) {
     if (draft.idle([move.piece]).length === 0 || !mayMove(layout, move.piece, move, 'balance'))
       continue;
     if (layout.evenness.gainOf(db.name, [move]) === 0) continue;

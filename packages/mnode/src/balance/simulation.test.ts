@@ -177,6 +177,16 @@ test('each database is evened out, and so are those of one vgroup together', () 
   expect([...singles.usedBytes().values()].map((bytes) => bytes / GIB)).toEqual([2, 2, 4]);
 });
 
+test('a database that cannot be more even stays, while another fills the new host', () => {
+  const sim = simulatorOf(equalHosts(4));
+  const [few] = [3, 24].map((count) =>
+    sim.addDatabase(range(count).map((i) => ({ replicas: inTurn(i, 1, 3), bytes: GIB }))),
+  );
+  sim.settle();
+  expect(countsOf(sim, few!)).toEqual([1, 1, 1, 0]);
+  expect(sim.moves).toHaveLength(6);
+});
+
 test('shares follow cores, until a disk would be half full', () => {
   const countsWith = (diskGib: number): number[] => {
     const sim = simulatorOf([

@@ -92,7 +92,7 @@ export class Space {
 /** Describes the room that a copy needs, as words to follow "has no" or "no dnode has". */
 export function roomText(bytes: number, purpose: Purpose): string {
   const mebibytes = Math.ceil(bytes / 2 ** 20);
-  const limit = purpose === 'restore' ? '' : ` within ${LIMITS[purpose] * 100} % of its disk`;
+  const limit = purpose === 'restore' ? '' : ` within ${LIMITS[purpose] * 100} % of a disk`;
   return `room for ${mebibytes} MiB${limit}, with minimalDataDirGB left free`;
 }
 

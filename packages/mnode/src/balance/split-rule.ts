@@ -7,7 +7,7 @@ const MIB = 2 ** 20;
 /** From either of these on, a database is no longer small. */
 const LARGE_BYTES = 256 * MIB;
 const BUSY_ROWS_PER_SECOND = 1000;
-export const SMALL_TEXT = `it is below ${LARGE_BYTES / MIB} MiB and ${BUSY_ROWS_PER_SECOND} rows per second`;
+export const SMALL_TEXT = `it is below ${LARGE_BYTES / MIB} MiB, and has not taken ${BUSY_ROWS_PER_SECOND} rows per second throughout the last minute`;
 
 /** One more engine thread pays off for this much data, or this many rows per second. */
 const BYTES_PER_ENGINE = 256 * MIB;

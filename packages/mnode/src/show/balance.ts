@@ -84,7 +84,7 @@ export function showClusterMoves(context: Context, session: Session): AdminResul
   const { cluster } = context;
   const outlook = new Outlook(cluster.planner);
   const rows = visibleDatabases(context, session).flatMap((db) => {
-    const { splits, moves, blocked, pause = '' } = outlook.prospectOf(db);
+    const { splits, moves, blocked, pause } = outlook.prospectOf(db);
     const rowOf = (move: PlannedMove, action: string, state: string, wait: string): Cell[] => {
       const { vgId, source, target, bytes, reason } = move;
       const [from, to] = [source, target].map((id) => (id === 0 ? '' : String(id)));
