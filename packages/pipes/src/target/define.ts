@@ -163,11 +163,15 @@ class Definer {
     );
   }
 
+  /**
+   * Nothing that a lost connection cancels may come between this and storing the records. A copy
+   * without one would be left behind when its source is renamed.
+   */
   async #create(supertable: TableMeta, missing: ReadonlyMap<Child, TagValues>): Promise<Copy[]> {
-    const { tables, database } = this.#copies;
     const sent = new Map(Array.from(missing.keys(), ({ name, table }) => [name, table]));
+    let created: readonly TableMeta[];
     try {
-      await tables.ensureChildTables(
+      created = await this.#copies.tables.ensureChildTables(
         supertable,
         new Map(Array.from(missing, ([{ name }, tags]) => [name, tags])),
       );
@@ -176,10 +180,7 @@ class Definer {
       for (const table of sent.values()) this.#note(table, conflictOf(table, 'stopped', reason));
       return [];
     }
-    const created: Copy[] = [];
-    for await (const group of database.groups([...sent.keys()]))
-      for (const meta of group.tables) created.push(copyOf(meta, sent.get(meta.name)!, undefined));
-    return created;
+    return created.map((meta) => copyOf(meta, sent.get(meta.name)!, undefined));
   }
 
   /** Only a recorded copy tells whether it is shared. */

@@ -136,19 +136,19 @@ export class TableAccess {
     return problem;
   }
 
-  /** Creates those of the named child tables that do not exist. A tag without a value is NULL. */
+  /** Creates those of the named child tables that do not exist, and returns all. A tag without a value is NULL. */
   async ensureChildTables(
     supertable: TableMeta,
     wanted: ReadonlyMap<string, TagValues>,
-  ): Promise<void> {
-    if (wanted.size === 0) return;
+  ): Promise<readonly TableMeta[]> {
+    if (wanted.size === 0) return [];
     const { environment, db, session } = this.#scope;
     const tagged = taggedSupertable(supertable.name, supertable.uid, supertable.schema);
     const tables = Array.from(wanted, ([name, tags]) => ({
       name,
       tags: tagged.tagIds.map((id) => tags.get(id) ?? null),
     }));
-    await environment.mnode.ensureChildTables(db, tagged, tables, session);
+    return environment.mnode.ensureChildTables(db, tagged, tables, session);
   }
 
   setTags<Edit extends TableTags>(
