@@ -143,9 +143,12 @@ test('balance database turns 1,000 and 200 tables into four even vgroups, under 
   const after = await vgroups(first);
   expect(after.map(({ dnode }) => dnode).sort((a, b) => a - b)).toEqual([1, 2, 3, 4]);
   for (const { tables } of after) expect(Math.abs(tables - 300)).toBeLessThanOrEqual(100);
-  expect((await sql(first, 'explain balance database d')).map((row) => row.at(-1)).join('')).toBe(
-    '',
-  );
+  // Sizes and write rates are estimates just after a split, and while only some vgroups are flushed.
+  await sql(first, 'flush database d');
+  await until(async () => {
+    const rows = await sql(first, 'explain balance database d');
+    expect(rows.map((row) => row.at(-1)).join('')).toBe('');
+  });
 });
 
 test('splits survive a crash of each dnode at any moment', async () => {
