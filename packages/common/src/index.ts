@@ -149,6 +149,16 @@ export {
   lastDayOf,
 } from './time/civil.ts';
 export { DEFAULT_PASSWORD, ROOT_USER } from './types/root-account.ts';
+export {
+  DB_OPTIONS,
+  INTERNAL_DB_FIELDS,
+  KEEP_MAX,
+  defaultDbOptions,
+  findDbOption,
+  type DbOption,
+  type DbOptionSyntax,
+  type SeparateDbOption,
+} from './types/db-option-table.ts';
 export { daysAhead, updateOf, type DbOptions } from './types/db-options.ts';
 export {
   COLUMNS_MAX,
@@ -199,7 +209,7 @@ export { relayLogEntry, threadLogger } from './log/thread-logger.ts';
 export type { LogEntry } from './log/thread-logger.ts';
 export { appendErrorLine, openFileLogger } from './log/file-logger.ts';
 export type { FileLogger } from './log/file-logger.ts';
-export { configPage, errorsPage } from './reference/pages.ts';
+export { configPage, errorsPage, withDbOptions } from './reference/pages.ts';
 export { Account } from './accounts/account.ts';
 export { newOwner, newQueryOwner, type Owner } from './accounts/owner.ts';
 export { Claim } from './accounts/claim.ts';

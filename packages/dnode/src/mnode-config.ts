@@ -1,6 +1,6 @@
 /** Derives the mnode's settings from taos.cfg. */
 import { openTarget } from '@tdnode/backup';
-import { ReloadableRemotes, type Config, type Precision } from '@tdnode/common';
+import { ReloadableRemotes, defaultDbOptions, type Config } from '@tdnode/common';
 import type { MnodeConfig } from '@tdnode/mnode';
 
 /** Returns the mnode's directory within dataDir. */
@@ -18,22 +18,7 @@ export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(conf
       tableIncStepPerVnode: config.tableIncStepPerVnode,
       maxTablesPerVnode: config.maxTablesPerVnode,
     },
-    dbDefaults: {
-      replica: config.replica,
-      quorum: config.quorum,
-      days: config.days,
-      keep: [config.keep, config.keep, config.keep],
-      cache: config.cache,
-      blocks: config.blocks,
-      minRows: config.minRows,
-      maxRows: config.maxRows,
-      comp: config.comp,
-      walLevel: config.walLevel,
-      fsync: config.fsync,
-      update: config.update,
-      cacheLast: 0,
-      precision: 'ms' satisfies Precision,
-    },
+    dbDefaults: defaultDbOptions(config),
     cluster: {
       numOfMnodes: config.numOfMnodes,
       balance: config.balance,

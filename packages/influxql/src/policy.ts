@@ -2,7 +2,7 @@
  * Retention policies. A database has one retention period, its `keep`. The points of a named policy
  * are kept apart from the others by a tag, which InfluxQL does not show.
  */
-import type { Schema } from '@tdnode/common';
+import { KEEP_MAX, type Schema } from '@tdnode/common';
 import { POINT_DATABASE_KEEP } from '@tdnode/taosc';
 import { InfluxQueryError } from './query-error.ts';
 import type { Expression } from './syntax.ts';
@@ -12,7 +12,6 @@ export const POLICY_TAG = '_rp';
 
 const NANOSECONDS_PER_HOUR = 3_600_000_000_000n;
 const NANOSECONDS_PER_DAY = 24n * NANOSECONDS_PER_HOUR;
-const KEEP_MAX = 365_000;
 
 /** Whether a name stands for the default policy. InfluxDB called it `default` before version 1.0. */
 export function isDefaultPolicy(name: string): boolean {

@@ -1,6 +1,6 @@
 /** The parameters that the mnode needs. Cluster settings change while it runs, so keep no copies. */
 import type { ObjectStore } from '@tdnode/backup';
-import type { DbOptions, RemoteParameter } from '@tdnode/common';
+import { defaultDbOptions, type DbOptions, type RemoteParameter } from '@tdnode/common';
 import type { BackupParameters, ClusterParameters, FeedKeep } from '@tdnode/contracts';
 import type { PlacementConfig } from './allocate/placement.ts';
 import { defaultParameters } from './cluster/parameters.ts';
@@ -53,22 +53,7 @@ export const defaultMnodeConfig: MnodeConfig = {
     tableIncStepPerVnode: 1000,
     maxTablesPerVnode: 1_000_000,
   },
-  dbDefaults: {
-    replica: 1,
-    quorum: 1,
-    days: 10,
-    keep: [3650, 3650, 3650],
-    cache: 16,
-    blocks: 6,
-    minRows: 100,
-    maxRows: 4096,
-    comp: 2,
-    walLevel: 1,
-    fsync: 3000,
-    update: 0,
-    cacheLast: 0,
-    precision: 'ms',
-  },
+  dbDefaults: defaultDbOptions(),
   cluster: defaultParameters,
   adjustMaster: true,
   autoSplit: true,

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { configPage, errorsPage } from './pages.ts';
+import { configPage, errorsPage, withDbOptions } from './pages.ts';
 import { symbolsInSources } from './source-symbols.ts';
 
 const page = (name: string): string =>
@@ -15,4 +15,7 @@ test('config.md matches the parameter table', () => expect(page('config.md')).to
 test('errors.md matches the error table', () => {
   const symbols = symbolsInSources(path.resolve(import.meta.dirname, '../../..'));
   expect(page('errors.md')).toBe(errorsPage(symbols));
+});
+test('database-options.md matches the table of options', () => {
+  expect(page('database-options.md')).toBe(withDbOptions(page('database-options.md')));
 });

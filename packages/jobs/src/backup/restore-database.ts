@@ -72,6 +72,7 @@ import {
 } from './restore-plan.ts';
 import { timeText, type RestorePoint } from './restore-point.ts';
 import { forEachWithinMemory } from './within-memory.ts';
+import { storableOptions } from './storable-options.ts';
 
 /**
  * How many vgroups are seeded at once. Each holds a WAL object or file piece of about 4 MiB while it
@@ -123,7 +124,9 @@ export class DatabaseRestore implements RestorePart {
     this.#check();
     this.#level = levelInForce(stateOf(context));
     this.#checkRollups();
-    const options = this.#storable((order.target ?? order.point.db).options);
+    const backedUp = (order.target ?? order.point.db).options;
+    const { options, remarks } = storableOptions(backedUp, this.#level);
+    this.remarks.push(...remarks);
     const dnodes = Math.max(1, dnodesWithDiskSpace(context.cluster).length);
     const members = [...stateOf(context).dnodes.values()].filter(
       ({ isDropping }) => !isDropping,
@@ -153,15 +156,6 @@ export class DatabaseRestore implements RestorePart {
           `the states of rollup ${name} are left out, because only restore database restores them`,
         );
     }
-  }
-
-  #storable(options: DbOptions): DbOptions {
-    const { vgroups, ...older } = options;
-    if (vgroups === undefined || this.#level >= Level.vgroupsOption) return options;
-    this.remarks.push(
-      `the option vgroups is left out, because it needs feature level ${Level.vgroupsOption}`,
-    );
-    return older;
   }
 
   get point(): RestorePoint {

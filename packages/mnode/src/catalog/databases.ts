@@ -1,5 +1,5 @@
 /** `create`, `alter`, `drop database`, `use`, `syncdb`. */
-import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
+import { ErrorCode, TaosError, findDbOption, invalidOperation } from '@tdnode/common';
 import { Level, type AdminResult, type Session } from '@tdnode/contracts';
 import {
   isIdentifier,
@@ -13,14 +13,14 @@ import {
 import { vnodeConfig } from '../cluster/cluster-context.ts';
 import { holdersOf, maxReplicas } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
-import { expiryChange, withoutExpiry } from '../expiry/expiry-option.ts';
+import { expiryChange } from '../expiry/expiry-option.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { emptyFeed } from '../sdb/feed-state.ts';
 import { notReady } from '../sdb/refusals.ts';
 import { databaseLossRecords } from '../streams/loss-records.ts';
 import { orphanRecords } from '../transfers/source-sessions.ts';
 import { changeOptions, newOptions } from './db-options.ts';
-import { retentionChange, withoutRetention } from './feed-retention.ts';
+import { retentionChange } from './feed-retention.ts';
 import { optionsWarning, withWarning } from './replica-warnings.ts';
 import { softDropRecord } from './soft-drop.ts';
 
@@ -97,21 +97,22 @@ export async function alterDatabase(
   return done;
 }
 
-/** The options that go into the database's record. */
+/** Leaves out the fields that the cluster cannot store yet. */
 function storedOptions(context: Context, statement: CreateDatabase | AlterDatabase): Option[] {
-  const options = withoutExpiry(withoutRetention(statement.options));
-  const older = options.filter(({ name }) => name !== 'vgroups');
   const { featureLevel } = stateOf(context);
-  if (older.length === options.length || featureLevel >= Level.vgroupsOption) return options;
-  // A new cluster gets its level with the first status report. The caller retries until then.
-  const { liveness, self } = context.cluster;
-  if (!liveness.of(self).hasReported) throw notReady('the feature level is not known yet');
-  // Older releases accept `vgroups`, so a refusal would break their clients during an upgrade.
-  context.logger.warn(
-    'MND',
-    `database ${statement.name}: vgroups is not stored below feature level ${Level.vgroupsOption}; set it with alter database after the upgrade`,
-  );
-  return older;
+  return statement.options.filter(({ name }) => {
+    const { field, feature } = findDbOption(name) ?? {};
+    if (field === undefined || feature === undefined || featureLevel >= Level[feature]) return true;
+    // A new cluster gets its level with the first status report. The caller retries until then.
+    const { liveness, self } = context.cluster;
+    if (!liveness.of(self).hasReported) throw notReady('the feature level is not known yet');
+    // Older releases accept `vgroups`, so a refusal would break their clients during an upgrade.
+    context.logger.warn(
+      'MND',
+      `database ${statement.name}: ${name} is not stored below feature level ${Level[feature]}; set it with alter database after the upgrade`,
+    );
+    return false;
+  });
 }
 
 /** Undefined if `if exists` finds no database. */

@@ -1,8 +1,10 @@
-/** The option `vgroups`, and the `days` of a statement that gives none. */
+/** The declared options, the effect of `vgroups`, and the `days` of a statement that gives none. */
+import { DB_OPTIONS, errorMessageOf } from '@tdnode/common';
 import { versionWithLevel } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
+import { responseOf, rootSession } from '../testing/harness.ts';
 
 async function createDatabase(harness: ClusterHarness, options: string, level?: number) {
   for (const dnode of harness.cluster.dnodes) dnode.version = versionWithLevel('2.1.2.0', level);
@@ -87,3 +89,37 @@ test('below its level, vgroups is accepted and not stored, but only once the lev
   await harness.restartMnode();
   await expect(harness.sql('create database e vgroups 4')).rejects.toThrow(/not ready/i);
 });
+
+/** A value other than the default for each option that is stored. */
+const UNUSUAL = DB_OPTIONS.filter(({ printed }) => printed !== 'never').map((option) => {
+  const { name, range = [0, 7], default: usual } = option;
+  const value = usual === range[1] ? range[1] - 1 : range[1];
+  return `${name.toUpperCase()} ${name === 'precision' ? "'us'" : value}`;
+});
+
+test('show create database repeats every option in dialect 3', async () => {
+  const harness = await ClusterHarness.open();
+  for (const endPoint of ['h2:6030', 'h3:6030']) await harness.join(endPoint);
+  await createDatabase(harness, UNUSUAL.join(' '));
+  const session = { ...rootSession, dialect: 3 } as const;
+  const { data } = await responseOf(harness.mnode, 'show create database d', session);
+  const sql = String(data![0]![1]);
+  expect(sql.match(/ [A-Z_]+ ['\d]\S*/g)!.toSorted()).toEqual(
+    UNUSUAL.map((clause) => ` ${clause}`).toSorted(),
+  );
+});
+
+test.each(DB_OPTIONS.filter(({ range }) => range !== undefined))(
+  '$name is refused above its range, and in alter database if it is fixed',
+  async ({ name, range, isAlterable }) => {
+    const harness = await ClusterHarness.open();
+    const db = await createDatabase(harness, '');
+    const before = await db.definition();
+    const above = range![1] + 1;
+    const run = (sql: string) => harness.mnode.execute(sql, rootSession).catch(errorMessageOf);
+    expect(await run(`create database e ${name} ${above}`)).toContain(String(above));
+    const refusal = await run(`alter database d ${name} ${above}`);
+    expect((refusal as string).includes('cannot be changed')).toBe(!isAlterable);
+    expect(await db.definition()).toBe(before);
+  },
+);

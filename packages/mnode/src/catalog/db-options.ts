@@ -1,57 +1,26 @@
 /**
- * Options of `create database` and `alter database`, with their ranges and error codes. TDengine
+ * Checks the options of `create database` and `alter database` against `DB_OPTIONS`. TDengine
  * rejects some invalid values in its client ("client errors": TSC_INVALID_OPERATION with a
  * message), and the others in its server ("server errors": MND_INVALID_DB_OPTION,
  * MND_INVALID_DB_OPTION_KEEP or MND_NO_ENOUGH_DNODES). This file gives the same codes.
  */
 import {
+  DB_OPTIONS,
   ErrorCode,
+  KEEP_MAX,
   TaosError,
+  findDbOption,
   invalidOperation,
   syntaxError,
   updateOf,
+  type DbOption,
   type DbOptions,
   type Precision,
+  type SeparateDbOption,
   type SqlDialect,
 } from '@tdnode/common';
 import type { Option } from '@tdnode/sql';
 
-type NumberOption = Exclude<keyof DbOptions, 'keep' | 'precision' | 'tracksRemovals'>;
-
-interface OptionRule {
-  readonly field: NumberOption | 'commitTime';
-  readonly min: number;
-  readonly max: number;
-  /**
-   * The option's name in the client error's message. Undefined if a value out of range is a server
-   * error (MND_INVALID_DB_OPTION).
-   */
-  readonly clientName?: string;
-  /** Whether `alter database` accepts the option. */
-  readonly alter: boolean;
-}
-
-/** By the option's name in SQL. */
-const rules: Readonly<Record<string, OptionRule>> = {
-  replica: { field: 'replica', min: 1, max: 3, clientName: 'replications', alter: true },
-  quorum: { field: 'quorum', min: 1, max: 2, clientName: 'quorum', alter: true },
-  days: { field: 'days', min: 1, max: 3650, clientName: 'daysPerFile', alter: false },
-  cache: { field: 'cache', min: 1, max: 128, clientName: 'cacheBlockSize', alter: false },
-  ctime: { field: 'commitTime', min: 30, max: 40_960, clientName: 'commitTime', alter: false },
-  fsync: { field: 'fsync', min: 0, max: 180_000, clientName: 'fsyncPeriod', alter: true },
-  comp: { field: 'comp', min: 0, max: 2, clientName: 'compression', alter: true },
-  wal: { field: 'walLevel', min: 0, max: 2, clientName: 'walLevel', alter: true },
-  blocks: { field: 'blocks', min: 3, max: 10_000, alter: true },
-  minrows: { field: 'minRows', min: 10, max: 1000, alter: false },
-  maxrows: { field: 'maxRows', min: 200, max: 10_000, alter: false },
-  update: { field: 'update', min: 0, max: 2, alter: true },
-  cachelast: { field: 'cacheLast', min: 0, max: 3, alter: true },
-  future: { field: 'future', min: 0, max: 36_500, alter: true },
-  vgroups: { field: 'vgroups', min: 0, max: 1024, alter: true },
-};
-
-/** The longest retention, in days. */
-export const KEEP_MAX = 365_000;
 /**
  * The value of `update` with which a row with a duplicate timestamp overwrites only the columns
  * that it names, as in TDengine 3.
@@ -147,8 +116,8 @@ function notAlterable({ name, start }: Option): TaosError {
 function changed(before: DbOptions, changes: Changes): DbOptions {
   const after: Mutable<DbOptions> = { ...before, ...changes };
   if (after.alteredUpdate === after.update) delete after.alteredUpdate;
-  if (after.future === 0) delete after.future;
-  if (after.vgroups === 0) delete after.vgroups;
+  for (const { field, printed } of DB_OPTIONS)
+    if (printed === 'if set' && field !== undefined && after[field] === 0) delete after[field];
   return after;
 }
 
@@ -159,46 +128,53 @@ function readOptions(written: readonly Option[], alter: boolean): Changes {
   const changes: Changes = {};
   let serverError: TaosError | undefined;
   for (const option of written) {
-    if (option.name === 'keep') {
-      changes.keep = readKeep(option);
-    } else if (option.name === 'precision' && !alter) {
-      changes.precision = readPrecision(option);
-    } else {
-      const rule = Object.hasOwn(rules, option.name) ? rules[option.name]! : undefined;
-      if (alter && rule?.alter === false) throw notAlterable(option);
-      if (rule === undefined) throw syntaxError(`unknown option ${option.name}`, option.start);
-      const value = int32(option);
-      const outside = value < rule.min || value > rule.max;
-      if (outside && rule.clientName !== undefined) throw clientRefusal(rule, value);
-      if (outside)
-        serverError ??= invalidOption(
-          `${option.name} ${value}, valid range: [${rule.min}, ${rule.max}]`,
-        );
-      if (rule.field !== 'commitTime') changes[rule.field] = value;
+    const declared = findDbOption(option.name);
+    if (declared === undefined) throw syntaxError(`unknown option ${option.name}`, option.start);
+    if (alter && !declared.isAlterable) throw notAlterable(option);
+    const value = readValue(declared, option);
+    if (typeof value === 'number' && isOutOfRange(declared, value)) {
+      if (declared.clientName !== undefined) throw clientRefusal(declared, value);
+      serverError ??= serverRefusal(declared, value);
     }
+    if (declared.field !== undefined) Object.assign(changes, { [declared.field]: value });
   }
   if (serverError !== undefined) throw serverError;
   return changes;
 }
 
-function clientRefusal(rule: OptionRule, value: number): TaosError {
-  const allowed =
-    rule.field === 'walLevel' ? ', only 1-2 allowed' : ` valid range: [${rule.min}, ${rule.max}]`;
-  return invalidOperation(`invalid db option ${rule.clientName}: ${value}${allowed}`);
+/** Returns the value that a checked statement gives to an option outside `DbOptions`, if any. */
+export function separateValue(
+  written: readonly Option[],
+  name: SeparateDbOption,
+): number | undefined {
+  const literal = written.findLast((option) => option.name === name)?.values[0];
+  return literal && Number(literal.text);
 }
 
-/** TDengine reads option values as 32-bit integers that wrap around. */
-function int32(option: Option): number {
-  const literal = option.values[0];
-  if (
-    literal === undefined ||
-    option.values.length > 1 ||
-    literal.form !== 'integer' ||
-    literal.text.startsWith('-')
-  ) {
+function readValue({ syntax, printed }: DbOption, option: Option): DbOptions[keyof DbOptions] {
+  if (syntax === 'keep') return readKeep(option);
+  if (syntax === 'precision') return readPrecision(option);
+  const [literal] = option.values;
+  if (literal?.form !== 'integer' || literal.text.startsWith('-'))
     throw syntaxError(`${option.name} takes one integer`, option.start);
-  }
-  return Number(BigInt.asIntN(32, BigInt(literal.text)));
+  const value = BigInt(literal.text);
+  // TDengine 2.1 reads its own options as 32-bit integers that wrap around.
+  return Number(printed === 'if set' ? value : BigInt.asIntN(32, value));
+}
+
+function isOutOfRange({ range }: DbOption, value: number): boolean {
+  return range !== undefined && (value < range[0] || value > range[1]);
+}
+
+function clientRefusal({ field, clientName, range }: DbOption, value: number): TaosError {
+  const allowed =
+    field === 'walLevel' ? ', only 1-2 allowed' : ` valid range: [${range!.join(', ')}]`;
+  return invalidOperation(`invalid db option ${clientName}: ${value}${allowed}`);
+}
+
+function serverRefusal({ name, range, expected }: DbOption, value: number): TaosError {
+  if (expected !== undefined) return invalidOption(`${name} ${value}: expected ${expected}`);
+  return invalidOption(`${name} ${value}, valid range: [${range!.join(', ')}]`);
 }
 
 function readKeep(option: Option): [number, number, number] {

@@ -2,6 +2,7 @@
 import {
   TABLE_NAME_MAX,
   ErrorCode,
+  KEEP_MAX,
   ROOT_USER,
   STATE_TABLE_PREFIX,
   TaosError,
@@ -19,7 +20,6 @@ import {
 } from '@tdnode/contracts';
 import { printTableName, type AlterRollup, type CreateRollup, type DropRollup } from '@tdnode/sql';
 import { done } from '../catalog/databases.ts';
-import { KEEP_MAX } from '../catalog/db-options.ts';
 import { dropAll } from '../catalog/drop-table.ts';
 import { supertableKeep } from '../catalog/supertable-keep.ts';
 import { nameTaken, requireTable, schemaRecord } from '../catalog/tables.ts';

@@ -2,20 +2,21 @@
 import { userTableCount } from '../sdb/rollups.ts';
 import { shownDatabases } from '../sdb/stranded.ts';
 import {
+  DB_OPTIONS,
   ErrorCode,
   ROOT_USER,
   TaosError,
   mayAccess,
+  typeWidth,
   updateOf,
-  type DbOptions,
+  type DbOption,
+  type SeparateDbOption,
 } from '@tdnode/common';
 import type { AdminResult, ResultColumn, Session } from '@tdnode/contracts';
 import { printName, type ShowCreateDatabase } from '@tdnode/sql';
-import { printRetention } from '../catalog/feed-retention.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';
-import { printExpiry } from '../expiry/expiry-option.ts';
 import { shownVgroups, type DbState } from '../sdb/db-state.ts';
-import { int, rowsResult, smallint, text, time, tinyint, type Cell } from './rows.ts';
+import { int, rowsResult, text, time, type Cell } from './rows.ts';
 
 interface DbColumn {
   readonly column: ResultColumn;
@@ -29,26 +30,29 @@ const columns: readonly DbColumn[] = [
   { column: time('created_time'), rootOnly: false, cell: (db) => db.created },
   { column: int('ntables'), rootOnly: false, cell: userTableCount },
   { column: int('vgroups'), rootOnly: true, cell: (db) => shownVgroups(db).length },
-  { column: smallint('replica'), rootOnly: true, cell: (db) => db.options.replica },
-  { column: smallint('quorum'), rootOnly: true, cell: (db) => db.options.quorum },
-  { column: smallint('days'), rootOnly: true, cell: (db) => db.options.days },
-  {
-    column: text('keep0,keep1,keep(D)', 24),
-    rootOnly: false,
-    cell: (db) => db.options.keep.join(','),
-  },
-  { column: int('cache(MB)'), rootOnly: true, cell: (db) => db.options.cache },
-  { column: int('blocks'), rootOnly: true, cell: (db) => db.options.blocks },
-  { column: int('minrows'), rootOnly: true, cell: (db) => db.options.minRows },
-  { column: int('maxrows'), rootOnly: true, cell: (db) => db.options.maxRows },
-  { column: tinyint('wallevel'), rootOnly: true, cell: (db) => db.options.walLevel },
-  { column: int('fsync'), rootOnly: true, cell: (db) => db.options.fsync },
-  { column: tinyint('comp'), rootOnly: true, cell: (db) => db.options.comp },
-  { column: tinyint('cachelast'), rootOnly: true, cell: (db) => db.options.cacheLast },
-  { column: text('precision', 3), rootOnly: false, cell: (db) => db.options.precision },
-  { column: tinyint('update'), rootOnly: false, cell: (db) => updateOf(db.options) },
+  ...DB_OPTIONS.flatMap(columnOf),
   { column: text('status', 10), rootOnly: false, cell: () => 'ready' },
 ];
+
+const separateValues: Readonly<Record<SeparateDbOption, (db: DbState) => number>> = {
+  wal_retention_period: ({ feed }) => feed.keep.ms / 1000,
+  wal_retention_size: ({ feed }) => feed.keep.bytes / 1024,
+  expire_tables: ({ expirySetAt }) => (expirySetAt === undefined ? 0 : 1),
+};
+
+function columnOf(option: DbOption): DbColumn[] {
+  if (option.column === undefined) return [];
+  const { name, type, bytes = typeWidth(type), isPublic = false } = option.column;
+  const cell = (db: DbState): Cell =>
+    option.syntax === 'keep' ? db.options.keep.join(',') : valueOf(db, option);
+  return [{ column: { name, type, bytes }, rootOnly: !isPublic, cell }];
+}
+
+function valueOf(db: DbState, { name, field }: DbOption): Cell {
+  if (field === undefined) return separateValues[name as SeparateDbOption](db);
+  if (field === 'keep') return db.options.keep[2];
+  return field === 'update' ? updateOf(db.options) : (db.options[field] ?? 0);
+}
 
 export function showDatabases(context: Context, session: Session): AdminResult {
   const shown = session.user === ROOT_USER ? columns : columns.filter((column) => !column.rootOnly);
@@ -78,21 +82,23 @@ export function showCreateDatabase(
       detail: `there is no database ${statement.name}`,
     });
   }
-  const { replica, quorum, days, blocks, future, vgroups } = db.options;
-  const ahead = future === undefined ? '' : ` FUTURE ${future}`;
-  const spread = vgroups === undefined ? '' : ` VGROUPS ${vgroups}`;
-  const others = dialect !== 2 ? otherOptionsSql(db.options) : '';
-  const sql = `CREATE DATABASE ${printName(db.name)} REPLICA ${replica} QUORUM ${quorum} DAYS ${days} BLOCKS ${blocks}${ahead}${spread}${others}${printRetention(db.feed)}${printExpiry(db)}`;
+  const printedIf = (when: DbOption['printed']): DbOption[] =>
+    DB_OPTIONS.filter(({ printed }) => printed === when);
+  const set = printedIf('if set').filter((option) => valueOf(db, option) !== 0);
+  const options = [
+    ...printedIf('always'),
+    ...set.filter(({ field }) => field !== undefined),
+    ...(dialect === 2 ? [] : printedIf('in dialect 3')),
+    ...set.filter(({ field }) => field === undefined),
+  ];
+  const clauses = options.map((option) => clauseOf(option, valueOf(db, option)));
+  const sql = `CREATE DATABASE ${printName(db.name)} ${clauses.join(' ')}`;
   return rowsResult(
     [text('Database', 32), text('Create Database', Buffer.byteLength(sql))],
     [[db.name, sql]],
   );
 }
 
-function otherOptionsSql(options: DbOptions): string {
-  const { keep, cache, minRows, maxRows, walLevel, fsync, comp, cacheLast, precision } = options;
-  return (
-    ` KEEP ${keep[2]} CACHE ${cache} MINROWS ${minRows} MAXROWS ${maxRows} WAL ${walLevel} FSYNC ${fsync}` +
-    ` COMP ${comp} CACHELAST ${cacheLast} PRECISION '${precision}' UPDATE ${updateOf(options)}`
-  );
+function clauseOf({ name }: DbOption, value: Cell): string {
+  return `${name.toUpperCase()} ${typeof value === 'string' ? `'${value}'` : value}`;
 }

@@ -3,8 +3,8 @@
  * 2.1 equivalent are converted to its name and unit; those that tune TDengine 3's own storage are
  * accepted and ignored.
  */
-import type { Literal } from '../ast/name.ts';
-import { FIRST_KEYWORD, TokenKind } from '../lexer/token-kind.ts';
+import type { Literal, Option } from '../ast/name.ts';
+import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseLiteral } from './name.ts';
 import { atDuration, durationIn, optionText, takeRoundedUp } from './option-durations.ts';
@@ -26,7 +26,6 @@ function parseInteger(text: string): number | undefined {
 
 const convertedOptions: Readonly<Record<string, Tdengine3Option>> = {
   duration: { name: 'days', valueOf: (text) => durationIn('days', text) },
-  vgroups: { name: 'vgroups', valueOf: parseInteger },
   buffer: {
     name: 'blocks',
     valueOf: (text) => {
@@ -44,9 +43,6 @@ const convertedOptions: Readonly<Record<string, Tdengine3Option>> = {
     },
   },
 };
-
-/** The limits of the change feed, in seconds and KiB. */
-const retention: ReadonlySet<string> = new Set(['wal_retention_period', 'wal_retention_size']);
 
 /** Options that TDnode ignores, since it places tables and writes files differently. */
 const ignoredOptions: ReadonlySet<string> = new Set([
@@ -68,32 +64,36 @@ const ignoredOptions: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Parses a TDengine 3 option. Returns its 2.1 name and value, 'idle' if it is ignored, or undefined
- * if there is none.
+ * Parses the option whose name `word` is next, and returns its 2.1 name and value. Returns undefined
+ * if TDengine 3 has none of that name.
  */
 export function parseTdengine3Option(
   cursor: Cursor,
-): { readonly name: string; readonly value: Literal } | 'idle' | undefined {
-  if (cursor.kind !== TokenKind.ID && cursor.kind < FIRST_KEYWORD) return undefined;
-  const word = cursor.text().toLowerCase();
-  const option = Object.hasOwn(convertedOptions, word) ? convertedOptions[word] : undefined;
-  if (option === undefined && !ignoredOptions.has(word) && !retention.has(word)) return undefined;
-  cursor.next();
-  if (retention.has(word)) return { name: word, value: parseRetention(cursor, word) };
-  if (option === undefined) {
+  word: string,
+): Pick<Option, 'name' | 'values'> | 'ignored' | undefined {
+  if (ignoredOptions.has(word)) {
+    cursor.next();
     cursor.list(skipValue);
-    return 'idle';
+    return 'ignored';
   }
-  const value = option.valueOf(optionText(cursor));
-  if (value === undefined) return cursor.fail(`a value of ${word}`);
-  return { name: option.name, value: takeRoundedUp(cursor, value) };
+  if (!Object.hasOwn(convertedOptions, word)) return undefined;
+  const { name, valueOf } = convertedOptions[word]!;
+  cursor.next();
+  const value = valueOf(optionText(cursor)) ?? cursor.fail(`a value of ${word}`);
+  return { name, values: [takeRoundedUp(cursor, value)] };
 }
 
-/** 0 means that the database sets no limit of its own, and so does TDengine's -1. */
-function parseRetention(cursor: Cursor, word: string): Literal {
+/** The value of the option `word`: an integer, which may be quoted. */
+export function parseCount(cursor: Cursor, word: string): Literal {
+  const value = parseInteger(optionText(cursor)) ?? cursor.fail(`a value of ${word}`);
+  return takeRoundedUp(cursor, value);
+}
+
+/** A limit of the change feed. 0 means that the database sets none, and so does TDengine's -1. */
+export function parseLimit(cursor: Cursor, { isPeriod }: { readonly isPeriod: boolean }): Literal {
   const { start } = cursor;
   const text = optionText(cursor);
-  const hasUnit = word === 'wal_retention_period' && atDuration(cursor) && !text.startsWith('-');
+  const hasUnit = isPeriod && atDuration(cursor) && !text.startsWith('-');
   const value = hasUnit ? durationIn('s', text) : (parseInteger(text) ?? 0);
   if (value === undefined) return cursor.fail('a number of seconds, or of m, h, d, w or y');
   cursor.list(skipValue);

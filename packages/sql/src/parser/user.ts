@@ -1,11 +1,13 @@
 /** Productions for users and accounts. */
 import { parseSqlDialect } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
+import type { Literal, Option } from '../ast/name.ts';
+import { Keyword, type KeywordName } from '../lexer/keyword.ts';
+import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
-import { namesByKind, parseOptions } from './database.ts';
-import { parseName, parseWord } from './name.ts';
+import { parseLiteral, parseName, parseWord } from './name.ts';
 
-const accountOptions = namesByKind([
+const ACCOUNT_OPTIONS: readonly KeywordName[] = [
   'pps',
   'tseries',
   'storage',
@@ -15,7 +17,7 @@ const accountOptions = namesByKind([
   'users',
   'conns',
   'state',
-]);
+];
 
 /** createUser ::= name 'pass' word dialect? */
 export function parseCreateUser(cursor: Cursor, start: number): ast.CreateUser {
@@ -67,7 +69,7 @@ export function parseCreateAccount(cursor: Cursor, start: number): ast.CreateAcc
   const name = parseName(cursor, 'an account name');
   cursor.expectKeyword('pass');
   const password = parseWord(cursor, 'a password');
-  const options = parseOptions(cursor, accountOptions);
+  const options = parseAccountOptions(cursor);
   return { kind: 'createAccount', name, password, options, start, end: cursor.previousEnd };
 }
 
@@ -75,7 +77,7 @@ export function parseCreateAccount(cursor: Cursor, start: number): ast.CreateAcc
 export function parseAlterAccount(cursor: Cursor, start: number): ast.AlterAccount {
   const name = parseName(cursor, 'an account name');
   const password = cursor.optionalKeyword('pass') ? parseWord(cursor, 'a password') : undefined;
-  const options = parseOptions(cursor, accountOptions);
+  const options = parseAccountOptions(cursor);
   return { kind: 'alterAccount', name, password, options, start, end: cursor.previousEnd };
 }
 
@@ -83,4 +85,25 @@ export function parseAlterAccount(cursor: Cursor, start: number): ast.AlterAccou
 export function parseDropAccount(cursor: Cursor, start: number): ast.DropAccount {
   const name = parseName(cursor, 'an account name');
   return { kind: 'dropAccount', name, start, end: cursor.previousEnd };
+}
+
+/** accountOption* — in any order, with repeats kept. */
+function parseAccountOptions(cursor: Cursor): Option[] {
+  const options: Option[] = [];
+  for (;;) {
+    const { start, kind } = cursor;
+    const name = ACCOUNT_OPTIONS.find((one) => Keyword[one] === kind);
+    if (name === undefined) return options;
+    cursor.next();
+    const values = [parseAccountValue(cursor, name)];
+    options.push({ kind: 'option', name, values, start, end: cursor.previousEnd });
+  }
+}
+
+/** accountOption ::= 'state' name | word INTEGER — the name is kept as a string. */
+function parseAccountValue(cursor: Cursor, option: KeywordName): Literal {
+  const { start, end } = cursor;
+  if (option === 'state')
+    return { kind: 'literal', form: 'string', text: parseName(cursor), start, end };
+  return cursor.kind === TokenKind.INTEGER ? parseLiteral(cursor) : cursor.fail('an integer');
 }

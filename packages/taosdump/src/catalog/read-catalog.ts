@@ -1,5 +1,5 @@
 /** Reads a cluster's databases, supertables and normal tables through `show` and `describe`. */
-import { SqlType, typeName, type Precision } from '@tdnode/common';
+import { DB_OPTIONS, SqlType, typeName, type Precision } from '@tdnode/common';
 import type { ColumnDef } from '@tdnode/parquet';
 import { printName, printTableName } from '@tdnode/sql';
 import { DumpError } from '../dump-error.ts';
@@ -7,26 +7,8 @@ import type { DatabaseDef, DumpScope, TableSchemaDef } from '../format/manifest.
 import type { CatalogReader, CatalogRow as Row } from './catalog-reader.ts';
 import { readTableOption } from './table-options.ts';
 
-/**
- * Maps the columns of `show databases` (only root sees them all) to the options of
- * `create database`.
- */
-const OPTIONS: readonly (readonly [string, string])[] = [
-  ['replica', 'replica'],
-  ['quorum', 'quorum'],
-  ['days', 'days'],
-  ['keep', 'keep'],
-  ['cache(mb)', 'cache'],
-  ['blocks', 'blocks'],
-  ['minrows', 'minrows'],
-  ['maxrows', 'maxrows'],
-  ['wallevel', 'wal'],
-  ['fsync', 'fsync'],
-  ['comp', 'comp'],
-  ['cachelast', 'cachelast'],
-  ['precision', 'precision'],
-  ['update', 'update'],
-];
+/** The options that `show databases` lists. Only root sees them all. */
+const LISTED_OPTIONS = DB_OPTIONS.filter(({ column }) => column !== undefined);
 
 const typesByName = new Map(Object.values(SqlType).map((type) => [typeName(type), type]));
 
@@ -130,10 +112,10 @@ function wantedTables(
 }
 
 function optionsOf(row: Row): readonly (readonly [string, string | number])[] {
-  return OPTIONS.flatMap(([columnName, word]) => {
-    const value = word === 'keep' ? keepDays(row) : row[columnName];
+  return LISTED_OPTIONS.flatMap(({ name, syntax, column }) => {
+    const value = syntax === 'keep' ? keepDays(row) : row[column!.name.toLowerCase()];
     if (value === undefined || value === null) return [];
-    return [[word, typeof value === 'string' ? value : Number(value)] as const];
+    return [[name, typeof value === 'string' ? value : Number(value)] as const];
   });
 }
 
@@ -151,7 +133,7 @@ export function hiddenOptions([database]: readonly DatabaseDef[]): readonly stri
   const visible = new Set(database?.options.map(([word]) => word));
   return database === undefined
     ? []
-    : OPTIONS.map(([, word]) => word).filter((w) => !visible.has(w));
+    : LISTED_OPTIONS.map(({ name }) => name).filter((name) => !visible.has(name));
 }
 
 /** The columns and tags of a table. */
@@ -186,9 +168,9 @@ export async function keepOf(
 async function furtherOptions(catalog: CatalogReader, db: string): Promise<DatabaseDef['options']> {
   const words = (await definitionOf(catalog, `database ${printName(db)}`)).toLowerCase().split(' ');
   const further = words.slice(words.lastIndexOf('blocks'));
-  return ['future', 'vgroups', 'wal_retention_period', 'wal_retention_size', 'expire_tables']
-    .filter((option) => further.includes(option))
-    .map((option) => [option, Math.ceil(Number(further[further.indexOf(option) + 1]))]);
+  return DB_OPTIONS.filter(
+    ({ name, printed }) => printed === 'if set' && further.includes(name),
+  ).map(({ name }) => [name, Math.ceil(Number(further[further.indexOf(name) + 1]))]);
 }
 
 /** The result of `show create`; empty for TDengine, where it adds nothing. */

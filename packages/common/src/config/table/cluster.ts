@@ -2,6 +2,7 @@
  * The parameters of clustering, placement and storage, which come first in the output of TDengine
  * 2.1.2's `taosd -C`.
  */
+import { dbOptionBounds } from '../../types/db-option-table.ts';
 import { checkEndPoint, checkHostName } from './checks.ts';
 import { checked, float, int16, int32, int8, text, uint16 } from './row.ts';
 
@@ -268,76 +269,56 @@ export const clusterParameters = {
     'Step by which the table capacity of each vgroup grows once all vgroups exist.',
   ),
   cache: int32(
-    16,
-    1,
-    128,
+    ...dbOptionBounds('cache'),
     'server show clusterWide',
     'Size of one memory block of a vnode. Default for `create database`.',
     'MB',
   ),
   blocks: int32(
-    6,
-    3,
-    10000,
+    ...dbOptionBounds('blocks'),
     'server show clusterWide',
     'Memory blocks per vnode. cache × blocks is the most that the write buffer of a vnode holds, and it is flushed a third at a time, or earlier to stay within memoryLimit. Too little causes many small files. Default for `create database`.',
   ),
   days: int16(
-    10,
-    1,
-    3650,
+    ...dbOptionBounds('days'),
     'server show clusterWide strict',
     'Days of data per file partition. Retention removes whole partitions. Default for `create database`, limited to its `keep`.',
     'days',
   ),
   keep: int32(
-    3650,
-    1,
-    365000,
+    ...dbOptionBounds('keep'),
     'server show clusterWide strict',
     'Retention in days. Older rows are rejected on insert, hidden from queries, and removed after dropGrace. Default for `create database`.',
     'days',
   ),
   minRows: int32(
-    100,
-    10,
-    1000,
+    ...dbOptionBounds('minrows'),
     'server show clusterWide',
     'Minimum number of rows per file block. Default for `create database`.',
   ),
   maxRows: int32(
-    4096,
-    200,
-    10000,
+    ...dbOptionBounds('maxrows'),
     'server show clusterWide',
     'Maximum number of rows per file block, the unit of reading and decoding. Default for `create database`.',
   ),
   comp: int8(
-    2,
-    0,
-    2,
+    ...dbOptionBounds('comp'),
     'server show clusterWide',
     '0: no compression. 1: column encodings. 2: column encodings and general-purpose compression. Default for `create database`.',
   ),
   walLevel: int8(
-    1,
-    0,
-    2,
+    ...dbOptionBounds('wal'),
     'server show clusterWide',
     '1: the write-ahead log (WAL) is synced to disk after writes are acknowledged, within `fsync` ms. 2: the same, but with `fsync 0` it is synced before each acknowledgement. At both levels a killed process loses nothing. Default for `create database`.',
   ),
   fsync: int32(
-    3000,
-    0,
-    180000,
+    ...dbOptionBounds('fsync'),
     'server show clusterWide',
     'Milliseconds between syncs of the WAL. With walLevel 2, 0 syncs before each acknowledgement: a power failure loses no acknowledged write, at the cost of one disk sync per batch. With walLevel 1, 0 syncs every second. Default for `create database`.',
     'ms',
   ),
   replica: int32(
-    1,
-    1,
-    3,
+    ...dbOptionBounds('replica'),
     'server show clusterWide strict',
     'Replicas per vgroup, each on a different dnode. 3 tolerate the loss of any one. 2 tolerate the loss of the follower, or of either with an arbitrator. 1 is unavailable while its dnode is down. Default for `create database`.',
   ),
@@ -349,16 +330,12 @@ export const clusterParameters = {
     'Default for a `create database` option that has no effect either.',
   ),
   quorum: int32(
-    1,
-    1,
-    2,
+    ...dbOptionBounds('quorum'),
     'server show clusterWide',
     'Replicas, including the leader, that must have a write before it is acknowledged. With 1 and several replicas, a failover can lose the most recent acknowledged writes. Default for `create database`, limited to its `replica`. In dialect 3, three replicas default to 2.',
   ),
   update: int8(
-    0,
-    0,
-    2,
+    ...dbOptionBounds('update'),
     'server show clusterWide strict',
     'Handling of duplicate timestamps. 0: the first row stays. 1: the last row replaces it. 2: the rows are merged, and each column keeps its last non-NULL value. Default for `create database`.',
   ),

@@ -1,0 +1,29 @@
+import { DB_OPTIONS, INTERNAL_DB_FIELDS, type DbOptions } from '@tdnode/common';
+import { Level } from '@tdnode/contracts';
+
+/**
+ * Returns a backup's database options without those that a cluster cannot store at its feature
+ * level, and a remark for each loss that a user would notice.
+ */
+export function storableOptions(
+  backedUp: DbOptions,
+  level: number,
+): { readonly options: DbOptions; readonly remarks: readonly string[] } {
+  const options = { ...backedUp };
+  const remarks: string[] = [];
+  for (const { name, field, feature } of DB_OPTIONS) {
+    if (field === undefined || feature === undefined || level >= Level[feature]) continue;
+    if (options[field] === undefined) continue;
+    Reflect.deleteProperty(options, field);
+    remarks.push(
+      `the option ${name} is left out, because it needs feature level ${Level[feature]}`,
+    );
+  }
+  for (const [field, feature] of Object.entries(INTERNAL_DB_FIELDS))
+    if (level < Level[feature]) Reflect.deleteProperty(options, field);
+  if (options.alteredUpdate !== backedUp.alteredUpdate)
+    remarks.push(
+      `the option update is ${options.update} as at the creation, because altering it to ${backedUp.alteredUpdate} needs feature level ${Level[INTERNAL_DB_FIELDS.alteredUpdate]}`,
+    );
+  return { options, remarks };
+}
