@@ -147,6 +147,8 @@ export const Level = {
   cacheLeases: 38,
   /** A replica verifies its files on request, before another one is given up. */
   verifiedCopies: 38,
+  /** A rollup can name every function that its states serve, such as `var_pop`. */
+  rollupFunctions: 38,
 } as const;
 
 /** The highest level that this build supports. */

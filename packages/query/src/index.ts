@@ -33,6 +33,7 @@ export { QueryMemory } from './exec/query-memory.ts';
 export { RowStore } from './exec/row-store.ts';
 export { ColumnBuilder } from './column-builder.ts';
 export { stringVector } from './functions/cells.ts';
+export { allFunctions, findFunction } from './functions/table.ts';
 export { planSubscription, subscribedTable, wholeRowsFragment } from './plan/plan-subscription.ts';
 export {
   concatBatches,

@@ -1,5 +1,6 @@
 /** Which queries use a rollup, and what they say when they cannot. */
 import { MS_PER_DAY } from '@tdnode/common';
+import { allFunctions } from '@tdnode/query';
 import { ManualClock } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openCurrentServer, type Server } from '../test/stream-server.ts';
@@ -57,6 +58,27 @@ test('a cached plan sees a late row at once, and a hint', async () => {
   }
   await server.sql('delete from b where v > 100');
   expect(await server.sql('select max(v) from b')).toEqual([[59]]);
+});
+
+const STORABLE = allFunctions.flatMap(({ name, aliases = [], stored }) =>
+  stored === undefined ? [] : [name, ...aliases],
+);
+
+test.each(STORABLE)('a rollup of %s has the result of the rows', async (name) => {
+  const table = `of_${name}`;
+  const rows = [3, 1, 4, 1, 5, 9].map((v, i) => `(${FIRST + i * 1_500_000}, ${v})`);
+  await server.sql(`create table ${table} (ts timestamp, v int)`);
+  await server.sql(`insert into ${table} values ${rows.join('')}`);
+  await server.sql(`create tsma r_${name} on ${table} function(${name}(v)) interval(1h)`);
+  await settle();
+  const select = `${name}(v) from ${table}`;
+  expect(await planOf(`select ${select}`)).toContain(`rollup r_${name}`);
+  const [[expected]] = (await server.query(`select /*+ skip_tsma() */ ${select}`)).rows;
+  expect(Number((await server.query(`select ${select}`)).rows[0]![0])).toBeCloseTo(
+    Number(expected),
+    9,
+  );
+  await server.sql(`drop tsma r_${name}`);
 });
 
 describe('after the raw rows have expired', () => {

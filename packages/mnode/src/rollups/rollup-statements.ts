@@ -28,7 +28,14 @@ import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { streamRecords } from '../sdb/definitions.ts';
 import { rollupOf, rollupsOf, type Rollup } from '../sdb/rollups.ts';
 import { checkedInterval } from './intervals.ts';
-import { SOURCE_TAG, bindFunctions, stateColumns, stateSelect, statesOf } from './states.ts';
+import {
+  SOURCE_TAG,
+  bindFunctions,
+  levelOfFunction,
+  stateColumns,
+  stateSelect,
+  statesOf,
+} from './states.ts';
 
 const ROLLUP_NAME_BYTES_MAX = TABLE_NAME_MAX - STATE_TABLE_PREFIX.length;
 
@@ -45,6 +52,8 @@ export async function createRollup(
   checkNewRollup(db, name);
   const now = context.clock.now();
   const rollup = defineRollup(db, statement, now);
+  for (const call of rollup.functions)
+    requireLevel(context, levelOfFunction(call), `a rollup of ${call.name}`);
   const source = db.schemaByUid.get(rollup.sourceUid)!;
   const columns = stateColumns(name, rollup.states, source.schema.columns);
   const table = schemaRecord(context, db, stateSupertableName(name), {

@@ -4,20 +4,19 @@ import {
   NARROW_ROW_BYTES_MAX,
   SqlType,
   invalidOperation,
-  isFloatType,
   isNumberType,
-  isUnsignedType,
   rowBytes,
   typeName,
-  typeWidth,
   type Column,
 } from '@tdnode/common';
 import {
+  Level,
   NO_SOURCE_COLUMN,
   checkStoredLength,
   type RollupCall,
   type StoredRollup,
 } from '@tdnode/contracts';
+import { allFunctions, findFunction } from '@tdnode/query';
 import { printName, printRollupFunction, type RollupFunction } from '@tdnode/sql';
 import type { SchemaState } from '../sdb/db-state.ts';
 import { argumentOf, namedCalls } from '../sdb/rollups.ts';
@@ -26,21 +25,6 @@ import { argumentOf, namedCalls } from '../sdb/rollups.ts';
 export const SOURCE_TAG: Column = { name: 'source', type: SqlType.BIGINT, bytes: 8, colId: 1 };
 
 const WINDOW_START: Column = { name: 'ts', type: SqlType.TIMESTAMP, bytes: 8, colId: 1 };
-
-/** The functions of rollups, each with the states from which its result can be merged. */
-const STATES: ReadonlyMap<string, readonly string[]> = new Map([
-  ['count', ['count']],
-  ['sum', ['sum', 'count']],
-  ['min', ['min']],
-  ['max', ['max']],
-  ['avg', ['avg', 'count']],
-  ['first', ['first', 'first_time']],
-  ['last', ['last', 'last_time']],
-  ['spread', ['min', 'max']],
-  ['stddev', ['count', 'avg', 'var_pop']],
-]);
-
-const TAKE_ANY_TYPE: ReadonlySet<string> = new Set(['count', 'first', 'last']);
 
 /** Resolves the functions of `create tsma`. Throws TSC_INVALID_OPERATION. */
 export function bindFunctions(
@@ -51,10 +35,14 @@ export function bindFunctions(
 }
 
 function bindFunction(source: SchemaState, written: RollupFunction): RollupCall {
-  const { name } = written;
   const refusal = (reason: string): Error =>
     invalidOperation('invalid function of a rollup', `${printRollupFunction(written)}: ${reason}`);
-  if (!STATES.has(name)) throw refusal(`a rollup can have ${[...STATES.keys()].join(', ')}`);
+  const definition = findFunction(written.name);
+  if (definition?.stored === undefined) {
+    const names = allFunctions.filter(({ stored }) => stored !== undefined).map(({ name }) => name);
+    throw refusal(`a rollup can have ${names.join(', ')}`);
+  }
+  const { name, stored } = definition;
   if (written.column === undefined) {
     if (name !== 'count') throw refusal('name the columns one by one');
     return { name, sourceColId: NO_SOURCE_COLUMN };
@@ -64,17 +52,23 @@ function bindFunction(source: SchemaState, written: RollupFunction): RollupCall 
     throw refusal(`${written.column} is a tag, and queries can use all tags with any rollup`);
   const column = source.schema.columns.find(isNamed);
   if (column === undefined) throw refusal(`${source.name} has no column ${written.column}`);
-  if (!isNumberType(column.type) && !TAKE_ANY_TYPE.has(name))
+  if (!isNumberType(column.type) && stored.takesAnyType !== true)
     throw refusal(`${column.name} is ${typeName(column.type)}, not a number`);
   return { name, sourceColId: column.colId };
 }
 
 /** `count(*)`, and then what the functions need. Dumps rely on this order. */
 export function statesOf(functions: readonly RollupCall[]): RollupCall[] {
-  const needed = functions.flatMap(({ name, sourceColId }) =>
-    STATES.get(name)!.map((state) => ({ name: state, sourceColId })),
-  );
+  const needed = functions.flatMap(({ name, sourceColId }) => {
+    const { needs, extras = [] } = findFunction(name)!.stored!;
+    return [...needs, ...extras].map((state) => ({ name: state, sourceColId }));
+  });
   return distinct([{ name: 'count', sourceColId: NO_SOURCE_COLUMN }, ...needed]);
+}
+
+/** The feature level that a rollup needs for one of its functions. */
+export function levelOfFunction({ name }: RollupCall): number {
+  return findFunction(name)!.stored!.level ?? Level.rollups;
 }
 
 function distinct(calls: readonly RollupCall[]): RollupCall[] {
@@ -89,7 +83,9 @@ export function stateColumns(
 ): Column[] {
   const columns = [WINDOW_START];
   for (const [at, state] of states.entries()) {
-    const { type, bytes } = resultOf(state.name, argumentOf(sourceColumns, state));
+    // Only `count(*)` has no argument, and it is the count of the times.
+    const argument = argumentOf(sourceColumns, state) ?? WINDOW_START;
+    const { type, bytes } = findFunction(state.name)!.result(argument.type, argument.bytes);
     columns.push({ name: `s${at}`, type, bytes, colId: columns.length + 1 });
   }
   if (columns.length > COLUMNS_MAX || rowBytes(columns) > NARROW_ROW_BYTES_MAX)
@@ -98,20 +94,6 @@ export function stateColumns(
       `rollup ${rollup} would need ${columns.length} columns of ${rowBytes(columns)} bytes, and the limits are ${COLUMNS_MAX} and ${NARROW_ROW_BYTES_MAX}`,
     );
   return columns;
-}
-
-/** The mnode has no planner, but must widen the states in the same commit as their source. */
-function resultOf(state: string, argument: Column | undefined): Pick<Column, 'type' | 'bytes'> {
-  if (state === 'count' || argument === undefined) return sized(SqlType.BIGINT);
-  if (state === 'avg' || state === 'var_pop') return sized(SqlType.DOUBLE);
-  if (state === 'first_time' || state === 'last_time') return sized(SqlType.TIMESTAMP);
-  if (state !== 'sum') return argument;
-  if (isFloatType(argument.type)) return sized(SqlType.DOUBLE);
-  return sized(isUnsignedType(argument.type) ? SqlType.UBIGINT : SqlType.BIGINT);
-}
-
-function sized(type: SqlType): Pick<Column, 'type' | 'bytes'> {
-  return { type, bytes: typeWidth(type) };
 }
 
 /**

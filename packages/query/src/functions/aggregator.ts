@@ -156,6 +156,12 @@ export type Split =
 export interface StateRecipe {
   /** The functions whose results it needs, over the same column. */
   readonly needs: readonly string[];
+  /** More results that a rollup of it stores. Dumps rely on their order. */
+  readonly extras?: readonly string[];
+  /** A rollup of any other function takes only columns of numbers. */
+  readonly takesAnyType?: true;
+  /** The feature level from which `create tsma` may name it, if later than that of rollups. */
+  readonly level?: number;
   /** Converts those results, in that order. */
   readonly partialOf: (stored: readonly Vector[], rows: number, call: FunctionCall) => Vector[];
 }

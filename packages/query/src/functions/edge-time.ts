@@ -1,5 +1,6 @@
 /** `first_time(column)` and `last_time(column)`: the time of the row that `first` or `last` takes. */
 import { SqlType, type Vector } from '@tdnode/common';
+import { Level } from '@tdnode/contracts';
 import type { FunctionDefinition } from './aggregator.ts';
 import { Edge } from './edge.ts';
 import { storedEdge } from './stored-states.ts';
@@ -25,7 +26,7 @@ function define(rule: 'first' | 'last'): FunctionDefinition {
     ofNoRows: null,
     carries: false,
     splits: 'no',
-    stored: storedEdge(rule),
+    stored: { ...storedEdge(rule), level: Level.rollupFunctions },
     doc: {
       usage: `${name}(column)`,
       description: `Time of the ${rule === 'first' ? 'oldest' : 'newest'} non-NULL value.`,

@@ -6,6 +6,7 @@
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
+import { Level } from '@tdnode/contracts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
@@ -148,7 +149,7 @@ function define(
     ofNoRows: null,
     carries: of === 'Population',
     splits: 'no',
-    stored: STORED_DISPERSION,
+    stored: { ...STORED_DISPERSION, ...(name !== 'stddev' && { level: Level.rollupFunctions }) },
     doc: {
       usage: `${name}(column)`,
       description: `${of} ${measure}, as DOUBLE${of === 'Sample' ? '; NULL for a single value' : ''}.`,

@@ -37,6 +37,7 @@ export function storedResult(name: string): StateRecipe {
 export function storedEdge(name: 'first' | 'last'): StateRecipe {
   return {
     needs: [name, `${name}_time`],
+    takesAnyType: true,
     partialOf: ([values, times], rows, call) => [
       valuesOf(values!, rows, call),
       storedTimesOf(times!, rows),
@@ -46,6 +47,7 @@ export function storedEdge(name: 'first' | 'last'): StateRecipe {
 
 export const STORED_COUNT: StateRecipe = {
   needs: ['count'],
+  takesAnyType: true,
   partialOf: ([counts], rows) => [numbersOf(counts!, rows)],
 };
 

@@ -220,7 +220,7 @@ export const sum: FunctionDefinition = {
   ofNoRows: null,
   carries: false,
   splits: 'sum',
-  stored: storedResult('sum'),
+  stored: { ...storedResult('sum'), extras: ['count'] },
   doc: {
     usage: 'sum([distinct] column)',
     description:
