@@ -249,7 +249,7 @@ export { memoryPressure, memoryCaps, partLimits } from './resources/memory-plan.
 export type { MemoryCaps, MemoryParts } from './resources/memory-plan.ts';
 export type { CpuTimes } from './resources/resources.ts';
 export { release, releaseName } from './launch/release.ts';
-export { threadEntry } from './launch/thread-entry.ts';
+export { lacksCodeCache, threadEntry } from './launch/thread-entry.ts';
 export { CROWDED_DISK_SHARE, combinedSpace } from './disks/combined-space.ts';
 export type { DataDirLine } from './config/load.ts';
 export { electionTicksOf, leaderSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';

@@ -7,6 +7,7 @@ import {
   dumpLine,
   formatProblem,
   hasFlag,
+  lacksCodeCache,
   openFileLogger,
   parameterNames,
   releaseName,
@@ -146,6 +147,11 @@ function handleLogSignals(config: Config, logger: FileLogger): void {
 function logStart(config: Config, logger: FileLogger): void {
   logger.info('DND', 'start to initialize TDengine');
   logger.info('DND', `${releaseName} on Node.js ${process.versions.node}`);
+  if (lacksCodeCache())
+    logger.info(
+      'DND',
+      'the code cache does not fit this Node.js or its NODE_OPTIONS, so the start is slower; a build with both writes one that does',
+    );
   logger.info('UTL', `localEp is: ${config.fqdn}:${config.serverPort}`);
   logger.info('UTL', '==================================');
   for (const name of parameterNames) {

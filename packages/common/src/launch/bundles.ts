@@ -74,6 +74,8 @@ export function wrapBundle(code: string): string {
 
 /** The bundles of one thread; each is evaluated once. */
 export class Bundles {
+  /** The loaded bundles that had no code cache for this Node.js and its flags. */
+  readonly uncached = new Set<string>();
   readonly #folder: string;
   readonly #pinned: PinnedSources;
   readonly #modules = new Map<string, { exports: unknown }>();
@@ -95,7 +97,9 @@ export class Bundles {
       return scheme === 'deferred' ? this.#deferred(other) : requireOutside(id);
     };
     const module = { exports: {} };
-    const run = this.compile(name).runInThisContext() as (...scope: unknown[]) => void;
+    const script = this.compile(name);
+    if (script.cachedDataRejected !== false) this.uncached.add(name);
+    const run = script.runInThisContext() as (...scope: unknown[]) => void;
     run(module, module.exports, require, filename, path.dirname(filename));
     this.#modules.set(name, module);
     return module.exports;

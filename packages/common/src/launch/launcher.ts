@@ -64,13 +64,15 @@ export async function runProgram(name: string): Promise<never> {
   setRuntimeFlags();
   const file = fileURLToPath(import.meta.url);
   const folder = path.dirname(file);
-  if (name === 'taosd') {
+  const sources = name === 'taosd' ? pinSources(folder) : undefined;
+  const bundles = new Bundles(folder, sources);
+  if (sources !== undefined) {
     const code = `${readFileSync(file, 'utf8')}\n//# sourceURL=launcher.js`;
     const launcher = `data:text/javascript;base64,${Buffer.from(code).toString('base64')}`;
-    shareLaunch({ folder, sources: pinSources(folder), launcher });
+    shareLaunch({ folder, sources, launcher, uncached: bundles.uncached });
     detachFirstBuffer();
   }
-  const program = new Bundles(folder, sharedLaunch()?.sources).load(name) as Program;
+  const program = bundles.load(name) as Program;
   const status = await program.main(process.argv.slice(2));
   await Promise.all([process.stdout, process.stderr].map(drained));
   process.exit(status);

@@ -11,6 +11,8 @@ export interface Launch {
   readonly sources: PinnedSources;
   /** The launcher module as a `data:` URL. */
   readonly launcher: string;
+  /** The main thread's `Bundles.uncached`. */
+  readonly uncached: ReadonlySet<string>;
 }
 
 /** Passes `launch` to all threads that are started from now on. */
@@ -37,4 +39,9 @@ export function threadEntry(module: URL): URL {
   const name = path.basename(module.pathname, '.js');
   const code = `import { runThread } from '${launch.launcher}';\nrunThread('${name}');\n//# sourceURL=${name}`;
   return new URL(`data:text/javascript,${encodeURIComponent(code)}`);
+}
+
+/** Whether the server's code had to be compiled, because the build's cache did not fit. */
+export function lacksCodeCache(): boolean {
+  return sharedLaunch()?.uncached.has('taosd') === true;
 }

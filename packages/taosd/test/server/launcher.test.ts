@@ -57,6 +57,19 @@ test('a damaged code cache, or that of another source, is ignored', () => {
   expect(version()).toContain('gitinfoX:');
 });
 
+test('a server says that it has no code cache that fits', async () => {
+  const { folder, program } = copyOfPackage();
+  const logOfStart = async (): Promise<string> => {
+    const taosd = await newTaosd({}, program);
+    onTestFinished(() => taosd.dispose());
+    await taosd.startOnFreePorts();
+    return taosd.finalLog();
+  };
+  expect(await logOfStart()).not.toContain('code cache');
+  writeFileSync(path.join(folder, 'dist/taosd.code'), 'of another Node.js');
+  expect(await logOfStart()).toContain('the code cache does not fit');
+});
+
 test.each(['taosd', 'taos', 'taosdemo', 'taosdump', 'tarbitrator'])(
   '%s does not exit before a slow reader has its output',
   (name) => {
