@@ -263,6 +263,20 @@ test.each([
   expect(await run('select v, f from a')).toEqual(expected);
 });
 
+test.each([
+  ['a NULL that gets a value', null, 2],
+  ['a value that becomes NULL', 2, null],
+])('%s during an update is kept', async (_, before, after) => {
+  const { run, server } = await open('update 1');
+  await run(`insert into a (ts, v, f) values (${T}, 1, ${before})`);
+  const correct = intercepted(server, async (send, count) => {
+    if (count === 1) await run(`insert into a (ts, v, f) values (${T}, 1, ${after})`);
+    return send();
+  });
+  expect(await correct('update a set v = v + 1 where v = 1')).toBe(1);
+  expect(await run('select v, f from a')).toEqual([[2, after]]);
+});
+
 test('the rows of a table that is renamed before they are read again are not skipped', async () => {
   const { run, server } = await open('update 1');
   await run(`insert into a (ts, v) values (${T}, 0)`);

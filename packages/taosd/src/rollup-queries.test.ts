@@ -41,6 +41,7 @@ test.each([
   ['select avg(v + 1) from a', 'UTC', '', undefined],
   ['select max(v) from a where v is not null', 'UTC', 'daily hourly', 2],
   ['select count(*), max(v) from a where v is not null', 'UTC', '', undefined],
+  ['select max(v) from a where v is null', 'UTC', '', undefined],
   ['select min(v) from a', 'UTC', '', undefined],
   ['select /*+ SKIP_TSMA() */ avg(v) from a', 'UTC', '', undefined],
   ['select * from (select /*+ skip_tsma() */ avg(v) from a)', 'UTC', '', undefined],

@@ -1,16 +1,22 @@
 /** `expire_tables` and `ttl`, under a clock that the test moves. */
-import { ErrorCode, MS_PER_DAY, TaosError, type VgId } from '@tdnode/common';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { openTarget } from '@tdnode/backup';
+import { ErrorCode, MS_PER_DAY, TaosError, defaultConfig, type VgId } from '@tdnode/common';
 import type { ExpiryRequest } from '@tdnode/contracts';
+import { defaultMnodeConfig } from '@tdnode/mnode';
 import { ManualClock, until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { Server, copyFiles, openCurrentServer, openServer } from '../test/stream-server.ts';
+import { Server, copyFiles, openServer } from '../test/stream-server.ts';
 
 const HOUR_MS = 3_600_000;
+const CONFIG = { ...defaultMnodeConfig, dropGraceMs: MS_PER_DAY };
 
 /** The database starts with the empty child tables `a` and `b` of `m`. */
-async function open(options = 'keep 10 days 1 expire_tables 1') {
+async function open(options = 'keep 10 days 1 expire_tables 1', backup = CONFIG.backup) {
   const clock = new ManualClock();
-  const { server, fs } = await openCurrentServer(clock, options);
+  const { server, fs } = await openServer(clock, options, { ...CONFIG, backup }, true);
   onTestFinished(() => server.close());
   const tables = async (): Promise<string[]> =>
     (await server.sql('show tables')).map(([name]) => String(name)).toSorted();
@@ -115,6 +121,22 @@ test('nothing goes for a day after keep has changed, or with the option off', as
   await sweepTo(['a', 'b', 'second']);
   await server.sql('alter database d expire_tables 0');
   await passDays(2);
+  await sweepTo(['a', 'b']);
+});
+
+test('the ttl of a restored table counts from the restore', async () => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-ttl-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const settings = { ...defaultConfig(), backupTarget: `file://${folder}` };
+  const backup = { ...CONFIG.backup, openTarget: () => openTarget(settings, {}) };
+  const { server, passDays, sweepTo } = await open('', backup);
+  await server.sql('create table idle (ts timestamp, v int) ttl 3');
+  await server.sql('insert into idle values (now, 1)');
+  await server.sql('backup database d');
+  await passDays(5);
+  await server.sql('restore table d.idle as d.restored');
+  await sweepTo(['a', 'b', 'restored']);
+  await passDays(4);
   await sweepTo(['a', 'b']);
 });
 

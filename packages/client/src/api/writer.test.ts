@@ -1,5 +1,5 @@
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { ErrorCode, SqlType, TaosError, timeZone } from '@tdnode/common';
+import { ErrorCode, SqlType, TaosError, timeZone, vectorValue } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -53,6 +53,18 @@ test('writes wait while one batch is sent and the next is full; after a failure 
   await expect(writer.close()).rejects.toMatchObject({ code: ErrorCode.MND_NO_RIGHTS });
   expect(requests).toHaveLength(2);
   expect(writer.writtenRows).toBe(LONG_ROWS_PER_BATCH);
+});
+
+test('a program may reuse its buffer as soon as a row is written', async () => {
+  const { writer, requests } = setUp();
+  const buffer = Buffer.from('one');
+  await writer.write({ ts: 1, s: buffer });
+  buffer.write('two');
+  void writer.flush();
+  await until(() => requests.length === 1);
+  const sent = vectorValue(requests[0]!.set.batch.columns[1]!, 0) as Uint8Array;
+  expect(Buffer.from(sent).toString()).toBe('one');
+  requests[0]!.succeed();
 });
 
 test('writes that are not awaited are bounded too', async () => {

@@ -147,6 +147,17 @@ test('the repair delay outlasts the mnode, but does not run while the cluster is
   expect(harness.copies()).toEqual({ 1: 3, 2: 3, 3: 0, 4: 3 });
 });
 
+test('a pause of the mnode leader does not count towards the repair delay', async () => {
+  const harness = await clusterOf(4);
+  harness.cluster.byId(3)!.isUp = false;
+  await harness.run(10);
+  harness.clock.advance(3_600_000);
+  await harness.run(10);
+  expect(harness.copies()[4]).toBe(0);
+  await harness.run(25);
+  expect(harness.copies()[4]).toBe(3);
+});
+
 test('each outage has the whole delay, which does not run for a drained dnode', async () => {
   const harness = await clusterOf(4);
   const flapping = harness.cluster.byId(3)!;

@@ -1,0 +1,60 @@
+import { inGroups } from '@tdnode/taosc';
+import { expect, test } from 'vitest';
+import { copyRemoval } from './removals.ts';
+
+const TABLES = Array.from({ length: 600 }, (_, i) => `t${i}`);
+const removal = {
+  id: 7,
+  version: 70,
+  part: { kind: 'rows', from: 0, to: 10 },
+  schemaName: 'm',
+  schema: { columns: [], tags: [{ name: 'g' }] },
+  tables: TABLES,
+};
+
+/** A run whose target fails its request number `failing`. */
+function runWith(progress: object, failing = 0) {
+  const seen = { removed: [] as string[], confirmed: [] as number[], saved: progress };
+  let requests = 0;
+  const remove = async ({ tables }: { tables: string[] }) => {
+    if (++requests === failing) throw new Error('the connection broke');
+    seen.removed.push(...tables);
+    return [];
+  };
+  const dropRemovals = async ({ ids }: { ids: number[] }) => void seen.confirmed.push(...ids);
+  const state = {
+    pipe: {
+      hasIds: true,
+      status: { id: 'centre' },
+      scope: { includes: () => true },
+      target: { remove },
+      environment: { mnode: { feed: { dropRemovals } } },
+    },
+    progress: { ...progress },
+    save: async () => void (seen.saved = structuredClone(state.progress)),
+  };
+  const copy = () => copyRemoval(state, { compare: async () => {} }, removal);
+  return { seen, copy };
+}
+
+test.each([...inGroups(TABLES)].map((_, i) => i + 1))(
+  'a delete that fails at its request %i goes on with the next table',
+  async (failing) => {
+    const first = runWith({ lastRemoval: 0 }, failing);
+    await expect(first.copy()).rejects.toThrow('the connection broke');
+    expect(first.seen.confirmed).toEqual([]);
+    const second = runWith(first.seen.saved);
+    await second.copy();
+    expect([...first.seen.removed, ...second.seen.removed]).toEqual(TABLES);
+    expect(second.seen).toMatchObject({
+      confirmed: [removal.id],
+      saved: { lastRemoval: removal.version, removing: undefined },
+    });
+  },
+);
+
+test('the progress of another removal skips no table', async () => {
+  const { seen, copy } = runWith({ lastRemoval: 0, removing: { id: 6, after: 't255' } });
+  await copy();
+  expect(seen.removed).toEqual(TABLES);
+});
