@@ -7,8 +7,17 @@ export const TOLERATED_SKEW = 1.2;
 /** How much more a database's own evenness counts than that of all databases together. */
 const OWN_FACTOR = 3;
 
+/**
+ * How much more a database's skew counts beyond the tolerated one. Otherwise a peak of writes would
+ * stay wherever relieving it leaves too few bytes behind, which harms nobody.
+ */
+const PEAK_FACTOR = 12;
+
 /** A change must lower the cost of what it moves by this share, so that noise moves nothing. */
 const MARGIN = 0.05;
+
+/** See `Tally.selfShare`. */
+const FULL_SELF_SHARE = 1 / 2;
 
 const EPSILON = 1e-9;
 
@@ -41,7 +50,7 @@ interface Tally {
  *
  * A vnode's cost on a dnode is the skew that it meets there: that of its own database, and that of
  * the pool, which matters for databases with few vgroups. The costs are the increments of one sum of
- * squares over the whole cluster. Every accepted change lowers that sum, so changes come to an end.
+ * squares over the whole cluster: of the skews, and of their peaks. Every accepted change lowers that sum, so changes come to an end.
  */
 export class Evenness {
   readonly members: readonly Member[];
@@ -97,7 +106,7 @@ export class Evenness {
    */
   countVgroups(db: string, replica: number, vgroups: number): void {
     const coverage = (Math.max(0, vgroups - 1) * replica) / Math.max(1, this.members.length);
-    this.#databases.get(db)!.selfShare = Math.min(1, coverage) / 2;
+    this.#databases.get(db)!.selfShare = Math.min(1, coverage) * FULL_SELF_SHARE;
   }
 
   /** See `fairShares`. */
@@ -218,8 +227,13 @@ export class Evenness {
     if (bytes === 0) return 0;
     const inOwn = db.selfShare - held;
     const inPool = this.#pool.selfShare - held;
-    const ownBytes = (own.bytes + inOwn * bytes) / own.fairBytes;
-    const ownWrites = (own.writes + inOwn * writes) / own.fairWrites;
+    let ownBytes = (own.bytes + inOwn * bytes) / own.fairBytes;
+    let ownWrites = (own.writes + inOwn * writes) / own.fairWrites;
+    // A database that cannot cover all dnodes has peaks wherever it is.
+    if (db.selfShare === FULL_SELF_SHARE) {
+      ownBytes += PEAK_FACTOR * meanExcess(own.bytes - held * bytes, bytes, own.fairBytes);
+      ownWrites += PEAK_FACTOR * meanExcess(own.writes - held * writes, writes, own.fairWrites);
+    }
     const poolBytes = (pool.bytes + inPool * bytes) / pool.fairBytes;
     const poolWrites = (pool.writes + inPool * writes) / pool.fairWrites;
     const byBytes = (bytes / this.#total.bytes) * (OWN_FACTOR * ownBytes + poolBytes);
@@ -262,9 +276,16 @@ export function compareCosts(a: number, b: number): number {
   return Math.abs(a - b) <= EPSILON * Math.max(a, b) ? 0 : a - b;
 }
 
+/** Returns by how much a skew exceeds the tolerated one, on average while `added` joins a load. */
+function meanExcess(load: number, added: number, fair: number): number {
+  const before = Math.max(0, load / fair - TOLERATED_SKEW);
+  const after = Math.max(0, (load + added) / fair - TOLERATED_SKEW);
+  return ((after - before) * (after + before) * fair) / (2 * added);
+}
+
 function emptyTally(members: readonly Member[]): Tally {
   const holdings = members.map(() => ({ bytes: 0, writes: 0, fairBytes: 0, fairWrites: 0 }));
-  return { holdings, selfShare: 1 / 2 };
+  return { holdings, selfShare: FULL_SELF_SHARE };
 }
 
 function copyOf({ holdings, selfShare }: Tally): Tally {
