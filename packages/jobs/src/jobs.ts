@@ -147,7 +147,8 @@ export class Jobs {
       job.code = error instanceof TaosError ? error.code : ErrorCode.MND_APP_ERROR;
     }
     const line = `job ${job.id} (${job.statement}) ${job.state}: ${job.message}`;
-    this.#logger[job.state === 'done' ? 'info' : 'error']('MND', line);
+    const levelOfFailure = job.signal.aborted ? 'warn' : 'error';
+    this.#logger[job.state === 'done' ? 'info' : levelOfFailure]('MND', line);
     this.#unfinished.delete(job.id);
     this.#finished = [...this.#finished.slice(1 - FINISHED_KEPT), job];
     await onEnd?.(job);

@@ -1,4 +1,4 @@
-import { dnodeOf, errorMessageOf, type VgId } from '@tdnode/common';
+import { dnodeOf, type VgId } from '@tdnode/common';
 import { Level, type Move, type VerificationReport } from '@tdnode/contracts';
 import { vnodeConfig, type ClusterContext } from '../cluster/cluster-context.ts';
 import {
@@ -11,7 +11,7 @@ import {
   type VgroupPlace,
 } from '../cluster/view.ts';
 import { levelInForce } from '../sdb/state.ts';
-import { logDeferred } from './log-deferred.ts';
+import { describeDeferral, logDeferred } from './log-deferred.ts';
 import { judgeRemainingCopies } from './remaining-copies.ts';
 import { nextStep, type MovingVgroup, type Step } from './step.ts';
 
@@ -95,7 +95,7 @@ export class MoveDriver {
       .catch((error: unknown) => {
         this.#retryAt.set(vgId, this.#context.clock.monotonic() + RETRY_MS);
         const move = this.#moveOf(vgId);
-        if (move !== undefined) this.#progressOf(move).wait = errorMessageOf(error);
+        if (move !== undefined) this.#progressOf(move).wait = describeDeferral(error);
         logDeferred(this.#context.logger, `vgId:${vgId} cannot move yet`, error);
       })
       .finally(() => this.#driving.delete(vgId));

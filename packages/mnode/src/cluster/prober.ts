@@ -77,6 +77,6 @@ export function findingOf(endPoint: string, clusterId: string, response: PingRes
     };
   return {
     isRunning: true,
-    message: `${endPoint} is running but does not report to this cluster: set firstEp in its taos.cfg to a dnode of this cluster; its log shows which dnodes it contacts`,
+    message: `${endPoint} is running but does not report to this cluster: if that lasts, set firstEp in its taos.cfg to a dnode of this cluster; its log shows which dnodes it contacts`,
   };
 }
