@@ -89,7 +89,7 @@ export { emptyFeed, type FeedState } from './sdb/feed-state.ts';
 export { notReady } from './sdb/refusals.ts';
 export { scratchState } from './sdb/scratch.ts';
 export { levelInForce } from './sdb/state.ts';
-export { rollupsOf, userTableCount } from './sdb/rollups.ts';
+export { rollupAgainstSplit, rollupsOf, userTableCount } from './sdb/rollups.ts';
 export { storedIn, storedStatements, type StoredEntry } from './sdb/stored-statements.ts';
 export { encodeTableRows } from './sdb/table-rows.ts';
 export { type VgroupPlace } from './sdb/vgroup-index.ts';

@@ -5,6 +5,7 @@ import {
   Outlook,
   commit,
   dbByName,
+  findVgroup,
   forecast,
   shownVgroups,
   splitsInto,
@@ -15,7 +16,7 @@ import {
 } from '@tdnode/mnode';
 import type { Job } from '../jobs.ts';
 import { idOnIdleEngines } from './engine-choice.ts';
-import { splitVgroup } from './split.ts';
+import { obstacleToSplit, splitVgroup } from './split.ts';
 
 const POLL_MS = 100;
 
@@ -24,22 +25,47 @@ export function splitAutomatically(context: Context, job: Job, name: string): Pr
   const { planner } = context.cluster;
   const db = dbByName(context, name);
   return planner.splits.during(db, async () => {
-    await untilMovesEnd(context, job, name);
-    const layout = planner.layout();
-    const { splits } = forecast(
-      layout,
-      layout.database(name),
-      planner.splits.automaticRule(layout, db),
-    );
-    for (const [made, split] of splits.entries()) {
-      // The operator may have turned splits off since the last one.
-      const veto = planner.splits.vetoOn(db);
-      if (veto !== undefined) return `splits: ${made} of ${splits.length}, because ${veto}`;
-      await skipToIdleEngines(context, db, split.replicas);
-      await splitVgroup(context, job, split);
+    let next: number | undefined;
+    try {
+      return await makeDueSplits(context, job, db, (vgId) => (next = vgId));
+    } catch (error) {
+      // Nobody has asked for these splits, so a drop that makes them needless is no failure.
+      const why = job.signal.aborted ? undefined : whyNeedless(context, db, next);
+      if (why === undefined) throw error;
+      return `no more splits, because ${why}`;
     }
-    return `splits: ${splits.length}, because ${splits[0]?.reason ?? 'the load has changed'}`;
   });
+}
+
+/** `onSplit` is called with the id of each vgroup before it is split. */
+async function makeDueSplits(
+  context: Context,
+  job: Job,
+  db: DbState,
+  onSplit: (vgId: number) => void,
+): Promise<string> {
+  const { planner } = context.cluster;
+  await untilMovesEnd(context, job, db.name);
+  const layout = planner.layout();
+  const rule = planner.splits.automaticRule(layout, db);
+  const { splits } = forecast(layout, layout.database(db.name), rule);
+  for (const [made, split] of splits.entries()) {
+    // The operator may have turned splits off since the last one.
+    const veto = planner.splits.vetoOn(db);
+    if (veto !== undefined) return `splits: ${made} of ${splits.length}, because ${veto}`;
+    onSplit(split.vgId);
+    await skipToIdleEngines(context, db, split.replicas);
+    await splitVgroup(context, job, split);
+  }
+  return `splits: ${splits.length}, because ${splits[0]?.reason ?? 'the load has changed'}`;
+}
+
+function whyNeedless(context: Context, db: DbState, vgId: number | undefined): string | undefined {
+  const state = stateOf(context);
+  if (state.dbs.get(db.name) !== db) return 'the database was dropped';
+  if (vgId === undefined) return undefined;
+  const place = findVgroup(state, vgId);
+  return place === undefined ? `vgroup ${vgId} was dropped` : obstacleToSplit(place);
 }
 
 /** Makes a database spread, splits it as `explain balance` says, and waits for the planner's moves. */

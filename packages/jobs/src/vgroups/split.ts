@@ -16,7 +16,6 @@ import {
   invalidOperation,
   errorMessageOf,
   isStateTableName,
-  rollupNameOf,
   sourceUidOf,
 } from '@tdnode/common';
 import {
@@ -27,6 +26,7 @@ import {
   isSpread,
   leastReplicas,
   marksRecord,
+  rollupAgainstSplit,
   schemaChange,
   schemaOfTable,
   stateOf,
@@ -34,7 +34,6 @@ import {
   type Context,
   type VgroupPlace,
 } from '@tdnode/mnode';
-import { printTableName } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
 import {
   NewVgroups,
@@ -67,21 +66,18 @@ export function requireVgroup(context: Context, vgId: number): VgroupPlace {
   throw new TaosError(ErrorCode.MND_VGROUP_NOT_EXIST, undefined, { detail: `no vgroup ${vgId}` });
 }
 
-/** Like `requireVgroup`, but also throws if the vgroup has fewer than two tables, or states that cannot move. */
+/** Like `requireVgroup`, but also throws if the vgroup cannot be split. */
 export function requireSplittable(context: Context, vgId: number): VgroupPlace {
   const place = requireVgroup(context, vgId);
-  const { db } = place;
-  // Dropped tables do not move, and states must stay with their source tables.
-  for (const { uid, name } of db.droppedRollups.values()) {
-    if (!db.dropped.get(uid)!.vgIds.includes(vgId)) continue;
-    const rollup = printTableName({ db: db.name, name: rollupNameOf(name) });
-    throw invalidOperation(
-      'vgroup cannot be split',
-      `vgroup ${vgId} has the states of a dropped rollup; first run undrop tsma ${rollup}, or purge tsma ${rollup}`,
-    );
-  }
-  if (place.vgroup.tables >= 2) return place;
-  throw invalidOperation('vgroup cannot be split', `vgroup ${vgId} has fewer than two tables`);
+  const obstacle = obstacleToSplit(place);
+  if (obstacle !== undefined) throw invalidOperation('vgroup cannot be split', obstacle);
+  return place;
+}
+
+/** Returns why a vgroup cannot be split, if anything in the catalog forbids it. */
+export function obstacleToSplit({ db, vgroup: { vgId, tables } }: VgroupPlace): string | undefined {
+  const byRollup = rollupAgainstSplit(db, vgId);
+  return byRollup ?? (tables < 2 ? `vgroup ${vgId} has fewer than two tables` : undefined);
 }
 
 /** Splits a vgroup, retrying failed attempts, and resolves with a summary. */

@@ -27,6 +27,7 @@ export function planNewVgroups(
   const db = {
     ...request.db,
     isBalancing: false,
+    isSplitting: false,
     pause: undefined,
     vgroups: [...existing, ...loads.map(unplaced)],
   };

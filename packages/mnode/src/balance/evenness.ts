@@ -68,11 +68,13 @@ export class Evenness {
     this.#pool = emptyTally(members);
   }
 
-  /** Returns a copy in which changes of one database can be tried. */
-  fork(db: string): Evenness {
+  /** Returns a copy in which changes of these databases can be tried. */
+  fork(...databases: readonly string[]): Evenness {
     const fork = new Evenness(this.members);
-    const own = this.#databases.get(db);
-    if (own !== undefined) fork.#databases.set(db, copyOf(own));
+    for (const db of databases) {
+      const own = this.#databases.get(db);
+      if (own !== undefined) fork.#databases.set(db, copyOf(own));
+    }
     fork.#pool = copyOf(this.#pool);
     fork.#total = this.#total;
     fork.#shares = this.#shares;
@@ -119,6 +121,19 @@ export class Evenness {
   apply(db: string, { weight, source, target }: Shift): void {
     this.#add(db, source, weight, -1);
     this.#add(db, target, weight, 1);
+  }
+
+  /** Gives each member exactly its share of a database. */
+  assumeEven(db: string): void {
+    for (const [i, holding] of this.#databases.get(db)!.holdings.entries()) {
+      const { bytes, writes, fairBytes, fairWrites } = holding;
+      this.#add(
+        db,
+        this.members[i]!.id,
+        { bytes: fairBytes - bytes, writes: fairWrites - writes },
+        1,
+      );
+    }
   }
 
   /** Returns a dnode's skew in one database, in the measure in which it is higher. */

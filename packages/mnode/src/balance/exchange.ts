@@ -15,7 +15,7 @@ const FEW_VGROUPS = 32;
 
 /** Planning runs on the mnode's thread, so these bound the exchanges that it compares, and plays ahead. */
 const ENOUGH_CHOICE = 16;
-const LOOKAHEAD = 200;
+export const LOOKAHEAD = 200;
 
 /** The move of one piece. */
 export interface PieceMove<P extends Piece> extends Shift {
@@ -94,14 +94,23 @@ function playOut<P extends Piece>(
       fork.apply(move.piece, move);
     }
   }
-  // In this order, a replica that stays in its zone is paired with its target there.
-  const byZone = (a: number, b: number): number => fork.zoneOf(a).localeCompare(fork.zoneOf(b));
-  const moves = [...moved].flatMap(({ original: piece, weight, replicas }) => {
-    const sources = piece.replicas.filter((id) => !replicas.includes(id)).sort(byZone);
-    const targets = replicas.filter((id) => !piece.replicas.includes(id)).sort(byZone);
-    return sources.map((source, i) => ({ piece, weight, source, target: targets[i]! }));
-  });
+  const moves = [...moved].flatMap(({ original, replicas }) =>
+    directMoves(fork, original, replicas),
+  );
   return { moves, skew: fork.evenness.worstSkew(db.name) };
+}
+
+/** Returns the moves that take a piece from its place to `replicas`. */
+export function directMoves<P extends Piece>(
+  { zoneOf }: Layout,
+  piece: P,
+  replicas: readonly number[],
+): PieceMove<P>[] {
+  // In this order, a replica that stays in its zone is paired with its target there.
+  const byZone = (a: number, b: number): number => zoneOf(a).localeCompare(zoneOf(b));
+  const sources = piece.replicas.filter((id) => !replicas.includes(id)).sort(byZone);
+  const targets = replicas.filter((id) => !piece.replicas.includes(id)).sort(byZone);
+  return sources.map((source, i) => ({ piece, weight: piece.weight, source, target: targets[i]! }));
 }
 
 function bytesOf(moves: readonly PieceMove<Piece>[]): number {

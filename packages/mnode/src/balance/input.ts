@@ -41,6 +41,8 @@ export interface BalanceDatabase {
   readonly isSpread: boolean;
   /** False with `balance 0`, which leaves only the required moves. */
   readonly isBalancing: boolean;
+  /** Whether splits are running or about to begin, which will change its shares. */
+  readonly isSplitting: boolean;
   /** Why it is not evened out at the moment; undefined if it is. */
   readonly pause: string | undefined;
   readonly vgroups: readonly BalanceVgroup[];

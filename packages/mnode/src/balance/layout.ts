@@ -59,17 +59,19 @@ export class Layout {
     return layout;
   }
 
-  /** Returns a copy in which changes of one database can be tried. It is spread in that copy. */
-  fork(db: BalanceDatabase): Layout {
+  /** Returns a copy in which changes of these databases can be tried. They are spread in that copy. */
+  fork(...databases: readonly BalanceDatabase[]): Layout {
     const fork = new Layout(this.input, {
       scale: this.scale,
       space: this.space.clone(),
-      evenness: this.evenness.fork(db.name),
+      evenness: this.evenness.fork(...databases.map(({ name }) => name)),
     });
     for (const [id, count] of this.#vnodes) fork.#vnodes.set(id, count);
-    const pieces = this.piecesOf(db).map((piece) => ({ ...piece }));
-    fork.#pieces.set(db.name, pieces);
-    if (!fork.evenness.has(db.name)) fork.#weigh(db, pieces);
+    for (const db of databases) {
+      const pieces = this.piecesOf(db).map((piece) => ({ ...piece }));
+      fork.#pieces.set(db.name, pieces);
+      if (!fork.evenness.has(db.name)) fork.#weigh(db, pieces);
+    }
     return fork;
   }
 

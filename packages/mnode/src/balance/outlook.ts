@@ -1,15 +1,18 @@
 import type { DbState } from '../sdb/db-state.ts';
+import { rollupAgainstSplit } from '../sdb/rollups.ts';
 import { Draft } from './draft.ts';
 import { ineligibilityOf } from './eligibility.ts';
 import { TOLERATED_SKEW } from './evenness.ts';
-import { forecast, type Forecast } from './forecast.ts';
-import type { BlockedMove, PlannedMove } from './input.ts';
+import { reasonFor } from './exchange.ts';
+import { NO_SPLITS, forecast, type Forecast } from './forecast.ts';
+import type { BalanceDatabase, BlockedMove, PlannedMove } from './input.ts';
 import type { Layout } from './layout.ts';
 import { planRelief, planScores } from './plan.ts';
 import type { Planner } from './planner.ts';
 import { planRequired } from './required-moves.ts';
 import { roomText } from './space.ts';
 import { SMALL_TEXT } from './split-rule.ts';
+import { movesToCommonRest } from './spread-plan.ts';
 
 /** Enough parts per vgroup to tell whether splits would help, without searching for the best number. */
 const PROBED_PARTS = 4;
@@ -25,13 +28,26 @@ export interface Prospect extends Pick<Forecast, 'splits' | 'moves'> {
 export class Outlook {
   readonly #planner: Planner;
   readonly #draft: Draft;
+  /** For the databases that will be split. */
+  readonly #forecasts = new Map<string, Forecast>();
+  /** The moves that even out the others. */
+  readonly #evening: readonly PlannedMove[];
 
   constructor(planner: Planner) {
     this.#planner = planner;
-    this.#draft = new Draft(planner.layout(), { isLimited: false });
+    const layout = planner.layout();
+    this.#draft = new Draft(layout, { isLimited: false });
     planRequired(this.#draft);
     planRelief(this.#draft);
     planScores(this.#draft);
+    const splitting: BalanceDatabase[] = [];
+    for (const db of planner.databases) {
+      const input = layout.database(db.name);
+      if (!input.isSpread) continue;
+      // What follows running splits is planned only when they have ended.
+      if (planner.splits.isRunning(db) || this.#forecastSplits(db)) splitting.push(input);
+    }
+    this.#evening = eveningMoves(layout, splitting);
   }
 
   prospectOf(db: DbState): Prospect {
@@ -39,11 +55,10 @@ export class Outlook {
     const input = layout.database(db.name);
     const vgIds = new Set(db.vgroups.map(({ vgId }) => vgId));
     const isOwn = ({ vgId }: PlannedMove): boolean => vgIds.has(vgId);
-    // What follows running splits is planned only when they have ended.
-    const evening =
-      input.isSpread && input.isBalancing && !this.#planner.splits.isRunning(db)
-        ? forecast(layout, input, this.#planner.splits.automaticRule(layout, db))
-        : { splits: [], moves: [] };
+    const evening = this.#forecasts.get(db.name) ?? {
+      splits: [],
+      moves: this.#evening.filter(isOwn),
+    };
     return {
       splits: evening.splits,
       moves: [...moves.filter(isOwn), ...evening.moves],
@@ -55,15 +70,27 @@ export class Outlook {
   /** Says whether a database is even, is becoming so, or why it stays uneven. */
   statusOf(db: DbState): string {
     const { splits, moves, blocked, pause } = this.prospectOf(db);
-    if (this.#planner.splits.isRunning(db)) return 'splitting: see show jobs';
+    // A job that splits first waits for the running moves.
     if (db.vgroups.some(({ move }) => move !== undefined)) return 'moving: see show cluster moves';
+    if (this.#planner.splits.isRunning(db)) return 'splitting: see show jobs';
     if (splits.length + moves.length > 0) return `waiting: ${pause}`;
     const [stuck] = blocked;
     if (stuck !== undefined) return `blocked: ${stuck.reason}, but ${stuck.obstacle}`;
     const { layout } = this.#draft;
     const fork = layout.fork(layout.database(db.name));
     if (fork.evenness.worstSkew(db.name) <= TOLERATED_SKEW) return 'even';
-    return `uneven: ${this.#whyNotOrdered(db) ?? whyNothingHelps(fork, db.name)}`;
+    const byRollup = db.vgroups.map(({ vgId }) => rollupAgainstSplit(db, vgId)).find(Boolean);
+    return `uneven: ${this.#whyNotOrdered(db) ?? byRollup ?? whyNothingHelps(fork, db.name)}`;
+  }
+
+  /** Returns whether a database will be split by itself, and keeps that forecast. */
+  #forecastSplits(db: DbState): boolean {
+    const { layout } = this.#draft;
+    const rule = this.#planner.splits.automaticRule(layout, db);
+    if (rule === NO_SPLITS) return false;
+    const result = forecast(layout, layout.database(db.name), rule);
+    if (result.splits.length > 0) this.#forecasts.set(db.name, result);
+    return result.splits.length > 0;
   }
 
   /** If `balance database` would help, says why the planner does not do the same. */
@@ -81,6 +108,15 @@ export class Outlook {
     const why = scheduler.obstacleTo(db) ?? scheduler.boundOn(layout, db);
     return `it is not split by itself, because ${why}; ${remedy}`;
   }
+}
+
+function eveningMoves(layout: Layout, splitting: readonly BalanceDatabase[]): PlannedMove[] {
+  const { evenness } = layout;
+  return movesToCommonRest(layout, splitting).map((move) => {
+    const { piece, source, target } = move;
+    const reason = reasonFor(evenness, move);
+    return { vgId: piece.vgroup.vgId, source, target, bytes: piece.copyBytes, reason };
+  });
 }
 
 function whyNothingHelps(fork: Layout, name: string): string {

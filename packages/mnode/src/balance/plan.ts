@@ -6,7 +6,7 @@
  * Priorities:
  * - The moves that protect data (required-moves.ts). If one starts, the rest wait for the next plan.
  * - Relieve the disks that are full.
- * - Even out each spread database by its bytes and writes (exchange.ts).
+ * - Even out each spread database by its bytes and writes (spread-plan.ts).
  * - Even out TDengine's scores, with the vnodes of the other databases.
  *
  * Planning terminates, because no kind of move undoes an earlier kind. None but the first adds to
@@ -16,13 +16,14 @@
  */
 import { Draft } from './draft.ts';
 import type { BalanceDnode } from './eligibility.ts';
-import { mayMove, movesToRest, nextExchange, reasonFor, type Exchange } from './exchange.ts';
-import type { BalanceDatabase, PlannedMove } from './input.ts';
+import { mayMove } from './exchange.ts';
+import type { PlannedMove } from './input.ts';
 import type { Layout, VgroupPiece } from './layout.ts';
 import { planRequired } from './required-moves.ts';
 import { isShortOfSpace } from './score.ts';
 import { sumOf } from './shares.ts';
 import { roomText } from './space.ts';
+import { planSpread } from './spread-plan.ts';
 
 /** Tolerance for comparing scores, which are sums of fractions. */
 const SCORE_EPSILON = 1e-6;
@@ -86,50 +87,6 @@ function relieve(draft: Draft, dnode: BalanceDnode): boolean {
   return false;
 }
 
-/** Databases that are uneven themselves go first, because their moves even out the pool as well. */
-function planSpread(draft: Draft): void {
-  const { input, evenness } = draft.layout;
-  const improvable = input.databases
-    .filter(({ isSpread, pause }) => isSpread && pause === undefined)
-    .map((db) => ({ db, best: bestExchange(draft, db) }))
-    .filter(({ best }) => best.length > 0);
-  const uneven = improvable.filter(({ db, best }) => evenness.helpsOwn(db.name, best[0]!));
-  for (const { db } of uneven.length > 0 ? uneven : improvable) evenOut(draft, db);
-}
-
-function bestExchange(draft: Draft, db: BalanceDatabase): Exchange<VgroupPiece> {
-  return nextExchange(draft.layout, movable(draft, wholePieces(draft.layout, db)));
-}
-
-function wholePieces(layout: Layout, db: BalanceDatabase): VgroupPiece[] {
-  return layout.piecesOf(db).filter((piece) => layout.isWhole(piece));
-}
-
-/** Begins those of the moves towards a database's resting place that also help on their own. */
-function evenOut(draft: Draft, db: BalanceDatabase): void {
-  const { layout } = draft;
-  // The moves of other databases may have changed it.
-  const best = bestExchange(draft, db);
-  if (best.length === 0) return;
-  let isUnderway = db.vgroups.some(({ move }) => move !== undefined);
-  for (const move of movesToRest(layout, wholePieces(layout, db))) {
-    if (draft.idle([move.piece]).length === 0 || !mayMove(layout, move.piece, move, 'balance'))
-      continue;
-    if (layout.evenness.gainOf(db.name, [move]) === 0) continue;
-    beginTogether(draft, [move]);
-    isUnderway = true;
-  }
-  // The halves of a swap help only together.
-  if (!isUnderway) beginTogether(draft, best);
-}
-
-function beginTogether(draft: Draft, exchange: Exchange<VgroupPiece>): void {
-  const dnodeIds = exchange.flatMap(({ source, target }) => [source, target]);
-  if (!draft.hasTurnFor(dnodeIds, exchange.length)) return;
-  const reasons = exchange.map((move) => reasonFor(draft.layout.evenness, move));
-  for (const [i, move] of exchange.entries()) draft.begin(move.piece, move, reasons[i]!);
-}
-
 /** Plans one move from a high score to a low one. Returns false if there is none. */
 function lowerScore(draft: Draft): boolean {
   const { layout } = draft;
@@ -156,6 +113,6 @@ function lowerScore(draft: Draft): boolean {
   return false;
 }
 
-function movable(draft: Draft, among?: readonly VgroupPiece[]): VgroupPiece[] {
-  return draft.idle(among).filter(({ db }) => db.isBalancing);
+function movable(draft: Draft): VgroupPiece[] {
+  return draft.idle().filter(({ db }) => db.isBalancing);
 }

@@ -1,10 +1,11 @@
 /** The planner with its measurements and statements, on fake dnodes in virtual time. */
-import { ErrorCode } from '@tdnode/common';
+import { ErrorCode, stateSupertableName, stateTableName } from '@tdnode/common';
 import { versionWithLevel } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { withDisk } from '../testing/balance-input.ts';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
+import { ensureChildren } from '../testing/harness.ts';
 
 const MIB = 2 ** 20;
 const version = versionWithLevel(defaultMnodeConfig.version);
@@ -58,6 +59,45 @@ test('replicas and leaders of a database with vgroups follow a cluster from thre
     leaders: Array(6).fill(1),
     status: 'even',
   });
+});
+
+test('the moves that are shown for several databases are the ones that are made', async () => {
+  const harness = await clusterOf(1);
+  for (const db of ['a', 'b', 'c']) await harness.fill(db, 2, 'vgroups 2');
+  await growTo(harness, 3);
+  const movesIn = async (state: string): Promise<string[]> =>
+    (await harness.sql('show cluster moves'))
+      .filter((row) => row[6] === state)
+      .map((row) => row.slice(0, 5).join());
+  const planned = await movesIn('planned');
+  const made = new Set<string>();
+  await harness.run(20, async () => {
+    for (const move of await movesIn('running')) made.add(move);
+  });
+  expect(planned).toHaveLength(4);
+  expect([...made].toSorted()).toEqual(planned.toSorted());
+  expect(harness.copies()).toEqual({ 1: 2, 2: 2, 3: 2 });
+});
+
+test('a dropped rollup keeps its vgroups whole until it is purged, and the status says so', async () => {
+  const harness = await clusterOf(2, { dropGraceMs: 3_600_000 });
+  await harness.fill('d', 8);
+  await harness.sql('create tsma r on d.s function(avg(v)) interval(1h)');
+  const [source, states] = await harness.mnode.tables('d', ['t0', stateSupertableName('r')]);
+  const stateTable = {
+    name: stateTableName(states!.uid, source!.uid),
+    tags: [BigInt(source!.uid)],
+  };
+  await ensureChildren(harness.mnode, ['d', states!.name], [stateTable]);
+  await harness.sql('drop tsma d.r');
+  harness.cluster.loads.set(2, { storage: 300 * MIB });
+  await harness.run(5);
+  expect(await harness.sql('show cluster moves')).toEqual([]);
+  expect(String(await harness.sql('explain balance database d'))).not.toContain('split');
+  expect((await balanceOf(harness)).status).toMatch(/^uneven: vgroup 2 .* purge tsma d\.r$/);
+  await harness.sql('purge tsma d.r');
+  await harness.run(15);
+  expect((await balanceOf(harness)).status).toBe('waiting: it is about to be split');
 });
 
 test('a database leaves the scores once it is large, and stays spread after it shrinks and a restart', async () => {

@@ -59,6 +59,10 @@ export class Planner {
     this.splits = new SplitScheduler(context, view, this.meter);
   }
 
+  get databases(): Iterable<DbState> {
+    return this.#view.state.dbs.values();
+  }
+
   /** Takes note of the latest reports. To be called before each plan. */
   observe(now: number): void {
     const intervalMs = this.#context.config.cluster.statusInterval * 1000;
@@ -172,6 +176,7 @@ export class Planner {
       replica: db.options.replica,
       isSpread: isSpread(db),
       isBalancing: this.#context.config.cluster.balance === 1 || this.#orders.has(db),
+      isSplitting: this.splits.isRunning(db) || (this.splits.isDue(db) && !this.#orders.has(db)),
       pause: this.#pauseOf(db, loads, joining),
       vgroups: db.vgroups.map((vgroup, i) => this.#vgroupOf(vgroup, loads[i]!)),
     };

@@ -150,6 +150,40 @@ test.each([
   },
 );
 
+test.each([
+  [1, 3, 3, [2]],
+  [3, 6, 6, [1, 2, 4, 8]],
+  [3, 6, 12, [1]],
+])(
+  'from %i to %i hosts, %i databases copy little more than has to move',
+  (from, to, count, vgroups) => {
+    eachSeed(to, (sim, label) => {
+      sim.hosts = equalHosts(from);
+      for (const first of range(count)) {
+        const usual = sim.between(0.5, 2);
+        const specs = range(sim.oneOf(vgroups)).map((i) => {
+          const size = usual * sim.between(0.9, 1.1);
+          return {
+            replicas: inTurn(first + i, 1, from),
+            bytes: size * GIB,
+            rowsPerSecond: size * 1e4,
+          };
+        });
+        sim.addDatabase(specs);
+      }
+      sim.settle();
+      sim.moves.length = 0;
+      const before = sim.vgroups.map(({ replicas }) => replicas[0]);
+      sim.hosts = equalHosts(to);
+      sim.settle();
+      const bytesOf = (items: readonly { bytes: number }[]) =>
+        sumOf(items.map(({ bytes }) => bytes));
+      const elsewhere = sim.vgroups.filter(({ replicas }, i) => replicas[0] !== before[i]);
+      expect(bytesOf(sim.moves) / bytesOf(elsewhere), label).toBeLessThanOrEqual(1.2);
+    });
+  },
+);
+
 function simulatorOf(hosts: PlacementSimulator['hosts']): PlacementSimulator {
   return Object.assign(new PlacementSimulator(1), { hosts });
 }
@@ -185,6 +219,14 @@ test('a database that cannot be more even stays, while another fills the new hos
   sim.settle();
   expect(countsOf(sim, few!)).toEqual([1, 1, 1, 0]);
   expect(sim.moves).toHaveLength(6);
+});
+
+test('nothing moves to make up for a database that is about to be split', () => {
+  const sim = simulatorOf(equalHosts(2));
+  sim.addDatabase([{ replicas: [1], bytes: 10 * GIB }], { isSplitting: true, pause: 'a split' });
+  for (const id of [1, 1, 2, 2]) sim.addDatabase([{ replicas: [id], bytes: GIB }]);
+  sim.settle();
+  expect(sim.moves).toEqual([]);
 });
 
 test('shares follow cores, until a disk would be half full', () => {

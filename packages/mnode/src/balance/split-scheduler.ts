@@ -4,6 +4,7 @@ import type { ClusterContext } from '../cluster/cluster-context.ts';
 import { MONITOR_DATABASE } from '../cluster/monitor-replicas.ts';
 import { coresOnline, type ClusterView } from '../cluster/view.ts';
 import { shownVgroups, type DbState } from '../sdb/db-state.ts';
+import { rollupAgainstSplit } from '../sdb/rollups.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { NO_SPLITS, forecast, type SplitRule } from './forecast.ts';
 import type { Layout, VgroupPiece } from './layout.ts';
@@ -93,7 +94,6 @@ export class SplitScheduler {
     if (levelInForce(state) < Level.spreading) return 'the upgrade of the cluster is not finished';
     if (!config.autoSplit) return 'autoSplit is 0';
     if (db.name === MONITOR_DATABASE) return "it is the monitor's database";
-    if (db.droppedRollups.size > 0) return 'it has a dropped rollup that is not purged yet';
     if (shownVgroups(db).length >= this.#limit)
       return `maxVgroupsPerDb allows ${this.#limit} vgroups`;
     return undefined;
@@ -117,7 +117,8 @@ export class SplitScheduler {
     const lopsided = lopsidedVgroups(db.vgroups, this.#meter.of(db));
     return {
       ...vgroupRange(this.#meter.demandOf(db), { engines, limit: this.#limit }),
-      maySplit: (piece) => isSound(layout, piece) && !lopsided.has(piece.vgroup.vgId),
+      maySplit: (piece) =>
+        canSplit(db, piece) && isSound(layout, piece) && !lopsided.has(piece.vgroup.vgId),
     };
   }
 
@@ -138,13 +139,17 @@ export class SplitScheduler {
     return {
       least,
       most: Math.max(most, VGROUPS_PER_DNODE * layout.targets.length),
-      maySplit: () => true,
+      maySplit: (piece) => canSplit(db, piece),
     };
   }
 
   get #limit(): number {
     return vgroupLimit(this.#context.config.placement, coresOnline(this.#view));
   }
+}
+
+function canSplit(db: DbState, { vgroup }: VgroupPiece): boolean {
+  return rollupAgainstSplit(db, vgroup.vgId) === undefined;
 }
 
 /** A split would only wait for the repair of known damage, or fail on it. */

@@ -9,7 +9,12 @@ import {
   type StoredRollup,
   type StreamState,
 } from '@tdnode/contracts';
-import { durationOfText, printCreateRollup, type RollupFunction } from '@tdnode/sql';
+import {
+  durationOfText,
+  printCreateRollup,
+  printTableName,
+  type RollupFunction,
+} from '@tdnode/sql';
 import { ownKeepOf, type DbState, type SchemaState } from './db-state.ts';
 
 /** A rollup with its parts in the catalog. */
@@ -82,4 +87,17 @@ export function createSqlOf(db: DbState, { name, definition, table, source }: Ro
 /** The number of tables, without the state tables. */
 export function userTableCount({ vgroups }: DbState): number {
   return vgroups.reduce((sum, { tables }) => sum + tables, 0);
+}
+
+/**
+ * Returns why a dropped rollup keeps a vgroup from being split, with the remedy. Dropped tables do
+ * not move, and states must stay with their source tables.
+ */
+export function rollupAgainstSplit(db: DbState, vgId: number): string | undefined {
+  for (const { uid, name } of db.droppedRollups.values()) {
+    if (!db.dropped.get(uid)!.vgIds.includes(vgId)) continue;
+    const rollup = printTableName({ db: db.name, name: rollupNameOf(name) });
+    return `vgroup ${vgId} has the states of a dropped rollup; first run undrop tsma ${rollup}, or purge tsma ${rollup}`;
+  }
+  return undefined;
 }

@@ -23,6 +23,7 @@ export function balanceDatabase(
     replica,
     isSpread: true,
     isBalancing: true,
+    isSplitting: false,
     pause: undefined,
     vgroups,
     ...more,
