@@ -132,11 +132,15 @@ test('the ttl of a restored table counts from the restore', async () => {
   const { server, passDays, sweepTo } = await open('', backup);
   await server.sql('create table idle (ts timestamp, v int) ttl 3');
   await server.sql('insert into idle values (now, 1)');
+  await server.sql('create table later using m tags (3) ttl 6');
   await server.sql('backup database d');
   await passDays(5);
   await server.sql('restore table d.idle as d.restored');
+  await sweepTo(['a', 'b', 'later', 'restored']);
+  // Only the next sweep shows that this one has ended.
+  await passDays(2);
   await sweepTo(['a', 'b', 'restored']);
-  await passDays(4);
+  await passDays(2);
   await sweepTo(['a', 'b']);
 });
 
