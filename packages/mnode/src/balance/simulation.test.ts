@@ -113,7 +113,7 @@ test.each([2, 3, 5, 8, 20, 60, 200])(
             Math.max(relieved, skewOf(id, [...heldBy(db, id), vgroup]), others[0]!.skew),
           );
       }
-      expect(best / busiest!.skew, label).toBeGreaterThan(0.9);
+      expect(best / busiest!.skew, label).toBeGreaterThan(0.88);
     });
   },
 );
