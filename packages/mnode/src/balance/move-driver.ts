@@ -153,7 +153,7 @@ export class MoveDriver {
   }
 
   #movingVgroup({ db, vgroup }: VgroupPlace, move: Move, leader: Leader): MovingVgroup {
-    const { state, liveness } = this.#view;
+    const { state, liveness, repairTimer } = this.#view;
     const canVerify = levelInForce(state) >= Level.verifiedCopies;
     return {
       move,
@@ -163,6 +163,7 @@ export class MoveDriver {
       verifications: canVerify ? this.#progressOf(move).verifications : undefined,
       isUsable: (id) => canStore(this.#view, id) && state.dnodes.get(id)?.isDropping === false,
       isGone: (id) => !liveness.isOnline(id) && state.dnodes.get(id)?.isDropping !== false,
+      isRepairDue: (id) => repairTimer?.remainingMs(id) === 0,
       vnode: (id) => (liveness.isOnline(id) ? liveness.of(id).vnodes.get(vgroup.vgId) : undefined),
     };
   }

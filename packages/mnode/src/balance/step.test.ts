@@ -282,3 +282,18 @@ test("a dead source stops holding up a damaged leader's snapshot once its dnode 
   // The same holds if its dnode returns without the vnode.
   expect(nextStep({ ...sound, vnode, isUsable: () => true })).toEqual(step);
 });
+
+test('the live one of two replicas stays until the dead one returns or can be given up', () => {
+  const vnodes = { 1: ['slave', 9], 2: ['master', 9] } as const;
+  const scene = { move: [2, 1], voters: [1, 3, two], wanted: 2, vnodes, step: end } as const;
+  const moving = vgroupOf({ ...scene, offline: [3] });
+  expect(nextStep(moving)).toMatchObject({
+    why: expect.stringContaining('dnode 3 is not in sync'),
+  });
+  const removal = { kind: 'setMove', move: { target: 0, source: 3, life: 0 } };
+  expect(nextStep({ ...moving, isGone: (id) => id === 3 })).toEqual(removal);
+  expect(nextStep({ ...moving, isRepairDue: (id) => id === 3 })).toEqual(removal);
+  expect(nextStep({ ...moving, wanted: 1 })).toEqual(removal);
+  const returned = vgroupOf({ ...scene, vnodes: { ...vnodes, 3: ['slave', 9] } });
+  expect(nextStep(returned)).toEqual(change('remove', 1));
+});

@@ -29,6 +29,8 @@ export interface MovingVgroup extends Copies {
   readonly leader: number;
   /** The database's replica count. */
   readonly wanted: number;
+  /** Whether a dnode has been down for `repairDelay`. */
+  isRepairDue?(dnodeId: number): boolean;
 }
 
 export type Step =
@@ -89,6 +91,8 @@ function removeSource(vgroup: MovingVgroup): Step {
     if (members.voters.length === 1 || isRemovalOutdated(vgroup)) return done;
     const verdict = judgeRemainingCopies(vgroup);
     if (verdict.kind === 'wait') return unblockRepair(vgroup) ?? verdict;
+    const instead = keepMajority(vgroup);
+    if (instead !== undefined) return instead;
   }
   if (move.source !== leader) return change('remove', member);
   const transferTarget = transferTargetOf(vgroup);
@@ -107,6 +111,27 @@ function isRemovalOutdated(vgroup: MovingVgroup): boolean {
   if (move.target !== 0 || !isSound) return false;
   const hasFailed = (id: number): boolean => !vgroup.isUsable(id) || isAbsent(vgroup.vnode(id));
   return members.voters.length <= wanted || members.voters.map(dnodeOf).some(hasFailed);
+}
+
+/**
+ * A source that serves cannot leave if the others would then lack a majority, as one of two replicas
+ * while the other is dead. Returns the step to take instead, if that is so.
+ */
+function keepMajority(vgroup: MovingVgroup): Step | undefined {
+  const { members, move, wanted } = vgroup;
+  const staying = members.voters.map(dnodeOf).filter((id) => id !== move.source);
+  const missing = staying.filter((id) => !isServing(vgroup.vnode(id)));
+  if (!isServing(vgroup.vnode(move.source)) || 2 * missing.length < staying.length)
+    return undefined;
+  const isDispensable = (id: number): boolean =>
+    isLostForGood(vgroup, id) ||
+    vgroup.isRepairDue?.(id) === true ||
+    (staying.length > wanted && isAbsent(vgroup.vnode(id)));
+  // The new replica takes that one's place. If the source must still go, the planner moves it again.
+  const dispensable = missing.find(isDispensable);
+  if (dispensable !== undefined) return removal(dispensable);
+  const why = `without dnode ${move.source} there would be no majority while dnode ${missing[0]} is not in sync: bring that replica back, or drop its dnode`;
+  return { kind: 'wait', why };
 }
 
 /**

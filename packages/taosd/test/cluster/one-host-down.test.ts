@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { clusterOf, sql } from '../cluster-harness.ts';
+import { objectsOf } from '../transfers/pipe-harness.ts';
 
 /** Concurrent requests open enough connections to reach every HTTP thread. */
 const CONNECTIONS = [0, 1, 2, 3];
@@ -64,4 +65,29 @@ test('first tables, restores, splits and renames need only two of three dnodes',
       expect(new Set(vgroups.map((row) => row[ONLINES_COLUMN]))).toEqual(new Set([3]));
     });
   }
+});
+
+test('a move of the last live replica of two ends when the dead dnode is dropped', async () => {
+  const cluster = await clusterOf(3, { numOfMnodes: 1, balance: 0 });
+  const { first } = cluster;
+  const replicas = async () =>
+    (await objectsOf(first, 'show cluster vnodes')).filter(({ db }) => db === 'd');
+  await sql(first, 'create database d replica 2');
+  await sql(first, 'create table d.t (ts timestamp, v int)');
+  await sql(first, 'insert into d.t values (now, 7)');
+  await until(async () =>
+    expect(await replicas()).toMatchObject([{ status: 'master' }, { status: 'slave' }]),
+  );
+  const [leader, standby] = await replicas();
+  const [source, dead] = [Number(leader!['dnode']), Number(standby!['dnode'])];
+  await cluster.dnodes[dead - 1]!.stop('SIGKILL');
+  await sql(first, `alter dnode ${source} balance "vnode:${Number(leader!['vnode'])}-dnode:1"`);
+  await until(async () =>
+    expect((await replicas())[0]!['move_wait']).toContain(`dnode ${dead} is not in sync`),
+  );
+
+  await until(async () => (await first.sql(`drop dnode ${dead}`)).status === 'succ');
+  await until(async () => expect(await sql(first, 'show dnodes')).toHaveLength(2));
+  expect((await replicas()).map(({ dnode }) => dnode)).toEqual(expect.arrayContaining([1, source]));
+  expect(await sql(first, 'select v from d.t')).toEqual([[7]]);
 });
