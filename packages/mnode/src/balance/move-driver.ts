@@ -13,7 +13,7 @@ import {
 import { levelInForce } from '../sdb/state.ts';
 import { describeDeferral, logDeferred } from './log-deferred.ts';
 import { judgeRemainingCopies } from './remaining-copies.ts';
-import { nextStep, type MovingVgroup, type Step } from './step.ts';
+import { NO_LEADER_TEXT, nextStep, type MovingVgroup, type Step } from './step.ts';
 
 /** Delay before a failed step is retried. */
 const RETRY_MS = 1000;
@@ -113,7 +113,7 @@ export class MoveDriver {
       if (move === undefined) return;
       const progress = this.#progressOf(move);
       if (leader === undefined) {
-        progress.wait = 'the vgroup has no master';
+        progress.wait = NO_LEADER_TEXT;
         return;
       }
       const vgroup = this.#movingVgroup(place, move, leader);

@@ -1,11 +1,11 @@
 /** The planner with its measurements and statements, on fake dnodes in virtual time. */
-import { ErrorCode, stateSupertableName, stateTableName } from '@tdnode/common';
+import { ErrorCode, errorMessageOf, stateSupertableName, stateTableName } from '@tdnode/common';
 import { versionWithLevel } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { withDisk } from '../testing/balance-input.ts';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
-import { ensureChildren } from '../testing/harness.ts';
+import { ensureChildren, rootSession } from '../testing/harness.ts';
 
 const MIB = 2 ** 20;
 const version = versionWithLevel(defaultMnodeConfig.version);
@@ -205,4 +205,23 @@ test('with one of three dnodes down, a first table gets two replicas, and the th
   harness.cluster.dnodes[2]!.isUp = true;
   await harness.run(8);
   expect(harness.copies()).toEqual({ 1: 2, 2: 2, 3: 2 });
+});
+
+test('a drop that waits for a damaged sole copy says so, and goes on after its repair', async () => {
+  const harness = await clusterOf(2, withoutBalance);
+  await harness.fill('d', 1);
+  const holder = harness.cluster.byId(2)!;
+  await harness.sql('drop dnode 2');
+  holder.damage = 'corrupt meta log';
+  await harness.report(holder);
+  await harness.run(3);
+  expect((await harness.sql('show cluster moves')).map((row) => row.slice(6))).toEqual([
+    ['blocked', 'dnode 2 is being dropped', expect.stringContaining('has no master')],
+  ]);
+  expect((await harness.sql('show dnodes'))[1]!.at(-1)).toBe('no master of vgroup 2');
+  const refusal = await harness.mnode.execute('drop dnode 2', rootSession).catch(errorMessageOf);
+  expect(refusal).toMatch(/vgroup 2 of d .*vnode_bak.*--repair/);
+  holder.damage = undefined;
+  await harness.run(10);
+  expect(await harness.sql('show dnodes')).toHaveLength(1);
 });

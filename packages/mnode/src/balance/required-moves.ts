@@ -5,12 +5,14 @@ import type { Layout, VgroupPiece } from './layout.ts';
 import { highestBy } from './rank.ts';
 import { hasWritableDisk } from './score.ts';
 import { roomText } from './space.ts';
+import { NO_LEADER_TEXT } from './step.ts';
 import { inEmptiestZones, spreadGain, zonePeers } from './zones.ts';
 
 /** Plans the required moves, the most urgent kind first. */
 export function planRequired(draft: Draft): void {
   for (const rule of [leaveDropping, fitReplicas, repair, spreadOverZones])
     for (const piece of draft.idle()) rule(draft, piece);
+  for (const piece of draft.layout.allPieces()) blockLeaderless(draft, piece);
 }
 
 /**
@@ -44,6 +46,18 @@ function leaveDropping(draft: Draft, piece: VgroupPiece): void {
   if (replicas.length > db.replica || isIrreplaceable)
     draft.begin(piece, { target: 0, source }, reason);
   else copy(draft, piece, { source, reason });
+}
+
+function blockLeaderless(draft: Draft, piece: VgroupPiece): void {
+  const { leader, move, replicas } = piece.vgroup;
+  if (leader !== undefined || move !== undefined) return;
+  const source = replicas.find((id) => draft.layout.dnode(id)?.isDropping === true);
+  if (source === undefined) return;
+  draft.block(piece, {
+    source,
+    reason: `dnode ${source} is being dropped`,
+    obstacle: NO_LEADER_TEXT,
+  });
 }
 
 function fitReplicas(draft: Draft, piece: VgroupPiece): void {

@@ -23,6 +23,10 @@ import {
   type Copies,
 } from './remaining-copies.ts';
 
+/** What a move of a vgroup without a leader waits for. */
+export const NO_LEADER_TEXT =
+  'the vgroup has no master: bring back its replicas that are offline or out of service (see show cluster vnodes)';
+
 /** The inputs of a step, for a vgroup that has a leader. */
 export interface MovingVgroup extends Copies {
   /** Dnode of the leader. */

@@ -5,12 +5,12 @@
  * A vnode leaves by being copied elsewhere or, if its host is offline, by being removed from a
  * vgroup that can continue without it.
  */
-import { errorMessageOf } from '@tdnode/common';
+import { REPAIR_ADVICE, errorMessageOf } from '@tdnode/common';
 import type { Layout } from '../balance/layout.ts';
 import { targetsOfCopy } from '../balance/required-moves.ts';
 import { sumOf } from '../balance/shares.ts';
 import { roomText } from '../balance/space.ts';
-import { strandedOn } from '../sdb/stranded.ts';
+import { shownNameOf, strandedOn } from '../sdb/stranded.ts';
 import { followsMnodes } from './monitor-replicas.ts';
 import {
   unavailabilityOf,
@@ -40,7 +40,7 @@ export function obstacleTo(view: PlannedView, dnodeId: number): Obstacle | undef
   const lost = places.filter((place) => isOnlyCopy(view, place, dnodeId));
   if (lost.length > 0) {
     const vgIds = idsOf(lost);
-    const message = `the only copy of ${vgroupsOf(lost)} is there, and it is offline: start it, or discard its data (drop vgroup ${vgIds[0]}${vgIds.length > 1 ? ', …' : ''})`;
+    const message = `the only copy of ${vgroupsOf(view, lost)} is there, and it is offline: start it, or discard its data (drop vgroup ${vgIds[0]}${vgIds.length > 1 ? ', …' : ''})`;
     return { kind: 'onlyCopy', vgId: vgIds[0]!, message };
   }
   for (const place of places) {
@@ -54,7 +54,7 @@ export function obstacleTo(view: PlannedView, dnodeId: number): Obstacle | undef
   const left = dnodesWithDiskSpace(view).filter(({ id }) => id !== dnodeId).length;
   const drained = balanceDnodes(view).find(({ id, isDrained }) => isDrained && id !== dnodeId);
   const remedy = drained === undefined ? 'add one' : `undrain dnode ${drained.id}, add one`;
-  const message = `${vgroupsOf(stuck)} need ${needed} dnodes, but only ${left} others are online with free disk space: ${remedy}, or lower replica`;
+  const message = `${vgroupsOf(view, stuck)} need ${needed} dnodes, but only ${left} others are online with free disk space: ${remedy}, or lower replica`;
   return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, message };
 }
 
@@ -72,7 +72,7 @@ export function obstacleToExpiry(view: PlannedView, dnodeId: number): Obstacle |
   );
   const stuck = withoutTarget(view, pairs, dnodeId);
   if (stuck.length === 0) return undefined;
-  const message = `${vgroupsOf(stuck)} would be left with one copy: add a dnode, or run drop dnode ${dnodeId}`;
+  const message = `${vgroupsOf(view, stuck)} would be left with one copy: add a dnode, or run drop dnode ${dnodeId}`;
   return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, message };
 }
 
@@ -110,9 +110,15 @@ function isOnlyCopy(view: ClusterView, { vgroup }: VgroupPlace, dnodeId: number)
 function noLeader(view: ClusterView, place: VgroupPlace, dnodeId: number): string | undefined {
   const absence = unavailabilityOf(view, place);
   if (absence !== undefined) return errorMessageOf(absence);
-  if (view.liveness.isOnline(dnodeId) || leaderOf(view, place.vgroup) !== undefined)
-    return undefined;
-  return `vgroup ${place.vgroup.vgId} of ${place.db.name} has no master: too few of its replicas are online to elect one; start the others, or use taosd --take-over`;
+  if (leaderOf(view, place.vgroup) !== undefined) return undefined;
+  const subject = `${vgroupsOf(view, [place])} has no master`;
+  if (!view.liveness.isOnline(dnodeId))
+    return `${subject}: too few of its replicas are online to elect one; start the others, or use taosd --take-over`;
+  const { vgId, replicas } = place.vgroup;
+  const isQuarantined = (id: number): boolean =>
+    view.liveness.of(id).vnodes.get(vgId)?.damage !== undefined;
+  if (!replicas.every(isQuarantined)) return undefined;
+  return `${subject}, since damage has put every replica out of service: ${REPAIR_ADVICE}; or drop and purge the database`;
 }
 
 function needsCopy(view: ClusterView, { db, vgroup }: VgroupPlace, dnodeId: number): boolean {
@@ -136,7 +142,7 @@ function lackOfRoom(
   const stuck = withoutTarget(view, places, dnodeId);
   if (stuck.length === 0) return undefined;
   const room = roomText(sumOf(stuck.map(({ bytes }) => bytes)), 'required');
-  const message = `${vgroupsOf(stuck)} would fit nowhere, since no other dnode has ${room}: free some space, or add a dnode`;
+  const message = `${vgroupsOf(view, stuck)} would fit nowhere, since no other dnode has ${room}: free some space, or add a dnode`;
   return { kind: 'noRoom', vgId: stuck[0]!.vgroup.vgId, message };
 }
 
@@ -164,10 +170,12 @@ function idsOf(places: readonly VgroupPlace[]): number[] {
 }
 
 /** Formats a list like `vgroups 2, 3 of power`. Beyond five, only the count is given. */
-function vgroupsOf(places: readonly VgroupPlace[]): string {
+function vgroupsOf({ state }: ClusterView, places: readonly VgroupPlace[]): string {
   const byDb = new Map<string, number[]>();
-  for (const { db, vgroup } of places)
-    byDb.set(db.name, [...(byDb.get(db.name) ?? []), vgroup.vgId]);
+  for (const { db, vgroup } of places) {
+    const name = shownNameOf(state, db);
+    byDb.set(name, [...(byDb.get(name) ?? []), vgroup.vgId]);
+  }
   return Array.from(byDb, ([name, ids]) => {
     const more = ids.length > NAMED_MAX ? ` and ${ids.length - NAMED_MAX} more` : '';
     const named = ids.slice(0, NAMED_MAX).join(', ');

@@ -15,6 +15,13 @@ export function carrierName({ id }: Dropped): string {
   return CARRIER + id;
 }
 
+/** A database's name for operators, who know a carrier by the name that it was dropped under. */
+export function shownNameOf({ dropped }: SdbState, { name }: DbState): string {
+  if (!name.startsWith(CARRIER)) return name;
+  const entry = dropped.get(Number(name.slice(CARRIER.length)));
+  return entry === undefined ? name : `${entry.name} (dropped)`;
+}
+
 /** The databases that users see. */
 export function shownDatabases({ dbs }: SdbState): DbState[] {
   return [...dbs.values()].filter(({ name }) => !name.startsWith(CARRIER));

@@ -11,7 +11,7 @@ import { shareOf, totalOf, type Weight } from '../balance/weights.ts';
 import { dbByName } from '../catalog/databases.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { isHidden, shownVgroups, type DbState } from '../sdb/db-state.ts';
-import { shownDatabases } from '../sdb/stranded.ts';
+import { shownDatabases, shownNameOf } from '../sdb/stranded.ts';
 import { bigint, float, int, rowsResult, smallint, text, type Cell } from './rows.ts';
 
 /** A vgroup where it is now. */
@@ -83,12 +83,17 @@ const moveColumns = [
 export function showClusterMoves(context: Context, session: Session): AdminResult {
   const { cluster } = context;
   const outlook = new Outlook(cluster.planner);
-  const rows = visibleDatabases(context, session).flatMap((db) => {
+  const { state } = cluster;
+  // Dropped databases move too, and no grant names them.
+  const isSuper = requireUser(context, session.user).privilege === 'super';
+  const databases = isSuper ? [...state.dbs.values()] : visibleDatabases(context, session);
+  const rows = databases.flatMap((db) => {
+    const name = shownNameOf(state, db);
     const { splits, moves, blocked, pause } = outlook.prospectOf(db);
-    const rowOf = (move: PlannedMove, action: string, state: string, wait: string): Cell[] => {
+    const rowOf = (move: PlannedMove, action: string, phase: string, wait: string): Cell[] => {
       const { vgId, source, target, bytes, reason } = move;
       const [from, to] = [source, target].map((id) => (id === 0 ? '' : String(id)));
-      return [db.name, vgId, action, from!, to!, bytes, state, reason, wait];
+      return [name, vgId, action, from!, to!, bytes, phase, reason, wait];
     };
     return [
       ...runningMoves(context, db).map((move) =>
@@ -96,7 +101,7 @@ export function showClusterMoves(context: Context, session: Session): AdminResul
       ),
       ...splits.map(({ vgId, replicas, bytes, reason }): Cell[] => {
         const copied = bytes * replicas.length;
-        return [db.name, vgId, 'split', '', replicas.join(','), copied, 'planned', reason, pause];
+        return [name, vgId, 'split', '', replicas.join(','), copied, 'planned', reason, pause];
       }),
       ...moves.map((move) => rowOf(move, actionOf(move), 'planned', pause)),
       ...blocked.map((move) =>

@@ -3,6 +3,7 @@
  * load, disk health, sizes, replication lag and moves.
  */
 import { isHidden, type VgroupState } from '../sdb/db-state.ts';
+import { shownNameOf } from '../sdb/stranded.ts';
 import { dnodeOf, mayAccess } from '@tdnode/common';
 import type { AdminResult, Session, VnodeReport } from '@tdnode/contracts';
 import { missingReplicas, statusOf } from '../cluster/health.ts';
@@ -135,7 +136,7 @@ function vnodeRow(context: Context, { db, vgroup }: VgroupPlace, dnodeId: number
   return [
     vgId,
     dnodeId,
-    db.name,
+    shownNameOf(cluster.state, db),
     shownRoleOf(context, { db, vgroup }, dnodeId),
     tables,
     report?.rows ?? 0,

@@ -67,6 +67,8 @@ export class FakeDnode {
   zone = '';
   unreachable: readonly number[] = [];
   stalledShare = 0;
+  /** Set if damage has put all its vnodes out of service. */
+  damage: string | undefined;
   role: 0 | 1 | 2 = 0;
   version = '2.1.2.0';
   load: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
@@ -344,6 +346,7 @@ export class FakeCluster {
     const behind = isVoter || version === vgroup.committed ? 'slave' : 'syncing';
     const sizes = { tables: 0, rows: 0, points: 0, storage: 0, ...this.loads.get(vgId) };
     const common = { vgId, replicaId: id, term: vgroup.term, version, ...sizes };
+    if (dnode.damage !== undefined) return { ...common, role: 'unsynced', damage: dnode.damage };
     const hash = optionsHash(config.options, config.stableKeeps);
     if (isLeader) return { ...common, role: 'master', optionsHash: hash, members: vgroup.members };
     return { ...common, role: behind, optionsHash: hash };
