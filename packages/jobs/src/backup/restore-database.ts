@@ -71,8 +71,8 @@ import {
   type Selection,
 } from './restore-plan.ts';
 import { timeText, type RestorePoint } from './restore-point.ts';
-import { forEachWithinMemory } from './within-memory.ts';
 import { storableOptions } from './storable-options.ts';
+import { forEachWithinMemory } from './within-memory.ts';
 
 /**
  * How many vgroups are seeded at once. Each holds a WAL object or file piece of about 4 MiB while it

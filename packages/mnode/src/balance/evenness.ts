@@ -50,7 +50,8 @@ interface Tally {
  *
  * A vnode's cost on a dnode is the skew that it meets there: that of its own database, and that of
  * the pool, which matters for databases with few vgroups. The costs are the increments of one sum of
- * squares over the whole cluster: of the skews, and of their peaks. Every accepted change lowers that sum, so changes come to an end.
+ * squares over the whole cluster: of the skews, and of their peaks. Every accepted change lowers
+ * that sum, so changes come to an end.
  */
 export class Evenness {
   readonly members: readonly Member[];

@@ -12,7 +12,7 @@ import type { Planner } from './planner.ts';
 import { planRequired } from './required-moves.ts';
 import { roomText } from './space.ts';
 import { SMALL_TEXT } from './split-rule.ts';
-import { movesToCommonRest } from './spread-plan.ts';
+import { isImprovable, movesToCommonRest } from './spread-plan.ts';
 
 /** Enough parts per vgroup to tell whether splits would help, without searching for the best number. */
 const PROBED_PARTS = 4;
@@ -79,6 +79,8 @@ export class Outlook {
     const { layout } = this.#draft;
     const fork = layout.fork(layout.database(db.name));
     if (fork.evenness.worstSkew(db.name) <= TOLERATED_SKEW) return 'even';
+    // Its moves lie beyond those that one plan looks ahead.
+    if (isImprovable(layout, layout.database(db.name))) return `waiting: ${pause}`;
     const byRollup = db.vgroups.map(({ vgId }) => rollupAgainstSplit(db, vgId)).find(Boolean);
     return `uneven: ${this.#whyNotOrdered(db) ?? byRollup ?? whyNothingHelps(fork, db.name)}`;
   }

@@ -79,6 +79,15 @@ test('the moves that are shown for several databases are the ones that are made'
   expect(harness.copies()).toEqual({ 1: 2, 2: 2, 3: 2 });
 });
 
+test('a database whose moves come after hundreds of others is waiting', async () => {
+  const harness = await clusterOf(1);
+  await harness.fill('large', 420, 'vgroups 420');
+  await harness.fill('small', 2, 'vgroups 2');
+  await growTo(harness, 2);
+  const rows = await harness.sql('show cluster balance');
+  expect(rows.findLast(([db]) => db === 'small')!.at(-1)).toMatch(/^waiting: /);
+});
+
 test('a dropped rollup keeps its vgroups whole until it is purged, and the status says so', async () => {
   const harness = await clusterOf(2, { dropGraceMs: 3_600_000 });
   await harness.fill('d', 8);

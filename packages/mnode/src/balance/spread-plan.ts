@@ -101,6 +101,11 @@ function ownFirst({ evenness }: Layout, moves: readonly VgroupMove[]): VgroupMov
   return [...own, ...forPool];
 }
 
+/** Whether the planner will move one of a database's vnodes, unless the other databases move first. */
+export function isImprovable(layout: Layout, db: BalanceDatabase): boolean {
+  return isEvenedOut(db) && nextExchange(layout, wholePieces(layout, db)).length > 0;
+}
+
 function isEvenedOut({ isSpread, isBalancing }: BalanceDatabase): boolean {
   return isSpread && isBalancing;
 }
