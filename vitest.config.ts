@@ -1,13 +1,14 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import './scripts/typescript/register.mjs'; // for `globalSetup`, which runs in this process
 
-/**
- * Tests import other packages from source: each package's `exports` names its `source` first. After a build, Node.js can load
- * their `dist` itself, which is faster to import and to call. Real threads and processes always run on `dist`.
- */
-const isFromBuild = process.env['TDNODE_FROM_BUILD'] === '1';
-const resolve = { conditions: isFromBuild ? ['node'] : ['source', 'node'] };
+/** Node.js loads tests and sources itself. Vite's module runner takes ten times as long, and slows every call between modules. */
+const NATIVE = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: ['--import', `${import.meta.dirname}/scripts/typescript/register.mjs`],
+};
+const resolve = { conditions: ['source', 'node'] };
 
 /** The words that the build gives to the console's page (scripts/console.mjs), from the same table. */
 const consoleModules = {
@@ -22,6 +23,8 @@ const consoleModules = {
 };
 
 const UNIT = 'packages/*/src/**/*.test.ts';
+/** The console is built for browsers, so only Vite can load it. */
+const CONSOLE = 'packages/console/src/**/*.test.ts';
 const END_TO_END = 'packages/*/test/**/*.test.ts';
 const testsIn = (folder: string): string => `packages/taosd/test/${folder}/**/*.test.ts`;
 
@@ -69,8 +72,8 @@ const LONG = [
   'websocket/src/bind-message',
 ].map((name) => `packages/${name}.test.ts`);
 
-/** What a test file does that needs a process of its own: it replaces modules, timers or methods, or inspects V8. */
-const NEEDS_ISOLATION = /\bvi\.(?:mock|doMock|useFakeTimers|spyOn|stub\w+)\(|'node:v8'/u;
+/** What a test file does that needs a process of its own: it replaces timers or methods, or inspects V8. */
+const NEEDS_ISOLATION = /\bvi\.(?:useFakeTimers|spyOn|stub\w+)\(|'node:v8'/u;
 const root = import.meta.dirname;
 
 /** All other unit tests share a process and its modules, which halves their time. */
@@ -102,8 +105,9 @@ class SlowFirst extends BaseSequencer {
 }
 
 // The limits end what hangs; a busy machine may take minutes for half a minute's work.
-const inProcess = { testTimeout: 300_000 };
+const inProcess = { ...NATIVE, testTimeout: 300_000 };
 const endToEnd = {
+  ...NATIVE,
   testTimeout: 600_000,
   hookTimeout: 900_000,
   setupFiles: ['packages/taosd/test/keep-failed-logs.ts'],
@@ -116,7 +120,6 @@ export default defineConfig({
   resolve,
   test: {
     sequence: { sequencer: SlowFirst },
-    server: { deps: { external: [/\/packages\/\w+\/dist\//u] } },
     coverage: {
       include: ['packages/*/src/**/*.ts'],
       exclude: ['packages/{sim,testkit}/**', '**/{testing,fixtures}/**', '**/*.bench.ts'],
@@ -127,12 +130,13 @@ export default defineConfig({
       {
         name: 'unit',
         include: [UNIT],
-        exclude: [...LONG, ...ISOLATED],
+        exclude: [...LONG, ...ISOLATED, CONSOLE],
         ...inProcess,
         isolate: false,
       },
-      { name: 'isolated', include: ISOLATED, ...inProcess },
-      { name: 'long', include: LONG, ...inProcess },
+      { name: 'console', include: [CONSOLE], isolate: false },
+      { name: 'isolated', include: ISOLATED, exclude: [CONSOLE], ...inProcess },
+      { name: 'long', include: LONG, ...inProcess, isolate: false },
       { name: 'e2e', include: [END_TO_END], exclude: OWN_PROJECTS.map(testsIn), ...endToEnd },
       ...OWN_PROJECTS.map((name) => ({ name, include: [testsIn(name)], ...endToEnd })),
       {
