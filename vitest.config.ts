@@ -51,7 +51,7 @@ const LONG = [
   'sql/src/fuzz',
   'sql/src/parse-cache/parse-cache',
   'sync/src/core/simulation',
-  'taosc/src/merge/run-merge',
+  'coordinator/src/merge/run-merge',
   'taosd/src/cookbook',
   'taosd/src/rollup-model',
   'taosd/src/data-statements',

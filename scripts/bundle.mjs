@@ -41,7 +41,7 @@ const entries = {
   'taosd-offline': compiled('taosd/dist/offline.js'),
   // Named like the modules that `threadEntry` is called with.
   'threads/engine-thread': compiled('vnode/dist/engine/engine-thread.js'),
-  'threads/merge-thread': compiled('taosc/dist/merge/merge-thread.js'),
+  'threads/merge-thread': compiled('coordinator/dist/merge/merge-thread.js'),
   'threads/urgent-log-thread': compiled('taosd/dist/watchdog/urgent-log-thread.js'),
   'threads/watchdog-thread': compiled('taosd/dist/watchdog/watchdog-thread.js'),
   'threads/worker-thread': compiled('taosd/dist/http-workers/worker-thread.js'),

@@ -1,7 +1,7 @@
 /** The evaluator and the sender over a real mnode in memory, with a manual clock and scripted queries and targets. */
 import { SqlType, f64Vector, silentLogger, type StopSignal } from '@tdnode/common';
 import { defaultMnodeConfig, type AlertStore, type AlertTransition } from '@tdnode/mnode';
-import type { AlertRows } from '@tdnode/taosc';
+import type { AlertRows } from '@tdnode/coordinator';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { openHarness, rootSession, type Harness } from '../../mnode/src/testing/harness.ts';

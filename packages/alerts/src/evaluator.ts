@@ -14,7 +14,7 @@ import {
 import { sessionOfStored, type AlertRule } from '@tdnode/contracts';
 import { alertKey, type AlertStore } from '@tdnode/mnode';
 import { parseStatement, type CreateAlert } from '@tdnode/sql';
-import type { Coordinator } from '@tdnode/taosc';
+import type { Coordinator } from '@tdnode/coordinator';
 import { activeSeries } from './core/active-series.ts';
 import { evaluationTime, slotOf } from './core/schedule.ts';
 import { transitionsOf } from './core/transitions.ts';

@@ -1,5 +1,5 @@
 /** Derives the mnode's settings from taos.cfg. */
-import { openTarget } from '@tdnode/backup';
+import { openTarget } from '@tdnode/backup-store';
 import { ReloadableRemotes, defaultDbOptions, type Config } from '@tdnode/common';
 import type { MnodeConfig } from '@tdnode/mnode';
 

@@ -11,7 +11,7 @@ import {
 } from '@tdnode/common';
 import type { LoginClient } from '@tdnode/contracts';
 import { loginOf, readAuthorization, type Authorization, type Login } from '@tdnode/rpc';
-import type { SqlService } from '@tdnode/taosc';
+import type { SqlService } from '@tdnode/coordinator';
 import type { FastifyInstance, FastifyRequest, onRequestHookHandler } from 'fastify';
 import { isCrossSiteForm } from './browser.ts';
 import { refuseDefaultPassword } from './default-password.ts';

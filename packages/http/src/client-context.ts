@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { StopController, type SqlDialect, type StopSignal, type TimeZone } from '@tdnode/common';
 import { hostOf, type Login } from '@tdnode/rpc';
-import type { RequestContext } from '@tdnode/taosc';
+import type { RequestContext } from '@tdnode/coordinator';
 import { timeoutOf } from './sql-parameters.ts';
 
 /** Settings that affect how a request's statements are interpreted. */

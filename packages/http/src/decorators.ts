@@ -1,7 +1,7 @@
 /** What the handlers of all packages find on a request, besides fastify's own properties. */
 import { assert, type Intake, type SqlDialect } from '@tdnode/common';
 import { hostOf, type Login } from '@tdnode/rpc';
-import type { RequestContext } from '@tdnode/taosc';
+import type { RequestContext } from '@tdnode/coordinator';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { ClientContext, type StatementSettings } from './client-context.ts';
 import { RequestBody } from './request-body.ts';

@@ -4,7 +4,7 @@
  */
 import http from 'node:http';
 import { Account, silentLogger, timeZone } from '@tdnode/common';
-import type { SqlService } from '@tdnode/taosc';
+import type { SqlService } from '@tdnode/coordinator';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isLocal } from './local-client.ts';
 import { RestServer } from './rest-server.ts';

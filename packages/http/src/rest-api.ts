@@ -15,7 +15,7 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import { encodeToken } from '@tdnode/rpc';
-import { applyTdengine3Names, recordedText, type SqlResult, type SqlService } from '@tdnode/taosc';
+import { applyTdengine3Names, recordedText, type SqlResult, type SqlService } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest, RouteHandler } from 'fastify';
 import { acceptsGzip } from './accept.ts';
 import { asTaosError, commonHeaders, sendJson } from './responses.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import net from 'node:net';
 import { silentLogger } from '@tdnode/common';
-import type { SqlService } from '@tdnode/taosc';
+import type { SqlService } from '@tdnode/coordinator';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';

@@ -1,6 +1,6 @@
 /** The interface between `RowStream` and the row formats: JSON (2.1 and 3), CSV and Arrow. */
 import type { Batch, TimeZone } from '@tdnode/common';
-import type { SqlResult } from '@tdnode/taosc';
+import type { SqlResult } from '@tdnode/coordinator';
 
 /** A query's result. */
 export type RowsResult = Extract<SqlResult, { kind: 'rows' }>;

@@ -4,7 +4,7 @@
  */
 import { gzipSync } from 'node:zlib';
 import { Account, silentLogger, timeZone } from '@tdnode/common';
-import type { SqlService } from '@tdnode/taosc';
+import type { SqlService } from '@tdnode/coordinator';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { disconnectSignal } from './disconnect-signal.ts';
 import { sendLive } from './live-reply.ts';

@@ -1,6 +1,6 @@
 /** Runs `delete` and `drop series`. */
 import { printTableName } from '@tdnode/sql';
-import { firstColumnStrings } from '@tdnode/taosc';
+import { firstColumnStrings } from '@tdnode/coordinator';
 import { allOf, NEVER, whereClause } from './compile/condition.ts';
 import { rangeSql, tickOf } from './compile/timeline.ts';
 import { measurementsOf } from './measurements.ts';

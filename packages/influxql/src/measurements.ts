@@ -1,7 +1,7 @@
 /** Databases and measurements by name or pattern. */
 import type { DbMeta, TableMeta } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
-import { firstColumnStrings } from '@tdnode/taosc';
+import { firstColumnStrings } from '@tdnode/coordinator';
 import { InfluxQueryError } from './query-error.ts';
 import type { QuerySession } from './session.ts';
 import type { Source } from './syntax.ts';

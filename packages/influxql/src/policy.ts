@@ -3,7 +3,7 @@
  * are kept apart from the others by a tag, which InfluxQL does not show.
  */
 import { KEEP_MAX, type Schema } from '@tdnode/common';
-import { POINT_DATABASE_KEEP } from '@tdnode/taosc';
+import { POINT_DATABASE_KEEP } from '@tdnode/coordinator';
 import { InfluxQueryError } from './query-error.ts';
 import type { Expression } from './syntax.ts';
 

@@ -1,5 +1,5 @@
 /** Finds what a select reads, and expands its wildcards. */
-import type { FieldKind } from '@tdnode/taosc';
+import type { FieldKind } from '@tdnode/coordinator';
 import { checkColumns } from './compile/columns.ts';
 import { columnsOf, groupTagsOf, type Column } from './expand.ts';
 import { arePointwise, SELECTORS } from './functions.ts';

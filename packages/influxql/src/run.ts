@@ -2,7 +2,7 @@
 import { TaosError, errorMessageOf } from '@tdnode/common';
 import { RequestPatterns } from '@tdnode/query';
 import { printName, printTableName } from '@tdnode/sql';
-import { POINT_DATABASE_KEEP, POINT_DATABASE_OPTIONS } from '@tdnode/taosc';
+import { POINT_DATABASE_KEEP, POINT_DATABASE_OPTIONS } from '@tdnode/coordinator';
 import { runDelete } from './delete.ts';
 import { requireDatabase } from './measurements.ts';
 import { keepOf } from './policy.ts';

@@ -1,6 +1,6 @@
 /** What the statements of one `/query` request share. */
 import type { QueryMemory, RequestPatterns } from '@tdnode/query';
-import type { DataService, GeneratedSqlContext } from '@tdnode/taosc';
+import type { DataService, GeneratedSqlContext } from '@tdnode/coordinator';
 
 /** How times are written: in units since 1970, or as strings. */
 export type Epoch = 'ns' | 'u' | 'ms' | 's' | 'm' | 'h' | undefined;

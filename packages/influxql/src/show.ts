@@ -1,6 +1,6 @@
 /** Runs `show …` statements, which list metadata of databases and measurements. */
 import { printName, printTableName } from '@tdnode/sql';
-import { firstColumnStrings, writeSeriesKey } from '@tdnode/taosc';
+import { firstColumnStrings, writeSeriesKey } from '@tdnode/coordinator';
 import { NEVER, whereClause } from './compile/condition.ts';
 import {
   measurementsOf,

@@ -1,5 +1,5 @@
 /** The parameters that the mnode needs. Cluster settings change while it runs, so keep no copies. */
-import type { ObjectStore } from '@tdnode/backup';
+import type { ObjectStore } from '@tdnode/backup-store';
 import { defaultDbOptions, type DbOptions, type RemoteParameter } from '@tdnode/common';
 import type { BackupParameters, ClusterParameters, FeedKeep } from '@tdnode/contracts';
 import type { PlacementConfig } from './allocate/placement.ts';

@@ -4,7 +4,7 @@
  */
 import { ErrorCode, silentLogger, TaosError, type Logger } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
-import type { SqlService, StatementEvent } from '@tdnode/taosc';
+import type { SqlService, StatementEvent } from '@tdnode/coordinator';
 import { expect, test } from 'vitest';
 import type { HostCounters } from './host-counters.ts';
 import { Monitor } from './monitor.ts';

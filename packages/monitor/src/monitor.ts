@@ -1,5 +1,5 @@
 import { errorMessageOf, type Clock, type Logger } from '@tdnode/common';
-import type { SqlService, StatementEvent } from '@tdnode/taosc';
+import type { SqlService, StatementEvent } from '@tdnode/coordinator';
 import { activityBetween, activityOf, type Activity } from './activity.ts';
 import { BoundedQueue } from './bounded-queue.ts';
 import { eventLogger } from './event-logger.ts';

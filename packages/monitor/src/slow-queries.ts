@@ -1,6 +1,6 @@
 /** Records slow statements in the log and in `log.slowquery`. */
 import type { Clock, Logger } from '@tdnode/common';
-import { recordedText, type StatementEvent } from '@tdnode/taosc';
+import { recordedText, type StatementEvent } from '@tdnode/coordinator';
 import type { BoundedQueue } from './bounded-queue.ts';
 import type { SlowQuery } from './log-tables.ts';
 

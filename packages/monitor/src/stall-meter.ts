@@ -1,6 +1,6 @@
 import type { Clock, ThreadStall, Logger } from '@tdnode/common';
 import { RateLimitedLog } from '@tdnode/rpc';
-import { recordedText } from '@tdnode/taosc';
+import { recordedText } from '@tdnode/coordinator';
 
 /** Upper bounds of the histogram buckets, in seconds. A last, unbounded bucket follows. */
 export const stallBounds = [0.05, 0.1, 0.25, 0.5, 1, 2.5, 5] as const;

@@ -1,6 +1,6 @@
 /** Tests the counts and cumulative latency buckets, including latencies exactly on a bound. */
 import { expect, test } from 'vitest';
-import type { StatementEvent } from '@tdnode/taosc';
+import type { StatementEvent } from '@tdnode/coordinator';
 import { latencyBounds, StatementMeter } from './statement-meter.ts';
 
 function event(parts: Partial<StatementEvent>): StatementEvent {

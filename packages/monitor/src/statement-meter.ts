@@ -1,5 +1,5 @@
 import { assert } from '@tdnode/common';
-import { statementKinds, type StatementEvent, type StatementKind } from '@tdnode/taosc';
+import { statementKinds, type StatementEvent, type StatementKind } from '@tdnode/coordinator';
 
 /**
  * Upper bounds of the latency buckets, in seconds, from 250 µs to 10 s. A last, unbounded bucket

@@ -6,7 +6,7 @@ import {
   type UserMeta,
 } from '@tdnode/contracts';
 import type { Login } from '@tdnode/rpc';
-import type { SqlService } from '@tdnode/taosc';
+import type { SqlService } from '@tdnode/coordinator';
 
 /** How long a known login waits for the mnode leader. */
 const WAIT_MS = 1_000;

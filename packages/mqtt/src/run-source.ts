@@ -10,7 +10,7 @@ import {
 import { sourceStateOf } from '@tdnode/contracts';
 import { filterText, parseStored } from '@tdnode/sql';
 import type { RunTransfer, TransferRun } from '@tdnode/streams';
-import type { DataService } from '@tdnode/taosc';
+import type { DataService } from '@tdnode/coordinator';
 import { Connection } from './broker/connection.ts';
 import { brokerNamed } from './broker/endpoint.ts';
 import { MessageStore, type RunParts } from './message-store.ts';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { silentLogger, systemClock } from '@tdnode/common';
-import { RunningWork, type DataService } from '@tdnode/taosc';
+import { RunningWork, type DataService } from '@tdnode/coordinator';
 import { expect, onTestFinished, test } from 'vitest';
 import { PostgresServer } from './server.ts';
 

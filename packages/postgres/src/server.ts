@@ -11,7 +11,7 @@ import {
   watchLogin,
   type TlsOptions,
 } from '@tdnode/rpc';
-import type { DataService, RunningWork } from '@tdnode/taosc';
+import type { DataService, RunningWork } from '@tdnode/coordinator';
 import { Connection } from './connection/connection.ts';
 import { authenticate } from './login/authenticate.ts';
 import { firstDatabase } from './login/database.ts';

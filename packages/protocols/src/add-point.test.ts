@@ -1,4 +1,4 @@
-import { PointBatch, writeSeriesKey } from '@tdnode/taosc';
+import { PointBatch, writeSeriesKey } from '@tdnode/coordinator';
 import { expect, test } from 'vitest';
 import { addPoint } from './add-point.ts';
 

@@ -11,7 +11,7 @@ import {
   type PointBatch,
   type ReadPoints,
   type SeriesKey,
-} from '@tdnode/taosc';
+} from '@tdnode/coordinator';
 
 /**
  * A field's value. These protocols do not distinguish integers from floats, so a number goes into

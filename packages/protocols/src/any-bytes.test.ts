@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { PbfWriter } from 'pbf';
 import { Account, TaosError } from '@tdnode/common';
 import { InfluxSyntaxError, parseInfluxQl } from '@tdnode/influxql';
-import { PointBatch } from '@tdnode/taosc';
+import { PointBatch } from '@tdnode/coordinator';
 import { expect, test } from 'vitest';
 import { addPoint, type Point } from './add-point.ts';
 import { parseJson } from './body-text.ts';

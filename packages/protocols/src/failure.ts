@@ -10,7 +10,7 @@ import {
   type ErrorHandler,
 } from '@tdnode/http';
 import { InfluxSyntaxError } from '@tdnode/influxql';
-import { isPermanent } from '@tdnode/taosc';
+import { isPermanent } from '@tdnode/coordinator';
 import type { FastifyReply } from 'fastify';
 
 /** A request that violates its protocol. */

@@ -1,7 +1,7 @@
 /** All protocol adapters of one thread: routes for the REST port, and listeners on ports of their own. */
 import { ROOT_USER, type Clock, type Logger } from '@tdnode/common';
 import { RateLimitedLog } from '@tdnode/rpc';
-import type { Coordinator, PointCounts } from '@tdnode/taosc';
+import type { Coordinator, PointCounts } from '@tdnode/coordinator';
 import type { FastifyPluginAsync } from 'fastify';
 import { influxRoutes } from './influx/routes.ts';
 import { putRoutes } from './opentsdb/put-routes.ts';

@@ -6,7 +6,7 @@ import { Account, BoundedError, seededRandom } from '@tdnode/common';
 import { parseInfluxQl } from '@tdnode/influxql';
 import { readAuthorization } from '@tdnode/rpc';
 import { parseStatement } from '@tdnode/sql';
-import { PointBatch } from '@tdnode/taosc';
+import { PointBatch } from '@tdnode/coordinator';
 import { expect, test } from 'vitest';
 import { readPoints } from './add-point.ts';
 import { parseJson } from './body-text.ts';

@@ -1,6 +1,6 @@
 /** The dependencies of the protocol adapters. */
 import type { Clock, Logger } from '@tdnode/common';
-import type { DataService } from '@tdnode/taosc';
+import type { DataService } from '@tdnode/coordinator';
 
 /** Adapters parse requests and format responses. Everything in between is the coordinator's. */
 export interface ProtocolServices {

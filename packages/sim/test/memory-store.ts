@@ -1,5 +1,5 @@
 /** A backup target in memory. */
-import type { ObjectStore, StoredObject } from '@tdnode/backup';
+import type { ObjectStore, StoredObject } from '@tdnode/backup-store';
 
 export class MemoryStore implements ObjectStore {
   readonly #objects = new Map<string, Buffer>();

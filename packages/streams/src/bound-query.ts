@@ -6,7 +6,7 @@ import { ErrorCode, TaosError, assert, timeZone, type Clock } from '@tdnode/comm
 import { sessionOfStored, type StreamDefinition, type TableMeta } from '@tdnode/contracts';
 import { planStream, type PlanEnvironment, type StreamPlan } from '@tdnode/query';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
-import { planEnvironmentOf, requireStreamRights, type SelectEnvironment } from '@tdnode/taosc';
+import { planEnvironmentOf, requireStreamRights, type SelectEnvironment } from '@tdnode/coordinator';
 import { partitionsOf, windowOf, type WindowRange } from './result-batch.ts';
 import { fitResultTable, resultMeta, stateLayout } from './result-layout.ts';
 import type { TableFailures } from './result-child-tables.ts';

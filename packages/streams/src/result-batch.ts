@@ -1,6 +1,6 @@
 /** Pure helpers that split, copy and compare the batches that a continuous query returns. */
 import { assert, ticksOfStored, vectorValue, type Batch, type TagValue } from '@tdnode/common';
-import { storedTime } from '@tdnode/taosc';
+import { storedTime } from '@tdnode/coordinator';
 
 /** A child table and its tag values. Strings are views into their batch. */
 export interface TaggedTable {

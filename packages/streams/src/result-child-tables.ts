@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { TABLE_NAME_MAX, isStateTableName, stateTableName } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
-import { convertTag, type TableAccess } from '@tdnode/taosc';
+import { convertTag, type TableAccess } from '@tdnode/coordinator';
 import { fingerprint, type TaggedTable } from './result-batch.ts';
 import type { ResultLayout } from './result-layout.ts';
 import { readTags, type Reader } from './stream-reads.ts';

@@ -6,7 +6,7 @@ import { ErrorCode, TaosError, invalidOperation, typeName, type Column } from '@
 import type { MnodeService, StreamDefinition, TableMeta } from '@tdnode/contracts';
 import type { StreamPlan } from '@tdnode/query';
 import { holdsType, printTableName } from '@tdnode/sql';
-import type { TableAccess } from '@tdnode/taosc';
+import type { TableAccess } from '@tdnode/coordinator';
 import {
   columnActions,
   hasResultNames,

@@ -17,7 +17,7 @@ import {
   type TableMeta,
   type TimeRange,
 } from '@tdnode/contracts';
-import { isPermanent, pickRows, type DataService } from '@tdnode/taosc';
+import { isPermanent, pickRows, type DataService } from '@tdnode/coordinator';
 import {
   nullsIn,
   partitionsOf,

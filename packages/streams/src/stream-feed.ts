@@ -24,7 +24,7 @@ import {
   positionIn,
   vgroupsOf,
   type SelectEnvironment,
-} from '@tdnode/taosc';
+} from '@tdnode/coordinator';
 
 /**
  * How many times one read asks the mnode to copy WAL to a leader before the records count as lost.

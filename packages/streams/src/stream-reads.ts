@@ -23,7 +23,7 @@ import {
   scalarSelect,
   storedTime,
   type SelectEnvironment,
-} from '@tdnode/taosc';
+} from '@tdnode/coordinator';
 import { tableAt, type TaggedTable, type WindowRange } from './result-batch.ts';
 
 /** The dialect of the statements that are generated for a continuous query, whatever its own is. */

@@ -3,7 +3,7 @@
  * package taosd.
  */
 import { ErrorCode, TaosError, silentLogger } from '@tdnode/common';
-import type { SelectEnvironment } from '@tdnode/taosc';
+import type { SelectEnvironment } from '@tdnode/coordinator';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { StreamRunner } from './stream-runner.ts';

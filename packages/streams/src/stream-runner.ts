@@ -21,7 +21,7 @@ import {
   type StreamDefinition,
   type StreamProgress,
 } from '@tdnode/contracts';
-import { StatementQuarantine, type SelectEnvironment } from '@tdnode/taosc';
+import { StatementQuarantine, type SelectEnvironment } from '@tdnode/coordinator';
 import type { ResultWriter } from './result-table.ts';
 import { planStreamStep, type DelayRules } from './schedule.ts';
 import { StreamJob } from './stream-job.ts';

@@ -3,7 +3,7 @@ import { Alerting } from '@tdnode/alerts';
 import { systemClock, type Config, type Logger, type ReloadableRemotes } from '@tdnode/common';
 import type { Dnode } from '@tdnode/dnode';
 import type { AlertFigures } from '@tdnode/monitor';
-import type { Coordinator } from '@tdnode/taosc';
+import type { Coordinator } from '@tdnode/coordinator';
 
 /**
  * Starts the alert runner, which evaluates rules and sends notifications while this dnode's mnode

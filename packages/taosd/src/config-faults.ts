@@ -4,7 +4,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { checkTarget } from '@tdnode/backup';
+import { checkTarget } from '@tdnode/backup-store';
 import { ReloadableRemotes, errorMessageOf, parameters, type Config } from '@tdnode/common';
 import { mnodeConfig } from '@tdnode/dnode';
 import { newOptions } from '@tdnode/mnode';

@@ -1,7 +1,7 @@
 /** `update`, and `delete` by value. The oracle of a statement is the select with its expressions. */
 import { ErrorCode, TaosError, readMark, type SqlDialect } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/contracts';
-import type { Coordinator } from '@tdnode/taosc';
+import type { Coordinator } from '@tdnode/coordinator';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { Server, closeAndCopy, openCurrentServer, rowsOf } from '../test/stream-server.ts';

@@ -1,7 +1,7 @@
 /** The memory limit of this dnode and the caps within it, from taos.cfg, the cgroup and the host. */
 import { PAGE_BYTES, ResourcePool, memoryCaps, parameters, systemResources } from '@tdnode/common';
 import type { Config, Logger, MemoryCaps } from '@tdnode/common';
-import { MergeThreads } from '@tdnode/taosc';
+import { MergeThreads } from '@tdnode/coordinator';
 import { StartupError } from './startup-error.ts';
 
 const MIB = 1024 ** 2;

@@ -29,7 +29,7 @@ import {
 import type { Protocols } from '@tdnode/protocols';
 import type { CertificateFiles } from '@tdnode/rpc';
 import type { StreamRunner } from '@tdnode/streams';
-import type { Audit, SqlService } from '@tdnode/taosc';
+import type { Audit, SqlService } from '@tdnode/coordinator';
 import { alertFigures } from './alerts.ts';
 import type { WorkRegistry } from './http-workers/work-registry.ts';
 import type { HttpWorkers } from './http-workers/http-workers.ts';

@@ -1,7 +1,7 @@
 /** PostgreSQL's catalog, on a server in memory whose mnode the tests can watch. */
 import { silentLogger } from '@tdnode/common';
 import { createPostgresServer } from '@tdnode/postgres';
-import { RunningWork } from '@tdnode/taosc';
+import { RunningWork } from '@tdnode/coordinator';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { Client } from 'pg';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';

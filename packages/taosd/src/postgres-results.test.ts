@@ -1,7 +1,7 @@
 /** Replays the selects whose results a real PostgreSQL has recorded; see clients/postgres-results.test.ts. */
 import { silentLogger } from '@tdnode/common';
 import { createPostgresServer } from '@tdnode/postgres';
-import { RunningWork } from '@tdnode/taosc';
+import { RunningWork } from '@tdnode/coordinator';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { beforeAll, expect, test } from 'vitest';
 import { setupOf } from '../test/postgres/generated-selects.ts';

@@ -1,7 +1,7 @@
 /** PostgreSQL sessions message by message, on a server in memory whose accounts the tests can see. */
 import { ResourcePool, seededRandom, silentLogger } from '@tdnode/common';
 import { createPostgresServer } from '@tdnode/postgres';
-import { RunningWork, type CoordinatorOptions } from '@tdnode/taosc';
+import { RunningWork, type CoordinatorOptions } from '@tdnode/coordinator';
 import { ManualClock, MemoryFileSystem, pause, until } from '@tdnode/testkit';
 import { afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { dialogue, messageOf, runDialogue } from '../test/postgres/dialogue.ts';

@@ -3,7 +3,7 @@ import { systemClock } from '@tdnode/common';
 import type { StreamProgress, TransferProgress } from '@tdnode/contracts';
 import { RestServer, type MetricsSource } from '@tdnode/http';
 import type { Protocols } from '@tdnode/protocols';
-import type { Audit, Coordinator } from '@tdnode/taosc';
+import type { Audit, Coordinator } from '@tdnode/coordinator';
 import { webSocketRoutes } from '@tdnode/websocket';
 import { clientRoutes } from './client-routes.ts';
 import type { Console } from './console.ts';

@@ -1,7 +1,7 @@
 /** `keep` through SQL, under a clock that the test moves. */
 import { MS_PER_DAY } from '@tdnode/common';
 import { OLDEST_OFFSET } from '@tdnode/contracts';
-import { fetchFeedHeader } from '@tdnode/taosc';
+import { fetchFeedHeader } from '@tdnode/coordinator';
 import { ManualClock, until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { openCurrentServer } from '../test/stream-server.ts';

@@ -10,7 +10,7 @@ import {
 import type { ResponseFormatChoice, RestOptions } from '@tdnode/http';
 import { checkPipe } from '@tdnode/pipes';
 import type { TlsOptions } from '@tdnode/rpc';
-import type { CoordinatorOptions, DataService } from '@tdnode/taosc';
+import type { CoordinatorOptions, DataService } from '@tdnode/coordinator';
 import { capsOf, queryMemoryBytes } from './memory-limit.ts';
 import { restConnections } from './startup-checks.ts';
 import { restTls } from './rest-tls.ts';

@@ -3,7 +3,7 @@ import { systemClock, type Config, type Logger, type ResourcePool } from '@tdnod
 import type { StreamProgress } from '@tdnode/contracts';
 import type { Dnode } from '@tdnode/dnode';
 import { StreamRunner, type TransferRunner } from '@tdnode/streams';
-import type { DataService, MergeThreads, SelectEnvironment } from '@tdnode/taosc';
+import type { DataService, MergeThreads, SelectEnvironment } from '@tdnode/coordinator';
 import { queryMemoryBytes } from './memory-limit.ts';
 
 /** The session that removes a finished query from the mnode. */

@@ -5,7 +5,7 @@ import {
   type ConsumerOptions,
   type FeedMessage,
   type FeedReader,
-} from '@tdnode/taosc';
+} from '@tdnode/coordinator';
 import { ManualClock, until, type MemoryFileSystem } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import {

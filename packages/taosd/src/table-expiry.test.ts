@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { openTarget } from '@tdnode/backup';
+import { openTarget } from '@tdnode/backup-store';
 import { ErrorCode, MS_PER_DAY, TaosError, defaultConfig, type VgId } from '@tdnode/common';
 import type { ExpiryRequest } from '@tdnode/contracts';
 import { defaultMnodeConfig } from '@tdnode/mnode';

@@ -11,7 +11,7 @@ import { sourceRunner } from '@tdnode/mqtt';
 import { runPipe } from '@tdnode/pipes';
 import { parseStored } from '@tdnode/sql';
 import { TransferRunner, type RunTransfer } from '@tdnode/streams';
-import type { Coordinator, SelectEnvironment } from '@tdnode/taosc';
+import type { Coordinator, SelectEnvironment } from '@tdnode/coordinator';
 
 /** The services that sources and pipes use. */
 export interface TransferParts {

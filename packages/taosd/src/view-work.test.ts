@@ -1,6 +1,6 @@
 /** Schema changes and listings resolve each view once, and only those that they concern. */
 import { Account, ResourcePool, errorMessageOf, workDone } from '@tdnode/common';
-import { listViews } from '@tdnode/taosc';
+import { listViews } from '@tdnode/coordinator';
 import { ManualClock } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openCurrentServer, type Server } from '../test/stream-server.ts';

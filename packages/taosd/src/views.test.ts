@@ -1,6 +1,6 @@
 /** Views with rights, limits, restarts and other statements, on a server in memory. Queries are in testdata/views.txt. */
 import { Account, StopController, errorMessageOf } from '@tdnode/common';
-import { listViews } from '@tdnode/taosc';
+import { listViews } from '@tdnode/coordinator';
 import { parseStatement } from '@tdnode/sql';
 import { ManualClock } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';

@@ -22,7 +22,7 @@ import {
   RunningWork,
   CurrentDatabases,
   type CoordinatorOptions,
-} from '@tdnode/taosc';
+} from '@tdnode/coordinator';
 import { startAlerts } from './alerts.ts';
 import { newConsole } from './console.ts';
 import { diskOptions } from './data-disks.ts';

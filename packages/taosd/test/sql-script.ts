@@ -17,7 +17,7 @@ import {
 } from '@tdnode/common';
 import { BUILD_LEVEL, Level, fragmentShape, type VnodeService } from '@tdnode/contracts';
 import { defaultMnodeConfig } from '@tdnode/mnode';
-import { MergeService, MergeThreads, type Coordinator } from '@tdnode/taosc';
+import { MergeService, MergeThreads, type Coordinator } from '@tdnode/coordinator';
 import { ManualClock, MemoryFileSystem, type ScriptCommand } from '@tdnode/testkit';
 import { Server } from './stream-server.ts';
 

@@ -20,7 +20,7 @@ import { defaultMnodeConfig, openMnode, type Mnode } from '@tdnode/mnode';
 import { LineParser, timeUnitOf } from '@tdnode/protocols';
 import { runFragment } from '@tdnode/query';
 import { StreamRunner } from '@tdnode/streams';
-import { Coordinator, type CoordinatorOptions, type SelectEnvironment } from '@tdnode/taosc';
+import { Coordinator, type CoordinatorOptions, type SelectEnvironment } from '@tdnode/coordinator';
 import { MemoryFileSystem, type ManualClock } from '@tdnode/testkit';
 import { nodeScheduler, startLocalEngine, type EngineClient } from '@tdnode/vnode';
 

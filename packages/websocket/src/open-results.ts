@@ -8,7 +8,7 @@ import {
   type Claim,
 } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
-import type { QueryResult } from '@tdnode/taosc';
+import type { QueryResult } from '@tdnode/coordinator';
 import { ADAPTER_ERROR } from './messages.ts';
 import { rawBlockOf } from './raw-block.ts';
 

@@ -20,7 +20,7 @@ import {
   parsePreparedInsert,
   placeholdersOf,
 } from '@tdnode/sql';
-import type { DataService } from '@tdnode/taosc';
+import type { DataService } from '@tdnode/coordinator';
 import type { BindFields } from './prepared/bind-fields.ts';
 import { literalAt, type BoundColumn, type BoundTable } from './prepared/bound-column.ts';
 import { readJsonTags } from './prepared/json-tags.ts';

@@ -1,7 +1,7 @@
 /** The paths of the WebSocket API. */
 import type { Clock } from '@tdnode/common';
 import type { WebSocketRoute } from '@tdnode/http';
-import type { DataService } from '@tdnode/taosc';
+import type { DataService } from '@tdnode/coordinator';
 import { TaosSession } from './session.ts';
 import { TmqSession } from './tmq/tmq-session.ts';
 

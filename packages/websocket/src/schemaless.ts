@@ -10,7 +10,7 @@ import {
   readPoints,
   timeUnitOf,
 } from '@tdnode/protocols';
-import type { ReadPoints } from '@tdnode/taosc';
+import type { ReadPoints } from '@tdnode/coordinator';
 import { textOf, type Members } from './messages.ts';
 
 const parser = new LineParser();

@@ -16,7 +16,7 @@ import {
 import type { SqlConnection } from '@tdnode/contracts';
 import { refuseSubscribe, type WebSocketListener, type WebSocketPeer } from '@tdnode/http';
 import { printName } from '@tdnode/sql';
-import { applyTdengine3Names, type DataService } from '@tdnode/taosc';
+import { applyTdengine3Names, type DataService } from '@tdnode/coordinator';
 import { logIn, recheckLogin, type Credentials } from './login.ts';
 import {
   BinaryAction,

@@ -4,7 +4,7 @@ import { stringText, timeZone, vectorValue } from '@tdnode/common';
 import type { Batch, Precision } from '@tdnode/common';
 import { ALERT_TEXT_BYTES, sizeOfAlert } from '@tdnode/mnode';
 import type { CreateAlert } from '@tdnode/sql';
-import type { AlertRows } from '@tdnode/taosc';
+import type { AlertRows } from '@tdnode/coordinator';
 
 type Value = string | number | boolean | null;
 

@@ -1,6 +1,6 @@
 /** Query results as CSV for spreadsheets, in which text is never evaluated as a formula. The importer reads it back unchanged. */
 import type { TimeZone } from '@tdnode/common';
-import { RFC_4180, RecordReader, spreadsheetField, zoneInHeading } from '@tdnode/csv';
+import { RFC_4180, RecordReader, spreadsheetField, zoneInHeading } from '@tdnode/importer';
 import { readTime } from './result-reader.ts';
 import { BOOL, type Column, type Table } from './table.ts';
 import { timeText } from './time-text.ts';

@@ -1,5 +1,5 @@
 /** Connects the importer to a file in the browser and to the REST API. */
-import { parseImportOptions, type ImportJob } from '@tdnode/csv';
+import { parseImportOptions, type ImportJob } from '@tdnode/importer';
 import { serverErrorOf } from './server-error.ts';
 import type { Session } from './session.ts';
 import { queryAllRows, runSql } from './sql.ts';

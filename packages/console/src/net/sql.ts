@@ -1,6 +1,6 @@
 /** Runs statements over REST. Aborting the request cancels the statement on the server. */
 import { DISCARDED_HEADER, WARNING_HEADER, type SqlDialect } from '@tdnode/common';
-import { RFC_4180, RecordReader } from '@tdnode/csv';
+import { RFC_4180, RecordReader } from '@tdnode/importer';
 import { ResultReader } from '../model/result-reader.ts';
 import type { Row, Table } from '../model/table.ts';
 import type { TimeSpan } from '../model/time-range.ts';

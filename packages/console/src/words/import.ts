@@ -1,5 +1,5 @@
 /** The strings of the Import page. */
-import { FORMAT_NAMES } from '@tdnode/csv';
+import { FORMAT_NAMES } from '@tdnode/importer';
 
 export const importEn = {
   data: 'Data',

@@ -6,7 +6,7 @@ import {
   type Batch,
   type Precision,
 } from '@tdnode/common';
-import type { SqlResultColumn } from '@tdnode/taosc';
+import type { SqlResultColumn } from '@tdnode/coordinator';
 import { MAX_NUMBER_BYTES, putDouble, putFloat, putComputed } from '../json/number-format.ts';
 
 /** One query of a Grafana panel. */

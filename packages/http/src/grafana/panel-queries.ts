@@ -3,7 +3,7 @@
  * panel.
  */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { RequestContext, SqlService } from '@tdnode/taosc';
+import type { RequestContext, SqlService } from '@tdnode/coordinator';
 import { refuseSubscribe } from '../subscribe/refusal.ts';
 import { Datapoints, type PanelQuery } from './datapoints.ts';
 

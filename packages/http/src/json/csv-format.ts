@@ -1,6 +1,6 @@
 /** CSV fields (RFC 4180), quoted only where necessary. */
 import { isUtf8 } from 'node:buffer';
-import { csvField, needsQuotes } from '@tdnode/csv';
+import { csvField, needsQuotes } from '@tdnode/importer';
 
 const QUOTE = 34;
 const decoder = new TextDecoder('utf-8');

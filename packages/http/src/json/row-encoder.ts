@@ -6,7 +6,7 @@ import {
   isNullString,
   sqlTypes,
 } from '@tdnode/common';
-import type { SqlResultColumn } from '@tdnode/taosc';
+import type { SqlResultColumn } from '@tdnode/coordinator';
 import type { TimeOptions } from '../row-format.ts';
 import { putHexField, putHexString, putVerbatim, type PutBytes } from './bytes-format.ts';
 import { putCsvText } from './csv-format.ts';

@@ -1,7 +1,7 @@
 /** One open response of `/rest/subscribe`, from its subscription to its last message. */
 import type { ServerResponse } from 'node:http';
 import { ErrorCode, describeUnexpected, type Logger, type TaosError } from '@tdnode/common';
-import type { Subscription } from '@tdnode/taosc';
+import type { Subscription } from '@tdnode/coordinator';
 import { asTaosError } from '../responses.ts';
 import type { StreamMessages } from './messages.ts';
 

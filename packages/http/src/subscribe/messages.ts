@@ -9,7 +9,7 @@ import {
   type Batch,
   type TaosError,
 } from '@tdnode/common';
-import type { SqlResultColumn, FeedMessage, Subscription } from '@tdnode/taosc';
+import type { SqlResultColumn, FeedMessage, Subscription } from '@tdnode/coordinator';
 import { acceptsType } from '../accept.ts';
 import { RowEncoder } from '../json/row-encoder.ts';
 import type { TimeOptions } from '../row-format.ts';

@@ -1,6 +1,6 @@
 /** Parses the parameters of `/rest/subscribe`. */
 import { invalidOperation } from '@tdnode/common';
-import type { SubscriptionSource, SubscriptionStart } from '@tdnode/taosc';
+import type { SubscriptionSource, SubscriptionStart } from '@tdnode/coordinator';
 import type { TimeForm } from '../row-format.ts';
 
 /** The choices of one request. */

@@ -1,7 +1,7 @@
 /** The route `/rest/subscribe`, and the streams that it has open. Page: docs/connect/subscribe.md. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { loginOf, watchLogin } from '@tdnode/rpc';
-import { recordedText, type DataService } from '@tdnode/taosc';
+import { recordedText, type DataService } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify';
 import { sendLive } from '../live-reply.ts';
 import { corsHeaders } from '../responses.ts';

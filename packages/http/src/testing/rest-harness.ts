@@ -14,7 +14,7 @@ import {
   timeZone,
 } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
-import type { RequestContext, SqlResult, SqlService } from '@tdnode/taosc';
+import type { RequestContext, SqlResult, SqlService } from '@tdnode/coordinator';
 import type { RestOptions } from '../rest-server.ts';
 import { RestServer } from '../rest-server.ts';
 

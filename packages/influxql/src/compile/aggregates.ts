@@ -1,5 +1,5 @@
 /** Functions with one value per window, as one aggregating select with `interval` and `fill`. Pure. */
-import type { FieldKind } from '@tdnode/taosc';
+import type { FieldKind } from '@tdnode/coordinator';
 import { numberArgument, TAKES_ANY_KIND } from '../functions.ts';
 import { InfluxQueryError } from '../query-error.ts';
 import type { Call, Expression } from '../syntax.ts';

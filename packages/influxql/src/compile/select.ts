@@ -2,7 +2,7 @@
 import { SqlType, type Column, type Precision } from '@tdnode/common';
 import type { RequestPatterns } from '@tdnode/query';
 import { printName, printTableName } from '@tdnode/sql';
-import { kindOf, PLACEHOLDER_TAG } from '@tdnode/taosc';
+import { kindOf, PLACEHOLDER_TAG } from '@tdnode/coordinator';
 import { arePointwise } from '../functions.ts';
 import type { Measurement } from '../measurements.ts';
 import { withinPolicy } from '../policy.ts';

@@ -1,6 +1,6 @@
 /** Arithmetic, math functions and casts of InfluxQL as SQL expressions. Pure. */
 import { printLiteral } from '@tdnode/sql';
-import type { FieldKind } from '@tdnode/taosc';
+import type { FieldKind } from '@tdnode/coordinator';
 import { familyOf, type Operand } from '../functions.ts';
 import { InfluxQueryError } from '../query-error.ts';
 import type { Binary, Call, Expression } from '../syntax.ts';

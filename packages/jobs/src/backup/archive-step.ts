@@ -12,7 +12,7 @@ import {
   type VgroupBackup,
   type WalChunk,
   type WalIndex,
-} from '@tdnode/backup';
+} from '@tdnode/backup-store';
 import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
 import { Level, type LogCopy, type RecordProof } from '@tdnode/contracts';
 import {

@@ -1,5 +1,5 @@
 /** The WAL archives of all databases, as managed by one mnode leader. */
-import { isDamage, type DatabaseBackup, type Repository } from '@tdnode/backup';
+import { isDamage, type DatabaseBackup, type Repository } from '@tdnode/backup-store';
 import { errorMessageOf } from '@tdnode/common';
 import {
   LogHolds,

@@ -7,7 +7,7 @@ import {
   pruneBackups,
   type DatabaseBackup,
   type ObjectStore,
-} from '@tdnode/backup';
+} from '@tdnode/backup-store';
 import { ErrorCode, ROOT_USER, RateLimit, TaosError, errorMessageOf } from '@tdnode/common';
 import {
   encodeBatch,

@@ -5,7 +5,7 @@ import {
   databaseId,
   type ClusterBackup,
   type DatabaseBackup,
-} from '@tdnode/backup';
+} from '@tdnode/backup-store';
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import { MONITOR_DATABASE, decodeBatch } from '@tdnode/mnode';
 import { outOfReach, timeText, type Until } from './restore-point.ts';

@@ -7,7 +7,7 @@ import {
   type DatabaseBackup,
   type Repository,
   type WalIndex,
-} from '@tdnode/backup';
+} from '@tdnode/backup-store';
 import { ErrorCode, TaosError, invalidOperation, errorMessageOf } from '@tdnode/common';
 import type { AdminResult } from '@tdnode/contracts';
 import { bigint, int, rowsResult, text, time, type Cell } from '@tdnode/mnode';

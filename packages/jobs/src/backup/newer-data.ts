@@ -5,7 +5,7 @@ import {
   isDamage,
   type DatabaseBackup,
   type WalIndex,
-} from '@tdnode/backup';
+} from '@tdnode/backup-store';
 import { errorMessageOf } from '@tdnode/common';
 import { MNODE_VGID, stateOf, type Context } from '@tdnode/mnode';
 import { ARCHIVE_WAIT_MS } from './backups.ts';

@@ -2,7 +2,7 @@
  * Builds the vgroups for some or all tables of one restore point, and returns the records that make
  * them visible.
  */
-import { databaseId } from '@tdnode/backup';
+import { databaseId } from '@tdnode/backup-store';
 import {
   Account,
   MS_PER_DAY,

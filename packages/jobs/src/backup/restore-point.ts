@@ -7,7 +7,7 @@ import {
   type Repository,
   type StoredFile,
   type WalChunk,
-} from '@tdnode/backup';
+} from '@tdnode/backup-store';
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { VgroupMarks } from '@tdnode/contracts';
 import { MNODE_VGID, applyRecord, decodeBatch, scratchState, type DbState } from '@tdnode/mnode';

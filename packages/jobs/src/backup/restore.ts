@@ -6,7 +6,7 @@ import {
   type DatabaseBackup,
   type Listed,
   type Repository,
-} from '@tdnode/backup';
+} from '@tdnode/backup-store';
 import {
   ErrorCode,
   SqlType,

@@ -8,7 +8,7 @@ import {
   type ObjectRef,
   type Repository,
   type StoredFile,
-} from '@tdnode/backup';
+} from '@tdnode/backup-store';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { Level, type ImageFile } from '@tdnode/contracts';
 import {

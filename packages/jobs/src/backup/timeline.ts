@@ -1,5 +1,5 @@
 /** Records in the target which databases the cluster has, for `restore cluster until`. */
-import { isDamage, type Lifetime, type Repository, type Timeline } from '@tdnode/backup';
+import { isDamage, type Lifetime, type Repository, type Timeline } from '@tdnode/backup-store';
 import { errorMessageOf } from '@tdnode/common';
 import { shownDatabases, stateOf, type Context } from '@tdnode/mnode';
 

@@ -1,4 +1,4 @@
-import type { Listed, Repository } from '@tdnode/backup';
+import type { Listed, Repository } from '@tdnode/backup-store';
 
 /**
  * The warning, if any, for a job that has used unencrypted objects although a key is set. Anyone

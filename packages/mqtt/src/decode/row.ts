@@ -1,7 +1,7 @@
 /** What every payload format is decoded into. */
 import { BoundedError } from '@tdnode/common';
 import type { FieldValue } from '@tdnode/protocols';
-import type { FieldKind, SeriesKey } from '@tdnode/taosc';
+import type { FieldKind, SeriesKey } from '@tdnode/coordinator';
 
 /** The rows that one message may have. */
 export const ROWS_MAX = 50_000;

@@ -1,6 +1,6 @@
 import { TAGS_MAX } from '@tdnode/common';
 import { sourcePaths, templateParts, type CreateSource, type TopicLevel } from '@tdnode/sql';
-import { childTableName, seriesKey, type SeriesKey } from '@tdnode/taosc';
+import { childTableName, seriesKey, type SeriesKey } from '@tdnode/coordinator';
 import { flatName } from './columns.ts';
 import { MessageError, type Series } from './row.ts';
 import {

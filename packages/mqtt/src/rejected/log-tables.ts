@@ -3,7 +3,7 @@ import { ErrorCode, ROOT_USER, TaosError, invalidOperation } from '@tdnode/commo
 import type { TransferDefinition } from '@tdnode/contracts';
 import { readPoints, type Point } from '@tdnode/protocols';
 import { printLiteral } from '@tdnode/sql';
-import type { DataService } from '@tdnode/taosc';
+import type { DataService } from '@tdnode/coordinator';
 import { EXCERPT_BYTES } from '../message.ts';
 import { contextOf, selectRows, type Cell } from '../store/target.ts';
 

@@ -1,6 +1,6 @@
 /** Puts each field into its column, or into a *sibling*: a column for its values of another type. */
 import { setField } from '@tdnode/protocols';
-import type { FieldKind, MeasurementRows } from '@tdnode/taosc';
+import type { FieldKind, MeasurementRows } from '@tdnode/coordinator';
 import { isLong } from '../decode/json.ts';
 import type { Field, Row } from '../decode/row.ts';
 

@@ -7,7 +7,7 @@ import {
   templateParts,
   type CreateSource,
 } from '@tdnode/sql';
-import { sentName } from '@tdnode/taosc';
+import { sentName } from '@tdnode/coordinator';
 import { flatName } from '../decode/columns.ts';
 import type { Decoded, Series } from '../decode/row.ts';
 import { withoutTableName } from '../decode/series-finder.ts';

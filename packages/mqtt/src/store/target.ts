@@ -1,6 +1,6 @@
 /** A database, and the user whose rights apply there. */
 import { vectorValue, type SqlDialect } from '@tdnode/common';
-import type { DataService, GeneratedSqlContext } from '@tdnode/taosc';
+import type { DataService, GeneratedSqlContext } from '@tdnode/coordinator';
 
 /** Where a source writes. */
 export interface Target {

@@ -1,6 +1,6 @@
 /** Writes the rows of many messages together, so that a fault of one rejects no other. */
 import { ErrorCode, TaosError, cutText, errorMessageOf } from '@tdnode/common';
-import { isPermanent, type PointBatch, type Refusal } from '@tdnode/taosc';
+import { isPermanent, type PointBatch, type Refusal } from '@tdnode/coordinator';
 import type { Decoded, Row } from '../decode/row.ts';
 import { MixedFaultError, RowFiller } from './row-filler.ts';
 import type { Target } from './target.ts';

@@ -1,7 +1,7 @@
 /** Waits for the run of a pipe, which may be on another dnode, by the progress that it saves. */
 import { sleep } from '@tdnode/common';
 import type { FeedOffsets } from '@tdnode/contracts';
-import { startOffsets } from '@tdnode/taosc';
+import { startOffsets } from '@tdnode/coordinator';
 import { Backlog } from '../sender/backlog.ts';
 import type { Pipe } from '../sender/pipe.ts';
 import {

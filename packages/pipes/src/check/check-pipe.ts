@@ -3,7 +3,7 @@ import { levelNotReached } from '@tdnode/codec';
 import { SqlType, sleep, type Account } from '@tdnode/common';
 import { Level, type RepairMode } from '@tdnode/contracts';
 import type { CheckPipe } from '@tdnode/sql';
-import { tabulate, type SqlResult, type TabulatedColumn } from '@tdnode/taosc';
+import { tabulate, type SqlResult, type TabulatedColumn } from '@tdnode/coordinator';
 import { pipeError } from '../protocol/pipe-error.ts';
 import { Pipe, type PipeHost } from '../sender/pipe.ts';
 import { FIRST_TABLE } from '../sender/progress.ts';

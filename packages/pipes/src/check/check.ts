@@ -5,7 +5,7 @@
 import { sleep } from '@tdnode/common';
 import type { SourceTable, TableCursor } from '@tdnode/contracts';
 import { sliceBatch } from '@tdnode/query';
-import type { Group } from '@tdnode/taosc';
+import type { Group } from '@tdnode/coordinator';
 import { digestSpans, timesOf } from '../local/digest.ts';
 import type { Layout } from '../protocol/calls.ts';
 import { tableOfSpan } from '../protocol/tables.ts';

@@ -2,7 +2,7 @@
 import { ValueHash, freeBatch, type Batch, type F64Vector } from '@tdnode/common';
 import { sliceBatch, takeBatch } from '@tdnode/query';
 import { holdsType } from '@tdnode/sql';
-import type { TableReader } from '@tdnode/taosc';
+import type { TableReader } from '@tdnode/coordinator';
 import type { Layout, Span, SpanDigest } from '../protocol/calls.ts';
 
 /** The stored times of a batch. */

@@ -43,7 +43,7 @@ import {
   type Call,
   type Service,
 } from '@tdnode/contracts';
-import { GROUP_TABLES } from '@tdnode/taosc';
+import { GROUP_TABLES } from '@tdnode/coordinator';
 import { readColumn, readDoubles, writeColumn } from './columns.ts';
 
 /** A path, which a call's name follows, and the level at which its shapes are encoded. */

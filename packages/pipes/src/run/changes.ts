@@ -1,7 +1,7 @@
 /** Carries out the events and rows of the feed at the target. Names, schemas and tags are sent as they are now. */
 import { timeArithmetic } from '@tdnode/common';
 import { positionsOf, type FeedEvent, type SourceTable } from '@tdnode/contracts';
-import type { Group } from '@tdnode/taosc';
+import type { Group } from '@tdnode/coordinator';
 import { filterBlock } from '../protocol/blocks.ts';
 import type { Block } from '../protocol/calls.ts';
 import { ALL_TIMES, NO_TIMES } from '../sender/backlog.ts';

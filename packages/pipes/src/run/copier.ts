@@ -2,7 +2,7 @@
 import { ErrorCode, TaosError, errorMessageOf, freeBatch } from '@tdnode/common';
 import type { RepairMode, SourceTable, TimeRange } from '@tdnode/contracts';
 import { takeBatch } from '@tdnode/query';
-import type { Group } from '@tdnode/taosc';
+import type { Group } from '@tdnode/coordinator';
 import { stopsRows, type Conflict, type Layout } from '../protocol/calls.ts';
 import { ALL_TIMES } from '../sender/backlog.ts';
 import { changedRowsOf, changesOf, differencesOf, type Difference } from '../sender/differences.ts';

@@ -1,7 +1,7 @@
 /** Follows the feed. Once a round it also retries the backlog, saves the progress and copies removals. */
 import { errorMessageOf } from '@tdnode/common';
 import type { FeedLayout, FeedOffsets } from '@tdnode/contracts';
-import { startOffsets } from '@tdnode/taosc';
+import { startOffsets } from '@tdnode/coordinator';
 import { behind } from '../sender/progress.ts';
 import type { BackgroundCheck } from './background-check.ts';
 import { Changes } from './changes.ts';

@@ -1,6 +1,6 @@
 /** Tells whether the source has gone back in time since some offsets were saved. */
 import { positionsOf, type FeedLayout, type FeedOffsets } from '@tdnode/contracts';
-import { fetchFeedHeader } from '@tdnode/taosc';
+import { fetchFeedHeader } from '@tdnode/coordinator';
 import type { Pipe } from '../sender/pipe.ts';
 
 /** The vgroups that a restore has made, and that have no offset. Their rows are in no feed. */

@@ -1,6 +1,6 @@
 /** `repair pipe … with deletes`: the only comparison that deletes, because the user has asked for it. */
 import { takeBatch } from '@tdnode/query';
-import { inGroups } from '@tdnode/taosc';
+import { inGroups } from '@tdnode/coordinator';
 import { timesOf } from '../local/digest.ts';
 import type { Layout } from '../protocol/calls.ts';
 import type { Difference } from '../sender/differences.ts';

@@ -15,7 +15,7 @@ import {
   type SourceTable,
 } from '@tdnode/contracts';
 import { concatColumn, takeRows } from '@tdnode/query';
-import { TopicReader, Waker, pipeSource, type FeedRows, tableRuns } from '@tdnode/taosc';
+import { TopicReader, Waker, pipeSource, type FeedRows, tableRuns } from '@tdnode/coordinator';
 import type { Block, PipeColumn } from '../protocol/calls.ts';
 import { keyOf, tableOf } from '../protocol/tables.ts';
 import type { Pipe } from '../sender/pipe.ts';

@@ -1,5 +1,5 @@
 /** `repair pipe … from target`: stores the target's tables and rows here, as a target stores a sender's. */
-import { inGroups, type DataService } from '@tdnode/taosc';
+import { inGroups, type DataService } from '@tdnode/coordinator';
 import type { Conflict, Layout } from '../protocol/calls.ts';
 import type { Difference } from '../sender/differences.ts';
 import { listTarget, readTarget } from '../sender/target-tables.ts';

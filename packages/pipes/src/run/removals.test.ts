@@ -1,4 +1,4 @@
-import { inGroups } from '@tdnode/taosc';
+import { inGroups } from '@tdnode/coordinator';
 import { expect, test } from 'vitest';
 import { copyRemoval } from './removals.ts';
 

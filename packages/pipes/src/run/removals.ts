@@ -1,6 +1,6 @@
 /** Repeats the source's deletes and drops at the target. */
 import { UNDROPPED, type Removal, type SourceTable } from '@tdnode/contracts';
-import { inGroups } from '@tdnode/taosc';
+import { inGroups } from '@tdnode/coordinator';
 import type { Layout } from '../protocol/calls.ts';
 import { tableOf } from '../protocol/tables.ts';
 import type { Pipe } from '../sender/pipe.ts';

@@ -2,7 +2,7 @@
 import { MS_PER_DAY, timeArithmetic } from '@tdnode/common';
 import type { SourceTable, TimeRange } from '@tdnode/contracts';
 import { MAX_TIME, MIN_TIME } from '@tdnode/query';
-import { inGroups } from '@tdnode/taosc';
+import { inGroups } from '@tdnode/coordinator';
 import { enclosing, type BacklogEntry, type TableState } from '../sender/backlog.ts';
 import { droppedGroupsOf, groupsOf, listTables } from '../sender/source-tables.ts';
 import type { Copier } from './copier.ts';

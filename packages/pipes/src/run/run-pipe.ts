@@ -6,7 +6,7 @@
 import { Account, MS_PER_DAY, newOwner } from '@tdnode/common';
 import type { FeedLayout, FeedOffsets, PipeNotes } from '@tdnode/contracts';
 import type { TransferRun } from '@tdnode/streams';
-import { startOffsets, type DataService } from '@tdnode/taosc';
+import { startOffsets, type DataService } from '@tdnode/coordinator';
 import { NO_TIMES } from '../sender/backlog.ts';
 import { Pipe } from '../sender/pipe.ts';
 import {

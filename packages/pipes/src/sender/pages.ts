@@ -5,7 +5,7 @@
 import { batchBytes, freeBatch, nextTime, type Batch } from '@tdnode/common';
 import type { SourceTable, TimeRange } from '@tdnode/contracts';
 import { concatBatches, sliceBatch } from '@tdnode/query';
-import type { Group, TableReader, TableBatch } from '@tdnode/taosc';
+import type { Group, TableReader, TableBatch } from '@tdnode/coordinator';
 import { timesOf } from '../local/digest.ts';
 import { SPAN_ROWS, type Block, type Layout } from '../protocol/calls.ts';
 import type { Pipe } from './pipe.ts';

@@ -16,7 +16,7 @@ import {
   type TimeRange,
 } from '@tdnode/contracts';
 import { parseStored, prefixOfPipe, printName } from '@tdnode/sql';
-import { type SelectEnvironment, TableReader, type Group } from '@tdnode/taosc';
+import { type SelectEnvironment, TableReader, type Group } from '@tdnode/coordinator';
 import {
   VERSION_2,
   type Conflict,

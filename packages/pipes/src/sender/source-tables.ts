@@ -1,7 +1,7 @@
 /** Lists and finds the tables that a pipe copies. They may be renamed at any time. */
 import { type VgId } from '@tdnode/common';
 import type { SourceTable, TableCursor, TableFate } from '@tdnode/contracts';
-import { inGroups, type Group } from '@tdnode/taosc';
+import { inGroups, type Group } from '@tdnode/coordinator';
 import type { Pipe } from './pipe.ts';
 import { FIRST_TABLE } from './progress.ts';
 

@@ -1,6 +1,6 @@
 /** Lists and reads the target's tables: the other direction of a comparison. It needs ids. */
 import type { SourceTable, TableCursor } from '@tdnode/contracts';
-import { inGroups } from '@tdnode/taosc';
+import { inGroups } from '@tdnode/coordinator';
 import type { Block, Layout, ListedTable, Span } from '../protocol/calls.ts';
 import { bareLayout } from '../protocol/tables.ts';
 import type { Pipe } from './pipe.ts';

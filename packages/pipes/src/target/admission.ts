@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { tokenOwner } from '@tdnode/common';
 import { Level, inflowKeyOf } from '@tdnode/contracts';
-import type { TableAccess } from '@tdnode/taosc';
+import type { TableAccess } from '@tdnode/coordinator';
 import type { FastifyRequest } from 'fastify';
 import type { Sender } from '../protocol/calls.ts';
 

@@ -10,7 +10,7 @@ import {
   type SourceTable,
   type TableMeta,
 } from '@tdnode/contracts';
-import type { TableAccess, TableReader } from '@tdnode/taosc';
+import type { TableAccess, TableReader } from '@tdnode/coordinator';
 import type { Conflict, Definition, Layout, Sender } from '../protocol/calls.ts';
 import { tableOf } from '../protocol/tables.ts';
 

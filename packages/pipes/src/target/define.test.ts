@@ -1,6 +1,6 @@
 import { SqlType } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
-import { TableReader } from '@tdnode/taosc';
+import { TableReader } from '@tdnode/coordinator';
 import { expect, test } from 'vitest';
 import { Copies } from './copies.ts';
 import { define } from './define.ts';

@@ -8,7 +8,7 @@ import type {
   SourceTable,
   TableMeta,
 } from '@tdnode/contracts';
-import { GROUP_TABLES, permanentReason, type TableTags, type TagValues } from '@tdnode/taosc';
+import { GROUP_TABLES, permanentReason, type TableTags, type TagValues } from '@tdnode/coordinator';
 import { stopsRows, type Conflict, type Definition } from '../protocol/calls.ts';
 import {
   conflictOf,

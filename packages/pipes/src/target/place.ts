@@ -2,7 +2,7 @@
 import { TABLE_NAME_MAX } from '@tdnode/common';
 import type { Copy, CopyMatch, SourceTable } from '@tdnode/contracts';
 import { printName, printTableName } from '@tdnode/sql';
-import { permanentReason } from '@tdnode/taosc';
+import { permanentReason } from '@tdnode/coordinator';
 import type { Conflict, Definition } from '../protocol/calls.ts';
 import { conflictOf, originalOf, withoutCopy, type Copies } from './copies.ts';
 import { asideName, followsSource } from './names.ts';

@@ -8,7 +8,7 @@ import {
   type SourceTable,
 } from '@tdnode/contracts';
 import { concatBatches, sliceBatch } from '@tdnode/query';
-import type { TableReader } from '@tdnode/taosc';
+import type { TableReader } from '@tdnode/coordinator';
 import { digestSpans, timesOf } from '../local/digest.ts';
 import type { Description, Layout, Span, SpanDigest, targetCalls } from '../protocol/calls.ts';
 import { pipeError } from '../protocol/pipe-error.ts';

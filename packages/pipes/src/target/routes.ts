@@ -5,7 +5,7 @@ import { decode, encode, levelNotReached } from '@tdnode/codec';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { Level, failureOf, failureShape, type Call } from '@tdnode/contracts';
 import { asTaosError, disconnectSignal } from '@tdnode/http';
-import { isTransient, type DataService } from '@tdnode/taosc';
+import { isTransient, type DataService } from '@tdnode/coordinator';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import {
   CONTENT_TYPE,

@@ -9,7 +9,7 @@ import {
   type TableMeta,
 } from '@tdnode/contracts';
 import { planSchemaGrowth, printName } from '@tdnode/sql';
-import type { SchemaState, WantedTable } from '@tdnode/taosc';
+import type { SchemaState, WantedTable } from '@tdnode/coordinator';
 import type { Conflict, Layout } from '../protocol/calls.ts';
 import { conflictOf, copyOf, isTooLong, withoutCopy, type Copies } from './copies.ts';
 import { withMeasuredHistory } from './field-history.ts';

@@ -1,7 +1,7 @@
 /** The tag values of copies. Pure. */
 import { exactText, type Column, type TagValue } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
-import { convertTag, type TagValues } from '@tdnode/taosc';
+import { convertTag, type TagValues } from '@tdnode/coordinator';
 import type { Layout, Sender } from '../protocol/calls.ts';
 import type { TaggedTable } from './copies.ts';
 

@@ -2,7 +2,7 @@
 import { retryAfterSplit } from '@tdnode/client';
 import { freeBatch, type DbOptions } from '@tdnode/common';
 import { inflowKeyOf, type InflowStatus } from '@tdnode/contracts';
-import type { DataService } from '@tdnode/taosc';
+import type { DataService } from '@tdnode/coordinator';
 import type { Block, TargetService, TargetStatus } from '../protocol/calls.ts';
 import { pipeError } from '../protocol/pipe-error.ts';
 import type { Copies } from './copies.ts';

@@ -9,7 +9,7 @@ import {
 } from '@tdnode/contracts';
 import { withTicks } from '@tdnode/query';
 import { printTableName } from '@tdnode/sql';
-import { isPermanent, type DataService } from '@tdnode/taosc';
+import { isPermanent, type DataService } from '@tdnode/coordinator';
 import { timesOf } from '../local/digest.ts';
 import { filterBlock } from '../protocol/blocks.ts';
 import type { Block, Conflict, Layout, Written } from '../protocol/calls.ts';

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { ErrorCode, TaosError, describeUnexpected, type Logger } from '@tdnode/common';
-import type { RunningWork } from '@tdnode/taosc';
+import type { RunningWork } from '@tdnode/coordinator';
 import { Session, type Login } from '../session/session.ts';
 import { SETTINGS, durationMs } from '../session/setting-table.ts';
 import type { Settings } from '../session/settings.ts';

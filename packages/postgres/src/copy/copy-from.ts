@@ -9,7 +9,7 @@ import {
   type StopSignal,
   type TagValue,
 } from '@tdnode/common';
-import { RepeatedTimes, TABLES_PER_WRITE, type WriteTarget } from '@tdnode/taosc';
+import { RepeatedTimes, TABLES_PER_WRITE, type WriteTarget } from '@tdnode/coordinator';
 import type { ColumnInput } from '../insert/column-input.ts';
 import { NULL } from '../insert/input-forms.ts';
 import { RowBuilder, VALUE_BYTES, inputZoneOf } from '../insert/row-builder.ts';

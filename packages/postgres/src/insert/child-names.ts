@@ -1,8 +1,8 @@
 /** Groups rows by their tags, under the name that a new table gets, as in the CSV importer. */
 import { SqlType, isStringType, vectorValue, type Column, type Vector } from '@tdnode/common';
-import { childTableName, stringLiteral } from '@tdnode/csv';
+import { childTableName, stringLiteral } from '@tdnode/importer';
 import { stringVector } from '@tdnode/query';
-import { literalOfValue } from '@tdnode/taosc';
+import { literalOfValue } from '@tdnode/coordinator';
 
 /** A tag, and its value in each row. */
 export interface TagValues {

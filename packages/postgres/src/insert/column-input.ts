@@ -15,7 +15,7 @@ import {
   type TagValue,
 } from '@tdnode/common';
 import { convertInserted, isValidQuotedName, type ValueContext } from '@tdnode/sql';
-import { literalOfValue, type Source, type TimeLimits } from '@tdnode/taosc';
+import { literalOfValue, type Source, type TimeLimits } from '@tdnode/coordinator';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { NULL, constantOfText, type Constant } from './input-forms.ts';
 import { TBNAME } from './target.ts';

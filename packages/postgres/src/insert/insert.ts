@@ -8,7 +8,7 @@ import {
 } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { withValues, type Expression, type Parameter } from '@tdnode/sql';
-import { RepeatedTimes } from '@tdnode/taosc';
+import { RepeatedTimes } from '@tdnode/coordinator';
 import { warnOfRepeat } from '../statements/repeat-warning.ts';
 import type { Outcome, Rows, StatementHost } from '../statements/statement.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';

@@ -5,7 +5,7 @@
  */
 import { syntaxError, type Column, type DuplicateRule } from '@tdnode/common';
 import { TokenKind, parseExpression, parseName, type Cursor } from '@tdnode/sql';
-import type { WriteTarget } from '@tdnode/taosc';
+import type { WriteTarget } from '@tdnode/coordinator';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { parseNames, unsupported } from './syntax.ts';
 import { TBNAME } from './target.ts';

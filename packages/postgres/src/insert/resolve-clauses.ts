@@ -1,6 +1,6 @@
 import { syntaxError, type Column, type StopSignal } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
-import type { WriteTarget } from '@tdnode/taosc';
+import type { WriteTarget } from '@tdnode/coordinator';
 import type { StatementHost } from '../statements/statement.ts';
 import { checkConflict } from './on-conflict.ts';
 import type { InsertClause, InsertValues } from './parse-insert.ts';

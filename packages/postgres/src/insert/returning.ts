@@ -8,7 +8,7 @@ import { TokenKind, parseExpression, parseName, type Cursor } from '@tdnode/sql'
 import type { ResultShape } from '../statements/statement.ts';
 import { unsupported } from './syntax.ts';
 import { columnsOf } from './target.ts';
-import type { WriteTarget } from '@tdnode/taosc';
+import type { WriteTarget } from '@tdnode/coordinator';
 
 /** One item; without a name, `*`. */
 export interface ReturnedItem {

@@ -8,7 +8,7 @@ import {
 } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { ColumnBuilder } from '@tdnode/query';
-import { ResultMapping, TimeLimits, type RequestContext, type WriteTarget } from '@tdnode/taosc';
+import { ResultMapping, TimeLimits, type RequestContext, type WriteTarget } from '@tdnode/coordinator';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { childNames } from './child-names.ts';
 import { ColumnInput } from './column-input.ts';

@@ -9,7 +9,7 @@ import {
   type Column,
 } from '@tdnode/common';
 import type { TableName } from '@tdnode/sql';
-import type { WriteTarget } from '@tdnode/taosc';
+import type { WriteTarget } from '@tdnode/coordinator';
 import { publicSchemaOf } from '../statements/public-schema.ts';
 import type { StatementHost } from '../statements/statement.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';

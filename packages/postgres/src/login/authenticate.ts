@@ -1,7 +1,7 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { ScramChallenge } from '@tdnode/contracts';
 import { isLocalPeer, loginOf } from '@tdnode/rpc';
-import type { DataService } from '@tdnode/taosc';
+import type { DataService } from '@tdnode/coordinator';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import type { LoginChannel } from './login-channel.ts';
 import { askForProof, sendSignature } from './scram.ts';

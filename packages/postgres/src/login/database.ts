@@ -1,5 +1,5 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { DataService } from '@tdnode/taosc';
+import type { DataService } from '@tdnode/coordinator';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 
 /**

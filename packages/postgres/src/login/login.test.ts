@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { ScramChallenge, ScramProof } from '@tdnode/contracts';
-import type { DataService } from '@tdnode/taosc';
+import type { DataService } from '@tdnode/coordinator';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PostgresError } from '../wire/errors.ts';

@@ -7,7 +7,7 @@ import {
   type StopSignal,
 } from '@tdnode/common';
 import type { SqlConnection } from '@tdnode/contracts';
-import type { DataService, RequestContext } from '@tdnode/taosc';
+import type { DataService, RequestContext } from '@tdnode/coordinator';
 import type { PreparedStatement, StatementHost } from '../statements/statement.ts';
 import { detached } from '../statements/words.ts';
 import { PostgresError, SqlState, type ErrorFields } from '../wire/errors.ts';

@@ -14,7 +14,7 @@ import {
   type ParameterTypes,
   type Statement,
 } from '@tdnode/sql';
-import { EXPLAIN_COLUMNS, type SqlResult } from '@tdnode/taosc';
+import { EXPLAIN_COLUMNS, type SqlResult } from '@tdnode/coordinator';
 import { Targets } from '../insert/target.ts';
 import { isArray } from '../translate/joined-arrays.ts';
 import type { TranslationSession } from '../translate/scope.ts';

@@ -1,5 +1,5 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { findCatalogTable } from '@tdnode/taosc';
+import { findCatalogTable } from '@tdnode/coordinator';
 import type { StatementHost } from './statement.ts';
 
 /**

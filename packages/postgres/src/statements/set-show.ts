@@ -4,7 +4,7 @@
  */
 import { SqlType } from '@tdnode/common';
 import { TokenKind } from '@tdnode/sql';
-import { tabulate, type QueryResult } from '@tdnode/taosc';
+import { tabulate, type QueryResult } from '@tdnode/coordinator';
 import { pathItem } from '../session/search-path.ts';
 import type { Session } from '../session/session.ts';
 import { SETTINGS } from '../session/setting-table.ts';

@@ -2,7 +2,7 @@
 import { assert, vectorValue, type SqlDialect, type StopSignal } from '@tdnode/common';
 import { ColumnBuilder } from '@tdnode/query';
 import { printName, withPostgresStrings, type Statement } from '@tdnode/sql';
-import type { SqlResult } from '@tdnode/taosc';
+import type { SqlResult } from '@tdnode/coordinator';
 import type { StatementHost } from './statement.ts';
 
 type Cell = ReturnType<typeof vectorValue>;

@@ -1,7 +1,7 @@
 /** What the protocol needs to know about statements. Nothing here knows of messages. */
 import type { Account, LogicalType, SqlDialect, StopSignal } from '@tdnode/common';
 import type { Parameter, ParameterTypes } from '@tdnode/sql';
-import type { DataService, QueryResult, RequestContext } from '@tdnode/taosc';
+import type { DataService, QueryResult, RequestContext } from '@tdnode/coordinator';
 import type { SqlState } from '../wire/errors.ts';
 
 /** The session, as its statements see it. */

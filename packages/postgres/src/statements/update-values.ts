@@ -6,7 +6,7 @@ import {
   type SqlDialect,
 } from '@tdnode/common';
 import type { Expression, Update } from '@tdnode/sql';
-import type { WriteTarget } from '@tdnode/taosc';
+import type { WriteTarget } from '@tdnode/coordinator';
 import { constantOfText } from '../insert/input-forms.ts';
 import { castTo } from '../translate/nodes.ts';
 import { PostgresError, SqlState } from '../wire/errors.ts';

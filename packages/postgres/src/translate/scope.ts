@@ -1,7 +1,7 @@
 /** What the parts of the translation share. */
 import type { Precision, SqlDialect } from '@tdnode/common';
 import type { ColumnReference, Expression, ParameterTypes } from '@tdnode/sql';
-import type { CatalogEntry } from '@tdnode/taosc';
+import type { CatalogEntry } from '@tdnode/coordinator';
 
 /** The session that a statement is translated for. */
 export interface TranslationSession {

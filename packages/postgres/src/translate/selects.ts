@@ -17,7 +17,7 @@ import {
   type SelectStatement,
   type Span,
 } from '@tdnode/sql';
-import { findCatalogTable, type CatalogEntry } from '@tdnode/taosc';
+import { findCatalogTable, type CatalogEntry } from '@tdnode/coordinator';
 import { SETTINGS } from '../session/setting-table.ts';
 import { arrayOf } from './arrays.ts';
 import { objectName } from './catalog-objects.ts';

@@ -1,7 +1,7 @@
 /** Errors in InfluxDB 1's format, with the headers and messages that its clients check. */
 import { cutText } from '@tdnode/common';
 import { MissingLoginError } from '@tdnode/http';
-import type { Refusal } from '@tdnode/taosc';
+import type { Refusal } from '@tdnode/coordinator';
 import type { FastifyReply } from 'fastify';
 import { sendJson } from '../json-reply.ts';
 

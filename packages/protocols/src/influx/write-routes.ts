@@ -3,7 +3,7 @@
  * protocol into the database that is named (docs/write/influx.md).
  */
 import { BoundedCache, cutText } from '@tdnode/common';
-import type { PointsWritten } from '@tdnode/taosc';
+import type { PointsWritten } from '@tdnode/coordinator';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { utf8Body } from '../body-text.ts';
 import { BadRequestError } from '../failure.ts';

@@ -1,4 +1,4 @@
-import { writeSeriesKey } from '@tdnode/taosc';
+import { writeSeriesKey } from '@tdnode/coordinator';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readSeriesKey } from './key-reader.ts';

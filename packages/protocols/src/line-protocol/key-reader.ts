@@ -5,7 +5,7 @@
  *
  * `\,`, `\=` and `\ ` are escapes for the character itself.
  */
-import { seriesKey, type SeriesKey } from '@tdnode/taosc';
+import { seriesKey, type SeriesKey } from '@tdnode/coordinator';
 
 /** Separates tags, and fields. */
 export const COMMA = 44;

@@ -1,4 +1,4 @@
-import { PointBatch } from '@tdnode/taosc';
+import { PointBatch } from '@tdnode/coordinator';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { LineParser } from './line-parser.ts';

@@ -11,7 +11,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { invalidOperation } from '@tdnode/common';
-import type { FieldColumn, MeasurementRows, PointBatch } from '@tdnode/taosc';
+import type { FieldColumn, MeasurementRows, PointBatch } from '@tdnode/coordinator';
 import { NOT_UTF8 } from '../body-text.ts';
 import { BACKSLASH, BLANK, COMMA, EQUALS, readSeriesKey, unescaped } from './key-reader.ts';
 import type { KeyRewrite } from './key-rewrite.ts';

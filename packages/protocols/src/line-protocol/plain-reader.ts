@@ -6,7 +6,7 @@
  * The last byte must be a newline, so that no scan runs past the end.
  */
 import { POWERS_OF_TEN, SAFE_DIGITS, readDecimal } from '@tdnode/common';
-import type { FieldColumn, MeasurementRows } from '@tdnode/taosc';
+import type { FieldColumn, MeasurementRows } from '@tdnode/coordinator';
 import { MINUS, POINT, ZERO } from './number-reader.ts';
 
 const NEWLINE = 10;

@@ -1,6 +1,6 @@
 /** OpenTSDB's points over HTTP, as JSON or as lines, and collectd's write_http (docs/write/opentsdb.md). */
 import { cutText } from '@tdnode/common';
-import type { PointsWritten, Refusal } from '@tdnode/taosc';
+import type { PointsWritten, Refusal } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify';
 import { readPoints, type Point } from '../add-point.ts';
 import { parseJson, utf8Body } from '../body-text.ts';

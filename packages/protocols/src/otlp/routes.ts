@@ -1,6 +1,6 @@
 /** Metrics by OpenTelemetry's protocol over HTTP, as protobuf and as JSON (docs/write/otlp.md). */
 import { cutText } from '@tdnode/common';
-import type { PointBatch, Refusal } from '@tdnode/taosc';
+import type { PointBatch, Refusal } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify';
 import { PbfWriter } from 'pbf';
 import { addPoint } from '../add-point.ts';

@@ -2,7 +2,7 @@
 import { SqlType, isTextType, type Column, type Schema } from '@tdnode/common';
 import type { Condition, Program, Step } from '@tdnode/contracts';
 import type { RequestPatterns } from '@tdnode/query';
-import { PLACEHOLDER_TAG, sentName } from '@tdnode/taosc';
+import { PLACEHOLDER_TAG, sentName } from '@tdnode/coordinator';
 import type { Matcher } from './read-request.ts';
 
 const encoder = new TextEncoder();

@@ -8,7 +8,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { RecentValues } from '@tdnode/common';
-import type { PointBatch, SeriesKey } from '@tdnode/taosc';
+import type { PointBatch, SeriesKey } from '@tdnode/coordinator';
 import { PbfReader } from 'pbf';
 import { setField } from '../add-point.ts';
 import { BadRequestError } from '../failure.ts';

@@ -1,6 +1,6 @@
 import { isStringType, type Column } from '@tdnode/common';
 import type { SupertableGroup, TableMeta } from '@tdnode/contracts';
-import { sentName } from '@tdnode/taosc';
+import { sentName } from '@tdnode/coordinator';
 import { labelsOf, matcherCondition, type LabelMatcher } from './matchers.ts';
 import { IS_NAN, VALUE } from './samples.ts';
 

@@ -7,7 +7,7 @@
  *
  * Labels are re-encoded as in version 1.0, so that both versions share the series cache. Pure.
  */
-import { SERIES_KEY_MAX, type PointBatch } from '@tdnode/taosc';
+import { SERIES_KEY_MAX, type PointBatch } from '@tdnode/coordinator';
 import { PbfReader, PbfWriter } from 'pbf';
 import { BadRequestError } from '../failure.ts';
 import { keyBudgetOf } from '../key-budget.ts';

@@ -7,7 +7,7 @@
  *
  * Series are cached by the bytes of their labels, so a known series needs no string decoding. Pure.
  */
-import type { PointBatch } from '@tdnode/taosc';
+import type { PointBatch } from '@tdnode/coordinator';
 import { PbfReader } from 'pbf';
 import { BadRequestError } from '../failure.ts';
 import {

@@ -1,6 +1,6 @@
 /** Remote write 1.0 and 2.0, from Prometheus, vmagent, Grafana Alloy and others (docs/write/prometheus.md). */
 import { TaosError } from '@tdnode/common';
-import type { PointBatch } from '@tdnode/taosc';
+import type { PointBatch } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify';
 import { databaseOf } from '../database-name.ts';
 import { BadRequestError, protocolErrorHandler, sendLine } from '../failure.ts';

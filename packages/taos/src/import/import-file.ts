@@ -9,7 +9,7 @@ import {
   type Database,
   type ImportJob,
   type ImportSummary,
-} from '@tdnode/csv';
+} from '@tdnode/importer';
 import type { Server } from '../connection/server.ts';
 import { fullPath, systemCodeOf } from '../run/files.ts';
 import type { Screen } from '../run/screen.ts';

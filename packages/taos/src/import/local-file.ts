@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { ImportError, type FileBytes } from '@tdnode/csv';
+import { ImportError, type FileBytes } from '@tdnode/importer';
 
 /** As in a stream from a file. */
 const CHUNK_BYTES = 1 << 16;

@@ -5,7 +5,7 @@ import {
   type ImportProgress,
   type ImportSummary,
   type TimeSummary,
-} from '@tdnode/csv';
+} from '@tdnode/importer';
 import type { Screen } from '../run/screen.ts';
 
 /** A terminal redraws one line; a log gets a new one now and then. */

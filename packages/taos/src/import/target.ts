@@ -3,7 +3,7 @@
  * [(tags)] tags (…)] [(columns)]`.
  */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
-import type { ImportTarget, TableName } from '@tdnode/csv';
+import type { ImportTarget, TableName } from '@tdnode/importer';
 import { MASKED_CHAR, masked } from '../statement/mask.ts';
 
 /** These patterns apply to the masked text, in which quoted characters are `MASKED_CHAR`. */

@@ -13,7 +13,7 @@ import {
   type Precision,
 } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
-import { csvField, singleQuotedField } from '@tdnode/csv';
+import { csvField, singleQuotedField } from '@tdnode/importer';
 import { NULL_TEXT, cellReader, timeReader, type CellReader, type Style } from './cell.ts';
 import type { RowPrinter } from './table.ts';
 

@@ -9,7 +9,7 @@ import { call, catalogUpdate, service, stream, type Call } from '@tdnode/contrac
 import type { MetricsPage } from '@tdnode/monitor';
 import type { ProtocolCounts } from '@tdnode/protocols';
 import type { Login } from '@tdnode/rpc';
-import type { StatementEvent, DatabaseChoice } from '@tdnode/taosc';
+import type { StatementEvent, DatabaseChoice } from '@tdnode/coordinator';
 
 /** Both ends are the same build, so a value needs no declared layout. */
 function cloned<T>(): Shape<T> {

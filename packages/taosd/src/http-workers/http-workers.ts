@@ -23,7 +23,7 @@ import type { MetricsSource, ReadyProbe } from '@tdnode/http';
 import type { Monitor, StatusLogins } from '@tdnode/monitor';
 import type { ProtocolCounts } from '@tdnode/protocols';
 import { ThreadCalls, type CertificateFiles, type ThreadMessage, type TlsPem } from '@tdnode/rpc';
-import type { DatabaseChoice, CurrentDatabases } from '@tdnode/taosc';
+import type { DatabaseChoice, CurrentDatabases } from '@tdnode/coordinator';
 import type { WorkRegistry } from './work-registry.ts';
 import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';

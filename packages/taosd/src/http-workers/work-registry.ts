@@ -1,6 +1,6 @@
 import type { ResourcePool } from '@tdnode/common';
 import type { DnodeOperations, DnodeWork, WorkTarget } from '@tdnode/contracts';
-import type { RunningWork } from '@tdnode/taosc';
+import type { RunningWork } from '@tdnode/coordinator';
 
 /**
  * Combines the connections and queries of all threads of a dnode, for `show queries` and

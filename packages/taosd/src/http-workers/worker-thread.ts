@@ -21,7 +21,7 @@ import { RestServer } from '@tdnode/http';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
 import { Protocols } from '@tdnode/protocols';
 import { ReloadableTls, ThreadCalls } from '@tdnode/rpc';
-import { Audit, Coordinator, RunningWork, CurrentDatabases } from '@tdnode/taosc';
+import { Audit, Coordinator, RunningWork, CurrentDatabases } from '@tdnode/coordinator';
 import { DirectEngineClient, toEnginePort, nodeScheduler } from '@tdnode/vnode';
 import { webSocketRoutes } from '@tdnode/websocket';
 import { clientRoutes } from '../client-routes.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { S3Store } from '../../../backup/src/s3-store.ts';
+import { S3Store } from '../../../backup-store/src/s3-store.ts';
 import { refusal, sql } from '../cluster-harness.ts';
 import { skipUnless, startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';

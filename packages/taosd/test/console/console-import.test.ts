@@ -5,7 +5,7 @@ import path from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { row, workbookOf } from '../../../csv/src/testing/workbooks.ts';
+import { row, workbookOf } from '../../../importer/src/testing/workbooks.ts';
 import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
 import { TestCluster, sql } from '../cluster-harness.ts';
 import { CHROMIUM, HOSTILE, ask, logIn, useBrowser } from './console-harness.ts';

@@ -1,7 +1,7 @@
 /** Every interface that writes by tags finds the one table that has them, whatever has changed. */
 import { readFileSync, rmSync } from 'node:fs';
 import { seededRandom, timeZone } from '@tdnode/common';
-import { importCsv, parseImportOptions } from '@tdnode/csv';
+import { importCsv, parseImportOptions } from '@tdnode/importer';
 import { reservePorts } from '@tdnode/launch';
 import { until } from '@tdnode/testkit';
 import { beforeAll, expect, test } from 'vitest';

@@ -1,6 +1,6 @@
 /** The rows of `sample_file` and `tags_file` as SQL: the values after a row's timestamp, or between the parentheses of `tags (…)`. */
 import type { Precision } from '@tdnode/common';
-import { ImportError, parseImportOptions, readValueRows } from '@tdnode/csv';
+import { ImportError, parseImportOptions, readValueRows } from '@tdnode/importer';
 import type { ColumnSpec } from '../job.ts';
 import { JobError } from '../job-error.ts';
 

@@ -5,7 +5,7 @@
  */
 import * as fs from 'node:fs';
 import { stringText, type SqlType } from '@tdnode/common';
-import { csvField } from '@tdnode/csv';
+import { csvField } from '@tdnode/importer';
 import type { Cell } from '@tdnode/parquet';
 import { TABLE_COLUMN, type FileOptions } from './parquet-writer.ts';
 

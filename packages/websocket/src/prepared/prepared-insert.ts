@@ -9,7 +9,7 @@ import {
 } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { boundTableName, type PreparedInsert } from '@tdnode/sql';
-import type { DataService, TagInput } from '@tdnode/taosc';
+import type { DataService, TagInput } from '@tdnode/coordinator';
 import { TABLE_NAME, bindFieldsOf, type BindFields } from './bind-fields.ts';
 import { NONE, tagValueOf, vectorOf, type BoundTable } from './bound-column.ts';
 

@@ -1,5 +1,5 @@
 /** The binary responses of the subscription protocol, little endian. Pure. */
-import type { FeedMessage } from '@tdnode/taosc';
+import type { FeedMessage } from '@tdnode/coordinator';
 import type { Failure } from '../messages.ts';
 import { messageData } from './message-data.ts';
 

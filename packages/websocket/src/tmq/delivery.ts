@@ -5,7 +5,7 @@
  */
 import { TaosError } from '@tdnode/common';
 import { OLDEST_OFFSET } from '@tdnode/contracts';
-import type { Consumer, FeedMessage, VgroupAssignment } from '@tdnode/taosc';
+import type { Consumer, FeedMessage, VgroupAssignment } from '@tdnode/coordinator';
 import { ADAPTER_ERROR } from '../messages.ts';
 import type { Partition } from './arguments.ts';
 import { PolledMessage } from './polled-message.ts';

@@ -10,7 +10,7 @@
  */
 import type { StrVector } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
-import type { FeedMessage } from '@tdnode/taosc';
+import type { FeedMessage } from '@tdnode/coordinator';
 import { precisionCode, rawBlockBytes, widthOf, writeRawBlock } from '../raw-block.ts';
 import { writeBytes, type Output, type RowRange } from '../raw-column.ts';
 

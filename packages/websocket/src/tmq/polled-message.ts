@@ -1,6 +1,6 @@
 /** A message that a poll has announced, and how much of it the client has fetched. */
 import { TaosError, vectorValue } from '@tdnode/common';
-import type { FeedMessage } from '@tdnode/taosc';
+import type { FeedMessage } from '@tdnode/coordinator';
 import { ADAPTER_ERROR, type Members } from '../messages.ts';
 import { fieldsOf, rawBlockOf } from '../raw-block.ts';
 import type { RowRange } from '../raw-column.ts';

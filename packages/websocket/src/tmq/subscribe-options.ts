@@ -1,6 +1,6 @@
 /** The options of `subscribe`, which come as its arguments or under TDengine's names in `config`. Pure. */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
-import type { ConsumerOptions } from '@tdnode/taosc';
+import type { ConsumerOptions } from '@tdnode/coordinator';
 import { textOf, type Members } from '../messages.ts';
 import { invalidArgument, isObject } from './arguments.ts';
 

@@ -2,7 +2,7 @@
  * The preview of a CSV import: its columns with editable types and tags, its first rows, and the
  * rows that would be lost.
  */
-import type { ImportPreview as Preview, ImportSummary, TimeSummary } from '@tdnode/csv';
+import type { ImportPreview as Preview, ImportSummary, TimeSummary } from '@tdnode/importer';
 import { countText } from '../../model/format.ts';
 import { useWords } from '../../words/choose.ts';
 import type { OptionValues } from './import-options.tsx';

@@ -1,5 +1,5 @@
 /** Runs an import and tracks its progress. */
-import { importCsv, type ImportSummary } from '@tdnode/csv';
+import { importCsv, type ImportSummary } from '@tdnode/importer';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { pointBatches } from '../../model/line-protocol.ts';
 import { errorMessageOf } from '../../net/server-error.ts';

@@ -1,6 +1,6 @@
 /** Analyzes the beginning of the data whenever it, the target, the zone or an option changes. */
 import { TextStreamDecoder } from '@tdnode/common';
-import { binaryFormatOf, isJson, previewCsv, type ImportPreview } from '@tdnode/csv';
+import { binaryFormatOf, isJson, previewCsv, type ImportPreview } from '@tdnode/importer';
 import { useEffect, useState } from 'preact/hooks';
 import {
   isLineProtocol,
