@@ -1,12 +1,12 @@
-export type { DnodeIdentity } from './identity.ts';
+export type { DnodeIdentity } from './state/identity.ts';
 export { scheduleTakeOver, prepareTakeOver } from './take-over/take-over.ts';
 export type { TakeOver } from './take-over/take-over.ts';
-export type { ReadinessCheck } from './readiness.ts';
+export type { ReadinessCheck } from './health/readiness.ts';
 export { Dnode } from './service.ts';
 export type { DnodeOptions } from './service.ts';
 export { serveMnode } from './serve/serve-mnode.ts';
-export type { DnodeHealth } from './dnode-health.ts';
-export { VnodeExecutor, type VnodeState } from './vnode-executor.ts';
-export { mnodeConfig } from './mnode-config.ts';
-export { TRANSPORT_OFFSET } from './replication-network.ts';
+export type { DnodeHealth } from './health/dnode-health.ts';
+export { VnodeExecutor, type VnodeState } from './vnodes/vnode-executor.ts';
+export { mnodeConfig } from './state/mnode-config.ts';
+export { TRANSPORT_OFFSET } from './network/replication-network.ts';
 export { SQL_CALLS, type SqlBackend } from './serve/serve-sql.ts';

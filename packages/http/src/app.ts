@@ -7,13 +7,13 @@ import type {
   FastifyRequest,
   fastify,
 } from 'fastify';
-import { requireLogins, type Authenticator } from './authentication.ts';
+import { requireLogins, type Authenticator } from './auth/authentication.ts';
 import { decorateRequests } from './decorators.ts';
-import { restErrorHandler } from './error-handler.ts';
-import { noticeResponse } from './json/envelope.ts';
-import { routingUrl } from './request-url.ts';
-import type { ResponseFormatChoice } from './response-format.ts';
-import { sendJson } from './responses.ts';
+import { restErrorHandler } from './responses/error-handler.ts';
+import { noticeResponse } from './formats/json/envelope.ts';
+import { routingUrl } from './requests/request-url.ts';
+import type { ResponseFormatChoice } from './responses/response-format.ts';
+import { sendJson } from './responses/responses.ts';
 
 /** The plugins of an application, and what they share. */
 export interface AppOptions {

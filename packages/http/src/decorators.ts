@@ -3,9 +3,9 @@ import { assert, type Intake, type SqlDialect } from '@tdnode/common';
 import { hostOf, type Login } from '@tdnode/rpc';
 import type { RequestContext } from '@tdnode/coordinator';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { ClientContext, type StatementSettings } from './client-context.ts';
-import { RequestBody } from './request-body.ts';
-import { pathOf, searchParamsOf } from './request-url.ts';
+import { ClientContext, type StatementSettings } from './requests/client-context.ts';
+import { RequestBody } from './requests/request-body.ts';
+import { pathOf, searchParamsOf } from './requests/request-url.ts';
 
 declare module 'fastify' {
   interface FastifyRequest {

@@ -21,7 +21,7 @@ import {
   readUntil,
   warnings,
 } from './testing/rest-harness.ts';
-import type { WebSocketRoute } from './web-route.ts';
+import type { WebSocketRoute } from './web-sockets/web-route.ts';
 
 let close: () => Promise<void>;
 beforeAll(async () => {

@@ -4,21 +4,21 @@ import type { AddressInfo, Socket } from 'node:net';
 import { systemClock } from '@tdnode/common';
 import { RateLimitedLog, ConnectionLimiter } from '@tdnode/rpc';
 import type { FastifyPluginAsync } from 'fastify';
-import { abortConnection } from './abort-connection.ts';
-import { Authenticator, type AuthOptions } from './authentication.ts';
-import { healthRoutes, type ReadyProbe } from './health.ts';
-import { metricsRoute, type MetricsSource } from './metrics-route.ts';
-import { refuse, refusePlain } from './refusal.ts';
-import { RestApi, type RestApiOptions } from './rest-api.ts';
-import { RestRequest } from './rest-request.ts';
-import { RestResponse } from './rest-response.ts';
+import { abortConnection } from './connections/abort-connection.ts';
+import { Authenticator, type AuthOptions } from './auth/authentication.ts';
+import { healthRoutes, type ReadyProbe } from './routes/health.ts';
+import { metricsRoute, type MetricsSource } from './routes/metrics-route.ts';
+import { refuse, refusePlain } from './responses/refusal.ts';
+import { RestApi, type RestApiOptions } from './routes/rest-api.ts';
+import { RestRequest } from './requests/rest-request.ts';
+import { RestResponse } from './connections/rest-response.ts';
 import { LazyApp } from './lazy-app.ts';
-import { WebSockets } from './web-sockets.ts';
-import { interceptConnections } from './intercept-connections.ts';
+import { WebSockets } from './web-sockets/web-sockets.ts';
+import { interceptConnections } from './connections/intercept-connections.ts';
 import { SubscribeApi, type SubscribeOptions } from './subscribe/subscribe-api.ts';
-import { TlsGate, type RestTls } from './tls-gate.ts';
-import { RequestSerializer } from './request-serializer.ts';
-import type { WebSocketRoute } from './web-route.ts';
+import { TlsGate, type RestTls } from './connections/tls-gate.ts';
+import { RequestSerializer } from './connections/request-serializer.ts';
+import type { WebSocketRoute } from './web-sockets/web-route.ts';
 
 /** The address, limits and optional features of a `RestServer`. */
 export interface RestOptions extends RestApiOptions, Omit<AuthOptions, 'service'> {

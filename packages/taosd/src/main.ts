@@ -1,16 +1,16 @@
 /** Entry point of `taosd`. Exits with 0 on success, or with 1 and the reason on stderr. */
 import { helpText } from '@tdnode/cli';
 import { defaultConfig, dumpConfig, formatProblem, systemClock } from '@tdnode/common';
-import { parseArguments, program } from './arguments.ts';
-import { checkConfig } from './check-config.ts';
-import { readConfigFile } from './config-file.ts';
-import { runDaemon } from './daemon.ts';
-import { chooseDataDirs } from './data-dir.ts';
-import { becomeOwnerOf, restrictUmask } from './owner.ts';
+import { parseArguments, program } from './commands/arguments.ts';
+import { checkConfig } from './commands/check-config.ts';
+import { readConfigFile } from './config/config-file.ts';
+import { runDaemon } from './daemon/daemon.ts';
+import { chooseDataDirs } from './disks/data-dir.ts';
+import { becomeOwnerOf, restrictUmask } from './host/owner.ts';
 import { runPasswordReset } from './password-reset/command.ts';
-import { probe } from './probe.ts';
-import { exitStatusOf, print, printError } from './terminal.ts';
-import { versionLines } from './version.ts';
+import { probe } from './commands/probe.ts';
+import { exitStatusOf, print, printError } from './commands/terminal.ts';
+import { versionLines } from './commands/version.ts';
 
 /**
  * Runs the command in `args`, the arguments after the program name. Resolves with the exit status.

@@ -1,8 +1,8 @@
-import type { Command } from './arguments.ts';
-import type { DataDirs } from './data-dir.ts';
+import type { Command } from './commands/arguments.ts';
+import type { DataDirs } from './disks/data-dir.ts';
 import { runIntegrity } from './integrity/run.ts';
-import { runTakeOver } from './take-over.ts';
-import { exitStatusOf, print, printError } from './terminal.ts';
+import { runTakeOver } from './commands/take-over.ts';
+import { exitStatusOf, print, printError } from './commands/terminal.ts';
 
 /**
  * Runs a command on the files of a stopped dnode, and resolves with the exit status. This module is

@@ -12,7 +12,7 @@ import { checkPipe } from '@tdnode/pipes';
 import type { TlsOptions } from '@tdnode/rpc';
 import type { CoordinatorOptions, DataService } from '@tdnode/coordinator';
 import { capsOf, queryMemoryBytes } from './memory-limit.ts';
-import { restConnections } from './startup-checks.ts';
+import { restConnections } from './host/startup-checks.ts';
 import { restTls } from './rest-tls.ts';
 import { StartupError } from './startup-error.ts';
 

@@ -5,8 +5,8 @@ import path from 'node:path';
 import { silentLogger } from '@tdnode/common';
 import { openFilesMax } from '@tdnode/rpc';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { readConfigFile } from './config-file.ts';
-import { checkFolder, checkFqdn, restConnections, warnOfLimits } from './startup-checks.ts';
+import { readConfigFile } from './config/config-file.ts';
+import { checkFolder, checkFqdn, restConnections, warnOfLimits } from './host/startup-checks.ts';
 import { StartupError, reasonOf, startupMessage, portError } from './startup-error.ts';
 
 let folder = '';

@@ -25,11 +25,11 @@ import {
 } from '@tdnode/coordinator';
 import { startAlerts } from './alerts.ts';
 import { newConsole } from './console.ts';
-import { diskOptions } from './data-disks.ts';
+import { diskOptions } from './disks/data-disks.ts';
 import { warnOfDefaultPassword } from './default-password.ts';
 import { WorkRegistry } from './http-workers/work-registry.ts';
 import { httpThreadCount } from './http-workers/thread-count.ts';
-import { HeapTrimmer } from './heap-trimmer.ts';
+import { HeapTrimmer } from './host/heap-trimmer.ts';
 import { MemoryGovernor } from './memory-governor.ts';
 import { capsOf, createMerges, createPool, reducedSettings } from './memory-limit.ts';
 import { readinessChecks, startMonitor, watchThreads } from './monitoring.ts';

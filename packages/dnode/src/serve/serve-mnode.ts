@@ -11,8 +11,8 @@ import {
   type MnodeService,
 } from '@tdnode/contracts';
 import type { Mnode } from '@tdnode/mnode';
-import type { MnodeRouter } from '../mnode-router.ts';
-import { notHere } from '../not-here.ts';
+import type { MnodeRouter } from '../mnode/mnode-router.ts';
+import { notHere } from '../mnode/not-here.ts';
 import { ChangeLog } from './change-log.ts';
 
 /** Supplies the mnode service that executes the metadata calls of one server. */

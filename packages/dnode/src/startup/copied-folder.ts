@@ -1,7 +1,7 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { DnodeAddress } from '@tdnode/contracts';
-import type { IdentityFiles } from '../identity.ts';
-import { endPointOf, seedNodesOf } from '../own-end-point.ts';
+import type { IdentityFiles } from '../state/identity.ts';
+import { endPointOf, seedNodesOf } from '../state/own-end-point.ts';
 import type { StartContext } from './start-context.ts';
 
 /**

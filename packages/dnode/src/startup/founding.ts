@@ -8,7 +8,7 @@
  */
 import { lookup } from 'node:dns/promises';
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { endPointOf, isOwnEndPoint, printable, seedNodesOf } from '../own-end-point.ts';
+import { endPointOf, isOwnEndPoint, printable, seedNodesOf } from '../state/own-end-point.ts';
 import type { LastCluster } from './last-cluster.ts';
 import type { StartContext, StartPlan } from './start-context.ts';
 

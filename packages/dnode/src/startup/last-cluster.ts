@@ -7,7 +7,7 @@ import {
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import { endPointOf } from '../own-end-point.ts';
+import { endPointOf } from '../state/own-end-point.ts';
 
 /** What a dnode remembers of its cluster outside dataDir. */
 export interface LastCluster {

@@ -5,9 +5,9 @@
 import { lookup } from 'node:dns/promises';
 import type { FileSystem } from '@tdnode/common';
 import { readLoneCluster } from '@tdnode/mnode';
-import type { IdentityFiles } from '../identity.ts';
-import { mnodeFolder } from '../mnode-config.ts';
-import { isOwnEndPoint, printable, seedNodesOf } from '../own-end-point.ts';
+import type { IdentityFiles } from '../state/identity.ts';
+import { mnodeFolder } from '../state/mnode-config.ts';
+import { isOwnEndPoint, printable, seedNodesOf } from '../state/own-end-point.ts';
 import type { StartContext } from './start-context.ts';
 
 /** The files of `dnode/` that belong to a cluster. The others belong to the folder and its disks. */

@@ -11,7 +11,7 @@ import {
 } from '@tdnode/common';
 import { greet, type GreetResponse, type JoinCaller } from '@tdnode/contracts';
 import { Authenticator, RpcClient, RpcServer, type TlsOptions } from '@tdnode/rpc';
-import { endPointOf } from '../own-end-point.ts';
+import { endPointOf } from '../state/own-end-point.ts';
 
 /** Attempts to reach a host that accepts the request but responds too slowly. */
 const MAX_ATTEMPTS = 10;

@@ -1,8 +1,8 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { hasMnodeFiles } from '@tdnode/mnode';
-import { IdentityFiles } from '../identity.ts';
-import { mnodeFolder } from '../mnode-config.ts';
-import { seedNodesOf } from '../own-end-point.ts';
+import { IdentityFiles } from '../state/identity.ts';
+import { mnodeFolder } from '../state/mnode-config.ts';
+import { seedNodesOf } from '../state/own-end-point.ts';
 import { refuseCopiedFolder } from './copied-folder.ts';
 import { planEmptyStart } from './founding.ts';
 import { reviewLoneCluster } from './lone-cluster.ts';

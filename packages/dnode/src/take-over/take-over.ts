@@ -6,7 +6,7 @@ import { CorruptionError, ErrorCode, TaosError, type FileSystem } from '@tdnode/
 import { MNODE_VGID } from '@tdnode/mnode';
 import { inspectReplica, orderTakeOver } from '@tdnode/sync';
 import { ambiguousCopies, findVnodes, readConfig } from '@tdnode/vnode';
-import { IdentityFiles, type DnodeEndPoint } from '../identity.ts';
+import { IdentityFiles, type DnodeEndPoint } from '../state/identity.ts';
 import { planTakeOver, type LocalCopy, type TakeOverPlan } from './plan.ts';
 
 /** A dnode that the operator has declared permanently lost. */

@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import { ErrorCode, describeUnexpected, type Logger, type TaosError } from '@tdnode/common';
 import type { Subscription } from '@tdnode/coordinator';
-import { asTaosError } from '../responses.ts';
+import { asTaosError } from '../responses/responses.ts';
 import type { StreamMessages } from './messages.ts';
 
 /** Time without rows after which a keep-alive message is sent. */

@@ -10,9 +10,9 @@ import {
   type TaosError,
 } from '@tdnode/common';
 import type { SqlResultColumn, FeedMessage, Subscription } from '@tdnode/coordinator';
-import { acceptsType } from '../accept.ts';
-import { RowEncoder } from '../json/row-encoder.ts';
-import type { TimeOptions } from '../row-format.ts';
+import { acceptsType } from '../requests/accept.ts';
+import { RowEncoder } from '../formats/json/row-encoder.ts';
+import type { TimeOptions } from '../formats/row-format.ts';
 import type { StreamParameters } from './parameters.ts';
 
 type MessageType = 'start' | 'rows' | 'idle' | 'failure';

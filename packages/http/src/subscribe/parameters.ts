@@ -1,7 +1,7 @@
 /** Parses the parameters of `/rest/subscribe`. */
 import { invalidOperation } from '@tdnode/common';
 import type { SubscriptionSource, SubscriptionStart } from '@tdnode/coordinator';
-import type { TimeForm } from '../row-format.ts';
+import type { TimeForm } from '../formats/row-format.ts';
 
 /** The choices of one request. */
 export interface StreamParameters {

@@ -15,7 +15,7 @@ import { expect, test } from 'vitest';
 import { costlyStatement } from '../../test/costly-statements.mjs';
 import { column, environmentOf, scanOf, text, type World } from '../../test/world.ts';
 import { planSelect } from '../plan/plan-select.ts';
-import { runFragment } from './run-fragment.ts';
+import { runFragment } from './fragment/run-fragment.ts';
 import { runPlan } from './run-plan.ts';
 
 const MIB = 1024 * 1024;

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { column, environmentOf, scanOf } from '../../test/world.ts';
 import { targetsOfPlan } from '../physical/nodes.ts';
 import { planSelect } from '../plan/plan-select.ts';
-import { runFragment } from './run-fragment.ts';
+import { runFragment } from './fragment/run-fragment.ts';
 import { runPlan } from './run-plan.ts';
 
 const rows = Array.from({ length: 40_000 }, (_, i) => ({ ts: i * 1000, values: [i] }));

@@ -6,20 +6,20 @@ import {
   type Precision,
 } from '@tdnode/common';
 import type { PhysicalNode, QueryPlan } from '../physical/nodes.ts';
-import { sortRows } from './sort-rows.ts';
-import { runWindowFunctions } from './run-window.ts';
-import { runFill } from './run-fill.ts';
-import { hashJoin } from './hash-join.ts';
-import { localPartials } from './local-aggregate.ts';
-import { mergeJoin } from './merge-join.ts';
-import { mergeResults, valueBatches } from './merge-results.ts';
-import { UNITS_PER_ROW, type PlanHost, type RunningHost } from './plan-host.ts';
-import { QueryMemory } from './query-memory.ts';
-import { rowStepOf } from './row-steps.ts';
-import type { RowStep } from './row-steps.ts';
-import { SequenceStep } from './sequence.ts';
-import { compareSets } from './set-operation.ts';
-import { withTicks } from './result-ticks.ts';
+import { sortRows } from './rows/sort-rows.ts';
+import { runWindowFunctions } from './window/run-window.ts';
+import { runFill } from './operators/run-fill.ts';
+import { hashJoin } from './join/hash-join.ts';
+import { localPartials } from './merge/local-aggregate.ts';
+import { mergeJoin } from './join/merge-join.ts';
+import { mergeResults, valueBatches } from './merge/merge-results.ts';
+import { UNITS_PER_ROW, type PlanHost, type RunningHost } from './host/plan-host.ts';
+import { QueryMemory } from './host/query-memory.ts';
+import { rowStepOf } from './rows/row-steps.ts';
+import type { RowStep } from './rows/row-steps.ts';
+import { SequenceStep } from './operators/sequence.ts';
+import { compareSets } from './operators/set-operation.ts';
+import { withTicks } from './rows/result-ticks.ts';
 
 /** The counted work after which an operator pauses within one batch. */
 const UNITS_PER_PAUSE = 500_000;

@@ -1,5 +1,5 @@
 /**
- * Aggregates of consecutive rows. `exec/consecutive-rows.ts` follows each table, starting before
+ * Aggregates of consecutive rows. `exec/aggregate/consecutive-rows.ts` follows each table, starting before
  * the queried range, and passes them steps or spans. Their state is a sum, so they merge across
  * tables and vnodes like any other.
  */

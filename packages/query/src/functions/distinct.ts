@@ -25,7 +25,7 @@ export type SetPart = readonly [position: number, length: number];
 /** Collects the values, and gives each once to the plain form of the function. */
 export class Distinct implements Aggregator {
   readonly type: SqlType;
-  /** The spilled values, by slot; see `exec/spilled-sets.ts`. */
+  /** The spilled values, by slot; see `exec/rows/spilled-sets.ts`. */
   readonly parts = new Map<number, SetPart[]>();
   /** Whether a set is close to the most values that it can have. */
   isFull = false;

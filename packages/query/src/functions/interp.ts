@@ -1,6 +1,6 @@
 /**
  * `interp(column)`: the value at a point in time. The fragment produces one row per table
- * (`exec/run-interp.ts`); if several tables have a value, this aggregator keeps the first.
+ * (`exec/fragment/run-interp.ts`); if several tables have a value, this aggregator keeps the first.
  */
 import type { FunctionDefinition } from './aggregator.ts';
 import { Edge } from './edge.ts';

@@ -1,6 +1,6 @@
 /**
  * Series functions compute, for each row of a table in time order, a value that depends on the
- * preceding rows. They run like a projection (`exec/run-series.ts`), so there is no state to merge.
+ * preceding rows. They run like a projection (`exec/fragment/run-series.ts`), so there is no state to merge.
  */
 import type { SqlType } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';

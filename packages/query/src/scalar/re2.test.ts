@@ -1,7 +1,7 @@
 import { Account, ResourcePool } from '@tdnode/common';
 import { expect, test } from 'vitest';
-import { QueryMemory } from '../exec/query-memory.ts';
-import { RequestPatterns } from '../exec/request-patterns.ts';
+import { QueryMemory } from '../exec/host/query-memory.ts';
+import { RequestPatterns } from '../exec/host/request-patterns.ts';
 import { PatternCache } from './pattern-cache.ts';
 import { writtenOutSize } from './re2-size.ts';
 import { compileRe2 } from './re2.ts';

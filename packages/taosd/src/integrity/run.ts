@@ -11,8 +11,8 @@ import {
 } from '@tdnode/common';
 import { checkMnode, readVnodeConfigs, repairMnode } from '@tdnode/mnode';
 import { ambiguousCopies, checkVnode, findVnodes, highestUid, repairVnode } from '@tdnode/vnode';
-import type { DataDirs } from '../data-dir.ts';
-import { lockDisks } from '../data-disks.ts';
+import type { DataDirs } from '../disks/data-dir.ts';
+import { lockDisks } from '../disks/data-disks.ts';
 import { StartupError } from '../startup-error.ts';
 import { Progress } from './progress.ts';
 import { findingLines, reportLines, summaryLine } from './table.ts';

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { nodeFileSystem } from '@tdnode/common';
 import { hashPassword, passwordProblem } from '@tdnode/mnode';
-import { lockDataDir } from '../data-lock.ts';
+import { lockDataDir } from '../disks/data-lock.ts';
 import { errnoOf, reasonOf, StartupError } from '../startup-error.ts';
 import { readNewPassword } from './read-password.ts';
 import { writeResetRequest } from './request.ts';

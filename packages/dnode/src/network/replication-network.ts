@@ -1,0 +1,313 @@
+import {
+  ErrorCode,
+  TaosError,
+  errorMessageOf,
+  listenAddress,
+  systemRandom,
+  type Clock,
+  type Config,
+  type Logger,
+  type VgId,
+} from '@tdnode/common';
+import { vnodeCalls, type DnodeAddress, type VnodeService } from '@tdnode/contracts';
+import { MNODE_VGID } from '@tdnode/mnode';
+import {
+  Transport,
+  isSilence,
+  transportTiming,
+  type PeerAddress,
+  type SendLane,
+} from '@tdnode/sync';
+import type { EngineClient } from '@tdnode/vnode';
+import type { ClusterMap } from '../state/cluster-map.ts';
+import type { ClusterRpc } from './cluster-rpc.ts';
+import type { IdentityFiles } from '../state/identity.ts';
+import { IncomingQueries } from '../forwarding/incoming-queries.ts';
+import { KnownArbitrator } from '../state/known-arbitrator.ts';
+import type { MnodeHost } from '../mnode/mnode-host.ts';
+import { QueryForwarder } from '../forwarding/query-forwarder.ts';
+import {
+  QueryFrameKind,
+  encodeQueryFrame,
+  readQueryFrame,
+  type SendQueryFrame,
+} from '../forwarding/query-frames.ts';
+import { NO_VGROUP } from '../forwarding/write-frames.ts';
+import { WriteForwarder } from '../forwarding/write-forwarder.ts';
+
+/** The replication transport listens on serverPort plus this offset. */
+export const TRANSPORT_OFFSET = 10;
+/** The arbitrator's peer id, which no dnode has. */
+const ARBITRATOR_ID = 0;
+/** Used if `arbitrator` in taos.cfg has no port. */
+const ARBITRATOR_PORT = 6042;
+/** Delay between attempts to open the port. */
+const RETRY_MS = 5_000;
+/** Interval at which a disconnected arbitrator is asked whether it needs the secret. */
+const OFFER_SECRET_MS = 1_000;
+/** Interval between checks for overdue forwarded queries. */
+const EXPIRY_CHECK_MS = 1_000;
+
+/** Dependencies of `ReplicationNetwork`. */
+export interface ReplicationNetworkOptions {
+  readonly config: Config;
+  /** The cluster setting, which may change; `updatePeers` must then be called. */
+  readonly arbitrator: () => string;
+  readonly engines: Pick<EngineClient, 'onSend' | 'receiveFrame' | 'peerLost' | 'vnodes'>;
+  readonly mnode: Pick<MnodeHost, 'receiveFrame' | 'peerLost'>;
+  readonly map: ClusterMap;
+  readonly rpc: Pick<
+    ClusterRpc,
+    'admission' | 'secret' | 'tls' | 'calls' | 'featureLevel' | 'startedQueries'
+  >;
+  /** Stores the address of the arbitrator that has proved that it knows the cluster secret. */
+  readonly files: IdentityFiles;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Called when a connected dnode has become unreachable. */
+  readonly onDnodeLost: (dnodeId: number) => void;
+  /** This dnode's identity; the id is 0 before it has joined. */
+  readonly identity: () => { readonly dnodeId: number; readonly clusterId: string };
+}
+
+/**
+ * The replication connections to the other dnodes, on serverPort + 10. Frames pass between the
+ * transport and the engines or the mnode as opaque bytes. The only dnode of a cluster opens no port
+ * and does not load the transport, unless there is an arbitrator.
+ */
+export class ReplicationNetwork {
+  readonly #options: ReplicationNetworkOptions;
+  readonly #writes: WriteForwarder;
+  readonly #queries: QueryForwarder;
+  readonly #incomingQueries: IncomingQueries;
+  readonly #arbitrator: KnownArbitrator;
+  /** When each dnode was last heard before its connection broke, in monotonic ms. */
+  readonly #heardAt = new Map<number, number>();
+  #transport: Transport | undefined;
+  #arbitratorSince = 0;
+  #dialledArbitrator = '';
+  #isStarting = false;
+  #isClosed = false;
+  #retry: NodeJS.Timeout | undefined;
+  #expiryTimer: NodeJS.Timeout | undefined;
+  #offerTimer: NodeJS.Timeout | undefined;
+
+  constructor(options: ReplicationNetworkOptions) {
+    this.#options = options;
+    const { engines, map, clock, files, logger, rpc, identity } = options;
+    this.#arbitrator = new KnownArbitrator(files, logger, clock);
+    this.#writes = new WriteForwarder({
+      electionTimeoutMs: options.config.electionTimeout,
+      vnodes: engines.vnodes,
+      clock,
+      send: (dnodeId, vgId, parts) => this.send(dnodeId, vgId, parts, 'live'),
+    });
+    const send: SendQueryFrame = (dnodeId, frame) =>
+      !this.#isClosed && this.send(dnodeId, NO_VGROUP, [encodeQueryFrame(frame)], 'live');
+    this.#queries = new QueryForwarder({
+      self: () => identity().dnodeId,
+      featureLevel: rpc.featureLevel,
+      byRpc: (dnodeId, request) =>
+        rpc.calls.stream(map.endPointOf(dnodeId), vnodeCalls.query, request),
+      send,
+      clock,
+      random: systemRandom,
+    });
+    this.#incomingQueries = new IncomingQueries({ vnodes: engines.vnodes, send, clock });
+    rpc.startedQueries = this.#incomingQueries;
+    engines.onSend(({ vgId, peer, bytes, lane }) => this.send(peer, vgId, [bytes], lane));
+    map.onChange(() => this.updatePeers());
+  }
+
+  /**
+   * Makes the set of peers match the cluster map, and starts the transport when it is first needed.
+   */
+  updatePeers(): void {
+    const { map, identity, clock } = this.#options;
+    if (this.#isClosed || identity().dnodeId === 0) return;
+    const arbitrator = this.#options.arbitrator();
+    if (this.#transport !== undefined) {
+      const peers = map.dnodes.map(peerOf);
+      for (const { dnodeId } of peers)
+        if (!this.#heardAt.has(dnodeId)) this.#heardAt.set(dnodeId, clock.monotonic());
+      // A peer keeps its connection when its address changes, but this may be another arbitrator.
+      if (arbitrator !== this.#dialledArbitrator) this.#transport.setPeers(peers);
+      this.#dialledArbitrator = arbitrator;
+      this.#transport.setPeers(arbitrator === '' ? peers : [...peers, arbitratorOf(arbitrator)]);
+    } else if (!(map.isAlone && arbitrator === '') && !this.#isStarting) {
+      void this.#start();
+    }
+  }
+
+  /** Returns false only if the dnode is known to be unreachable at this moment. */
+  mayBeReachable(dnodeId: number): boolean {
+    return this.#transport?.isUp(dnodeId) ?? true;
+  }
+
+  /** Returns for how long a dnode has not been heard, or dialled in vain; 0 if it may be reachable. */
+  silentMs(dnodeId: number): number {
+    const heardAt = this.#heardAt.get(dnodeId);
+    if (heardAt === undefined || this.mayBeReachable(dnodeId)) return 0;
+    return this.#options.clock.monotonic() - heardAt;
+  }
+
+  /** When the arbitrator connected, in epoch ms; undefined while it is disconnected. */
+  get arbitratorSince(): number | undefined {
+    return this.#transport?.isUp(ARBITRATOR_ID) === true ? this.#arbitratorSince : undefined;
+  }
+
+  /** Throws if the cluster has other dnodes and the replication port is not open. */
+  requireOpen(): void {
+    const { map, config } = this.#options;
+    if (map.isAlone || this.#transport !== undefined) return;
+    throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
+      detail: `port ${config.serverPort + TRANSPORT_OFFSET} (replication) is not open`,
+    });
+  }
+
+  /** Returns the calls that use the connection to a dnode, or undefined while it is disconnected. */
+  connectionTo(dnodeId: number): Pick<VnodeService, 'write' | 'query'> | undefined {
+    if (this.#transport?.isUp(dnodeId) !== true) return undefined;
+    return {
+      write: (vgId, kind, payload) => this.#writes.write(dnodeId, vgId, kind, payload),
+      query: (request) => this.#queries.query(dnodeId, request),
+    };
+  }
+
+  /**
+   * Sends a frame without a delivery guarantee. Returns false if the transport did not accept it.
+   */
+  send(dnodeId: number, vgId: number, parts: readonly Uint8Array[], lane: SendLane): boolean {
+    return this.#transport?.send(dnodeId, vgId, parts, lane) === true;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    clearTimeout(this.#retry);
+    clearInterval(this.#offerTimer);
+    clearInterval(this.#expiryTimer);
+    this.#expireQueries(Infinity);
+    await this.#writes.close();
+    await this.#transport?.close();
+  }
+
+  #expireQueries(now: number): void {
+    this.#queries.expire(now);
+    this.#incomingQueries.expire(now);
+  }
+
+  /** Handles a frame of a forwarded write or query. */
+  #receiveForwarded(from: number, bytes: Uint8Array): void {
+    const frame = readQueryFrame(bytes);
+    if (frame === undefined) this.#writes.receive(from, bytes);
+    else if (frame.kind === QueryFrameKind.result || frame.kind === QueryFrameKind.useRpc)
+      this.#queries.receive(from, frame);
+    else if (!this.#isClosed) this.#incomingQueries.receive(from, frame);
+  }
+
+  async #start(): Promise<void> {
+    const { config, logger, clock } = this.#options;
+    const port = config.serverPort + TRANSPORT_OFFSET;
+    this.#isStarting = true;
+    try {
+      const transport = await this.#open(port);
+      if (this.#isClosed) return await transport.close();
+      this.#transport = transport;
+      this.#expiryTimer = setInterval(
+        () => this.#expireQueries(clock.monotonic()),
+        EXPIRY_CHECK_MS,
+      );
+      logger.info('SYN', `replication server listening on port ${port}`);
+      this.#offerTimer = setInterval(() => void this.#offerSecret(transport), OFFER_SECRET_MS);
+      this.updatePeers();
+    } catch (error) {
+      const isTaken = (error as { readonly code?: unknown }).code === 'EADDRINUSE';
+      const what = isTaken ? 'is in use by another program' : `cannot be opened: ${String(error)}`;
+      const again = `retrying every ${RETRY_MS / 1000} s`;
+      logger.error('SYN', `port ${port} (replication) ${what}; ${again}`);
+      this.#retry = setTimeout(() => this.updatePeers(), RETRY_MS);
+    } finally {
+      this.#isStarting = false;
+    }
+  }
+
+  /**
+   * Runs periodically. While the arbitrator is disconnected, offers it the cluster secret, without
+   * which it refuses all replication connections. Once it has connected, records its address, so
+   * that the secret is never sent there again.
+   */
+  async #offerSecret(transport: Transport): Promise<void> {
+    const { rpc, arbitrator, logger } = this.#options;
+    if (arbitrator() === '') return;
+    const { host, port } = arbitratorOf(arbitrator());
+    const address = `${host}:${port}`;
+    try {
+      if (transport.isUp(ARBITRATOR_ID)) this.#arbitrator.markVerified(address);
+      else if (this.#arbitrator.maySendSecret(address))
+        await rpc.admission.sendSecretToArbitrator(address);
+    } catch (error) {
+      logger.debug(
+        'SYN',
+        () => `the arbitrator did not accept the secret: ${errorMessageOf(error)}`,
+      );
+    }
+  }
+
+  async #open(port: number): Promise<Transport> {
+    const { config, rpc, engines, mnode, clock, logger, identity } = this.#options;
+    const { dnodeId, clusterId } = identity();
+    const timing = transportTiming(config.electionTimeout);
+    const transport = new Transport({
+      self: { dnodeId, endPoint: `${config.fqdn}:${config.serverPort}` },
+      listen: listenAddress(config.listenHost, port),
+      keys: rpc.secret.replication,
+      clusterId,
+      clock,
+      random: systemRandom,
+      logger,
+      tls: rpc.tls,
+      timing,
+    });
+    transport.onFrame((from, vgId, bytes) => {
+      if (vgId === NO_VGROUP) this.#receiveForwarded(from, bytes);
+      else if (vgId === MNODE_VGID) mnode.receiveFrame(bytes);
+      else engines.receiveFrame(vgId as VgId, bytes);
+    });
+    transport.onPeer((event) => {
+      const { kind, dnodeId } = event;
+      if (kind === 'up' && dnodeId === ARBITRATOR_ID) this.#arbitratorSince = clock.now();
+      if (kind !== 'down') return;
+      const wasSilent = isSilence(event.reason);
+      this.#heardAt.set(dnodeId, clock.monotonic() - (wasSilent ? timing.silenceMs : 0));
+      this.#writes.peerLost(dnodeId);
+      this.#queries.peerLost(dnodeId);
+      this.#incomingQueries.peerLost(dnodeId);
+      mnode.peerLost(dnodeId);
+      engines.peerLost(dnodeId);
+      setImmediate(() => {
+        if (!transport.isUp(dnodeId)) this.#options.onDnodeLost(dnodeId); // not just a reconnect
+      });
+    });
+    await transport.start();
+    return transport;
+  }
+}
+
+function peerOf({ dnodeId, endPoint }: DnodeAddress): PeerAddress {
+  const { host, port } = split(endPoint);
+  return { dnodeId, host, port: port + TRANSPORT_OFFSET };
+}
+
+/**
+ * Returns the arbitrator's address. `tarbitrator` listens on the configured port itself, without
+ * `TRANSPORT_OFFSET`, and never opens connections.
+ */
+function arbitratorOf(endPoint: string): PeerAddress {
+  return { dnodeId: ARBITRATOR_ID, ...split(endPoint), neverDials: true };
+}
+
+function split(endPoint: string): { readonly host: string; readonly port: number } {
+  const colon = endPoint.lastIndexOf(':');
+  if (colon < 0) return { host: endPoint, port: ARBITRATOR_PORT };
+  return { host: endPoint.slice(0, colon), port: Number(endPoint.slice(colon + 1)) };
+}

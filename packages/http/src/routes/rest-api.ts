@@ -1,0 +1,211 @@
+/**
+ * TDengine's REST API: statements, logins, and the Grafana plugin of 2.1. `/restful` is `/rest`. As in 2.1.2, any method will do, and
+ * further segments of a path are ignored.
+ */
+import {
+  DISCARDED_HEADER,
+  WARNING_HEADER,
+  warningHeaderOf,
+  ErrorCode,
+  TaosError,
+  loginAs,
+  tokenOwner,
+  describeUnexpected,
+  type Logger,
+  type TimeZone,
+} from '@tdnode/common';
+import { encodeToken } from '@tdnode/rpc';
+import { applyTdengine3Names, recordedText, type SqlResult, type SqlService } from '@tdnode/coordinator';
+import type { FastifyPluginAsync, FastifyReply, FastifyRequest, RouteHandler } from 'fastify';
+import { acceptsGzip } from '../requests/accept.ts';
+import { asTaosError, commonHeaders, sendJson } from '../responses/responses.ts';
+import type { AuthScheme, Authenticator } from '../auth/authentication.ts';
+import { BufferPool } from '../results/buffer-pool.ts';
+import {
+  isTdengine3Driver,
+  responseFormatOf,
+  type ResponseFormatChoice,
+} from '../responses/response-format.ts';
+import { HEARTBEAT, runPanelQueries, readPanelQueries } from '../grafana/panel-queries.ts';
+import { JSON_TYPE, affectedResponse, affectedResponse3, noticeResponse } from '../formats/json/envelope.ts';
+import { rowFormatOf } from '../results/negotiation.ts';
+import { argumentsOf, withSubpaths } from '../requests/request-url.ts';
+import { restErrorHandler } from '../responses/error-handler.ts';
+import type { RowFormat, RowsResult, TimeForm } from '../formats/row-format.ts';
+import { RowStream } from '../results/row-stream.ts';
+import { sqlParametersOf } from '../requests/sql-parameters.ts';
+import { refuseSubscribe } from '../subscribe/refusal.ts';
+
+/** The settings of the API. */
+export interface RestApiOptions {
+  readonly service: SqlService;
+  readonly logger: Logger;
+  /** The time zone of printed timestamps, unless a request names another. */
+  readonly zone: () => TimeZone;
+  /** restfulRowLimit. */
+  readonly rowLimit: number;
+  /** restfulDriverRowLimit. Default: none. */
+  readonly driverRowLimit?: number;
+  /** Every client of format 3 counts as a TDengine 3 driver, even if it is not recognized. */
+  readonly assumesDrivers?: boolean;
+  /** restfulDialect. Default: auto. */
+  readonly responseFormat?: ResponseFormatChoice;
+  /** maxSQLLength, bytes. */
+  readonly maxSqlLength: number;
+  /** httpEnableRecordSql: statements go to the log. */
+  readonly recordSql?: boolean;
+  /** How long a client may go without reading its response. */
+  readonly stallTimeoutMs?: number;
+}
+
+/** The default `stallTimeoutMs`, equal to the request timeout. */
+export const STALL_TIMEOUT_MS = 120_000;
+/** Bytes of a statement that go to the log. */
+export const MAX_RECORDED_BYTES = 4096;
+const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'TRACE'];
+
+/** The routes of the API, which keep nothing between requests but buffers. */
+export class RestApi {
+  readonly #options: RestApiOptions;
+  readonly #authenticator: Authenticator;
+  readonly #pool = new BufferPool();
+
+  constructor(options: RestApiOptions, authenticator: Authenticator) {
+    this.#options = options;
+    this.#authenticator = authenticator;
+  }
+
+  readonly plugin: FastifyPluginAsync = async (app) => {
+    const { logger, responseFormat = 'auto' } = this.#options;
+    app.setErrorHandler(restErrorHandler(logger, responseFormat));
+    const route = (path: string, auth: AuthScheme, handler: RouteHandler): void => {
+      for (const url of withSubpaths(path))
+        app.route({ method: METHODS, url, config: { auth }, handler });
+    };
+    for (const base of ['/rest', '/restful']) {
+      route(`${base}/sql`, 'rest', (request, reply) => this.#runSql(request, reply, 'local'));
+      route(`${base}/sqlt`, 'rest', (request, reply) => this.#runSql(request, reply, 'epoch'));
+      route(`${base}/sqlutc`, 'rest', (request, reply) => this.#runSql(request, reply, 'utc'));
+      route(`${base}/login`, 'none', (request, reply) => this.#login(request, reply));
+      route(base, 'none', (request) => this.#refuseUnknown(request));
+    }
+    route('/grafana/login', 'none', (request, reply) => this.#login(request, reply));
+    route('/grafana/query', 'rest', (request, reply) => this.#queryPanels(request, reply));
+    route('/grafana', 'rest', (_request, reply) => sendJson(reply, HEARTBEAT));
+  };
+
+  async #runSql(request: FastifyRequest, reply: FastifyReply, form: TimeForm): Promise<void> {
+    const { service, responseFormat: choice, recordSql, assumesDrivers = false } = this.#options;
+    const { raw } = request;
+    const db = raw.url === '/rest/sql' ? undefined : argumentsOf(request.path, 1)[0];
+    const sql = await request.payload.read();
+    this.#checkLength(sql);
+    if (recordSql === true) this.#record(request.user, sql);
+    refuseSubscribe(sql);
+    const { dialect, zone } = sqlParametersOf(raw.url);
+    const context = reply.sqlContext({ db, dialect, zone });
+    const responseFormat = responseFormatOf(raw, choice);
+    const executed = await service.execute(sql, context);
+    const result = responseFormat === 3 ? applyTdengine3Names(executed) : executed;
+    if (result.kind === 'affected') sendAffected(reply.raw, result, responseFormat);
+    else {
+      const times = { form, zone, serverZone: this.#options.zone() };
+      const format = rowFormatOf(result, times, { accept: raw.headers.accept, responseFormat });
+      const sending = this.#sendRows(
+        reply,
+        result,
+        format,
+        responseFormat === 3 && (assumesDrivers || isTdengine3Driver(raw)),
+      );
+      if (sending !== undefined) await sending;
+    }
+    // The result went to the raw response, so no hook has run.
+    reply.hijack();
+    request.payload.release();
+  }
+
+  async #queryPanels(request: FastifyRequest, reply: FastifyReply): Promise<void> {
+    const { service, rowLimit } = this.#options;
+    const queries = readPanelQueries(await request.payload.read());
+    const context = reply.sqlContext(sqlParametersOf(request.url));
+    sendJson(reply, await runPanelQueries(queries, service, context, rowLimit));
+  }
+
+  /** Authenticates first, so that a client without credentials cannot probe for paths. */
+  #refuseUnknown({ raw }: FastifyRequest): never {
+    this.#authenticator.restLogin(raw);
+    throw new TaosError(ErrorCode.HTTP_INVALID_URL);
+  }
+
+  #checkLength(sql: Buffer): void {
+    const { maxSqlLength } = this.#options;
+    if (sql.length === 0) throw new TaosError(ErrorCode.HTTP_NO_SQL_INPUT);
+    if (sql.length <= maxSqlLength) return;
+    const detail = `${sql.length} bytes, maxSQLLength is ${maxSqlLength}`;
+    throw new TaosError(ErrorCode.TSC_EXCEED_SQL_LIMIT, undefined, { detail });
+  }
+
+  #sendRows(
+    { request, raw: response }: FastifyReply,
+    result: RowsResult,
+    format: RowFormat,
+    isDriver: boolean,
+  ): Promise<void> | undefined {
+    const { rowLimit, driverRowLimit = Infinity } = this.#options;
+    const jsonLimit = isDriver ? driverRowLimit : rowLimit;
+    const { logger, stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options;
+    const stream = new RowStream(response, this.#pool, format, {
+      // Clients stream CSV and Arrow, whereas they load JSON into memory.
+      rowLimit: format.contentType === JSON_TYPE ? jsonLimit : Infinity,
+      // No driver reads the mark of a truncated result.
+      failsAtLimit: isDriver,
+      gzip: acceptsGzip(request.headers['accept-encoding']),
+      stallTimeoutMs,
+    });
+    return stream.send(result)?.catch((error: unknown) => {
+      if (!stream.hasBegun) throw error;
+      logger.error('HTP', `a response failed midway: ${describeUnexpected(error)}`);
+      response.destroy();
+    });
+  }
+
+  /** Checks the path's user and password, or the header's where the path has none, and returns a `Taosd` token. */
+  async #login(request: FastifyRequest, reply: FastifyReply): Promise<void> {
+    const [user, password] = argumentsOf(request.path, 2);
+    const login =
+      user !== undefined && password !== undefined
+        ? loginAs(user, password)
+        : this.#authenticator.restLogin(request.raw);
+    try {
+      await this.#authenticator.admit(request.raw, login);
+    } catch (error) {
+      // The plugin expects 2.1.2's code for an unknown user; here it says only that one of the two is wrong.
+      const isRefused = asTaosError(error).code === ErrorCode.RPC_AUTH_FAILURE;
+      throw isRefused && request.path.startsWith('/grafana')
+        ? new TaosError(ErrorCode.MND_INVALID_USER)
+        : error;
+    }
+    const isToken = tokenOwner(login.password) !== undefined;
+    const token = isToken ? login.password : encodeToken(login.user, login.password);
+    sendJson(reply, noticeResponse(token));
+  }
+
+  #record(user: string, sql: Buffer): void {
+    const text = recordedText(sql, MAX_RECORDED_BYTES);
+    this.#options.logger.info('HTP', `user:${user} sql:${text}`);
+  }
+}
+
+function sendAffected(
+  response: FastifyReply['raw'],
+  { rows, columns, discarded, warning }: Extract<SqlResult, { kind: 'affected' }>,
+  format: 2 | 3,
+): void {
+  const json =
+    format === 3 ? affectedResponse3(rows, warning) : affectedResponse(rows, columns, warning);
+  const headers = commonHeaders.slice();
+  headers.push('Content-Length', String(Buffer.byteLength(json)));
+  if (discarded !== undefined) headers.push(DISCARDED_HEADER, String(discarded));
+  if (warning !== undefined) headers.push(WARNING_HEADER, warningHeaderOf(warning));
+  response.writeHead(200, headers).end(json);
+}

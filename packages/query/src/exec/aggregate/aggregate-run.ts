@@ -1,0 +1,499 @@
+import type { Claim, TagValue, Vector } from '@tdnode/common';
+import {
+  NO_INPUT,
+  TIME_INPUT,
+  type AggregateFragment,
+  type FunctionCall,
+  type GroupKey,
+  type RowWindow,
+  type ScanPart,
+} from '@tdnode/contracts';
+import { grown, grownInts, grownLength, type Aggregator } from '../../functions/aggregator.ts';
+import { NO_DOUBLES, NO_INTS, newDoubles } from '../../functions/short-arrays.ts';
+import { findFunction } from '../../functions/table.ts';
+import type { SelectedRows } from '../../operators/block-rows.ts';
+import { Gatherer } from '../../operators/gather.ts';
+import type { WindowCutter } from '../../operators/window-cutter.ts';
+import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
+import type { ColumnStats, ScanBlock, ScanTable } from '../../scan.ts';
+import { BlockRange } from '../scan/block-range.ts';
+import { Groups } from '../rows/groups.ts';
+import { nullsOnly } from '../scan/nulls-only.ts';
+import { Origins } from './origins.ts';
+import type { SlotStates } from './partials.ts';
+import { rowWindows, type RowWindows } from './row-windows.ts';
+import { BLOCK_UNITS } from '../host/slice.ts';
+import { Stretches } from './stretches.ts';
+import { WindowBound } from './window-bound.ts';
+
+const NO_WINDOW = 0;
+
+/** Estimated size of one function's state for one slot. */
+const STATE_BYTES = 24;
+
+/** The cost of looking up a row's group or creating a slot, in slice units. */
+const LOOK_UP_UNITS = 40;
+
+/** The average stretch length from which it pays to let the block compute the sums. */
+const MIN_SUMMED_ROWS = 16;
+
+/**
+ * Slots buffered before their states are sent, if later rows rarely hit existing slots, or if slots
+ * hold lists of values.
+ */
+const OWN_SLOTS = 32_768;
+/** Otherwise memory is the limit, and is checked each time this many slots have been added. */
+const SLOTS_PER_CHECK = 256;
+/** Bytes of retained values buffered before they are sent. */
+const HELD_BYTES = 4 * 1024 * 1024;
+
+/**
+ * The state of one running aggregate fragment.
+ *
+ * Each block takes the cheapest correct path. If all its rows pass the filter and lie in one window
+ * of one group, its statistics are used. Otherwise the selected rows are gathered, cut by window
+ * and group, and passed to the aggregators as ranges.
+ */
+export class AggregateRun implements SlotStates {
+  readonly fragment: AggregateFragment;
+  /** The memory charged for this run. The next run of the fragment reuses the claim. */
+  readonly claim: Claim;
+  readonly calls: readonly FunctionCall[];
+  readonly aggregators: readonly Aggregator[];
+  readonly colIds: readonly number[];
+  readonly nullsOnly: readonly boolean[] | undefined;
+  readonly groups: Groups;
+  /** Undefined if all windows are needed. */
+  readonly bound: WindowBound | undefined;
+  /** Whether the calls need only the number of selected rows of a block. */
+  readonly countsOnly: boolean;
+  /**
+   * The end of a table at which all functions find their rows, provided that no filter remains.
+   * Undefined if the whole table must be read.
+   */
+  readonly edge: 'oldest' | 'newest' | undefined;
+  readonly origins: Origins;
+  /** For data-dependent windows: the times of each slot's first and last row. */
+  #starts: Float64Array = NO_DOUBLES;
+  #ends: Float64Array = NO_DOUBLES;
+  readonly #windows: WindowCutter | undefined;
+  /** The cutter of data-dependent windows, per group. */
+  readonly #rowWindows: (RowWindows | undefined)[] = [];
+  readonly #hasRowWindows: boolean;
+  /** Whether rows of one table may fall into several groups. */
+  readonly groupsByColumn: boolean;
+  readonly #keyGatherers: Gatherer[] = [];
+  /** The group key of the current table. */
+  readonly #tableKey: TagValue[] = [];
+  #grownSlots = 0;
+  #checkedSlots = 0;
+  #isOutOfMemory = false;
+  /** The memory at which the states are sent. */
+  readonly #pieceBytes: number;
+  /** Bytes of values retained by the aggregators and origins. */
+  #heldBytes = 0;
+  readonly #range = new BlockRange();
+  readonly #stretches = new Stretches();
+  #sums = NO_DOUBLES;
+  readonly #gatherers: Gatherer[] = [];
+  /** The input vector of each call for the current rows, decoded on first use. */
+  #inputs: (Vector | undefined)[] = [];
+
+  constructor(fragment: AggregateFragment, claim: Claim) {
+    this.fragment = fragment;
+    this.claim = claim;
+    claim.set(0);
+    this.#pieceBytes = fragment.pieces?.bytes ?? fragment.memoryBudgetBytes / 8;
+    // `ConsecutiveRows` adds the steps of a call as a column of their own.
+    this.calls =
+      fragment.lookBack === undefined
+        ? fragment.functions
+        : fragment.functions.map((call, i) =>
+            findFunction(call.name)!.consecutive === 'steps'
+              ? { ...call, input: fragment.scan.columns.length + i }
+              : call,
+          );
+    this.origins = new Origins(fragment.companions);
+    this.groups = new Groups(fragment.groupBy.length);
+    this.colIds = fragment.scan.columns.map((column) => column.colId);
+    this.nullsOnly = nullsOnly(fragment);
+    this.aggregators = fragment.functions.map((call) => findFunction(call.name)!.create(call));
+    const { window } = fragment;
+    this.#hasRowWindows = window !== undefined && !isIntervalWindow(window);
+    this.#windows = isIntervalWindow(window) ? windowCutter(window) : undefined;
+    if (fragment.windowLimit !== undefined && this.#windows !== undefined)
+      this.bound = new WindowBound(this, this.#windows, fragment.windowLimit);
+    this.groupsByColumn = fragment.groupBy.some(({ kind }) => kind === 'column');
+    this.countsOnly =
+      !this.groupsByColumn &&
+      window === undefined &&
+      this.calls.every((call) => call.input === NO_INPUT);
+    this.edge = window === undefined && !this.groupsByColumn ? edgeOf(this.calls) : undefined;
+  }
+
+  /** The origin that identifies a table to companions; 0 if there are no companions. */
+  originOf(table: ScanTable): number {
+    return this.origins.ofTable(table);
+  }
+
+  /**
+   * The start and end of a slot's data-dependent window. The end is NaN if the window is excluded
+   * from the result.
+   */
+  boundsOf(slot: number): readonly [start: number, end: number] {
+    const { slotGroup, slotWindow } = this.groups;
+    const isUnfinished = this.#rowWindows[slotGroup[slot]!]?.unfinished === slotWindow[slot];
+    return [this.#starts[slot]!, isUnfinished ? NaN : this.#ends[slot]!];
+  }
+
+  /**
+   * Whether the partial states should be sent and a new run started; the coordinator merges the
+   * pieces. If not, the memory for the next block has been claimed.
+   */
+  get isFull(): boolean {
+    const { slots } = this.groups;
+    const isHeavy = this.#heldBytes >= Math.min(HELD_BYTES, this.#pieceBytes / 4);
+    if ((slots < SLOTS_PER_CHECK && !isHeavy) || !this.#canSplit) return false;
+    if (isHeavy || (slots >= OWN_SLOTS && this.#hasOwnSlots)) return true;
+    if (slots >= this.#checkedSlots + SLOTS_PER_CHECK) {
+      this.#checkedSlots = slots;
+      const bytes = this.groups.bytesToGrow(this.calls.length * STATE_BYTES) + this.#heldBytes;
+      this.#isOutOfMemory = bytes > this.#pieceBytes || !this.claim.trySet(bytes);
+    }
+    return this.#isOutOfMemory;
+  }
+
+  get #canSplit(): boolean {
+    if (!this.#hasRowWindows) return true;
+    const { pieces, lookBack } = this.fragment;
+    if (pieces === undefined || lookBack !== undefined) return false;
+    // The next run takes over the current table's groups, which must be worth the copy.
+    return !this.groupsByColumn || this.groups.slots > 2 * this.groups.count;
+  }
+
+  get #hasOwnSlots(): boolean {
+    const { groupBy, pieces } = this.fragment;
+    return (
+      this.#heldBytes > 0 ||
+      pieces?.order !== undefined ||
+      groupBy.some(({ kind }) => kind === 'tbname')
+    );
+  }
+
+  /**
+   * Returns an empty run for the remaining rows. In the middle of a table, `tableGroup` is its
+   * `groupOf`, and its open data-dependent windows continue in the new run.
+   */
+  next(tableGroup?: number): AggregateRun {
+    const next = new AggregateRun(this.fragment, this.claim);
+    for (let group = tableGroup ?? Infinity; group < this.#rowWindows.length; group++) {
+      const key = this.fragment.groupBy.map((_, k) => this.groups.key(group, k));
+      next.#rowWindows[next.groups.group(key)] = this.#rowWindows[group];
+    }
+    return next;
+  }
+
+  companion(index: number, origin: number, time: number): TagValue {
+    return this.origins.value(index, origin, time);
+  }
+
+  /** Returns the slot of a group and window, growing every aggregator to cover it. */
+  slot(group: number, window: number): number {
+    const slot = this.groups.slot(group, window);
+    if (slot >= this.#grownSlots) this.#grow(slot + 1);
+    return slot;
+  }
+
+  /** As `Groups.appendSlots`, growing every aggregator. */
+  appendSlots(slot: number, step: number, count: number): boolean {
+    if (!this.groups.appendSlots(slot, step, count)) return false;
+    if (this.groups.slots > this.#grownSlots) this.#grow(this.groups.slots);
+    return true;
+  }
+
+  #grow(slots: number): void {
+    this.#grownSlots = grownLength(this.#grownSlots, slots);
+    this.#updateClaim();
+    for (const aggregator of this.aggregators) aggregator.grow(this.#grownSlots);
+  }
+
+  /** Like `slot`, for a fragment without windows. */
+  onlySlot(group: number): number {
+    const slot = this.groups.onlySlot(group);
+    return slot >= 0 ? slot : this.slot(group, NO_WINDOW);
+  }
+
+  /**
+   * Updates the memory claim with the values that functions retain. Throws if that exceeds the
+   * query's budget.
+   */
+  updateHeldBytes(): void {
+    let bytes = this.origins.heldBytes;
+    for (const aggregator of this.aggregators) bytes += aggregator.heldBytes?.() ?? 0;
+    if (bytes === this.#heldBytes) return;
+    this.#heldBytes = bytes;
+    this.#updateClaim();
+  }
+
+  #updateClaim(): void {
+    const states = this.#grownSlots * this.calls.length * STATE_BYTES;
+    this.claim.set(Math.max(this.claim.bytes, this.groups.byteSize + states + this.#heldBytes));
+  }
+
+  /**
+   * The group of a table's rows. Column keys are left NULL, so with such keys it is a placeholder
+   * that gets no rows.
+   */
+  groupOf(table: ScanTable): number {
+    const { groupBy } = this.fragment;
+    const key = this.#tableKey;
+    for (let k = 0; k < groupBy.length; k++) key[k] = valueOfKey(groupBy[k]!, table);
+    return this.groups.group(key);
+  }
+
+  /**
+   * The part of the fragment's time range that must be read from a table, as far as is known
+   * beforehand.
+   */
+  wantedPart(table: ScanTable): ScanPart {
+    const { scan } = this.fragment;
+    return this.bound === undefined ? scan : this.bound.narrow(scan, this.groupOf(table));
+  }
+
+  /** Adds a number of rows without their values. Requires `countsOnly`. */
+  addCount(rows: number, group: number): void {
+    const slot = this.slot(group, NO_WINDOW);
+    const range = this.#range;
+    range.from = 0;
+    range.to = rows;
+    for (const aggregator of this.aggregators) aggregator.add(slot, NO_VECTOR, range, 0);
+  }
+
+  /** Adds the selected rows of a block. Returns the work done, in slice units. */
+  addBlock(block: ScanBlock, rows: SelectedRows, group: number, origin: number): number {
+    this.#range.open(block, rows);
+    if (this.origins.keepsRows) this.origins.keep(block, rows);
+    else if (rows.isWhole && !this.groupsByColumn && !this.#hasRowWindows) {
+      const start = this.#onlyWindow(block);
+      if (start !== undefined) return this.#addWhole(block, this.slot(group, start), origin);
+    }
+    this.#inputs = [];
+    const { slots } = this.groups;
+    if (this.groupsByColumn) this.#addByColumn(block, rows, group, origin);
+    else this.#addGroup(block, rows, group, origin);
+    const lookUps = (this.groupsByColumn ? rows.count : 0) + this.groups.slots - slots;
+    return BLOCK_UNITS + rows.count * (this.calls.length + 1) + lookUps * LOOK_UP_UNITS;
+  }
+
+  /**
+   * The start of the only window that contains the block's rows, or undefined if there are several.
+   */
+  #onlyWindow(block: ScanBlock): number | undefined {
+    const windows = this.#windows;
+    if (windows === undefined) return NO_WINDOW;
+    if (windows.overlaps) return undefined;
+    const start = windows.first(block.tsFirst);
+    return block.tsLast < windows.end(start) ? start : undefined;
+  }
+
+  #addWhole(block: ScanBlock, slot: number, origin: number): number {
+    let units = BLOCK_UNITS;
+    for (let i = 0; i < this.calls.length; i++) {
+      const aggregator = this.aggregators[i]!;
+      if (aggregator.addStats(slot, statsOf(this.calls[i]!, block), block, origin)) continue;
+      aggregator.add(slot, inputOf(this.calls[i]!, block), this.#range, origin);
+      units += block.rows;
+    }
+    return units;
+  }
+
+  #input(i: number, block: ScanBlock, rows: SelectedRows): Vector {
+    const cached = this.#inputs[i];
+    if (cached !== undefined) return cached;
+    const call = this.calls[i]!;
+    let input: Vector;
+    if (call.input === NO_INPUT) input = NO_VECTOR;
+    else if (rows.selection === undefined) input = inputOf(call, block);
+    else if (call.input === TIME_INPUT) input = { kind: 'f64', data: this.#range.ts, nullCount: 0 };
+    else
+      input = (this.#gatherers[i] ??= new Gatherer()).vector(
+        inputOf(call, block),
+        rows.selection,
+        rows.count,
+      );
+    this.#inputs[i] = input;
+    return input;
+  }
+
+  #addRange(block: ScanBlock, rows: SelectedRows, slot: number, origin: number): void {
+    for (let i = 0; i < this.calls.length; i++) {
+      this.#add(i, slot, this.#input(i, block, rows), origin);
+    }
+  }
+
+  /**
+   * Passes the current range to call `i`. A selector identifies its row by origin and time, so rows
+   * with equal times get distinct origins.
+   */
+  #add(i: number, slot: number, input: Vector, origin: number): void {
+    const range = this.#range;
+    const aggregator = this.aggregators[i]!;
+    if (!this.origins.keepsRows || aggregator.origins === undefined)
+      return aggregator.add(slot, input, range, origin);
+    const { ts, from, to } = range;
+    for (; range.from < to; range.from = range.to) {
+      range.to = range.from + 1;
+      while (range.to < to && ts[range.to] !== ts[range.to - 1]) range.to++;
+      aggregator.add(slot, input, range, this.origins.ofRows(origin, range.from, range.to));
+    }
+    range.from = from;
+  }
+
+  /** Cuts the rows of the range, all of one group, into windows. */
+  #addGroup(block: ScanBlock, rows: SelectedRows, group: number, origin: number): void {
+    if (!this.#hasRowWindows) {
+      this.#addWindows(block, rows, group, origin);
+      return;
+    }
+    const range = this.#range;
+    const windows = (this.#rowWindows[group] ??= rowWindows(this.fragment.window as RowWindow));
+    windows.cut(block, rows, range, (window, from, to) => {
+      if (from >= to) return;
+      const slot = this.slot(group, window);
+      this.#starts = grown(this.#starts, slot + 1, NaN);
+      this.#ends = grown(this.#ends, slot + 1, NaN);
+      if (Number.isNaN(this.#starts[slot])) this.#starts[slot] = range.timeAt(from);
+      this.#ends[slot] = range.timeAt(to - 1);
+      range.from = from;
+      range.to = to;
+      this.#addRange(block, rows, slot, origin);
+    });
+  }
+
+  #addWindows(block: ScanBlock, rows: SelectedRows, group: number, origin: number): void {
+    const windows = this.#windows;
+    if (windows?.overlaps === true) {
+      this.#addOverlapping(windows, block, rows, { group, origin });
+      return;
+    }
+    const stretches = this.#stretches;
+    if (windows === undefined) stretches.take(this.#range, this.slot(group, NO_WINDOW));
+    else stretches.cut(this.#range, windows, this, group);
+    this.#addAllStretches(block, rows, origin);
+  }
+
+  #addAllStretches(block: ScanBlock, rows: SelectedRows, origin: number): void {
+    for (let i = 0; i < this.calls.length; i++)
+      if (rows.selection !== undefined || !this.#addSums(i, block))
+        this.#addStretches(i, this.#input(i, block, rows), origin);
+  }
+
+  #addStretches(i: number, input: Vector, origin: number): void {
+    if (this.aggregators[i]!.addRanges?.(input, this.#stretches) === true) return;
+    const { bounds, slots, count } = this.#stretches;
+    const range = this.#range;
+    const aggregator = this.aggregators[i]!;
+    const { keepsRows } = this.origins;
+    for (let k = 0; k < count; k++) {
+      range.from = bounds[k]!;
+      range.to = bounds[k + 1]!;
+      if (keepsRows) this.#add(i, slots[k]!, input, origin);
+      else aggregator.add(slots[k]!, input, range, origin);
+    }
+  }
+
+  /**
+   * Passes the sums of the stretches to a function that needs only sums, if the block can compute
+   * them. Returns false if the values must be decoded.
+   */
+  #addSums(i: number, block: ScanBlock): boolean {
+    const { bounds, slots, count } = this.#stretches;
+    const aggregator = this.aggregators[i]!;
+    const { input } = this.calls[i]!;
+    if (aggregator.addSum === undefined || block.sums === undefined || input < 0) return false;
+    if (bounds[count]! - bounds[0]! < MIN_SUMMED_ROWS * count) return false;
+    if (this.#sums.length < count) this.#sums = newDoubles(slots.length);
+    if (!block.sums(input, bounds, count, this.#sums)) return false;
+    for (let k = 0; k < count; k++)
+      aggregator.addSum(slots[k]!, this.#sums[k]!, bounds[k + 1]! - bounds[k]!);
+    return true;
+  }
+
+  #addOverlapping(
+    windows: WindowCutter,
+    block: ScanBlock,
+    rows: SelectedRows,
+    { group, origin }: { readonly group: number; readonly origin: number },
+  ): void {
+    const range = this.#range;
+    const end = range.to;
+    let at = range.from;
+    let start = windows.first(range.timeAt(at));
+    while (at < end) {
+      range.from = range.firstAt(start, at, end);
+      range.to = range.firstAt(windows.end(start), range.from, end);
+      if (range.to > range.from) this.#addRange(block, rows, this.slot(group, start), origin);
+      start = windows.next(start);
+      at = range.firstAt(start, at, end);
+      if (at < end && range.timeAt(at) >= windows.end(start)) {
+        start = windows.first(range.timeAt(at));
+      }
+    }
+  }
+
+  /** Adds each run of rows with equal keys to that key's group. */
+  #addByColumn(block: ScanBlock, rows: SelectedRows, group: number, origin: number): void {
+    const { selection, count } = rows;
+    const range = this.#range;
+    const { from, to } = range;
+    const vectors = this.fragment.groupBy.map((key, k) => {
+      if (key.kind !== 'column') return undefined;
+      const vector = block.column(key.index);
+      if (selection === undefined) return vector;
+      return (this.#keyGatherers[k] ??= new Gatherer()).vector(vector, selection, count);
+    });
+    const groups = (rowGroups = grownInts(rowGroups, to));
+    this.groups.groupAll(vectors, from, to, groups, group);
+    if (this.fragment.window === undefined) {
+      this.#stretches.cutByGroup(range, groups, this);
+      return this.#addAllStretches(block, rows, origin);
+    }
+    for (let row = from, end = from; row < to; row = end) {
+      while (end < to && groups[end] === groups[row]) end++;
+      range.from = row;
+      range.to = end;
+      this.#addGroup(block, rows, groups[row]!, origin);
+    }
+  }
+}
+
+/** The group of each row of the block that is being added. */
+let rowGroups = NO_INTS;
+
+/** A table's value for a group key; NULL for a column key. */
+export function valueOfKey(key: GroupKey, table: ScanTable): TagValue {
+  if (key.kind === 'tag') return table.tag(key.colId);
+  return key.kind === 'tbname' ? encoder.encode(table.name) : null;
+}
+
+function edgeOf(calls: readonly FunctionCall[]): AggregateRun['edge'] {
+  if (calls.every(({ name }) => findFunction(name)!.order === 'newest')) return 'newest';
+  return calls.every(({ name }) => findFunction(name)!.order === 'oldest') ? 'oldest' : undefined;
+}
+
+const encoder = new TextEncoder();
+const NO_VECTOR: Vector = { kind: 'f64', data: NO_DOUBLES, nullCount: 0 };
+
+/** The input vector of a call for a block. */
+export function inputOf(call: FunctionCall, block: ScanBlock): Vector {
+  if (call.input === NO_INPUT) return NO_VECTOR;
+  if (call.input === TIME_INPUT) return { kind: 'f64', data: block.ts(), nullCount: 0 };
+  return block.column(call.input);
+}
+
+function statsOf(call: FunctionCall, block: ScanBlock): ColumnStats | undefined {
+  if (call.input === NO_INPUT) return undefined;
+  if (call.input !== TIME_INPUT) return block.stats(call.input);
+  const { tsFirst, tsLast } = block;
+  return { nullCount: 0, sum: NaN, min: tsFirst, max: tsLast, first: tsFirst, last: tsLast };
+}

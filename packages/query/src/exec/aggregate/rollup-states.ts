@@ -1,0 +1,139 @@
+import { timeArithmetic, type TimeArithmetic, type Vector } from '@tdnode/common';
+import type { AggregateFragment, RollupRead, TimeRange } from '@tdnode/contracts';
+import { isNull } from '../../functions/cells.ts';
+import { asNumbers } from '../../functions/ranges.ts';
+import { findFunction } from '../../functions/table.ts';
+import type { WindowCutter } from '../../operators/window-cutter.ts';
+import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
+import type { Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
+
+/** The most windows that are remembered from one table for the next. */
+const KNOWN_WINDOWS_MAX = 100_000;
+/** The window of an aggregate without a window clause. */
+const NO_WINDOW: readonly number[] = [0];
+const UNUSABLE: readonly number[] = [];
+
+/** One window of a rollup, as a fragment sees it. */
+export interface StateWindow {
+  readonly start: number;
+  /** Its last time, and the first after it. */
+  readonly last: number;
+  readonly end: number;
+  /** The starts of the query's windows that contain it. Empty if its states must not be used. */
+  readonly targets: readonly number[];
+  /** The window that was asked for after this one. */
+  successor: StateWindow | undefined;
+}
+
+/** The stored states of one rollup in one vnode, for one fragment. */
+export class RollupStates {
+  readonly times: TimeArithmetic;
+  readonly #fragment: AggregateFragment;
+  readonly #rollup: RollupRead;
+  readonly #scan: Scan;
+  readonly #windows: WindowCutter;
+  readonly #queried: WindowCutter | undefined;
+  readonly #columns: RollupRead['states'][number];
+  readonly #colIds: readonly number[];
+  /** The times of the rows that changed after the states were computed; undefined if unknown. */
+  readonly #changed: readonly TimeRange[] | undefined;
+  readonly #removedBefore: number;
+  readonly #known = new Map<number, StateWindow>();
+  #previous: StateWindow | undefined;
+
+  constructor(fragment: AggregateFragment, rollup: RollupRead, scan: Scan) {
+    const { sourceUid, sourceFrom = -Infinity, window, states, computed } = rollup;
+    this.times = timeArithmetic(window.precision);
+    this.#fragment = fragment;
+    this.#rollup = rollup;
+    this.#scan = scan;
+    this.#windows = windowCutter(window);
+    this.#queried = isIntervalWindow(fragment.window) ? windowCutter(fragment.window) : undefined;
+    this.#columns = [...new Map(states.flat().map((column) => [column.colId, column])).values()];
+    this.#colIds = this.#columns.map(({ colId }) => colId);
+    this.#changed = scan.changedSince?.(sourceUid, computed);
+    this.#removedBefore = Math.max(
+      sourceFrom,
+      scan.retention?.(sourceUid).removedBefore ?? -Infinity,
+    );
+  }
+
+  /** Finds the tables that hold the states of these tables, by the uid of the latter. */
+  tablesOf(sources: readonly ScanTable[]): ReadonlyMap<number, ScanTable> {
+    const { uid, sourceTagId: colId } = this.#rollup;
+    const uids = new Set(sources.map((source) => source.uid));
+    const tables = this.#scan.childTables(uid, [
+      { colId, equal: [...uids], passes: (value) => uids.has(Number(value)) },
+    ]);
+    return new Map(Array.from(tables, (table) => [Number(table.tag(colId)), table]));
+  }
+
+  /** What to read of such a table. */
+  get spec(): Pick<ScanSpec, 'colIds' | 'columns'> {
+    return { colIds: this.#colIds, columns: this.#columns };
+  }
+
+  /** For each call of the fragment, the partial states in a block. */
+  partialsOf(block: ScanBlock): Vector[][] {
+    return this.#fragment.functions.map((call, i) => {
+      const recipe = findFunction(call.name)!.stored!;
+      const stored = this.#rollup.states[i]!.map(({ colId }) =>
+        block.column(this.#colIds.indexOf(colId)),
+      );
+      return recipe.partialOf(stored, block.rows, call);
+    });
+  }
+
+  /** For each state of a block, 1 if its window has a value for some call. */
+  withValues(block: ScanBlock): Uint8Array {
+    const marks = new Uint8Array(block.rows);
+    for (const [i, { name }] of this.#fragment.functions.entries()) {
+      const isCount = findFunction(name)!.stored!.needs[0] === 'count';
+      const first = block.column(this.#colIds.indexOf(this.#rollup.states[i]![0]!.colId));
+      const counts = isCount ? asNumbers(first, 0, block.rows) : undefined;
+      for (let row = 0; row < block.rows; row++)
+        if (counts === undefined ? !isNull(first, row) : counts[row]! > 0) marks[row] = 1;
+    }
+    return marks;
+  }
+
+  /** The window that begins at `start`. Most tables have the same windows, in the same order. */
+  windowAt(start: number): StateWindow {
+    const previous = this.#previous;
+    let window = previous?.successor;
+    if (window?.start !== start) window = this.#known.get(start) ?? this.#newWindow(start);
+    if (previous !== undefined) previous.successor = window;
+    this.#previous = window;
+    return window;
+  }
+
+  #newWindow(start: number): StateWindow {
+    const end = this.#windows.end(start);
+    const targets = this.#isUsable(start, end) ? this.#targetsOf(start, end) : UNUSABLE;
+    const window = { start, last: this.times.add(end, -1), end, targets, successor: undefined };
+    if (this.#known.size === KNOWN_WINDOWS_MAX) this.#known.clear();
+    this.#known.set(start, window);
+    return window;
+  }
+
+  #isUsable(start: number, end: number): boolean {
+    // Its raw rows are gone, so the state is all that is known of it.
+    if (start < this.#removedBefore) return true;
+    const { computed } = this.#rollup;
+    if (computed === undefined || this.#changed === undefined) return false;
+    return (
+      start < computed.before && !this.#changed.some(({ from, to }) => from < end && to >= start)
+    );
+  }
+
+  #targetsOf(start: number, end: number): readonly number[] {
+    const queried = this.#queried;
+    if (queried === undefined) return NO_WINDOW;
+    const targets: number[] = [];
+    for (let target = queried.first(start); target < end; target = queried.next(target)) {
+      if (target > start || queried.end(target) < end) return UNUSABLE;
+      targets.push(target);
+    }
+    return targets;
+  }
+}

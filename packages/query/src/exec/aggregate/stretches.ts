@@ -1,0 +1,92 @@
+import { grownInts, type SlotRanges } from '../../functions/aggregator.ts';
+import { NO_DOUBLES, newInts } from '../../functions/short-arrays.ts';
+import type { WindowCutter } from '../../operators/window-cutter.ts';
+import type { BlockRange } from '../scan/block-range.ts';
+
+/** Maps a group and a window start to a slot. */
+interface Slots {
+  slot(group: number, start: number): number;
+  /** As in `Groups`. */
+  appendSlots(slot: number, step: number, count: number): boolean;
+  /** The slot of a group without windows. */
+  onlySlot(group: number): number;
+}
+
+/**
+ * The rows of a block, cut into stretches: consecutive ranges that each belong to one slot. The
+ * arrays are reused for the next block.
+ */
+export class Stretches implements SlotRanges {
+  /** The k-th stretch is `[bounds[k], bounds[k + 1])`. */
+  bounds = newInts(64);
+  slots = newInts(64);
+  count = 0;
+  /** Views of `bounds`, as functions take them. */
+  from = this.bounds;
+  to = this.bounds.subarray(1);
+
+  /** Makes the whole range a single stretch. */
+  take(range: BlockRange, slot: number): void {
+    this.bounds[0] = range.from;
+    this.count = 0;
+    this.#add(range.to, slot);
+  }
+
+  /** Cuts the range into windows that do not overlap. */
+  cut(range: BlockRange, windows: WindowCutter, slots: Slots, group: number): void {
+    const end = range.to;
+    let from = range.from;
+    let start = windows.first(range.timeAt(from));
+    this.bounds[0] = from;
+    this.count = 0;
+    const { step = NaN } = windows;
+    const rows = step / range.stride;
+    if (Number.isInteger(rows) && Number.isInteger(range.stride) && rows < end) {
+      // Every window but the first and the last has the same number of rows.
+      let to = range.firstAt(start + step, from, end);
+      let slot = slots.slot(group, start);
+      // A group's first table makes all its windows, and needs no look-ups.
+      if (slots.appendSlots(slot, step, Math.ceil((end - to) / rows))) {
+        for (; to < end; to += rows | 0) this.#add(to, slot++);
+        return this.#add(end, slot);
+      }
+      for (; to < end; to += rows | 0, start += step) this.#add(to, slots.slot(group, start));
+      return this.#add(end, slots.slot(group, start));
+    }
+    const ts = range.stride === 0 ? range.ts : NO_DOUBLES;
+    for (let length = 1; ;) {
+      // A window usually has as many rows as the one before it.
+      const limit = windows.end(start);
+      let to = from + length;
+      if (to >= end || to >= ts.length || ts[to]! < limit || ts[to - 1]! >= limit)
+        to = range.firstAt(limit, from, end);
+      length = Math.max(1, to - from);
+      this.#add(to, slots.slot(group, start));
+      if (to === end) return;
+      from = to;
+      start = windows.next(start);
+      const time = range.timeAt(from);
+      if (time >= windows.end(start)) start = windows.first(time);
+    }
+  }
+
+  /** Cuts the range into runs of one group, without windows. `groups` has the group of each row. */
+  cutByGroup({ from, to }: BlockRange, groups: Int32Array, slots: Slots): void {
+    this.bounds[0] = from;
+    this.count = 0;
+    for (let row = from + 1; row <= to; row++)
+      if (row === to || groups[row] !== groups[row - 1])
+        this.#add(row, slots.onlySlot(groups[row - 1]!));
+  }
+
+  #add(to: number, slot: number): void {
+    if (this.count + 1 === this.bounds.length) {
+      this.bounds = grownInts(this.bounds, this.count + 2);
+      this.slots = grownInts(this.slots, this.count + 2);
+      this.from = this.bounds;
+      this.to = this.bounds.subarray(1);
+    }
+    this.slots[this.count++] = slot;
+    this.bounds[this.count] = to;
+  }
+}

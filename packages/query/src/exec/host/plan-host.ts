@@ -1,0 +1,34 @@
+/** The interface between a running plan and its thread. */
+import type { Account, ScratchFile } from '@tdnode/common';
+import type { PlanTarget } from '../../physical/nodes.ts';
+import type { QueryMemory } from './query-memory.ts';
+
+/** For `PlanHost.expect`, this much counted work is like one row. */
+export const UNITS_PER_ROW = 64;
+
+/** The host as operators see it, with the query's memory. */
+export interface RunningHost extends PlanHost {
+  readonly memory: QueryMemory;
+}
+
+/** The services that `runPlan` needs. */
+export interface PlanHost {
+  /** Starts a fragment in its vnode. */
+  readonly open: (target: PlanTarget) => AsyncIterable<Uint8Array>;
+  /** Yields to other work. Called after about every millisecond of work; see `yieldToEventLoop`. */
+  readonly pause: (iterationsAfter?: number) => Promise<void>;
+  /**
+   * Whether it is time to pause. Checked every few dozen rows, so that code which V8 has not
+   * optimized yet, and is twenty times slower, does not block the thread.
+   */
+  readonly isDue: () => boolean;
+  /** Pays for the plan's memory. If omitted, only the plan's own budget applies. */
+  readonly account?: Account;
+  /** Creates a file to which a sort can spill. If omitted, nothing spills. */
+  readonly newFile?: () => ScratchFile;
+  /**
+   * Called before this many rows are produced or sorted in one step. The host may throw, to run the
+   * plan on another thread.
+   */
+  readonly expect?: (rows: number) => void;
+}

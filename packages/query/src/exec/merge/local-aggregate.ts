@@ -1,0 +1,103 @@
+/**
+ * Runs an aggregate's fragment at the coordinator. It yields partial states as a vnode would, so
+ * the same merge applies.
+ */
+import { batchBytes, type Batch, type Precision } from '@tdnode/common';
+import { needsWholeSeries } from '../../functions/consecutive.ts';
+import { isSameRow } from '../../operators/vectors.ts';
+import type { Aggregate } from '../../physical/nodes.ts';
+import { PartitionScan } from './partition-scan.ts';
+import { arrange, partitionsOf, PIECE_ROWS } from '../rows/partitions.ts';
+import type { Partitions } from '../rows/partitions.ts';
+import type { RunningHost } from '../host/plan-host.ts';
+import { runFragment } from '../fragment/run-fragment.ts';
+import { timesOf } from '../rows/time-order.ts';
+
+/** The share of the query's budget for rows that wait. The merge of their states needs the rest. */
+const SHARE_OF_PIECE = 1 / 8;
+
+/** The partial states of an aggregate over the rows of its input. */
+export async function* localPartials(
+  node: Aggregate,
+  input: AsyncIterable<Batch>,
+  precision: Precision,
+  host: RunningHost,
+): AsyncGenerator<Uint8Array> {
+  const { fragment, partitioning, time } = node;
+  const numbering = new RowNumbering();
+  const pieces =
+    partitioning === undefined
+      ? piecesOf(node, input, host)
+      : partitionsOf(input, node.input.columns, partitioning, host);
+  for await (const { rows, bounds } of pieces) {
+    if (node.series.length > 0) requireOneSeries(rows, bounds, node.series);
+    const times =
+      time === undefined
+        ? numbering.next(rows.rows)
+        : timesOf(rows.columns[time]!, rows.rows, precision);
+    for (const bytes of runFragment(
+      fragment,
+      new PartitionScan(rows, bounds, times),
+      host.memory.account,
+    )) {
+      if (bytes === undefined) await host.pause();
+      else yield bytes;
+    }
+  }
+}
+
+function requireOneSeries(rows: Batch, bounds: Uint32Array, series: readonly number[]): void {
+  const vectors = series.map((at) => rows.columns[at]!);
+  for (let partition = 1; partition < bounds.length; partition++)
+    for (let row = bounds[partition - 1]! + 1; row < bounds[partition]!; row++)
+      if (!isSameRow(vectors, row - 1, row)) throw needsWholeSeries();
+}
+
+/** Row numbers that substitute for timestamps if the input has none. */
+class RowNumbering {
+  #numbers = new Float64Array(0);
+  #given = 0;
+
+  /** The numbers of the next rows, valid until the next call. */
+  next(count: number): Float64Array {
+    if (this.#numbers.length < count) this.#numbers = new Float64Array(count);
+    const [numbers, first] = [this.#numbers, this.#given];
+    for (let i = 0; i < count; i++) numbers[i] = first + i;
+    this.#given += count;
+    return numbers.subarray(0, count);
+  }
+}
+
+/**
+ * Splits the input into pieces that each act as one table, sorted by time if the aggregate needs
+ * it.
+ */
+async function* piecesOf(
+  { input: { columns }, time }: Aggregate,
+  input: AsyncIterable<Batch>,
+  host: RunningHost,
+): AsyncGenerator<Partitions> {
+  const partitioning = {
+    keys: [],
+    order: time === undefined ? [] : [{ column: time, descending: false }],
+  };
+  const claim = host.memory.claim();
+  const held: Batch[] = [];
+  let [rows, bytes] = [0, 0];
+  for await (const batch of input) {
+    held.push(batch);
+    rows += batch.rows;
+    bytes += 2 * batchBytes(batch);
+    if (
+      rows < PIECE_ROWS &&
+      bytes <= host.memory.budgetBytes * SHARE_OF_PIECE &&
+      claim.trySet(bytes)
+    )
+      continue;
+    yield await arrange(held, columns, partitioning, host);
+    [rows, bytes] = [0, 0];
+    claim.set(0);
+  }
+  if (rows > 0) yield await arrange(held, columns, partitioning, host);
+  claim.set(0);
+}

@@ -1,0 +1,278 @@
+import {
+  batchRows,
+  isStringType,
+  rowBytes,
+  type Batch,
+  type Claim,
+  type TagValue,
+  type Vector,
+} from '@tdnode/common';
+import { grown, grownInts, grownLength } from '../../functions/aggregator.ts';
+import type { Aggregator } from '../../functions/aggregator.ts';
+import { valueOf } from '../../functions/cells.ts';
+import { findFunction } from '../../functions/table.ts';
+import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
+import type { AggregateMerge, AggregateShape } from '../../physical/nodes.ts';
+import type { PlanColumn } from '../../types/metadata.ts';
+import { Groups } from '../rows/groups.ts';
+import type { GroupedSlots } from '../rows/groups.ts';
+import type { QueryMemory } from '../host/query-memory.ts';
+import { OutputSource } from './output-source.ts';
+import type { SlotStates } from '../aggregate/partials.ts';
+
+/** Estimated size of one function's state and result for one slot. */
+const STATE_BYTES = 32;
+/** Estimated size of one companion value. */
+const COMPANION_BYTES = 64;
+/** Bytes per slot needed to order the result. */
+const ORDER_BYTES = 24;
+/** Rows merged, and slots output, between two yield points. */
+export const ROWS_PER_STEP = 64;
+const SLOTS_PER_STEP = 256;
+
+/** The group of each row of the batch that is being merged. */
+let rowGroups: Int32Array = new Int32Array(0);
+
+/**
+ * Merges the partial states of aggregate fragments and produces the result rows, ordered by group
+ * and then by window.
+ */
+export class AggregateMerger implements SlotStates {
+  readonly #shape: AggregateShape;
+  readonly #merge: AggregateMerge;
+  readonly groups: Groups;
+  readonly aggregators: readonly Aggregator[];
+  readonly #partialAt: readonly number[];
+  readonly #companionAt: number;
+  /** Companion values by origin. Origin -1 has none. */
+  readonly #companions: TagValue[][] = [];
+  readonly #claim: Claim;
+  /** For data-dependent windows: the start and end of each slot. */
+  readonly #bounds: { starts: Float64Array; ends: Float64Array } | undefined;
+  #grownSlots = 0;
+
+  constructor(merge: AggregateMerge, memory: QueryMemory) {
+    const { shape } = merge;
+    this.#claim = memory.claim();
+    this.#shape = shape;
+    this.#merge = merge;
+    this.groups = new Groups(shape.groupBy.length);
+    const hasBounds = shape.window !== undefined && !isIntervalWindow(shape.window);
+    this.#bounds = hasBounds
+      ? { starts: new Float64Array(0), ends: new Float64Array(0) }
+      : undefined;
+    let at = shape.groupBy.length + (hasBounds ? 3 : shape.window === undefined ? 0 : 1);
+    const partialAt: number[] = [];
+    this.aggregators = shape.functions.map((call) => {
+      const definition = findFunction(call.name)!;
+      partialAt.push(at);
+      at += definition.partialColumns;
+      return definition.create(call);
+    });
+    this.#partialAt = partialAt;
+    this.#companionAt = at;
+  }
+
+  /**
+   * Merges a batch of partial states. At each yield point, yields the number of rows merged since
+   * the last one. The caller must then `charge` or `reserve` memory.
+   */
+  *add(batch: Batch): Generator<number> {
+    const keys = this.#shape.groupBy.length;
+    const states = this.aggregators.map((_, i) =>
+      batch.columns.slice(this.#partialAt[i], this.#partialAt[i + 1] ?? this.#companionAt),
+    );
+    const starts = batch.columns[keys];
+    const windows =
+      this.#shape.window !== undefined && starts?.kind === 'f64' ? starts.data : undefined;
+    for (let from = 0; from < batch.rows; from += ROWS_PER_STEP) {
+      if (from > 0) yield ROWS_PER_STEP;
+      this.#addRows(batch, states, windows, from);
+    }
+    yield batch.rows % ROWS_PER_STEP || ROWS_PER_STEP;
+  }
+
+  /** Claims and returns the memory that the states take. Throws TaosError if it is refused. */
+  charge(): number {
+    this.#claim.set(this.#slotBytes + this.#heldBytes);
+    return this.#claim.bytes;
+  }
+
+  /**
+   * Claims the memory to merge another batch. Returns false if that is refused, or if the slots
+   * would take more than `maxBytes`.
+   */
+  reserve(maxBytes: number): boolean {
+    const bytes = this.groups.bytesToGrow(this.#stateBytes);
+    return bytes <= maxBytes && this.#claim.trySet(bytes + this.#heldBytes);
+  }
+
+  /** Gives back the memory. The merger must not be used afterwards. */
+  release(): void {
+    this.#claim.set(0);
+  }
+
+  boundsOf(slot: number): readonly [start: number, end: number] {
+    return [this.#bounds!.starts[slot]!, this.#bounds!.ends[slot]!];
+  }
+
+  companion(index: number, origin: number): TagValue {
+    return this.#companions[origin]?.[index] ?? null;
+  }
+
+  get #stateBytes(): number {
+    return this.aggregators.length * STATE_BYTES + ORDER_BYTES;
+  }
+
+  get #slotBytes(): number {
+    return this.groups.byteSize + this.#grownSlots * this.#stateBytes;
+  }
+
+  /** A string of the result is a key or a retained value, so those tell how long the rows are. */
+  #batchRows(columns: readonly PlanColumn[]): number {
+    const declared = rowBytes(columns.filter(({ type }) => isStringType(type)));
+    if (declared === 0) return batchRows(columns.length);
+    const { slots, count, textBytes } = this.groups;
+    return batchRows(
+      columns.length,
+      Math.min(declared, this.#heldBytes / slots + textBytes / count),
+    );
+  }
+
+  /** Bytes of the values that are retained beyond the fixed state per slot. */
+  get #heldBytes(): number {
+    let bytes = this.#companions.length * this.#shape.companions.length * COMPANION_BYTES;
+    for (const aggregator of this.aggregators) bytes += aggregator.heldBytes?.() ?? 0;
+    return bytes;
+  }
+
+  #addRows(
+    batch: Batch,
+    states: readonly Vector[][],
+    windows: Float64Array | undefined,
+    from: number,
+  ): void {
+    const to = Math.min(batch.rows, from + ROWS_PER_STEP);
+    const groups = (rowGroups = grownInts(rowGroups, to));
+    this.groups.groupAll(batch.columns.slice(0, this.#shape.groupBy.length), from, to, groups);
+    for (let row = from; row < to; row++) {
+      const slot = this.#slot(groups[row]!, windows?.[row] ?? 0);
+      if (this.#bounds !== undefined) this.#setBounds(this.#bounds, batch, slot, row);
+      this.#addRow(batch, states, slot, row);
+    }
+  }
+
+  #setBounds(
+    bounds: { starts: Float64Array; ends: Float64Array },
+    { columns }: Batch,
+    slot: number,
+    row: number,
+  ): void {
+    const at = this.#shape.groupBy.length + 1;
+    bounds.starts = grown(bounds.starts, slot + 1, NaN);
+    // A window that is sent in pieces starts with the first and ends with the last.
+    if (Number.isNaN(bounds.starts[slot]))
+      bounds.starts[slot] = Number(valueOf(columns[at]!, row) ?? NaN);
+    (bounds.ends = grown(bounds.ends, slot + 1, NaN))[slot] = Number(
+      valueOf(columns[at + 1]!, row) ?? NaN,
+    );
+  }
+
+  #addRow(batch: Batch, states: readonly Vector[][], slot: number, row: number): void {
+    const origin = this.#companions.length;
+    for (let i = 0; i < states.length; i++) {
+      const isTaken = this.aggregators[i]!.merge(slot, states[i]!, row, origin);
+      if (!isTaken || i !== this.#shape.companionOf || this.#shape.companions.length === 0)
+        continue;
+      this.#companions.push(
+        this.#shape.companions.map((_, c) =>
+          copyOf(valueOf(batch.columns[this.#companionAt + c]!, row)),
+        ),
+      );
+    }
+  }
+
+  #slot(group: number, window: number): number {
+    const slot = this.groups.slot(group, window);
+    if (slot >= this.#grownSlots) {
+      this.#grownSlots = grownLength(this.#grownSlots, slot + 1);
+      if (this.#slotBytes > this.#claim.bytes) this.#claim.set(this.#slotBytes);
+      for (const aggregator of this.aggregators) aggregator.grow(this.#grownSlots);
+    }
+    return slot;
+  }
+
+  /** Yields the result's batches, and undefined at yield points. */
+  *finish(columns: readonly PlanColumn[]): Generator<Batch | undefined> {
+    const { groupBy, window } = this.#shape;
+    // Without keys and windows there is one group, even if it has no rows.
+    if (groupBy.length === 0 && window === undefined && !this.#merge.dropsEmptyRows)
+      this.#slot(this.groups.group([]), 0);
+    const slots = this.groups.slots;
+    if (slots === 0) return;
+    const isLong = slots > ROWS_PER_STEP;
+    this.charge();
+    const grouped = this.groups.grouped();
+    if (isLong) yield undefined;
+    this.#linkWindows(grouped);
+    for (const aggregator of this.aggregators) aggregator.settle?.();
+    if (isLong) yield undefined;
+    const source = new OutputSource(this.aggregators, this.groups, this.#companions, {
+      slots,
+      companionOf: this.#shape.companionOf,
+      window,
+      bounds: this.#bounds,
+    });
+    if (isLong) yield undefined;
+    const { outputs, order, dropsEmptyRows } = this.#merge;
+    const size = this.#batchRows(columns);
+    const take = (rows: readonly number[]): Batch => {
+      const numbers = new Uint32Array(rows);
+      return {
+        rows: rows.length,
+        columns: outputs.map((output, i) => source.column(output, columns[i]!, numbers)),
+      };
+    };
+    const numbers = order.groups === 'appearance' ? undefined : yield* this.groups.ordered();
+    if (order.groups === 'descending') numbers?.reverse();
+    const waiting: number[] = [];
+    for (let i = 0, visited = 0; i < this.groups.count; i++) {
+      const group = numbers?.[i] ?? i;
+      const from = grouped.starts[group]!;
+      const to = grouped.starts[group + 1]!;
+      for (let at = from; at < to; at++) {
+        if (++visited % SLOTS_PER_STEP === 0) yield undefined;
+        const slot = grouped.slots[order.windowsDescending ? to - 1 - (at - from) : at]!;
+        if (Number.isNaN(this.#bounds?.ends[slot])) continue;
+        if (!dropsEmptyRows || this.#hasResult(slot)) source.pushRows(slot, order, waiting);
+        while (waiting.length >= size) yield take(waiting.splice(0, size));
+      }
+    }
+    if (waiting.length > 0) yield take(waiting);
+  }
+
+  /** Passes each group's windows, in order, to the functions that depend on adjacent windows. */
+  #linkWindows({ starts, slots }: GroupedSlots): void {
+    const { window } = this.#shape;
+    const linked = this.aggregators.filter((aggregator) => aggregator.link !== undefined);
+    if (linked.length === 0 || !isIntervalWindow(window)) return;
+    const windows = windowCutter(window);
+    if (windows.overlaps) return;
+    const { slotWindow } = this.groups;
+    for (let group = 0; group < this.groups.count; group++) {
+      const ordered = [...slots.subarray(starts[group], starts[group + 1])];
+      for (const aggregator of linked) {
+        aggregator.link?.(ordered, (slot) => [slotWindow[slot]!, windows.end(slotWindow[slot]!)]);
+      }
+    }
+  }
+
+  #hasResult(slot: number): boolean {
+    for (const aggregator of this.aggregators) if (aggregator.hasResult(slot)) return true;
+    return false;
+  }
+}
+
+function copyOf(value: TagValue): TagValue {
+  return value instanceof Uint8Array ? value.slice() : value;
+}

@@ -1,0 +1,250 @@
+/**
+ * Turns the partial states that an aggregate's fragments send into its result.
+ *
+ * The states are merged in memory if they fit. Otherwise they are brought into the order of the
+ * result, and merged a few slots at a time. Fragments may send them in that order; others go through
+ * a sort, which spills to disk. The large sets of distinct aggregates go to disk first.
+ */
+import { MAX_BATCH_ROWS, batchRows, decodeBatch, type Batch } from '@tdnode/common';
+import { Distinct } from '../../functions/distinct.ts';
+import { findFunction } from '../../functions/table.ts';
+import { sliceBatch } from '../../operators/vectors.ts';
+import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
+import type { AggregateMerge } from '../../physical/nodes.ts';
+import { mergeInOrder } from '../../sort/merge-in-order.ts';
+import { RowOrder } from '../../sort/row-order.ts';
+import type { PlanColumn } from '../../types/metadata.ts';
+import { AggregateMerger, ROWS_PER_STEP } from './merge-aggregate.ts';
+import { resultOfOneBatch } from './one-batch.ts';
+import { partialBatches } from '../aggregate/partials.ts';
+import type { RunningHost } from '../host/plan-host.ts';
+import { partialTypes, slotKeys, sortPartials } from './sort-partials.ts';
+import { SpilledSets } from '../rows/spilled-sets.ts';
+
+/** The share of the query's budget that slots may take before they spill. Other operators need memory too. */
+const SHARE_IN_MEMORY = 3 / 4;
+/** The slots, and the share of the budget, at which ordered states are turned into results. */
+const SLOTS_AT_ONCE = 8192;
+const SHARE_AT_ONCE = 1 / 8;
+/** Merging a batch cannot be interrupted to spill, so it has at most one row for this much of the budget. */
+const BUDGET_BYTES_PER_ROW = 2048;
+
+type Host = Omit<RunningHost, 'open'>;
+type Stream = AsyncIterator<Uint8Array>;
+type Step = IteratorResult<Uint8Array>;
+
+/** `started` has the first step of each stream. */
+export async function* mergePartials(
+  merge: AggregateMerge,
+  columns: readonly PlanColumn[],
+  streams: readonly Stream[],
+  started: readonly Promise<Step>[],
+  host: Host,
+): AsyncGenerator<Batch> {
+  const ordered: Source[] = [];
+  const others: Source[] = [];
+  for (const [i, stream] of streams.entries()) {
+    const first = await started[i]!;
+    if (first.done === true) continue;
+    const batch = decodeBatch(first.value);
+    const second = batch.rows === 0 || streams.length === 1 ? await stream.next() : undefined;
+    const direct = second?.done === true ? resultOfOneBatch(merge, first.value) : undefined;
+    if (direct !== undefined) return yield* direct;
+    const read = second?.done === false ? [batch, decodeBatch(second.value)] : [batch];
+    if (batch.rows === 0) ordered.push({ read: read.slice(1), stream });
+    else others.push({ read, stream });
+  }
+  const merging = new Merging(merge, columns, host);
+  try {
+    if (ordered.length === 0) yield* merging.ofAny(batchesOf(others));
+    else yield* merging.ofOrdered(inOrder(ordered, others, merge, host));
+  } finally {
+    merging.close();
+  }
+}
+
+/** The states of all sources in the order of the result, which those of `ordered` have already. */
+async function* inOrder(
+  ordered: readonly Source[],
+  others: readonly Source[],
+  merge: AggregateMerge,
+  host: Host,
+): AsyncGenerator<Batch> {
+  // So many results are not for the thread that serves requests.
+  host.expect?.(Infinity);
+  const types = partialTypes(merge.shape, ordered[0]!.read[0]!);
+  const sources = ordered.map((source) => batchesOf([source]));
+  if (others.length > 0) sources.push(sortPartials(batchesOf(others), merge, types, host));
+  const output = { types, size: batchRows(types.length), pause: host.pause };
+  try {
+    yield* sources.length === 1
+      ? sources[0]!
+      : mergeInOrder(sources, new RowOrder(slotKeys(merge)), output);
+  } finally {
+    for (const source of sources) void source.return(undefined);
+  }
+}
+
+/** A stream, and the batches that have been read from it already. */
+interface Source {
+  readonly read: Batch[];
+  readonly stream: Stream;
+}
+
+async function* batchesOf(sources: readonly Source[]): AsyncGenerator<Batch> {
+  for (const { read, stream } of sources) {
+    for (let batch = read.shift(); batch !== undefined; batch = read.shift()) yield batch;
+    for (let step = await stream.next(); step.done !== true; step = await stream.next())
+      yield decodeBatch(step.value);
+  }
+}
+
+async function* sliced(batches: AsyncIterable<Batch>, rows: number): AsyncGenerator<Batch> {
+  for await (const batch of batches)
+    for (let from = 0; from < batch.rows; from += rows)
+      yield sliceBatch(batch, from, Math.min(batch.rows, from + rows));
+}
+
+class Merging {
+  readonly #merge: AggregateMerge;
+  readonly #columns: readonly PlanColumn[];
+  readonly #host: Host;
+  #merger: AggregateMerger;
+  #sets: SpilledSets | undefined;
+  /** Rows merged since the last pause. */
+  #rows = 0;
+
+  constructor(merge: AggregateMerge, columns: readonly PlanColumn[], host: Host) {
+    this.#merge = merge;
+    this.#columns = columns;
+    this.#host = host;
+    this.#merger = new AggregateMerger(merge, host.memory);
+  }
+
+  close(): void {
+    this.#sets?.close();
+  }
+
+  /** The result of states in any order. */
+  async *ofAny(input: AsyncGenerator<Batch>): AsyncGenerator<Batch> {
+    const host = this.#host;
+    const partials = this.#withinBudget(input);
+    for await (const batch of partials) {
+      await this.#add(batch);
+      if (this.#merger.reserve(host.memory.budgetBytes * SHARE_IN_MEMORY)) continue;
+      // Only another thread may have the disk.
+      host.expect?.(Infinity);
+      if (this.#spillSets() && this.#merger.reserve(host.memory.budgetBytes * SHARE_IN_MEMORY))
+        continue;
+      if (host.newFile === undefined || this.#merger.groups.slots < 2) this.#merger.charge();
+      else {
+        const types = partialTypes(this.#merge.shape, batch);
+        return yield* this.ofOrdered(
+          sortPartials(this.#spilled(partials), this.#merge, types, host),
+        );
+      }
+    }
+    yield* this.#results();
+  }
+
+  /** The result of states that are in its order. */
+  async *ofOrdered(partials: AsyncIterable<Batch>): AsyncGenerator<Batch> {
+    const keys = slotKeys(this.#merge);
+    const together = new RowOrder(
+      linksWindows(this.#merge) ? keys.slice(0, this.#merge.shape.groupBy.length) : keys,
+    );
+    const maxBytes = this.#host.memory.budgetBytes * SHARE_AT_ONCE;
+    let last: Batch | undefined;
+    let isFull = false;
+    for await (const batch of this.#withinBudget(partials)) {
+      let cut = 0;
+      if (isFull) {
+        while (cut < batch.rows && !together.startsRun(last, batch, cut)) cut++;
+        if (cut > 0) await this.#add(sliceBatch(batch, 0, cut));
+        if (cut < batch.rows) {
+          yield* this.#results();
+          this.#restart();
+        }
+      }
+      if (cut < batch.rows) await this.#add(sliceBatch(batch, cut, batch.rows));
+      last = batch;
+      if (this.#distinct.length > 0 && !this.#merger.reserve(Infinity)) this.#spillSets();
+      isFull = this.#merger.charge() > maxBytes || this.#merger.groups.slots >= SLOTS_AT_ONCE;
+    }
+    yield* this.#results();
+  }
+
+  #withinBudget(partials: AsyncIterable<Batch>): AsyncIterable<Batch> {
+    const rows = Math.ceil(this.#host.memory.budgetBytes / BUDGET_BYTES_PER_ROW);
+    return rows < MAX_BATCH_ROWS ? sliced(partials, Math.max(1, rows)) : partials;
+  }
+
+  async #add(batch: Batch): Promise<void> {
+    const { isDue, pause } = this.#host;
+    for (const added of this.#merger.add(batch)) {
+      this.#rows += added;
+      if (this.#rows < ROWS_PER_STEP || !isDue()) continue;
+      this.#rows = 0;
+      await pause();
+    }
+    if (this.#distinct.some(({ isFull }) => isFull)) this.#spillSets();
+  }
+
+  get #distinct(): Distinct[] {
+    return this.#merger.aggregators.filter((aggregator) => aggregator instanceof Distinct);
+  }
+
+  /** Moves large sets to disk. Returns whether that was most of the sets, so that the slots may stay. */
+  #spillSets(): boolean {
+    if (this.#host.newFile === undefined) return false;
+    this.#sets ??= new SpilledSets(this.#host);
+    const freed = this.#sets.spill(this.#distinct);
+    return freed > this.#distinct.reduce((sum, aggregator) => sum + aggregator.heldBytes(), 0);
+  }
+
+  /** Yields the results of the states that have been merged, and gives back their memory. */
+  async *#results(): AsyncGenerator<Batch> {
+    const { isDue, pause } = this.#host;
+    if (this.#distinct.some(({ parts }) => parts.size > 0)) {
+      // The sort of the spilled values needs the memory of the others.
+      this.#spillSets();
+      this.#merger.charge();
+      await this.#sets!.finish(this.#distinct);
+    }
+    for (const batch of this.#merger.finish(this.#columns))
+      if (batch !== undefined) yield batch;
+      else if (isDue()) await pause();
+    this.#merger.release();
+  }
+
+  /** Yields and forgets the states that have been merged, and then yields the remaining ones. */
+  async *#spilled(rest: AsyncIterable<Batch>): AsyncGenerator<Batch> {
+    yield* this.#takeStates();
+    if (this.#sets!.isEmpty) return yield* rest;
+    // A state with a large set would be too long a row for the sort.
+    for await (const batch of rest) {
+      await this.#add(batch);
+      this.#spillSets();
+      yield* this.#takeStates();
+    }
+  }
+
+  *#takeStates(): Generator<Batch> {
+    yield* partialBatches(this.#merger, this.#merge.shape, true);
+    this.#restart();
+  }
+
+  #restart(): void {
+    this.#merger.release();
+    this.#merger = new AggregateMerger(this.#merge, this.#host.memory);
+  }
+}
+
+/** Whether the result of a window depends on the other windows of its group. */
+function linksWindows({ shape: { window, functions } }: AggregateMerge): boolean {
+  return (
+    isIntervalWindow(window) &&
+    !windowCutter(window).overlaps &&
+    functions.some((call) => findFunction(call.name)!.create(call).link !== undefined)
+  );
+}

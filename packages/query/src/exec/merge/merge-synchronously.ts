@@ -1,0 +1,114 @@
+/**
+ * The synchronous fast path of the coordinator, for short queries whose fragments have all finished
+ * with little output. Most dashboard queries qualify, and pulling their single batch through
+ * asynchronous generators would cost more than computing it.
+ */
+import { Account, assert, decodeBatch, decodeOwnBatch, workDone, type Batch } from '@tdnode/common';
+import type { Gather, PhysicalNode, QueryPlan } from '../../physical/nodes.ts';
+import { fillRows } from '../operators/fill.ts';
+import { AggregateMerger } from './merge-aggregate.ts';
+import { valueBatches } from './merge-results.ts';
+import { resultOfOneBatch } from './one-batch.ts';
+import { QueryMemory } from '../host/query-memory.ts';
+import { rowStepOf } from '../rows/row-steps.ts';
+import { withTicks } from '../rows/result-ticks.ts';
+
+/**
+ * The input size that can be merged or processed in a few ms, even by code that V8 has not
+ * optimized yet.
+ */
+const MAX_INPUT_BYTES = 64 * 1024;
+/** The most filled windows or literal rows that this path handles. */
+const MAX_ROWS = 2048;
+/** The most work that its expressions may count. */
+const MAX_UNITS = 500_000;
+
+type Parts = readonly (readonly Uint8Array[])[];
+
+/** Whether the plan's operators allow `mergeSynchronously`, provided that the input is small. */
+export function canMergeSynchronously({ root }: QueryPlan): boolean {
+  let node = root;
+  while (
+    node.kind === 'filter' ||
+    node.kind === 'project' ||
+    node.kind === 'limit' ||
+    node.kind === 'fill'
+  )
+    node = node.input;
+  return node.kind === 'values'
+    ? node.rows.length <= MAX_ROWS
+    : node.kind === 'gather' && node.merge.kind !== 'ordered';
+}
+
+/**
+ * Computes the result. `parts[i]` has all batches of the plan's target `i`. Returns undefined if
+ * that would block the thread for too long.
+ */
+export function mergeSynchronously(
+  plan: QueryPlan,
+  parts: Parts,
+  account = new Account(),
+): readonly Batch[] | undefined {
+  const memory = new QueryMemory(plan.memoryBudgetBytes, account);
+  const workBefore = workDone();
+  const rowsOf = (node: PhysicalNode, isProcessed: boolean): readonly Batch[] => {
+    if (node.kind === 'values') return valueBatches(node);
+    if (node.kind === 'fill')
+      return [...fillRows(node, rowsOf(node.input, true), memory, checkRowCount)];
+    if (node.kind === 'gather') {
+      const batches = gathered(node, parts, memory, isProcessed);
+      return plan.precision === 'ns'
+        ? batches.map((batch) => withTicks(batch, node.columns))
+        : batches;
+    }
+    assert(
+      node.kind === 'filter' || node.kind === 'project' || node.kind === 'limit',
+      'no other operator runs in one go',
+    );
+    const step = rowStepOf(node, memory);
+    const results: Batch[] = [];
+    for (const batch of rowsOf(node.input, isProcessed || node.kind !== 'limit'))
+      for (const result of step.isDone ? [] : step.apply(batch)) {
+        if (workDone() - workBefore > MAX_UNITS) throw new InputTooLarge();
+        if (result.rows > 0) results.push(result);
+      }
+    return results;
+  };
+  try {
+    return rowsOf(plan.root, false);
+  } catch (error) {
+    if (error instanceof InputTooLarge) return undefined;
+    throw error;
+  } finally {
+    memory.release();
+  }
+}
+
+function gathered(
+  { merge, columns }: Gather,
+  parts: Parts,
+  memory: QueryMemory,
+  isProcessed: boolean,
+): readonly Batch[] {
+  const all = parts.length === 1 ? parts[0]! : parts.flat();
+  const isLong = all.reduce((sum, bytes) => sum + bytes.length, 0) > MAX_INPUT_BYTES;
+  if (isLong && isProcessed) throw new InputTooLarge();
+  if (merge.kind !== 'aggregate') return all.map((bytes) => decodeOwnBatch(bytes));
+  const direct =
+    all.length === 1 && parts.length === 1 ? resultOfOneBatch(merge, all[0]!) : undefined;
+  if (direct !== undefined) return direct;
+  if (isLong) throw new InputTooLarge();
+  const merger = new AggregateMerger(merge, memory);
+  // The input is small, so the yield points of both generators are ignored.
+  for (const bytes of all) for (const _ of merger.add(decodeBatch(bytes)));
+  return [...merger.finish(columns)].filter((batch) => batch !== undefined);
+}
+
+/** Aborts a synchronous merge whose input is too large. */
+class InputTooLarge extends Error {
+  override readonly name = 'InputTooLarge';
+}
+
+function checkRowCount(rows: number): void {
+  if (rows > MAX_ROWS) throw new InputTooLarge();
+}

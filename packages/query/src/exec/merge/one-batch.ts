@@ -1,0 +1,133 @@
+import { decodeBatch } from '@tdnode/common';
+import type { Batch, TagValue, Vector } from '@tdnode/common';
+import { valueOf } from '../../functions/cells.ts';
+import { findFunction } from '../../functions/table.ts';
+import { sameRowsEnd, takeBatch } from '../../operators/vectors.ts';
+import { isIntervalWindow } from '../../operators/window.ts';
+import type { AggregateMerge } from '../../physical/nodes.ts';
+import { compareKeys } from '../../sort/row-order.ts';
+
+/** The most groups that are sorted without a pause. */
+const MAX_GROUPS = 1024;
+
+/** Rows `[from, to)`, which have the same key. */
+interface KeyRun {
+  readonly key: readonly TagValue[];
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * The result of an aggregate whose partial states are all in one batch, as for most queries on one
+ * vgroup. The batch has each slot once, so its rows only have to be ordered. Returns undefined if
+ * the batch needs the general merge.
+ */
+export function resultOfOneBatch(
+  merge: AggregateMerge,
+  bytes: Uint8Array,
+): readonly Batch[] | undefined {
+  const { shape, outputs, order } = merge;
+  const { groupBy, window } = shape;
+  if (shape.companions.length > 0 || (window !== undefined && !isIntervalWindow(window)))
+    return undefined;
+  const { rows, columns: states } = decodeBatch(bytes);
+  const starts = window === undefined ? undefined : states[groupBy.length]!;
+  if (starts !== undefined && starts.kind !== 'f64') return undefined;
+  const results = resultsOf(merge, states, rows);
+  if (results === undefined || !hasResultInEveryRow(results, rows)) return undefined;
+  const columns: Vector[] = [];
+  for (const output of outputs) {
+    if (output.kind === 'function') columns.push(results[output.index]!);
+    else if (output.kind === 'group') columns.push(states[output.index]!);
+    else if (output.kind === 'start' && starts !== undefined) columns.push(starts);
+    else return undefined;
+  }
+  if (groupBy.length === 0 && !order.windowsDescending && isAscending(starts?.data, 0, rows))
+    return [{ rows, columns, memory: bytes }];
+  const runs = orderedRuns(states.slice(0, groupBy.length), rows, order.groups);
+  return (
+    runs && [takeBatch({ columns }, orderedRows(runs, rows, starts?.data, order.windowsDescending))]
+  );
+}
+
+/**
+ * The run of rows of each group, in the requested order. Undefined if a group's rows are not
+ * contiguous, or there are too many groups.
+ */
+function orderedRuns(
+  keys: readonly Vector[],
+  rows: number,
+  order: AggregateMerge['order']['groups'],
+): readonly KeyRun[] | undefined {
+  const runs: KeyRun[] = [];
+  for (let from = 0; from < rows;) {
+    const to = keys.length === 0 ? rows : sameRowsEnd(keys, from, rows);
+    const key = keys.map((vector) => valueOf(vector, from));
+    if (runs.push({ key, from, to }) > MAX_GROUPS) return undefined;
+    from = to;
+  }
+  const sorted = runs.toSorted(compareRuns);
+  for (let i = 1; i < sorted.length; i++)
+    if (compareRuns(sorted[i - 1]!, sorted[i]!) === 0) return undefined;
+  if (order === 'appearance') return runs;
+  return order === 'descending' ? sorted.reverse() : sorted;
+}
+
+function compareRuns(a: KeyRun, b: KeyRun): number {
+  for (let k = 0; k < a.key.length; k++) {
+    const difference = compareKeys(a.key[k] ?? null, b.key[k] ?? null);
+    if (difference !== 0) return difference;
+  }
+  return 0;
+}
+
+/** The row numbers, ordered by run and then by window. */
+function orderedRows(
+  runs: readonly KeyRun[],
+  rows: number,
+  starts: Float64Array | undefined,
+  descending: boolean,
+): Uint32Array {
+  const order = new Uint32Array(rows);
+  let at = 0;
+  for (const { from, to } of runs) {
+    const first = at;
+    for (let row = from; row < to; row++) order[at++] = row;
+    if (!isAscending(starts, from, to))
+      order.subarray(first, at).sort((a, b) => starts![a]! - starts![b]!);
+    if (descending) order.subarray(first, at).reverse();
+  }
+  return order;
+}
+
+function isAscending(starts: Float64Array | undefined, from: number, to: number): boolean {
+  if (starts === undefined) return true;
+  for (let row = from + 1; row < to; row++) if (starts[row - 1]! > starts[row]!) return false;
+  return true;
+}
+
+function resultsOf(
+  { shape }: AggregateMerge,
+  states: readonly Vector[],
+  rows: number,
+): readonly Vector[] | undefined {
+  const results: Vector[] = [];
+  let at = shape.groupBy.length + (shape.window === undefined ? 0 : 1);
+  for (const { name } of shape.functions) {
+    const { partialColumns, resultOf } = findFunction(name)!;
+    const result = resultOf?.(states.slice(at, at + partialColumns), rows);
+    if (result?.kind !== 'f64') return undefined;
+    results.push(result);
+    at += partialColumns;
+  }
+  return results;
+}
+
+/** Whether the first function has a result in every row. Otherwise rows may have to be dropped. */
+function hasResultInEveryRow(results: readonly Vector[], rows: number): boolean {
+  const first = results[0];
+  if (first?.kind !== 'f64') return false;
+  const { data } = first;
+  for (let row = 0; row < rows; row++) if (data[row] !== data[row]) return false;
+  return true;
+}

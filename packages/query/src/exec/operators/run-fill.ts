@@ -1,0 +1,64 @@
+import { batchBytes, type Batch } from '@tdnode/common';
+import { maxNumber } from '../../functions/ranges.ts';
+import { sliceBatch } from '../../operators/vectors.ts';
+import type { Fill } from '../../physical/nodes.ts';
+import { RowOrder } from '../../sort/row-order.ts';
+import { fillRows } from './fill.ts';
+import type { RunningHost } from '../host/plan-host.ts';
+import { RowStore } from '../rows/row-store.ts';
+import { timesOf } from '../rows/time-order.ts';
+
+/** The share of the query's budget from which groups are filled without waiting for the others. */
+const SHARE_OF_PIECE = 1 / 16;
+
+/** Fills some whole groups at a time. */
+export async function* runFill(
+  node: Fill,
+  input: AsyncIterable<Batch>,
+  host: RunningHost,
+): AsyncGenerator<Batch> {
+  const { roles, range, window } = node;
+  const { memory, expect } = host;
+  const pieceBytes = memory.budgetBytes * SHARE_OF_PIECE;
+  const keys = roles.flatMap(({ kind }, column) =>
+    kind === 'key' ? [{ column, descending: false }] : [],
+  );
+  if (range.isOpen && keys.length > 0) {
+    // All groups end with the last row of any, which must be found first.
+    const store = new RowStore(pieceBytes, host);
+    const start = roles.findIndex(({ kind }) => kind === 'start');
+    try {
+      let { to } = range;
+      for await (const batch of input) {
+        store.add(batch);
+        to = Math.max(
+          to,
+          maxNumber(timesOf(batch.columns[start]!, batch.rows, window.precision), 0, batch.rows),
+        );
+      }
+      return yield* runFill(
+        { ...node, range: { ...range, to, isOpen: false } },
+        store.read(),
+        host,
+      );
+    } finally {
+      store.close();
+    }
+  }
+  const groups = new RowOrder(keys);
+  const claim = memory.claim();
+  const held: Batch[] = [];
+  for await (let batch of input) {
+    let cut = claim.bytes < pieceBytes ? batch.rows : 0;
+    while (cut < batch.rows && !groups.startsRun(held.at(-1), batch, cut)) cut++;
+    if (cut < batch.rows) {
+      yield* fillRows(node, [...held.splice(0), sliceBatch(batch, 0, cut)], memory, expect);
+      claim.set(0);
+      batch = sliceBatch(batch, cut, batch.rows);
+    }
+    held.push(batch);
+    claim.set(claim.bytes + 2 * batchBytes(batch));
+  }
+  yield* fillRows(node, held, memory, expect);
+  claim.set(0);
+}

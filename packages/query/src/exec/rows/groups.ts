@@ -1,0 +1,184 @@
+import { MAX_BATCH_ROWS } from '@tdnode/common';
+import { grown, grownInts } from '../../functions/aggregator.ts';
+import { NO_DOUBLES, NO_INTS } from '../../functions/short-arrays.ts';
+import { KeyTable } from '../../operators/key-table.ts';
+
+/** Slots arranged by group: those of group `g` are `slots[starts[g], starts[g + 1])`. */
+export interface GroupedSlots {
+  readonly starts: Uint32Array;
+  readonly slots: Uint32Array;
+}
+
+/**
+ * Adds slots to a table of keys. A slot is a pair of group and window, which is identified by its
+ * start. Slots are numbered from 0 in order of appearance.
+ */
+export class Groups extends KeyTable {
+  /** By group; -1 if it has no slot. */
+  #firstSlot: Int32Array = NO_INTS;
+  #slots = 0;
+  #slotGroup = NO_INTS;
+  #slotWindow = NO_DOUBLES;
+  /**
+   * The hash table of slots, filled lazily with the first `#hashed`. Most queries visit windows in
+   * order and never need it.
+   */
+  #slotTable: Int32Array = NO_INTS;
+  #hashed = 0;
+  #lastSlot = 0;
+  /** The greatest slot in (group, window) order. */
+  #topSlot = 0;
+
+  /** The number of slots. */
+  get slots(): number {
+    return this.#slots;
+  }
+
+  /** Group of each slot. */
+  get slotGroup(): Int32Array {
+    return this.#slotGroup;
+  }
+
+  /** Window start of each slot; without windows the only start is 0. */
+  get slotWindow(): Float64Array {
+    return this.#slotWindow;
+  }
+
+  override get byteSize(): number {
+    const tables = this.#slotTable.byteLength + this.#firstSlot.byteLength;
+    return super.byteSize + tables + this.#slotGroup.length * 12;
+  }
+
+  /**
+   * The memory that is needed to take another batch of rows, if each slot has a state of
+   * `stateBytes`. Arrays grow by doubling.
+   */
+  bytesToGrow(stateBytes: number): number {
+    const capacity = this.#slotGroup.length;
+    const bytes = this.byteSize + capacity * stateBytes;
+    return this.#slots + MAX_BATCH_ROWS > capacity ? 2 * bytes : bytes + this.textBytes;
+  }
+
+  /** The slot of a group without windows, or -1 if it has none yet. */
+  onlySlot(group: number): number {
+    return group < this.#firstSlot.length ? this.#firstSlot[group]! : -1;
+  }
+
+  /** Returns the slot of a group's window, creating it if needed. */
+  slot(group: number, window: number): number {
+    // A table's blocks are consecutive and a group's tables have the same windows, so the slot is
+    // usually the previous one or its successor.
+    const last = this.#lastSlot;
+    if (this.#isSlot(last, group, window)) return last;
+    if (this.#isSlot(last + 1, group, window)) return (this.#lastSlot = last + 1);
+    if (this.#isBeyondTop(group, window)) return (this.#topSlot = this.#addSlot(group, window));
+    const first = this.onlySlot(group);
+    if (first < 0) return this.#addSlot(group, window);
+    if (this.#slotWindow[first] === window) return (this.#lastSlot = first);
+    this.#hashSlots();
+    const known = this.#slotTable[this.#findSlotBucket(group, window)]! - 1;
+    return known >= 0 ? (this.#lastSlot = known) : this.#addSlot(group, window);
+  }
+
+  /**
+   * Creates the slots of the `count` windows after that of `slot`, `step` ticks apart, with the next
+   * numbers. Returns false, and does nothing, unless `slot` is both the newest and the greatest.
+   */
+  appendSlots(slot: number, step: number, count: number): boolean {
+    if (slot !== this.#slots - 1 || slot !== this.#topSlot) return false;
+    const end = (this.#slots += count);
+    const groups = (this.#slotGroup = grownInts(this.#slotGroup, end));
+    const windows = (this.#slotWindow = grown(this.#slotWindow, end, 0));
+    groups.fill(groups[slot]!, slot, end);
+    for (let next = slot + 1; next < end; next++) windows[next] = windows[next - 1]! + step;
+    this.#topSlot = this.#lastSlot = end - 1;
+    return true;
+  }
+
+  #isSlot(slot: number, group: number, window: number): boolean {
+    return (
+      slot < this.#slots && this.#slotWindow[slot] === window && this.#slotGroup[slot] === group
+    );
+  }
+
+  /** Whether the pair sorts after all existing slots, and so must be new. */
+  #isBeyondTop(group: number, window: number): boolean {
+    if (this.#slots === 0) return true;
+    const top = this.#slotGroup[this.#topSlot]!;
+    return group > top || (group === top && window > this.#slotWindow[this.#topSlot]!);
+  }
+
+  #addSlot(group: number, window: number): number {
+    const slot = this.#slots++;
+    this.#slotGroup = grownInts(this.#slotGroup, this.#slots);
+    this.#slotWindow = grown(this.#slotWindow, this.#slots, 0);
+    this.#slotGroup[slot] = group;
+    this.#slotWindow[slot] = window;
+    if (this.onlySlot(group) < 0)
+      (this.#firstSlot = grownInts(this.#firstSlot, group + 1))[group] = slot;
+    return (this.#lastSlot = slot);
+  }
+
+  /** All slots, ordered by group and then by window. */
+  grouped(): GroupedSlots {
+    const starts = new Uint32Array(this.count + 1);
+    for (let slot = 0; slot < this.#slots; slot++) starts[this.#slotGroup[slot]! + 1]!++;
+    for (let group = 0; group < this.count; group++) starts[group + 1]! += starts[group]!;
+    const ends = starts.slice(0, this.count);
+    const slots = new Uint32Array(this.#slots);
+    for (let slot = 0; slot < this.#slots; slot++) slots[ends[this.#slotGroup[slot]!]!++] = slot;
+    for (let group = 0; group < this.count; group++)
+      if (starts[group + 1]! - starts[group]! > 1)
+        sortByNumber(slots.subarray(starts[group], starts[group + 1]), this.#slotWindow);
+    return { starts, slots };
+  }
+
+  /** The bucket of the slot, or the free bucket where it belongs. */
+  #findSlotBucket(group: number, window: number): number {
+    const table = this.#slotTable;
+    const mask = table.length - 1;
+    let at = slotHash(group, window) & mask;
+    for (let entry = table[at]!; entry !== 0; entry = table[at]!) {
+      if (this.#slotWindow[entry - 1] === window && this.#slotGroup[entry - 1] === group) break;
+      at = (at + 1) & mask;
+    }
+    return at;
+  }
+
+  /** Inserts the slots created since the last call, growing the table if needed. */
+  #hashSlots(): void {
+    if (this.#slots * 2 >= this.#slotTable.length) {
+      let length = Math.max(64, this.#slotTable.length * 2);
+      while (length <= this.#slots * 2) length *= 2;
+      this.#slotTable = new Int32Array(length);
+      this.#hashed = 0;
+    }
+    for (; this.#hashed < this.#slots; this.#hashed++) {
+      const [group, window] = [this.#slotGroup[this.#hashed]!, this.#slotWindow[this.#hashed]!];
+      this.#slotTable[this.#findSlotBucket(group, window)] = this.#hashed + 1;
+    }
+  }
+}
+
+/** Sorts indexes by their values in `numbers`. They are usually sorted already. */
+function sortByNumber(indexes: Uint32Array, numbers: Float64Array): void {
+  for (let i = 1; i < indexes.length; i++) {
+    if (numbers[indexes[i]!]! >= numbers[indexes[i - 1]!]!) continue;
+    indexes.sort((a, b) => numbers[a]! - numbers[b]!);
+    return;
+  }
+}
+
+const doubles = new Float64Array(1);
+const words = new Int32Array(doubles.buffer);
+
+/**
+ * Hashes all bits of the window's start, since a stored nanosecond time is a double between -1 and
+ * 1.
+ */
+export function slotHash(group: number, window: number): number {
+  doubles[0] = window + 0; // normalize -0
+  let hash = Math.imul(words[0]! ^ Math.imul(group, 0xc2b2ae35), 0x9e3779b1);
+  hash = Math.imul(hash ^ (hash >>> 15) ^ words[1]!, 0x85ebca6b);
+  return hash ^ (hash >>> 13);
+}

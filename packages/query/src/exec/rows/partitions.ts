@@ -1,0 +1,250 @@
+/**
+ * Arranges rows in memory so that each partition is contiguous and sorted, as window functions,
+ * hash joins and order-dependent aggregates require. Input whose partitions are already contiguous
+ * is processed in pieces. Other input that does not fit is sorted on disk first. Each partition
+ * must fit in the query's memory, unless the caller can split it.
+ */
+import { batchBytes, type Batch, type Vector } from '@tdnode/common';
+import { grownInts } from '../../functions/aggregator.ts';
+import {
+  concatColumn,
+  isSameRow,
+  sameRowsEnd,
+  sliceBatch,
+  takeRows,
+} from '../../operators/vectors.ts';
+import type { Partitioning } from '../../physical/nodes.ts';
+import type { PlanColumn } from '../../types/metadata.ts';
+import { RowOrder, comparisonOf, inTurn } from '../../sort/row-order.ts';
+import { sortWithPauses } from '../../sort/sort-with-pauses.ts';
+import { claimOrSpill } from './row-store.ts';
+import { sortRows } from './sort-rows.ts';
+import { Groups } from './groups.ts';
+import type { RunningHost } from '../host/plan-host.ts';
+
+/** Whole partitions. `rows` is not limited to the length of a batch. */
+export interface Partitions {
+  readonly rows: Batch;
+  /** Partition `p` is the rows `[bounds[p], bounds[p + 1])`. */
+  readonly bounds: Uint32Array;
+  /** Finds the number of a partition by its keys. */
+  readonly groups: Groups;
+  /** If partitions are split: the rows that have all the neighbours that they need. */
+  readonly complete?: readonly [from: number, to: number];
+}
+
+/** Rows that are arranged together, and that are processed between two pauses. */
+export const PIECE_ROWS = 32_768;
+/** The share of the query's budget that rows may take if they can spill. Their results need memory too. */
+const SHARE_IN_MEMORY = 3 / 4;
+
+/**
+ * Arranging needs two copies of the rows and a few numbers per row, as do the operators that
+ * follow.
+ */
+export function bytesToArrange(batch: Batch): number {
+  return 2 * batchBytes(batch) + 24 * batch.rows;
+}
+
+/**
+ * Yields the partitions of the input, several at a time. If memory is short, `split` gets the
+ * remaining rows, sorted.
+ */
+export async function* partitionsOf<Piece = never>(
+  input: AsyncIterable<Batch>,
+  columns: readonly PlanColumn[],
+  partitioning: Partitioning,
+  host: RunningHost,
+  split?: (sorted: AsyncIterable<Batch>) => AsyncIterable<Piece>,
+): AsyncGenerator<Partitions | Piece> {
+  const { keys, order, contiguous } = partitioning;
+  const source = input[Symbol.asyncIterator]();
+  const claim = host.memory.claim();
+  const canSpill = split !== undefined || (keys.length > 0 && contiguous.length === 0);
+  const maxBytes =
+    host.newFile === undefined ? Infinity : host.memory.budgetBytes * SHARE_IN_MEMORY;
+  let held: Batch[] = [];
+  let [rows, bytes] = [0, 0];
+  try {
+    for (let step = await source.next(); step.done !== true; step = await source.next()) {
+      let batch = step.value;
+      const cut = rows < PIECE_ROWS / 2 ? 0 : lastRunStart(batch, contiguous);
+      if (cut > 0) {
+        held.push(sliceBatch(batch, 0, cut));
+        yield await arrange(held, columns, partitioning, host);
+        [held, rows, bytes, batch] = [[], 0, 0, sliceBatch(batch, cut, batch.rows)];
+      }
+      held.push(batch);
+      rows += batch.rows;
+      bytes += bytesToArrange(batch);
+      if (!canSpill) claim.set(bytes);
+      else if (bytes > maxBytes || !claimOrSpill(claim, bytes, host)) {
+        claim.set(0);
+        const rest = followedBy(held, source);
+        const sorting = byKeys(keys, split ? order : [], columns);
+        const sorted = sorting.keys.length === 0 ? rest : sortRows(rest, sorting, host);
+        yield* (
+          split?.(sorted) ??
+          partitionsOf(sorted, columns, { ...partitioning, contiguous: keys }, host)
+        );
+        return;
+      }
+    }
+    if (rows > 0) yield await arrange(held, columns, partitioning, host);
+  } finally {
+    claim.set(0);
+    await source.return?.();
+  }
+}
+
+/** Where the last run of equal values in these columns starts; 0 if there are no columns, or only one run. */
+function lastRunStart({ rows, columns }: Batch, keys: readonly number[]): number {
+  if (keys.length === 0) return 0;
+  const vectors = keys.map((at) => columns[at]!);
+  if (isSameRow(vectors, 0, rows - 1)) return 0;
+  let start = rows - 1;
+  while (isSameRow(vectors, start - 1, start)) start--;
+  return start;
+}
+
+function byKeys(
+  keys: readonly number[],
+  order: Partitioning['order'],
+  columns: readonly PlanColumn[],
+): Parameters<typeof sortRows>[1] {
+  const types = columns.map(({ type }) => type);
+  return {
+    keys: [...keys.map((column) => ({ column, descending: false })), ...order],
+    types,
+    shown: types.map((_, i) => i),
+    limit: undefined,
+  };
+}
+
+async function* followedBy(first: Batch[], rest: AsyncIterator<Batch>): AsyncGenerator<Batch> {
+  for (let batch = first.shift(); batch !== undefined; batch = first.shift()) yield batch;
+  for (let step = await rest.next(); step.done !== true; step = await rest.next()) yield step.value;
+}
+
+/** Partitions are ordered by their first rows, and the sort is stable. Empties `batches`. */
+export async function arrange(
+  batches: Batch[],
+  inputColumns: readonly PlanColumn[],
+  { keys, order }: Pick<Partitioning, 'keys' | 'order'>,
+  { pause }: Pick<RunningHost, 'pause'>,
+): Promise<Partitions> {
+  const count = batches.reduce((sum, { rows }) => sum + rows, 0);
+  const pauseIfLarge = async (): Promise<void> => (count > PIECE_ROWS ? pause() : undefined);
+  const columns: Vector[] = [];
+  for (const [at, { type }] of inputColumns.entries()) {
+    columns.push(concatColumn(batches, at, type));
+    await pauseIfLarge();
+  }
+  batches.length = 0;
+  const rows = { rows: count, columns };
+  const groups = new Groups(keys.length);
+  const vectors = keys.map((at) => columns[at]!);
+  const rowOrder = new RowOrder(order);
+  const asGiven = await boundsAsGiven(rows, vectors, groups, rowOrder, pauseIfLarge);
+  if (asGiven !== undefined) return { rows, bounds: asGiven, groups };
+  const groupOf = new Uint32Array(count);
+  for (let from = 0; from < count; from += PIECE_ROWS) {
+    numberGroups(vectors, groups, groupOf, from, Math.min(count, from + PIECE_ROWS));
+    await pauseIfLarge();
+  }
+  const { bounds, selection } = byGroup(groupOf, groups.count);
+  if (order.length > 0) await sortPartitions(rows, order, bounds, selection, pause);
+  for (const [at, vector] of columns.entries()) {
+    columns[at] = takeRows(vector, selection);
+    await pauseIfLarge();
+  }
+  return { rows, bounds, groups };
+}
+
+/**
+ * The bounds of the partitions if each is already contiguous and sorted, as the tables of a scan
+ * are. Otherwise undefined, and `groups` has the keys of the rows before the first one that is out
+ * of place.
+ */
+async function boundsAsGiven(
+  rows: Batch,
+  keys: readonly Vector[],
+  groups: Groups,
+  order: RowOrder,
+  pauseIfLarge: () => Promise<void>,
+): Promise<Uint32Array | undefined> {
+  let starts: Int32Array = new Int32Array(0);
+  for (let row = 0, last = -1; row < rows.rows;) {
+    for (const to = Math.min(rows.rows, row + PIECE_ROWS); row < to;) {
+      const group = groups.groupAt(keys, row);
+      const end = sameRowsEnd(keys, row, to);
+      if (group < last || !order.isSorted(rows, group === last ? row - 1 : row, end))
+        return undefined;
+      if (group > last) (starts = grownInts(starts, group + 1))[group] = row;
+      last = group;
+      row = end;
+    }
+    await pauseIfLarge();
+  }
+  const bounds = new Uint32Array(groups.count + 1);
+  bounds.set(starts.subarray(0, groups.count));
+  bounds[groups.count] = rows.rows;
+  return bounds;
+}
+
+function numberGroups(
+  vectors: readonly Vector[],
+  groups: Groups,
+  groupOf: Uint32Array,
+  from: number,
+  to: number,
+): void {
+  for (let row = from; row < to; row++)
+    groupOf[row] =
+      row > 0 && isSameRow(vectors, row - 1, row)
+        ? groupOf[row - 1]!
+        : groups.groupAt(vectors, row);
+}
+
+/** A counting sort of the rows by their group. */
+function byGroup(
+  groupOf: Uint32Array,
+  groups: number,
+): { bounds: Uint32Array; selection: Uint32Array } {
+  const bounds = new Uint32Array(groups + 1);
+  for (let row = 0; row < groupOf.length; row++) bounds[groupOf[row]! + 1]!++;
+  for (let group = 0; group < groups; group++) bounds[group + 1]! += bounds[group]!;
+  const ends = bounds.slice(0, groups);
+  const selection = new Uint32Array(groupOf.length);
+  for (let row = 0; row < groupOf.length; row++) selection[ends[groupOf[row]!]!++] = row;
+  return { bounds, selection };
+}
+
+async function sortPartitions(
+  rows: Batch,
+  order: Partitioning['order'],
+  bounds: Uint32Array,
+  selection: Uint32Array,
+  pause: () => Promise<void>,
+): Promise<void> {
+  const compare = inTurn(order.map((key) => comparisonOf(key, rows.columns[key.column]!)));
+  for (let p = 0, paused = 0; p + 1 < bounds.length; p++) {
+    const part = selection.subarray(bounds[p], bounds[p + 1]);
+    if (!isInOrder(part, compare)) {
+      const sorted = await sortWithPauses(
+        part.length,
+        (a, b) => compare(part[a]!, part[b]!),
+        pause,
+      );
+      part.set(sorted.map((at) => part[at]!));
+    }
+    if (bounds[p + 1]! - paused < PIECE_ROWS) continue;
+    paused = bounds[p + 1]!;
+    await pause();
+  }
+}
+
+function isInOrder(rows: Uint32Array, compare: (a: number, b: number) => number): boolean {
+  for (let i = 1; i < rows.length; i++) if (compare(rows[i - 1]!, rows[i]!) > 0) return false;
+  return true;
+}

@@ -1,0 +1,46 @@
+/** The base class of scan decorators. It forwards every call to the wrapped scan. */
+import type { FeedPosition, TimeRange } from '@tdnode/contracts';
+import type { BlockCursor, Scan, ScanSpec, ScanTable, TagTest } from '../../scan.ts';
+
+export class ForwardingScan implements Scan {
+  protected readonly scan: Scan;
+
+  constructor(scan: Scan) {
+    this.scan = scan;
+  }
+
+  table(uid: number): ScanTable | undefined {
+    return this.scan.table(uid);
+  }
+
+  childTables(supertableUid: number, tests?: readonly TagTest[]): Iterable<ScanTable> {
+    return this.scan.childTables(supertableUid, tests);
+  }
+
+  childTableCount(supertableUid: number): number {
+    return this.scan.childTableCount(supertableUid);
+  }
+
+  open(table: ScanTable, spec: ScanSpec): BlockCursor {
+    return this.scan.open(table, spec);
+  }
+
+  retention(schemaUid: number): ReturnType<NonNullable<Scan['retention']>> {
+    return this.scan.retention?.(schemaUid) ?? { cutoff: -Infinity, removedBefore: -Infinity };
+  }
+
+  changedSince(
+    schemaUid: number,
+    position: FeedPosition | undefined,
+  ): readonly TimeRange[] | undefined {
+    return this.scan.changedSince?.(schemaUid, position);
+  }
+
+  countRows(table: ScanTable, from: number, to: number): number | undefined {
+    return this.scan.countRows(table, from, to);
+  }
+
+  lastRow(table: ScanTable, colIds: readonly number[]): ReturnType<Scan['lastRow']> {
+    return this.scan.lastRow(table, colIds);
+  }
+}

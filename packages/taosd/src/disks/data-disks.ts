@@ -1,0 +1,88 @@
+/**
+ * Opens the data folders: locks them and, for the server, prepares and marks the secondary ones.
+ */
+import fs from 'node:fs';
+import path from 'node:path';
+import type { DnodeIdentity, DnodeOptions } from '@tdnode/dnode';
+import { unusable, type DataDirs } from './data-dir.ts';
+import { LockedError, lockDataDir, type DataLock } from './data-lock.ts';
+import { addUsedFolders, readContents, readIdentity, writeOwner } from './disk-files.ts';
+import { makeFolder } from '../host/startup-checks.ts';
+import { reasonOf, StartupError } from '../startup-error.ts';
+
+/** Locked folders. A secondary one that could not be locked is among the failures. */
+export interface DataDisks extends DataDirs, DataLock {}
+
+/**
+ * Opens the folders for the server; the primary one must exist. Throws StartupError if another
+ * taosd uses one of them.
+ */
+export function openDisks(dirs: DataDirs): DataDisks {
+  const identity = dirs.secondary.length > 0 ? readIdentity(dirs.primary) : undefined;
+  const disks = lockAll(dirs, (folder) => {
+    makeFolder(path.join(folder, 'vnode'));
+    fs.accessSync(path.join(folder, 'vnode'), fs.constants.W_OK);
+    if (identity !== undefined) markDisk(folder, identity);
+  });
+  try {
+    if (disks.secondary.length > 0) addUsedFolders(disks.primary, disks.secondary);
+  } catch (error) {
+    disks.release();
+    throw error;
+  }
+  return disks;
+}
+
+/** Locks the folders for an offline command, skipping those that the server has not used yet. */
+export function lockDisks(dirs: DataDirs): DataDisks {
+  if (fs.statSync(dirs.primary, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw new StartupError(`there is no data folder ${dirs.primary}`);
+  const secondary = dirs.secondary.filter((folder) => fs.existsSync(path.join(folder, 'vnode')));
+  return lockAll({ ...dirs, secondary });
+}
+
+/**
+ * A new dnode marks its secondary folders when it joins. If that fails it must stop: unmarked
+ * vnodes block the next start.
+ */
+export function diskOptions(
+  secondaryDirs: readonly string[],
+  onLost: (error: Error) => void,
+): Pick<DnodeOptions, 'secondaryDirs' | 'onJoined'> {
+  const onJoined = (identity: DnodeIdentity): void => {
+    try {
+      for (const folder of secondaryDirs) markDisk(folder, identity);
+    } catch (error) {
+      onLost(error as Error);
+    }
+  };
+  return { secondaryDirs, onJoined };
+}
+
+function markDisk(folder: string, identity: DnodeIdentity): void {
+  if (readContents(folder).owner === undefined) writeOwner(folder, identity);
+}
+
+function lockAll(dirs: DataDirs, prepare?: (folder: string) => void): DataDisks {
+  const locks = [lockDataDir(dirs.primary)];
+  const release = (): void => {
+    for (const lock of locks) lock.release();
+  };
+  const secondary: string[] = [];
+  const failures = [...dirs.failures];
+  for (const folder of dirs.secondary) {
+    try {
+      makeFolder(folder);
+      locks.push(lockDataDir(folder));
+      prepare?.(folder);
+      secondary.push(folder);
+    } catch (error) {
+      if (error instanceof LockedError) {
+        release();
+        throw error;
+      }
+      failures.push(unusable(folder, reasonOf(error)));
+    }
+  }
+  return { primary: dirs.primary, secondary, failures, release };
+}
