@@ -30,7 +30,7 @@ export class Alerting {
   readonly #store: AlertingOptions['store'];
   readonly #options: EvaluatorOptions & SenderOptions;
   readonly #poster = new HttpPoster();
-  readonly #ticker = new Ticker(TICK_MS, () => this.#tick());
+  readonly #ticker: Ticker;
   #leadership: Leadership | undefined;
 
   constructor({ config, store, ...parts }: AlertingOptions) {
@@ -43,6 +43,7 @@ export class Alerting {
       retries: config.alertRetries,
       resendIntervalMs: config.alertResendInterval * 1000,
     };
+    this.#ticker = new Ticker(parts.clock, TICK_MS, () => this.#tick());
   }
 
   /** Ends queries and requests. What was not delivered stays queued for the next leader. */

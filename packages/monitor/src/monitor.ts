@@ -1,4 +1,4 @@
-import { errorMessageOf, type Clock, type Logger } from '@tdnode/common';
+import { errorMessageOf, type Clock, type Logger, type Timer } from '@tdnode/common';
 import type { SqlService, StatementEvent } from '@tdnode/coordinator';
 import { activityBetween, activityOf, type Activity } from './activity.ts';
 import { BoundedQueue } from './bounded-queue.ts';
@@ -78,7 +78,7 @@ export class Monitor {
   readonly #events = new BoundedQueue<LogEvent>(QUEUE_LIMIT);
   readonly #slow = new BoundedQueue<SlowQuery>(QUEUE_LIMIT);
   #target: MonitorTarget | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
   #before: Reading | undefined;
   #hasSchema = false;
   #lastFailure = '';
@@ -116,7 +116,7 @@ export class Monitor {
   /** Stops, after the write in progress. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    clearTimeout(this.#timer);
+    this.#timer?.cancel();
     await this.#running;
   }
 
@@ -153,9 +153,9 @@ export class Monitor {
     const isOff = writer() === undefined;
     if (isOff) this.#isNew = true;
     const ms = isOff ? OFF_POLL_MS : this.#isNew ? FIRST_ROW_MS : intervalSeconds() * MS_PER_SECOND;
-    this.#timer = setTimeout(() => {
+    this.#timer = this.#options.clock.after(ms, () => {
       this.#running = this.write().then(() => this.#schedule());
-    }, ms).unref();
+    });
   }
 
   async #writeAll(writer: Writer): Promise<void> {
@@ -202,9 +202,9 @@ export class Monitor {
     const { clock, logger } = this.#options;
     const { service } = this.#target!;
     this.#waitsSince = clock.monotonic();
-    const stuckTimer = setTimeout(() => {
+    const stuckTimer = clock.after(STUCK_MS, () => {
       logger.error('MON', `the monitor is stalled on: ${sql}`);
-    }, STUCK_MS).unref();
+    });
     try {
       await service.execute(Buffer.from(sql), {
         user: 'root',
@@ -215,7 +215,7 @@ export class Monitor {
         clientAddress: 'monitor',
       });
     } finally {
-      clearTimeout(stuckTimer);
+      stuckTimer.cancel();
       this.#waitsSince = undefined;
     }
   }

@@ -1,11 +1,4 @@
-import {
-  TaosError,
-  backoffMs,
-  errorMessageOf,
-  sleep,
-  type Account,
-  type Clock,
-} from '@tdnode/common';
+import { TaosError, backoffMs, errorMessageOf, type Account, type Clock } from '@tdnode/common';
 import type { DbMeta, SourceState } from '@tdnode/contracts';
 import type { CreateSource } from '@tdnode/sql';
 import type { TransferRun } from '@tdnode/streams';
@@ -160,7 +153,7 @@ export class MessageStore {
     if (leadMs > REPORTED_LEAD_MS) run.noteError(AHEAD);
     if (leadMs > LEAD_MS_MAX) {
       status.setProblem('write', AHEAD);
-      await sleep(leadMs - LEAD_MS_MAX, this.#ended);
+      await clock.sleep(leadMs - LEAD_MS_MAX, this.#ended);
       this.#ended.throwIfAborted();
       status.setProblem('write', undefined);
     }
@@ -197,7 +190,7 @@ export class MessageStore {
           'write',
           `messages wait to be stored: ${errorMessageOf(error)}`,
         );
-        await sleep(backoffMs(RETRY, ++failures), this.#ended);
+        await this.#parts.clock.sleep(backoffMs(RETRY, ++failures), this.#ended);
         this.#ended.throwIfAborted();
       }
     }

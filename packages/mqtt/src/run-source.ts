@@ -118,9 +118,9 @@ class ConnectedRun {
     const { run, account, clock } = this.#parts;
     const connection = this.#connection;
     const store = this.#store;
-    const timer = setInterval(
-      () => void this.#prepareLog().then(() => this.#readLog()),
+    const timer = clock.every(
       CHECK_LOG_MS,
+      () => void this.#prepareLog().then(() => this.#readLog()),
     );
     try {
       await this.#start(hadSession);
@@ -134,7 +134,7 @@ class ConnectedRun {
         if (account.isDue()) await account.pause();
       }
     } finally {
-      clearInterval(timer);
+      timer.cancel();
       run.setLag(this.#waitingSinceMs ?? clock.now());
     }
   }

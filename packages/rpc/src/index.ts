@@ -30,3 +30,4 @@ export { ThreadCalls, type ThreadMessage } from './threads/thread-calls.ts';
 export { FrameKind, type Frame } from './wire/stream-frame.ts';
 export { PROTOCOL_VERSION } from './wire/version.ts';
 export { isConnectionRefused } from './client/network-failure.ts';
+export { directRoute, type Route } from './client/connections.ts';

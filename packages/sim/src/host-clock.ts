@@ -7,6 +7,9 @@ import type { Clock } from '@tdnode/common';
  */
 export class HostClock implements Clock {
   readonly #world: Clock;
+  readonly after: Clock['after'] = (ms, task) => this.#world.after(ms, task);
+  readonly every: Clock['every'] = (ms, task) => this.#world.every(ms, task);
+  readonly sleep: Clock['sleep'] = (ms, signal) => this.#world.sleep(ms, signal);
   /** How far the wall clock is ahead. */
   skewMs = 0;
   /** The time spent in the current event so far. */

@@ -2,11 +2,15 @@
  * A continuous query planned against the current schemas of its source and its result table. It
  * computes and stores windows.
  */
-import { ErrorCode, TaosError, assert, timeZone, type Clock } from '@tdnode/common';
+import { ErrorCode, TaosError, assert, timeZone, clockAsOf } from '@tdnode/common';
 import { sessionOfStored, type StreamDefinition, type TableMeta } from '@tdnode/contracts';
 import { planStream, type PlanEnvironment, type StreamPlan } from '@tdnode/query';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
-import { planEnvironmentOf, requireStreamRights, type SelectEnvironment } from '@tdnode/coordinator';
+import {
+  planEnvironmentOf,
+  requireStreamRights,
+  type SelectEnvironment,
+} from '@tdnode/coordinator';
 import { partitionsOf, windowOf, type WindowRange } from './result-batch.ts';
 import { fitResultTable, resultMeta, stateLayout } from './result-layout.ts';
 import type { TableFailures } from './result-child-tables.ts';
@@ -106,7 +110,7 @@ export class BoundQuery {
     await requireStreamRights(definition, select, mnode);
     const source = await sourceOf(definition, select, environment);
     const session = { ...sessionOfStored(definition), zone: timeZone(timezone) };
-    const clock: Clock = { now: () => created, monotonic: () => environment.clock.monotonic() };
+    const clock = clockAsOf(created, environment.clock);
     const reader = { session, environment: { ...environment, clock } };
     const planEnvironment = await planEnvironmentOf(select, session, reader.environment);
     const plan = planStream(select, planEnvironment, { copiesTags: rollup === undefined });

@@ -120,7 +120,7 @@ export class StreamRunner {
 
   /** Ticks until `close`. Each tick also calls `tickOthers`, which returns whether it has work. */
   start(tickOthers: () => boolean): void {
-    this.#ticker ??= new Ticker(TICK_MS, () => {
+    this.#ticker ??= new Ticker(this.#options.clock, TICK_MS, () => {
       this.tick();
       return tickOthers() || this.#entries.size > 0;
     });

@@ -1,12 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import {
-  backoffMs,
-  sleep,
-  withJitter,
-  type Backoff,
-  type Clock,
-  type Random,
-} from '@tdnode/common';
+import { backoffMs, withJitter, type Backoff, type Clock, type Random } from '@tdnode/common';
 import {
   CACHE_LEASE_MS,
   catalogCalls,
@@ -140,7 +133,10 @@ export class CatalogWatcher {
         // There is no leader at the moment. Calls that need one report that, so it is not logged
         // here. The next successful poll returns the missed changes.
         if (signal.aborted) return;
-        await sleep(withJitter(backoffMs(BACKOFF, ++failures), this.#options.random), signal);
+        await this.#options.clock.sleep(
+          withJitter(backoffMs(BACKOFF, ++failures), this.#options.random),
+          signal,
+        );
       }
     }
   }

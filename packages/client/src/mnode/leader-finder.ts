@@ -3,7 +3,6 @@ import {
   TaosError,
   backoffMs,
   leaderSearchMs,
-  sleep,
   withJitter,
   type Backoff,
   type Clock,
@@ -74,7 +73,7 @@ export class LeaderFinder {
       const pauseMs = backoffMs(BACKOFF, round);
       if (limits.signal?.aborted === true || clock.monotonic() + pauseMs > end)
         throw this.#withUnreachable(outcome.error);
-      await sleep(withJitter(pauseMs, this.#options.random), limits.signal);
+      await clock.sleep(withJitter(pauseMs, this.#options.random), limits.signal);
     }
   }
 

@@ -1,4 +1,7 @@
-/** Resolves after `ms`, or as soon as `signal` is aborted. Never rejects. */
+/**
+ * Resolves after `ms` of real time, or as soon as `signal` is aborted. Never rejects. For clients; a
+ * server uses `Clock.sleep`.
+ */
 export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted === true) return resolve();

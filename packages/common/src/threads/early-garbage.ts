@@ -4,6 +4,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
+import { systemClock } from '../clock/clock.ts';
 import { Ticker } from './ticker.ts';
 
 const MIB = 1024 ** 2;
@@ -86,7 +87,7 @@ export function collectWhenTight(memory: { readonly pressure: number }): void {
   if (collect === undefined) return;
   const minor = new PacedCollector(ownHeap, MINOR_GROWTH_BYTES, () => collect({ type: 'minor' }));
   const major = new PacedCollector(ownHeap, MAJOR_GROWTH_BYTES, () => collect());
-  void new Ticker(POLL_MS, () => {
+  void new Ticker(systemClock, POLL_MS, () => {
     const { pressure } = memory;
     if (pressure === 0) return false;
     minor.collectIfDue(pressure);

@@ -1,5 +1,4 @@
 /** Limits the combined bytes per second of concurrent transfers. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../clock/clock.ts';
 
 /** Unused capacity accumulates for at most this long. */
@@ -22,8 +21,7 @@ export class RateLimit {
     if (this.#bytesPerMs > 0) {
       const now = this.#clock.monotonic();
       this.#freeAt = Math.max(this.#freeAt, now - BURST_MS) + bytes / this.#bytesPerMs;
-      if (this.#freeAt > now)
-        await Promise.allSettled([sleep(this.#freeAt - now, undefined, { signal })]);
+      if (this.#freeAt > now) await this.#clock.sleep(this.#freeAt - now, signal);
     }
     signal.throwIfAborted();
   }

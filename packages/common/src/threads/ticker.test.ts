@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { systemClock } from '../clock/clock.ts';
 import { IDLE_TICK_MS, Ticker } from './ticker.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -9,7 +10,7 @@ afterEach(() => {
 
 test('idle tasks share one timer', () => {
   const task = vi.fn<() => boolean>(() => false);
-  const tickers = [10, 20, 30].map((ms) => new Ticker(ms, task));
+  const tickers = [10, 20, 30].map((ms) => new Ticker(systemClock, ms, task));
   vi.advanceTimersByTime(30);
   expect(vi.getTimerCount()).toBe(1);
   vi.advanceTimersByTime(2 * IDLE_TICK_MS);
@@ -21,7 +22,7 @@ test('idle tasks share one timer', () => {
 
 test('a task runs at its own period when it is woken or finds work, until it stops', () => {
   let runs = 0;
-  const ticker: Ticker = new Ticker(10, () => {
+  const ticker: Ticker = new Ticker(systemClock, 10, () => {
     if (++runs === 6) ticker.stop();
     return runs > 2;
   });

@@ -1,12 +1,41 @@
+import type { Clock, Timer } from '../clock/clock.ts';
+
 /** The period of a task that has nothing to do but notice new work. */
 export const IDLE_TICK_MS = 500;
 
-const idleTasks = new Set<() => void>();
-let idleTimer: NodeJS.Timeout | undefined;
+/** The idle tasks of one clock, and the timer that they share. */
+class IdleTasks {
+  static readonly #byClock = new WeakMap<Clock, IdleTasks>();
+  readonly #clock: Clock;
+  readonly #tasks = new Set<() => void>();
+  #timer: Timer | undefined;
 
-function runIdleTasks(): void {
-  idleTimer = undefined;
-  for (const task of Array.from(idleTasks)) if (idleTasks.delete(task)) task();
+  static of(clock: Clock): IdleTasks {
+    const tasks = IdleTasks.#byClock.get(clock) ?? new IdleTasks(clock);
+    IdleTasks.#byClock.set(clock, tasks);
+    return tasks;
+  }
+
+  private constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Runs `task` once, at the next tick. */
+  add(task: () => void): void {
+    this.#tasks.add(task);
+    this.#timer ??= this.#clock.every(IDLE_TICK_MS, () => this.#run());
+  }
+
+  delete(task: () => void): void {
+    this.#tasks.delete(task);
+  }
+
+  #run(): void {
+    for (const task of Array.from(this.#tasks)) if (this.#tasks.delete(task)) task();
+    if (this.#tasks.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
 }
 
 /**
@@ -15,13 +44,17 @@ function runIdleTasks(): void {
  * keep the process alive.
  */
 export class Ticker {
+  readonly #clock: Clock;
+  readonly #idle: IdleTasks;
   readonly #busyMs: number;
   readonly #task: () => boolean;
-  #busyTimer: NodeJS.Timeout | undefined;
+  #busyTimer: Timer | undefined;
   #isStopped = false;
 
   /** The first run is after `busyMs`. */
-  constructor(busyMs: number, task: () => boolean) {
+  constructor(clock: Clock, busyMs: number, task: () => boolean) {
+    this.#clock = clock;
+    this.#idle = IdleTasks.of(clock);
     this.#busyMs = busyMs;
     this.#task = task;
     this.wake();
@@ -30,15 +63,15 @@ export class Ticker {
   /** Runs the task within `busyMs`, even if it is idle. */
   wake(): void {
     if (this.#isStopped) return;
-    idleTasks.delete(this.#run);
-    this.#busyTimer ??= setInterval(this.#run, this.#busyMs).unref();
+    this.#idle.delete(this.#run);
+    this.#busyTimer ??= this.#clock.every(this.#busyMs, this.#run);
   }
 
   /** Ends the repetition for good. */
   stop(): void {
     this.#isStopped = true;
-    clearInterval(this.#busyTimer);
-    idleTasks.delete(this.#run);
+    this.#busyTimer?.cancel();
+    this.#idle.delete(this.#run);
   }
 
   readonly #run = (): void => {
@@ -47,9 +80,8 @@ export class Ticker {
   };
 
   #sleep(): void {
-    clearInterval(this.#busyTimer);
+    this.#busyTimer?.cancel();
     this.#busyTimer = undefined;
-    idleTasks.add(this.#run);
-    idleTimer ??= setTimeout(runIdleTasks, IDLE_TICK_MS).unref();
+    this.#idle.add(this.#run);
   }
 }

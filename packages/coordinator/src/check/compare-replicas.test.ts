@@ -1,6 +1,6 @@
 /** Tests the verdicts on replicas with scripted responses. */
 import { encode } from '@tdnode/codec';
-import { ErrorCode, StopController, TaosError, type VgId } from '@tdnode/common';
+import { ErrorCode, StopController, TaosError, systemClock, type VgId } from '@tdnode/common';
 import { NetworkError, RedirectError, replicaDigest, type ReplicaDigest } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { compareReplicas, type CompareEnvironment } from './compare-replicas.ts';
@@ -34,7 +34,7 @@ async function compare(
     }),
     ...overrides,
   };
-  const clock = { now: () => 0, monotonic: () => (now += 1000) };
+  const clock = { ...systemClock, now: () => 0, monotonic: () => (now += 1000) };
   const vgroup = { vgId: 2 as VgId, replicas: answers.map((_, i) => i + 1) };
   const checks = await compareReplicas(vgroup, { vnodes, clock, signal });
   return checks.map(({ status, detail }) => (detail === '' ? status : `${status}: ${detail}`));

@@ -3,7 +3,6 @@
  * data as of that write's version. Each replica then hashes its view, and the hashes (digests) are
  * compared.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { decode } from '@tdnode/codec';
 import {
   ErrorCode,
@@ -101,7 +100,7 @@ async function requestDigest(
     if (!(result instanceof RedirectError)) return result;
     if (clock.monotonic() >= deadline)
       return notReady(`the replica has not reached version ${request.version}, or has no leader`);
-    await sleep(POLL_MS);
+    await clock.sleep(POLL_MS);
   }
 }
 

@@ -9,7 +9,6 @@ import {
   SqlType,
   backoffMs,
   markSubmit,
-  sleep,
   systemRandom,
   ticksOfStored,
   type Batch,
@@ -119,7 +118,7 @@ class RowCorrector {
       const isOutdated = OUTDATED.has(error.code) && elapsedMs < CONFLICT_MS;
       // The router has already retried whatever a failover can cure.
       if (!isBusy && !isOutdated) throw error;
-      await sleep(backoffMs(BACKOFF, ++failures) * systemRandom.next());
+      await clock.sleep(backoffMs(BACKOFF, ++failures) * systemRandom.next());
       pending.push(...(isBusy ? [step] : await this.#readAgain(step)));
     }
   }

@@ -1,5 +1,5 @@
 /** What `update` and `delete` share: their table, one value of `now`, and the selects that they run. */
-import { POSTGRES_0_3_DIALECT, type Account } from '@tdnode/common';
+import { POSTGRES_0_3_DIALECT, clockAsOf, type Account } from '@tdnode/common';
 import { storedTable, type PlanTable } from '@tdnode/query';
 import {
   printExpression,
@@ -42,7 +42,7 @@ export async function openCorrection(
 ): Promise<Correction> {
   const { table: name, where } = statement;
   const nowMs = shared.clock.now();
-  const clock = { now: () => nowMs, monotonic: () => shared.clock.monotonic() };
+  const clock = clockAsOf(nowMs, shared.clock);
   const environment = { ...shared, clock };
   const all = parseSelect(`select * from ${printTableName(name)}`);
   const planEnvironment = await planEnvironmentOf(all, session, environment);

@@ -35,7 +35,9 @@ export async function executeDelete(deletion: Correction): Promise<number> {
   if (range === undefined) return correctRows(deletion, columnsRead(where, table));
   await requireWholeWindows(range, deletion);
   if (tables === undefined) return deleteRange(range, deletion);
-  const targets = await retryAfterSplit(() => findTargets(tables, deletion));
+  const targets = await retryAfterSplit(deletion.environment.clock, () =>
+    findTargets(tables, deletion),
+  );
   return range.from > range.to ? 0 : deleteFromTables(targets, range, deletion);
 }
 
@@ -43,7 +45,7 @@ export async function executeDelete(deletion: Correction): Promise<number> {
 async function deleteRange({ from, to }: TimeRange, deletion: Correction): Promise<number> {
   if (from > to) return 0;
   const { table, access } = deletion;
-  const counted = await retryAfterSplit(() =>
+  const counted = await retryAfterSplit(deletion.environment.clock, () =>
     readScalarNumber(query(withExpired(deletion), 'count(*)')),
   );
   const rows = counted ?? 0;

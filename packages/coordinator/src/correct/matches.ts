@@ -54,7 +54,9 @@ export async function applyToMatches(
 ): Promise<number> {
   // The count reveals values, so the write right is not enough.
   await requireRights(query.select, correction.session, correction.environment.mnode);
-  const { store, total } = await retryAfterSplit(() => storeMatches(correction, query));
+  const { store, total } = await retryAfterSplit(correction.environment.clock, () =>
+    storeMatches(correction, query),
+  );
   let changed = 0;
   const onChanged = (count: number): void => {
     changed += count;

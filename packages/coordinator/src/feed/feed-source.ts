@@ -11,6 +11,7 @@ import {
   decodeOwnBatch,
   invalidOperation,
   timeZone,
+  clockAsOf,
   type Batch,
   type Precision,
   type StrVector,
@@ -95,7 +96,7 @@ export async function planSource(
   );
   const select =
     source.what === 'select' ? source.select : supertableSelect(source, table, session);
-  const clock = { now: () => now, monotonic: () => environment.clock.monotonic() };
+  const clock = clockAsOf(now, environment.clock);
   const zoned = { ...session, zone: timeZone(session.timezone) };
   const planEnvironment = await planEnvironmentOf(select, zoned, { ...environment, clock });
   const { plan, fragment } = planSubscription(select, { ...planEnvironment, table: () => table });

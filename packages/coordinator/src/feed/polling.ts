@@ -42,14 +42,16 @@ export class Polling {
   readonly #environment: SelectEnvironment;
   readonly #user: string;
   readonly #account: Account;
-  readonly #polls = new Waker();
-  readonly #background = new Waker();
+  readonly #polls: Waker;
+  readonly #background: Waker;
   /** The last non-transient error of the background work. Polls throw it until a run succeeds. */
   #backgroundError: unknown;
   #isClosed = false;
 
   /** Aborting the account closes the topics, and polls then throw its reason. */
   constructor(environment: SelectEnvironment, user: string, account: Account) {
+    this.#polls = new Waker(environment.clock);
+    this.#background = new Waker(environment.clock);
     this.#account = account;
     account.addEventListener('abort', () => this.close());
     this.#environment = environment;

@@ -2,6 +2,7 @@
  * Deduplicates the periodic lookups of all readers in a thread, so that many idle readers cost the
  * mnode no more than one.
  */
+import type { Clock } from '@tdnode/common';
 import type { MnodeService } from '@tdnode/contracts';
 
 /**
@@ -14,7 +15,7 @@ const lookups = new WeakMap<MnodeService, Map<string, Promise<unknown>>>();
 
 /** Returns the result of `lookUp`, or of a recent call with the same key. */
 export function sharedLookup<T>(
-  mnode: MnodeService,
+  { mnode, clock }: { readonly mnode: MnodeService; readonly clock: Clock },
   key: readonly string[],
   lookUp: () => Promise<T>,
 ): Promise<T> {
@@ -23,7 +24,7 @@ export function sharedLookup<T>(
   const text = JSON.stringify(key);
   if (!known.has(text)) {
     known.set(text, lookUp());
-    setTimeout(() => known.delete(text), SHARED_MS).unref();
+    clock.after(SHARED_MS, () => known.delete(text));
   }
   return known.get(text) as Promise<T>;
 }

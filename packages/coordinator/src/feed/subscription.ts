@@ -64,7 +64,7 @@ export async function openSubscription(
   // Each pause ends just after a multiple of `REFRESH_MS`, so all subscriptions of a thread wake
   // together, which is cheaper. It always exceeds `SHARED_MS`, as `sharedLookup` requires.
   const pauseMs = (): number =>
-    SHARED_MS + 1 + REFRESH_MS - ((performance.now() + SHARED_MS) % REFRESH_MS);
+    SHARED_MS + 1 + REFRESH_MS - ((environment.clock.monotonic() + SHARED_MS) % REFRESH_MS);
   polling.repeat(pauseMs, async () => {
     const now = await currentLayout(environment, { db, created }, topic);
     if (!polling.isClosed) reader.assign(now, vgIdsOf(now), []);
@@ -97,18 +97,19 @@ function vgIdsOf({ vgroups }: FeedLayout): number[] {
  * its name has been reused.
  */
 async function currentLayout(
-  { mnode }: SelectEnvironment,
+  environment: SelectEnvironment,
   { db, created }: { readonly db: string; readonly created: number },
   topic: TopicDefinition | undefined,
 ): Promise<FeedLayout> {
+  const { mnode } = environment;
   const name = topic?.name ?? '';
   const currentTopic =
-    topic && (await sharedLookup(mnode, ['topic', name], () => mnode.feed.topic({ name })));
+    topic && (await sharedLookup(environment, ['topic', name], () => mnode.feed.topic({ name })));
   if (topic !== undefined && currentTopic?.uid !== topic.uid)
     throw new TaosError(ErrorCode.MND_INVALID_TOPIC, undefined, {
       detail: `topic ${name} was created again or restored; subscribe anew`,
     });
-  const layout = await sharedLookup(mnode, ['layout', db], () => mnode.feed.layout({ db }));
+  const layout = await sharedLookup(environment, ['layout', db], () => mnode.feed.layout({ db }));
   if (layout.created === created) return layout;
   throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
     detail: `database ${db} was dropped or renamed`,

@@ -160,7 +160,7 @@ export class TopicReader implements VgroupHost {
     if (table === undefined) return;
     const { mnode } = this.environment;
     const { db, name } = table;
-    const [current] = await sharedLookup(mnode, ['table', db, name], () =>
+    const [current] = await sharedLookup(this.environment, ['table', db, name], () =>
       mnode.tables(db, [name]),
     );
     if (current?.uid !== table.uid || current.schema.version !== table.schema.version)

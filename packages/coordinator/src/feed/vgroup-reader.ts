@@ -29,7 +29,7 @@ const RESPONSE_BYTES = 1024 * 1024;
 
 /** The parts of the topic reader that a vgroup reader uses. */
 export interface VgroupHost {
-  readonly environment: Pick<SelectEnvironment, 'mnode' | 'vnodes'>;
+  readonly environment: Pick<SelectEnvironment, 'mnode' | 'vnodes' | 'clock'>;
   readonly account: Account;
   readonly source: FeedSource;
   splitsOf(vgId: number): readonly FeedSplit[];
@@ -76,7 +76,7 @@ export class VgroupReader {
   error: unknown;
   readonly #host: VgroupHost;
   readonly #queue: Queued[] = [];
-  readonly #waker = new Waker();
+  readonly #waker: Waker;
   #next: FeedPosition;
   #stream: ResponseStream | undefined;
   #isClosed = false;
@@ -88,6 +88,7 @@ export class VgroupReader {
 
   constructor(host: VgroupHost, vgId: number, position: FeedPosition) {
     this.#host = host;
+    this.#waker = new Waker(host.environment.clock);
     this.vgId = vgId;
     this.#memory = host.account.forcedClaim();
     this.position = this.takenFrom = this.#next = position;

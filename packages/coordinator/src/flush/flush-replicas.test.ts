@@ -6,19 +6,22 @@ import {
   type VnodeService,
 } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { flushReplicas } from './flush-replicas.ts';
 
-vi.mock('node:timers/promises', () => ({ setTimeout: async () => {} }));
-
 const MINUTE = 60_000;
+
+/** Skips the pauses between polls. */
+class HastyClock extends ManualClock {
+  override async sleep(): Promise<void> {}
+}
 
 /** Compacts one vgroup. Dnode 1 is done at once; each poll of dnode 2 takes a minute. */
 async function compact(
   progressAt: (minute: number) => FlushProgress,
   signal = new StopController(),
 ) {
-  const clock = new ManualClock();
+  const clock = new HastyClock();
   let minutes = 0;
   const vnodes = {
     write: async () => ({ version: 7 }),
@@ -75,7 +78,7 @@ test.each([
   [[2], false, 'vgroup 2 on dnode 2 was not compacted'],
   [[1, 2], true, 'was not compacted: the replica is silent'],
 ])('with dnodes %o offline and skipsOffline %s: %s', async (offline, skipsOffline, outcome) => {
-  const clock = new ManualClock();
+  const clock = new HastyClock();
   const vnodes = {
     write: async () => ({ version: 7 }),
     async flush({ dnodeId }: FlushRequest) {

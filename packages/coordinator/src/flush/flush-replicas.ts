@@ -3,7 +3,6 @@
  * `compact` then rewrites all its files. Both happen in the background while writes go on; the
  * coordinator polls the replicas.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import {
   RedirectError,
@@ -135,7 +134,7 @@ async function flushReplica(request: FlushRequest, environment: CompareEnvironme
           : `the backlog of ${backlog} bytes has not shrunk`;
       throw notReady(`${what} in ${Math.round(limitMs / 1000)} s; see the dnode's log`);
     }
-    await sleep(Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (now - startedAt) / 10)));
+    await clock.sleep(Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (now - startedAt) / 10)));
   }
 }
 

@@ -2,8 +2,7 @@
  * Waits for a job that a statement has started on the mnode leader. The job continues if the client
  * disconnects.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { ErrorCode, TaosError, vectorValue, type StopSignal } from '@tdnode/common';
+import { ErrorCode, TaosError, vectorValue, type StopSignal, type Clock } from '@tdnode/common';
 import type { AdminResult, MnodeService, Session } from '@tdnode/contracts';
 
 /** The pause between polls is a tenth of the time waited so far, clamped to these bounds. */
@@ -18,10 +17,12 @@ export async function awaitJob(
   started: AdminResult,
   {
     mnode,
+    clock,
     session,
     signal,
   }: {
     readonly mnode: MnodeService;
+    readonly clock: Clock;
     readonly session: Session;
     readonly signal: StopSignal | undefined;
   },
@@ -30,7 +31,7 @@ export async function awaitJob(
   if (id === undefined) return started; // the statement had nothing to do, so it started no job
   for (let waitedMs = 0; ;) {
     const pauseMs = Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, waitedMs / 10));
-    await sleep(pauseMs);
+    await clock.sleep(pauseMs);
     waitedMs += pauseMs;
     signal?.throwIfAborted();
     const row = await mnode.execute(`show jobs ${id}`, session);

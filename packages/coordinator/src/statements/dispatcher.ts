@@ -189,14 +189,14 @@ export class Dispatcher {
     session: Session,
     context: RequestContext,
   ): Promise<SqlResult> {
-    const { mnode } = this.#options;
+    const { mnode, clock } = this.#options;
     requirePassword(statement, context.password);
     this.#parts.work.recordActivity(clientOf(context));
     const result = await mnode.execute(text, session, statement);
     const splitsVgroups = statement.kind === 'alterDatabase' && statement.vgroups !== undefined;
     const waitsForJob = 'isAsync' in statement ? !statement.isAsync : splitsVgroups;
     if (!waitsForJob) return adminResult(result);
-    const finished = await awaitJob(result, { mnode, session, signal: context.signal });
+    const finished = await awaitJob(result, { mnode, clock, session, signal: context.signal });
     if (!splitsVgroups) return adminResult(finished);
     const { warning } = result;
     return { kind: 'affected', rows: 0, ...(warning !== undefined && { warning }) };

@@ -38,7 +38,7 @@ export async function sendToTables<Edit extends TableEdit>(
     }
   };
   let isRetry = false;
-  await retryAfterSplit(async () => {
+  await retryAfterSplit(scope.environment.clock, async () => {
     if (isRetry) await relocate(scope, pending);
     isRetry = true;
     await allSettled(Array.from(byVgroup(pending), ([vgId, own]) => sendTo(vgId, own)));
@@ -54,7 +54,7 @@ export async function sendToSupertable(
   const { environment, db, account } = scope;
   const payload = markedPayload(scope, [change]);
   const done = new Set<VgId>();
-  await retryAfterSplit(async () => {
+  await retryAfterSplit(environment.clock, async () => {
     const found = await environment.mnode.lookUp(db, [name]);
     if (found?.tables[0]?.uid !== uid) throw tableGone(db, name);
     account.throwIfAborted();

@@ -13,6 +13,7 @@ import {
   readSubmit,
   timeZone,
   typeWidth,
+  systemClock,
   type Column,
   type Schema,
   type SubmitColumn,
@@ -94,7 +95,7 @@ class World {
   #created = 0;
   #now = Date.UTC(2026, 10, 22);
 
-  readonly clock = { now: () => this.#now++, monotonic: () => 0 };
+  readonly clock = { ...systemClock, now: () => this.#now++, monotonic: () => 0 };
 
   readonly mnode = {
     execute: () => Promise.reject(new TaosError(866)),

@@ -50,7 +50,7 @@ export class Inserter {
     const environment = this.#environment;
     environment.cache.clearIfFull();
     const source = new InsertSource(environment, this.#parser, sql, session, mayWrite);
-    return runWrite(source, environment.vnodes);
+    return runWrite(source, environment.vnodes, environment.clock);
   }
 }
 

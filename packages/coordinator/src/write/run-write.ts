@@ -4,7 +4,7 @@
  * the tables whose rows are already stored.
  */
 import { pausedForSplit } from '@tdnode/client';
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/contracts';
 import { Submission, type VgroupSubmit } from './submission.ts';
 import { failureOf } from './write-errors.ts';
@@ -41,6 +41,7 @@ const MAX_ROUNDS = 16;
 export async function runWrite<Result>(
   source: WriteSource<Result>,
   vnodes: Pick<VnodeService, 'write'>,
+  clock: Clock,
 ): Promise<Result> {
   const submission = new Submission(vnodes);
   let isRetry = false;
@@ -54,7 +55,7 @@ export async function runWrite<Result>(
       failure = await submission.send(step);
       if (failure === undefined) return source.result(submission);
     }
-    if (await pausedForSplit(failure, pauses++)) {
+    if (await pausedForSplit(clock, failure, pauses++)) {
       source.recover(failure);
       round = 0;
       continue;

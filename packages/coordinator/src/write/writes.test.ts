@@ -10,6 +10,7 @@ import {
   trailerOf,
   silentLogger,
   timeZone,
+  systemClock,
 } from '@tdnode/common';
 import { BUILD_LEVEL } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
@@ -91,7 +92,7 @@ function cluster() {
       return { version: 1 };
     },
   };
-  const clock = { now: () => 0, monotonic: () => 0 };
+  const clock = { ...systemClock, now: () => 0, monotonic: () => 0 };
   const points = { createsDatabases: true, maxSeries: 100, logger: silentLogger };
   const coordinator = new Coordinator({
     featureLevel: () => BUILD_LEVEL,

@@ -1,5 +1,4 @@
 /** Backups on the mnode leader: on request and on schedule, with pruning and WAL archiving. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   Repository,
   backupId,
@@ -8,7 +7,14 @@ import {
   type DatabaseBackup,
   type ObjectStore,
 } from '@tdnode/backup-store';
-import { ErrorCode, ROOT_USER, RateLimit, TaosError, errorMessageOf } from '@tdnode/common';
+import {
+  ErrorCode,
+  ROOT_USER,
+  RateLimit,
+  TaosError,
+  errorMessageOf,
+  type Clock,
+} from '@tdnode/common';
 import {
   encodeBatch,
   shownDatabases,
@@ -111,7 +117,7 @@ export class Backups {
       return;
     // If the target cannot be listed, `tick` logs that.
     const archived = this.#load().then(({ archives }) => archives?.step(db, kind));
-    await waitBriefly(archived);
+    await waitBriefly(this.#context.clock, archived);
   }
 
   /**
@@ -123,7 +129,7 @@ export class Backups {
     if (known?.archives === undefined || !known.newest.has(name)) return;
     known.archives.timeline.noteRename(name, newName);
     // If it fails, `tick` starts another.
-    await waitBriefly(this.#runAutomatic(newName));
+    await waitBriefly(this.#context.clock, this.#runAutomatic(newName));
   }
 
   /** Lets the next automatic backup of a database start at once, even if the last one has just failed. */
@@ -316,8 +322,9 @@ export class Backups {
   }
 }
 
-async function waitBriefly(work: Promise<unknown>): Promise<void> {
-  await Promise.race([Promise.allSettled([work]), sleep(ARCHIVE_WAIT_MS, 0, { ref: false })]);
+async function waitBriefly(clock: Clock, work: Promise<unknown>): Promise<void> {
+  const late = new Promise<void>((resolve) => void clock.after(ARCHIVE_WAIT_MS, resolve));
+  await Promise.race([Promise.allSettled([work]), late]);
 }
 
 function incomplete(saved: readonly string[], failures: ReadonlyMap<string, unknown>): TaosError {

@@ -1,5 +1,4 @@
 /** How a job waits for a replica to find and repair its damage. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, TaosError, type Clock, type VgId } from '@tdnode/common';
 import { Level, type DamageReport } from '@tdnode/contracts';
 import { findVgroup, levelInForce, missingReplicas, stateOf, type Context } from '@tdnode/mnode';
@@ -56,7 +55,7 @@ export async function findAllDamage(
     // A replica on a sick disk reads nothing. The next snapshot may come from another.
     if (timer.unchangedMs(percent) > stallLimitMs(context, vgId)) return;
     job.message = `dnode ${dnodeId} is verifying its files of vgroup ${vgId} (${percent}%)`;
-    await pause(job);
+    await pause(context, job);
   }
 }
 
@@ -79,7 +78,7 @@ export async function waitForRepair(
         'its repair has stalled; see show cluster vnodes for a missing replica',
       );
     job.message = `dnode ${dnodeId} is repairing its files of vgroup ${vgId}`;
-    await pause(job);
+    await pause(context, job);
   }
 }
 
@@ -95,7 +94,7 @@ function unrepaired({ files }: DamageReport, reason: string): TaosError {
   });
 }
 
-async function pause({ signal }: Job): Promise<void> {
-  await sleep(POLL_MS);
+async function pause({ clock }: Context, { signal }: Job): Promise<void> {
+  await clock.sleep(POLL_MS);
   signal.throwIfAborted();
 }

@@ -1,5 +1,5 @@
 /** The source of a copy: one replica's snapshot, pinned while a job reads it. */
-import { errorMessageOf, type VgId } from '@tdnode/common';
+import { errorMessageOf, type VgId, type Timer } from '@tdnode/common';
 import type { ImageFile, PinnedImage } from '@tdnode/contracts';
 import type { Context } from '@tdnode/mnode';
 import { isDamageError } from './damaged-replica.ts';
@@ -21,7 +21,7 @@ export class PinnedSnapshot {
   isDamaged = false;
   readonly #context: Context;
   readonly #pinId: number;
-  readonly #timer: NodeJS.Timeout;
+  readonly #timer: Timer;
 
   constructor(context: Context, vgId: VgId, dnodeId: number, image: PinnedImage) {
     this.#context = context;
@@ -31,7 +31,7 @@ export class PinnedSnapshot {
     this.proof = image.proof;
     this.files = image.files;
     this.#pinId = image.pinId;
-    this.#timer = setInterval(() => void this.#updatePin('renew'), RENEW_MS).unref();
+    this.#timer = context.clock.every(RENEW_MS, () => void this.#updatePin('renew'));
   }
 
   /** The total size of all files, in bytes. */
@@ -59,7 +59,7 @@ export class PinnedSnapshot {
 
   /** Never rejects. */
   async release(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#timer.cancel();
     await this.#updatePin('unpin');
   }
 

@@ -1,5 +1,4 @@
 /** The jobs that carry out the planner's splits: automatic ones, `balance database` and `alter database … vgroups`. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   NO_SPLITS,
   Outlook,
@@ -100,7 +99,7 @@ export async function balanceDatabase(context: Context, job: Job, name: string):
       }
       job.message = `moves that wait for their turn: ${moves.length}`;
       cluster.wake();
-      await sleep(context.config.cluster.statusInterval * 1000);
+      await context.clock.sleep(context.config.cluster.statusInterval * 1000);
     }
   });
 }
@@ -133,7 +132,7 @@ async function untilMovesEnd(context: Context, job: Job, name: string): Promise<
     const moving = dbByName(context, name).vgroups.find(({ move }) => move !== undefined);
     if (moving === undefined) return;
     job.message = `vgroup ${moving.vgId} is moving; see show cluster moves`;
-    await sleep(POLL_MS);
+    await context.clock.sleep(POLL_MS);
   }
 }
 

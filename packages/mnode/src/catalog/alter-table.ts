@@ -85,7 +85,7 @@ async function alter(
     throw invalidOperation('table is not super table', table.name);
   checkTarget(action, table);
   if (action.kind === 'setTag')
-    return retryAfterSplit(() => {
+    return retryAfterSplit(context.clock, () => {
       const current = requireDb(context, statement.table.db, session);
       return setTag(context, current, requireTable(current, table.name), { action, session });
     });

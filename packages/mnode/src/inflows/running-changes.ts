@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '@tdnode/common';
 
 /** A change is taken to have ended after this long, since its dnode may have died. */
@@ -37,7 +36,7 @@ export class RunningChanges {
       ([, one]) => one.db === db && one.senderId === senderId,
     );
     while (begun.some(([change]) => this.#changes.has(change))) {
-      await sleep(POLL_MS);
+      await this.#clock.sleep(POLL_MS);
       this.#expire();
     }
   }

@@ -4,7 +4,7 @@
  * vnode would accept rows that an outdated cache sends under the old name. A dnode that does not
  * respond is waited for until its lease has ended (`CacheLeases`).
  */
-import { ErrorCode, TaosError, errorMessageOf, invalidOperation, sleep } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, invalidOperation } from '@tdnode/common';
 import { Level, MAX_CHANGES_KEPT, type CatalogChange } from '@tdnode/contracts';
 import { isConnectionRefused } from '@tdnode/rpc';
 import { stateOf, type Context } from '../context.ts';
@@ -68,7 +68,7 @@ async function sendOrOutwait(
   if (remainingMs === 0) return;
   const confirmed = new AbortController();
   void send(context, dnodeId, changes).then((failure) => failure ?? confirmed.abort());
-  await sleep(remainingMs, confirmed.signal);
+  await context.clock.sleep(remainingMs, confirmed.signal);
 }
 
 async function send(

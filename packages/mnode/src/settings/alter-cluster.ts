@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   invalidOperation,
   readSetting,
@@ -90,11 +89,11 @@ async function obstacleTo(
 }
 
 /** Gives up silently, because the change is committed; the result names the dnodes that lack it. */
-async function untilConfirmed({ cluster, sdb }: Context): Promise<void> {
+async function untilConfirmed({ cluster, sdb, clock }: Context): Promise<void> {
   for (let waitedMs = 0; waitedMs < CONFIRM_MS && sdb.isLeader; waitedMs += POLL_MS) {
     const isAwaited = (id: number): boolean =>
       cluster.liveness.isOnline(id) || cluster.isAwaitingReports;
     if (!cluster.settings.pending().some(isAwaited)) return;
-    await sleep(POLL_MS);
+    await clock.sleep(POLL_MS);
   }
 }

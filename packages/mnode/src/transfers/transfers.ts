@@ -1,5 +1,5 @@
 /** Creates, pauses, resumes and drops transfers: sources and pipes. */
-import { invalidOperation, sleep } from '@tdnode/common';
+import { invalidOperation } from '@tdnode/common';
 import {
   Level,
   sourceStateOf,
@@ -164,14 +164,14 @@ export function requireTransfer(
 
 /** Keeps the client's next statement, such as a `delete` after `pause pipe`, from reaching the last run. */
 export async function waitForProgress(
-  { cluster, transferRuns }: Context,
+  { cluster, transferRuns, clock }: Context,
   uid: number,
   isReached: (progress: TransferProgress) => boolean,
 ): Promise<void> {
   for (let waited = 0; waited < EFFECT_WAIT_MS; waited += EFFECT_POLL_MS) {
     const { progress } = cluster.transfers.locate(uid, transferRuns);
     if (progress === undefined || isReached(progress)) return;
-    await sleep(EFFECT_POLL_MS);
+    await clock.sleep(EFFECT_POLL_MS);
   }
 }
 

@@ -1,4 +1,4 @@
-import { releaseName, sleep, waitAtMost } from '@tdnode/common';
+import { releaseName, waitAtMost } from '@tdnode/common';
 import type { UserMeta } from '@tdnode/contracts';
 import type { DnodeHealth } from '@tdnode/dnode';
 import type { MemoryReport } from '../memory-report.ts';
@@ -150,7 +150,7 @@ export class ClusterWatch {
       }
       await this.#pollBacklog();
       yield this.#viewOf(listing, trouble);
-      await sleep(listing.isActive ? ACTIVE_POLL_MS : IDLE_POLL_MS, ended);
+      await this.#options.clock.sleep(listing.isActive ? ACTIVE_POLL_MS : IDLE_POLL_MS, ended);
     }
   }
 

@@ -1,7 +1,12 @@
 import { TaosError, errorMessageOf, type Account } from '@tdnode/common';
 import { LineParser } from '@tdnode/protocols';
 import type { EpochUnit } from '@tdnode/sql';
-import { PointBatch, type FieldColumn, type MeasurementRows, type SeriesKey } from '@tdnode/coordinator';
+import {
+  PointBatch,
+  type FieldColumn,
+  type MeasurementRows,
+  type SeriesKey,
+} from '@tdnode/coordinator';
 import {
   MessageError,
   checkRowCount,

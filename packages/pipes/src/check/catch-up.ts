@@ -1,5 +1,4 @@
 /** Waits for the run of a pipe, which may be on another dnode, by the progress that it saves. */
-import { sleep } from '@tdnode/common';
 import type { FeedOffsets } from '@tdnode/contracts';
 import { startOffsets } from '@tdnode/coordinator';
 import { Backlog } from '../sender/backlog.ts';
@@ -60,7 +59,7 @@ export class CatchUp {
       const hasStopped =
         pipe.outflow.definition.isPaused || clock.monotonic() - last.seenAt > STALLED_MS;
       this.isStalled = hasStopped && this.#givesUp;
-      await sleep(POLL_MS);
+      await clock.sleep(POLL_MS);
     }
     this.waitedMs += clock.monotonic() - began;
   }

@@ -1,6 +1,6 @@
 /** The statements `check pipe` and `repair pipe`. */
 import { levelNotReached } from '@tdnode/codec';
-import { SqlType, sleep, type Account } from '@tdnode/common';
+import { SqlType, type Account } from '@tdnode/common';
 import { Level, type RepairMode } from '@tdnode/contracts';
 import type { CheckPipe } from '@tdnode/sql';
 import { tabulate, type SqlResult, type TabulatedColumn } from '@tdnode/coordinator';
@@ -78,7 +78,7 @@ async function repairPipe(pipe: Pipe, catchUp: CatchUp, mode: RepairMode): Promi
       `pipe ${name} is paused or has not caught up, so nothing was repaired; see show pipes`,
     );
   await pipe.note({ kind: 'repair', mode });
-  for (let workedAt = clock.monotonic(); ; await sleep(POLL_MS)) {
+  for (let workedAt = clock.monotonic(); ; await clock.sleep(POLL_MS)) {
     pipe.source.account.throwIfAborted();
     await pipe.refresh();
     if (pipe.notes.repair === undefined) return;
@@ -103,6 +103,6 @@ async function awaitStatus(pipe: Pipe, catchUp: CatchUp): Promise<void> {
     const { shown, definition } = pipe.outflow;
     const expected = hasProblem || pipe.notes.differences.length > 0 ? 'degraded' : 'running';
     if (shown === undefined || definition.isPaused || shown.status === expected) return;
-    await sleep(POLL_MS);
+    await pipe.environment.clock.sleep(POLL_MS);
   }
 }

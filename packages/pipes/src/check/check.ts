@@ -2,7 +2,6 @@
  * Compares the schemas, tags and rows of both ends. It changes neither, and notes differences for
  * the pipe's status.
  */
-import { sleep } from '@tdnode/common';
 import type { SourceTable, TableCursor } from '@tdnode/contracts';
 import { sliceBatch } from '@tdnode/query';
 import type { Group } from '@tdnode/coordinator';
@@ -123,7 +122,7 @@ export class Check {
     const known = this.#tallies.get(schema.name)?.verdict ?? 'equal';
     const isNew = ({ verdict, isFault }: Finding): boolean => isFault && isWorse(verdict, known);
     if (findings.some(isNew) || this.#faultToNote(schema, findings) !== undefined) {
-      await sleep(delayMs);
+      await this.#pipe.environment.clock.sleep(delayMs);
       await this.#catchUp.wait();
       findings = await find();
     }

@@ -1,5 +1,5 @@
 /** Checks the copy while the pipe follows its feed: slowly, or at once if the copy is in doubt. */
-import { Account, errorMessageOf, newOwner, sleep } from '@tdnode/common';
+import { Account, errorMessageOf, newOwner } from '@tdnode/common';
 import { CatchUp } from '../check/catch-up.ts';
 import { Check } from '../check/check.ts';
 import { Pipe, type PipeHost } from '../sender/pipe.ts';
@@ -108,7 +108,7 @@ function restsOf(pipe: Pipe, catchUp: CatchUp, signal: AbortSignal): () => Promi
   let before = spent();
   return async () => {
     const { ms, bytes } = spent();
-    await sleep(
+    await clock.sleep(
       Math.max(REST_FACTOR * (ms - before.ms), (1000 * (bytes - before.bytes)) / BYTES_PER_SECOND),
       signal,
     );

@@ -109,7 +109,7 @@ class Gathered {
 export class PipeFeed {
   layout: FeedLayout = { created: 0, vgroups: [], closed: [] };
   readonly #reader: TopicReader;
-  readonly #waker = new Waker();
+  readonly #waker: Waker;
 
   constructor(
     { db, environment, source, outflow, status, supertable, hasIds }: Pipe,
@@ -122,6 +122,7 @@ export class PipeFeed {
       withIds: hasIds,
       ...(supertable === undefined ? {} : { supertable }),
     };
+    this.#waker = new Waker(environment.clock);
     this.#reader = new TopicReader({
       name: definition.name,
       text: {

@@ -2,7 +2,7 @@
 import { promisify } from 'node:util';
 import { gzip, gzipSync } from 'node:zlib';
 import { decode, encode, levelNotReached } from '@tdnode/codec';
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import { Level, failureOf, failureShape, type Call } from '@tdnode/contracts';
 import { asTaosError, disconnectSignal } from '@tdnode/http';
 import { isTransient, type DataService } from '@tdnode/coordinator';
@@ -44,6 +44,7 @@ export async function servePipeCall(
   web: FastifyRequest,
   reply: FastifyReply,
   coordinator: DataService,
+  clock: Clock,
 ): Promise<void> {
   const { path, level } = web.path.startsWith(VERSION_2.path) ? VERSION_2 : VERSION_1;
   const name = web.path.slice(path.length) as CallName;
@@ -65,7 +66,7 @@ export async function servePipeCall(
     const { sender, request } = decode(requestShape(call.request), body, level);
     const copies = new Copies(tables, reader, sender);
     const response = await serveAdmitted<unknown>({ web, name, db, sender }, tables, () =>
-      targetService(copies, coordinator)[name](request as never),
+      targetService(copies, coordinator, clock)[name](request as never),
     );
     const compressed = await promisify(gzip)(encode(call.response, response, level));
     reply.headers(HEADERS).send(compressed);

@@ -1,6 +1,6 @@
 /** The handlers of `targetCalls`. */
 import { retryAfterSplit } from '@tdnode/client';
-import { freeBatch, type DbOptions } from '@tdnode/common';
+import { freeBatch, type DbOptions, type Clock } from '@tdnode/common';
 import { inflowKeyOf, type InflowStatus } from '@tdnode/contracts';
 import type { DataService } from '@tdnode/coordinator';
 import type { Block, TargetService, TargetStatus } from '../protocol/calls.ts';
@@ -15,6 +15,7 @@ import { write } from './write.ts';
 export function targetService(
   copies: Copies,
   writer: Pick<DataService, 'writeRows'>,
+  clock: Clock,
 ): TargetService {
   const { database, sender } = copies;
   const { inflows } = copies.tables;
@@ -33,7 +34,7 @@ export function targetService(
   ): Promise<T> {
     const { options } = current(await inflows.inflow(key)).target;
     try {
-      return await retryAfterSplit(() => change(options));
+      return await retryAfterSplit(clock, () => change(options));
     } finally {
       // It may have undone changes of the new run, so the sender must compare everything.
       if (overwrites(options) && (await inflows.inflow(key)).run !== run)

@@ -15,7 +15,11 @@ import {
 } from '@tdnode/common';
 import { RequestPatterns, type QueryMemory } from '@tdnode/query';
 import { printName } from '@tdnode/sql';
-import { firstColumnStrings, type DataService, type GeneratedSqlContext } from '@tdnode/coordinator';
+import {
+  firstColumnStrings,
+  type DataService,
+  type GeneratedSqlContext,
+} from '@tdnode/coordinator';
 import { BadRequestError } from '../failure.ts';
 import { compileMatcher, type LabelMatcher } from './matchers.ts';
 import type { ReadQuery, SampleSeries } from './read-request.ts';

@@ -3,7 +3,7 @@
  * replies, so refusals are logged.
  */
 import { createSocket, type Socket } from 'node:dgram';
-import { errorMessageOf, type Account } from '@tdnode/common';
+import { errorMessageOf, type Account, type Timer } from '@tdnode/common';
 import { readPoints } from '../add-point.ts';
 import type { ListenerOptions } from '../services.ts';
 import { StatsdCollector } from './collector.ts';
@@ -18,7 +18,7 @@ export class StatsdListener {
   readonly #socket: Socket;
   readonly #account: Account;
   readonly #collector: StatsdCollector;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
   /** Since the last flush. */
   #refused = 0;
   #firstReason = '';
@@ -47,7 +47,7 @@ export class StatsdListener {
       this.#socket.once('error', reject);
       this.#socket.bind(port, host, resolve);
     });
-    this.#timer = setInterval(() => void this.flush(), FLUSH_MS);
+    this.#timer = this.#options.clock.every(FLUSH_MS, () => void this.flush());
     return this.#socket.address().port;
   }
 
@@ -78,7 +78,7 @@ export class StatsdListener {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#timer?.cancel();
     await this.flush();
     await new Promise<void>((resolve) => this.#socket.close(() => resolve()));
     this.#account.close();

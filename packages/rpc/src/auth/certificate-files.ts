@@ -6,6 +6,7 @@ import {
   type Clock,
   type Config,
   type Logger,
+  type Timer,
 } from '@tdnode/common';
 import {
   replacementProblem,
@@ -34,7 +35,7 @@ export class CertificateFiles {
   readonly #config: CertificateConfig;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #timer: NodeJS.Timeout | undefined;
+  readonly #timer: Timer | undefined;
   #validities: readonly CertificateValidity[] = [];
   #lastFailure = '';
   /** When each expiry message was last logged. */
@@ -50,7 +51,7 @@ export class CertificateFiles {
     this.#validities = this.#validate(pem);
     this.tls = new ReloadableTls(pem);
     this.#warnOfExpiry();
-    this.#timer = setInterval(() => this.poll(), POLL_MS).unref();
+    this.#timer = clock.every(POLL_MS, () => this.poll());
   }
 
   /** The validity periods of the certificates in use; empty if TLS is off. */
@@ -90,7 +91,7 @@ export class CertificateFiles {
 
   /** Stops watching. */
   close(): void {
-    clearInterval(this.#timer);
+    this.#timer?.cancel();
   }
 
   #read(): TlsPem | undefined {

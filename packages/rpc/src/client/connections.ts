@@ -19,6 +19,12 @@ const SOCKETS = {
   feed: MAX_FEED_SOCKETS,
 };
 
+/** Returns the `host:port` to dial for an endpoint. A test cluster puts links between its dnodes with it. */
+export type Route = (endPoint: string) => string;
+
+/** Dials each endpoint itself. */
+export const directRoute: Route = (endPoint) => endPoint;
+
 /** A class of traffic with its own socket pool. */
 export type Lane = keyof typeof SOCKETS;
 
@@ -32,11 +38,17 @@ export type Lane = keyof typeof SOCKETS;
 export class Connections {
   readonly #tls: ClientTls | undefined;
   readonly #connectTimeoutMs: number;
+  readonly #route: Route;
   readonly #pools = new Map<string, Undici.Pool>();
   #loading: Promise<typeof Undici> | undefined;
   #isClosed = false;
 
-  constructor(tls: ClientTls | undefined, connectTimeoutMs = CONNECT_TIMEOUT_MS) {
+  constructor(
+    tls: ClientTls | undefined,
+    connectTimeoutMs = CONNECT_TIMEOUT_MS,
+    route = directRoute,
+  ) {
+    this.#route = route;
     this.#tls = tls;
     this.#connectTimeoutMs = connectTimeoutMs;
   }
@@ -79,7 +91,7 @@ export class Connections {
     let pool = this.#pools.get(key);
     if (pool === undefined) {
       const scheme = this.#tls === undefined ? 'http' : 'https';
-      pool = new undici.Pool(`${scheme}://${endPoint}`, {
+      pool = new undici.Pool(`${scheme}://${this.#route(endPoint)}`, {
         connections: SOCKETS[lane],
         pipelining: 1,
         keepAliveTimeout: CLIENT_IDLE_MS,

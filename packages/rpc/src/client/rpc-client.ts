@@ -34,7 +34,7 @@ import {
   proofInput,
   requestLevels,
 } from '../wire/version.ts';
-import { Connections } from './connections.ts';
+import { Connections, type Route } from './connections.ts';
 import { networkFailure, tooSlow } from './network-failure.ts';
 import { RemoteStream, type OpenedStream } from './remote-stream.ts';
 
@@ -43,6 +43,7 @@ export interface RpcClientOptions {
   readonly auth: Authenticator;
   readonly clock: Clock;
   readonly tls?: ClientTls | undefined;
+  readonly route?: Route | undefined;
   /** The cluster's feature level, above which nothing is sent. Omitted: the base level. */
   readonly level?: () => number;
   /** `electionTimeout` of taos.cfg, with which deadlines grow; omitted: its default. */
@@ -89,12 +90,19 @@ export class RpcClient implements CallClient {
   /** The errors created by `drop`. Calls that fail with one are not retried. */
   readonly #dropErrors = new WeakSet<Error>();
 
-  constructor({ auth, clock, tls, level = () => Level.base, electionTimeoutMs }: RpcClientOptions) {
+  constructor({
+    auth,
+    clock,
+    tls,
+    route,
+    level = () => Level.base,
+    electionTimeoutMs,
+  }: RpcClientOptions) {
     this.#level = level;
     this.#auth = auth;
     this.#clock = clock;
     this.#electionTimeoutMs = electionTimeoutMs;
-    this.#connections = new Connections(tls, this.#scaled(CONNECT_TIMEOUT_MS));
+    this.#connections = new Connections(tls, this.#scaled(CONNECT_TIMEOUT_MS), route);
     this.#hasTls = tls !== undefined;
   }
 

@@ -94,7 +94,7 @@ export class PointWriter {
     const source = new PointSource(database, catalog, payloads, read, clock.now(), account);
     const cachedBytes = database.known.byteSize;
     try {
-      const written = await runWrite(source, vnodes);
+      const written = await runWrite(source, vnodes, clock);
       if (catalog.isDryRun) return written;
       this.#counts.points += written.rows;
       this.#counts.refusedPoints += written.refusals.length;

@@ -62,15 +62,16 @@ export class RowWriter {
     });
     const { copiedFrom = 0, mode = 'insert' } = write;
     try {
-      if (copiedFrom === 0 && mode === 'insert') return await runWrite(source, vnodes);
-      return await runWrite(source, {
+      if (copiedFrom === 0 && mode === 'insert') return await runWrite(source, vnodes, clock);
+      const marking: Pick<typeof vnodes, 'write'> = {
         write: (vgId, kind, payload) => {
           const { rule } = readMark(payload);
           const groups = rule === undefined ? payload : payload.subarray(SUBMIT_MARK_BYTES);
           const marked = markSubmit(groups, { copiedFrom, mode, rule });
           return vnodes.write(vgId, kind, marked).finally(() => freeBuffers([marked]));
         },
-      });
+      };
+      return await runWrite(source, marking, clock);
     } finally {
       account.close();
     }
