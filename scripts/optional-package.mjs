@@ -54,7 +54,7 @@ export async function optionalPackage({ name, entry }, options) {
 /** The names that esbuild's output imports, by package. */
 function importsOf(code) {
   const imports = new Map();
-  for (const [, list, id] of code.matchAll(/^import \{([^{}]*)\} from "(@tdnode\/\w+)"/gm)) {
+  for (const [, list, id] of code.matchAll(/^import \{([^{}]*)\} from "(@tdnode\/[\w-]+)"/gm)) {
     const names = list.split(',').map((one) => one.trim().split(' ')[0]);
     imports.set(id, new Set([...(imports.get(id) ?? []), ...names]));
   }

@@ -10,3 +10,4 @@ export { VnodeExecutor, type VnodeState } from './vnodes/vnode-executor.ts';
 export { mnodeConfig } from './state/mnode-config.ts';
 export { TRANSPORT_OFFSET } from './network/replication-network.ts';
 export { SQL_CALLS, type SqlBackend } from './serve/serve-sql.ts';
+export { mountPointOf } from './startup/last-cluster.ts';

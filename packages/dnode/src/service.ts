@@ -43,12 +43,12 @@ import {
   type InflowView,
   type ClusterHealth,
 } from '@tdnode/mnode';
-import { VerifiedCredentials, type TlsOptions } from '@tdnode/rpc';
+import { VerifiedCredentials, type TlsOptions, type Route } from '@tdnode/rpc';
 import {
   CLUSTER_STATE_BYTES,
   ClusterStateCell,
-  startEngineThreads,
   type EngineClient,
+  type EnginesOptions,
 } from '@tdnode/vnode';
 import { Absences } from './routing/absences.ts';
 import { ClusterMap } from './state/cluster-map.ts';
@@ -70,7 +70,7 @@ import { mnodeRemedy } from './mnode/mnode-remedy.ts';
 import { ReplicationNetwork } from './network/replication-network.ts';
 import type { SqlBackend } from './serve/serve-sql.ts';
 import { StallMeter } from './health/stall-meter.ts';
-import { LastClusterFile, mountPointOf } from './startup/last-cluster.ts';
+import { LastClusterFile } from './startup/last-cluster.ts';
 import { Neighbours } from './startup/neighbours.ts';
 import { planStart } from './startup/plan-start.ts';
 import type { StartContext, StartPlan } from './startup/start-context.ts';
@@ -91,6 +91,11 @@ export interface DnodeOptions extends Pick<StartContext, 'isFqdnLocal' | 'isNewC
   /** Called when this dnode gets its identity, before it creates any vnode. */
   readonly onJoined: (identity: DnodeIdentity) => void;
   readonly fs: FileSystem;
+  /** Where the file system of `config.dataDir` is mounted. */
+  readonly mountPoint: string;
+  readonly startEngines: (options: EnginesOptions) => Promise<EngineClient>;
+  /** See `Route`. If omitted, endpoints are dialled as they are. */
+  readonly route?: Route | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tls: TlsOptions | undefined;
@@ -182,7 +187,7 @@ export class Dnode {
   /** Opens everything under `dataDir`; throws TaosError or CorruptionError when metadata cannot be read. */
   static async open(options: DnodeOptions): Promise<Dnode> {
     const { config, fs, logger, ledger, onLost, pool } = options;
-    const lastCluster = new LastClusterFile(config, fs, logger, mountPointOf(config.dataDir));
+    const lastCluster = new LastClusterFile(config, fs, logger, options.mountPoint);
     const plan = await planStart({ ...options, lastCluster, neighbours: new Neighbours(options) });
     const files = new IdentityFiles(fs, config.dataDir, logger);
     const identity = files.readIdentity();
@@ -195,7 +200,7 @@ export class Dnode {
       Atomics.store(clusterState, ClusterStateCell.hasArbitrator, arbitrator === '' ? 0 : 1);
     });
     const features = new FeatureLevel(files, logger);
-    const starting = startEngineThreads({
+    const starting = options.startEngines({
       dataDir: config.dataDir,
       secondaryDirs: options.secondaryDirs,
       disks: options.disks,
@@ -278,6 +283,7 @@ export class Dnode {
       mnode: this.#host,
       map,
       rpc: this.#rpc,
+      route: options.route,
       files,
       clock,
       logger,
@@ -650,13 +656,13 @@ export class Dnode {
     return new MnodeHost({
       fs,
       dir: mnodeFolder(config),
+      clock,
       electionTimeoutMs: config.electionTimeout,
       logger,
       dnodeId: () => this.#membership.dnodeId,
       map: this.#map,
       mnodes: () => this.#map.mnodes.map(({ dnodeId }) => dnodeId),
       mnodeOptions: (dnodeId) => ({
-        clock,
         early,
         verified: this.#verified,
         vnodes: this.vnodes,
@@ -742,7 +748,8 @@ export class Dnode {
   }
 
   async #reportNow(): Promise<void> {
-    const late = new Promise<void>((resolve) => setTimeout(resolve, REPORT_WAIT_MS).unref());
+    const { clock } = this.#options;
+    const late = new Promise<void>((resolve) => void clock.after(REPORT_WAIT_MS, resolve));
     await Promise.race([this.#membership.heartbeat(), late]);
   }
 }

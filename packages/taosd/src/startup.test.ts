@@ -4,10 +4,10 @@ import os from 'node:os';
 import path from 'node:path';
 import { silentLogger } from '@tdnode/common';
 import { openFilesMax } from '@tdnode/rpc';
+import { restConnections, StartupError, reasonOf, startupMessage, portError } from '@tdnode/server';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { readConfigFile } from './config/config-file.ts';
-import { checkFolder, checkFqdn, restConnections, warnOfLimits } from './host/startup-checks.ts';
-import { StartupError, reasonOf, startupMessage, portError } from './startup-error.ts';
+import { checkFolder, checkFqdn, warnOfLimits } from './host/startup-checks.ts';
 
 let folder = '';
 beforeEach(() => {

@@ -5,6 +5,7 @@ import {
   scaledTimeoutMs,
   type Clock,
   type VgId,
+  type Timer,
 } from '@tdnode/common';
 import {
   NetworkError,
@@ -65,7 +66,7 @@ export class WriteForwarder {
   /** By dnode id and request id. */
   readonly #inFlight = new Map<number, InFlightMap<PendingWrite>>();
   #lastRequest = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
   /** The number of incoming writes that the engines have not finished. */
   #running = 0;
   #isClosing = false;
@@ -85,7 +86,7 @@ export class WriteForwarder {
     const isAccepted =
       inFlight.size < MAX_IN_FLIGHT && this.#options.send(dnodeId, NO_VGROUP, parts);
     if (!isAccepted) return Promise.reject(notAccepted(dnodeId));
-    this.#timer ??= setInterval(() => this.#expireWrites(), DEADLINE_CHECK_MS).unref();
+    this.#timer ??= this.#options.clock.every(DEADLINE_CHECK_MS, () => this.#expireWrites());
     const deadline = this.#options.clock.monotonic() + this.#deadlineMs;
     const waiting = inFlight;
     return new Promise((resolve, reject) =>
@@ -124,7 +125,7 @@ export class WriteForwarder {
    */
   async close(): Promise<void> {
     this.#isClosing = true;
-    clearInterval(this.#timer);
+    this.#timer?.cancel();
     if (this.#running === 0) return;
     await new Promise<void>((resolve) => {
       this.#onIdle = resolve;
@@ -168,7 +169,7 @@ export class WriteForwarder {
       hasPending ||= inFlight.size > 0;
     }
     if (hasPending) return;
-    clearInterval(this.#timer);
+    this.#timer?.cancel();
     this.#timer = undefined;
   }
 }

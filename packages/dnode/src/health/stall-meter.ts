@@ -1,4 +1,4 @@
-import type { Clock } from '@tdnode/common';
+import type { Clock, Timer } from '@tdnode/common';
 
 const SAMPLE_MS = 100;
 const WINDOW_MS = 30_000;
@@ -22,7 +22,7 @@ export class StallMeter {
   readonly #cpuMs: () => number;
   #stalls: Stall[] = [];
   #last: { readonly at: number; readonly cpuMs: number } | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
 
   constructor(clock: Clock, cpuMs = processCpuMs) {
     this.#clock = clock;
@@ -31,7 +31,7 @@ export class StallMeter {
 
   /** Returns the stalled share of the last `WINDOW_MS`. The first call starts the measurement. */
   read(): number {
-    this.#timer ??= setInterval(() => this.#sample(), SAMPLE_MS).unref();
+    this.#timer ??= this.#clock.every(SAMPLE_MS, () => this.#sample());
     this.#sample();
     const start = this.#clock.monotonic() - WINDOW_MS;
     let stalledMs = 0;
@@ -40,7 +40,7 @@ export class StallMeter {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#timer?.cancel();
   }
 
   #sample(): void {

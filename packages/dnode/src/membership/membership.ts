@@ -1,5 +1,12 @@
 import type { LeaderFinder } from '@tdnode/client';
-import { ErrorCode, TaosError, errorMessageOf, type Clock, type Logger } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  errorMessageOf,
+  type Clock,
+  type Logger,
+  type Timer,
+} from '@tdnode/common';
 import {
   Level,
   requestJoin,
@@ -107,11 +114,11 @@ export class Membership {
   #lastWarning = { text: '', at: 0 };
   #running: Promise<void> | undefined;
   #queued: Promise<void> | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
   /** Whether changes are reported immediately instead of at the next `statusInterval`. */
   #isAnnouncing = false;
   #announcesFrom = 0;
-  #announceTimer: NodeJS.Timeout | undefined;
+  #announceTimer: Timer | undefined;
   #isClosed = false;
   #isOnline = false;
   #unreadiness: string | undefined;
@@ -226,8 +233,8 @@ export class Membership {
   announce(): void {
     if (!this.#isAnnouncing) return;
     const waitMs = this.#announcesFrom - this.#options.clock.monotonic();
-    clearTimeout(this.#announceTimer);
-    if (waitMs > 0) this.#announceTimer = setTimeout(() => this.announce(), waitMs).unref();
+    this.#announceTimer?.cancel();
+    if (waitMs > 0) this.#announceTimer = this.#options.clock.after(waitMs, () => this.announce());
     else void this.heartbeat();
   }
 
@@ -251,7 +258,7 @@ export class Membership {
   /** Stops reporting and waits for the report in progress. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    clearTimeout(this.#timer);
+    this.#timer?.cancel();
     await this.#running;
   }
 
@@ -259,8 +266,8 @@ export class Membership {
     await this.heartbeat();
     if (this.#isClosed) return;
     const { statusInterval } = this.#options.settings.config;
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => void this.#loop(), statusInterval * 1000);
+    this.#timer?.cancel();
+    this.#timer = this.#options.clock.after(statusInterval * 1000, () => void this.#loop());
   }
 
   async #heartbeatAfter(before: Promise<void> | undefined): Promise<void> {
@@ -328,7 +335,7 @@ export class Membership {
         return;
       case 'dropped':
         this.#isClosed = true;
-        clearTimeout(this.#timer);
+        this.#timer?.cancel();
         this.#options.onDropped(answer.detail);
         return;
     }

@@ -8,6 +8,7 @@ import {
   type FileSystem,
   type Logger,
   type Random,
+  type Clock,
 } from '@tdnode/common';
 import type { MemberChange, VnodeReport } from '@tdnode/contracts';
 import { openJobs } from '@tdnode/jobs';
@@ -34,6 +35,7 @@ export interface MnodeHostOptions {
   readonly fs: FileSystem;
   /** `dataDir/mnode`. */
   readonly dir: string;
+  readonly clock: Clock;
   readonly logger: Logger;
   readonly electionTimeoutMs: number;
   readonly dnodeId: () => number;
@@ -43,7 +45,7 @@ export interface MnodeHostOptions {
   /** Supplies the remaining options for opening the mnode. */
   readonly mnodeOptions: (
     dnodeId: number,
-  ) => Omit<MnodeOptions, 'fs' | 'dir' | 'logger' | 'openJobs' | 'replication'>;
+  ) => Omit<MnodeOptions, 'fs' | 'dir' | 'clock' | 'logger' | 'openJobs' | 'replication'>;
   readonly send: MnodeReplication['send'];
   /** Called with the local mnode when it becomes the leader, and with undefined when it is not. */
   readonly onLeader: (mnode: Mnode | undefined) => void;
@@ -99,12 +101,13 @@ export class MnodeHost {
    * the files are damaged or missing.
    */
   async open(dnodeId: number, replicaId?: number): Promise<Mnode> {
-    const { fs, dir, logger, mnodes, send, onLeader, onChange } = this.#options;
+    const { fs, dir, clock, logger, mnodes, send, onLeader, onChange } = this.#options;
     const options = this.#options.mnodeOptions(dnodeId);
     const mnode = await openMnode({
       ...options,
       fs,
       dir,
+      clock,
       logger,
       openJobs,
       isMember: this.#options.dnodeId() !== 0,
@@ -120,7 +123,7 @@ export class MnodeHost {
     });
     this.#mnode = mnode;
     onLeader(mnode.isLeader ? mnode : undefined);
-    this.#ticker ??= new Ticker(MNODE_TICK_MS, () => this.#tick());
+    this.#ticker ??= new Ticker(this.#options.clock, MNODE_TICK_MS, () => this.#tick());
     this.#ticker.wake();
     return mnode;
   }
@@ -281,7 +284,7 @@ export class MnodeHost {
         } catch (error) {
           if (this.#isReplaceable(error)) return this.#markDamaged(error);
           logger.error('MND', `the mnode cannot be opened: ${errorMessageOf(error)}`);
-          await new Promise((resolve) => setTimeout(resolve, REOPEN_MS));
+          await this.#options.clock.sleep(REOPEN_MS);
         }
       }
     });

@@ -38,6 +38,7 @@ import {
   RpcClient,
   RpcServer,
   type TlsOptions,
+  type Route,
 } from '@tdnode/rpc';
 import { Admission } from '../membership/admission.ts';
 import type { IncomingQueries } from '../forwarding/incoming-queries.ts';
@@ -52,6 +53,7 @@ export interface ClusterRpcOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tls: TlsOptions | undefined;
+  readonly route?: Route | undefined;
   /** Empty before this dnode has joined a cluster. */
   readonly clusterId: () => string;
   /** 0 before this dnode has joined a cluster. */
@@ -137,6 +139,7 @@ export class ClusterRpc {
       auth,
       clock,
       tls: this.tls,
+      route: options.route,
       level: options.featureLevel,
       electionTimeoutMs,
     });

@@ -4,13 +4,16 @@ import {
   errorMessageOf,
   listenAddress,
   systemRandom,
+  systemClock,
   type Clock,
   type Config,
   type Logger,
   type VgId,
+  type Timer,
 } from '@tdnode/common';
 import { vnodeCalls, type DnodeAddress, type VnodeService } from '@tdnode/contracts';
 import { MNODE_VGID } from '@tdnode/mnode';
+import { directRoute, type Route } from '@tdnode/rpc';
 import {
   Transport,
   isSilence,
@@ -60,6 +63,7 @@ export interface ReplicationNetworkOptions {
     ClusterRpc,
     'admission' | 'secret' | 'tls' | 'calls' | 'featureLevel' | 'startedQueries'
   >;
+  readonly route?: Route | undefined;
   /** Stores the address of the arbitrator that has proved that it knows the cluster secret. */
   readonly files: IdentityFiles;
   readonly clock: Clock;
@@ -88,9 +92,9 @@ export class ReplicationNetwork {
   #dialledArbitrator = '';
   #isStarting = false;
   #isClosed = false;
-  #retry: NodeJS.Timeout | undefined;
-  #expiryTimer: NodeJS.Timeout | undefined;
-  #offerTimer: NodeJS.Timeout | undefined;
+  #retry: Timer | undefined;
+  #expiryTimer: Timer | undefined;
+  #offerTimer: Timer | undefined;
 
   constructor(options: ReplicationNetworkOptions) {
     this.#options = options;
@@ -123,11 +127,11 @@ export class ReplicationNetwork {
    * Makes the set of peers match the cluster map, and starts the transport when it is first needed.
    */
   updatePeers(): void {
-    const { map, identity, clock } = this.#options;
+    const { map, identity, clock, route } = this.#options;
     if (this.#isClosed || identity().dnodeId === 0) return;
     const arbitrator = this.#options.arbitrator();
     if (this.#transport !== undefined) {
-      const peers = map.dnodes.map(peerOf);
+      const peers = map.dnodes.map((dnode) => peerOf(dnode, route));
       for (const { dnodeId } of peers)
         if (!this.#heardAt.has(dnodeId)) this.#heardAt.set(dnodeId, clock.monotonic());
       // A peer keeps its connection when its address changes, but this may be another arbitrator.
@@ -183,9 +187,9 @@ export class ReplicationNetwork {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    clearTimeout(this.#retry);
-    clearInterval(this.#offerTimer);
-    clearInterval(this.#expiryTimer);
+    this.#retry?.cancel();
+    this.#offerTimer?.cancel();
+    this.#expiryTimer?.cancel();
     this.#expireQueries(Infinity);
     await this.#writes.close();
     await this.#transport?.close();
@@ -213,19 +217,18 @@ export class ReplicationNetwork {
       const transport = await this.#open(port);
       if (this.#isClosed) return await transport.close();
       this.#transport = transport;
-      this.#expiryTimer = setInterval(
-        () => this.#expireQueries(clock.monotonic()),
-        EXPIRY_CHECK_MS,
+      this.#expiryTimer = clock.every(EXPIRY_CHECK_MS, () =>
+        this.#expireQueries(clock.monotonic()),
       );
       logger.info('SYN', `replication server listening on port ${port}`);
-      this.#offerTimer = setInterval(() => void this.#offerSecret(transport), OFFER_SECRET_MS);
+      this.#offerTimer = clock.every(OFFER_SECRET_MS, () => void this.#offerSecret(transport));
       this.updatePeers();
     } catch (error) {
       const isTaken = (error as { readonly code?: unknown }).code === 'EADDRINUSE';
       const what = isTaken ? 'is in use by another program' : `cannot be opened: ${String(error)}`;
       const again = `retrying every ${RETRY_MS / 1000} s`;
       logger.error('SYN', `port ${port} (replication) ${what}; ${again}`);
-      this.#retry = setTimeout(() => this.updatePeers(), RETRY_MS);
+      this.#retry = clock.after(RETRY_MS, () => this.updatePeers());
     } finally {
       this.#isStarting = false;
     }
@@ -262,7 +265,7 @@ export class ReplicationNetwork {
       listen: listenAddress(config.listenHost, port),
       keys: rpc.secret.replication,
       clusterId,
-      clock,
+      clock: systemClock, // it times sockets, with timers of its own
       random: systemRandom,
       logger,
       tls: rpc.tls,
@@ -293,9 +296,9 @@ export class ReplicationNetwork {
   }
 }
 
-function peerOf({ dnodeId, endPoint }: DnodeAddress): PeerAddress {
+function peerOf({ dnodeId, endPoint }: DnodeAddress, route: Route = directRoute): PeerAddress {
   const { host, port } = split(endPoint);
-  return { dnodeId, host, port: port + TRANSPORT_OFFSET };
+  return { dnodeId, ...split(route(`${host}:${port + TRANSPORT_OFFSET}`)) };
 }
 
 /**

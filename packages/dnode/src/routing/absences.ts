@@ -1,4 +1,4 @@
-import { scaledTimeoutMs, sleep, type Clock } from '@tdnode/common';
+import { scaledTimeoutMs, type Clock } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 
 /** How long a request waits for a ping, at the default election timeout. */
@@ -49,7 +49,8 @@ export class Absences {
     const hasAnswered = (this.#answeredAt.get(dnodeId) ?? -Infinity) > lostAt;
     const pinging = this.#ping(dnodeId);
     if (hasAnswered) await pinging;
-    else await Promise.race([pinging, sleep(scaledTimeoutMs(PING_WAIT_MS, electionTimeoutMs))]);
+    else
+      await Promise.race([pinging, clock.sleep(scaledTimeoutMs(PING_WAIT_MS, electionTimeoutMs))]);
     this.#waits.delete(dnodeId);
   }
 

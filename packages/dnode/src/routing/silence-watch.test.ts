@@ -1,4 +1,4 @@
-import type { VgId } from '@tdnode/common';
+import { systemClock, type VgId } from '@tdnode/common';
 import type { VnodeReplicationStats } from '@tdnode/contracts';
 import { afterEach, expect, test, vi } from 'vitest';
 import { SilenceWatch } from './silence-watch.ts';
@@ -9,7 +9,7 @@ test('slow calls are surveyed a few at a time, and all at once when a replica is
   vi.useFakeTimers();
   const surveyed: number[] = [];
   const answers = new Map([[1, {} as VnodeReplicationStats]]);
-  const watch = new SilenceWatch(async (vgId) => {
+  const watch = new SilenceWatch(systemClock, async (vgId) => {
     surveyed.push(vgId);
     return { answers, leader: 2 };
   });

@@ -1,4 +1,4 @@
-import { ErrorCode, InFlightMap, type VgId } from '@tdnode/common';
+import { ErrorCode, InFlightMap, type VgId, type Timer, type Clock } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 import type { Survey } from './replica-survey.ts';
 
@@ -23,13 +23,15 @@ interface PendingCall {
  * either, and another replica leads.
  */
 export class SilenceWatch {
+  readonly #clock: Clock;
   readonly #survey: (vgId: VgId) => Promise<Survey>;
   readonly #pending = new InFlightMap<PendingCall>();
   #lastId = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
 
   /** `survey` must not reject. */
-  constructor(survey: (vgId: VgId) => Promise<Survey>) {
+  constructor(clock: Clock, survey: (vgId: VgId) => Promise<Survey>) {
+    this.#clock = clock;
     this.#survey = survey;
   }
 
@@ -50,7 +52,7 @@ export class SilenceWatch {
   }
 
   #scheduleCheck(): void {
-    this.#timer = setTimeout(() => void this.#check(), CHECK_MS).unref();
+    this.#timer = this.#clock.after(CHECK_MS, () => void this.#check());
   }
 
   async #check(): Promise<void> {

@@ -127,7 +127,7 @@ test.each([
   [[1, 3], /no connection to h3:6030.*--take-over.*arbitrator/],
 ])('the error for an unreachable leader of %j names the cause', async (replicas, detail) => {
   let nowMs = 0;
-  const clock = { now: () => nowMs, monotonic: () => (nowMs += 10_000) };
+  const clock = { ...systemClock, now: () => nowMs, monotonic: () => (nowMs += 10_000) };
   const script = { 1: [new RedirectError(['h3:6030'])] };
   const { router } = routerOf(script, [replicas], { silent: 3, clock });
   await expect(router.vnodes.stats({ vgId: VG })).rejects.toMatchObject({
@@ -272,7 +272,7 @@ function readers(slaveQuery: boolean) {
       call: (at: string) => stats(map.idOf(at)!),
       stream: (at: string, _call: unknown, request: object) => stream(map.idOf(at)!, request),
     } as unknown as RpcClient,
-    clock: { now: () => state.nowMs, monotonic: () => state.nowMs },
+    clock: { ...systemClock, now: () => state.nowMs, monotonic: () => state.nowMs },
     featureLevel: () => BUILD_LEVEL,
     slaveQuery,
   });

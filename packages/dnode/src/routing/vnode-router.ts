@@ -6,7 +6,6 @@ import {
   errorMessageOf,
   leaderSearchMs,
   readMark,
-  sleep,
   systemRandom,
   type Backoff,
   type Clock,
@@ -137,11 +136,12 @@ export class VnodeRouter {
   readonly #leaders = new Map<number, number>();
   readonly #spreader = new ReadSpreader();
   readonly #changes: ChangeOrder;
-  readonly #silence = new SilenceWatch((vgId) => this.#survey(vgId, this.#silenceMs));
+  readonly #silence: SilenceWatch;
   #isClosed = false;
 
   constructor(options: VnodeRouterOptions) {
     this.#options = options;
+    this.#silence = new SilenceWatch(options.clock, (vgId) => this.#survey(vgId, this.#silenceMs));
     this.#changes = new ChangeOrder(systemRandom, options.featureLevel);
   }
 
@@ -300,7 +300,7 @@ export class VnodeRouter {
       case 'backoff':
         if (await this.#lacksMajority(search, error)) throw this.#timeoutError(search, error);
         failed.clear();
-        return sleep(backoffMs(BACKOFF, search.round++));
+        return this.#options.clock.sleep(backoffMs(BACKOFF, search.round++));
       case 'lost':
         throw this.#lostError(vgId) ?? error;
       default:

@@ -1,5 +1,4 @@
 import { connect } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   ErrorCode,
   TaosError,
@@ -10,7 +9,7 @@ import {
   type Logger,
 } from '@tdnode/common';
 import { greet, type GreetResponse, type JoinCaller } from '@tdnode/contracts';
-import { Authenticator, RpcClient, RpcServer, type TlsOptions } from '@tdnode/rpc';
+import { Authenticator, RpcClient, RpcServer, type TlsOptions, type Route } from '@tdnode/rpc';
 import { endPointOf } from '../state/own-end-point.ts';
 
 /** Attempts to reach a host that accepts the request but responds too slowly. */
@@ -25,6 +24,7 @@ export interface NeighbourOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tls: TlsOptions | undefined;
+  readonly route?: Route | undefined;
 }
 
 /**
@@ -45,9 +45,9 @@ export class Neighbours {
 
   /** Returns the identity of the dnode at an endpoint, or undefined if none answers. */
   async identify(peer: string, attempts = MAX_ATTEMPTS): Promise<GreetResponse | undefined> {
-    const { config, clock, tls, logger } = this.#options;
+    const { config, clock, tls, route, logger } = this.#options;
     const electionTimeoutMs = config.electionTimeout;
-    const client = new RpcClient({ auth: this.#auth, clock, tls, electionTimeoutMs });
+    const client = new RpcClient({ auth: this.#auth, clock, tls, route, electionTimeoutMs });
     try {
       return await withRetries(attempts, () => client.call(peer, greet, this.#caller));
     } catch (error) {
@@ -80,7 +80,8 @@ export class Neighbours {
     await server.listen(listenAddress(config.listenHost, config.serverPort));
     const over = new AbortController();
     try {
-      return await Promise.race([caller, sleep(waitMs, undefined, { signal: over.signal })]);
+      const late = clock.sleep(waitMs, over.signal).then(() => undefined);
+      return await Promise.race([caller, late]);
     } finally {
       over.abort();
       await server.close();

@@ -3,7 +3,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { connect } from 'node:net';
 import { ownServerHost, type Config } from '@tdnode/common';
-import { reasonOf } from '../startup-error.ts';
+import { reasonOf } from '@tdnode/server';
 
 /** `healthy`: the process serves. `ready`: it also reaches its cluster and answers statements. */
 export type ProbeKind = 'healthy' | 'ready';

@@ -9,11 +9,18 @@ import {
 } from '@tdnode/common';
 import { TRANSPORT_OFFSET } from '@tdnode/dnode';
 import { CertificateFiles, namesHost } from '@tdnode/rpc';
-import { capsOf, reducedSettings } from '../memory-limit.ts';
-import { requiresPostgresTls } from '../postgres.ts';
-import { REST_OFFSET, restSettings } from '../serving.ts';
+import {
+  capsOf,
+  reducedSettings,
+  requiresPostgresTls,
+  REST_OFFSET,
+  restSettings,
+  StartupError,
+  errnoOf,
+  reasonOf,
+  startupMessage,
+} from '@tdnode/server';
 import { checkFqdn, requireWritable } from '../host/startup-checks.ts';
-import { StartupError, errnoOf, reasonOf, startupMessage } from '../startup-error.ts';
 
 type Warn = (text: string) => void;
 

@@ -1,6 +1,6 @@
 /** The output of `taosd`'s commands. */
 import { UsageError } from '@tdnode/cli';
-import { startupMessage } from '../startup-error.ts';
+import { startupMessage } from '@tdnode/server';
 
 /** Writes a line to stdout. */
 export const print = (line: string): void => void process.stdout.write(`${line}\n`);

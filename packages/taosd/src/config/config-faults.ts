@@ -8,8 +8,8 @@ import { checkTarget } from '@tdnode/backup-store';
 import { ReloadableRemotes, errorMessageOf, parameters, type Config } from '@tdnode/common';
 import { mnodeConfig } from '@tdnode/dnode';
 import { newOptions } from '@tdnode/mnode';
+import { StartupError, errnoOf } from '@tdnode/server';
 import { requireWritable } from '../host/startup-checks.ts';
-import { StartupError, errnoOf } from '../startup-error.ts';
 
 /** The `role` of a dnode that never has an mnode, and so runs no backup. */
 const VNODES_ONLY = 2;

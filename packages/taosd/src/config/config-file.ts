@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { parseConfig, readHostDefaults } from '@tdnode/common';
 import type { Config, ConfigEntry, ConfigProblem, DataDirLine } from '@tdnode/common';
-import { StartupError, errnoOf, reasonOf } from '../startup-error.ts';
+import { StartupError, errnoOf, reasonOf } from '@tdnode/server';
 import { withUserFolders } from './unconfigured.ts';
 
 /** A configuration, with the problems found in its file. */

@@ -8,9 +8,9 @@ import {
   type Logger,
   type ParameterName,
 } from '@tdnode/common';
+import { StartupError, startupMessage } from '@tdnode/server';
 import { remoteFaults } from './config-faults.ts';
 import { readConfigFile, type ConfigFile } from './config-file.ts';
-import { StartupError, startupMessage } from '../startup-error.ts';
 
 /**
  * Handles SIGHUP: reads taos.cfg again, takes all of its remotes or none, and logs the outcome. Of

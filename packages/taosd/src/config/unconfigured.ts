@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { releaseName, type Config } from '@tdnode/common';
-import { errnoOf } from '../startup-error.ts';
+import { errnoOf } from '@tdnode/server';
 
 const REST_PORT_OFFSET = 11;
 

@@ -16,18 +16,18 @@ import {
   logBugs,
 } from '@tdnode/common';
 import type { Config, FileLogger } from '@tdnode/common';
+import { StartupError, startupMessage, openServer, type Server } from '@tdnode/server';
 import { featureFaults } from '../config/config-faults.ts';
 import { reloadConfig } from '../config/config-reload.ts';
 import type { DataDirChoice } from '../disks/data-dir.ts';
 import { openDisks, type DataDisks } from '../disks/data-disks.ts';
+import { processPlatform } from '../platform/platform.ts';
 import type { ServiceState } from './service-manager.ts';
 import { notifyServiceManager } from './service-manager.ts';
 import { onLogSignals, onReloadSignal, onStopSignal } from './signals.ts';
 import { checkListenHost, isOpenToNetwork } from '../host/listen-checks.ts';
 import { checkFolder, checkFqdn, warnOfLimits } from '../host/startup-checks.ts';
-import { StartupError, startupMessage } from '../startup-error.ts';
 import { welcomeLines } from '../config/unconfigured.ts';
-import { startServices, type Services } from '../wire.ts';
 
 /** A shutdown that takes longer is aborted. Acknowledged writes are already in the WAL. */
 const STOP_LIMIT_MS = 60_000;
@@ -49,13 +49,13 @@ export async function runDaemon(
 ): Promise<number> {
   const { config, problems } = file;
   for (const problem of problems) printToStderr(formatProblem(problem));
-  let services: Services | undefined;
+  let server: Server | undefined;
   let logger: FileLogger | undefined;
   let stopLoggingBugs: (() => void) | undefined;
   const remotes = new ReloadableRemotes(config);
   onReloadSignal(() => {
     if (logger !== undefined) reloadConfig(file, remotes, logger);
-    services?.reloadCertificates(); // polling detects a change during startup
+    server?.core.certificates.reload(); // polling detects a change during startup
   });
   let disks: DataDisks | undefined;
   try {
@@ -86,18 +86,20 @@ export async function runDaemon(
     }
     const warning = await resolving;
     if (warning !== undefined) logger.warn('DND', warning);
-    const start = {
+    const platform = processPlatform(config, {
+      log: logger,
+      remotes,
+      secondaryDirs: disks.secondary,
+      isNewCluster,
       isFqdnLocal: warning === undefined,
       isOpenToNetwork: await isOpenToNetwork(config),
-      isNewCluster,
-      remotes,
-    };
-    services = await startServices(config, disks.secondary, logger, start);
+    });
+    server = await openServer(config, platform);
     logger.info('DND', 'TDengine is initialized successfully');
     if (file.isMissing) for (const line of welcomeLines(config)) printToStderr(line);
     collectWhenIdle();
     notifySystemd('READY=1', logger);
-    return await untilStopped(services, logger, printToStderr);
+    return await untilStopped(server, logger, printToStderr);
   } catch (error) {
     const message = startupMessage(error);
     printToStderr(`taosd: ${message}`);
@@ -171,7 +173,7 @@ function notifySystemd(state: ServiceState, logger: FileLogger): void {
  * Resolves with the exit status.
  */
 function untilStopped(
-  services: Services,
+  server: Server,
   logger: FileLogger,
   printToStderr: (line: string) => void,
 ): Promise<number> {
@@ -182,7 +184,7 @@ function untilStopped(
         logger.error('DND', 'shutdown timed out, exiting');
         resolve(1);
       }, STOP_LIMIT_MS).unref();
-      services.stop().then(
+      server.stop().then(
         () => resolve(status),
         (error: unknown) => {
           logger.error('DND', `shutdown failed: ${startupMessage(error)}`);
@@ -195,18 +197,20 @@ function untilStopped(
       stop(0);
     });
     const stopOnDrop = async (): Promise<void> => {
-      const message = await services.dropped;
+      const message = await server.dropped;
       printToStderr(`taosd: ${message}`);
       logger.error('DND', message);
       stop(DROPPED_STATUS);
     };
     void stopOnDrop();
-    services.lost.catch((error: unknown) => {
+    const stopOnLoss = async (): Promise<void> => {
+      const error = await server.lost;
       const message = `fatal error, taosd exits and must be restarted: ${startupMessage(error)}`;
       printToStderr(`taosd: ${message}`);
       logger.error('DND', message);
       stop(1);
-    });
+    };
+    void stopOnLoss();
     process.once('uncaughtException', (error) => {
       logger.error('DND', `internal error: ${startupMessage(error)}`);
       process.stderr.write(`taosd: internal error: ${startupMessage(error)}\n`);

@@ -9,9 +9,9 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { describeProblem, type DataDirLine } from '@tdnode/common';
 import type { DnodeIdentity } from '@tdnode/dnode';
+import { reasonOf, StartupError } from '@tdnode/server';
 import type { ConfigFile } from '../config/config-file.ts';
 import { readContents, readIdentity, readUsedFolders, type FolderContents } from './disk-files.ts';
-import { reasonOf, StartupError } from '../startup-error.ts';
 
 /** The data folders of a dnode. */
 export interface DataDirs {

@@ -3,12 +3,12 @@
  */
 import fs from 'node:fs';
 import path from 'node:path';
-import type { DnodeIdentity, DnodeOptions } from '@tdnode/dnode';
+import type { DnodeIdentity } from '@tdnode/dnode';
+import { reasonOf, StartupError } from '@tdnode/server';
 import { unusable, type DataDirs } from './data-dir.ts';
 import { LockedError, lockDataDir, type DataLock } from './data-lock.ts';
 import { addUsedFolders, readContents, readIdentity, writeOwner } from './disk-files.ts';
 import { makeFolder } from '../host/startup-checks.ts';
-import { reasonOf, StartupError } from '../startup-error.ts';
 
 /** Locked folders. A secondary one that could not be locked is among the failures. */
 export interface DataDisks extends DataDirs, DataLock {}
@@ -41,25 +41,8 @@ export function lockDisks(dirs: DataDirs): DataDisks {
   return lockAll({ ...dirs, secondary });
 }
 
-/**
- * A new dnode marks its secondary folders when it joins. If that fails it must stop: unmarked
- * vnodes block the next start.
- */
-export function diskOptions(
-  secondaryDirs: readonly string[],
-  onLost: (error: Error) => void,
-): Pick<DnodeOptions, 'secondaryDirs' | 'onJoined'> {
-  const onJoined = (identity: DnodeIdentity): void => {
-    try {
-      for (const folder of secondaryDirs) markDisk(folder, identity);
-    } catch (error) {
-      onLost(error as Error);
-    }
-  };
-  return { secondaryDirs, onJoined };
-}
-
-function markDisk(folder: string, identity: DnodeIdentity): void {
+/** Writes the owner of a secondary folder, unless it has one. */
+export function markDisk(folder: string, identity: DnodeIdentity): void {
   if (readContents(folder).owner === undefined) writeOwner(folder, identity);
 }
 

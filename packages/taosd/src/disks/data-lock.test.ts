@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { skipUnless } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { skipUnless } from '../../test/harness.ts';
 import { lockDataDir } from './data-lock.ts';
 import { lockFile } from './file-lock.ts';
 

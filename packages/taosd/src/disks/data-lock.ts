@@ -8,8 +8,8 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { readKernelFile } from '@tdnode/common';
+import { errnoOf, reasonOf, StartupError } from '@tdnode/server';
 import { lockFile } from './file-lock.ts';
-import { errnoOf, reasonOf, StartupError } from '../startup-error.ts';
 
 const OWNER_ONLY = 0o600;
 /** The third word of `.running`: its writer had the kernel's lock. */

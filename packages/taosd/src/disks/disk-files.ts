@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { nodeFileSystem, replaceFile } from '@tdnode/common';
 import type { DnodeIdentity } from '@tdnode/dnode';
-import { errnoOf, reasonOf, StartupError } from '../startup-error.ts';
+import { errnoOf, reasonOf, StartupError } from '@tdnode/server';
 
 const IDENTITY = 'dnodeCfg.json';
 /** In a secondary folder: a copy of the identity. */

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { createServer, isIPv4, type AddressInfo } from 'node:net';
 import { listenAddress, type Config } from '@tdnode/common';
+import { StartupError, errnoOf, reasonOf } from '@tdnode/server';
 import { isLoopback, resolveFqdn } from './startup-checks.ts';
-import { StartupError, errnoOf, reasonOf } from '../startup-error.ts';
 
 const EVERY_ADDRESS = '::';
 const EVERY_IPV4_ADDRESS = '0.0.0.0';

@@ -4,8 +4,8 @@ import fs from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import path from 'node:path';
 import type { Config, Logger } from '@tdnode/common';
-import { openFilesMax, socketsWithin } from '@tdnode/rpc';
-import { StartupError, errnoOf, reasonOf } from '../startup-error.ts';
+import { openFilesMax } from '@tdnode/rpc';
+import { restConnections, StartupError, errnoOf, reasonOf } from '@tdnode/server';
 
 /** Large enough to detect a full disk, on which an empty file could still be created. */
 const PROBE_BYTES = 64 * 1024;
@@ -94,14 +94,6 @@ export async function resolveFqdn(fqdn: string): Promise<string[]> {
 /** Whether only this host can reach an IP address. */
 export function isLoopback(address: string): boolean {
   return address === '::1' || address.startsWith('127.');
-}
-
-/** The share of the open file limit for REST clients. The rest is for files, dnodes and shells. */
-const REST_SHARE = 1 / 4;
-
-/** Returns the limit on REST connections: `maxConnections`, capped by the open file limit. */
-export function restConnections({ maxConnections }: Config, openFiles = openFilesMax()): number {
-  return socketsWithin(maxConnections, REST_SHARE, openFiles);
 }
 
 /** Logs a warning if the open file limit is too low for a loaded server. */

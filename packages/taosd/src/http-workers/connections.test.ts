@@ -1,7 +1,5 @@
-import { silentLogger } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { ConnectionCounts } from './connections.ts';
-import { httpThreadCount } from './thread-count.ts';
 
 test('new connections spread evenly over the open threads, with the main thread last', () => {
   const counts = new ConnectionCounts(3);
@@ -16,14 +14,4 @@ test('new connections spread evenly over the open threads, with the main thread 
   expect(enter([0, 1, 2])).toBe(1);
   counts.reset(2);
   expect([enter([0, 1, 2]), enter([0, 1])]).toEqual([2, 1]);
-});
-
-test.each([
-  [{ httpWorkers: 0, http: 1 }, 2, 1],
-  [{ httpWorkers: 0, http: 1 }, 4, 2],
-  [{ httpWorkers: 0, http: 1 }, 64, 8],
-  [{ httpWorkers: 3, http: 1 }, 2, 3],
-  [{ httpWorkers: 3, http: 0 }, 8, 1],
-])('%o on %i cores: %i', (config, cores, expected) => {
-  expect(httpThreadCount(config, cores, silentLogger)).toBe(expected);
 });

@@ -5,10 +5,8 @@ import {
   relayLogEntry,
   threadEntry,
   type Config,
-  type ReloadableRemotes,
   type RemoteConfig,
   type PoolHandle,
-  type ResourcePool,
 } from '@tdnode/common';
 import {
   clientOf,
@@ -18,37 +16,14 @@ import {
   type ResponseStream,
   type Service,
 } from '@tdnode/contracts';
-import { serveMnode, type Dnode } from '@tdnode/dnode';
-import type { MetricsSource, ReadyProbe } from '@tdnode/http';
-import type { Monitor, StatusLogins } from '@tdnode/monitor';
+import { serveMnode } from '@tdnode/dnode';
 import type { ProtocolCounts } from '@tdnode/protocols';
-import { ThreadCalls, type CertificateFiles, type ThreadMessage, type TlsPem } from '@tdnode/rpc';
-import type { DatabaseChoice, CurrentDatabases } from '@tdnode/coordinator';
-import type { WorkRegistry } from './work-registry.ts';
+import { ThreadCalls, type ThreadMessage, type TlsPem } from '@tdnode/rpc';
+import type { DatabaseChoice } from '@tdnode/coordinator';
+import type { HttpWorkerPool, HttpWorkersOptions } from '@tdnode/server';
 import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
 import { descriptorCopier, type CopyDescriptor } from './descriptors.ts';
-
-/** The services and settings that HTTP workers depend on. */
-export interface HttpWorkersOptions {
-  readonly config: Config;
-  /** The number of HTTP threads, including the main thread. */
-  readonly httpThreads: number;
-  readonly certificates: CertificateFiles;
-  readonly remotes: ReloadableRemotes;
-  readonly dnode: Dnode;
-  readonly monitor: Monitor;
-  readonly logins: StatusLogins;
-  readonly work: WorkRegistry;
-  readonly use: CurrentDatabases;
-  readonly pool: ResourcePool;
-  readonly setVariable: (name: string, value: string | undefined) => void;
-  readonly isReady: ReadyProbe;
-  readonly isHealthy: ReadyProbe;
-  readonly metrics: () => MetricsSource;
-  /** Streams a user's console events. */
-  readonly follow: (user: string, signal: AbortSignal) => AsyncIterable<string>;
-}
 
 /** The `workerData` of an HTTP worker. */
 export interface HttpWorkerData {
@@ -124,7 +99,7 @@ export async function startHttpWorkers(
  * owns the dnode-wide state and forwards the workers' mnode and vnode calls as bytes. A worker that
  * exits loses its connections and is replaced.
  */
-export class HttpWorkers {
+export class HttpWorkers implements HttpWorkerPool {
   readonly #options: HttpWorkersOptions;
   readonly #copy: CopyDescriptor;
   readonly #connections: ConnectionCounts;
@@ -146,29 +121,22 @@ export class HttpWorkers {
     for (let index = 1; index < options.httpThreads; index++) this.#start(index);
   }
 
-  /** The workers' protocol counters and refused logins since startup. */
   get counts(): ProtocolCounts & { readonly refusedLogins: number } {
     return this.#counts;
   }
 
-  /** Resolves once the workers' pending counts are included in `counts` and in the monitor. */
   async collectCounts(): Promise<void> {
     const workers = Array.from(this.#workers.values()).filter(({ isOpen }) => isOpen);
     // A worker that exits meanwhile has nothing left to report.
     await Promise.all(workers.map(({ calls }) => calls.reportNow().catch(() => undefined)));
   }
 
-  /** The number of open connections per thread. */
   get connections(): readonly number[] {
     return Array.from({ length: this.#options.httpThreads }, (_, thread) =>
       this.#connections.of(thread),
     );
   }
 
-  /**
-   * Assigns a new connection to the least loaded thread. Returns false if the main thread must
-   * serve it.
-   */
   dispatch(socket: Socket): boolean {
     const connections = this.#connections;
     const open = Array.from(this.#workers.keys()).filter(
@@ -189,7 +157,6 @@ export class HttpWorkers {
     return true;
   }
 
-  /** Lets the workers finish their current requests, then terminates them. */
   async close(): Promise<void> {
     this.#isClosing = true;
     await Promise.all(

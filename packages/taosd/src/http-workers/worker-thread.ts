@@ -21,15 +21,26 @@ import { RestServer } from '@tdnode/http';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
 import { Protocols } from '@tdnode/protocols';
 import { ReloadableTls, ThreadCalls } from '@tdnode/rpc';
-import { Audit, Coordinator, RunningWork, CurrentDatabases } from '@tdnode/coordinator';
+import {
+  Audit,
+  Coordinator,
+  RunningWork,
+  CurrentDatabases,
+  MergeThreads,
+} from '@tdnode/coordinator';
+import {
+  clientRoutes,
+  consoleRoutes,
+  capsOf,
+  spillFolderOf,
+  coordinatorSettings,
+  restSettings,
+  subscribeSettings,
+  transferRoutes,
+} from '@tdnode/server';
 import { DirectEngineClient, toEnginePort, nodeScheduler } from '@tdnode/vnode';
 import { webSocketRoutes } from '@tdnode/websocket';
-import { clientRoutes } from '../client-routes.ts';
-import { consoleRoutes } from '../console.ts';
-import { capsOf, createMerges } from '../memory-limit.ts';
-import { watchThreads } from '../monitoring.ts';
-import { coordinatorSettings, restSettings, subscribeSettings } from '../serving.ts';
-import { transferRoutes } from '../transfer-routes.ts';
+import { watchThreads } from '../watchdog/thread-stalls.ts';
 import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
 import type { HttpWorkerData, WorkerMessage } from './http-workers.ts';
@@ -87,11 +98,11 @@ const use = new CurrentDatabases(clock);
 use.share((choice) => main.use(choice));
 const meter = new StatementMeter();
 const audit = new Audit(logger, clock);
-const merges = createMerges(config, pool, logger);
+const merges = MergeThreads.over(pool, spillFolderOf(config), logger);
 const remotes = new ReloadableRemotes((workerData as HttpWorkerData).remotes);
 
 const sql = new Coordinator({
-  ...coordinatorSettings(config, httpThreads, logger, remotes),
+  ...coordinatorSettings(config, { httpThreads, clock, logger, remotes }),
   mnode,
   vnodes,
   zone,

@@ -10,10 +10,10 @@ import {
   type RepairReport,
 } from '@tdnode/common';
 import { checkMnode, readVnodeConfigs, repairMnode } from '@tdnode/mnode';
+import { StartupError } from '@tdnode/server';
 import { ambiguousCopies, checkVnode, findVnodes, highestUid, repairVnode } from '@tdnode/vnode';
 import type { DataDirs } from '../disks/data-dir.ts';
 import { lockDisks } from '../disks/data-disks.ts';
-import { StartupError } from '../startup-error.ts';
 import { Progress } from './progress.ts';
 import { findingLines, reportLines, summaryLine } from './table.ts';
 

@@ -2,10 +2,9 @@
 import { statSync } from 'node:fs';
 import { nodeFileSystem } from '@tdnode/common';
 import { hashPassword, passwordProblem } from '@tdnode/mnode';
+import { errnoOf, reasonOf, StartupError, writeResetRequest } from '@tdnode/server';
 import { lockDataDir } from '../disks/data-lock.ts';
-import { errnoOf, reasonOf, StartupError } from '../startup-error.ts';
 import { readNewPassword } from './read-password.ts';
-import { writeResetRequest } from './request.ts';
 
 /**
  * Resolves with the exit status; throws StartupError while a server runs on the folder, and for an

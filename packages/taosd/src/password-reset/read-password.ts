@@ -3,7 +3,7 @@
  * shell history would see it.
  */
 import readline from 'node:readline';
-import { StartupError } from '../startup-error.ts';
+import { StartupError } from '@tdnode/server';
 
 /**
  * On a terminal, asks twice without echo; otherwise takes the first line. Throws StartupError if

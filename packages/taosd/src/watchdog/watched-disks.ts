@@ -14,6 +14,9 @@ import {
   type Logger,
   type SharedDisk,
 } from '@tdnode/common';
+import { mountPointOf, type DnodeIdentity } from '@tdnode/dnode';
+import type { Disks } from '@tdnode/server';
+import { markDisk } from '../disks/data-disks.ts';
 
 /** The `workerData` of the watchdog thread. */
 export interface WatchdogData {
@@ -48,16 +51,20 @@ export interface WatchedDisksOptions {
 const UNHEALTHY_SHARE = 1 / 2;
 
 /** The data disks of this process, and the thread that watches them (docs/operate/disks.md). */
-export class WatchedDisks {
-  /** The primary disk comes first. */
+export class WatchedDisks implements Disks {
   readonly all: readonly DiskHealth[];
-  /** The main thread's file system. */
   readonly fs: FileSystem;
+  readonly secondaryDirs: readonly string[];
+  readonly mountPoint: string;
+  readonly #onLost: (error: Error) => void;
   readonly #unhealthyMs: number;
   readonly #thread: Worker;
 
   constructor(options: WatchedDisksOptions) {
     const { config, secondaryDirs, logger, onLost } = options;
+    this.secondaryDirs = secondaryDirs;
+    this.mountPoint = mountPointOf(config.dataDir);
+    this.#onLost = onLost;
     this.all = [config.dataDir, ...secondaryDirs].map((folder) => openDisk(folder, options));
     this.fs = watchedFileSystem(nodeFileSystem, this.all, MAIN_DISK_THREAD);
     this.#unhealthyMs = (config.diskExitTimeout || Infinity) * 1000 * UNHEALTHY_SHARE;
@@ -72,12 +79,20 @@ export class WatchedDisks {
     this.#thread.unref();
   }
 
-  /** The health check: rejects if the process has been waiting for a disk for too long. */
-  readonly isHealthy = async (): Promise<void> => {
+  /** Marks the secondary folders. If that fails the server must stop: unmarked vnodes block the next start. */
+  onJoined(identity: DnodeIdentity): void {
+    try {
+      for (const folder of this.secondaryDirs) markDisk(folder, identity);
+    } catch (error) {
+      this.#onLost(error as Error);
+    }
+  }
+
+  async isHealthy(): Promise<void> {
     const stuckMs = Math.max(...this.all.map((disk) => disk.status().stuckMs));
     if (stuckMs >= this.#unhealthyMs)
       throw new Error(`a data disk has not answered for ${Math.floor(stuckMs / 1000)} s`);
-  };
+  }
 
   /** Must be called after all writers have stopped, since they share the reserves' descriptors. */
   async close(): Promise<void> {

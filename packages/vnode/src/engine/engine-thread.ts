@@ -11,8 +11,6 @@ import {
 import {
   DiskHealth,
   MAIN_DISK_THREAD,
-  MemoryLedger,
-  ResourcePool,
   assert,
   collectWhenIdle,
   collectWhenTight,
@@ -23,16 +21,13 @@ import {
   offCpuTimer,
   watchedFileSystem,
 } from '@tdnode/common';
-import { sharedLevel } from '@tdnode/contracts';
-import { runFragment } from '@tdnode/query';
-import { CLUSTER_STATE_BYTES, ClusterStateCell } from './cluster-state.ts';
+import { engineServicesOf, startPurgingDropped } from './engine-services.ts';
 import { ResponseRouter } from './response-router.ts';
 import { Engine } from './engine.ts';
 import { flattenResponse, restoreRequest, type PostedToEngine } from './flat-messages.ts';
 import { nodeScheduler, type PostFromEngine, type Scheduler } from './port.ts';
 import type { ToEngine } from './protocol.ts';
-import type { ThreadData } from './start-threads.ts';
-import { droppedVnodes } from './vnode-folder.ts';
+import type { EngineData } from './start-engines.ts';
 
 /**
  * Maximum number of queued messages that one `drain` passes to the engine. More would delay the
@@ -40,19 +35,9 @@ import { droppedVnodes } from './vnode-folder.ts';
  */
 const DRAIN_MESSAGES_MAX = 256;
 
-/** How often vnode_bak/, which keeps dropped vnodes, is checked for those that have expired. */
-const DROPPED_PURGE_INTERVAL_MS = 60_000;
-
 const port = parentPort;
 assert(port !== null, 'engine-thread must run in a worker thread');
-const { dataDir, keepDropped, reserveBytes, index, count } = workerData as ThreadData;
-const { dnodeId, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
-const pool = memory === undefined ? undefined : new ResourcePool(memory);
-const { ledger: cells } = workerData as ThreadData;
-const { secondaryDirs, placementLock, featureLevel } = workerData as ThreadData;
-const ledger = cells === undefined ? MemoryLedger.of(count) : new MemoryLedger(cells);
-const { clusterState } = workerData as ThreadData;
-const state = new Int32Array(clusterState ?? new SharedArrayBuffer(CLUSTER_STATE_BYTES));
+const data = workerData as EngineData;
 
 function postOver(to: MessagePort): PostFromEngine {
   return (message, transfer) => to.postMessage(flattenResponse(message), transfer as ArrayBuffer[]);
@@ -60,7 +45,7 @@ function postOver(to: MessagePort): PostFromEngine {
 
 const post = postOver(port);
 
-const logger = threadLogger(`engine-${index}`, (entry) => post({ kind: 'log', ...entry }, []));
+const logger = threadLogger(`engine-${data.index}`, (entry) => post({ kind: 'log', ...entry }, []));
 
 threadWatch.listen((stall) => post({ kind: 'stall', stall }, []), offCpuTimer());
 
@@ -79,34 +64,11 @@ const scheduler: Scheduler = {
   later: (ms, task) => nodeScheduler.later(ms, () => watched('(timers)', task)),
 };
 
-const disks = (workerData as ThreadData).disks.map((shared) => new DiskHealth(shared));
-const fs = watchedFileSystem(nodeFileSystem, disks, MAIN_DISK_THREAD + 1 + index);
-const place = { fs, dataDir, keepDropped, reserveBytes };
+const disks = data.disks.map((shared) => new DiskHealth(shared));
+const fs = watchedFileSystem(nodeFileSystem, disks, MAIN_DISK_THREAD + 1 + data.index);
+const services = engineServicesOf(data, { fs, clock: systemClock, scheduler }, logger);
 const router = new ResponseRouter(post);
-const engine = new Engine({
-  place,
-  secondaryDirs,
-  placementLock,
-  clocksAgree: () => Atomics.load(state, ClusterStateCell.isOnline) === 1,
-  ...(clusterState === undefined
-    ? {}
-    : { optionConfirmations: () => Atomics.load(state, ClusterStateCell.confirmations) }),
-  ...(featureLevel === undefined ? {} : { featureLevel: sharedLevel(featureLevel) }),
-  clock: systemClock,
-  logger,
-  scheduler,
-  post: router.post,
-  runFragment,
-  pool,
-  index,
-  count,
-  ledger,
-  scrubRate,
-  archiveBytes: () => Atomics.load(state, ClusterStateCell.archiveMiB) * 1024 ** 2,
-  hasArbitrator: () => Atomics.load(state, ClusterStateCell.hasArbitrator) === 1,
-  electionTimeoutMs,
-  ...(dnodeId === undefined ? {} : { dnodeId }),
-});
+const engine = new Engine({ ...services, post: router.post });
 
 /** Passes `first` and the messages queued behind it on the port to the engine. */
 function drain(from: MessagePort, first: PostedToEngine): void {
@@ -133,13 +95,5 @@ function attach({ requester, port: own }: Extract<ToEngine, { kind: 'attach' }>)
 port.on('message', (message: PostedToEngine) => drain(port, message));
 engine.start();
 collectWhenIdle();
-if (pool !== undefined) collectWhenTight(pool);
-if ((workerData as ThreadData).purgesDropped) {
-  const dropGraceMs = (): number => Atomics.load(state, ClusterStateCell.dropGraceSeconds) * 1000;
-  for (const folder of [dataDir, ...secondaryDirs]) {
-    const disk = { ...place, dataDir: folder };
-    const dropped = droppedVnodes(disk, { clock: systemClock, logger }, dropGraceMs);
-    dropped.tick();
-    setInterval(() => dropped.tick(), DROPPED_PURGE_INTERVAL_MS).unref();
-  }
-}
+if (services.pool !== undefined) collectWhenTight(services.pool);
+startPurgingDropped(data, services);

@@ -1,8 +1,10 @@
+import { engineServicesOf, startPurgingDropped } from './engine-services.ts';
 import type { EngineServices } from './engine.ts';
 import { Engine } from './engine.ts';
 import { EngineClient } from './engine-client.ts';
 import type { EnginePort } from './port.ts';
 import type { FromEngine, ToEngine } from './protocol.ts';
+import { startEngines, type EngineHost, type EnginesOptions } from './start-engines.ts';
 
 /** Dependencies of a local engine: `EngineServices` without the thread-specific ones. */
 export type LocalEngineServices = Omit<EngineServices, 'post' | 'index' | 'count'>;
@@ -13,10 +15,27 @@ export type LocalEngineServices = Omit<EngineServices, 'post' | 'index' | 'count
  */
 export function startLocalEngine(services: LocalEngineServices): Promise<EngineClient> {
   const { scheduler, logger } = services;
-  return EngineClient.start([() => localPort(services)], { scheduler, logger });
+  return EngineClient.start([() => localPort({ ...services, index: 0, count: 1 })], {
+    scheduler,
+    logger,
+  });
 }
 
-function localPort(services: LocalEngineServices): EnginePort {
+/** Starts a dnode's engines in the caller's thread, with the services that their threads would have. */
+export function startLocalEngines(
+  options: EnginesOptions,
+  host: EngineHost & Pick<EngineServices, 'segmentBytes'>,
+): Promise<EngineClient> {
+  const { segmentBytes } = host;
+  return startEngines(options, host, (data, ended) => {
+    const services = engineServicesOf(data, host, options.logger);
+    const port = localPort({ ...services, ...(segmentBytes !== undefined && { segmentBytes }) });
+    host.scheduler.soon(() => startPurgingDropped(data, services));
+    return { ...port, terminate: async () => ended() };
+  });
+}
+
+function localPort(services: Omit<EngineServices, 'post'>): EnginePort {
   let receive: (message: FromEngine) => void = () => {};
   let inbox: ToEngine[] = [];
   let outbox: FromEngine[] = [];
@@ -28,7 +47,7 @@ function localPort(services: LocalEngineServices): EnginePort {
   const post = (message: FromEngine): void => {
     if (outbox.push(message) === 1) services.scheduler.soon(deliver);
   };
-  const engine = new Engine({ ...services, post, index: 0, count: 1 });
+  const engine = new Engine({ ...services, post });
   const drain = (): void => {
     const messages = inbox;
     inbox = [];

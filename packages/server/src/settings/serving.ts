@@ -1,0 +1,109 @@
+/** Derives coordinator and REST settings from taos.cfg. They are the same in every HTTP thread. */
+import {
+  SCHEMALESS_TIME,
+  listenAddress,
+  type Config,
+  type Logger,
+  type Clock,
+  type ReloadableRemotes,
+} from '@tdnode/common';
+import type { ResponseFormatChoice, RestOptions } from '@tdnode/http';
+import { checkPipe } from '@tdnode/pipes';
+import { openFilesMax, socketsWithin, type TlsOptions } from '@tdnode/rpc';
+import type { CoordinatorOptions, DataService } from '@tdnode/coordinator';
+import { capsOf, queryMemoryBytes } from '../memory/memory-limit.ts';
+import { restTls } from './rest-tls.ts';
+import { StartupError } from '../startup-error.ts';
+
+/** The REST port is `serverPort` plus this offset. */
+export const REST_OFFSET = 11;
+/** Open responses of `/rest/subscribe` on one dnode. */
+const MAX_STREAMS = 1000;
+
+interface HttpThread {
+  /** The number of such threads. */
+  readonly httpThreads: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly remotes: ReloadableRemotes;
+}
+
+/** The settings of the coordinator of one HTTP thread. */
+export function coordinatorSettings(
+  config: Config,
+  { httpThreads, clock, logger, remotes }: HttpThread,
+): Omit<
+  CoordinatorOptions,
+  'mnode' | 'vnodes' | 'zone' | 'featureLevel' | 'audit' | 'work' | 'merges'
+> {
+  return {
+    clock,
+    logger,
+    dialect: config.sqlDialect === 3 ? 3 : 2,
+    saysVarchar: config.compatibleWith === 3,
+    version: config.version,
+    maxSqlLength: config.maxSQLLength,
+    keepColumnName: config.keepColumnName === 1,
+    queryMemoryBytes: queryMemoryBytes(config),
+    queryTimeout: config.queryTimeout,
+    catalogBytes: capsOf(config).catalogs / httpThreads,
+    checkPipe: (statement, environment, account) =>
+      checkPipe(statement, { environment, targets: remotes.of('pipeTarget') }, account),
+    points: {
+      createsDatabases: config.smlAutoCreateDB === 1,
+      timeName: config.compatibleWith === 3 ? SCHEMALESS_TIME : 'ts',
+      maxSeries: config.smlMaxSeries,
+      logger,
+    },
+  };
+}
+
+/** The share of the open file limit for REST clients. The rest is for files, dnodes and shells. */
+const REST_SHARE = 1 / 4;
+
+/** Returns the limit on REST connections: `maxConnections`, capped by the open file limit. */
+export function restConnections({ maxConnections }: Config, openFiles = openFilesMax()): number {
+  return socketsWithin(maxConnections, REST_SHARE, openFiles);
+}
+
+/**
+ * Returns the REST settings of one of `httpThreads` threads, with an equal share of the limits.
+ * Throws StartupError.
+ */
+export function restSettings(
+  config: Config,
+  httpThreads: number,
+  tls: TlsOptions | undefined,
+): Omit<RestOptions, 'service' | 'zone' | 'logger'> {
+  return {
+    ...listenAddress(config.listenHost, config.serverPort + REST_OFFSET),
+    rowLimit: config.restfulRowLimit,
+    driverRowLimit: config.restfulDriverRowLimit || Infinity,
+    assumesDrivers: config.compatibleWith === 3,
+    responseFormat: responseFormatOf(config),
+    tls: restTls(config, tls),
+    maxSqlLength: config.maxSQLLength,
+    recordSql: config.httpEnableRecordSql === 1,
+    takesDefaultPassword: config.restDefaultPassword === 1,
+    maxConnections: Math.ceil(restConnections(config) / httpThreads),
+  };
+}
+
+/**
+ * The settings of `/rest/subscribe` in one of `threads`. Its streams leave half of the connections
+ * to short requests.
+ */
+export function subscribeSettings(
+  config: Config,
+  threads: number,
+  feed: DataService,
+): NonNullable<RestOptions['subscriptions']> {
+  const streams = Math.min(MAX_STREAMS, restConnections(config) / 2);
+  return { feed, maxStreams: Math.ceil(streams / threads) };
+}
+
+function responseFormatOf({ restfulDialect }: Config): ResponseFormatChoice {
+  const choice = restfulDialect.toLowerCase();
+  if (choice === 'auto' || choice === '2' || choice === '3') return choice;
+  throw new StartupError(`restfulDialect ${restfulDialect} must be auto, 2 or 3`);
+}
