@@ -1,4 +1,5 @@
 import { readFileSync, readdirSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import './scripts/typescript/register.mjs'; // for `globalSetup`, which runs in this process
@@ -25,7 +26,10 @@ const consoleModules = {
 const UNIT = 'packages/*/src/**/*.test.ts';
 /** The console is built for browsers, so only Vite can load it. */
 const CONSOLE = 'packages/console/src/**/*.test.ts';
-const END_TO_END = 'packages/*/test/**/*.test.ts';
+/** Tests that run the build, in real processes or threads. */
+const END_TO_END = ['packages/taosd/test/**/*.test.ts', 'packages/vnode/test/engine-threads.test.ts'];
+/** Tests of a feature on a whole server, which `@tdnode/testcluster` runs in their own process. */
+const FEATURES = 'packages/*/test/**/*.test.ts';
 const testsIn = (folder: string): string => `packages/taosd/test/${folder}/**/*.test.ts`;
 
 /** In-process tests that search or sweep for more than a few seconds. */
@@ -52,19 +56,19 @@ const LONG = [
   'sql/src/parse-cache/parse-cache',
   'sync/src/core/simulation',
   'coordinator/src/merge/run-merge',
-  'taosd/src/cookbook',
-  'taosd/src/rollup-model',
-  'taosd/src/data-statements',
-  'taosd/src/exact-names',
-  'taosd/src/mqtt-sources',
-  'taosd/src/postgres-sessions',
-  'taosd/src/prepared-selects',
-  'taosd/src/reports',
-  'taosd/src/spilled-groups',
-  'taosd/src/stored-statements',
-  'taosd/src/stream-changes',
-  'taosd/src/stream-feed',
-  'taosd/src/subscriptions',
+  'query/test/cookbook',
+  'streams/test/rollup-model',
+  'coordinator/test/data-statements',
+  'coordinator/test/exact-names',
+  'mqtt/test/mqtt-sources',
+  'postgres/test/postgres-sessions',
+  'coordinator/test/prepared-selects',
+  'query/test/reports',
+  'query/test/spilled-groups',
+  'mnode/test/stored-statements',
+  'streams/test/stream-changes',
+  'streams/test/stream-feed',
+  'coordinator/test/subscriptions',
   'tsdb/src/store/store.crash',
   'tsdb/src/store/store.property',
   'vnode/src/integrity/damage',
@@ -77,8 +81,9 @@ const NEEDS_ISOLATION = /\bvi\.(?:useFakeTimers|spyOn|stub\w+)\(|'node:v8'/u;
 const root = import.meta.dirname;
 
 /** All other unit tests share a process and its modules, which halves their time. */
-const ISOLATED = readdirSync(`${root}/packages`)
-  .map((name) => `packages/${name}/src`)
+const ISOLATED = readdirSync(`${root}/packages`, { withFileTypes: true })
+  .filter((entry) => entry.isDirectory())
+  .map(({ name }) => `packages/${name}/src`)
   .flatMap((src) =>
     readdirSync(`${root}/${src}`, { recursive: true, encoding: 'utf8' }).map(
       (file) => `${src}/${file}`,
@@ -105,7 +110,12 @@ class SlowFirst extends BaseSequencer {
 }
 
 // The limits end what hangs; a busy machine may take minutes for half a minute's work.
-const inProcess = { ...NATIVE, testTimeout: 300_000 };
+const inProcess = {
+  ...NATIVE,
+  testTimeout: 300_000,
+  hookTimeout: 300_000,
+  setupFiles: ['packages/testkit/src/setup.ts'],
+};
 const endToEnd = {
   ...NATIVE,
   testTimeout: 600_000,
@@ -119,10 +129,12 @@ export default defineConfig({
   ssr: { resolve },
   resolve,
   test: {
+    // One more than there are cores, because many tests spend much of their time waiting.
+    maxWorkers: availableParallelism() + 1,
     sequence: { sequencer: SlowFirst },
     coverage: {
       include: ['packages/*/src/**/*.ts'],
-      exclude: ['packages/{sim,testkit}/**', '**/{testing,fixtures}/**', '**/*.bench.ts'],
+      exclude: ['packages/{sim,testcluster,testkit}/**', '**/{testing,fixtures}/**', '**/*.bench.ts'],
       reporter: ['text-summary', 'html'],
     },
     // scripts/test.mjs says which projects make up which tier.
@@ -137,7 +149,8 @@ export default defineConfig({
       { name: 'console', include: [CONSOLE], isolate: false },
       { name: 'isolated', include: ISOLATED, exclude: [CONSOLE], ...inProcess },
       { name: 'long', include: LONG, ...inProcess, isolate: false },
-      { name: 'e2e', include: [END_TO_END], exclude: OWN_PROJECTS.map(testsIn), ...endToEnd },
+      { name: 'features', include: [FEATURES], exclude: END_TO_END, ...inProcess, isolate: false },
+      { name: 'e2e', include: END_TO_END, exclude: OWN_PROJECTS.map(testsIn), ...endToEnd },
       ...OWN_PROJECTS.map((name) => ({ name, include: [testsIn(name)], ...endToEnd })),
       {
         // Real client programs, which come from the registries.

@@ -3,7 +3,7 @@ export type { RestOptions } from './rest-server.ts';
 export { MissingLoginError } from './auth/authentication.ts';
 export { isFromBrowser } from './auth/browser.ts';
 export { sqlParametersOf } from './requests/sql-parameters.ts';
-export { refuseSubscribe } from './subscribe/refusal.ts';
+export { refuseSubscribe } from './requests/refuse-subscribe.ts';
 export type { decorateRequests } from './decorators.ts'; // with its additions to fastify's types
 export { disconnectSignal } from './requests/disconnect-signal.ts';
 export type { ErrorHandler } from './responses/error-handler.ts';

@@ -3,7 +3,13 @@
  * stored ones. Pure.
  */
 import type { Schema } from '@tdnode/common';
-import { PLACEHOLDER_TAG, kindOf, qualifiedName, sentName, type FieldKind } from '@tdnode/coordinator';
+import {
+  PLACEHOLDER_TAG,
+  kindOf,
+  qualifiedName,
+  sentName,
+  type FieldKind,
+} from '@tdnode/coordinator';
 import { POLICY_TAG } from './policy.ts';
 import type { Expression, Select } from './syntax.ts';
 

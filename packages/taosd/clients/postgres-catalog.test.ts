@@ -3,7 +3,7 @@ import { reservePorts } from '@tdnode/launch';
 import { Client, types, type FieldDef } from 'pg';
 import { beforeAll, expect, test } from 'vitest';
 import { startPostgres } from '../../../scripts/bench/own-postgres.mjs';
-import { replay, SHOP, TOOL_STATEMENTS } from '../test/postgres/modelled-tools.ts';
+import { replay, SHOP, TOOL_STATEMENTS } from '../../postgres/test/modelled-tools.ts';
 import { taosd } from '../test/shared-server.ts';
 
 let ours: Client;

@@ -1,11 +1,11 @@
 /** Sends the same messages to TDnode and to a real PostgreSQL, and compares the replies. */
 import { seededRandom } from '@tdnode/common';
 import { reservePorts } from '@tdnode/launch';
+import { isFull } from '@tdnode/testkit';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startPostgres } from '../../../scripts/bench/own-postgres.mjs';
-import { isFull } from '../test/harness.ts';
-import { dialogue, runDialogue } from '../test/postgres/dialogue.ts';
-import { SYNC, WireClient, message, parse, type Value } from '../test/postgres/wire-client.ts';
+import { dialogue, runDialogue } from '../../postgres/test/dialogue.ts';
+import { SYNC, WireClient, message, parse, type Value } from '../../postgres/test/wire-client.ts';
 import { taosd } from '../test/shared-server.ts';
 
 const SEED = Number(process.env['TDNODE_SEED'] ?? 1);

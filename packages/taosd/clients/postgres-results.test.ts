@@ -1,9 +1,9 @@
 /** Sends the same selects to TDnode and to a real PostgreSQL: the results are equal, or TDnode refuses. */
 import { reservePorts } from '@tdnode/launch';
+import { isFull } from '@tdnode/testkit';
 import { beforeAll, expect, test } from 'vitest';
 import { startPostgres } from '../../../scripts/bench/own-postgres.mjs';
-import { isFull } from '../test/harness.ts';
-import { generatedSelect, setupOf } from '../test/postgres/generated-selects.ts';
+import { generatedSelect, setupOf } from '../../postgres/test/generated-selects.ts';
 import {
   judge,
   MAX_UNEQUAL_SHARE,
@@ -11,8 +11,8 @@ import {
   printCases,
   recording,
   type Case,
-} from '../test/postgres/outcomes.ts';
-import { WireClient } from '../test/postgres/wire-client.ts';
+} from '../../postgres/test/outcomes.ts';
+import { WireClient } from '../../postgres/test/wire-client.ts';
 import { taosd } from '../test/shared-server.ts';
 
 const SEED = Number(process.env['TDNODE_SEED'] ?? 1);

@@ -2,11 +2,10 @@
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, sql, WITH_POSTGRES } from '@tdnode/testkit';
 import { Client } from 'pg';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { sql } from '../test/cluster-harness.ts';
-import { WITH_POSTGRES, startTaosd, type Taosd } from '../test/harness.ts';
+import { startTaosd, type Taosd } from '../test/harness.ts';
 import { blocksOf, type Snippet } from './pages.ts';
 import { MODELLED, expandMacros } from './postgres/modelled.ts';
 import { PYTHON, folder, outputOf, outputOfModule, outputOfSnippet, start } from './program.ts';

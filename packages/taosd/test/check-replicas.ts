@@ -1,7 +1,6 @@
 /** The last step of cluster tests: `check database` must find equal replicas. */
-import { until } from '@tdnode/testkit';
+import { until, type SqlResponse } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import type { SqlResponse } from './harness.ts';
 
 const STATUS = 2;
 

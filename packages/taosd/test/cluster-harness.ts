@@ -1,8 +1,8 @@
 /** Test clusters of real processes on loopback, with one host name and a port per dnode. */
 import { PortTakenError } from '@tdnode/launch';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql } from '@tdnode/testkit';
 import { onTestFinished } from 'vitest';
-import { newTaosd, type Server, type Settings, type SqlResponse, type Taosd } from './harness.ts';
+import { newTaosd, type Settings, type Taosd } from './harness.ts';
 
 /** A cluster under test. `dispose` stops all its dnodes. */
 export class TestCluster {
@@ -96,28 +96,4 @@ export interface DnodeState {
   readonly vnodes: number;
   readonly status: string;
   readonly reason: string;
-}
-
-/** `fqdn:port` of a dnode on loopback. */
-export function endPoint({ port }: Server): string {
-  return `localhost:${port}`;
-}
-
-/** Runs a statement that must succeed and returns its rows. */
-export async function sql(
-  dnode: Pick<Server, 'sql'>,
-  text: string,
-): Promise<NonNullable<SqlResponse['data']>> {
-  const answer = await dnode.sql(text);
-  if (answer.status === 'error') throw new Error(`${text}: ${answer.code} ${answer.desc}`);
-  return answer.data ?? [];
-}
-
-/** Runs a statement that must fail and returns its error message and detail. */
-export async function refusal(dnode: Server, text: string): Promise<string> {
-  const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
-  const response = await fetch(`${dnode.rest}/rest/sql`, { method: 'POST', headers, body: text });
-  const { status, desc } = (await response.json()) as SqlResponse;
-  if (status !== 'error') throw new Error(`${text}: did not fail`);
-  return `${desc}: ${response.headers.get('x-taos-detail')}`;
 }

@@ -22,78 +22,20 @@ import {
   reservePorts,
   type PortBlock,
 } from '@tdnode/launch';
-import type { TestContext } from 'vitest';
+import { ServerClient } from '@tdnode/testkit';
 import { newLogDir, readLog } from './logs.ts';
 import { threadSettings } from './thread-settings.ts';
 
-export interface SqlResponse {
-  readonly status: 'succ' | 'error';
-  readonly code?: number;
-  readonly desc?: string;
-  readonly head?: readonly string[];
-  readonly data?: readonly (readonly unknown[])[];
-  readonly rows?: number;
-}
-
 export type Settings = Readonly<Record<string, string | number>>;
 
-/** Settings that open `Server.postgresPort`. The shared server has them. */
-export const WITH_POSTGRES: Settings = { postgresHost: '127.0.0.1' };
-
-/** Whether this is `npm run test:full`, which runs more seeds, rows and variants. */
-export const isFull = process.env['TDNODE_FULL'] === '1';
-
-/** Sends one statement as root. */
-export async function postSql(
-  url: string,
-  text: string,
-  signal?: AbortSignal,
-): Promise<SqlResponse> {
-  const answer = await fetch(url, {
-    method: 'POST',
-    body: text,
-    headers: { authorization: `Basic ${Buffer.from('root:taosdata').toString('base64')}` },
-    signal: signal ?? null,
-  });
-  return (await answer.json()) as SqlResponse;
-}
-
-/** A client's view of a server. */
-export class Server {
-  /** The server's `serverPort`. */
-  port: number;
+/** A client's view of a server that has a folder. */
+export class Server extends ServerClient {
   /** The server's folder; taos.cfg is in its `cfg` subfolder. */
   readonly dir: string;
 
   constructor(port: number, dir: string) {
-    this.port = port;
+    super(port);
     this.dir = dir;
-  }
-
-  get rest(): string {
-    return `http://127.0.0.1:${this.port + PortOffset.rest}`;
-  }
-
-  /** Open if the settings include `WITH_POSTGRES`. */
-  get postgresPort(): number {
-    return this.port + PortOffset.postgres;
-  }
-
-  /** The address for a PostgreSQL client. `login` is `user:password`. */
-  postgresUrl(database = 'postgres', login = 'root:taosdata'): string {
-    return `postgresql://${login}@127.0.0.1:${this.postgresPort}/${database}`;
-  }
-
-  /** Sends one statement and resolves with the JSON response. Rejects if the connection fails. */
-  sql(text: string, url = '/rest/sql', signal?: AbortSignal): Promise<SqlResponse> {
-    return postSql(this.rest + url, text, signal);
-  }
-
-  /** The values of `/metrics`, by name with labels. */
-  async metrics(): Promise<Record<string, number>> {
-    const page = await (await fetch(`${this.rest}/metrics`)).text();
-    const lines = page.matchAll(/^([^#\n].*) (\S+)$/gmu);
-    return Object.fromEntries(Array.from(lines, ([, name, value]) => [name, Number(value)]));
   }
 }
 
@@ -264,11 +206,4 @@ export function isResponding(url: string): Promise<boolean> {
     ({ ok }) => ok,
     () => false,
   );
-}
-
-/** Skips the current test if this machine cannot run it. The run's summary prints the reason. */
-export function skipUnless({ task, skip }: TestContext, isPossible: boolean, why: string): void {
-  if (isPossible) return;
-  Object.assign(task.meta, { why });
-  skip(why);
 }

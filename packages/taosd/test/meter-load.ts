@@ -1,7 +1,6 @@
 /** A steady writer and reader on a supertable `meters`, for tests that move or copy its data meanwhile. */
-import { pause, until } from '@tdnode/testkit';
+import { pause, until, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 
 const START = Date.now() - 30 * 86_400_000;

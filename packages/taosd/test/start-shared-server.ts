@@ -1,7 +1,8 @@
 /** Starts the server of `shared-server.ts` before the first test file (`globalSetup`), and stops it after the last. */
 import { rmSync } from 'node:fs';
+import { WITH_POSTGRES } from '@tdnode/testkit';
 import type { TestProject } from 'vitest/node';
-import { WITH_POSTGRES, startTaosd } from './harness.ts';
+import { startTaosd } from './harness.ts';
 import { newBugsIn } from './logged-bugs.ts';
 import { openLogFolder } from './logs.ts';
 

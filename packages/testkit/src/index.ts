@@ -5,7 +5,22 @@ export { runScript } from './datadriven.ts';
 export type { ScriptCommand } from './datadriven.ts';
 export { pageDump } from './page-dump.ts';
 export { assertNothingOpen } from './leaks.ts';
-export { ManualClock } from './manual-clock.ts';
+export { useRealHashes } from './cheap-hashes.ts';
+export { closeAfterFile } from './leftovers.ts';
+export { FastClock } from './clocks/fast-clock.ts';
+export { ManualClock } from './clocks/manual-clock.ts';
+export type { TestClock } from './clocks/test-clock.ts';
+export {
+  ServerClient,
+  WITH_POSTGRES,
+  endPoint,
+  objectsOf,
+  postSql,
+  refusal,
+  sql,
+  type SqlResponse,
+} from './server-client.ts';
+export { isFull, skipUnless } from './tiers.ts';
 export { matchesOutput, parseTutorial } from './tutorial.ts';
 export type { Command, Step } from './tutorial.ts';
 export { newCertificate, writeCertificate } from './certificate.ts';

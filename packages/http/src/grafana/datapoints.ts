@@ -7,7 +7,12 @@ import {
   type Precision,
 } from '@tdnode/common';
 import type { SqlResultColumn } from '@tdnode/coordinator';
-import { MAX_NUMBER_BYTES, putDouble, putFloat, putComputed } from '../formats/json/number-format.ts';
+import {
+  MAX_NUMBER_BYTES,
+  putDouble,
+  putFloat,
+  putComputed,
+} from '../formats/json/number-format.ts';
 
 /** One query of a Grafana panel. */
 export interface PanelQuery {

@@ -4,7 +4,7 @@
  */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { RequestContext, SqlService } from '@tdnode/coordinator';
-import { refuseSubscribe } from '../subscribe/refusal.ts';
+import { refuseSubscribe } from '../requests/refuse-subscribe.ts';
 import { Datapoints, type PanelQuery } from './datapoints.ts';
 
 const MAX_QUERIES = 100;

@@ -15,7 +15,12 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import { encodeToken } from '@tdnode/rpc';
-import { applyTdengine3Names, recordedText, type SqlResult, type SqlService } from '@tdnode/coordinator';
+import {
+  applyTdengine3Names,
+  recordedText,
+  type SqlResult,
+  type SqlService,
+} from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest, RouteHandler } from 'fastify';
 import { acceptsGzip } from '../requests/accept.ts';
 import { asTaosError, commonHeaders, sendJson } from '../responses/responses.ts';
@@ -27,14 +32,19 @@ import {
   type ResponseFormatChoice,
 } from '../responses/response-format.ts';
 import { HEARTBEAT, runPanelQueries, readPanelQueries } from '../grafana/panel-queries.ts';
-import { JSON_TYPE, affectedResponse, affectedResponse3, noticeResponse } from '../formats/json/envelope.ts';
+import {
+  JSON_TYPE,
+  affectedResponse,
+  affectedResponse3,
+  noticeResponse,
+} from '../formats/json/envelope.ts';
 import { rowFormatOf } from '../results/negotiation.ts';
 import { argumentsOf, withSubpaths } from '../requests/request-url.ts';
 import { restErrorHandler } from '../responses/error-handler.ts';
 import type { RowFormat, RowsResult, TimeForm } from '../formats/row-format.ts';
 import { RowStream } from '../results/row-stream.ts';
 import { sqlParametersOf } from '../requests/sql-parameters.ts';
-import { refuseSubscribe } from '../subscribe/refusal.ts';
+import { refuseSubscribe } from '../requests/refuse-subscribe.ts';
 
 /** The settings of the API. */
 export interface RestApiOptions {

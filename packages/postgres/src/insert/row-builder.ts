@@ -8,7 +8,12 @@ import {
 } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { ColumnBuilder } from '@tdnode/query';
-import { ResultMapping, TimeLimits, type RequestContext, type WriteTarget } from '@tdnode/coordinator';
+import {
+  ResultMapping,
+  TimeLimits,
+  type RequestContext,
+  type WriteTarget,
+} from '@tdnode/coordinator';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { childNames } from './child-names.ts';
 import { ColumnInput } from './column-input.ts';

@@ -1,4 +1,4 @@
-/** The limits of the translation. Its results are checked by the scripts in taosd/testdata/postgres. */
+/** The limits of the translation. Its results are checked by the scripts in testdata. */
 import { readFileSync } from 'node:fs';
 import { TaosError, seededRandom } from '@tdnode/common';
 import { parseStatement, printStatement, type Parameter, type SelectStatement } from '@tdnode/sql';
@@ -12,7 +12,7 @@ const session = {
   publicSchema: 'd',
   settings: () => new Map(),
 };
-const script = new URL('../../../taosd/testdata/postgres/syntax.txt', import.meta.url);
+const script = new URL('../../testdata/syntax.txt', import.meta.url);
 const selects = Array.from(
   readFileSync(script, 'utf8').matchAll(/^Q ((?:select|values|with) .*)/gmu),
   ([, sql]) => sql!,

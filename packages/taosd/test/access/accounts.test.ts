@@ -1,8 +1,7 @@
 /** Timeouts, the memory cap per user and the usage of queries, as clients see them. */
 import { ErrorCode } from '@tdnode/common';
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { HttpStream } from '../http-stream.ts';
 import { SocketClient } from '../websocket-client.ts';

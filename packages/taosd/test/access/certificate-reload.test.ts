@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
 import { reservePorts } from '@tdnode/launch';
-import { until, writeCertificate } from '@tdnode/testkit';
+import { until, writeCertificate, sql } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { TestCluster, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { newLogDir, waitForLog } from '../logs.ts';
 import { startTool } from '../run-tool.ts';
 

@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { until } from '@tdnode/testkit';
+import { until, postSql, skipUnless } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { newTaosd, postSql, skipUnless } from '../harness.ts';
+import { newTaosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { runTool, startTool } from '../run-tool.ts';
 

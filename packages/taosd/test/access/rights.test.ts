@@ -3,10 +3,10 @@
  * access `b`.
  */
 import { SqlClient } from '@tdnode/client';
+import { sql as run, type SqlResponse } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { sql as run } from '../cluster-harness.ts';
-import { startTaosd, type SqlResponse, type Taosd } from '../harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { runTool } from '../run-tool.ts';
 import { SocketClient } from '../websocket-client.ts';

@@ -10,10 +10,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { reservePorts } from '@tdnode/launch';
-import { until, writeCertificate } from '@tdnode/testkit';
+import { until, writeCertificate, endPoint, sql } from '@tdnode/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { type Taosd } from '../harness.ts';
 import { newLogDir, waitForLog } from '../logs.ts';
 

@@ -1,9 +1,9 @@
 /** Whatever succeeds alone has the same result in a random mix, under the smallest memory limit. */
 import { seededRandom } from '@tdnode/common';
-import { until } from '@tdnode/testkit';
+import { until, WITH_POSTGRES, isFull, skipUnless } from '@tdnode/testkit';
 import { beforeEach, expect, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
-import { WITH_POSTGRES, isFull, skipUnless, type Server } from '../harness.ts';
+import type { Server } from '../harness.ts';
 import { hasMosquitto } from '../transfers/mosquitto.ts';
 import { REQUESTS, USERS, createData } from './requests.ts';
 import { startTransfers } from './transfers.ts';

@@ -1,8 +1,7 @@
 /** The protocols that have no client to wait for: MQTT messages, which a pipe then copies. */
 import { appendFileSync } from 'node:fs';
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import type { Server } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { newMosquitto } from '../transfers/mosquitto.ts';

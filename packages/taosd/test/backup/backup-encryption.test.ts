@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { refusal, sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { refusal, sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 
 test('backups and WAL are encrypted, and restore only with their key', async () => {

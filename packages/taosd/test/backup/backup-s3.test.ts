@@ -1,10 +1,9 @@
 /** Backups to a real S3 server. */
 import { randomBytes } from 'node:crypto';
-import { until } from '@tdnode/testkit';
+import { until, refusal, sql, skipUnless } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { S3Store } from '../../../backup-store/src/s3-store.ts';
-import { refusal, sql } from '../cluster-harness.ts';
-import { skipUnless, startTaosd, type Taosd } from '../harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { contentsOf, createMeters } from '../meter-load.ts';
 import { BUCKET, S3Server, credentials, hasWeed } from './s3-server.ts';

@@ -11,10 +11,10 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, refusal, sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { clusterOf, refusal, sql, type TestCluster } from '../cluster-harness.ts';
+import { clusterOf, type TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { MeterLoad, contentsOf, createMeters } from '../meter-load.ts';
 

@@ -10,9 +10,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, refusal, sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { clusterOf, endPoint, refusal, sql } from '../cluster-harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
 import type { Settings, Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 

@@ -1,10 +1,10 @@
 /** `undrop`, `purge` and `show dropped` on real processes. */
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, refusal, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { TestCluster, refusal, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { contentsOf, createMeters } from '../meter-load.ts';

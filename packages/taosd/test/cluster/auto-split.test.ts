@@ -1,7 +1,7 @@
 /** A database with default options spreads by itself under sustained writes. */
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { clusterOf, sql } from '../cluster-harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
 import { createMeters } from '../meter-load.ts';
 
 const TABLES = 20;

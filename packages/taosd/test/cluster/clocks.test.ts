@@ -7,11 +7,11 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { pause, until } from '@tdnode/testkit';
+import { pause, until, sql, isFull } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { TestCluster, sql } from '../cluster-harness.ts';
-import { isResponding, isFull, type Taosd } from '../harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
+import { isResponding, type Taosd } from '../harness.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const DAY_MS = 86_400_000;

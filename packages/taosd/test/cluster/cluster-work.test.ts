@@ -7,10 +7,10 @@ import path from 'node:path';
 import { SqlClient } from '@tdnode/client';
 import { ErrorCode } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 

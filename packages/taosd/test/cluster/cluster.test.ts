@@ -2,9 +2,9 @@
  * A cluster of three real processes on loopback: admission of dnodes, placement of vgroups, and
  * serving any statement from any dnode.
  */
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
-import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { readAreas, readDisputed, replay } from '../corpus.ts';
 import { waitForLog } from '../logs.ts';
 

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { clusterOf, sql } from '../cluster-harness.ts';
-import { until } from '@tdnode/testkit';
+import { clusterOf } from '../cluster-harness.ts';
+import { until, sql } from '@tdnode/testkit';
 
 const T = Date.now();
 

@@ -2,9 +2,9 @@
  * Real processes with a long `electionTimeout`: a paused leader keeps its vgroups, and a dead one
  * still loses them.
  */
-import { pause, until } from '@tdnode/testkit';
+import { pause, until, sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { TestCluster, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 
 /** The gauge lines of a dnode's vnodes that match a pattern. */

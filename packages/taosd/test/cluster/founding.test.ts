@@ -1,9 +1,9 @@
 /** Ordinary mistakes that must not leave a second cluster behind, or cost data. */
 import { readdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, refusal, sql } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { clusterOf, endPoint, refusal, sql } from '../cluster-harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
 import { isResponding, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 

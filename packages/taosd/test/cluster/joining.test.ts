@@ -10,10 +10,10 @@ import { MnodeClient } from '@tdnode/client';
 import { systemClock, systemRandom } from '@tdnode/common';
 import { greet, requestJoin } from '@tdnode/contracts';
 import { Authenticator, RpcClient, deriveClusterKeys } from '@tdnode/rpc';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 

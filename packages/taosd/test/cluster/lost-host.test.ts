@@ -5,9 +5,9 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { startTool } from '../run-tool.ts';
 

@@ -1,9 +1,9 @@
 /** Data folders that start under other endpoints: copies, and the procedures of cluster.md. */
 import { cpSync } from 'node:fs';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { clusterOf, endPoint, sql, type TestCluster } from '../cluster-harness.ts';
+import { clusterOf, type TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 
 /** Adds a dnode with a copy of the stopped dnode's folder to `cluster`, without starting it. */

@@ -3,10 +3,10 @@
  * resumes while clients still write to it. Every write that it acknowledges afterwards must
  * survive, even at quorum 1.
  */
-import { pause, until } from '@tdnode/testkit';
+import { pause, until, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { TestCluster, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 
 const ROUNDS = 3;

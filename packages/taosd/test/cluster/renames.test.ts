@@ -1,11 +1,11 @@
 /** Renames beside the caches of other dnodes, grants, restarts and backups. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until } from '@tdnode/testkit';
+import { until, sql, WITH_POSTGRES } from '@tdnode/testkit';
 import { Client } from 'pg';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { TestCluster, sql } from '../cluster-harness.ts';
-import { WITH_POSTGRES, startTaosd, type Taosd } from '../harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 
 const folder = mkdtempSync(`${tmpdir()}/tdnode-renames-`);

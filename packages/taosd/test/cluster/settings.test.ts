@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ErrorCode } from '@tdnode/common';
-import { until } from '@tdnode/testkit';
+import { until, refusal, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster, clusterOf, refusal, sql } from '../cluster-harness.ts';
+import { TestCluster, clusterOf } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 

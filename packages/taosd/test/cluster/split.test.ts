@@ -1,9 +1,9 @@
 /** `split vgroup`, `alter database … vgroups` and `balance database` on real processes, under load. */
-import { pause, until } from '@tdnode/testkit';
+import { pause, until, sql, isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { clusterOf, sql } from '../cluster-harness.ts';
-import { isFull, type Taosd } from '../harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
+import type { Taosd } from '../harness.ts';
 import { MeterLoad, contentsOf, createMeters } from '../meter-load.ts';
 
 async function loadOn(dnodes: readonly Taosd[], tables: number): Promise<MeterLoad> {

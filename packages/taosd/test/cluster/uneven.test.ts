@@ -7,9 +7,9 @@
 import { statfs } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { systemResources } from '@tdnode/common';
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
-import { TestCluster, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 
 const TABLES = 1200;

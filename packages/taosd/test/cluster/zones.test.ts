@@ -1,7 +1,7 @@
 /** Six dnodes in three zones lose a zone, and then two hosts in turn, while a client writes. */
-import { pause, until } from '@tdnode/testkit';
+import { pause, until, sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { clusterOf, sql } from '../cluster-harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 
 const BEGIN = 1_700_000_000_000;

@@ -1,8 +1,7 @@
 /** The console's first steps, sidebar, typed ranges and drop dialog, on a server that starts empty. */
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { CHROMIUM, ask, confirm, logIn, useBrowser } from './console-harness.ts';
 

@@ -1,9 +1,9 @@
 /** Drives the web console in Chromium. */
 import { existsSync } from 'node:fs';
-import { LIMIT_MS } from '@tdnode/testkit';
+import { LIMIT_MS, skipUnless } from '@tdnode/testkit';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, beforeEach, expect } from 'vitest';
-import { skipUnless, type Taosd } from '../harness.ts';
+import type { Taosd } from '../harness.ts';
 
 /** The browser's path; undefined if it is not installed. */
 export const CHROMIUM = [

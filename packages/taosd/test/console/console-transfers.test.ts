@@ -1,10 +1,10 @@
 /** The console's sources and pipes, with a real broker and a second cluster. */
-import { until } from '@tdnode/testkit';
+import { until, sql, skipUnless } from '@tdnode/testkit';
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
-import { clusterOf, sql } from '../cluster-harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
 import { HOSTILE, confirm, logIn, useBrowser } from './console-harness.ts';
-import { skipUnless, type Taosd } from '../harness.ts';
+import type { Taosd } from '../harness.ts';
 import { hasMosquitto, newMosquitto } from '../transfers/mosquitto.ts';
 import { pipeToken } from '../transfers/pipe-harness.ts';
 

@@ -11,10 +11,10 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { pause, until } from '@tdnode/testkit';
+import { pause, until, endPoint, sql } from '@tdnode/testkit';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { CHROMIUM, HOSTILE, ask, confirm, logIn, useBrowser } from './console-harness.ts';
 import type { Taosd } from '../harness.ts';
 

@@ -5,13 +5,14 @@
  */
 import { fileURLToPath } from 'node:url';
 import { DuckDBInstance, DuckDBTimestampValue, type DuckDBConnection } from '@duckdb/node-api';
+import { sql, isFull, type SqlResponse } from '@tdnode/testkit';
 import { Agent, request } from 'undici';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { difference, type Row } from './compare.ts';
 import { makeDataSet, type DataSet } from './data.ts';
 import { makeCase, type Case } from './query.ts';
-import { isFull, type SqlResponse, type Taosd } from '../harness.ts';
+import type { Taosd } from '../harness.ts';
 
 const FIRST = Number(process.env['TDNODE_SEED'] ?? 0);
 const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500));

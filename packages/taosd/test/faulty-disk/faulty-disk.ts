@@ -7,8 +7,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { closeSync, constants, mkdirSync, openSync, renameSync, writeSync } from 'node:fs';
 import path from 'node:path';
+import { skipUnless } from '@tdnode/testkit';
 import type { TestContext } from 'vitest';
-import { skipUnless } from '../harness.ts';
 
 /** In the order of `enum state` in preload.c. */
 export const DISK_STATES = [

@@ -1,10 +1,10 @@
 /** The change feed on real processes, while vgroups move, split, fail over and are restored. */
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql, isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { clusterOf, endPoint, sql } from '../cluster-harness.ts';
-import { isFull, type Taosd } from '../harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
+import type { Taosd } from '../harness.ts';
 import { MeterLoad, createMeters } from '../meter-load.ts';
 import { SteadyConsumer } from '../steady-consumer.ts';
 import { TmqClient, type TmqRow } from '../tmq-client.ts';

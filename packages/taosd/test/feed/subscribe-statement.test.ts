@@ -1,9 +1,8 @@
 /** The statement `subscribe` on a real dnode: the shell streams it, and the APIs for complete results refuse it. */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, refusal, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { refusal, sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { startTool, type RunningTool } from '../run-tool.ts';
 import { ShellUser } from '../shell-harness.ts';

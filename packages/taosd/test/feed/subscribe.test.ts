@@ -1,8 +1,7 @@
 /** `/rest/subscribe` of a real dnode with two HTTP threads, between which the clients of a test alternate. */
 import { createInterface } from 'node:readline';
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { HttpStream, StreamRefusal, requestStream, type StreamOptions } from '../http-stream.ts';
 

@@ -9,9 +9,8 @@
 import type { ChildProcess } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { until } from '@tdnode/testkit';
+import { until, sql, isFull, skipUnless } from '@tdnode/testkit';
 import { afterAll, expect, test, type TestContext } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import {
   Load,
   byRole,
@@ -20,7 +19,6 @@ import {
   rowsOrNone,
   untilInSync,
 } from './failover-load.ts';
-import { isFull, skipUnless } from '../harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 
 const WHY = 'network namespaces need root and iproute2';

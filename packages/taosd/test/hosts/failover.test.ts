@@ -6,9 +6,8 @@
  * and all replicas must end with the same WAL. Pause durations depend on the machine, so they are
  * printed but not asserted.
  */
-import { until } from '@tdnode/testkit';
+import { until, sql, isFull, skipUnless } from '@tdnode/testkit';
 import { afterAll, expect, test, type TestContext } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import {
   Load,
   byRole,
@@ -17,7 +16,6 @@ import {
   rowsOrNone,
   untilInSync,
 } from './failover-load.ts';
-import { isFull, skipUnless } from '../harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 
 const WHY = 'network namespaces need root and iproute2';

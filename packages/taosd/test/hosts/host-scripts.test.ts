@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { reservePorts, type PortBlock } from '@tdnode/launch';
+import { skipUnless } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { skipUnless } from '../harness.ts';
 import { copyLogs } from '../logs.ts';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../..');

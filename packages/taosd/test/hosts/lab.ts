@@ -11,7 +11,7 @@ import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { TaosdProcess, configText, ownProgram } from '@tdnode/launch';
-import type { SqlResponse } from '../harness.ts';
+import type { SqlResponse } from '@tdnode/testkit';
 import { newLogDir } from '../logs.ts';
 import { threadSettings } from '../thread-settings.ts';
 

@@ -8,10 +8,9 @@ import { createServer, type Server } from 'node:net';
 import { systemClock } from '@tdnode/common';
 import { ping } from '@tdnode/contracts';
 import { Authenticator, RpcClient, deriveClusterKeys } from '@tdnode/rpc';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql, skipUnless } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
-import { skipUnless } from '../harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { Lab, hasLab } from './lab.ts';
 import { waitForLog } from '../logs.ts';
 

@@ -4,12 +4,10 @@
  */
 import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, sql, isFull, skipUnless } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { sql } from '../cluster-harness.ts';
 import { formCluster, isServing } from './failover-load.ts';
-import { isFull, skipUnless } from '../harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { waitForLog } from '../logs.ts';
 

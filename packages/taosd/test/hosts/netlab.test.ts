@@ -5,9 +5,8 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { until } from '@tdnode/testkit';
+import { until, skipUnless } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
-import { skipUnless } from '../harness.ts';
 
 const netlab = path.resolve(
   path.dirname(fileURLToPath(import.meta.url)),

@@ -2,9 +2,8 @@
  * A production-like cluster: taosd is installed by scripts/install.sh and run by each host's
  * systemd. Tests inject host-level events such as `systemctl stop`, an empty disk or a wrong clock.
  */
-import { until } from '@tdnode/testkit';
+import { until, type SqlResponse } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import type { SqlResponse } from '../harness.ts';
 import { Machines } from './lab-machine.ts';
 import type { LoadResult } from './lab.ts';
 import { threadSettings } from '../thread-settings.ts';

@@ -3,12 +3,10 @@
  * `taosd --take-over` runs on the other.
  */
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, sql, skipUnless } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { sql } from '../cluster-harness.ts';
 import { formCluster, isServing, untilInSync } from './failover-load.ts';
-import { skipUnless } from '../harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { startTool, type ToolResult } from '../run-tool.ts';
 

@@ -6,9 +6,16 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { matchesOutput, parseTutorial, until, type Command, type Step } from '@tdnode/testkit';
+import {
+  matchesOutput,
+  parseTutorial,
+  until,
+  isFull,
+  skipUnless,
+  type Command,
+  type Step,
+} from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { isFull, skipUnless } from '../harness.ts';
 import { Machines, NEEDS_MACHINES, hasOverlays, hasSystemd } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
 import { hasMosquitto } from '../transfers/mosquitto.ts';

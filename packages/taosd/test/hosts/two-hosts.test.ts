@@ -3,8 +3,8 @@
  * lose their disk in turn and return. Data on the remaining host must stay available without a
  * failed statement, and no acknowledged row may be lost.
  */
+import { skipUnless } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { skipUnless } from '../harness.ts';
 import { NEEDS_MACHINES, hasOverlays, hasSystemd } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
 import { ServiceHosts } from './service-hosts.ts';

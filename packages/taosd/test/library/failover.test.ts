@@ -1,9 +1,8 @@
 /** `connect()` while the dnode that it uses dies or hangs. */
 import { connect } from '@tdnode/client';
-import { until } from '@tdnode/testkit';
+import { until, isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
-import { isFull } from '../harness.ts';
 
 const T0 = Date.UTC(2024, 0, 1);
 const ROWS = 300_000;

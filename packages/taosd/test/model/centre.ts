@@ -1,7 +1,6 @@
 /** A second cluster, to which pipes copy the model's durable databases over a link that is cut at random. */
-import { pause, until } from '@tdnode/testkit';
+import { pause, until, sql } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { Cable, linesOf, objectsOf, pipeToken } from '../transfers/pipe-harness.ts';
 import type { World } from './client.ts';

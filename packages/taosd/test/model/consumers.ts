@@ -1,7 +1,6 @@
 /** A consumer group on the topic of a whole database, and what it must have received. */
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { SteadyConsumer } from '../steady-consumer.ts';
 import type { Client } from './client.ts';

@@ -11,11 +11,10 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until } from '@tdnode/testkit';
+import { until, sql, isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { TestCluster, sql } from '../cluster-harness.ts';
-import { isFull } from '../harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { Centre } from './centre.ts';
 import { Client, type World } from './client.ts';
 import { expectModel } from './compare.ts';

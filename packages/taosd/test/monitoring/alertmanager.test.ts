@@ -5,10 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { reservePorts } from '@tdnode/launch';
-import { until } from '@tdnode/testkit';
+import { until, sql, skipUnless } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
-import { isResponding, skipUnless, startTaosd } from '../harness.ts';
+import { isResponding, startTaosd } from '../harness.ts';
 import { MockWebhook, targetLines } from './mock-webhook.ts';
 
 const PROGRAM = 'prometheus-alertmanager';

@@ -1,9 +1,9 @@
 /** Alert rules on real servers, with mock webhooks. */
 import { mkdtempSync } from 'node:fs';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, refusal, sql, type SqlResponse } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { TestCluster, endPoint, refusal, sql } from '../cluster-harness.ts';
-import { startTaosd, type SqlResponse, type Taosd } from '../harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { MockWebhook, targetLines } from './mock-webhook.ts';
 

@@ -1,6 +1,6 @@
 /** The debug bit reaches the engine threads of a real process, from taos.cfg and while it runs. */
+import { sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { startTaosd } from '../harness.ts';
 
 test.each<[Record<string, number>, string, boolean]>([

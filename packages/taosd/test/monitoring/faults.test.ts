@@ -1,7 +1,7 @@
 /** What an operator sees of a cluster while a disk hangs, and while it has no mnode leader. */
-import { until } from '@tdnode/testkit';
+import { until, endPoint, refusal, sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { TestCluster, clusterOf, endPoint, refusal, sql } from '../cluster-harness.ts';
+import { TestCluster, clusterOf } from '../cluster-harness.ts';
 import { logIn, useBrowser } from '../console/console-harness.ts';
 import { faultyTaosd, setDisk } from '../faulty-disk/faulty-disk.ts';
 import type { Taosd } from '../harness.ts';

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { skipUnless } from '@tdnode/testkit';
 import { expect, onTestFinished, test, type TestContext } from 'vitest';
-import { skipUnless } from '../harness.ts';
 import { taosd } from '../shared-server.ts';
 
 const FOLDER = path.resolve(import.meta.dirname, '../../../../docs/operate');

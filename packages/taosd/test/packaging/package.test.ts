@@ -16,8 +16,9 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { isFull, skipUnless } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { isFull, newTaosd, skipUnless } from '../harness.ts';
+import { newTaosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { taosd as shared } from '../shared-server.ts';
 

@@ -3,9 +3,8 @@
  * commands must start, stop, upgrade and remove taosd, and a slow name service may only delay it.
  * The tests run in order on the same machines.
  */
-import { until } from '@tdnode/testkit';
+import { until, skipUnless } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { skipUnless } from '../harness.ts';
 import { Machines, NEEDS_MACHINES, hasOverlays, hasSystemd } from '../hosts/lab-machine.ts';
 import { hasLab } from '../hosts/lab.ts';
 

@@ -2,11 +2,11 @@
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { ErrorCode } from '@tdnode/common';
-import { until } from '@tdnode/testkit';
+import { until, sql, WITH_POSTGRES } from '@tdnode/testkit';
 import { Client, Query, type QueryConfig } from 'pg';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { TestCluster, sql } from '../cluster-harness.ts';
-import { WITH_POSTGRES, type Taosd } from '../harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
+import type { Taosd } from '../harness.ts';
 import { SocketClient } from '../websocket-client.ts';
 
 const ROWS = 30_000;

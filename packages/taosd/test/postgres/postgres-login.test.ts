@@ -2,11 +2,11 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { until, writeCertificate } from '@tdnode/testkit';
+import { until, writeCertificate, sql, WITH_POSTGRES } from '@tdnode/testkit';
 import { Client, type ClientConfig } from 'pg';
 import { expect, onTestFinished, test } from 'vitest';
-import { clusterOf, sql } from '../cluster-harness.ts';
-import { WITH_POSTGRES, newTaosd, type Server } from '../harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
+import { newTaosd, type Server } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { taosd } from '../shared-server.ts';
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { taosd } from '../shared-server.ts';
-import { runCopy } from './copy.ts';
+import { runCopy } from '../../../postgres/test/copy.ts';
 
 const client = new pg.Client({
   connectionString: taosd.postgresUrl(),

@@ -3,11 +3,11 @@ import { readFileSync, rmSync } from 'node:fs';
 import { seededRandom, timeZone } from '@tdnode/common';
 import { importCsv, parseImportOptions } from '@tdnode/importer';
 import { reservePorts } from '@tdnode/launch';
-import { until } from '@tdnode/testkit';
+import { until, sql, WITH_POSTGRES, isFull } from '@tdnode/testkit';
 import { beforeAll, expect, test } from 'vitest';
-import { TestCluster, sql } from '../cluster-harness.ts';
-import { WITH_POSTGRES, isFull, type Server } from '../harness.ts';
-import { WireClient } from '../postgres/wire-client.ts';
+import { TestCluster } from '../cluster-harness.ts';
+import type { Server } from '../harness.ts';
+import { WireClient } from '../../../postgres/test/wire-client.ts';
 import { ProtocolClient, type Reply } from '../protocol-client.ts';
 import { Mosquitto, hasMosquitto } from '../transfers/mosquitto.ts';
 

@@ -1,9 +1,8 @@
 /** The faults of the restore oracle that need a second dnode. */
 import { cpSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, refusal, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { endPoint, refusal, sql } from '../cluster-harness.ts';
 import { startTool } from '../run-tool.ts';
 import { restart, write, type World } from './events.ts';
 import { rowsOf } from './history.ts';

@@ -1,7 +1,6 @@
 /** A subscriber and a continuous query, and what the model expects of them. */
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { HttpStream, StreamRefusal } from '../http-stream.ts';
 import type { Table } from './history.ts';

@@ -8,9 +8,8 @@
  *
  * TDNODE_MODEL_SEED chooses one seed, which fixes the events, and TDNODE_MODEL_SECONDS a duration.
  */
+import { sql, isFull } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
-import { isFull } from '../harness.ts';
 import { Dice } from '../model/dice.ts';
 import { EVENTS, OPENING, type World } from './events.ts';
 import { History } from './history.ts';

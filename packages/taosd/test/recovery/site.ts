@@ -1,9 +1,9 @@
 /** A dnode with a backup target, and a second cluster on the same target. */
 import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
-import { clusterOf, sql, type TestCluster } from '../cluster-harness.ts';
+import { clusterOf, type TestCluster } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import type { Moment } from './history.ts';
 

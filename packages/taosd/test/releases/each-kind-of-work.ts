@@ -3,10 +3,9 @@
  * clusters of mixed releases.
  */
 import { Level } from '@tdnode/contracts';
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { sql } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { HttpStream } from '../http-stream.ts';
 import { contentsOf } from '../meter-load.ts';

@@ -2,9 +2,8 @@
 import path from 'node:path';
 import { MS_PER_DAY } from '@tdnode/common';
 import { BUILD_LEVEL } from '@tdnode/contracts';
-import { until } from '@tdnode/testkit';
+import { until, refusal, sql } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
-import { refusal, sql } from '../cluster-harness.ts';
 import { newTaosd, type Taosd } from '../harness.ts';
 import { linesOf, objectsOf, pipeToken, untilPipe } from '../transfers/pipe-harness.ts';
 

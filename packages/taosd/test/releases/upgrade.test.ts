@@ -15,11 +15,11 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql, WITH_POSTGRES, isFull, skipUnless } from '@tdnode/testkit';
 import { Client } from 'pg';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { TestCluster, endPoint, sql } from '../cluster-harness.ts';
-import { WITH_POSTGRES, isFull, skipUnless, type Taosd } from '../harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
+import type { Taosd } from '../harness.ts';
 import { HttpStream } from '../http-stream.ts';
 import { runTool } from '../run-tool.ts';
 import { TmqClient } from '../tmq-client.ts';

@@ -5,9 +5,9 @@
  */
 import { SqlClient } from '@tdnode/client';
 import { SqlType, isStringType, sqlTypes, ticksPerSecond } from '@tdnode/common';
+import { isFull } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { isFull } from '../harness.ts';
 import { ProtocolClient } from '../protocol-client.ts';
 import { creationOf, readTags, tagWritePaths, tagReadPaths } from './tags.ts';
 import { anyColumn, anyValue, definitionOf, fits, stored } from './values.ts';

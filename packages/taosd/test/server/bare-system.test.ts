@@ -1,10 +1,9 @@
 /** A server without /proc, /sys and any program on its PATH, in a private mount namespace. */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, sql, skipUnless } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
-import { newTaosd, skipUnless } from '../harness.ts';
+import { newTaosd } from '../harness.ts';
 
 const HIDE = 'mount -t tmpfs none /sys && mount -t tmpfs none /proc && PATH=/nowhere exec "$@"';
 const UNSHARE = ['unshare', process.getuid?.() === 0 ? '-m' : '-Urm'];

@@ -2,10 +2,10 @@
  * Engine threads that die under load, on a single dnode and on one of three. The dnode must recover
  * by itself, keep every acknowledged row exactly once, and log the cause.
  */
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { TestCluster, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 

@@ -4,9 +4,9 @@
  */
 import { Agent, request, type IncomingMessage } from 'node:http';
 import { SqlClient } from '@tdnode/client';
-import { until } from '@tdnode/testkit';
+import { until, type SqlResponse } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTaosd, type SqlResponse, type Taosd } from '../harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
 
 const THREADS = 3;
 const preloads = ['end-http-workers.mjs', 'slow-workers.mjs'].map(

@@ -14,9 +14,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, skipUnless } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { newTaosd, skipUnless } from '../harness.ts';
+import { newTaosd } from '../harness.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
 

@@ -3,9 +3,9 @@ import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
-import { TestCluster, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 

@@ -7,10 +7,9 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { isListening, start, type LocalServer, type StartOptions } from '@tdnode/launch';
-import { until } from '@tdnode/testkit';
+import { until, postSql } from '@tdnode/testkit';
 import pg from 'pg';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { postSql } from '../harness.ts';
 import { runTool } from '../run-tool.ts';
 
 const portOf = (address: string): number => Number(address.split(':').at(-1));

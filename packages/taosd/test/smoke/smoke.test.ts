@@ -2,9 +2,9 @@
  * One cluster end to end, on loopback and without privileges: the tools write, a leader dies, and
  * every read path returns all rows.
  */
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
-import { TestCluster, sql } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { runTool } from '../run-tool.ts';
 
 const cluster = new TestCluster({ httpWorkers: 2 });

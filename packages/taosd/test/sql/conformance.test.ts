@@ -2,10 +2,10 @@
  * The conformance corpus against a real taosd: every statement except those whose recorded result
  * is wrong (`conformance/disputed.json`). It is repeated with data in files and over many vnodes.
  */
+import { sql, isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { readAreas, readDisputed, replay } from '../corpus.ts';
-import { isFull, startTaosd, type Taosd } from '../harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
 
 /** Their results name or count vgroups, so they depend on the placement settings. */
 const PLACEMENT_DEPENDENT = new Set([

@@ -1,11 +1,11 @@
 /** `insert … select`, delete by tag, renames, `flush database` and `compact` in a cluster with three replicas, through every kind of client. */
 import { readdirSync, statSync } from 'node:fs';
 import { seededRandom } from '@tdnode/common';
-import { until } from '@tdnode/testkit';
+import { until, sql, type SqlResponse } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
-import { TestCluster, sql } from '../cluster-harness.ts';
-import type { SqlResponse, Taosd } from '../harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
+import type { Taosd } from '../harness.ts';
 import { runTool } from '../run-tool.ts';
 import { ShellUser } from '../shell-harness.ts';
 import { SocketClient } from '../websocket-client.ts';

@@ -2,10 +2,10 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql as runOn, type SqlResponse } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster, endPoint, sql as runOn } from '../cluster-harness.ts';
-import { startTaosd, type SqlResponse, type Taosd } from '../harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
 import { runTool, startTool } from '../run-tool.ts';
 import { SocketClient } from '../websocket-client.ts';
 

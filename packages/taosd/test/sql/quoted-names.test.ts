@@ -5,8 +5,8 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { runTool } from '../run-tool.ts';
 

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { clusterOf, sql } from '../cluster-harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
 import { waitForLog } from '../logs.ts';
 import { runTool } from '../run-tool.ts';
 

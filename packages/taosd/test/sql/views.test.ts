@@ -2,8 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { sql } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { clusterOf, sql } from '../cluster-harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
 import { runTool } from '../run-tool.ts';
 
 test('a copy of a database has views that read the copy', async () => {

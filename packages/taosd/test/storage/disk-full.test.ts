@@ -6,10 +6,10 @@
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, refusal, sql, skipUnless } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
-import { TestCluster, endPoint, refusal, sql } from '../cluster-harness.ts';
-import { newTaosd, skipUnless, type Taosd } from '../harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
+import { newTaosd, type Taosd } from '../harness.ts';
 
 const namespace = process.getuid?.() === 0 ? ['unshare', '-m'] : ['unshare', '-Urm'];
 const canMount =

@@ -4,9 +4,9 @@
  * memtable has its minimum size, so flushes and compactions run meanwhile.
  */
 import { seededRandom } from '@tdnode/common';
-import { pause } from '@tdnode/testkit';
+import { pause, isFull } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
-import { isFull, startTaosd, type Taosd } from '../harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
 
 const ROUNDS = isFull ? 200 : 6;
 const WRITERS = 4;

@@ -1,10 +1,9 @@
 /** A single server whose disk fails or hangs, or that runs out of file descriptors. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { until } from '@tdnode/testkit';
+import { until, sql, skipUnless } from '@tdnode/testkit';
 import { expect, test, type TestContext } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { faultyTaosd, setDisk } from '../faulty-disk/faulty-disk.ts';
-import { newTaosd, skipUnless, type Settings, type Taosd } from '../harness.ts';
+import { newTaosd, type Settings, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 
 async function withRow(context: TestContext, settings: Settings = {}): Promise<Taosd> {

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { SqlType, isFloatType } from '@tdnode/common';
+import { sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { runTool, startTool } from '../run-tool.ts';
 

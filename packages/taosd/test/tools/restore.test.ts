@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { SqlClient } from '@tdnode/client';
 import { SqlType, f64Vector } from '@tdnode/common';
+import { sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { runTool, startTool } from '../run-tool.ts';
 import { taosd } from '../shared-server.ts';
 

@@ -6,9 +6,9 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { until } from '@tdnode/testkit';
+import { until, endPoint } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster, endPoint } from '../cluster-harness.ts';
+import { TestCluster } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { ShellUser } from '../shell-harness.ts';
 

@@ -1,9 +1,8 @@
 /** taosdemo's subscribe files against a real dnode. */
 import { existsSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { startTool, type RunningTool } from '../run-tool.ts';
 

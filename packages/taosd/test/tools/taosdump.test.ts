@@ -14,10 +14,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { until } from '@tdnode/testkit';
+import { until, sql, isFull } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { sql } from '../cluster-harness.ts';
-import { isFull, startTaosd, type Taosd } from '../harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
 import { runTool, startTool } from '../run-tool.ts';
 
 const ROWS_PER_TABLE = isFull ? 10_000 : 2_000;

@@ -2,11 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { SqlClient } from '@tdnode/client';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql, WITH_POSTGRES } from '@tdnode/testkit';
 import { Client } from 'pg';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { endPoint, sql } from '../cluster-harness.ts';
-import { WITH_POSTGRES, startTaosd, type Taosd } from '../harness.ts';
+import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { SocketClient } from '../websocket-client.ts';
 import { objectsOf, untilPipe } from './pipe-harness.ts';

@@ -1,10 +1,10 @@
 /** MQTT sources against a real mosquitto. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
-import { until, writeCertificate } from '@tdnode/testkit';
+import { until, writeCertificate, endPoint, sql, skipUnless } from '@tdnode/testkit';
 import { beforeEach, expect, test } from 'vitest';
-import { clusterOf, endPoint, sql } from '../cluster-harness.ts';
-import { skipUnless, type Server } from '../harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
+import type { Server } from '../harness.ts';
 import { hasMosquitto, newMosquitto } from './mosquitto.ts';
 
 beforeEach((context) => skipUnless(context, hasMosquitto, 'needs mosquitto and mosquitto_pub'));

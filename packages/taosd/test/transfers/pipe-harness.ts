@@ -1,9 +1,8 @@
 /** What tests of pipes share: a link that can be cut, and a comparison of both ends by SQL. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import { until } from '@tdnode/testkit';
+import { until, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { sql } from '../cluster-harness.ts';
 import type { Server } from '../harness.ts';
 
 /** Forwards TCP connections on loopback to a server's REST port. */

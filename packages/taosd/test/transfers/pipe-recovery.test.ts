@@ -1,9 +1,8 @@
 /** Mistakes and recoveries at either end of a pipe. Each test has its own databases. */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until } from '@tdnode/testkit';
+import { until, refusal, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { refusal, sql } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { Cable, objectsOf, pipeToken, untilPipe } from './pipe-harness.ts';
 

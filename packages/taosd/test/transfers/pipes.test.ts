@@ -1,10 +1,10 @@
 /** Pipes between two servers. Each test has its own databases, and compares both ends by SQL. */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until, writeCertificate } from '@tdnode/testkit';
+import { until, writeCertificate, refusal, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
-import { clusterOf, refusal, sql } from '../cluster-harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { Cable, linesOf, objectsOf, pipeToken, untilPipe } from './pipe-harness.ts';

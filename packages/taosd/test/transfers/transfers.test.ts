@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { reservePorts } from '@tdnode/launch';
-import { until } from '@tdnode/testkit';
+import { until, endPoint, sql } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
-import { clusterOf, endPoint, sql } from '../cluster-harness.ts';
+import { clusterOf } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { runTool } from '../run-tool.ts';
 

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { LAYERS } from './layers.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
 /** The package in a static import, or in a call of `import` or of a `require`. */
@@ -30,7 +31,7 @@ function importedBy(files: readonly string[]): string[] {
   return [...new Set(names)].filter((name) => !isBuiltin(name)).sort();
 }
 
-test.each(readdirSync(path.join(root, 'packages')))('%s declares what it imports', (name) => {
+test.each(Object.keys(LAYERS))('%s declares what it imports', (name) => {
   const folder = `packages/${name}`;
   const files = [...sourcesIn(`${folder}/src`), ...sourcesIn(`${folder}/test`)];
   const dependencies = declared(folder, 'dependencies').sort();
@@ -39,6 +40,7 @@ test.each(readdirSync(path.join(root, 'packages')))('%s declares what it imports
 
   const known = new Set([
     'tdnode',
+    `@tdnode/${name}`,
     ...dependencies,
     ...declared(folder, 'devDependencies'),
     ...declared('.', 'devDependencies'),

@@ -35,16 +35,27 @@ function readSource(file: string): SourceFile {
   return { path: file, package: file.split('/')[1]!, text, isTest, imports };
 }
 
-/** Tests, what only they import, and the simulator may import testkit. */
+/** Tests, what only they import, the simulator and the test cluster may import the packages for tests. */
 function isForTests(file: SourceFile): boolean {
-  return file.isTest || file.package === 'sim' || /\/(testing|fixtures)\//.test(file.path);
+  return (
+    file.isTest ||
+    ['sim', 'testcluster'].includes(file.package) ||
+    /\/(testing|fixtures)\//.test(file.path)
+  );
 }
 
 const sources = [...filesUnder('packages', /\.ts$/)].map(readSource);
 const productive = sources.filter((file) => !file.isTest);
 
 test('every package has its layer', () => {
-  expect(readdirSync(path.join(root, 'packages')).sort()).toEqual(Object.keys(LAYERS).sort());
+  const names = readdirSync(path.join(root, 'packages')).filter((name) => name !== 'README.md');
+  expect(names.sort()).toEqual(Object.keys(LAYERS).sort());
+});
+
+test('packages/README.md has a line for each package', () => {
+  const page = readFileSync(path.join(root, 'packages/README.md'), 'utf8');
+  const listed = Array.from(page.matchAll(/^\| \[([\w-]+)\]\(\1\)/gmu), ([, name]) => name);
+  expect(listed.sort()).toEqual(Object.keys(LAYERS).sort());
 });
 
 test('imports between packages go to a lower layer, through its index', () => {
@@ -55,7 +66,8 @@ test('imports between packages go to a lower layer, through its index', () => {
       if (target === null) continue;
       if (target[2] !== undefined) wrong.push(`${file.path}: ${name} bypasses the index`);
       const isDown = LAYERS[target[1]!]! < LAYERS[file.package]!;
-      const isAllowed = target[1] === 'testkit' ? isForTests(file) : isDown;
+      const isTestTool = target[1] === 'testkit' || target[1] === 'testcluster';
+      const isAllowed = isTestTool ? isForTests(file) : isDown || file.isTest;
       if (!isAllowed) wrong.push(`${file.path}: ${name} is not below ${file.package}`);
     }
   }
@@ -71,26 +83,31 @@ test('a package does not import its own index', () => {
   expect(wrong.map((file) => file.path)).toEqual([]);
 });
 
-test('the folders of the query engine import each other without cycles', () => {
-  const folderOf = (file: string): string => file.split('/')[3]!;
-  const edges = productive
-    .filter((file) => file.path.startsWith('packages/query/src/'))
-    .flatMap((file) =>
-      file.imports
-        .filter((name) => name.startsWith('.'))
-        .map((name) => path.posix.join(path.posix.dirname(file.path), name))
-        .map((target) => ({ from: folderOf(file.path), to: folderOf(target) })),
-    );
-  // Removes imports of folders that import nothing, until only cycles and their users remain.
-  let rest = edges.filter(({ from, to }) => from !== to);
-  expect(rest.length).toBeGreaterThan(0);
-  for (let before = Infinity; rest.length < before;) {
-    before = rest.length;
-    const importers = new Set(rest.map(({ from }) => from));
-    rest = rest.filter(({ to }) => importers.has(to));
-  }
-  expect([...new Set(rest.map(({ from, to }) => `${from} -> ${to}`))]).toEqual([]);
-});
+test.each(['query/src', 'query/src/exec', 'http/src', 'dnode/src', 'taosd/src'])(
+  'the folders of %s import each other without cycles',
+  (name) => {
+    const top = `packages/${name}/`;
+    const folderOf = (file: string): string => file.slice(top.length).split('/')[0]!;
+    const edges = productive
+      .filter((file) => file.path.startsWith(top))
+      .flatMap((file) =>
+        file.imports
+          .filter((name) => name.startsWith('.'))
+          .map((name) => path.posix.join(path.posix.dirname(file.path), name))
+          .filter((target) => target.startsWith(top))
+          .map((target) => ({ from: folderOf(file.path), to: folderOf(target) })),
+      );
+    // Removes imports of folders that import nothing, until only cycles and their users remain.
+    let rest = edges.filter(({ from, to }) => from !== to);
+    expect(rest.length).toBeGreaterThan(0);
+    for (let before = Infinity; rest.length < before;) {
+      before = rest.length;
+      const importers = new Set(rest.map(({ from }) => from));
+      rest = rest.filter(({ to }) => importers.has(to));
+    }
+    expect([...new Set(rest.map(({ from, to }) => `${from} -> ${to}`))]).toEqual([]);
+  },
+);
 
 test('pure folders use no disk, clock, randomness, socket or timer', () => {
   const banned =

@@ -1,16 +1,16 @@
 /** The package layers and purity rules of docs/internals/architecture.md, which `form.test.ts` enforces. */
 
-/** The layer of each package. A package may import only from lower layers. */
+/** The layer of each package. A package may import only from lower layers, except in its tests. */
 export const LAYERS: Readonly<Record<string, number>> = {
   common: 0,
-  testkit: 0.5,
   codec: 1,
   sql: 1,
   wal: 1,
   cli: 1,
   launch: 1,
   parquet: 1,
-  'importer': 2,
+  testkit: 1.5,
+  importer: 2,
   contracts: 2,
   rpc: 3,
   query: 3,
@@ -18,7 +18,7 @@ export const LAYERS: Readonly<Record<string, number>> = {
   'backup-store': 3,
   client: 4,
   sync: 4,
-  'coordinator': 5,
+  coordinator: 5,
   vnode: 5,
   mnode: 5,
   jobs: 6,
@@ -35,11 +35,13 @@ export const LAYERS: Readonly<Record<string, number>> = {
   mqtt: 9,
   postgres: 9,
   websocket: 9,
-  taos: 10,
-  taosd: 10,
-  tarbitrator: 10,
-  taosdemo: 10,
-  taosdump: 10,
+  server: 10,
+  testcluster: 10.5,
+  taos: 11,
+  taosd: 11,
+  tarbitrator: 11,
+  taosdemo: 11,
+  taosdump: 11,
 };
 
 /**
@@ -90,6 +92,7 @@ export const DOCUMENTED: ReadonlySet<string> = new Set([
   'parquet',
   'pipes',
   'protocols',
+  'server',
   'sql',
   'streams',
   'taos',
@@ -97,6 +100,7 @@ export const DOCUMENTED: ReadonlySet<string> = new Set([
   'taosd',
   'taosdemo',
   'taosdump',
+  'testcluster',
   'testkit',
   'tsdb',
   'wal',

@@ -5,6 +5,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { LAYERS } from './layers.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
 
@@ -56,7 +57,7 @@ test.each([
 });
 
 test('unit tests wait with `until` too', () => {
-  const polling = readdirSync(path.join(root, 'packages'))
+  const polling = Object.keys(LAYERS)
     .map((name) => path.join(root, 'packages', name, 'src'))
     .flatMap((src) =>
       readdirSync(src, { recursive: true, encoding: 'utf8' }).map((file) => path.join(src, file)),

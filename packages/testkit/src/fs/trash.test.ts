@@ -1,7 +1,7 @@
 /** How long `Trash` (package common) keeps removed files. */
 import { Trash, silentLogger, type FileSystem } from '@tdnode/common';
 import { expect, test } from 'vitest';
-import { ManualClock } from '../manual-clock.ts';
+import { ManualClock } from '../clocks/manual-clock.ts';
 import { FaultyFileSystem } from './faulty-file-system.ts';
 import { MemoryFileSystem } from './memory-file-system.ts';
 

@@ -8,8 +8,9 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { isFull, startTaosd, type Settings, type Taosd } from '../../harness.ts';
+import { startTaosd, type Settings, type Taosd } from '../../harness.ts';
 import { Cable, pipeToken } from '../pipe-harness.ts';
 import {
   addOwnField,

@@ -1,0 +1,73 @@
+/** Aggregates by window over flushed tables that share blocks, against a plain model. */
+import { openWithTables } from '@tdnode/testcluster';
+import { ManualClock } from '@tdnode/testkit';
+import { expect, onTestFinished, test } from 'vitest';
+
+const DEVICES = 200;
+const SITES = 10;
+const WINDOW = 50;
+
+/** Most devices report together. Some are shifted, twice as fast, or irregular. */
+function timesOf(device: number): number[] {
+  const times = (length: number, at: (i: number) => number): number[] =>
+    Array.from({ length }, (_, i) => at(i));
+  if (device % 7 === 0) return times(21, (i) => 10 * i + 3);
+  if (device % 11 === 0) return times(41, (i) => 5 * i);
+  return times(21, (i) => (device === 123 && i === 5 ? 49 : 10 * i));
+}
+
+const rows = Array.from({ length: DEVICES }, (_, device) =>
+  timesOf(device).map((t) => ({ device, t, v: ((device * 37) % 500) + (t % 13) })),
+);
+type Row = (typeof rows)[number][number];
+
+test.each([
+  ['ms', 1n],
+  ['ns', 1_000_000n],
+])('regular and irregular runs are cut into the right windows: %s', async (precision, scale) => {
+  const clock = new ManualClock();
+  const { server } = await openWithTables(clock, 'vgroups 1');
+  onTestFinished(() => server.close());
+  const at = (t: number): bigint => BigInt(clock.now() - (clock.now() % 1000) - 1000 + t) * scale;
+  await server.sql(`create database f precision '${precision}' vgroups 1`);
+  await server.sql('create table f.m (ts timestamp, v int) tags (site int, half int)');
+  const inserts = rows.map((own, device) => {
+    const values = own.map(({ t, v }) => `(${at(t)}, ${v})`).join('');
+    return `f.d${device} using f.m tags (${device % SITES}, ${device < 90 ? 0 : 1}) values ${values}`;
+  });
+  await server.sql(`insert into ${inserts.join(' ')}`);
+  await server.sql('flush database f');
+  const filters: [string, (row: Row) => boolean][] = [
+    ['site >= 0', () => true],
+    ['site < 6', ({ device }) => device % SITES < 6],
+    ['site = 3', ({ device }) => device % SITES === 3],
+    ['site = 3 and v > 60', ({ device, v }) => device % SITES === 3 && v > 60],
+  ];
+  for (const [filter, passes] of filters)
+    for (const [from, to] of [
+      [0, 300],
+      [42, 150],
+      [100, 101],
+    ] as const) {
+      const selected = rows.flat().filter((row) => passes(row) && row.t >= from && row.t < to);
+      const expected = [0, 1].flatMap((half) =>
+        [0, 1, 2, 3, 4].flatMap((window) => {
+          const values = selected
+            .filter(
+              ({ device, t }) => Number(device >= 90) === half && Math.floor(t / WINDOW) === window,
+            )
+            .map(({ v }) => v);
+          return values.length === 0
+            ? []
+            : [[values.length, values.reduce((a, b) => a + b), Math.max(...values), half]];
+        }),
+      );
+      const found = await server.sql(
+        `select count(*), sum(v), max(v) from f.m where ${filter} and ts >= ${at(from)} and ts < ${at(to)} interval(${WINDOW}a) group by half`,
+      );
+      expect(
+        found.map((row) => row.slice(-4)),
+        `${filter}, ${from} to ${to}`,
+      ).toEqual(expected);
+    }
+});

@@ -1,0 +1,116 @@
+/** Which queries use a rollup, and what they say when they cannot. */
+import { MS_PER_DAY } from '@tdnode/common';
+import { allFunctions } from '@tdnode/query';
+import { openWithTables, type DirectServer } from '@tdnode/testcluster';
+import { ManualClock } from '@tdnode/testkit';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+
+const clock = new ManualClock();
+/** Tables `a` and `b` have a row per minute for two days from this midnight on. */
+const FIRST = (Math.floor(clock.now() / MS_PER_DAY) - 20) * MS_PER_DAY;
+const MINUTES = 2 * 24 * 60;
+let server: DirectServer;
+
+async function settle(): Promise<void> {
+  for (let i = 0; i < 6; i++) await server.advance(20_000);
+}
+
+async function planOf(sql: string, timezone?: string): Promise<string> {
+  return (await server.query(`explain analyze ${sql}`, timezone)).rows.join('\n');
+}
+
+beforeAll(async () => {
+  ({ server } = await openWithTables(clock));
+  const rows = Array.from({ length: MINUTES }, (_, i) => `(${FIRST + i * 60_000}, ${i % 60})`);
+  for (const table of ['a', 'b'])
+    await server.sql(`insert into ${table} (ts, v) values ${rows.join('')}`);
+  await server.sql('create tsma hourly on m function(avg(v), max(v), last(v)) interval(1h)');
+  await server.sql('create recursive tsma daily on hourly interval(1d)');
+  await server.sql('create view w as select ts, v as reading, g from m');
+  await settle();
+});
+afterAll(() => server.close());
+
+test.each([
+  ['select avg(v) from m', 'UTC', 'daily hourly', 4],
+  ['select max(v) from a interval(1n)', 'UTC', 'daily hourly', 2],
+  ['select avg(reading) from w where g = 1 interval(2h)', 'UTC', 'hourly', 48],
+  ['select count(*) from m interval(1d)', 'Europe/Berlin', 'hourly', 96],
+  ['select count(*) from a interval(1d)', 'Asia/Kolkata', '', undefined],
+  ['select avg(v) from a interval(90m)', 'UTC', '', undefined],
+  ['select avg(v + 1) from a', 'UTC', '', undefined],
+  ['select max(v) from a where v is not null', 'UTC', 'daily hourly', 2],
+  ['select count(*), max(v) from a where v is not null', 'UTC', '', undefined],
+  ['select max(v) from a where v is null', 'UTC', '', undefined],
+  ['select min(v) from a', 'UTC', '', undefined],
+  ['select /*+ SKIP_TSMA() */ avg(v) from a', 'UTC', '', undefined],
+  ['select * from (select /*+ skip_tsma() */ avg(v) from a)', 'UTC', '', undefined],
+])('%s in %s uses [%s]', async (sql, zone, rollups, rows) => {
+  const plan = await planOf(sql, zone);
+  expect((plan.match(/(?<=rollup )\w+/g) ?? []).join(' ')).toBe(rollups);
+  if (rows !== undefined) expect(plan).toContain(` ${rows} rows decoded`);
+});
+
+test('a cached plan sees a late row at once, and a hint', async () => {
+  for (let late = 1; late <= 4; late++) {
+    await server.sql(`insert into b (ts, v) values (${FIRST + late}, ${100 + late})`);
+    expect(await server.sql('select max(v) from b')).toEqual([[100 + late]]);
+    if (late % 2 === 0) await settle();
+  }
+  await server.sql('delete from b where v > 100');
+  expect(await server.sql('select max(v) from b')).toEqual([[59]]);
+});
+
+const STORABLE = allFunctions.flatMap(({ name, aliases = [], stored }) =>
+  stored === undefined ? [] : [name, ...aliases],
+);
+
+test.each(STORABLE)('a rollup of %s has the result of the rows', async (name) => {
+  const table = `of_${name}`;
+  const rows = [3, 1, 4, 1, 5, 9].map((v, i) => `(${FIRST + i * 1_500_000}, ${v})`);
+  await server.sql(`create table ${table} (ts timestamp, v int)`);
+  await server.sql(`insert into ${table} values ${rows.join('')}`);
+  await server.sql(`create tsma r_${name} on ${table} function(${name}(v)) interval(1h)`);
+  await settle();
+  const select = `${name}(v) from ${table}`;
+  expect(await planOf(`select ${select}`)).toContain(`rollup r_${name}`);
+  const [[expected]] = (await server.query(`select /*+ skip_tsma() */ ${select}`)).rows;
+  expect(Number((await server.query(`select ${select}`)).rows[0]![0])).toBeCloseTo(
+    Number(expected),
+    9,
+  );
+  await server.sql(`drop tsma r_${name}`);
+});
+
+describe('after the raw rows have expired', () => {
+  beforeAll(async () => {
+    await server.sql('alter stable m keep 5');
+    await settle();
+  });
+
+  test.each([
+    ['select count(*), avg(v) from m', [[2 * MINUTES, 29.5]]],
+    [`select count(*) from a where ts >= ${FIRST + 3_600_000}`, [[MINUTES - 60]]],
+    ['select last(v), ts from a', [[59, FIRST + (MINUTES - 1) * 60_000]]],
+    ['select /*+ skip_tsma() */ count(*) from m', [[0]]],
+    ['select v from m where ts > now - 10d', []],
+    ['select v from m order by ts desc limit 1', []],
+  ])('%s has no warning', async (sql, rows) => {
+    expect(await server.query(sql)).toEqual({ rows, warning: undefined });
+  });
+
+  test.each([
+    ['select v from a', 'single rows'],
+    ['select min(v) from m', 'does not store min()'],
+    ['select max(v), ts from m', 'other values of the row'],
+    ['select avg(v) from m where v > 1', 'a condition on single rows'],
+    ['select avg(v) from m interval(10m)', 'do not consist of'],
+    [`select avg(v) from m where ts > ${FIRST + 60_000}`, 'begins or ends within'],
+    [`select avg(v) from m where ts < ${FIRST + 60_000}`, 'begins or ends within'],
+    ['select v from m where ts > now and v > (select min(v) from m)', 'does not store min()'],
+  ])('%s has one', async (sql, reason) => {
+    const { warning } = await server.query(sql);
+    expect(warning).toContain('rows of d.');
+    expect(warning).toContain(reason);
+  });
+});

@@ -1,0 +1,14 @@
+export { Cable } from './cable.ts';
+export { LocalCluster, startCluster, startDnode, type ClusterOptions } from './cluster.ts';
+export {
+  DirectServer,
+  closeAndCopy,
+  copyFiles,
+  openWithTables,
+  putVnodeBack,
+  rowsOf,
+} from './direct-server.ts';
+export type { LocalDnode } from './local-dnode.ts';
+export { waitForLog } from './wait-for-log.ts';
+export { ManualRest } from './manual-rest.ts';
+export { SqlScript } from './sql-script.ts';

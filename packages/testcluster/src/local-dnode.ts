@@ -1,0 +1,160 @@
+import {
+  ReloadableRemotes,
+  assert,
+  describeProblem,
+  parseConfig,
+  type Clock,
+  type Config,
+} from '@tdnode/common';
+import { PortOffset, configText, type Settings } from '@tdnode/launch';
+import { openServer, startupMessage, type Core, type Server } from '@tdnode/server';
+import { MemoryFileSystem, ServerClient } from '@tdnode/testkit';
+import { ClientSockets } from './client-sockets.ts';
+import { DnodeClock } from './dnode-clock.ts';
+import { localPlatform } from './local-platform.ts';
+import { MemoryLog } from './memory-log.ts';
+import type { Network } from './network.ts';
+
+const HOST = { fqdn: 'localhost', timezone: 'UTC', locale: 'C.UTF-8' };
+
+/** What lives from one start to the next stop or kill. */
+interface Run {
+  readonly server: Server;
+  readonly clock: DnodeClock;
+  readonly sockets: ClientSockets;
+}
+
+/** The parts that a dnode gets from its cluster. */
+export interface DnodeParts {
+  readonly port: number;
+  readonly clock: Clock;
+  readonly network: Network;
+  readonly walSegmentBytes: number | undefined;
+  readonly fs?: MemoryFileSystem | undefined;
+}
+
+/** A dnode of a `TestCluster`: the server of `openServer`, on this thread and on a disk in memory. */
+export class LocalDnode extends ServerClient {
+  readonly log: MemoryLog;
+  readonly clock: Clock;
+  /** The disk of the next start. A kill replaces it with a copy. */
+  fs: MemoryFileSystem;
+  readonly #network: Network;
+  readonly #walSegmentBytes: number | undefined;
+  #settings: Settings;
+  #run: Run | undefined;
+  #ending: Promise<void> = Promise.resolve();
+
+  /** `settings` are lines of taos.cfg. */
+  constructor(settings: Settings, { port, clock, network, walSegmentBytes, fs }: DnodeParts) {
+    super(port);
+    this.log = new MemoryLog(clock);
+    this.clock = clock;
+    this.fs = fs ?? new MemoryFileSystem();
+    this.#network = network;
+    this.#walSegmentBytes = walSegmentBytes;
+    this.#settings = settings;
+  }
+
+  get isRunning(): boolean {
+    return this.#run !== undefined;
+  }
+
+  /** The parts of the running server. */
+  get core(): Core {
+    assert(this.#run !== undefined, 'the dnode is running');
+    return this.#run.server.core;
+  }
+
+  /** Changes taos.cfg. The next start reads it, and `reload` its brokers and targets. */
+  change(settings: Settings): void {
+    this.#settings = { ...this.#settings, ...settings };
+  }
+
+  /** Takes the brokers and targets of the changed taos.cfg, as at SIGHUP. */
+  reload(): void {
+    this.core.remotes.replace(this.#config());
+  }
+
+  /** Resolves when the ports are open. The dnode may not have joined its cluster by then. */
+  async start(): Promise<void> {
+    assert(this.#run === undefined, 'the dnode is not running');
+    await this.#ending;
+    const config = this.#config();
+    const clock = new DnodeClock(this.clock);
+    const sockets = new ClientSockets(Object.values(PortOffset).map((one) => this.port + one));
+    this.#network.setUnplugged(this.port, false);
+    const platform = localPlatform(config, {
+      fs: this.fs,
+      clock,
+      log: this.log,
+      remotes: new ReloadableRemotes(config),
+      route: this.#network.routeFrom(this.port),
+      walSegmentBytes: this.#walSegmentBytes,
+    });
+    try {
+      this.#run = { server: await openServer(config, platform), clock, sockets };
+    } catch (error) {
+      clock.end();
+      sockets.close();
+      throw error;
+    }
+    void this.#stopWhenTold(this.#run);
+  }
+
+  /** Stops as at SIGTERM. Does nothing if the dnode is not running. */
+  stop(): Promise<void> {
+    const run = this.#run;
+    this.#run = undefined;
+    if (run !== undefined) this.#ending = end(run);
+    return this.#ending;
+  }
+
+  /**
+   * Stops as at SIGKILL: the next start finds the files as they are now, and no client or dnode hears
+   * of this server again. Its shutdown then only frees the ports, on a disk that is thrown away.
+   */
+  kill(): Promise<void> {
+    if (this.#run !== undefined) {
+      this.fs = this.fs.crash({ data: 'keep', names: 'keep' });
+      this.#network.setUnplugged(this.port, true);
+      this.#run.sockets.reset();
+    }
+    return this.stop();
+  }
+
+  async #stopWhenTold(run: Run): Promise<void> {
+    const { dropped, lost } = run.server;
+    this.log.error('DND', await Promise.race([dropped, lost.then(startupMessage)]));
+    if (this.#run === run) await this.stop();
+  }
+
+  /** Throws if taos.cfg has a line that a server would refuse or ignore. */
+  #config(): Config {
+    const text = configText({
+      fqdn: HOST.fqdn,
+      firstEp: `${HOST.fqdn}:${this.port}`,
+      serverPort: this.port,
+      listenHost: '127.0.0.1',
+      dataDir: '/data',
+      logDir: '/log',
+      restfulRowLimit: 100_000,
+      monitor: 0,
+      httpWorkers: 1,
+      ...('postgresHost' in this.#settings && { postgresPort: this.postgresPort }),
+      ...this.#settings,
+    });
+    const { config, problems } = parseConfig(text, 'taos.cfg', HOST);
+    if (problems.length > 0) throw new Error(problems.map(describeProblem).join('\n'));
+    return config;
+  }
+}
+
+async function end({ server, clock, sockets }: Run): Promise<void> {
+  try {
+    await server.stop();
+  } finally {
+    clock.end();
+    sockets.close();
+  }
+}

@@ -1,0 +1,55 @@
+import {
+  ErrorCode,
+  ScratchDisk,
+  TaosError,
+  type FileSystem,
+  type Logger,
+  type ResourcePool,
+} from '@tdnode/common';
+import { failureOf } from '@tdnode/contracts';
+import { MergeService, MergeThreads, type MergePort, type SpillFolder } from '@tdnode/coordinator';
+
+type FromMerge = Parameters<Parameters<MergePort['listen']>[0]>[0];
+
+/** Runs large plans and merges on this thread, through the messages of a merge thread. */
+export function localMerges(
+  pool: ResourcePool,
+  spill: SpillFolder & { readonly fs: FileSystem },
+  logger: Logger,
+): MergeThreads {
+  const disk = pool.capBytes('disk') === 0 ? undefined : new ScratchDisk(spill);
+  return new MergeThreads(logger, () => localPort(pool, disk), pool, disk);
+}
+
+function localPort(pool: ResourcePool, disk: ScratchDisk | undefined): MergePort {
+  let receive: (message: FromMerge) => void = () => {};
+  const inputs = new Set<number>();
+  let isTerminated = false;
+
+  // A thread would be killed. Here the plan must end by itself, to give back its memory and files.
+  const starve = (): void => {
+    const failure = failureOf(new TaosError(ErrorCode.TSC_QUERY_CANCELLED));
+    for (const target of inputs)
+      service.receive({ kind: 'input', target, batches: [], isLast: true, failure });
+    service.receive({ kind: 'credit', count: Infinity });
+  };
+  const deliver = (message: FromMerge): void => {
+    if (message.kind === 'open') inputs.add(message.target);
+    if (!isTerminated) receive(message);
+    else if (message.kind === 'open') starve();
+  };
+  const service = new MergeService({
+    post: (message) => queueMicrotask(() => deliver(structuredClone(message))),
+    pool,
+    ...(disk === undefined ? {} : { newFile: (account) => disk.newFile(account) }),
+  });
+  return {
+    post: (message) => service.receive(structuredClone(message)),
+    listen: (listener) => void (receive = listener),
+    onExit: () => {},
+    terminate: () => {
+      isTerminated = true;
+      starve();
+    },
+  };
+}

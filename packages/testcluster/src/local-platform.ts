@@ -1,0 +1,73 @@
+import { DiskHealth, type Clock, type Config, type FileSystem } from '@tdnode/common';
+import type { Route } from '@tdnode/rpc';
+import { spillFolderOf, type Disks, type Platform } from '@tdnode/server';
+import { startLocalEngines, type EngineHost } from '@tdnode/vnode';
+import { localMerges } from './local-merges.ts';
+
+/** On every machine, so that placement does not depend on it. */
+const CORES = 2;
+const DISK_BYTES = 100 * 1024 ** 3;
+
+interface Parts extends Pick<Platform, 'clock' | 'log' | 'remotes'> {
+  readonly fs: FileSystem;
+  readonly route: Route;
+  readonly walSegmentBytes: number | undefined;
+}
+
+/** The platform of a server that shares the test's thread. Only its sockets are real. */
+export function localPlatform(config: Config, parts: Parts): Platform {
+  const { fs, clock, log, remotes, route, walSegmentBytes: segmentBytes } = parts;
+  const host = { ...engineHost(fs, clock), ...(segmentBytes !== undefined && { segmentBytes }) };
+  return {
+    clock,
+    log,
+    remotes,
+    isNewCluster: false,
+    network: { isFqdnLocal: true, isOpenToNetwork: false, route },
+    resources: {
+      cores: () => CORES,
+      // The process also holds the test and other servers, so only tracked memory counts.
+      residentBytes: () => 0,
+      trimHeaps: () => {},
+    },
+    threads: {
+      startEngines: (options) => startLocalEngines(options, host),
+      startMerges: (pool, logger) => localMerges(pool, { ...spillFolderOf(config), fs }, logger),
+      startHttpWorkers: async () => undefined,
+      watch: () => {},
+      // Nothing is loaded ahead of its first use, since most tests never use it.
+      untilIdle: () => new Promise(() => {}),
+    },
+    openDisks: ({ engines }) => localDisks(config, fs, engines),
+  };
+}
+
+function engineHost(fs: FileSystem, clock: Clock): EngineHost {
+  return {
+    fs,
+    clock,
+    scheduler: {
+      soon: (task) => void setImmediate(task),
+      later: (ms, task) => {
+        const timer = clock.after(ms, task);
+        return () => timer.cancel();
+      },
+    },
+  };
+}
+
+function localDisks({ dataDir, logDir }: Config, fs: FileSystem, engines: number): Disks {
+  for (const folder of [dataDir, logDir]) fs.makeFolder(folder);
+  fs.syncFolder('/');
+  const disk = DiskHealth.create(dataDir, 1 + engines);
+  disk.setFigures({ totalBytes: DISK_BYTES, freeBytes: DISK_BYTES });
+  return {
+    fs,
+    all: [disk],
+    secondaryDirs: [],
+    mountPoint: '/',
+    onJoined: () => {},
+    isHealthy: async () => {},
+    close: async () => {},
+  };
+}
