@@ -13,16 +13,14 @@
 //
 // Only native addons stay outside: they are the `dependencies` of the top package.json. Bundling halves the CPU time of a start; the
 // code cache takes a third off the rest, and half off the first query.
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { setFlagsFromString } from 'node:v8';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
-import { Bundles, isCompressed, wrapBundle } from '../packages/common/dist/launch/bundles.js';
-import { sealCodeCache } from '../packages/common/dist/launch/code-cache.js';
-import { setRuntimeFlags } from '../packages/common/dist/launch/launcher.js';
+import { isCompressed, wrapBundle } from '../packages/common/dist/launch/bundles.js';
 import { commitOf } from './commit.mjs';
 import { buildConsole } from './console.mjs';
 import { buildLibrary, writeLibraryTypes } from './library.mjs';
@@ -198,12 +196,20 @@ writeLibraryTypes(root, folder);
 const inputs = [...consoleInputs, ...Object.keys(foreign.metafile.inputs)];
 writeFileSync(path.join(folder, 'THIRD-PARTY-NOTICES.txt'), noticesFor(root, inputs));
 
-setRuntimeFlags();
-const bundles = new Bundles(folder);
-for (const name of Object.keys(entries)) {
-  setFlagsFromString('--no-lazy'); // compile every function, not only those that run at once
-  const code = bundles.compile(name);
-  setFlagsFromString('--lazy'); // the cache records the flags that are set when it is written
-  const source = bundles.source(name);
-  writeFileSync(path.join(folder, `${name}.code`), sealCodeCache(source, code.createCachedData()));
+/** Writes the code caches of some bundles, in a process that is started as their program is. */
+function writeCodeCaches(names, program, words) {
+  const writer = pathToFileURL(path.join(root, 'scripts/code-caches.mjs'));
+  const env = {
+    ...process.env,
+    NODE: process.execPath,
+    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${writer}`,
+    TDNODE_BUNDLES: names.join(' '),
+  };
+  execFileSync(program, words, { env, stdio: 'inherit' });
 }
+
+const tools = Object.keys(manifest.bin).filter((name) => name !== 'taosd');
+const server = Object.keys(entries).filter((name) => !tools.includes(name));
+writeCodeCaches(tools, process.execPath, [compiled('taos/bin/taos.mjs')]);
+// Without a taos.cfg, whose memory limit could add a flag.
+writeCodeCaches(server, 'sh', [compiled('taosd/bin/taosd'), '-c', '/dev/null']);

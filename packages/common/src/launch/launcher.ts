@@ -1,4 +1,4 @@
-/** `dist/launcher.js`: the entry of every program and every thread. It sets V8's flags and runs a bundle. */
+/** `dist/launcher.js`: the entry of every program and every thread. It runs a bundle. V8's flags are in `bin/taosd`. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Writable } from 'node:stream';
@@ -12,30 +12,13 @@ interface Program {
 }
 
 /**
- * Sets V8's flags. A code cache is valid only under the flags that it was written with, so the
- * build calls this too.
+ * Keeps the size that `bin/taosd` gives the main thread's young generation from overriding the smaller
+ * ones of other threads. Node.js has no option for one thread. Changing this flag while V8 runs is
+ * safe, because V8 reads it only when it creates a heap, and no other thread exists yet.
  */
-export function setRuntimeFlags(): void {
-  // V8 11 (Node.js 20) has no mid-tier compiler and optimizes late. With these flags a function
-  // collects type feedback and leaves the interpreter at its second call, and is optimized after a
-  // seventh of the usual work.
-  if (process.versions.v8.startsWith('11.')) {
-    setFlagsFromString('--interrupt-budget-factor-for-feedback-allocation=2');
-    setFlagsFromString('--no-baseline-batch-compilation');
-    setFlagsFromString('--interrupt-budget=10000');
-    // It also counts new buffers as growth of the heap, so an engine would collect all of its heap
-    // after every 10 MB of rows. This skips full collections below 48 MB, in worker threads only,
-    // since the main thread's heap exists already.
-    setFlagsFromString('--initial-old-space-size=48');
-  }
-  // The `taosd` script sets this for the main thread. It would override the other threads' own limits.
+export function confineYoungGenerationFlag(): void {
   if (process.execArgv.some((word) => word.startsWith('--max-semi-space-size')))
     setFlagsFromString('--max-semi-space-size=0');
-  // Otherwise dead buffers are freed by a helper thread, where they wait behind the compiler's jobs.
-  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
-  // Lets threads trigger garbage collection when they are idle or memory is tight
-  // (threads/idle-garbage.ts and early-garbage.ts).
-  setFlagsFromString('--expose-gc');
 }
 
 /**
@@ -61,7 +44,7 @@ function detachFirstBuffer(): void {
 
 /** Runs the program `name` with this process's arguments, and exits with its status. */
 export async function runProgram(name: string): Promise<never> {
-  setRuntimeFlags();
+  confineYoungGenerationFlag();
   const file = fileURLToPath(import.meta.url);
   const folder = path.dirname(file);
   const sources = name === 'taosd' ? pinSources(folder) : undefined;

@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { until, skipUnless } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { newTaosd } from '../harness.ts';
@@ -28,16 +29,22 @@ function copyOfPackage() {
   return { folder, program: path.join(folder, 'packages/taosd/bin/taosd') };
 }
 
-test('programs and threads use the code cache that the build wrote', () => {
-  const names = ['taosd', 'threads/engine-thread', 'threads/merge-thread', 'taos', 'tarbitrator'];
+test.each([
+  ['taosd/bin/taosd', ['taosd', 'taosd-offline', 'threads/engine-thread', 'threads/merge-thread']],
+  ['taos/bin/taos.mjs', ['taos', 'tarbitrator']],
+])('under the flags of %s, %o use the code cache that the build wrote', (program, names) => {
   const look = `
-    const { Bundles } = await import('./packages/common/dist/launch/bundles.js');
-    (await import('./packages/common/dist/launch/launcher.js')).setRuntimeFlags();
+    import { Bundles } from '${pathToFileURL(path.join(root, 'packages/common/dist/launch/bundles.js')).href}';
     for (const name of ${JSON.stringify(names)})
-      console.log(name, new Bundles(process.cwd() + '/dist').compile(name).cachedDataRejected);`;
-  const printed = execFileSync(process.execPath, ['--input-type=module', '-e', look], {
-    cwd: root,
-  });
+      console.log(name, new Bundles(process.cwd() + '/dist').compile(name).cachedDataRejected);
+    process.exit(0);`;
+  const env = {
+    ...process.env,
+    PATH: `${path.dirname(process.execPath)}:${process.env['PATH']}`,
+    NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(look)}`,
+  };
+  const words = ['-c', '/dev/null'];
+  const printed = execFileSync(path.join(root, 'packages', program), words, { cwd: root, env });
   expect(printed.toString().trim().split('\n')).toEqual(names.map((name) => `${name} false`));
 });
 

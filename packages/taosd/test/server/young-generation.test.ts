@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 
 const launcher = new URL('../../../../dist/launcher.js', import.meta.url).href;
 const inThread = "console.log(String(require('v8').getHeapStatistics().heap_size_limit))";
-const program = `import(${JSON.stringify(launcher)}).then(({ setRuntimeFlags }) => {
-  setRuntimeFlags();
+const program = `import(${JSON.stringify(launcher)}).then(({ confineYoungGenerationFlag }) => {
+  confineYoungGenerationFlag();
   const options = { eval: true, execArgv: [], resourceLimits: { maxYoungGenerationSizeMb: 4 } };
   new (require('worker_threads').Worker)(${JSON.stringify(inThread)}, options);
 })`;
