@@ -27,7 +27,10 @@ const UNIT = 'packages/*/src/**/*.test.ts';
 /** The console is built for browsers, so only Vite can load it. */
 const CONSOLE = 'packages/console/src/**/*.test.ts';
 /** Tests that run the build, in real processes or threads. */
-const END_TO_END = ['packages/taosd/test/**/*.test.ts', 'packages/vnode/test/engine-threads.test.ts'];
+const END_TO_END = [
+  'packages/taosd/test/**/*.test.ts',
+  'packages/vnode/test/engine-threads.test.ts',
+];
 /** Tests of a feature on a whole server, which `@tdnode/testcluster` runs in their own process. */
 const FEATURES = 'packages/*/test/**/*.test.ts';
 const testsIn = (folder: string): string => `packages/taosd/test/${folder}/**/*.test.ts`;
@@ -124,41 +127,50 @@ const endToEnd = {
   globalSetup: ['packages/taosd/test/start-shared-server.ts'],
 };
 
-export default defineConfig({
+const consoleProject = {
   plugins: [consoleModules],
-  ssr: { resolve },
   resolve,
+  ssr: { resolve },
+  test: { name: 'console', include: [CONSOLE], isolate: false },
+};
+
+const nodeProjects = [
+  {
+    name: 'unit',
+    include: [UNIT],
+    exclude: [...LONG, ...ISOLATED, CONSOLE],
+    ...inProcess,
+    isolate: false,
+  },
+  { name: 'isolated', include: ISOLATED, exclude: [CONSOLE], ...inProcess },
+  { name: 'long', include: LONG, ...inProcess, isolate: false },
+  { name: 'features', include: [FEATURES], exclude: END_TO_END, ...inProcess, isolate: false },
+  { name: 'e2e', include: END_TO_END, exclude: OWN_PROJECTS.map(testsIn), ...endToEnd },
+  ...OWN_PROJECTS.map((name) => ({ name, include: [testsIn(name)], ...endToEnd })),
+  {
+    // Real client programs, which come from the registries.
+    name: 'clients',
+    include: ['packages/*/clients/**/*.test.ts'],
+    ...endToEnd,
+    globalSetup: [...endToEnd.globalSetup, 'packages/taosd/clients/downloads.ts'],
+  },
+];
+
+export default defineConfig({
   test: {
     // One more than there are cores, because many tests spend much of their time waiting.
     maxWorkers: availableParallelism() + 1,
     sequence: { sequencer: SlowFirst },
     coverage: {
       include: ['packages/*/src/**/*.ts'],
-      exclude: ['packages/{sim,testcluster,testkit}/**', '**/{testing,fixtures}/**', '**/*.bench.ts'],
+      exclude: [
+        'packages/{sim,testcluster,testkit}/**',
+        '**/{testing,fixtures}/**',
+        '**/*.bench.ts',
+      ],
       reporter: ['text-summary', 'html'],
     },
     // scripts/test.mjs says which projects make up which tier.
-    projects: [
-      {
-        name: 'unit',
-        include: [UNIT],
-        exclude: [...LONG, ...ISOLATED, CONSOLE],
-        ...inProcess,
-        isolate: false,
-      },
-      { name: 'console', include: [CONSOLE], isolate: false },
-      { name: 'isolated', include: ISOLATED, exclude: [CONSOLE], ...inProcess },
-      { name: 'long', include: LONG, ...inProcess, isolate: false },
-      { name: 'features', include: [FEATURES], exclude: END_TO_END, ...inProcess, isolate: false },
-      { name: 'e2e', include: END_TO_END, exclude: OWN_PROJECTS.map(testsIn), ...endToEnd },
-      ...OWN_PROJECTS.map((name) => ({ name, include: [testsIn(name)], ...endToEnd })),
-      {
-        // Real client programs, which come from the registries.
-        name: 'clients',
-        include: ['packages/*/clients/**/*.test.ts'],
-        ...endToEnd,
-        globalSetup: [...endToEnd.globalSetup, 'packages/taosd/clients/downloads.ts'],
-      },
-    ].map((test) => ({ extends: true as const, test })),
+    projects: [consoleProject, ...nodeProjects.map((test) => ({ test }))],
   },
 });

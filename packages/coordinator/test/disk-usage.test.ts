@@ -2,7 +2,7 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/contracts';
 import { openWithTables } from '@tdnode/testcluster';
-import { ManualClock, until } from '@tdnode/testkit';
+import { ManualClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 
 const TABLE = 'information_schema.ins_stable_disk_usage';
@@ -85,8 +85,7 @@ test('a rollup is listed under its own name and that of its source', async () =>
   await insert('a', 1);
   await insert('b', 1);
   await server.sql('create tsma minutes on m function(sum(v)) interval(1m)');
-  await until(async () => {
-    await server.advance(60_000);
+  await server.advanceUntil(60_000, async () => {
     expect(await usage('unflushed_rows')).toEqual({ m: 2, minutes: 2 });
   });
   expect(await server.sql(`select stable_name from ${TABLE} where type = 'TSMA'`)).toEqual([['m']]);

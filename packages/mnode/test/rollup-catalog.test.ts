@@ -1,7 +1,7 @@
 /** The state tables of rollups follow their source tables. See also packages/query/testdata/rollup-statements.txt. */
 import { ErrorCode, MS_PER_DAY, stateTableName } from '@tdnode/common';
 import { DirectServer, closeAndCopy, openWithTables } from '@tdnode/testcluster';
-import { ManualClock, until } from '@tdnode/testkit';
+import { ManualClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 
 const HOUR_MS = 3_600_000;
@@ -17,8 +17,7 @@ async function open(options = '') {
     'insert into a (ts, v) values (now - 3h, 1) b (ts, v) values (now - 3h, 2)',
     'create tsma h on m function(sum(v), max(f)) interval(1h) keep 100',
   );
-  await until(async () => {
-    await server.advance(60_000);
+  await server.advanceUntil(60_000, async () => {
     expect(await sums(server)).toEqual([1, 2]);
   });
   return { server, fs, clock, run };
@@ -87,8 +86,7 @@ test('an undrop catches up with the source, also after a restart', async () => {
     ['g', 'create tsma g on e.n function(sum(w), max(f)) interval(1h) keep 100'],
   ]);
   await server.sql('insert into e.b (ts, w) values (now, 5)');
-  await until(async () => {
-    await server.advance(HOUR_MS);
+  await server.advanceUntil(HOUR_MS, async () => {
     expect(await sums(server, 'e.`$tsma$g`')).toEqual([2, 5]);
   });
 });
@@ -97,9 +95,7 @@ test('a table expires only after its states', async () => {
   const { server, clock, run } = await open('keep 10 days 1 expire_tables 1');
   onTestFinished(() => server.close());
   const sweepTo = (left: readonly string[]): Promise<unknown> =>
-    until(async () => {
-      await server.advance(HOUR_MS);
-      await server.advance(0);
+    server.advanceUntil(HOUR_MS, async () => {
       expect(await column(server, 'show tables')).toEqual(left);
     });
   await run('create table empty using m tags (3)', 'alter table a ttl 1', 'flush database d');

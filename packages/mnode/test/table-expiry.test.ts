@@ -5,7 +5,7 @@ import path from 'node:path';
 import { ErrorCode, MS_PER_DAY, TaosError, type VgId } from '@tdnode/common';
 import type { ExpiryRequest } from '@tdnode/contracts';
 import { DirectServer, copyFiles, openWithTables } from '@tdnode/testcluster';
-import { ManualClock, until } from '@tdnode/testkit';
+import { ManualClock, until, type Condition } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 
 const HOUR_MS = 3_600_000;
@@ -22,23 +22,15 @@ async function open(options = 'keep 10 days 1 expire_tables 1', settings = {}) {
     clock.advance(days * MS_PER_DAY);
   };
   /** The clock moves by one mnode tick per attempt, so there is a single sweep. */
-  const sweepUntil = (condition: Parameters<typeof until>[0]): Promise<unknown> => {
-    clock.advance(HOUR_MS);
-    return until(async () => {
-      clock.advance(1000);
-      await server.advance(0);
-      return condition();
-    });
+  const sweepUntil = async (condition: Condition): Promise<void> => {
+    await server.advance(HOUR_MS);
+    await server.advanceUntil(1000, condition);
   };
   const sweepTo = (left: readonly string[]): Promise<unknown> =>
     sweepUntil(async () => expect(await tables()).toEqual(left));
   /** Sweeps until the expired rows have had their grace period, and their tables have gone. */
   const sweepHourlyTo = (left: readonly string[]): Promise<unknown> =>
-    until(async () => {
-      await server.advance(HOUR_MS);
-      await server.advance(0);
-      expect(await tables()).toEqual(left);
-    });
+    server.advanceUntil(HOUR_MS, async () => expect(await tables()).toEqual(left));
   return { server, fs, clock, tables, passDays, sweepHourlyTo, sweepUntil, sweepTo };
 }
 
@@ -98,8 +90,7 @@ test('a continuous query follows a series whose source and result tables have go
   const writeAndExpect = async (v: number): Promise<void> => {
     await server.sql(`insert into a using m tags (1) (ts, v) values (now, ${v})`);
     await server.advance(2 * HOUR_MS);
-    await until(async () => {
-      await server.advance(20_000);
+    await server.advanceUntil(20_000, async () => {
       expect(await server.sql('select v from r')).toEqual([[v]]);
     });
   };

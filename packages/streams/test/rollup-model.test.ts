@@ -4,7 +4,7 @@
  */
 import { MS_PER_DAY, seededRandom } from '@tdnode/common';
 import { DirectServer, copyFiles, openWithTables } from '@tdnode/testcluster';
-import { ManualClock, until } from '@tdnode/testkit';
+import { ManualClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 
 const HOUR_MS = 3_600_000;
@@ -116,9 +116,7 @@ class History {
   async split(): Promise<void> {
     const before = await this.server.sql('show vgroups');
     await this.server.sql(`split vgroup ${String(before[0]![0])}`);
-    await until(async () => {
-      this.clock.advance(1000);
-      await this.server.advance(0);
+    await this.server.advanceUntil(1000, async () => {
       expect(await this.server.sql('show vgroups')).toHaveLength(before.length + 1);
     });
   }

@@ -1,7 +1,7 @@
 /** Continuous queries and rollups whose source loses rows to expiry, deletes and drops. */
 import { MS_PER_DAY as DAY, stateSupertableName } from '@tdnode/common';
 import { DirectServer, openWithTables } from '@tdnode/testcluster';
-import { ManualClock, until, type MemoryFileSystem } from '@tdnode/testkit';
+import { ManualClock, type MemoryFileSystem } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 
 const DAILY = 'create table r as select sum(v) as v from m interval(1d)';
@@ -62,9 +62,7 @@ async function health(): Promise<Record<string, unknown>> {
 async function expire(keepDays: number, oldestDays: number): Promise<void> {
   await run(`alter stable m keep ${keepDays}`, 'flush database d');
   const [a] = await server.environment.mnode.tables('d', ['a']);
-  await until(async () => {
-    await server.advance(61_000);
-    await server.advance(0);
+  await server.advanceUntil(61_000, async () => {
     const [range] = await server.vnodes.rowRanges({ vgId: a!.vgId, uids: Float64Array.of(a!.uid) });
     return range!.from >= midnight - oldestDays * DAY;
   });

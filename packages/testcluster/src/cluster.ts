@@ -5,8 +5,10 @@ import {
   endPoint,
   sql,
   until,
+  repeatUntil,
   type MemoryFileSystem,
   type TestClock,
+  type Condition,
 } from '@tdnode/testkit';
 import { TestRunner, expect, onTestFailed, onTestFinished } from 'vitest';
 import { watchForBugs } from './bug-watch.ts';
@@ -99,6 +101,11 @@ export class LocalCluster {
   /** Lets `ms` pass, and resolves when the dnodes have done what became due. */
   advance(ms: number): Promise<void> {
     return passTime(this.clock, ms);
+  }
+
+  /** Lets time pass in steps until `condition` holds, as `until` defines that. */
+  advanceUntil(stepMs: number, condition: Condition): Promise<void> {
+    return repeatUntil(condition, () => this.advance(stepMs));
   }
 
   /** Breaks the connections between two dnodes, and refuses new ones until `heal`. Clients still reach both. */

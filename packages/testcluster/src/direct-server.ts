@@ -4,7 +4,7 @@ import type { StreamProgress, VnodeService } from '@tdnode/contracts';
 import { Coordinator, type CoordinatorOptions, type SelectEnvironment } from '@tdnode/coordinator';
 import type { Settings } from '@tdnode/launch';
 import { LineParser, timeUnitOf } from '@tdnode/protocols';
-import { MemoryFileSystem, type ManualClock } from '@tdnode/testkit';
+import { MemoryFileSystem, type ManualClock, type Condition } from '@tdnode/testkit';
 import { LocalCluster } from './cluster.ts';
 import type { LocalDnode } from './local-dnode.ts';
 
@@ -109,6 +109,11 @@ export class DirectServer {
   /** Advances the clock and runs everything that is due. */
   advance(ms: number): Promise<void> {
     return this.#cluster.advance(ms);
+  }
+
+  /** Advances in steps until `condition` holds, as `until` defines that. */
+  advanceUntil(stepMs: number, condition: Condition): Promise<void> {
+    return this.#cluster.advanceUntil(stepMs, condition);
   }
 
   /** Flushes and stops. */
