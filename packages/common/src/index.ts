@@ -28,6 +28,8 @@ export {
   type TdengineDialect,
 } from './types/sql-dialect.ts';
 export { JSON_BYTES_MAX, jsonTagOf } from './types/json-tag.ts';
+export { holdsNumber, integerRangeOf, lengthAs, tickScaler } from './types/value-fit.ts';
+export type { Exactness, IntegerRange, TickScaler } from './types/value-fit.ts';
 export { unsupportedType } from './types/unsupported-types.ts';
 export { INVALID_HEX, stringText, varbinaryOf, varbinaryText } from './types/varbinary.ts';
 export type { Column, Precision, Schema, TableKind, TagValue } from './types/schema.ts';
@@ -125,6 +127,7 @@ export {
   parseTimestampBytes,
   wasLocalIso,
 } from './time/timestamp-literal.ts';
+export { scanIsoTime, type IsoSpelling, type IsoTime } from './time/iso-time.ts';
 export {
   NS_TIME_MAX,
   isStoredNanoseconds,
@@ -146,6 +149,7 @@ export {
   civilMonth,
   civilYear,
   daysFromCivil,
+  isCivilDate,
   lastDayOf,
 } from './time/civil.ts';
 export { DEFAULT_PASSWORD, ROOT_USER } from './types/root-account.ts';

@@ -66,3 +66,8 @@ export function lastDayOf(year: number, month: number): number {
   const isLeap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
   return month === 2 && isLeap ? 29 : LAST_DAYS[month - 1]!;
 }
+
+/** Whether the calendar has this date. Years before 0 are refused. */
+export function isCivilDate(year: number, month: number, day: number): boolean {
+  return year >= 0 && month >= 1 && month <= 12 && day >= 1 && day <= lastDayOf(year, month);
+}
