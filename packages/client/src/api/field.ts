@@ -2,14 +2,16 @@ import { isDate, isUint8Array } from 'node:util/types';
 import {
   SqlType,
   declaredType,
+  integerRangeOf,
   isStringType,
   isWideType,
   jsonTagOf,
   parseNanoseconds,
-  sqlTypes,
-  ticksPerSecond,
+  tickScaler,
+  type IntegerRange,
   type Precision,
   type TagValue,
+  type TickScaler,
   type TimeZone,
   type Vector,
 } from '@tdnode/common';
@@ -31,10 +33,8 @@ export class Field {
   /** The vector in which its values are sent. */
   readonly kind: Vector['kind'];
   readonly #length: number;
-  readonly #isInteger: boolean;
-  readonly #min: number;
-  readonly #max: number;
-  readonly #nsPerTick: bigint;
+  readonly #range: IntegerRange | undefined;
+  readonly #ticksOfNanoseconds: TickScaler;
   readonly #zone: TimeZone;
 
   constructor({ name, type, bytes }: ResultColumn, precision: Precision, zone: TimeZone) {
@@ -44,28 +44,28 @@ export class Field {
     else if (type === SqlType.TIMESTAMP && precision === 'ms') this.kind = 'f64';
     else this.kind = isWideType(type) ? 'i64' : 'f64';
 
-    const { range } = sqlTypes[type];
     this.#length = bytes;
-    this.#isInteger = range !== undefined;
-    this.#min = Number(range?.[0] ?? -Infinity);
-    this.#max = Number(range?.[1] ?? Infinity);
-    this.#nsPerTick = BigInt(ticksPerSecond('ns') / ticksPerSecond(precision));
+    this.#range = integerRangeOf(type);
+    this.#ticksOfNanoseconds = tickScaler('ns', precision);
     this.#zone = zone;
   }
 
   /** For the kind `f64`. */
   toNumber(value: unknown): number {
     const number = typeof value === 'number' ? value : this.#otherToNumber(value);
-    const isInRange = number >= this.#min && number <= this.#max;
-    if (isInRange && (!this.#isInteger || Number.isSafeInteger(number))) return number;
+    const range = this.#range;
+    const isHeld =
+      range === undefined
+        ? !Number.isNaN(number)
+        : Number.isSafeInteger(number) && range.includes(number);
+    if (isHeld) return number;
     throw this.#misfit(value);
   }
 
   /** For the kind `i64`. */
   toBigInt(value: unknown): bigint {
     const integer = this.#integerOf(value);
-    const range = sqlTypes[this.type].range!;
-    if (integer >= range[0] && integer <= range[1]) return integer;
+    if (this.#range!.includesBigInt(integer)) return integer;
     throw this.#misfit(value);
   }
 
@@ -106,7 +106,8 @@ export class Field {
     if (Number.isInteger(value)) throw this.#misfit(value, 'it may be rounded, so pass a bigint');
     const ns = this.type === SqlType.TIMESTAMP ? this.#nanosecondsOf(value) : undefined;
     if (ns === undefined) throw this.#misfit(value);
-    if (ns % this.#nsPerTick === 0n) return ns / this.#nsPerTick;
+    const ticks = this.#ticksOfNanoseconds(ns);
+    if (ticks !== undefined) return ticks;
     throw this.#misfit(value, "it is finer than the database's precision");
   }
 

@@ -2,9 +2,10 @@
 import { isUtf8 } from 'node:buffer';
 import {
   SqlType,
+  holdsNumber,
   isWideType,
   sqlTypes,
-  ticksPerSecond,
+  tickScaler,
   typeName,
   type Precision,
 } from '@tdnode/common';
@@ -37,30 +38,27 @@ export function converterOf(from: CellType, to: CellType): CellConverter | undef
   if (from.type === to.type || to.type === SqlType.BINARY || to.type === SqlType.VARBINARY)
     return undefined;
   if (to.type === SqlType.NCHAR) return (cell) => (isUtf8(cell as Uint8Array) ? cell : undefined);
-  return (cell) =>
-    convertNumber(typeof cell === 'boolean' ? Number(cell) : (cell as number | bigint), to.type);
+  return numberConverter(to.type);
 }
 
 function scaler(from: Precision, to: Precision): CellConverter {
-  const divisor = BigInt(ticksPerSecond(from));
-  const factor = BigInt(ticksPerSecond(to));
+  const scale = tickScaler(from, to);
   return (cell) => {
-    const scaled = (cell as bigint) * factor;
-    return scaled % divisor === 0n ? convertNumber(scaled / divisor, SqlType.TIMESTAMP) : undefined;
+    const ticks = scale(cell as bigint);
+    return ticks !== undefined && holdsNumber(SqlType.TIMESTAMP, ticks, 'identical')
+      ? ticks
+      : undefined;
   };
 }
 
-function convertNumber(value: number | bigint, type: SqlType): NonNullable<Cell> | undefined {
-  const { range } = sqlTypes[type];
-  if (range === undefined) {
-    const rounded = type === SqlType.FLOAT ? Math.fround(Number(value)) : Number(value);
-    return (typeof value === 'bigint' ? BigInt(rounded) : rounded) === value ? rounded : undefined;
-  }
-  if (typeof value === 'number' && (!Number.isInteger(value) || Object.is(value, -0)))
-    return undefined;
-  if (value < range[0] || value > range[1]) return undefined;
-  if (type === SqlType.BOOL) return Number(value) === 1;
-  return isWideType(type) ? BigInt(value) : Number(value);
+function numberConverter(type: SqlType): CellConverter {
+  const isWide = isWideType(type);
+  return (cell) => {
+    const value = typeof cell === 'boolean' ? Number(cell) : (cell as number | bigint);
+    if (!holdsNumber(type, value, 'identical')) return undefined;
+    if (type === SqlType.BOOL) return Number(value) === 1;
+    return isWide ? BigInt(value) : Number(value);
+  };
 }
 
 /** Why a cell that a converter refused does not fit. */

@@ -2,7 +2,7 @@
  * Scans a dump's values before a restore, where the types alone do not show that they fit the
  * table.
  */
-import { SqlType, isStringType, widensExactly, type Precision } from '@tdnode/common';
+import { isStringType, lengthAs, widensExactly, type Precision } from '@tdnode/common';
 import type { Cell, Cells, ColumnDef } from '@tdnode/parquet';
 import { printName, printTableName } from '@tdnode/sql';
 import { checkedGroups } from '../format/checked-groups.ts';
@@ -105,14 +105,8 @@ function checkCells(
       check.misfits++;
       check.first ??= { table, row: before + i - from + 1, cell };
     } else if (measures && (cell as Uint8Array).length > check.width)
-      check.width = Math.max(check.width, widthOf(cell as Uint8Array, match.target.type));
+      check.width = Math.max(check.width, lengthAs(match.target.type, cell as Uint8Array));
   }
-}
-
-/** NCHAR counts characters, the others bytes. */
-function widthOf(text: Uint8Array, type: SqlType): number {
-  if (type !== SqlType.NCHAR) return text.length;
-  return text.reduce((count, byte) => count + Number((byte & 0xc0) !== 0x80), 0);
 }
 
 function messagesOf({ match, misfits, first }: Check, { schema, kind, precision }: Scan): string[] {

@@ -5,46 +5,33 @@
 import { isUtf8 } from 'node:buffer';
 import {
   SqlType,
+  holdsNumber,
   isStringType,
+  jsonTagOf,
+  lengthAs,
   sqlTypes,
   typeName,
-  jsonTagOf,
   type Column,
   type TagValue,
 } from '@tdnode/common';
-import { characters } from './field-column.ts';
 
 /**
  * Returns why a column of this type cannot hold a number, as a phrase to follow its name, or
  * undefined if it can.
  */
 export function numberMismatch(value: number | bigint, type: SqlType): string | undefined {
+  if (holdsNumber(type, value, 'as-written')) return undefined;
   const { range, name } = sqlTypes[type];
-  if (range !== undefined) {
-    if (typeof value === 'number' && !Number.isInteger(value))
-      return `is ${name} and cannot hold ${value}`;
-    return value < range[0] || value > range[1]
-      ? `takes ${range[0]} to ${range[1]}, not ${value}`
-      : undefined;
-  }
-  const double = Number(value);
-  const isKept =
-    type === SqlType.FLOAT
-      ? Number.isFinite(Math.fround(double)) || !Number.isFinite(double)
-      : typeof value === 'number' || isDouble(value);
-  return isKept ? undefined : `is ${name} and cannot hold ${value}`;
-}
-
-/** Whether an integer equals a double, either exactly or as that double is printed. */
-function isDouble(value: bigint): boolean {
-  const double = Number(value);
-  return Number.isFinite(double) && (BigInt(double) === value || String(double) === String(value));
+  const isInteger = typeof value === 'bigint' || Number.isInteger(value);
+  return range !== undefined && isInteger
+    ? `takes ${range[0]} to ${range[1]}, not ${value}`
+    : `is ${name} and cannot hold ${value}`;
 }
 
 /** Like `numberMismatch`, for a string. */
 export function stringMismatch(text: Uint8Array, { type, bytes }: Column): string | undefined {
   if (type === SqlType.NCHAR && !isUtf8(text)) return 'is NCHAR, and the value is not valid UTF-8';
-  const length = type === SqlType.NCHAR ? characters(text, 0, text.length) : text.length;
+  const length = lengthAs(type, text);
   return length > bytes
     ? `is ${typeName(type)}(${bytes}), and the value has length ${length}: string data overflow`
     : undefined;

@@ -3,7 +3,7 @@
  * row, in arrays that grow, with NULL where a row lacks the field. Numbers are doubles, and
  * integers beyond ±2⁵³ are also kept exactly.
  */
-import { SqlType, type Column } from '@tdnode/common';
+import { SqlType, lengthAs, type Column } from '@tdnode/common';
 import { kindOf, newColumnTypes, type FieldKind } from './field-kind.ts';
 import type { WriteMemory } from './write-memory.ts';
 
@@ -145,9 +145,7 @@ export class FieldColumn {
 
   /** The length of a row's string as its column counts it: characters for NCHAR, else bytes. */
   lengthOf(row: number): number {
-    const from = this.offsets[row]!;
-    const to = this.offsets[row + 1]!;
-    return this.type === SqlType.NCHAR ? characters(this.text, from, to) : to - from;
+    return lengthAs(this.type, this.text, this.offsets[row], this.offsets[row + 1]);
   }
 
   get #capacity(): number {
@@ -201,13 +199,6 @@ function sentName(name: Uint8Array): SentName {
 
 /** Up to this many bytes, a loop copies faster than a call. */
 const SHORT = 48;
-
-/** Counts the characters of UTF-8 bytes. */
-export function characters(bytes: Uint8Array, from: number, to: number): number {
-  let count = 0;
-  for (let i = from; i < to; i++) if ((bytes[i]! & 0xc0) !== 0x80) count++;
-  return count;
-}
 
 /** Copies `from` to the start of `into`, and returns `into`. */
 export function grown<A extends { set(from: A): void }>(from: A, into: A): A {
