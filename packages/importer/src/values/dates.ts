@@ -1,5 +1,5 @@
 /** The usual spellings of dates and times of day. SQL accepts only a few of them, so the importer converts them. */
-import { MS_PER_DAY, daysFromCivil } from '@tdnode/common';
+import { MS_PER_DAY, daysFromCivil, isCivilDate, scanIsoTime } from '@tdnode/common';
 
 /** The order of day, month and year in dates such as 01/02/2024. */
 export type DateOrder = 'dmy' | 'mdy' | 'ymd';
@@ -49,8 +49,6 @@ const PERIOD_END =
   /^(?:[-–—~～/至]|to|bis) ?(?:\d[\d./-]{5,9}[ T])?\d\d?[:.]\d\d(?::\d\d(?:\.\d+)?)?( ?[ap]m)?$/i;
 /** The offsets in use west of UTC, which look like the end of a period. */
 const WESTERN_OFFSET = /^-(?:(?:0?\d|1[0-2]):00|0?[2349]:30)$/;
-/** The form that nearly all rows have; it needs one match instead of three. */
-const ISO = /^(\d{4})-(\d\d)-(\d\d)[ T]([01]\d|2[0-3]):([0-5]\d):([0-5]\d)(?:\.(\d+))?(Z)?$/;
 
 /** Whether the meaning of a date depends on the order of day, month and year. */
 export function needsOrder(text: string): boolean {
@@ -75,13 +73,9 @@ export function parseTimeOfDay(text: string): DateTime | undefined {
 
 /** Parses a date with an optional time and zone; undefined if the text is not one. */
 export function parseDate(text: string, order: DateOrder): DateTime | undefined {
-  const iso = ISO.exec(text);
-  if (iso !== null) {
-    const seconds = Number(iso[4]) * 3600 + Number(iso[5]) * 60 + Number(iso[6]);
-    const localMs = midnight(iso[1]!, iso[2]!, iso[3]!) + seconds * 1000;
-    if (Number.isNaN(localMs)) return undefined;
-    return { localMs, fraction: iso[7] ?? '', offsetMs: iso[8] === undefined ? undefined : 0 };
-  }
+  // Nearly all rows have this form, which needs one match instead of three.
+  const iso = scanIsoTime(text, 'plain');
+  if (iso !== undefined) return Number.isNaN(iso.localMs) ? undefined : iso;
   const date = dateFirst(text).replace(YEAR_LAST, '$1 $3 $2');
   const rest = (match: RegExpExecArray): string => date.slice(match[0].length);
   let m = YEAR_FIRST.exec(date) ?? COLON_DATE.exec(date);
@@ -122,10 +116,7 @@ function midnight(yearText: string, monthText: string, dayText: string): number 
   if (Number.isNaN(month))
     month = MONTHS.findIndex((name) => name.startsWith(monthText.toLowerCase())) + 1;
   const day = Number(dayText);
-  if (month < 1 || month > 12 || day < 1) return NaN;
-  const days = daysFromCivil(year, month, 1) + day - 1;
-  const next = month === 12 ? daysFromCivil(year + 1, 1, 1) : daysFromCivil(year, month + 1, 1);
-  return days < next ? days * MS_PER_DAY : NaN;
+  return isCivilDate(year, month, day) ? daysFromCivil(year, month, day) * MS_PER_DAY : NaN;
 }
 
 function withClock(dayMs: number, text: string): DateTime | undefined {

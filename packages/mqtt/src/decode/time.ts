@@ -1,4 +1,11 @@
-import { cutText, parseNanoseconds, timeZone, type TimeZone } from '@tdnode/common';
+import {
+  cutText,
+  localToUtcMs,
+  scanIsoTime,
+  timeZone,
+  type IsoTime,
+  type TimeZone,
+} from '@tdnode/common';
 import type { SourceTime } from '@tdnode/sql';
 import { MessageError, type ClockChange, type Time } from './row.ts';
 
@@ -8,8 +15,6 @@ const PER_SECOND = { s: 1, ms: 1e3, us: 1e6, ns: 1e9 } as const;
 /** No zone sets its clocks back by more. */
 const SHIFT_SECONDS_MAX = 3 * 3600;
 const DECIMAL = /^(-?\d{1,20})(?:\.(\d+))?$/;
-const ISO =
-  /^(\d{4})-?(\d\d)-?(\d\d)[T ](\d\d):?(\d\d)(?::?(\d\d(?:\.\d+)?))?( ?(?:Z|[+-]\d\d(?::?\d\d)?))?$/;
 
 /** Sets a time from a value in the form that the statement states. Throws MessageError. */
 export function readTime(
@@ -34,7 +39,7 @@ export function readTime(
 }
 
 function hasOffset(text: string): boolean {
-  return ISO.exec(text.toUpperCase())!.at(-1) !== undefined;
+  return scanIsoTime(text, 'compact')!.offsetMs !== undefined;
 }
 
 function changeThatRepeats(seconds: number, zone: TimeZone): ClockChange | undefined {
@@ -60,12 +65,17 @@ function nanosecondsOf(text: string, { path, form, zone }: SourceTime): bigint {
     if (whole === undefined) throw invalid(`is not a number of ${form} since 1970`);
     return BigInt(whole + fraction.slice(0, DIGITS[form]).padEnd(DIGITS[form], '0'));
   }
-  const match = ISO.exec(text.toUpperCase());
-  const [, year, month, day, hour, minute, second = '00', offset = ''] = match ?? [];
-  if (match !== null && offset === '' && zone === undefined)
+  const iso = scanIsoTime(text, 'compact');
+  if (iso !== undefined && iso.offsetMs === undefined && zone === undefined)
     throw invalid("has no offset: state its zone, as in as iso timezone 'UTC'");
-  const full = `${year}-${month}-${day}T${hour}:${minute}:${second}${offset.trim()}`;
-  const nanoseconds = match && parseNanoseconds(full, timeZone(zone ?? 'UTC'));
-  if (typeof nanoseconds === 'bigint') return nanoseconds;
+  const nanoseconds = iso && instantOf(iso, timeZone(zone ?? 'UTC'));
+  if (nanoseconds !== undefined) return nanoseconds;
   throw invalid('is not a date and time such as 2026-03-01T12:00:00Z');
+}
+
+/** Nanoseconds since 1970; undefined if a field is out of range. */
+function instantOf({ localMs, fraction, offsetMs }: IsoTime, zone: TimeZone): bigint | undefined {
+  if (Number.isNaN(localMs) || Number.isNaN(offsetMs)) return undefined;
+  const ms = offsetMs === undefined ? localToUtcMs(zone, localMs) : localMs - offsetMs;
+  return BigInt(ms) * 1_000_000n + BigInt(fraction.slice(0, DIGITS.s).padEnd(DIGITS.s, '0'));
 }

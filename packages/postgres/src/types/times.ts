@@ -1,10 +1,8 @@
 /** Converts the times and intervals that a client sends to text that the parser reads. */
-import { parseTimestamp, timeZone } from '@tdnode/common';
+import { scanIsoTime } from '@tdnode/common';
 import { PostgresError, SqlState } from '../wire/errors.ts';
 import { EPOCH_US } from './value-encoder.ts';
 
-const ISO_TIME =
-  /^(\d{4}-\d\d?-\d\d?)(?:[ T](\d\d?:\d\d)(?::(\d\d)(\.\d{1,9})?)?)? ?(Z|UTC|([+-])([01]\d)(?::?([0-5]\d)(?::([0-5]\d))?)?)?$/i;
 const FIRST_MS = Date.parse('0001-01-01T00:00:00Z');
 const LAST_MS = Date.parse('9999-12-31T23:59:59.999Z');
 
@@ -16,15 +14,13 @@ export function timeOfText(
   text: string,
   type: 'date' | 'timestamp' | 'timestamptz',
 ): string | undefined {
-  const match = ISO_TIME.exec(text.trim());
-  if (match === null) return undefined;
-  const [, date, time = '00:00', second = '00', fraction = '', zone, sign, ...offset] = match;
-  const ms = parseTimestamp(`${date} ${time}:${second}`, 'ms', timeZone('UTC'));
-  if (Number.isNaN(ms)) return undefined;
-  if (type === 'date') return `${secondText(ms).slice(0, 10)} 00:00:00`;
-  if (type === 'timestamp' || zone === undefined) return secondText(ms) + fraction;
-  const offsetMs = offset.reduce((sum, part) => sum * 60 + Number(part ?? 0), 0) * 1000;
-  return `${secondText(sign === '-' ? ms + offsetMs : ms - offsetMs)}${fraction}+00`;
+  const time = scanIsoTime(text.trim(), 'postgres');
+  if (time === undefined || Number.isNaN(time.localMs)) return undefined;
+  const { localMs, offsetMs } = time;
+  if (type === 'date') return `${secondText(localMs).slice(0, 10)} 00:00:00`;
+  const fraction = time.fraction === '' ? '' : `.${time.fraction}`;
+  if (type === 'timestamp' || offsetMs === undefined) return secondText(localMs) + fraction;
+  return `${secondText(localMs - offsetMs)}${fraction}+00`;
 }
 
 /** Formats microseconds since 2000, without a zone. */

@@ -2,7 +2,7 @@
 import {
   MS_PER_DAY,
   daysFromCivil,
-  lastDayOf,
+  isCivilDate,
   localToUtcMs,
   localToLaterUtcMs,
   type Precision,
@@ -43,9 +43,7 @@ const NS_PER_MS = 1e6;
 
 /** The days since 1970; undefined if there is no such date in our era. */
 export function dayOf(year: number, month: number, day: number): number | undefined {
-  const isValid =
-    year >= 1 && month >= 1 && month <= 12 && day >= 1 && day <= lastDayOf(year, month);
-  return isValid ? daysFromCivil(year, month, day) : undefined;
+  return year >= 1 && isCivilDate(year, month, day) ? daysFromCivil(year, month, day) : undefined;
 }
 
 /** The ticks of a time, which may exceed 64 bits; undefined if the text is none. */
