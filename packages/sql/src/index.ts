@@ -33,6 +33,15 @@ export { canFollow } from './parser/can-follow.ts';
 export { SQL_WORDS } from './lexer/words.ts';
 export { atSubquery } from './parser/lookahead.ts';
 export { isIdentifier } from './lexer/identifier.ts';
+export {
+  MASKED_CHAR,
+  QUOTED,
+  isBlank,
+  isClosed,
+  masked,
+  splitScript,
+  type Masked,
+} from './lexer/mask.ts';
 export { dequoteName } from './lexer/quoted.ts';
 export { printStatement } from './printer/statement.ts';
 export { printStreamHead } from './printer/table.ts';

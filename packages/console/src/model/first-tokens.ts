@@ -1,5 +1,5 @@
 /** The beginning of a statement, for recognizing it without a parser. Pure. */
-import { QUOTED } from './statements.ts';
+import { QUOTED } from '@tdnode/sql';
 
 /** Adjacent pieces in the same quotes are one name with a doubled quote. */
 // Backtracking: only an unterminated name fails, and `QUOTED` then takes the rest of the text.

@@ -1,4 +1,4 @@
-import { QUOTED } from './statements.ts';
+import { QUOTED } from '@tdnode/sql';
 import { endsOf, withRange, type TimeRange } from './time-range.ts';
 
 // Backtracking: `QUOTED` is checked, and the other alternative has no loop.

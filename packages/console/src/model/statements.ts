@@ -1,4 +1,5 @@
 /** Splits editor text into statements. Pure. */
+import { isBlank, splitScript } from '@tdnode/sql';
 
 /** The offsets of a statement, excluding its semicolon and surrounding white space. */
 export interface Span {
@@ -6,32 +7,16 @@ export interface Span {
   readonly to: number;
 }
 
-/** Matches comments, string literals and quoted names, including unterminated ones. */
-export const QUOTED =
-  /--[^\n]*|\/\*[^*]*(?:\*(?!\/)[^*]*)*(?:\*\/)?|'(?:\\[^]|[^'\\])*['\\]?|"(?:\\[^]|[^"\\])*["\\]?|`[^`]*`?/u
-    .source;
-
-// Backtracking: `QUOTED` is checked, and the other alternative has no loop.
-const TOKENS = new RegExp(`${QUOTED}|;`, 'gu');
-
 /** Returns all statements. Semicolons inside quotes and comments are not separators, and comments alone are no statement. */
 export function statementsOf(text: string): Span[] {
+  const { statements, rest } = splitScript(text);
   const spans: Span[] = [];
-  let from = 0;
-  const end = (to: number): void => {
-    const part = text.slice(from, to);
-    const trimmed = part.trim();
-    if (trimmed.replaceAll(TOKENS, (token) => (/^[-/]/u.test(token) ? '' : token)).trim() !== '') {
-      const start = from + part.indexOf(trimmed);
-      spans.push({ from: start, to: start + trimmed.length });
-    }
-  };
-  for (const token of text.matchAll(TOKENS)) {
-    if (token[0] !== ';') continue;
-    end(token.index);
-    from = token.index + 1;
+  let start = 0;
+  for (const part of [...statements, rest]) {
+    const from = start + part.length - part.trimStart().length;
+    if (!isBlank(part)) spans.push({ from, to: start + part.trimEnd().length });
+    start += part.length + ';'.length;
   }
-  end(text.length);
   return spans;
 }
 

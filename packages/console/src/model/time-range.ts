@@ -2,7 +2,7 @@
  * The time range shared by all statements on the page, which they refer to as `$from`, `$to` and
  * `$step`. Pure.
  */
-import { QUOTED } from './statements.ts';
+import { QUOTED } from '@tdnode/sql';
 
 /** Two instants, as Unix time in ms. */
 export interface TimeSpan {

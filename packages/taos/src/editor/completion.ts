@@ -1,7 +1,6 @@
 import { vectorValue } from '@tdnode/common';
-import { SQL_WORDS, canFollow } from '@tdnode/sql';
+import { SQL_WORDS, canFollow, masked } from '@tdnode/sql';
 import type { Server } from '../connection/server.ts';
-import { masked } from '../statement/mask.ts';
 import { FUNCTION_NAMES } from './function-names.ts';
 
 /** readline's completion result: the matches, and the prefix that they replace. */

@@ -4,7 +4,7 @@
  */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { ImportTarget, TableName } from '@tdnode/importer';
-import { MASKED_CHAR, masked } from '../statement/mask.ts';
+import { MASKED_CHAR, masked } from '@tdnode/sql';
 
 /** These patterns apply to the masked text, in which quoted characters are `MASKED_CHAR`. */
 const NAME = `[\\w${MASKED_CHAR}]{1,1024}`;

@@ -2,9 +2,9 @@
  * Runs statements from a text stream: files given to `source` and `-f`, and piped standard input.
  */
 import { TextEncodingError, decodeTextStream, encodingName, hasInvalidBytes } from '@tdnode/common';
+import { masked } from '@tdnode/sql';
 import { fromDump, isDumpedStatement, withoutKeepTiers } from '../statement/dumped-text.ts';
 import { LineJoiner } from '../statement/line-joiner.ts';
-import { masked } from '../statement/mask.ts';
 import type { Screen } from './screen.ts';
 
 /**

@@ -4,7 +4,7 @@
  * so that `'c:\temp'` is a path.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '@tdnode/common';
-import { isClosed } from './mask.ts';
+import { isClosed } from '@tdnode/sql';
 
 /** An insert exactly as taosdump writes it: with a numeric time, and a space before the semicolon. */
 const DUMPED_INSERT = /^\s*INSERT INTO \w+\.\w+ VALUES \(-?\d+, .*\) \n*$/;

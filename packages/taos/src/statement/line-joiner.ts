@@ -1,5 +1,4 @@
-import { awaitsSelect, canFollow, outlineOf } from '@tdnode/sql';
-import { isBlank, masked, splitStatements } from './mask.ts';
+import { awaitsSelect, canFollow, isBlank, masked, outlineOf, splitScript } from '@tdnode/sql';
 import { standsAlone } from './statement.ts';
 
 /** Where the lines come from. */
@@ -54,7 +53,7 @@ export class LineJoiner {
     this.#separator = isContinued ? '' : '\n';
     // Rescan a multi-line statement only at lines that could end it.
     if (isContinued || (isWithin && !/;|\\g\s*$/i.test(line))) return complete;
-    const { statements, rest } = splitStatements(this.#rest);
+    const { statements, rest } = splitScript(this.#rest);
     this.#rest = rest;
     complete.push(...statements);
     if (standsAlone(rest)) complete.push(...this.finish());

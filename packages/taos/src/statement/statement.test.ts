@@ -1,35 +1,7 @@
 /** Joining lines into statements, and parsing statements into shell commands. */
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LineJoiner, type LineSource } from './line-joiner.ts';
-import { masked, splitStatements } from './mask.ts';
 import { readStatement } from './statement.ts';
-
-test.each([
-  ["select ';' from t; show dnodes", ["select ';' from t"], ' show dnodes'],
-  [String.raw`select 'it\'s; ' from t;`, [String.raw`select 'it\'s; ' from t`], ''],
-  ['select 1 -- a; b\n;x', ['select 1 -- a; b\n'], 'x'],
-  ['select /* ; */ 1;', ['select /* ; */ 1'], ''],
-  ['select "a;', [], 'select "a;'],
-  ["select `a;\\`, `'` from t;", ["select `a;\\`, `'` from t"], ''],
-  [';;', ['', ''], ''],
-])('%j splits at its semicolons', (text, statements, rest) => {
-  expect(splitStatements(text)).toEqual({ statements, rest });
-});
-
-test('a mask is as long as its text and hides strings and comments only', () => {
-  const parts = fc.constantFrom("'", '"', '`', '\\', '--', '/*', '*/', ';', '\n', 'a', ' ');
-  fc.assert(
-    fc.property(fc.array(parts), (pieces) => {
-      const text = pieces.join('');
-      const { mask } = masked(text);
-      expect(mask).toHaveLength(text.length);
-      const { statements, rest } = splitStatements(text);
-      expect([...statements, rest].join(';')).toBe(text);
-    }),
-    { seed: 3 },
-  );
-});
 
 function lines(source: LineSource, text: string): string[] {
   const joiner = new LineJoiner(source);

@@ -3,8 +3,7 @@
  * and the output suffixes of SQL statements (`\G`, `>> file`). Pure.
  */
 import { parseSqlDialect, type SqlDialect } from '@tdnode/common';
-import { isInsertSelect, outlineOf } from '@tdnode/sql';
-import { MASKED_CHAR, masked, withPlainSpaces, type Masked } from './mask.ts';
+import { MASKED_CHAR, isInsertSelect, masked, outlineOf, type Masked } from '@tdnode/sql';
 
 /** How and where a result is printed. */
 export type Output =
@@ -184,4 +183,13 @@ function badOptions(text: string): Statement {
 function unquoted(text: string): string {
   const quoted = /^(['"])(.*)\1$/s.exec(text);
   return quoted === null ? text : quoted[2]!;
+}
+
+/** Replaces the no-break and other Unicode spaces of pasted text, outside strings and quoted names. */
+function withPlainSpaces(sql: string): string {
+  let mask: string | undefined;
+  return sql.replaceAll(/[\u00a0\u2000-\u200a\u202f\u205f\u3000]/g, (space, at: number) => {
+    mask ??= masked(sql).mask;
+    return mask[at] === MASKED_CHAR ? space : ' ';
+  });
 }

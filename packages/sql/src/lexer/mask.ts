@@ -1,7 +1,8 @@
 /**
  * Masks the strings and comments of a statement while preserving offsets, so that a search matches
  * only SQL syntax. Quotes are `'` and `"`, with backslash escapes, and backquotes for names.
- * Comments are `--` to the end of the line, and C-style blocks.
+ * Comments are `--` to the end of the line, and C-style blocks. Unlike the lexer, it accepts any
+ * text, so the shell and the console use it on what is still being typed.
  */
 
 /** Replaces each quoted character in a mask. */
@@ -21,6 +22,9 @@ export interface Masked {
 
 const PARTS =
   /'[^'\\]*(?:\\[^][^'\\]*)*['\\]?|"[^"\\]*(?:\\[^][^"\\]*)*["\\]?|`[^`]*`?|--[^\n]*|\/\*[^*]*(?:\*(?!\/)[^*]*)*(?:\*\/)?/g;
+
+/** The source of a pattern for a comment, string or quoted name, which may be unterminated. */
+export const QUOTED = PARTS.source;
 
 /** Masks the strings and comments of `text`. */
 export function masked(text: string): Masked {
@@ -52,7 +56,7 @@ export interface Split {
 }
 
 /** Splits a text at semicolons outside strings and comments. */
-export function splitStatements(text: string): Split {
+export function splitScript(text: string): Split {
   const { mask } = masked(text);
   const statements: string[] = [];
   let from = 0;
@@ -66,13 +70,4 @@ export function splitStatements(text: string): Split {
 /** Whether the text has only white space and comments. */
 export function isBlank(text: string): boolean {
   return masked(text).mask.trim() === '';
-}
-
-/** Replaces the no-break and other Unicode spaces of pasted text, outside strings and quoted names. */
-export function withPlainSpaces(sql: string): string {
-  let mask: string | undefined;
-  return sql.replaceAll(/[\u00a0\u2000-\u200a\u202f\u205f\u3000]/g, (space, at: number) => {
-    mask ??= masked(sql).mask;
-    return mask[at] === MASKED_CHAR ? space : ' ';
-  });
 }
