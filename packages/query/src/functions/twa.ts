@@ -4,18 +4,12 @@
  * not overlap, the interpolation extends to the window's first and last tick if the adjacent
  * windows have values.
  *
- * The state is the time and value of the first and last row, and the area between them.
+ * The state is the time and value of the first and last row, and as `extra` the area between them.
  */
-import {
-  SqlType,
-  precisionOfTicks,
-  timeArithmetic,
-  type TimeArithmetic,
-  type Vector,
-} from '@tdnode/common';
-import type { FunctionCall } from '@tdnode/contracts';
-import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
+import { SqlType, type Vector } from '@tdnode/common';
+import type { FunctionDefinition, RowRange } from './aggregator.ts';
 import { asNumbers } from './ranges.ts';
+import { ENDS_AND_SUM, TWO_POINT_COLUMNS, TwoPoints, type TwoPointState } from './two-points.ts';
 import { isNumeric } from './types.ts';
 
 interface Point {
@@ -23,41 +17,21 @@ interface Point {
   readonly value: number;
 }
 
-class TimeWeightedAverage implements Aggregator {
-  /** NaN until the slot has a value. */
-  #firstTimes: Float64Array = new Float64Array(0);
-  #firstValues: Float64Array = new Float64Array(0);
-  #lastTimes: Float64Array = new Float64Array(0);
-  #lastValues: Float64Array = new Float64Array(0);
-  #areas: Float64Array = new Float64Array(0);
-  readonly #arithmetic: TimeArithmetic;
-
-  constructor(call: FunctionCall) {
-    this.#arithmetic = timeArithmetic(precisionOfTicks(call.ticksPerSecond));
-  }
-
-  grow(slots: number): void {
-    this.#firstTimes = grown(this.#firstTimes, slots, NaN);
-    this.#firstValues = grown(this.#firstValues, slots, NaN);
-    this.#lastTimes = grown(this.#lastTimes, slots, NaN);
-    this.#lastValues = grown(this.#lastValues, slots, NaN);
-    this.#areas = grown(this.#areas, slots, 0);
-  }
-
+class TimeWeightedAverage extends TwoPoints {
   add(slot: number, input: Vector, range: RowRange): void {
     const { ts, from, to } = range;
     const data = asNumbers(input, from, to);
     let i = from;
     while (i < to && data[i] !== data[i]) i++;
     if (i === to) return;
-    if (this.#firstTimes[slot] !== this.#firstTimes[slot]) {
-      this.#setFirst(slot, { time: ts[i]!, value: data[i]! });
-      this.#setLast(slot, { time: ts[i]!, value: data[i]! });
+    if (!this.hasResult(slot)) {
+      this.setEarlier(slot, ts[i]!, data[i]!);
+      this.setLast(slot, ts[i]!, data[i]!);
     }
-    let lastTime = this.#lastTimes[slot]!;
-    let lastValue = this.#lastValues[slot]!;
+    let lastTime = this.lastTimes[slot]!;
+    let lastValue = this.lastValues[slot]!;
     let doubled = 0;
-    const arithmetic = this.#arithmetic;
+    const { arithmetic } = this;
     for (; i < to; i++) {
       const value = data[i]!;
       if (value !== value) continue;
@@ -66,48 +40,24 @@ class TimeWeightedAverage implements Aggregator {
       lastTime = time;
       lastValue = value;
     }
-    this.#areas[slot]! += doubled / 2;
-    this.#setLast(slot, { time: lastTime, value: lastValue });
+    this.extras[slot]! += doubled / 2;
+    this.setLast(slot, lastTime, lastValue);
   }
 
-  addStats(): boolean {
-    return false;
-  }
-
-  partial(slots: number): Vector[] {
-    return [
-      this.#firstTimes,
-      this.#firstValues,
-      this.#lastTimes,
-      this.#lastValues,
-      this.#areas,
-    ].map((data) => ({ kind: 'f64', data: data.subarray(0, slots), nullCount: -1 }));
-  }
-
-  merge(slot: number, partial: readonly Vector[], row: number): boolean {
-    const [firstTime = 0, firstValue = 0, lastTime = 0, lastValue = 0, area = 0] = partial.map(
-      (vector) => (vector.kind === 'f64' ? vector.data[row]! : 0),
-    );
-    if (firstTime !== firstTime) return false;
-    const first = { time: firstTime, value: firstValue };
-    const last = { time: lastTime, value: lastValue };
-    this.#areas[slot]! += area;
+  protected combine(slot: number, other: Readonly<TwoPointState>): void {
+    const first = { time: other.earlierTime, value: other.earlierValue };
+    const last = { time: other.lastTime, value: other.lastValue };
+    this.extras[slot]! += other.extra;
     if (!this.hasResult(slot)) {
-      this.#setFirst(slot, first);
-      this.#setLast(slot, last);
-    } else if (firstTime >= this.#lastTimes[slot]!) {
-      this.#areas[slot]! += this.#areaBetween(this.#last(slot), first);
-      this.#setLast(slot, last);
+      this.setEarlier(slot, first.time, first.value);
+      this.setLast(slot, last.time, last.value);
+    } else if (first.time >= this.lastTimes[slot]!) {
+      this.extras[slot]! += this.#areaBetween(this.#last(slot), first);
+      this.setLast(slot, last.time, last.value);
     } else {
-      this.#areas[slot]! += this.#areaBetween(last, this.#first(slot));
-      this.#setFirst(slot, first);
+      this.extras[slot]! += this.#areaBetween(last, this.#first(slot));
+      this.setEarlier(slot, first.time, first.value);
     }
-    return false;
-  }
-
-  hasResult(slot: number): boolean {
-    const time = this.#firstTimes[slot]!;
-    return time === time;
   }
 
   link(slots: readonly number[], bounds: (slot: number) => readonly [number, number]): void {
@@ -121,13 +71,13 @@ class TimeWeightedAverage implements Aggregator {
       const after = firsts[i + 1];
       if (before !== undefined) {
         const edge = this.#pointAt(start, before, firsts[i]!);
-        this.#areas[slot]! += this.#areaBetween(edge, firsts[i]!);
-        this.#setFirst(slot, edge);
+        this.extras[slot]! += this.#areaBetween(edge, firsts[i]!);
+        this.setEarlier(slot, edge.time, edge.value);
       }
       if (after !== undefined) {
-        const edge = this.#pointAt(this.#arithmetic.add(end, -1), lasts[i]!, after);
-        this.#areas[slot]! += this.#areaBetween(lasts[i]!, edge);
-        this.#setLast(slot, edge);
+        const edge = this.#pointAt(this.arithmetic.add(end, -1), lasts[i]!, after);
+        this.extras[slot]! += this.#areaBetween(lasts[i]!, edge);
+        this.setLast(slot, edge.time, edge.value);
       }
     });
   }
@@ -135,38 +85,28 @@ class TimeWeightedAverage implements Aggregator {
   result(slots: number): Vector {
     const data = new Float64Array(slots);
     for (let slot = 0; slot < slots; slot++) {
-      const time = this.#arithmetic.between(this.#firstTimes[slot]!, this.#lastTimes[slot]!);
-      data[slot] = time === 0 ? this.#firstValues[slot]! : this.#areas[slot]! / time;
+      const time = this.ticksBetweenPoints(slot);
+      data[slot] = time === 0 ? this.earlierValues[slot]! : this.extras[slot]! / time;
     }
     return { kind: 'f64', data, nullCount: -1 };
   }
 
   #first(slot: number): Point {
-    return { time: this.#firstTimes[slot]!, value: this.#firstValues[slot]! };
+    return { time: this.earlierTimes[slot]!, value: this.earlierValues[slot]! };
   }
 
   #last(slot: number): Point {
-    return { time: this.#lastTimes[slot]!, value: this.#lastValues[slot]! };
-  }
-
-  #setFirst(slot: number, { time, value }: Point): void {
-    this.#firstTimes[slot] = time;
-    this.#firstValues[slot] = value;
-  }
-
-  #setLast(slot: number, { time, value }: Point): void {
-    this.#lastTimes[slot] = time;
-    this.#lastValues[slot] = value;
+    return { time: this.lastTimes[slot]!, value: this.lastValues[slot]! };
   }
 
   #areaBetween(a: Point, b: Point): number {
-    return ((a.value + b.value) * this.#arithmetic.between(a.time, b.time)) / 2;
+    return ((a.value + b.value) * this.arithmetic.between(a.time, b.time)) / 2;
   }
 
   /** The point at a time on the line through two others. */
   #pointAt(time: number, a: Point, b: Point): Point {
-    const rise = (b.value - a.value) * this.#arithmetic.between(a.time, time);
-    return { time, value: a.value + rise / this.#arithmetic.between(a.time, b.time) };
+    const rise = (b.value - a.value) * this.arithmetic.between(a.time, time);
+    return { time, value: a.value + rise / this.arithmetic.between(a.time, b.time) };
   }
 }
 
@@ -190,8 +130,8 @@ export const twa: FunctionDefinition = {
     statistics: 'none',
     example: 'select twa(f) from st group by tbname',
   },
-  partialColumns: 5,
+  partialColumns: TWO_POINT_COLUMNS,
   accepts: isNumeric,
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
-  create: (call) => new TimeWeightedAverage(call),
+  create: (call) => new TimeWeightedAverage(call, ENDS_AND_SUM),
 };
