@@ -5,7 +5,7 @@ import { expect } from 'vitest';
 import type { Server } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { newMosquitto } from '../transfers/mosquitto.ts';
-import { pipeToken } from '../transfers/pipe-harness.ts';
+import { pipeToken } from '../../../pipes/test/pipe-harness.ts';
 
 const MESSAGES = 1000;
 const MS = 1_700_000_000_000;

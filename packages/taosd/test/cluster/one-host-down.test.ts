@@ -1,10 +1,9 @@
 /** Routine statements while one of three dnodes answers nothing, and that dnode's return. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until, sql } from '@tdnode/testkit';
+import { until, sql, objectsOf } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
-import { objectsOf } from '../transfers/pipe-harness.ts';
 
 /** Concurrent requests open enough connections to reach every HTTP thread. */
 const CONNECTIONS = [0, 1, 2, 3];

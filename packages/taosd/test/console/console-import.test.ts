@@ -4,10 +4,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { DuckDBInstance } from '@duckdb/node-api';
-import { sql } from '@tdnode/testkit';
+import { sql, AWKWARD_COLUMNS, AWKWARD_ROWS } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { row, workbookOf } from '../../../importer/src/testing/workbooks.ts';
-import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import { CHROMIUM, HOSTILE, ask, logIn, useBrowser } from './console-harness.ts';
 

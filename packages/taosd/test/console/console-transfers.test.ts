@@ -6,7 +6,7 @@ import { clusterOf } from '../cluster-harness.ts';
 import { HOSTILE, confirm, logIn, useBrowser } from './console-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { hasMosquitto, newMosquitto } from '../transfers/mosquitto.ts';
-import { pipeToken } from '../transfers/pipe-harness.ts';
+import { pipeToken } from '../../../pipes/test/pipe-harness.ts';
 
 let plant: Taosd;
 const open = useBrowser(() => plant);

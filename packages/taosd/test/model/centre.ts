@@ -1,10 +1,10 @@
 /** A second cluster, to which pipes copy the model's durable databases over a link that is cut at random. */
-import { pause, until, sql } from '@tdnode/testkit';
+import { Cable } from '@tdnode/testcluster';
+import { pause, until, sql, type Dice, objectsOf } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
 import { startTaosd, type Taosd } from '../harness.ts';
-import { Cable, linesOf, objectsOf, pipeToken } from '../transfers/pipe-harness.ts';
+import { linesOf, pipeToken, restPortOf } from '../../../pipes/test/pipe-harness.ts';
 import type { World } from './client.ts';
-import type { Dice } from './dice.ts';
 import type { Database } from './model.ts';
 
 const STEP_MS = 2000;
@@ -25,7 +25,7 @@ export class Centre {
     const centre = new Centre();
     centre.#dice = dice;
     centre.#dnode = await startTaosd({ splitGrace: 5, maxVgroupsPerDb: 1 });
-    centre.#cable = await Cable.open(centre.#dnode);
+    centre.#cable = await Cable.open(restPortOf(centre.#dnode));
     onTestFinished(() => centre.#cable.close());
     onTestFinished(() => centre.#dnode.dispose());
     const token = await pipeToken(centre.#dnode);

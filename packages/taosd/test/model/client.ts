@@ -1,8 +1,7 @@
 /** One sequential client of the model test. It sends each statement to a random dnode and never retries. */
 import { ErrorCode } from '@tdnode/common';
-import { pause, type SqlResponse } from '@tdnode/testkit';
+import { pause, type SqlResponse, type Dice } from '@tdnode/testkit';
 import type { Taosd } from '../harness.ts';
-import type { Dice } from './dice.ts';
 import type { Model } from './model.ts';
 
 /** Longer than the server's search for a leader. */

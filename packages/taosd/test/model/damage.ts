@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { VnodeConfig } from '@tdnode/contracts';
+import type { Dice } from '@tdnode/testkit';
 import type { Taosd } from '../harness.ts';
-import type { Dice } from './dice.ts';
 
 /**
  * Returns those of the dnode's files that other dnodes can restore: segments, manifests and table

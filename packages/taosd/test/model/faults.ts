@@ -1,10 +1,9 @@
 /** The faults that the model test injects. To cover a new fault, add an entry to `FAULTS`. */
-import { pause, until } from '@tdnode/testkit';
+import { pause, until, type Dice, type Weighted } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import type { Taosd } from '../harness.ts';
 import type { World } from './client.ts';
 import { flipBit, repairableFiles } from './damage.ts';
-import type { Dice, Weighted } from './dice.ts';
 
 /** Disturbs the cluster, and resolves when all dnodes run again. Faults do not overlap. */
 export interface Fault extends Weighted {

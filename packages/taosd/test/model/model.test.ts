@@ -11,7 +11,7 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until, sql, isFull } from '@tdnode/testkit';
+import { until, sql, isFull, Dice } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
@@ -19,7 +19,6 @@ import { Centre } from './centre.ts';
 import { Client, type World } from './client.ts';
 import { expectModel } from './compare.ts';
 import { Consumers } from './consumers.ts';
-import { Dice } from './dice.ts';
 import { FAULTS } from './faults.ts';
 import { Model, usable } from './model.ts';
 import { OPERATIONS, createSupertable, insert, ownTables } from './operations.ts';

@@ -2,11 +2,10 @@
  * The operations that clients of the model test run. To cover a new statement, add an entry to
  * `OPERATIONS`.
  */
-import { pause } from '@tdnode/testkit';
+import { pause, type Weighted } from '@tdnode/testkit';
 import type { Client } from './client.ts';
 import { expectModel } from './compare.ts';
 import { deleteByValue, updateRows, widenColumn } from './corrections.ts';
-import type { Weighted } from './dice.ts';
 import {
   AGE_DAYS,
   FIELD_TYPES,

@@ -8,15 +8,13 @@ import { execFileSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { MS_PER_DAY } from '@tdnode/common';
-import { until, refusal, sql } from '@tdnode/testkit';
+import { until, refusal, sql, Dice, objectsOf } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { runTool } from '../run-tool.ts';
-import { objectsOf } from '../transfers/pipe-harness.ts';
 import { flipBit, repairableFiles } from './damage.ts';
-import { Dice } from './dice.ts';
 
 const PARTITIONS = 6;
 const TABLES = 2;

@@ -1,9 +1,8 @@
 /** What happens to the database: statements, faults and checks. Each returns false if it does not apply now. */
 import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { until, sql } from '@tdnode/testkit';
+import { until, sql, type Dice, type Weighted } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import type { Dice, Weighted } from '../model/dice.ts';
 import { startTool } from '../run-tool.ts';
 import { USUAL_NAMES, rowsOf, type History, type Table } from './history.ts';
 import type { MinuteCounts, Subscriber } from './readers.ts';

@@ -8,9 +8,8 @@
  *
  * TDNODE_MODEL_SEED chooses one seed, which fixes the events, and TDNODE_MODEL_SECONDS a duration.
  */
-import { sql, isFull } from '@tdnode/testkit';
+import { sql, isFull, Dice } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { Dice } from '../model/dice.ts';
 import { EVENTS, OPENING, type World } from './events.ts';
 import { History } from './history.ts';
 import { loseHost, takeOver } from './lost-hosts.ts';

@@ -2,10 +2,10 @@
 import path from 'node:path';
 import { MS_PER_DAY } from '@tdnode/common';
 import { BUILD_LEVEL } from '@tdnode/contracts';
-import { until, refusal, sql } from '@tdnode/testkit';
+import { until, refusal, sql, objectsOf } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
 import { newTaosd, type Taosd } from '../harness.ts';
-import { linesOf, objectsOf, pipeToken, untilPipe } from '../transfers/pipe-harness.ts';
+import { linesOf, pipeToken, untilPipe } from '../../../pipes/test/pipe-harness.ts';
 
 const T = Date.now() - MS_PER_DAY;
 /** Only the targets keep rows of this time. */

@@ -15,7 +15,15 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
-import { until, endPoint, sql, WITH_POSTGRES, isFull, skipUnless } from '@tdnode/testkit';
+import {
+  until,
+  endPoint,
+  sql,
+  WITH_POSTGRES,
+  isFull,
+  skipUnless,
+  objectsOf,
+} from '@tdnode/testkit';
 import { Client } from 'pg';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
@@ -24,7 +32,6 @@ import { HttpStream } from '../http-stream.ts';
 import { runTool } from '../run-tool.ts';
 import { TmqClient } from '../tmq-client.ts';
 import { hasMosquitto, newMosquitto, type Mosquitto } from '../transfers/mosquitto.ts';
-import { objectsOf } from '../transfers/pipe-harness.ts';
 
 const RELEASES = import.meta.dirname;
 /**

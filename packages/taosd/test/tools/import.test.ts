@@ -2,9 +2,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '@tdnode/testkit';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
 import { taosd } from '../shared-server.ts';
 import { ShellUser } from '../shell-harness.ts';
 import { runTool } from '../run-tool.ts';

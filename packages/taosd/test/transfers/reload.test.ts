@@ -3,12 +3,13 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { Cable } from '@tdnode/testcluster';
 import { until, sql, skipUnless } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
 import { waitForLog } from '../logs.ts';
 import { hasMosquitto, newMosquitto } from './mosquitto.ts';
-import { Cable, pipeToken, untilPipe } from './pipe-harness.ts';
+import { pipeToken, restPortOf, untilPipe } from '../../../pipes/test/pipe-harness.ts';
 
 test('remotes are added, changed and removed without a restart', async (context) => {
   skipUnless(context, hasMosquitto, 'needs mosquitto and mosquitto_pub');
@@ -37,7 +38,7 @@ test('remotes are added, changed and removed without a restart', async (context)
   for (const outcome of ['added', 'changed']) {
     const broker = await newMosquitto();
     await broker.start();
-    const cable = await Cable.open(centre);
+    const cable = await Cable.open(restPortOf(centre));
     onTestFinished(() => cable.close());
     await reload(
       outcome,

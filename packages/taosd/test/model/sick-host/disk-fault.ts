@@ -1,9 +1,8 @@
 /** One round of the test: a dnode's disk goes bad under load, the other dnodes take over, and the disk returns. */
-import { pause, until } from '@tdnode/testkit';
+import { pause, until, Dice } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { setDisk, type DiskState } from '../../faulty-disk/faulty-disk.ts';
 import type { Taosd } from '../../harness.ts';
-import { Dice } from '../dice.ts';
 import { History } from './history.ts';
 import { Probe } from './probe.ts';
 import { FAULT_LIMIT_MS, isReady, repeatDuring, type Site } from './site.ts';

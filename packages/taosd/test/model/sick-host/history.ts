@@ -1,6 +1,5 @@
-import { until } from '@tdnode/testkit';
+import { until, type Dice } from '@tdnode/testkit';
 import type { Taosd } from '../../harness.ts';
-import type { Dice } from '../dice.ts';
 import { UNKNOWN, findViolation, type Effect, type Request } from './linearizable.ts';
 import { send, type Site, type Table } from './site.ts';
 

@@ -1,5 +1,5 @@
+import { Dice } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { Dice } from '../dice.ts';
 import { UNKNOWN, findViolation, type Request, type Rows } from './linearizable.ts';
 
 const insert = (start: number, end: number, rows: Rows): Request => ({

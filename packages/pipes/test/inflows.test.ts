@@ -1,21 +1,15 @@
-/** A centre governs a real pipe, which has a token for its inflow. The tests build on each other. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { SqlClient } from '@tdnode/client';
-import { until, endPoint, sql, WITH_POSTGRES } from '@tdnode/testkit';
-import { Client } from 'pg';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from '../harness.ts';
-import { waitForLog } from '../logs.ts';
-import { SocketClient } from '../websocket-client.ts';
-import { objectsOf, untilPipe } from './pipe-harness.ts';
+/** A centre governs a pipe, which has a token for its inflow. The tests build on each other. */
+import { startDnode, waitForLog, type LocalDnode } from '@tdnode/testcluster';
+import { FastClock, WITH_POSTGRES, objectsOf, sql, until } from '@tdnode/testkit';
+import { beforeAll, expect, test } from 'vitest';
+import { expectNoLogin, inflowToken } from './inflow-token.ts';
+import { withBackups } from './pair.ts';
+import { untilPipe } from './pipe-harness.ts';
 
 const PIPE = "from database d to centre tag plant 'north'";
-const AUTH_FAILURE = { code: 3 };
 
-const folder = mkdtempSync(`${tmpdir()}/tdnode-inflows-`);
-let plant: Taosd;
-let centre: Taosd;
+let plant: LocalDnode;
+let centre: LocalDnode;
 let token: string;
 
 const hasRows = (count: number) =>
@@ -28,17 +22,15 @@ const inflowName = async () => String((await sql(centre, 'show inflows'))[0][0])
 const fails = (pipe: string, error: string) =>
   untilPipe(plant, pipe, { status: 'failing', last_error: expect.stringContaining(error) });
 
-async function run(server: Taosd, ...statements: string[]): Promise<void> {
+async function run(server: LocalDnode, ...statements: string[]): Promise<void> {
   for (const text of statements) await sql(server, text);
 }
 
 beforeAll(async () => {
-  centre = await startTaosd({ ...WITH_POSTGRES, httpWorkers: 2, backupTarget: `file://${folder}` });
-  await run(centre, 'create database d', "create user north pass 'Secret-12345'");
-  token = String(
-    await sql(centre, "create token north from user north for inflow into d tag plant 'north'"),
-  );
-  plant = await startTaosd({ pipeTarget: `centre ${centre.rest} token=${token}` });
+  const clock = new FastClock();
+  centre = await startDnode({ ...WITH_POSTGRES, ...withBackups() }, clock);
+  token = await inflowToken(centre);
+  plant = await startDnode({ pipeTarget: `centre ${centre.rest} token=${token}` }, clock);
   await run(
     plant,
     'create database d',
@@ -49,50 +41,7 @@ beforeAll(async () => {
   await hasRows(1);
 });
 
-afterAll(async () => {
-  await Promise.all([plant.dispose(), centre.dispose()]);
-  rmSync(folder, { recursive: true });
-});
-
-async function expectNoLogin(): Promise<void> {
-  const post = (path: string) =>
-    fetch(centre.rest + path, {
-      method: 'POST',
-      headers: { authorization: `Bearer ${token}` },
-      body: 'show databases',
-    });
-  // Concurrent requests reach both threads. Each has first accepted the token for a pipe.
-  for (const response of await Promise.all(Array.from({ length: 6 }, () => post('/pipe/1/none'))))
-    expect(response.status).toBe(404);
-  const rest = [
-    '/rest/sql',
-    '/rest/subscribe',
-    '/telegraf/d',
-    '/mqtt/preview',
-    `/rest/login/north/${token}`,
-  ];
-  for (const response of await Promise.all(rest.map(post)))
-    expect(await response.json(), response.url).toMatchObject(AUTH_FAILURE);
-  const others = ['/write', '/query', '/api/v1/read', '/api/v1/write', '/v1/metrics'];
-  for (const response of await Promise.all(others.map((path) => post(`${path}?db=d`))))
-    expect(response.status, response.url).toBe(401);
-  const events = await fetch(`${centre.rest}/events`, {
-    headers: { authorization: `Bearer ${token}` },
-  });
-  expect(events.headers.get('x-taos-detail')).toContain('can only feed an inflow');
-
-  const login = { user: 'north', password: token };
-  const socket = await SocketClient.open(centre.rest);
-  expect(await socket.request('conn', login)).toMatchObject(AUTH_FAILURE);
-  socket.close();
-  const shell = new SqlClient({ endPoint: endPoint(centre), ...login });
-  await expect(shell.execute('show databases')).rejects.toMatchObject(AUTH_FAILURE);
-  await shell.close();
-  const postgres = new Client({ host: '127.0.0.1', port: centre.postgresPort, ...login });
-  await expect(postgres.connect()).rejects.toMatchObject({ code: '28P01' });
-}
-
-test('no other route or protocol takes the token', expectNoLogin);
+test('no other route or protocol takes the token', () => expectNoLogin(centre, token));
 
 test('the token serves no other database, prefix or tag', async () => {
   const targets = [
@@ -148,7 +97,7 @@ test('a pause and the limits of the token outlast an undrop, a restore and a new
 
   await run(centre, 'drop database d', 'undrop database d');
   await run(centre, 'backup cluster', 'drop database d', 'drop user north', 'restore cluster');
-  await expectNoLogin();
+  await expectNoLogin(centre, token);
   await sql(plant, `create pipe again ${PIPE}`);
   await fails('again', 'inflow is paused');
   await hasRows(1);

@@ -6,12 +6,9 @@
  * TDNODE_SEED is the first seed, or a list of them, and TDNODE_CASES how many run from each.
  * A failure prints its statements.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { isFull } from '@tdnode/testkit';
-import { expect, onTestFinished, test } from 'vitest';
-import { startTaosd, type Settings, type Taosd } from '../../harness.ts';
-import { Cable, pipeToken } from '../pipe-harness.ts';
+import { expect, test } from 'vitest';
+import { SMALL_VGROUPS, cableTo, startPair } from '../pair.ts';
 import {
   addOwnField,
   dropCopiedColumn,
@@ -145,31 +142,11 @@ async function failureOf(seed: number, lane: Lane): Promise<string | undefined> 
   }
 }
 
-async function startServer(settings: Settings = {}): Promise<Taosd> {
-  const backups = mkdtempSync(`${tmpdir()}/tdnode-backups-`);
-  onTestFinished(() => rmSync(backups, { recursive: true }));
-  const server = await startTaosd({
-    backupTarget: `file://${backups}`,
-    minTablesPerVnode: 4,
-    tableIncStepPerVnode: 4,
-    maxVgroupsPerDb: 2,
-    pipeCheckInterval: 10,
-    ...settings,
-  });
-  onTestFinished(() => server.dispose());
-  return server;
-}
-
 async function openLanes(): Promise<Lane[]> {
-  const centre = await startServer();
-  const token = await pipeToken(centre);
-  const cables = await Promise.all(Array.from({ length: LANES }, () => Cable.open(centre)));
-  for (const cable of cables) onTestFinished(() => cable.close());
-  const targets = cables.map(({ port }, i) => `lane${i} http://127.0.0.1:${port} token=${token}`);
-  const plant = await startServer({ pipeTarget: targets.join('\npipeTarget ') });
-  centre.change({ pipeTarget: `plant ${plant.rest} token=${await pipeToken(plant)}` });
-  await centre.stop();
-  await centre.start();
+  const settings = { ...SMALL_VGROUPS, pipeCheckInterval: 10 };
+  const { plant, centre, token, addTargets } = await startPair({ settings });
+  const cables = await Promise.all(Array.from({ length: LANES }, () => cableTo(centre)));
+  addTargets(...cables.map(({ port }, i) => `lane${i} http://127.0.0.1:${port} token=${token}`));
   return cables.map((cable, i) => ({ plant, centre, cable, target: `lane${i}` }));
 }
 

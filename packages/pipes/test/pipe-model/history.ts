@@ -1,8 +1,6 @@
-import { until } from '@tdnode/testkit';
+import type { Cable } from '@tdnode/testcluster';
+import { until, Dice, type ServerClient } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import type { Server } from '../../harness.ts';
-import { Dice } from '../../model/dice.ts';
-import type { Cable } from '../pipe-harness.ts';
 import { expectSite } from './expect-site.ts';
 import { Plant, REPAIRS, type Repair } from './plant.ts';
 import {
@@ -18,8 +16,8 @@ import {
 
 /** The servers, and a link between them that one history at a time uses. */
 export interface Lane {
-  readonly plant: Server;
-  readonly centre: Server;
+  readonly plant: ServerClient;
+  readonly centre: ServerClient;
   readonly cable: Cable;
   /** The `pipeTarget` behind the cable. */
   readonly target: string;
@@ -48,7 +46,7 @@ export class History {
 
   constructor(seed: number, { plant, centre, cable, target }: Lane) {
     const dice = new Dice(seed);
-    const optionsOf = (server: Server, name: string, isShort: boolean) => ({
+    const optionsOf = (server: ServerClient, name: string, isShort: boolean) => ({
       server,
       db: `${name}${seed}`,
       update: dice.below(3),

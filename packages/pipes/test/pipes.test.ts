@@ -1,118 +1,14 @@
 /** Pipes between two servers. Each test has its own databases, and compares both ends by SQL. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { until, writeCertificate, refusal, sql } from '@tdnode/testkit';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '../awkward-values.ts';
-import { clusterOf } from '../cluster-harness.ts';
-import { startTaosd, type Taosd } from '../harness.ts';
-import { waitForLog } from '../logs.ts';
-import { Cable, linesOf, objectsOf, pipeToken, untilPipe } from './pipe-harness.ts';
+import { waitForLog } from '@tdnode/testcluster';
+import { AWKWARD_COLUMNS, AWKWARD_ROWS, objectsOf, refusal, sql, until } from '@tdnode/testkit';
+import { describe, expect, test } from 'vitest';
+import { DAY, METERS, T, filler, range, rows } from './meters.ts';
+import { SMALL_VGROUPS, startPair } from './pair.ts';
+import { fails, has, pipeToken, run, untilPipe } from './pipe-harness.ts';
 
-const DAY = 86_400_000;
-const T = Math.floor(Date.now() / DAY - 1) * DAY;
-const METERS = '(ts timestamp, v int, note binary(4)) tags (site int)';
-
-const folder = mkdtempSync(`${tmpdir()}/tdnode-pipes-`);
-let plant: Taosd;
-let centre: Taosd;
-let token: string;
-/** The target `weak` is behind it. */
-let cable: Cable;
-
-const targets = (...lines: string[]) => ({ pipeTarget: lines.join('\npipeTarget ') });
-
-beforeAll(async () => {
-  const shared = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
-  const backups = () => ({ backupTarget: `file://${mkdtempSync(`${folder}/backups-`)}` });
-  const certificate = writeCertificate(`${folder}/centre`);
-  centre = await startTaosd({ ...shared, ...backups(), ...certificate, httpWorkers: 2 });
-  token = await pipeToken(centre);
-  const limited = await pipeToken(centre, 'limited');
-  cable = await Cable.open(centre);
-  const secure = `https://localhost:${centre.port + 11}`;
-  plant = await startTaosd({
-    ...shared,
-    ...backups(),
-    maxFirstStreamCompDelay: 1000,
-    httpWorkers: 2,
-    ...targets(
-      `centre ${secure} token=${token} ca=${certificate.tlsCa}`,
-      `weak http://127.0.0.1:${cable.port} token=${token}`,
-      `untrusted ${secure} token=${token}`,
-      `wrong ${centre.rest} token=${token.slice(0, -4)}AAAA`,
-      `limited ${centre.rest} token=${limited}`,
-    ),
-  });
-  centre.change(
-    targets(
-      `plant ${plant.rest} token=${await pipeToken(plant)}`,
-      `self ${centre.rest} token=${token}`,
-    ),
-  );
-  await centre.stop();
-  await centre.start();
+const { plant, centre, token, addTargets, databases, same, verdicts } = await startPair({
+  settings: { ...SMALL_VGROUPS, maxFirstStreamCompDelay: 1000 },
 });
-
-afterAll(async () => {
-  cable.close();
-  await Promise.all([plant.dispose(), centre.dispose()]);
-  rmSync(folder, { recursive: true });
-});
-
-async function run(server: Taosd, db: string, ...statements: string[]): Promise<void> {
-  for (const text of statements)
-    expect(
-      await server.sql(text, `/rest/sql/${db}?dialect=3`),
-      text.slice(0, 200),
-    ).not.toHaveProperty('desc');
-}
-
-/** Creates a database at both ends, and the supertable `m` at the plant. */
-async function databases(db: string, options = ''): Promise<void> {
-  for (const server of [plant, centre]) await sql(server, `create database ${db} ${options}`);
-  await run(plant, db, `create table m ${METERS}`);
-}
-
-/** An insert of one row per second into a table of `m`. */
-function rows(table: string, seconds: readonly number[], v = (i: number) => i): string {
-  return `insert into ${table} using m (site) tags (${table.length}) (ts, v) values ${seconds.map((i) => `(${T + i * 1000}, ${v(i)})`).join('')}`;
-}
-
-const range = (length: number, from = 0, step = 1) =>
-  Array.from({ length }, (_, i) => from + i * step);
-
-/** Statements that write about this many MB to a new table. Its rows repeat unless `step` is 60. */
-const filler = (megabytes: number, step = 0) => [
-  'create table filler (ts timestamp, v binary(16000))',
-  ...range(megabytes, T, step).map(
-    (from) =>
-      `insert into filler values ${range(60, from)
-        .map((ts) => `(${ts}, '${'x'.repeat(16_000)}')`)
-        .join('')}`,
-  ),
-];
-
-/** Waits until a query has the same `count` rows at both ends. */
-async function same(text: string, count: number): Promise<void> {
-  await until(async () => {
-    expect(await centre.sql(`select count(*) from (${text})`)).toMatchObject({ data: [[count]] });
-    expect(await linesOf(centre, text)).toEqual(await linesOf(plant, text));
-  });
-}
-
-const has = (server: Taosd, text: string, expected: unknown) =>
-  until(async () => expect(await server.sql(text)).toMatchObject({ data: expected }));
-
-async function verdicts(pipe: string, server = plant) {
-  const found = await objectsOf(server, `check pipe ${pipe}`);
-  return Object.fromEntries(
-    found.map(({ name, status, detail }) => [name, [status, detail].join(' ').trim()]),
-  );
-}
-
-const fails = (server: Taosd, pipe: string, error: string, status = 'failing') =>
-  untilPipe(server, pipe, { status, last_error: expect.stringContaining(error) });
 
 describe.concurrent('a pipe', () => {
   test('copies the outcome of duplicates while update is altered', async () => {
@@ -534,10 +430,10 @@ describe.concurrent('a pipe', () => {
   test('says what keeps it from copying, and shows no secret', async () => {
     await sql(plant, 'create database why future 100');
     await run(plant, 'why', `create table m ${METERS}`);
+    addTargets(`limited ${centre.rest} token=${await pipeToken(centre, 'limited')}`);
     await sql(centre, 'revoke read on *.* from limited');
-    for (const to of ['centre', 'untrusted', 'wrong', 'limited'])
+    for (const to of ['centre', 'wrong', 'limited'])
       await sql(plant, `create pipe ${to} from database why to ${to}`);
-    await fails(plant, 'untrusted', 'CERT');
     await fails(plant, 'wrong', 'Authentication failure');
     await fails(plant, 'limited', 'Insufficient privilege');
     await fails(
@@ -571,71 +467,6 @@ describe.concurrent('a pipe', () => {
   });
 });
 
-test('a pipe sends only what is missing after an outage that outlasts the feed', async () => {
-  await databases('gap', 'update 1 wal_retention_size 1');
-  const noise = (i: number) => Math.imul(i * i + 1, 0x9e3779b1) >> 1;
-  for (const part of range(20))
-    await run(
-      plant,
-      'gap',
-      rows(part < 18 ? 'large' : `d${part}`, range(20_000, -40_000 * (part + 1), 2), noise),
-    );
-  await sql(plant, 'create pipe gap from stable gap.m to weak with deletes');
-  await untilPipe(plant, 'gap', { status: 'running', rows: 400_000 });
-  const whole = cable.bytes;
-  cable.cut();
-  await fails(plant, 'gap', 'target weak cannot be reached');
-  await run(
-    plant,
-    'gap',
-    rows('large', [...range(3990), -100_001, -500_001], noise),
-    rows('d18', [-760_000], () => 7),
-    rows('d19', range(8)),
-    'alter table d18 set tag site = 99',
-    `delete from d19 where ts = ${T - 800_000_000}`,
-  );
-  // The WAL is removed in segments of 64 MiB.
-  await run(plant, 'gap', ...filler(75), 'flush database gap');
-  const [[vgId]] = await sql(plant, 'show gap.vgroups');
-  await until(() => readdirSync(`${plant.dataDir}/vnode/vnode${Number(vgId)}/wal`).length === 1);
-  cable.restore();
-  await untilPipe(plant, 'gap', {
-    status: 'running',
-    lag_ms: 0,
-    rows: 404_001,
-    last_error: expect.stringContaining('all tables are compared'),
-  });
-  await same('select tbname, site, count(*), sum(v), last(ts) from gap.m partition by tbname', 3);
-  expect(cable.bytes - whole).toBeLessThan(whole / 20);
-  expect(await verdicts('gap')).toEqual({ m: 'equal' });
-});
-
-test('a table that is too wide for its memory is stopped alone, until there is more', async () => {
-  const small = await startTaosd({
-    memoryLimit: 256,
-    userMemoryLimit: 32,
-    ...targets(`centre ${centre.rest} token=${token}`),
-  });
-  onTestFinished(() => small.dispose());
-  for (const server of [small, centre]) await sql(server, 'create database wide');
-  await run(
-    small,
-    'wide',
-    ...filler(70, 60),
-    `create table m ${METERS}`,
-    rows('a', [0]),
-    'flush database wide',
-    'create pipe p from database wide to centre',
-  );
-  await fails(small, 'p', 'filler is stopped: there is not enough memory', 'degraded');
-  await run(small, 'wide', rows('a', [1]));
-  await has(centre, 'select count(*) from wide.m', [[2]]);
-  small.change({ memoryLimit: 2048, userMemoryLimit: 0 });
-  await small.stop();
-  await small.start();
-  await has(centre, 'select count(*) from wide.filler', [[4200]]);
-});
-
 test('a pipe copies neither the states of a rollup nor their removal', async () => {
   await databases('rolled');
   await run(
@@ -656,20 +487,6 @@ test('a pipe copies neither the states of a rollup nor their removal', async () 
   await run(plant, 'rolled', 'drop pipe rolled');
 });
 
-test('a pipe keeps to its rate', async () => {
-  await databases('slow');
-  await run(
-    plant,
-    'slow',
-    rows('a', range(30_000), (i) => Math.imul(i * i + 1, 0x9e3779b1) >> 1),
-  );
-  const began = performance.now();
-  await sql(plant, 'create pipe slow from database slow to centre rate 16');
-  const { bytes } = await untilPipe(plant, 'slow', { rows: 30_000, status: 'running' });
-  expect(bytes).toBeGreaterThan(100_000);
-  expect(bytes).toBeLessThan(16 * 1024 * ((performance.now() - began) / 1000 + 2));
-});
-
 test('a running pipe has defined the supertables without tables, and follows their renames', async () => {
   for (const server of [plant, centre]) {
     await sql(server, 'create database childless');
@@ -686,35 +503,6 @@ test('a running pipe has defined the supertables without tables, and follows the
 });
 
 test('no token is logged', async () => {
-  expect(await plant.finalLog()).not.toContain(token.slice(0, -4));
-});
-
-test('a target with quorum 1 loses no copied row with its leader, and the pipe finds another dnode', async () => {
-  const { dnodes, first } = await clusterOf(3, { numOfMnodes: 3 });
-  await until(
-    async () =>
-      (await sql(first, 'show mnodes')).filter(([, , role]) => role === 'slave').length === 2,
-  );
-  const source = await startTaosd(
-    targets(`centre ${dnodes.map(({ rest }) => rest).join()} token=${await pipeToken(first)}`),
-  );
-  onTestFinished(() => source.dispose());
-  await sql(first, 'create database d replica 3 quorum 1');
-  await sql(source, 'create database d');
-  await run(
-    source,
-    'd',
-    `create table m ${METERS}`,
-    rows('a', [0]),
-    'create pipe p from database d to centre',
-  );
-  await has(first, 'select count(*) from d.m', [[1]]);
-  for (const [round, dnode] of dnodes.entries()) {
-    for (const i of range(20)) {
-      await run(source, 'd', rows('a', range(100, 1 + (round * 20 + i) * 100)));
-      if (i === 10) await dnode.stop('SIGKILL');
-    }
-    await has(dnodes[(round + 1) % 3], 'select count(*) from d.m', [[2001 + round * 2000]]);
-    await dnode.start();
-  }
+  await plant.stop();
+  expect(plant.log.text).not.toContain(token.slice(0, -4));
 });

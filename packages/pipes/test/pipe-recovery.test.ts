@@ -1,45 +1,22 @@
 /** Mistakes and recoveries at either end of a pipe. Each test has its own databases. */
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { until, refusal, sql } from '@tdnode/testkit';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { startTaosd, type Taosd } from '../harness.ts';
-import { Cable, objectsOf, pipeToken, untilPipe } from './pipe-harness.ts';
+import { copyFiles, startCluster, type LocalDnode } from '@tdnode/testcluster';
+import { objectsOf, refusal, sql, until } from '@tdnode/testkit';
+import { describe, expect, test } from 'vitest';
+import { DAY, T } from './meters.ts';
+import { startPair } from './pair.ts';
+import { untilPipe } from './pipe-harness.ts';
 
-const DAY = 86_400_000;
-const T = Math.floor(Date.now() / DAY - 1) * DAY;
 const OLD = T - 300 * DAY;
 const METERS = 'create table m (ts timestamp, v int, w int) tags (site int)';
 const NORTH = "tag plant 'n'";
 
-const folder = mkdtempSync(`${tmpdir()}/tdnode-pipe-recovery-`);
-let plant: Taosd;
-let centre: Taosd;
-let cable: Cable;
-let target: string;
-
-beforeAll(async () => {
-  const backups = () => ({ backupTarget: `file://${mkdtempSync(`${folder}/backups-`)}` });
-  centre = await startTaosd(backups());
-  cable = await Cable.open(centre);
-  const token = await pipeToken(centre);
-  target = `centre ${centre.rest} token=${token}`;
-  plant = await startTaosd({
-    ...backups(),
-    pipeCheckInterval: 0,
-    pipeTarget: `${target}\npipeTarget weak http://127.0.0.1:${cable.port} token=${token}`,
-  });
-});
-
-afterAll(async () => {
-  cable.close();
-  await Promise.all([plant.dispose(), centre.dispose()]);
-  rmSync(folder, { recursive: true });
+const { plant, centre, clock, token, cable } = await startPair({
+  settings: { pipeCheckInterval: 0 },
 });
 
 /** Runs statements in a database, and returns the rows of the last. */
 const sessionOf =
-  (server: Taosd, db: string) =>
+  (server: LocalDnode, db: string) =>
   async (...statements: string[]) => {
     let result;
     for (const text of statements) {
@@ -443,25 +420,28 @@ describe.concurrent('a pipe', () => {
 });
 
 test('an older data folder repeats no delete and confuses no table, and the background check finds changes', async () => {
-  const source = await startTaosd({ pipeTarget: target, pipeCheckInterval: 1 });
-  onTestFinished(() => source.dispose());
+  const settings = { pipeTarget: `centre ${centre.rest} token=${token}`, pipeCheckInterval: 1 };
+  const cluster = await startCluster({ settings, clock });
+  const source = cluster.first;
   const { here, there, settles, degraded, repair, column } = await begin('older', 'with deletes', {
     source,
   });
-  const restartAfter = async (from: string, to: string) => {
-    await source.stop();
-    rmSync(to, { recursive: true, force: true });
-    cpSync(from, to, { recursive: true });
+  const start = async () => {
     await source.start();
+    await cluster.untilReady(source);
   };
   await here('pause pipe older', `delete from a where ts > ${T}`);
-  await restartAfter(source.dataDir, `${folder}/older`);
+  await source.stop();
+  const older = copyFiles(source.fs);
+  await start();
   await here(
     'resume pipe older',
     `insert into a values (${T + 2}, 3, 0) x using m tags (2) values (${T}, 4, 0)`,
   );
   await settles('equal');
-  await restartAfter(`${folder}/older`, source.dataDir);
+  await source.stop();
+  source.fs = older;
+  await start();
   await here(`insert into y using m tags (3) values (${T}, 5, 0)`, 'resume pipe older');
   await degraded('the source was restored');
   expect(await column('tbname, v from m order by v')).toEqual([

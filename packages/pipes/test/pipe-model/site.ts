@@ -1,6 +1,6 @@
 /** The model of one database, at a plant or at the centre. A copy has the `id` of its original. */
 import { MS_PER_DAY } from '@tdnode/common';
-import type { Server } from '../../harness.ts';
+import type { ServerClient } from '@tdnode/testkit';
 
 /** A value that depends on how far the pipe had got. The next quiet point reads it. */
 export const UNKNOWN = 'unknown';
@@ -76,7 +76,7 @@ export function twinOf<T extends Named>(all: readonly T[], { id }: Named): T | u
 }
 
 export interface SiteOptions {
-  readonly server: Server;
+  readonly server: ServerClient;
   readonly db: string;
   readonly update: number;
   readonly keep: number;
