@@ -232,6 +232,7 @@ test('a connection with too many requests waiting is closed', async () => {
     },
   };
   const busy = new RestServer({ ...options, service: held });
+  await busy.loadFramework(async () => {}); // or the first request would still wait for that
   const socket = net.connect(await busy.listen(), '127.0.0.1');
   socket.on('error', () => {}); // the server may reset it
   const closed = new Promise((resolve) => socket.on('close', resolve));

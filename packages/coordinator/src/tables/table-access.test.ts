@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError, nextTime } from '@tdnode/common';
+import { ErrorCode, TaosError, nextTime, systemClock } from '@tdnode/common';
 import { Level, decodeChanges } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TableAccess } from './table-access.ts';
@@ -21,7 +21,12 @@ async function open({ errors = {}, moved = tableIn(4, 10), privilege = 'super' }
     if (vgId in errors) throw errors[vgId];
     records.push([vgId, decodeChanges(payload).map(({ uid }) => uid)]);
   };
-  const environment = { mnode, vnodes: { write }, featureLevel: () => Level.pipes };
+  const environment = {
+    mnode,
+    vnodes: { write },
+    clock: systemClock,
+    featureLevel: () => Level.pipes,
+  };
   const audit = { record: (text: string) => audited.push(text) };
   const access = await TableAccess.open('d', { user: 'u', clientAddress: 'h' }, environment, audit);
   return { access, records, audited };

@@ -19,8 +19,8 @@ test.each<[string, Gap[], number]>([
   const meter = new StallMeter(clock, () => usedMs);
   let share = meter.read();
   for (const [ms, cpuMs] of gaps) {
-    clock.advance(ms);
     usedMs += cpuMs;
+    clock.advance(ms);
     share = meter.read();
   }
   meter.close();

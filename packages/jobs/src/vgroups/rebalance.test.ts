@@ -1,3 +1,4 @@
+import { systemClock } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { splitAutomatically } from './rebalance.ts';
 
@@ -5,7 +6,7 @@ import { splitAutomatically } from './rebalance.ts';
 function startWaitingSplit() {
   const dbs = new Map([['d', { name: 'd', vgroups: [{ vgId: 2, move: {} }] }]]);
   const splits = { during: (_db, work) => work() };
-  const context = { sdb: { state: { dbs } }, cluster: { planner: { splits } } };
+  const context = { sdb: { state: { dbs } }, cluster: { planner: { splits } }, clock: systemClock };
   const killing = new AbortController();
   const result = splitAutomatically(context, { signal: killing.signal }, 'd');
   return { dbs, killing, result };

@@ -1,4 +1,4 @@
-import { ErrorCode } from '@tdnode/common';
+import { ErrorCode, systemClock } from '@tdnode/common';
 import { Level, NetworkError } from '@tdnode/contracts';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Context } from '../context.ts';
@@ -15,6 +15,7 @@ function contextWith(...codes: string[]): Context {
   const parts = {
     sdb: { state: { dnodes, featureLevel: Level.renames } },
     dnode: { id: 1 },
+    clock: systemClock,
     caches: () => ({ invalidate }),
   };
   return parts as unknown as Context;

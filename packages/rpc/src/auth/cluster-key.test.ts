@@ -1,5 +1,8 @@
+import { useRealHashes } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { deriveClusterKeys } from './cluster-key.ts';
+
+useRealHashes();
 
 test('equal secrets give equal keys, which differ per protocol', () => {
   const keys = deriveClusterKeys('tdnode');

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { readConfigFile } from '../config/config-file.ts';
 import { chooseDataDirs, type DataDirs } from './data-dir.ts';
-import { diskOptions, openDisks } from './data-disks.ts';
+import { markAtJoin, openDisks } from './data-disks.ts';
 
 const IDENTITY = 'a/dnode/dnodeCfg.json';
 const OWNER = 'b/dnode/owner.json';
@@ -120,7 +120,7 @@ test('a dnode that has not joined yet can restart with its disks', () => {
 
 test('a disk that cannot be marked at the join stops the dnode', () => {
   const errors: string[] = [];
-  diskOptions([`${root}/b`], ({ message }) => errors.push(message)).onJoined(SELF);
+  markAtJoin([`${root}/b`], SELF, ({ message }) => errors.push(message));
   expect(errors).toEqual([expect.stringContaining(`${root}/${OWNER} cannot be written`)]);
 });
 

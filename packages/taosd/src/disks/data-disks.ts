@@ -41,8 +41,23 @@ export function lockDisks(dirs: DataDirs): DataDisks {
   return lockAll({ ...dirs, secondary });
 }
 
-/** Writes the owner of a secondary folder, unless it has one. */
-export function markDisk(folder: string, identity: DnodeIdentity): void {
+/**
+ * A new dnode marks its secondary folders when it joins. If that fails it must stop, through `onLost`:
+ * unmarked vnodes block the next start.
+ */
+export function markAtJoin(
+  secondaryDirs: readonly string[],
+  identity: DnodeIdentity,
+  onLost: (error: Error) => void,
+): void {
+  try {
+    for (const folder of secondaryDirs) markDisk(folder, identity);
+  } catch (error) {
+    onLost(error as Error);
+  }
+}
+
+function markDisk(folder: string, identity: DnodeIdentity): void {
   if (readContents(folder).owner === undefined) writeOwner(folder, identity);
 }
 

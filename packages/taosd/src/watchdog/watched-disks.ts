@@ -16,7 +16,7 @@ import {
 } from '@tdnode/common';
 import { mountPointOf, type DnodeIdentity } from '@tdnode/dnode';
 import type { Disks } from '@tdnode/server';
-import { markDisk } from '../disks/data-disks.ts';
+import { markAtJoin } from '../disks/data-disks.ts';
 
 /** The `workerData` of the watchdog thread. */
 export interface WatchdogData {
@@ -79,13 +79,8 @@ export class WatchedDisks implements Disks {
     this.#thread.unref();
   }
 
-  /** Marks the secondary folders. If that fails the server must stop: unmarked vnodes block the next start. */
   onJoined(identity: DnodeIdentity): void {
-    try {
-      for (const folder of this.secondaryDirs) markDisk(folder, identity);
-    } catch (error) {
-      this.#onLost(error as Error);
-    }
+    markAtJoin(this.secondaryDirs, identity, this.#onLost);
   }
 
   async isHealthy(): Promise<void> {

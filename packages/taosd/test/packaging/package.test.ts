@@ -71,7 +71,9 @@ beforeAll(async () => {
   commit = (await git('rev-parse', 'HEAD')).slice(0, 8);
   if (isFull) await installInto(fromGit, `git+file://${repository}`);
   // `npm pack` builds with this checkout's tools and compiled packages. image.test.ts has a build from nothing.
-  const compiled = readdirSync(path.join(root, 'packages')).map((name) => `packages/${name}/dist`);
+  const compiled = readdirSync(path.join(root, 'packages'), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => `packages/${name}/dist`);
   await run(root, 'cp', '-a', '--parents', 'node_modules', ...compiled, repository);
   await run(repository, 'npm', 'pack', '--pack-destination', dir);
   await run(dir, 'npm', 'install', '--no-audit', '-g', '--prefix', global, tarball);

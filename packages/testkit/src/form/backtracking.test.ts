@@ -15,6 +15,7 @@ import {
 import { analyse, type Literal } from 'scslre';
 import { expect, test } from 'vitest';
 import { parseAst } from 'vitest/node';
+import { LAYERS } from './layers.ts';
 
 const packages = path.resolve(import.meta.dirname, '../../..');
 const NOT_PRODUCT = /^(?:sim|testkit)\/|\.(?:test|bench)\.|\/(?:testing|fixtures)\//u;
@@ -128,7 +129,7 @@ function findingsOf(file: string, text: string): string[] {
 }
 
 test('every regular expression takes linear time', () => {
-  const files = readdirSync(packages)
+  const files = Object.keys(LAYERS)
     .flatMap((name) =>
       readdirSync(`${packages}/${name}/src`, { recursive: true, encoding: 'utf8' }).map(
         (file) => `${name}/src/${file}`,

@@ -18,7 +18,7 @@ function read(...names: readonly string[]): string {
 }
 
 const files = readdirSync(path.join(root, 'packages'), { recursive: true, encoding: 'utf8' })
-  .filter((name) => /^[a-z]+\/src\/.*\.ts$/u.test(name) && !name.endsWith('.test.ts'))
+  .filter((name) => /^[a-z-]+\/src\/.*\.ts$/u.test(name) && !name.endsWith('.test.ts'))
   .map((name) => ({ name, text: read('packages', name) }));
 const sources = files.map(({ text }) => text);
 const scripts = ['taosd.sh', 'cluster.sh', 'install.sh'].map((name) => read('scripts', name));
