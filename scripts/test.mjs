@@ -49,7 +49,7 @@ steps.push({
     '--reporter=json',
     `--outputFile.json=${REPORT}`,
   ],
-  env: { TDNODE_FULL: isFull ? '1' : '' },
+  env: { TDNODE_WHOLE_RUN: '1', TDNODE_FULL: isFull ? '1' : '' },
 });
 
 /** Prints the slowest files and the skipped tests from the report, and returns their counts. */
