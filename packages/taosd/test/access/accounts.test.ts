@@ -3,8 +3,8 @@ import { ErrorCode } from '@tdnode/common';
 import { until, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startTaosd, type Taosd } from '../harness.ts';
-import { HttpStream } from '../http-stream.ts';
-import { SocketClient } from '../websocket-client.ts';
+import { HttpStream } from '../../../http/test/http-stream.ts';
+import { SocketClient } from '../../../websocket/test/websocket-client.ts';
 
 const ENDLESS = 'select count(*) from d.t a, d.t b, d.t c where a.v + b.v + c.v < 0';
 /** What a query is charged for its merge thread. */

@@ -9,7 +9,7 @@ import { WebSocket } from 'ws';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 import { runTool } from '../run-tool.ts';
-import { SocketClient } from '../websocket-client.ts';
+import { SocketClient } from '../../../websocket/test/websocket-client.ts';
 
 const GUEST = `Basic ${btoa('guest:secret')}`;
 

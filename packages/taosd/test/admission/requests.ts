@@ -8,9 +8,9 @@ import { Client } from 'pg';
 import { expect } from 'vitest';
 import type { Server } from '../harness.ts';
 import { runCopy } from '../../../postgres/test/copy.ts';
-import { ProtocolClient, type Reply } from '../protocol-client.ts';
-import { TmqClient } from '../tmq-client.ts';
-import { SocketClient, bindMessage } from '../websocket-client.ts';
+import { ProtocolClient, type Reply } from '../../../protocols/test/protocol-client.ts';
+import { TmqClient } from '../../../websocket/test/tmq-client.ts';
+import { SocketClient, bindMessage } from '../../../websocket/test/websocket-client.ts';
 
 /** Their passwords are their names. */
 export const USERS = ['ann', 'bob'];

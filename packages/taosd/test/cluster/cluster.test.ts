@@ -5,7 +5,7 @@
 import { until, endPoint, sql } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
-import { readAreas, readDisputed, replay } from '../corpus.ts';
+import { readAreas, readDisputed, replay } from '../../../coordinator/test/corpus.ts';
 import { waitForLog } from '../logs.ts';
 
 const DROPPED_STATUS = 78;

@@ -8,7 +8,7 @@ import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { CHROMIUM, HOSTILE, ask, confirm, logIn, useBrowser } from './console-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
-import { TmqClient } from '../tmq-client.ts';
+import { TmqClient } from '../../../websocket/test/tmq-client.ts';
 
 const BROWSER_ZONE = 'Asia/Shanghai';
 const folder = mkdtempSync(join(tmpdir(), 'console-operations-'));

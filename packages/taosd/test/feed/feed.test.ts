@@ -6,8 +6,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { MeterLoad, createMeters } from '../meter-load.ts';
-import { SteadyConsumer } from '../steady-consumer.ts';
-import { TmqClient, type TmqRow } from '../tmq-client.ts';
+import { SteadyConsumer } from '../../../websocket/test/steady-consumer.ts';
+import { TmqClient, type TmqRow } from '../../../websocket/test/tmq-client.ts';
 
 async function consumerOn(dnode: Taosd, group = 'g', topic = 't'): Promise<TmqClient> {
   const client = await TmqClient.subscribe(dnode, { group, topics: [topic] });

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { startTool, type RunningTool } from '../run-tool.ts';
 import { ShellUser } from '../shell-harness.ts';
-import { SocketClient } from '../websocket-client.ts';
+import { SocketClient } from '../../../websocket/test/websocket-client.ts';
 
 let taosd: Taosd;
 let user: ShellUser;

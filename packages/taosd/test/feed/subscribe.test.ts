@@ -3,7 +3,12 @@ import { createInterface } from 'node:readline';
 import { until, sql } from '@tdnode/testkit';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from '../harness.ts';
-import { HttpStream, StreamRefusal, requestStream, type StreamOptions } from '../http-stream.ts';
+import {
+  HttpStream,
+  StreamRefusal,
+  requestStream,
+  type StreamOptions,
+} from '../../../http/test/http-stream.ts';
 
 const T0 = Date.now();
 let taosd: Taosd;

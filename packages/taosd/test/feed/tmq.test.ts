@@ -9,7 +9,7 @@ import {
   type TmqRow,
   type TmqSubscription,
   type TmqValue,
-} from '../tmq-client.ts';
+} from '../../../websocket/test/tmq-client.ts';
 
 const taosd = await startTaosd({ httpWorkers: 2, minTablesPerVnode: 10, maxVgroupsPerDb: 4 });
 const clients: TmqClient[] = [];

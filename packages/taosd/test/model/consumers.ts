@@ -2,7 +2,7 @@
 import { until, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import type { Taosd } from '../harness.ts';
-import { SteadyConsumer } from '../steady-consumer.ts';
+import { SteadyConsumer } from '../../../websocket/test/steady-consumer.ts';
 import type { Client } from './client.ts';
 import type { Database, Model, Write } from './model.ts';
 

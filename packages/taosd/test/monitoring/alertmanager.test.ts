@@ -8,7 +8,7 @@ import { reservePorts } from '@tdnode/launch';
 import { until, sql, skipUnless } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { isResponding, startTaosd } from '../harness.ts';
-import { MockWebhook, targetLines } from './mock-webhook.ts';
+import { MockWebhook, targetLines } from '../../../alerts/test/mock-webhook.ts';
 
 const PROGRAM = 'prometheus-alertmanager';
 const hasAlertmanager = spawnSync(PROGRAM, ['--version']).status === 0;

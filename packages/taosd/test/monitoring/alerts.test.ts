@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { TestCluster } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
-import { MockWebhook, targetLines } from './mock-webhook.ts';
+import { MockWebhook, targetLines } from '../../../alerts/test/mock-webhook.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 

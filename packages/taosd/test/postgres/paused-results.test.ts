@@ -7,7 +7,7 @@ import { Client, Query, type QueryConfig } from 'pg';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
-import { SocketClient } from '../websocket-client.ts';
+import { SocketClient } from '../../../websocket/test/websocket-client.ts';
 
 const ROWS = 30_000;
 /** 30 MB, which is more than sockets buffer. */

@@ -8,7 +8,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Server } from '../harness.ts';
 import { WireClient } from '../../../postgres/test/wire-client.ts';
-import { ProtocolClient, type Reply } from '../protocol-client.ts';
+import { ProtocolClient, type Reply } from '../../../protocols/test/protocol-client.ts';
 import { Mosquitto, hasMosquitto } from '../transfers/mosquitto.ts';
 
 const SEED = Number(process.env['TDNODE_SEED'] ?? 1);

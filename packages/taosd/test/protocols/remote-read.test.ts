@@ -2,7 +2,7 @@
 import { until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
-import { ProtocolClient, STALE } from '../protocol-client.ts';
+import { ProtocolClient, STALE } from '../../../protocols/test/protocol-client.ts';
 
 const MS = 1_700_000_000_000;
 /** The same tag id is `job` in some metrics, and `host` or `disk` in others. */

@@ -11,8 +11,8 @@ import { until, sql, skipUnless } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
 import { isResponding } from '../harness.ts';
-import { HttpStream } from '../http-stream.ts';
-import { SocketClient } from '../websocket-client.ts';
+import { HttpStream } from '../../../http/test/http-stream.ts';
+import { SocketClient } from '../../../websocket/test/websocket-client.ts';
 import { PROXIES, isInstalled, startProxy, type ReverseProxy } from './proxy.ts';
 
 const MAX_BODY_BYTES = 8 * 1024 * 1024;

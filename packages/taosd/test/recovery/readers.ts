@@ -2,7 +2,7 @@
 import { until, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import type { Taosd } from '../harness.ts';
-import { HttpStream, StreamRefusal } from '../http-stream.ts';
+import { HttpStream, StreamRefusal } from '../../../http/test/http-stream.ts';
 import type { Table } from './history.ts';
 
 const ROWS_LOST = 4098;

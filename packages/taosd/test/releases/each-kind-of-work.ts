@@ -7,9 +7,9 @@ import { until, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { expectEqualReplicas } from '../check-replicas.ts';
 import type { Taosd } from '../harness.ts';
-import { HttpStream } from '../http-stream.ts';
+import { HttpStream } from '../../../http/test/http-stream.ts';
 import { contentsOf } from '../meter-load.ts';
-import { TmqClient } from '../tmq-client.ts';
+import { TmqClient } from '../../../websocket/test/tmq-client.ts';
 
 const TABLES = 12;
 const START = Math.floor(Date.now() / 60_000) * 60_000 - 3_600_000;

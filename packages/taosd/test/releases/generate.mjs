@@ -18,8 +18,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { TaosdProcess, configText } from '@tdnode/launch';
-import { HttpStream } from '../http-stream.ts';
-import { TmqClient } from '../tmq-client.ts';
+import { HttpStream } from '../../../http/test/http-stream.ts';
+import { TmqClient } from '../../../websocket/test/tmq-client.ts';
 import {
   BACKUP_KEY,
   CONSUMED_ROWS,

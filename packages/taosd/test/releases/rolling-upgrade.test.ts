@@ -19,7 +19,7 @@ import { waitForLog } from '../logs.ts';
 import { MeterLoad, createMeters } from '../meter-load.ts';
 import { upgradeLateEnd } from './mixed-pipes.ts';
 import { rollingRestart } from './rolling-restart.ts';
-import { SteadyConsumer } from '../steady-consumer.ts';
+import { SteadyConsumer } from '../../../websocket/test/steady-consumer.ts';
 import { pipeToken } from '../../../pipes/test/pipe-harness.ts';
 
 /** The newest is first, and is the only one without `isFull`. */

@@ -28,9 +28,9 @@ import { Client } from 'pg';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
-import { HttpStream } from '../http-stream.ts';
+import { HttpStream } from '../../../http/test/http-stream.ts';
 import { runTool } from '../run-tool.ts';
-import { TmqClient } from '../tmq-client.ts';
+import { TmqClient } from '../../../websocket/test/tmq-client.ts';
 import { hasMosquitto, newMosquitto, type Mosquitto } from '../transfers/mosquitto.ts';
 
 const RELEASES = import.meta.dirname;

@@ -8,14 +8,14 @@ import { SqlType, isStringType, sqlTypes, ticksPerSecond } from '@tdnode/common'
 import { isFull } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ProtocolClient } from '../protocol-client.ts';
+import { ProtocolClient } from '../../../protocols/test/protocol-client.ts';
 import { creationOf, readTags, tagWritePaths, tagReadPaths } from './tags.ts';
 import { anyColumn, anyValue, definitionOf, fits, stored } from './values.ts';
 import { writePaths } from './write-paths.ts';
 import { readTyped, readPaths } from './read-paths.ts';
 import { taosd } from '../shared-server.ts';
 import { ShellUser } from '../shell-harness.ts';
-import { SocketClient } from '../websocket-client.ts';
+import { SocketClient } from '../../../websocket/test/websocket-client.ts';
 
 const [FIRST_SEED, SEEDS] = (process.env['TDNODE_ROUND_TRIP_SEEDS'] ?? (isFull ? '1,3' : '1,1'))
   .split(',')

@@ -8,7 +8,7 @@ import { SqlType, f64Vector, stringText, varbinaryText, vectorValue } from '@tdn
 import { printLiteral } from '@tdnode/sql';
 import { expect } from 'vitest';
 import { runTool } from '../run-tool.ts';
-import { bindMessage } from '../websocket-client.ts';
+import { bindMessage } from '../../../websocket/test/websocket-client.ts';
 import { bytesOf } from './values.ts';
 import type { Bench } from './write-paths.ts';
 

@@ -17,9 +17,13 @@ import {
 } from '@tdnode/common';
 import { printLiteral } from '@tdnode/sql';
 import type { Server } from '../harness.ts';
-import type { ProtocolClient } from '../protocol-client.ts';
+import type { ProtocolClient } from '../../../protocols/test/protocol-client.ts';
 import type { ShellUser } from '../shell-harness.ts';
-import { bindMessage, type Bound, type SocketClient } from '../websocket-client.ts';
+import {
+  bindMessage,
+  type Bound,
+  type SocketClient,
+} from '../../../websocket/test/websocket-client.ts';
 import { bytesOf, type Column, type Row, type Value } from './values.ts';
 
 /** The server, its clients, and the database of one run with its current columns. */

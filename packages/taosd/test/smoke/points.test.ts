@@ -3,8 +3,8 @@ import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startTaosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
-import { ProtocolClient, STALE } from '../protocol-client.ts';
-import { SocketClient, bindMessage } from '../websocket-client.ts';
+import { ProtocolClient, STALE } from '../../../protocols/test/protocol-client.ts';
+import { SocketClient, bindMessage } from '../../../websocket/test/websocket-client.ts';
 
 const T = 1_700_000_040;
 const MS = T * 1000;

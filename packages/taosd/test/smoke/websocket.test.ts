@@ -2,7 +2,7 @@
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { taosd } from '../shared-server.ts';
-import { SocketClient, bindMessage } from '../websocket-client.ts';
+import { SocketClient, bindMessage } from '../../../websocket/test/websocket-client.ts';
 
 let client: SocketClient;
 beforeAll(async () => {

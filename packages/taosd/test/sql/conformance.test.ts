@@ -4,7 +4,7 @@
  */
 import { sql, isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { readAreas, readDisputed, replay } from '../corpus.ts';
+import { readAreas, readDisputed, replay } from '../../../coordinator/test/corpus.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 
 /** Their results name or count vgroups, so they depend on the placement settings. */

@@ -8,7 +8,7 @@ import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { runTool } from '../run-tool.ts';
 import { ShellUser } from '../shell-harness.ts';
-import { SocketClient } from '../websocket-client.ts';
+import { SocketClient } from '../../../websocket/test/websocket-client.ts';
 
 const TABLES = 40;
 const T = 1_700_000_000_000;

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { runTool, startTool } from '../run-tool.ts';
-import { SocketClient } from '../websocket-client.ts';
+import { SocketClient } from '../../../websocket/test/websocket-client.ts';
 
 const T = 1_700_000_000_000;
 const ROOT = 'root:taosdata';

@@ -3,8 +3,8 @@ import { SqlType } from '@tdnode/common';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTaosd } from '../harness.ts';
-import { ProtocolClient } from '../protocol-client.ts';
-import { SocketClient, bindMessage } from '../websocket-client.ts';
+import { ProtocolClient } from '../../../protocols/test/protocol-client.ts';
+import { SocketClient, bindMessage } from '../../../websocket/test/websocket-client.ts';
 
 const T = 1_700_000_040_000;
 const TAGS = [

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
-import { readAreas, replay } from '../corpus.ts';
+import { readAreas, replay } from '../../../coordinator/test/corpus.ts';
 import { startTaosd } from '../harness.ts';
 
 const file = path.resolve(

@@ -6,9 +6,9 @@ import { SqlType } from '@tdnode/common';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startTaosd, type Taosd } from '../harness.ts';
-import { ProtocolClient } from '../protocol-client.ts';
+import { ProtocolClient } from '../../../protocols/test/protocol-client.ts';
 import { runTool } from '../run-tool.ts';
-import { SocketClient, bindMessage } from '../websocket-client.ts';
+import { SocketClient, bindMessage } from '../../../websocket/test/websocket-client.ts';
 
 const SMALL_VGROUPS = { minTablesPerVnode: 1, tableIncStepPerVnode: 1, maxVgroupsPerDb: 2 };
 const COMMENTS = [

@@ -1,8 +1,8 @@
 /** A client of the protocols on the REST port, with just enough protobuf for Prometheus. */
+import type { ServerClient } from '@tdnode/testkit';
 import { PbfReader, PbfWriter } from 'pbf';
 import { compressSync, uncompressSync } from 'snappy';
 import { expect } from 'vitest';
-import type { Server } from './harness.ts';
 
 /** A sample's value that stands for Prometheus' staleness marker. */
 export const STALE = 'stale';
@@ -93,11 +93,11 @@ function fieldsOf(bytes: Uint8Array, wanted: number): Buffer[] {
 
 /** Talks to one server as one user. */
 export class ProtocolClient {
-  readonly #taosd: Server;
+  readonly #server: ServerClient;
   readonly #authorization: string;
 
-  constructor(taosd: Server, login = 'root:taosdata') {
-    this.#taosd = taosd;
+  constructor(server: ServerClient, login = 'root:taosdata') {
+    this.#server = server;
     this.#authorization = `Basic ${btoa(login)}`;
   }
 
@@ -107,7 +107,7 @@ export class ProtocolClient {
       body: Buffer.from(body),
       headers: { authorization: this.#authorization, ...headers },
     };
-    const response = await fetch(this.#taosd.rest + path, init);
+    const response = await fetch(this.#server.rest + path, init);
     const bytes = Buffer.from(await response.arrayBuffer());
     return { status: response.status, headers: response.headers, bytes, text: bytes.toString() };
   }

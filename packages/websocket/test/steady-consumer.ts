@@ -3,8 +3,7 @@
  * delivered.
  */
 import { ErrorCode } from '@tdnode/common';
-import { pause } from '@tdnode/testkit';
-import type { Taosd } from './harness.ts';
+import { pause, type ServerClient } from '@tdnode/testkit';
 import { TmqClient, TmqError, type TmqRow } from './tmq-client.ts';
 
 /** It runs from its construction until `stop`. */
@@ -17,7 +16,11 @@ export class SteadyConsumer {
   #client: TmqClient | undefined;
   #isStopping = false;
 
-  constructor(dnodes: readonly Taosd[], topic: string, onRows: (rows: readonly TmqRow[]) => void) {
+  constructor(
+    dnodes: readonly ServerClient[],
+    topic: string,
+    onRows: (rows: readonly TmqRow[]) => void,
+  ) {
     this.#running = this.#run(dnodes, topic, onRows);
   }
 
@@ -28,7 +31,7 @@ export class SteadyConsumer {
   }
 
   async #run(
-    dnodes: readonly Taosd[],
+    dnodes: readonly ServerClient[],
     topic: string,
     onRows: (rows: readonly TmqRow[]) => void,
   ): Promise<void> {

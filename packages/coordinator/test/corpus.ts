@@ -5,8 +5,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { pause } from '@tdnode/testkit';
-import type { Taosd } from './harness.ts';
+import { pause, type ServerClient } from '@tdnode/testkit';
 
 const folder = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../conformance');
 
@@ -76,23 +75,23 @@ export interface AreaResult {
 const TIME_DEPENDENT = 'insert-time-0082';
 const PERSIST_EVERY = 40;
 
-export interface ReplayOptions {
+export interface ReplayOptions<Server> {
   /** Runs after every `PERSIST_EVERY` statements, so that results come from files. */
-  readonly persist?: (taosd: Taosd) => Promise<void>;
+  readonly persist?: (server: Server) => Promise<void>;
   /**
-   * Other dnodes of the cluster. Statements go round-robin to `taosd` and these; `use` goes to all.
+   * Other dnodes of the cluster. Statements go round-robin to `server` and these; `use` goes to all.
    */
-  readonly others?: readonly Taosd[];
+  readonly others?: readonly Server[];
 }
 
 /**
  * Replays one area. Statements that hit a known bug of the recorded server are sent but not
  * counted.
  */
-export async function replay(
-  taosd: Taosd,
+export async function replay<Server extends ServerClient>(
+  server: Server,
   area: Area,
-  options: ReplayOptions = {},
+  options: ReplayOptions<Server> = {},
 ): Promise<AreaResult> {
   const passed = new Set<string>();
   const failed = new Map<string, string>();
@@ -100,13 +99,13 @@ export async function replay(
   let lastUse: string | undefined;
   let sent = 0;
   let turn = 0;
-  const dnodes = [taosd, ...(options.others ?? [])];
+  const dnodes = [server, ...(options.others ?? [])];
   const disputed = readDisputed();
   for (const statement of area.statements) {
     if (disputed.get(statement.id)?.startsWith(FEATURE) === true) continue;
     if (options.persist !== undefined && ++sent % PERSIST_EVERY === 0) {
-      await options.persist(taosd);
-      if (lastUse !== undefined) await taosd.sql(lastUse);
+      await options.persist(server);
+      if (lastUse !== undefined) await server.sql(lastUse);
     }
     if (statement.pause !== undefined) await pause(statement.pause);
     const target = dnodes[turn++ % dnodes.length]!;
