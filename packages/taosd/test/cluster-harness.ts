@@ -1,6 +1,6 @@
 /** Test clusters of real processes on loopback, with one host name and a port per dnode. */
 import { PortTakenError } from '@tdnode/launch';
-import { until, endPoint, sql } from '@tdnode/testkit';
+import { until, endPoint, sql, dnodeState, type DnodeState } from '@tdnode/testkit';
 import { onTestFinished } from 'vitest';
 import { newTaosd, type Settings, type Taosd } from './harness.ts';
 
@@ -59,17 +59,8 @@ export class TestCluster {
   }
 
   /** The dnode as `show dnodes` prints it. */
-  async stateOf(dnode: Taosd): Promise<DnodeState | undefined> {
-    const rows = await sql(this.first, 'show dnodes');
-    const row = rows.find(([, name]) => name === endPoint(dnode));
-    if (row === undefined) return undefined;
-    const [id, , vnodes, , status] = row;
-    return {
-      id: Number(id),
-      vnodes: Number(vnodes),
-      status: String(status),
-      reason: String(row.at(-1)),
-    };
+  stateOf(dnode: Taosd): Promise<DnodeState | undefined> {
+    return dnodeState(this.first, dnode);
   }
 
   async #forget(dnode: Taosd): Promise<void> {
@@ -89,11 +80,4 @@ export async function clusterOf(size: number, settings: Settings = {}): Promise<
   onTestFinished(() => cluster.dispose());
   for (let i = 0; i < size; i++) await cluster.join();
   return cluster;
-}
-
-export interface DnodeState {
-  readonly id: number;
-  readonly vnodes: number;
-  readonly status: string;
-  readonly reason: string;
 }

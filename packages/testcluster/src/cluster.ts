@@ -9,6 +9,8 @@ import {
   type MemoryFileSystem,
   type TestClock,
   type Condition,
+  dnodeState,
+  type DnodeState,
 } from '@tdnode/testkit';
 import { TestRunner, expect, onTestFailed, onTestFinished } from 'vitest';
 import { watchForBugs } from './bug-watch.ts';
@@ -96,6 +98,11 @@ export class LocalCluster {
   /** Resolves once the mnode leader has heard from a dnode that runs, and that dnode knows it. */
   untilReady(dnode: LocalDnode): Promise<void> {
     return until(() => expect(dnode.core.dnode.health().isOnline).toBe(true));
+  }
+
+  /** The dnode as `show dnodes` on the first one prints it. */
+  stateOf(dnode: LocalDnode): Promise<DnodeState | undefined> {
+    return dnodeState(this.first, dnode);
   }
 
   /** Lets `ms` pass, and resolves when the dnodes have done what became due. */

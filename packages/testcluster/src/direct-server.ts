@@ -152,9 +152,9 @@ export function copyFiles(fs: MemoryFileSystem): MemoryFileSystem {
   return fs.crash({ data: 'drop', names: 'drop' });
 }
 
-/** Replaces the files of vnode 2 with those of an earlier copy, and leaves the mnode's as they are. */
-export function putVnodeBack(fs: FileSystem, copy: FileSystem): void {
-  const root = '/data/vnode/vnode2';
+/** Replaces the files of a vnode with those of an earlier copy, and leaves the mnode's as they are. */
+export function putVnodeBack(fs: FileSystem, copy: FileSystem, vgId = 2): void {
+  const root = `/data/vnode/vnode${vgId}`;
   const folders = new Set(['wal', 'meta', 'tsdb', 'removed']);
   const put = (folder: string): void => {
     fs.makeFolder(folder);

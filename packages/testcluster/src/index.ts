@@ -12,3 +12,4 @@ export type { LocalDnode } from './local-dnode.ts';
 export { waitForLog } from './wait-for-log.ts';
 export { ManualRest } from './manual-rest.ts';
 export { SqlScript } from './sql-script.ts';
+export { moment } from './moment.ts';

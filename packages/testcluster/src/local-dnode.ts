@@ -8,7 +8,7 @@ import {
 } from '@tdnode/common';
 import { PortOffset, configText, type Settings } from '@tdnode/launch';
 import { openServer, startupMessage, type Core, type Server } from '@tdnode/server';
-import { MemoryFileSystem, ServerClient } from '@tdnode/testkit';
+import { MemoryFileSystem, ServerClient, until } from '@tdnode/testkit';
 import { ClientSockets } from './client-sockets.ts';
 import { DnodeClock } from './dnode-clock.ts';
 import { localPlatform } from './local-platform.ts';
@@ -100,6 +100,12 @@ export class LocalDnode extends ServerClient {
       throw error;
     }
     void this.#stopWhenTold(this.#run);
+  }
+
+  /** Starts, and resolves once the dnode serves SQL. */
+  async startServing(): Promise<void> {
+    await this.start();
+    await until(async () => (await this.sql('select server_status()')).status === 'succ');
   }
 
   /** Stops as at SIGTERM. Does nothing if the dnode is not running. */

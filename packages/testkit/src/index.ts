@@ -28,3 +28,6 @@ export type { CertificateSettings } from './certificate.ts';
 export { LIMIT_MS, pause, repeatUntil, until, type Condition } from './wait.ts';
 export { AWKWARD_COLUMNS, AWKWARD_ROWS } from './awkward-values.ts';
 export { Dice, type Weighted } from './dice.ts';
+export { expectEqualReplicas } from './check-replicas.ts';
+export { MeterLoad, contentsOf, createMeters } from './meter-load.ts';
+export { dnodeState, type DnodeState } from './dnode-state.ts';

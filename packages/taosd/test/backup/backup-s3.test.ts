@@ -1,11 +1,10 @@
 /** Backups to a real S3 server. */
 import { randomBytes } from 'node:crypto';
-import { until, refusal, sql, skipUnless } from '@tdnode/testkit';
+import { until, refusal, sql, skipUnless, contentsOf, createMeters } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { S3Store } from '../../../backup-store/src/s3-store.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
-import { contentsOf, createMeters } from '../meter-load.ts';
 import { BUCKET, S3Server, credentials, hasWeed } from './s3-server.ts';
 
 let server: S3Server | undefined;

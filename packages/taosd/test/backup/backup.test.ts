@@ -11,12 +11,18 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { until, refusal, sql } from '@tdnode/testkit';
+import {
+  until,
+  refusal,
+  sql,
+  expectEqualReplicas,
+  MeterLoad,
+  contentsOf,
+  createMeters,
+} from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { clusterOf, type TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
-import { MeterLoad, contentsOf, createMeters } from '../meter-load.ts';
 
 const SMALL_VGROUPS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
 const ARCHIVING = { backupWal: 1, backupWalInterval: 1 };

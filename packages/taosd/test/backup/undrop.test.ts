@@ -1,13 +1,18 @@
 /** `undrop`, `purge` and `show dropped` on real processes. */
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { until, refusal, sql } from '@tdnode/testkit';
+import {
+  until,
+  refusal,
+  sql,
+  expectEqualReplicas,
+  contentsOf,
+  createMeters,
+} from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
-import { contentsOf, createMeters } from '../meter-load.ts';
 
 const SMALL_VGROUPS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
 

@@ -1,8 +1,7 @@
 /** A database with default options spreads by itself under sustained writes. */
-import { until, sql } from '@tdnode/testkit';
+import { until, sql, createMeters } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
-import { createMeters } from '../meter-load.ts';
 
 const TABLES = 20;
 const ROWS_PER_TABLE = 100;

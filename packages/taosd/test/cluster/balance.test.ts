@@ -3,9 +3,8 @@
  * dropped dnodes, as well as dnode roles. No statement may fail, no row may be lost or duplicated,
  * and a move must finish whichever dnode is killed during it.
  */
-import { pause, until, sql, isFull } from '@tdnode/testkit';
+import { pause, until, sql, isFull, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';

@@ -7,9 +7,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { pause, until, sql, isFull } from '@tdnode/testkit';
+import { pause, until, sql, isFull, expectEqualReplicas } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import { isResponding, type Taosd } from '../harness.ts';
 

@@ -1,7 +1,6 @@
 /** A write through one dnode is read at once through every other. Each dnode has a concurrent writer. */
-import { sql } from '@tdnode/testkit';
+import { sql, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 

@@ -2,9 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { clusterOf } from '../cluster-harness.ts';
-import { until, sql } from '@tdnode/testkit';
+import { until, sql, expectEqualReplicas } from '@tdnode/testkit';
 
 const T = Date.now();
 

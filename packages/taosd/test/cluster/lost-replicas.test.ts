@@ -4,9 +4,8 @@
  */
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { until, endPoint, sql } from '@tdnode/testkit';
+import { until, endPoint, sql, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';

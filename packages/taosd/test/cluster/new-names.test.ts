@@ -1,8 +1,7 @@
 /** Data folders that start under other endpoints: copies, and the procedures of cluster.md. */
 import { cpSync } from 'node:fs';
-import { until, endPoint, sql } from '@tdnode/testkit';
+import { until, endPoint, sql, expectEqualReplicas } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { clusterOf, type TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 

@@ -3,9 +3,8 @@
  * resumes while clients still write to it. Every write that it acknowledges afterwards must
  * survive, even at quorum 1.
  */
-import { pause, until, sql } from '@tdnode/testkit';
+import { pause, until, sql, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 

@@ -1,10 +1,17 @@
 /** `split vgroup`, `alter database … vgroups` and `balance database` on real processes, under load. */
-import { pause, until, sql, isFull } from '@tdnode/testkit';
+import {
+  pause,
+  until,
+  sql,
+  isFull,
+  expectEqualReplicas,
+  MeterLoad,
+  contentsOf,
+  createMeters,
+} from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { clusterOf } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
-import { MeterLoad, contentsOf, createMeters } from '../meter-load.ts';
 
 async function loadOn(dnodes: readonly Taosd[], tables: number): Promise<MeterLoad> {
   const load = new MeterLoad(dnodes, 'd', tables);

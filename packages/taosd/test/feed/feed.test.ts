@@ -1,11 +1,10 @@
 /** The change feed on real processes, while vgroups move, split, fail over and are restored. */
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until, endPoint, sql, isFull } from '@tdnode/testkit';
+import { until, endPoint, sql, isFull, MeterLoad, createMeters } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
-import { MeterLoad, createMeters } from '../meter-load.ts';
 import { SteadyConsumer } from '../../../websocket/test/steady-consumer.ts';
 import { TmqClient, type TmqRow } from '../../../websocket/test/tmq-client.ts';
 

@@ -5,9 +5,15 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { pause, until, endPoint, sql, type SqlResponse } from '@tdnode/testkit';
+import {
+  pause,
+  until,
+  endPoint,
+  sql,
+  type SqlResponse,
+  expectEqualReplicas,
+} from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { runTool } from '../run-tool.ts';

@@ -7,11 +7,10 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { crc32 } from 'node:zlib';
 import { nodeFileSystem } from '@tdnode/common';
-import { until, sql, type SqlResponse } from '@tdnode/testkit';
+import { until, sql, type SqlResponse, expectEqualReplicas } from '@tdnode/testkit';
 import { vnodeFolder } from '@tdnode/vnode';
 import { visitIntactRecords } from '@tdnode/wal';
 import { expect } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import type { LabHost } from './lab.ts';
 
 /** The number of rows to wait for before a fault, and again after it. */

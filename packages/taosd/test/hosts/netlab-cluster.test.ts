@@ -4,9 +4,8 @@
  */
 import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { until, sql, isFull, skipUnless } from '@tdnode/testkit';
+import { until, sql, isFull, skipUnless, expectEqualReplicas } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { formCluster, isServing } from './failover-load.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { waitForLog } from '../logs.ts';

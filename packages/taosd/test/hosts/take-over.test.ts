@@ -3,9 +3,8 @@
  * `taosd --take-over` runs on the other.
  */
 import path from 'node:path';
-import { until, sql, skipUnless } from '@tdnode/testkit';
+import { until, sql, skipUnless, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { formCluster, isServing, untilInSync } from './failover-load.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { startTool, type ToolResult } from '../run-tool.ts';

@@ -11,9 +11,8 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until, sql, isFull, Dice } from '@tdnode/testkit';
+import { until, sql, isFull, Dice, expectEqualReplicas } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import { Centre } from './centre.ts';
 import { Client, type World } from './client.ts';

@@ -3,12 +3,10 @@
  * clusters of mixed releases.
  */
 import { Level } from '@tdnode/contracts';
-import { until, sql } from '@tdnode/testkit';
+import { until, sql, expectEqualReplicas, contentsOf } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import type { Taosd } from '../harness.ts';
 import { HttpStream } from '../../../http/test/http-stream.ts';
-import { contentsOf } from '../meter-load.ts';
 import { TmqClient } from '../../../websocket/test/tmq-client.ts';
 
 const TABLES = 12;

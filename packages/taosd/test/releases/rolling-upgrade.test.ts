@@ -7,16 +7,24 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { MS_PER_DAY } from '@tdnode/common';
 import { BUILD_LEVEL, Level } from '@tdnode/contracts';
-import { until, endPoint, sql, WITH_POSTGRES, isFull, skipUnless } from '@tdnode/testkit';
+import {
+  until,
+  endPoint,
+  sql,
+  WITH_POSTGRES,
+  isFull,
+  skipUnless,
+  expectEqualReplicas,
+  MeterLoad,
+  createMeters,
+} from '@tdnode/testkit';
 import { Client } from 'pg';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { CHECKOUT, buildRelease, hasCommit, removeReleases } from './build-release.ts';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import { WORK_SETTINGS, doEachKindOfWork } from './each-kind-of-work.ts';
 import type { Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
-import { MeterLoad, createMeters } from '../meter-load.ts';
 import { upgradeLateEnd } from './mixed-pipes.ts';
 import { rollingRestart } from './rolling-restart.ts';
 import { SteadyConsumer } from '../../../websocket/test/steady-consumer.ts';

@@ -2,9 +2,8 @@
  * Engine threads that die under load, on a single dnode and on one of three. The dnode must recover
  * by itself, keep every acknowledged row exactly once, and log the cause.
  */
-import { until, sql } from '@tdnode/testkit';
+import { until, sql, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import { startTaosd, type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';

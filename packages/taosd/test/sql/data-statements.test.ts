@@ -1,9 +1,8 @@
 /** `insert … select`, delete by tag, renames, `flush database` and `compact` in a cluster with three replicas, through every kind of client. */
 import { readdirSync, statSync } from 'node:fs';
 import { seededRandom } from '@tdnode/common';
-import { until, sql, type SqlResponse } from '@tdnode/testkit';
+import { until, sql, type SqlResponse, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { runTool } from '../run-tool.ts';

@@ -4,9 +4,8 @@
  */
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { until, sql } from '@tdnode/testkit';
+import { until, sql, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { expectEqualReplicas } from '../check-replicas.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';

@@ -7,9 +7,8 @@
  * through every fault in every role, and limits the time to recover. TDNODE_MODEL_SEED fixes the
  * choices, not their timing. TDNODE_MODEL_STEPS keeps only the steps whose names contain it.
  */
-import { Dice } from '@tdnode/testkit';
+import { Dice, expectEqualReplicas } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { expectEqualReplicas } from '../../check-replicas.ts';
 import { DISK_STATES, faultyTaosd } from '../../faulty-disk/faulty-disk.ts';
 import { ROLES, runDiskFault, type DiskFault } from './disk-fault.ts';
 import { loseDeleteResponse, loseUncommittedRow, silenceLeader } from './races.ts';

@@ -1,12 +1,12 @@
 /** A steady writer and reader on a supertable `meters`, for tests that move or copy its data meanwhile. */
-import { pause, until, sql } from '@tdnode/testkit';
-import { expect } from 'vitest';
-import type { Taosd } from './harness.ts';
+import { deepStrictEqual } from 'node:assert';
+import { sql, type ServerClient } from './server-client.ts';
+import { pause, until } from './wait.ts';
 
 const START = Date.now() - 30 * 86_400_000;
 
 /** Creates `meters` with the child tables `t0`, `t1`, … in an existing database. */
-export async function createMeters(dnode: Taosd, db: string, tables: number): Promise<void> {
+export async function createMeters(dnode: ServerClient, db: string, tables: number): Promise<void> {
   await sql(dnode, `create table ${db}.meters (ts timestamp, v int) tags (g int)`);
   const clauses = Array.from(
     { length: tables },
@@ -17,7 +17,10 @@ export async function createMeters(dnode: Taosd, db: string, tables: number): Pr
 }
 
 /** Every schema, tag value and row of a database, by table name. */
-export async function contentsOf(dnode: Taosd, db: string): Promise<Record<string, unknown>> {
+export async function contentsOf(
+  dnode: ServerClient,
+  db: string,
+): Promise<Record<string, unknown>> {
   const contents: Record<string, unknown> = {};
   const supertables = await sql(dnode, `show ${db}.stables`);
   const tables = await sql(dnode, `show ${db}.tables`);
@@ -49,7 +52,7 @@ export class MeterLoad {
   /** Results that were wrong. */
   readonly wrong: string[] = [];
   rounds = 0;
-  readonly #dnodes: readonly Taosd[];
+  readonly #dnodes: readonly ServerClient[];
   readonly #db: string;
   readonly #tables: number;
   readonly #pauseMs: number;
@@ -58,7 +61,7 @@ export class MeterLoad {
   #reads = 0;
 
   /** Statements go to each of `dnodes` in turn. A failed write is repeated. */
-  constructor(dnodes: readonly Taosd[], db: string, tables: number, pauseMs = 5) {
+  constructor(dnodes: readonly ServerClient[], db: string, tables: number, pauseMs = 5) {
     this.#pauseMs = pauseMs;
     this.#dnodes = dnodes;
     this.#db = db;
@@ -91,7 +94,7 @@ export class MeterLoad {
   async finish(): Promise<void> {
     await this.more();
     await this.stop();
-    expect(this.wrong).toEqual([]);
+    deepStrictEqual(this.wrong, []);
     const { rounds } = this;
     for (const dnode of this.#dnodes) {
       const rows = () =>
@@ -100,7 +103,8 @@ export class MeterLoad {
           `select count(*), sum(v) from ${this.#db}.meters where ts < ${START + rounds * 1000} group by g`,
         );
       await until(async () =>
-        expect(await rows()).toEqual(
+        deepStrictEqual(
+          await rows(),
           Array.from({ length: this.#tables }, (_, g) => [rounds, (rounds * (rounds - 1)) / 2, g]),
         ),
       );

@@ -1,6 +1,7 @@
 /** The last step of cluster tests: `check database` must find equal replicas. */
-import { until, type SqlResponse } from '@tdnode/testkit';
-import { expect } from 'vitest';
+import { deepStrictEqual } from 'node:assert';
+import type { SqlResponse } from './server-client.ts';
+import { until } from './wait.ts';
 
 const STATUS = 2;
 
@@ -24,6 +25,6 @@ export async function expectEqualReplicas(
     const message = `check database ${db}: ${JSON.stringify(answer.data ?? answer)}`;
     const statuses = new Set(replicas.map((replica) => replica[STATUS]));
     if (statuses.has('differs')) throw new Error(message);
-    expect([...statuses], message).toEqual(['ok']);
+    deepStrictEqual([...statuses], ['ok'], message);
   });
 }
