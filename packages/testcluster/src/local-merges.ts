@@ -1,6 +1,7 @@
 import {
   ErrorCode,
   ScratchDisk,
+  StopController,
   TaosError,
   type FileSystem,
   type Logger,
@@ -24,23 +25,24 @@ export function localMerges(
 function localPort(pool: ResourcePool, disk: ScratchDisk | undefined): MergePort {
   let receive: (message: FromMerge) => void = () => {};
   const inputs = new Set<number>();
-  let isTerminated = false;
+  const terminated = new StopController();
 
   // A thread would be killed. Here the plan must end by itself, to give back its memory and files.
   const starve = (): void => {
-    const failure = failureOf(new TaosError(ErrorCode.TSC_QUERY_CANCELLED));
+    const failure = failureOf(terminated.reason);
     for (const target of inputs)
       service.receive({ kind: 'input', target, batches: [], isLast: true, failure });
     service.receive({ kind: 'credit', count: Infinity });
   };
   const deliver = (message: FromMerge): void => {
     if (message.kind === 'open') inputs.add(message.target);
-    if (!isTerminated) receive(message);
+    if (!terminated.aborted) receive(message);
     else if (message.kind === 'open') starve();
   };
   const service = new MergeService({
     post: (message) => queueMicrotask(() => deliver(structuredClone(message))),
     pool,
+    signal: terminated,
     ...(disk === undefined ? {} : { newFile: (account) => disk.newFile(account) }),
   });
   return {
@@ -48,7 +50,7 @@ function localPort(pool: ResourcePool, disk: ScratchDisk | undefined): MergePort
     listen: (listener) => void (receive = listener),
     onExit: () => {},
     terminate: () => {
-      isTerminated = true;
+      terminated.abort(new TaosError(ErrorCode.TSC_QUERY_CANCELLED));
       starve();
     },
   };

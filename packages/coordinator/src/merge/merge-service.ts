@@ -1,5 +1,11 @@
 import { serialize } from 'node:v8';
-import { Account, encodeBatch, type ResourcePool, type ScratchFile } from '@tdnode/common';
+import {
+  Account,
+  encodeBatch,
+  type ResourcePool,
+  type ScratchFile,
+  type StopSignal,
+} from '@tdnode/common';
 import { errorOf, failureOf } from '@tdnode/contracts';
 import { runPlan, targetsOfPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
@@ -18,6 +24,8 @@ export interface MergeEnvironment {
   readonly pool?: ResourcePool;
   /** Creates a spill file for a sort that exceeds its memory. */
   readonly newFile?: (account: Account) => ScratchFile;
+  /** Ends a running plan, for a service that has no thread of its own to terminate. */
+  readonly signal?: StopSignal;
 }
 
 /** What the inputs of one plan share. */
@@ -44,7 +52,8 @@ export class MergeService {
 
   /** Handles a message from the main thread. */
   receive(message: ToMerge): void {
-    if ('owner' in message) this.#account = new Account(this.#environment.pool, message.owner);
+    const { pool, signal } = this.#environment;
+    if ('owner' in message) this.#account = new Account(pool, message.owner, signal);
     this.#account?.resume();
     switch (message.kind) {
       case 'run':
