@@ -1,57 +1,11 @@
 /** Sources on a server in memory, with a scripted broker: the faults that a real one cannot be made to have. */
-import { once } from 'node:events';
-import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import type { SourceState } from '@tdnode/contracts';
 import { sourceRunner } from '@tdnode/mqtt';
 import { openWithTables } from '@tdnode/testcluster';
 import { ManualClock, until } from '@tdnode/testkit';
-import { generate, parser, type Packet } from 'mqtt-packet';
 import { expect, onTestFinished, test } from 'vitest';
-
-/** Speaks only MQTT 3.1.1, so every test also falls back to it. */
-async function scriptedBroker(granted: number) {
-  /** With the retain flag: sent when a session is resumed, and after a subscription. */
-  const flagged = { queued: [] as string[], retained: [] as string[] };
-  const acknowledged: number[] = [];
-  let client: Socket;
-  let lastId = 0;
-  const send = (...packets: Packet[]) =>
-    client.write(Buffer.concat(packets.map((one) => generate(one))));
-  const listener = createServer((socket) => {
-    client = socket;
-    const packets = parser().on('packet', (packet) => {
-      if (packet.cmd === 'connect')
-        send({
-          cmd: 'connack',
-          sessionPresent: flagged.queued.length > 0 || lastId > 0,
-          returnCode: packet.protocolVersion === 4 ? 0 : 1,
-        });
-      if (packet.cmd === 'subscribe')
-        send({ cmd: 'suback', messageId: packet.messageId!, granted: [granted] });
-      if (packet.cmd === 'connect' && packet.protocolVersion === 4)
-        publish(flagged.queued, { retain: true });
-      if (packet.cmd === 'subscribe') publish(flagged.retained, { retain: true });
-      if (packet.cmd === 'pubrec') send({ cmd: 'pubrel', messageId: packet.messageId! });
-      if (packet.cmd === 'puback' || packet.cmd === 'pubcomp') acknowledged.push(packet.messageId!);
-      if (packet.cmd === 'disconnect') socket.end();
-    });
-    socket.on('data', (chunk) => packets.parse(chunk)).on('error', () => socket.destroy());
-  });
-  await once(listener.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void listener.close());
-  const flags = { cmd: 'publish', topic: 'p/a', qos: 1, dup: false, retain: false } as const;
-  const publish = (payloads: string[], more = {}) =>
-    send(...payloads.map((payload) => ({ ...flags, ...more, payload, messageId: ++lastId })));
-  return {
-    url: `mqtt://127.0.0.1:${(listener.address() as AddressInfo).port}`,
-    acknowledged,
-    unsentBytes: () => client.writableLength,
-    flagged,
-    publish,
-    untilAcknowledged: () => until(() => acknowledged.length === lastId),
-  };
-}
+import { scriptedBroker } from './scripted-broker.ts';
 
 async function setUp(clauses = '', { granted = 1, options = '' } = {}) {
   const clock = new ManualClock();

@@ -1,81 +1,24 @@
-/**
- * Self-monitoring of one server with the shortest interval: health endpoints, `/metrics`, the `log`
- * database and slow queries.
- */
-import { until } from '@tdnode/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from '../harness.ts';
+/** What only a real process shows of monitoring: the figures of its host and disk, and all that it prints. */
+import { sql, until } from '@tdnode/testkit';
+import { afterAll, expect, test } from 'vitest';
+import { MockWebhook } from '../../../alerts/test/mock-webhook.ts';
+import { startTaosd } from '../harness.ts';
 
-let taosd: Taosd;
-beforeAll(async () => {
-  taosd = await startTaosd({ monitor: 1, monitorInterval: 1 });
-});
-afterAll(async () => {
-  await taosd.dispose();
-});
+const chat = await new MockWebhook().start();
+const alertTarget = `chat webhook http://bot:s3cret@${chat.host}/s3cret`;
+const taosd = await startTaosd({ monitor: 1, monitorInterval: 1, alertTarget });
+afterAll(() => taosd.dispose().finally(() => chat.close()));
 
-async function rows(sql: string): Promise<readonly (readonly unknown[])[]> {
-  const answer = await taosd.sql(sql);
-  if (answer.status !== 'succ') throw new Error(`${sql}: ${answer.desc ?? ''}`);
-  return answer.data!;
-}
-
-async function get(path: string): Promise<{ status: number; text: string }> {
-  const answer = await fetch(taosd.rest + path);
-  return { status: answer.status, text: await answer.text() };
-}
-
-test('the server reports healthy and ready', async () => {
-  expect(await get('/-/healthy')).toEqual({ status: 200, text: 'healthy\n' });
-  expect(await get('/-/ready')).toEqual({ status: 200, text: 'ready\n' });
-});
-
-test('the log database gets one row of host metrics per interval', async () => {
+test('the log database gets the figures of the host', async () => {
   await until(async () => expect((await taosd.sql('select count(*) from log.dn1')).rows).toBe(1));
-  const [row] = await rows('select cpu_cores, mem_taosd, mem_total, disk_total from log.dn');
+  const [row] = await sql(taosd, 'select cpu_cores, mem_taosd, mem_total, disk_total from log.dn');
   for (const figure of row!) expect(figure).toBeGreaterThan(0);
-  expect(await rows('select dnodeid, fqdn from log.dn1')).toEqual([[1, `localhost:${taosd.port}`]]);
-  expect((await rows('show log.tables')).map(([name]) => name).toSorted()).toEqual([
-    'acct_root',
-    'dn1',
-    'dn_activity1',
-    'log',
-    'slowquery',
-  ]);
 });
 
-test('the activity of the dnode includes schemaless points', async () => {
-  await rows('create database points keep 36500');
-  const response = await fetch(`${taosd.rest}/influxdb/v1/write?db=points&precision=ms`, {
-    method: 'POST',
-    headers: { Authorization: `Basic ${btoa('root:taosdata')}` },
-    body: Array.from({ length: 5000 }, (_, i) => `cpu v=1 ${1_700_000_000_000 + i}`).join('\n'),
-  });
-  expect(response.status).toBe(204);
-  // The monitor's own rows count too.
-  const sql = 'select count(*) from log.dn_activity where rows_written between 5000 and 5500';
-  await until(async () => expect(await rows(sql)).toEqual([[1]]));
-});
-
-test('errors are recorded as events', async () => {
-  await taosd.sql('create database if not exists m');
-  await until(async () => expect((await taosd.sql('select count(*) from log.log')).rows).toBe(1));
-  const [event] = await rows('select last(level), last(ipaddr) from log.log');
-  expect(event![1]).toBe(`localhost:${taosd.port}`);
-});
-
-test('/metrics counts operations by kind and by vnode', async () => {
-  await rows('create database if not exists m');
-  await rows('create table if not exists m.t (ts timestamp, v int)');
-  await rows('insert into m.t values (now, 1) (now + 1s, 2)');
-  await taosd.sql('select nothing from m.t');
-  const { status, text } = await get('/metrics');
-  expect(status).toBe(200);
-  const line = (start: string): string | undefined =>
-    text.split('\n').find((one) => one.startsWith(start));
-  expect(line('tdnode_info{')).toContain('dnode="1"');
-  expect(line('tdnode_statements_total{kind="select",result="error"}')).toMatch(/ [1-9]\d*$/);
-  expect(line('tdnode_statement_duration_seconds_count{kind="insert"}')).toMatch(/ [1-9]\d*$/);
-  expect(text).toMatch(/tdnode_vnode_rows\{vgroup="\d+",db="m"\} 2\n/);
-  expect(text).toMatch(/tdnode_vnode_role\{vgroup="\d+",db="m",role="master"\} 1\n/);
+test('an alert reaches its webhook, whose secret is in no log and no output', async () => {
+  await sql(taosd, 'create database d');
+  await sql(taosd, 'create table d.t (ts timestamp, v int)');
+  await sql(taosd, 'create alert silent every 1s notify chat as no data from d.t for 1s');
+  await until(() => expect(chat.eventsOf('silent')).toEqual(['firing t']));
+  expect((await taosd.finalLog()) + taosd.output).not.toContain('s3cret');
 });
