@@ -1,5 +1,6 @@
 /** What one database held after each statement, and which of those moments a restore must reach. */
-import { until } from '@tdnode/testkit';
+import type { Clock } from '@tdnode/common';
+import { moment as nextMoment } from '@tdnode/testcluster';
 
 /** A child table. Each row is a number that no other row has. */
 export interface Table {
@@ -44,6 +45,11 @@ export class History {
   moments: Moment[] = [];
   /** The moments that the archive will cover once it has caught up; undefined while it may have a gap. */
   #pending: Moment[] | undefined;
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   get live(): Table[] {
     return this.tables.filter(({ isDropped }) => !isDropped);
@@ -51,10 +57,10 @@ export class History {
 
   /** Records the present, and waits until the clock has left it. */
   async mark(names = USUAL_NAMES): Promise<void> {
-    const moment = { ...names, time: Date.now() + 1, rows: rowsOf(this.tables), isArchived: false };
+    const time = await nextMoment(this.#clock);
+    const moment = { ...names, time, rows: rowsOf(this.tables), isArchived: false };
     this.moments.push(moment);
     this.#pending?.push(moment);
-    await until(() => Date.now() > moment.time + 1);
   }
 
   /** From a backup on, the archive must have no gap. */

@@ -1,10 +1,9 @@
 /** A dnode with a backup target, and a second cluster on the same target. */
 import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until, sql } from '@tdnode/testkit';
+import { startCluster, startDnode, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
+import { until, sql, FastClock } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
-import { clusterOf, type TestCluster } from '../cluster-harness.ts';
-import { startTaosd, type Taosd } from '../harness.ts';
 import type { Moment } from './history.ts';
 
 /** The time of row 0, an even minute. Row n is n seconds later. */
@@ -16,10 +15,11 @@ const GAP = /cannot be restored to that time: .*(?:reach|earliest backup|lacks)/
 /** The servers and folders of one run. */
 export class Site {
   readonly folder = mkdtempSync(`${tmpdir()}/tdnode-recovery-`);
+  readonly clock = new FastClock();
   /** The cluster of `main`. */
-  cluster!: TestCluster;
-  main!: Taosd;
-  other!: Taosd;
+  cluster!: LocalCluster;
+  main!: LocalDnode;
+  other!: LocalDnode;
   isTargetAway = false;
   /** What the ids of the main cluster's backups end with. */
   #tag = '';
@@ -34,7 +34,7 @@ export class Site {
       retryStreamCompDelay: 500,
     };
     const vgroups = { minTablesPerVnode: 4, maxVgroupsPerDb: 2, splitGrace: 2 };
-    this.cluster = await clusterOf(1, {
+    const settings = {
       numOfMnodes: 1,
       balance: 0,
       backupTarget,
@@ -42,10 +42,10 @@ export class Site {
       backupWalInterval: 1,
       ...streams,
       ...vgroups,
-    });
+    };
+    this.cluster = await startCluster({ settings, clock: this.clock });
     this.main = this.cluster.first;
-    this.other = await startTaosd({ backupTarget });
-    onTestFinished(() => this.other.dispose());
+    this.other = await startDnode({ backupTarget }, this.clock);
   }
 
   /** Unmounts or mounts the target. */
@@ -91,7 +91,7 @@ export class Site {
   }
 
   /** Restores a moment, and compares the rows. Only a moment that is not archived may be refused. */
-  async expectRestore(server: Taosd, moment: Moment): Promise<void> {
+  async expectRestore(server: LocalDnode, moment: Moment): Promise<void> {
     const { db, supertable, time, rows, isArchived } = moment;
     const restore = (from = '') =>
       server.sql(`restore database ${db} as probe ${from} until ${time}`);
@@ -114,7 +114,11 @@ export class Site {
 }
 
 /** A database's rows, in the form of `rowsOf`. */
-export async function storedRows(server: Taosd, db: string, supertable = 'm'): Promise<string[]> {
+export async function storedRows(
+  server: LocalDnode,
+  db: string,
+  supertable = 'm',
+): Promise<string[]> {
   const rows = await sql(server, `select tbname, v, w from ${db}.${supertable}`);
   return rows.map((row) => row.join(':')).sort();
 }

@@ -1,22 +1,15 @@
 /** A restore takes the backup that was meant, and says what it lacks. */
 import { randomBytes } from 'node:crypto';
-import {
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { until, endPoint, refusal, sql } from '@tdnode/testkit';
+import { type Settings } from '@tdnode/launch';
+import { moment, startCluster, startDnode, waitForLog, type LocalDnode } from '@tdnode/testcluster';
+import { until, refusal, sql, FastClock, endPoint } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { clusterOf } from '../cluster-harness.ts';
-import type { Settings, Taosd } from '../harness.ts';
-import { waitForLog } from '../logs.ts';
 
 const ARCHIVING = { backupWal: 1, backupWalInterval: 1 };
+/** Clusters that share a target must agree on the time. */
+const clock = new FastClock();
 
 function newTarget(): { folder: string; backupTarget: string } {
   const folder = mkdtempSync(`${tmpdir()}/tdnode-target-`);
@@ -24,12 +17,12 @@ function newTarget(): { folder: string; backupTarget: string } {
   return { folder, backupTarget: `file://${folder}` };
 }
 
-async function server(backupTarget: string, settings: Settings = {}): Promise<Taosd> {
-  return (await clusterOf(1, { backupTarget, ...settings })).first;
+function server(backupTarget: string, settings: Settings = {}): Promise<LocalDnode> {
+  return startDnode({ backupTarget, ...settings }, clock);
 }
 
 /** Runs statements, and returns the last value of the last one's first row. */
-async function run(dnode: Taosd, ...statements: string[]): Promise<unknown> {
+async function run(dnode: LocalDnode, ...statements: string[]): Promise<unknown> {
   let rows: Awaited<ReturnType<typeof sql>> = [];
   for (const statement of statements) rows = await sql(dnode, statement);
   return rows[0]?.at(-1);
@@ -41,13 +34,6 @@ function withRow(db: string, value: number): string[] {
     `create table ${db}.t (ts timestamp, v int)`,
     `insert into ${db}.t values (now, ${value})`,
   ];
-}
-
-/** A time after all that was done so far, and before all that follows. */
-async function moment(): Promise<number> {
-  const time = Date.now() + 1;
-  await until(() => Date.now() > time + 1);
-  return time;
 }
 
 function objects(folder: string, pattern: RegExp): string[] {
@@ -126,7 +112,7 @@ test('every kind of restore names newer data, and only if there may be any', asy
 test('a restore as of taken_time has the rows that were written during the snapshots', async () => {
   const dnode = await server(newTarget().backupTarget, ARCHIVING);
   await run(dnode, ...withRow('power', 0));
-  const acknowledgedAt = [Date.now()];
+  const acknowledgedAt = [clock.now()];
   const backups = async () => (await dnode.sql('show backups', '/rest/sqlt')).data!;
   const done = new AbortController();
   const backingUp = run(dnode, 'backup database power', 'backup database power').finally(() =>
@@ -134,10 +120,10 @@ test('a restore as of taken_time has the rows that were written during the snaps
   );
   while (!done.signal.aborted) {
     await run(dnode, `insert into power.t values (now + ${acknowledgedAt.length}s, 1)`);
-    acknowledgedAt.push(Date.now());
+    acknowledgedAt.push(clock.now());
   }
   await backingUp;
-  await moment();
+  await moment(clock);
   for (const [i, [, , , takenAt]] of (await backups()).entries()) {
     const rows = await run(
       dnode,
@@ -161,7 +147,7 @@ test('restore cluster until gives the databases of that time', async () => {
     'drop database scratch',
   );
   await run(lost, ...withRow('later', 3), 'backup database later', 'create database unsaved');
-  const time = await moment();
+  const time = await moment(clock);
   await run(lost, 'drop database later', 'drop database power');
   expect(await run(fresh, `restore cluster until ${time}`)).toMatch(/unsaved is not restored/u);
   expect((await sql(fresh, 'show databases')).map(([name]) => name).sort()).toEqual([
@@ -178,7 +164,7 @@ test('show backups, verify backup and restore agree on a gap', async () => {
     await run(
       dnode,
       `insert into power.t values (now + ${value}s, ${value})`,
-      `restore database power as r${value} until ${await moment()}`,
+      `restore database power as r${value} until ${await moment(clock)}`,
     );
   rmSync(objects(folder, /-2-\d+-\d+\.wal$/u).at(-2)!);
   const response = await dnode.sql('show backups', '/rest/sqlt');
@@ -221,7 +207,7 @@ test('rows that keep expires are counted, and an option keeps them', async () =>
   );
   await run(
     dnode,
-    `insert into power.t values (${Date.now() - 3650 * 86_400_000 - 1}, 1) (now, 2)`,
+    `insert into power.t values (${clock.now() - 3650 * 86_400_000 - 1}, 1) (now, 2)`,
     'alter database power keep 3650',
     'backup database power',
   );
@@ -241,28 +227,27 @@ test('rows that keep expires are counted, and an option keeps them', async () =>
 });
 
 test('the next mnode leader finishes a backup, and the one after it knows the result', async () => {
-  const dnode = await server(newTarget().backupTarget, { backupRate: 1 });
+  const dnode = await server(newTarget().backupTarget, { backupRate: 0.0001 });
   await run(dnode, 'create database power', 'create table power.t (ts timestamp, v binary(1000))');
-  for (let i = 0; i < 8; i++) {
-    const rows = Array.from(
-      { length: 900 },
-      (_, row) => `(now + ${i * 900 + row}s, '${randomBytes(700).toString('base64')}')`,
-    );
-    await run(dnode, `insert into power.t values ${rows.join('')}`);
-  }
+  const rows = Array.from(
+    { length: 900 },
+    (_, row) => `(now + ${row}s, '${randomBytes(700).toString('base64')}')`,
+  );
+  await run(dnode, `insert into power.t values ${rows.join('')}`);
   const id = Number((await sql(dnode, 'backup database power async'))[0]![0]);
   const state = async () => (await dnode.sql(`show jobs ${id}`)).data?.[0]?.[4];
+  expect(await state()).toBe('running');
   dnode.change({ backupRate: 0 });
   for (let restarts = 0; restarts < 2; restarts++) {
-    await dnode.stop('SIGKILL');
-    await dnode.start();
+    await dnode.kill();
+    await dnode.startServing();
     await until(async () => expect(await state()).toBe('done'));
   }
   expect(await sql(dnode, 'show backups')).toHaveLength(1);
 });
 
 test('a hidden vgroup and a dropped database move with drop dnode', async () => {
-  const cluster = await clusterOf(2, { numOfMnodes: 1, balance: 0 });
+  const cluster = await startCluster({ dnodes: 2, settings: { numOfMnodes: 1, balance: 0 } });
   const { first, dnodes } = cluster;
   const vgIds = async () => (await sql(first, 'show power.vgroups')).map(([vgId]) => vgId);
   await run(first, ...withRow('power', 1), ...withRow('gone', 2));
@@ -280,7 +265,7 @@ test('a hidden vgroup and a dropped database move with drop dnode', async () => 
   await dnodes[1]!.stop();
   await until(async () => (await cluster.stateOf(dnodes[1]!))?.status === 'offline');
   expect(await refusal(first, drop)).toContain('purge database gone');
-  await dnodes[1]!.start();
+  await dnodes[1]!.startServing();
   await cluster.untilReady(dnodes[1]!);
   await run(first, drop);
   await until(async () => (await cluster.stateOf(dnodes[1]!)) === undefined);
@@ -294,7 +279,7 @@ test('a hidden vgroup and a dropped database move with drop dnode', async () => 
 });
 
 test('drop dnode waits for the missing files of a dropped database, until it is purged', async () => {
-  const cluster = await clusterOf(1, { numOfMnodes: 1, balance: 0 });
+  const cluster = await startCluster({ dnodes: 1, settings: { numOfMnodes: 1, balance: 0 } });
   const { first } = cluster;
   await run(first, ...withRow('power', 1), ...withRow('water', 1));
   const leaving = await cluster.join();
@@ -303,13 +288,14 @@ test('drop dnode waits for the missing files of a dropped database, until it is 
     ['away', 'lost'].map(async (db) => {
       const [[vgId]] = (await sql(first, `show ${db}.vgroups`)) as [[number]];
       await run(first, `drop database ${db}`);
-      return `${leaving.dataDir}/vnode_bak/vnode${vgId}`;
+      return `/data/vnode_bak/vnode${vgId}`;
     }),
   );
-  await until(() => existsSync(away!) && existsSync(lost!));
-  const elsewhere = `${newTarget().folder}/away`;
-  renameSync(away!, elsewhere);
-  rmSync(lost!, { recursive: true });
+  const { fs } = leaving;
+  await until(() => fs.exists(away!) && fs.exists(lost!));
+  const elsewhere = '/away';
+  fs.rename(away!, elsewhere);
+  fs.removeFolder(lost!);
   await run(first, `drop dnode '${endPoint(leaving)}'`);
   await waitForLog(first, /no copy in vnode_bak.* purge database away.* purge database lost/u);
   expect(await cluster.stateOf(leaving)).toMatchObject({
@@ -317,7 +303,7 @@ test('drop dnode waits for the missing files of a dropped database, until it is 
     reason: 'dropped database to move',
   });
 
-  renameSync(elsewhere, away!);
+  fs.rename(elsewhere, away!);
   await run(first, 'purge database lost');
   await until(async () => (await cluster.stateOf(leaving)) === undefined);
   expect(await run(first, 'undrop database away', 'select v from away.t')).toBe(2);
@@ -326,7 +312,7 @@ test('drop dnode waits for the missing files of a dropped database, until it is 
 test('with a schedule, a recovered cluster and its new databases are archived at once', async () => {
   const { backupTarget } = newTarget();
   const settings = { ...ARCHIVING, backupInterval: 86_400 };
-  const backedUp = async (dnode: Taosd, db: string) =>
+  const backedUp = async (dnode: LocalDnode, db: string) =>
     (await sql(dnode, 'show backups')).filter(([, name]) => name === db).length;
   const lost = await server(backupTarget, settings);
   await run(
@@ -338,7 +324,7 @@ test('with a schedule, a recovered cluster and its new databases are archived at
   );
   await run(lost, 'drop database gone', ...withRow('power', 1));
   // The first backup may begin before the insert, which then reaches only the archive.
-  const written = await moment();
+  const written = await moment(clock);
   await until(async () => {
     await run(lost, 'insert into power.t values (now, 1)'); // an idle archive advances rarely
     const { head = [], data = [] } = await lost.sql('show backups', '/rest/sqlt');
@@ -348,7 +334,7 @@ test('with a schedule, a recovered cluster and its new databases are archived at
       (row) => row[1] === 'power' && Number(row[end]) > Math.max(written, Number(row[taken])),
     );
   });
-  await lost.stop('SIGKILL');
+  await lost.kill();
   const fresh = await server(backupTarget, settings);
   const before = await backedUp(fresh, 'power');
   expect(await run(fresh, "restore cluster until 'latest'", 'select v from power.t')).toBe(1);

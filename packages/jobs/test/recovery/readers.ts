@@ -1,7 +1,7 @@
 /** A subscriber and a continuous query, and what the model expects of them. */
+import { type LocalDnode } from '@tdnode/testcluster';
 import { until, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import type { Taosd } from '../harness.ts';
 import { HttpStream, StreamRefusal } from '../../../http/test/http-stream.ts';
 import type { Table } from './history.ts';
 
@@ -15,7 +15,7 @@ export class Subscriber {
   #token = '';
 
   /** Starts at the end of the topic, as if it had read the rows of `tables`. */
-  async begin(server: Taosd, tables: readonly Table[]): Promise<void> {
+  async begin(server: LocalDnode, tables: readonly Table[]): Promise<void> {
     const stream = await HttpStream.open(server.rest, { topic: 'power_rows' });
     stream.close();
     this.#token = stream.token;
@@ -24,7 +24,7 @@ export class Subscriber {
   }
 
   /** Reads until it has every row that queries see, or is told that rows are lost. */
-  async expectComplete(server: Taosd, tables: readonly Table[]): Promise<void> {
+  async expectComplete(server: LocalDnode, tables: readonly Table[]): Promise<void> {
     const refusal = await this.#read(
       server,
       tables.flatMap(({ rows, isDropped }) => (isDropped ? [] : rows)),
@@ -37,7 +37,7 @@ export class Subscriber {
     await this.begin(server, tables);
   }
 
-  async #read(server: Taosd, wanted: readonly number[]): Promise<string | undefined> {
+  async #read(server: LocalDnode, wanted: readonly number[]): Promise<string | undefined> {
     const stream = await HttpStream.open(server.rest, {
       topic: 'power_rows',
       resume: this.#token,
@@ -83,7 +83,7 @@ export class MinuteCounts {
     this.#due.clear();
   }
 
-  async expectCurrent(server: Taosd, live: readonly Table[], firstMs: number): Promise<void> {
+  async expectCurrent(server: LocalDnode, live: readonly Table[], firstMs: number): Promise<void> {
     const minutes = live.flatMap(({ rows }) => rows.map(minuteOf));
     const wanted = [...this.#due].map((due) => [due, minutes.filter((one) => one === due).length]);
     await until(async () => {

@@ -8,7 +8,7 @@
  *
  * TDNODE_MODEL_SEED chooses one seed, which fixes the events, and TDNODE_MODEL_SECONDS a duration.
  */
-import { sql, isFull, Dice } from '@tdnode/testkit';
+import { sql, isFull, Dice, isWholeRun } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { EVENTS, OPENING, type World } from './events.ts';
 import { History } from './history.ts';
@@ -18,6 +18,7 @@ import { Site } from './site.ts';
 
 const SEED = process.env['TDNODE_MODEL_SEED'];
 const SECONDS = Number(process.env['TDNODE_MODEL_SECONDS'] ?? 0);
+const SEEDS = isWholeRun ? [1, 2, 3] : [1];
 const MIN_EVENTS = isFull ? 500 : 70;
 
 async function setUp(seed: number): Promise<World> {
@@ -30,7 +31,11 @@ async function setUp(seed: number): Promise<World> {
   ])
     await sql(site.main, statement);
   await site.createReaders();
-  const [history, subscriber, counts] = [new History(), new Subscriber(), new MinuteCounts()];
+  const [history, subscriber, counts] = [
+    new History(site.clock),
+    new Subscriber(),
+    new MinuteCounts(),
+  ];
   await subscriber.begin(site.main, []);
   await site.backUp();
   history.backedUp();
@@ -38,7 +43,7 @@ async function setUp(seed: number): Promise<World> {
   return { dice: new Dice(seed), site, history, subscriber, counts, lastNumber: 0 };
 }
 
-test.each(SEED === undefined ? [1, 2, 3] : [Number(SEED)])(
+test.each(SEED === undefined ? SEEDS : [Number(SEED)])(
   'past moments are restored exactly, seed %i',
   { timeout: (SECONDS + 900) * 1000 },
   async (seed) => {

@@ -1,13 +1,15 @@
 /** A database with default options spreads by itself under sustained writes. */
-import { until, sql, createMeters } from '@tdnode/testkit';
+import { startCluster } from '@tdnode/testcluster';
+import { sql, createMeters } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { clusterOf } from '../cluster-harness.ts';
 
 const TABLES = 20;
 const ROWS_PER_TABLE = 100;
+/** One write per step makes the database busy, with a wide margin. */
+const STEP_MS = 500;
 
 test('a busy database is split for two cores, and a new dnode takes one half', async () => {
-  const cluster = await clusterOf(1, { maxVgroupsPerDb: 2 });
+  const cluster = await startCluster({ settings: { maxVgroupsPerDb: 2 } });
   const { first } = cluster;
   await sql(first, 'create database d');
   await createMeters(first, 'd', TABLES);
@@ -22,7 +24,7 @@ test('a busy database is split for two cores, and a new dnode takes one half', a
     await sql(first, `insert into ${tables.join(' ')}`);
   };
 
-  await until(async () => {
+  await cluster.advanceUntil(STEP_MS, async () => {
     await write();
     return (await sql(first, 'show jobs')).some(([, , , , state]) => state === 'done');
   });
@@ -32,7 +34,7 @@ test('a busy database is split for two cores, and a new dnode takes one half', a
   expect(await sql(first, 'show quiet.vgroups')).toHaveLength(1);
 
   await cluster.join();
-  await until(async () => {
+  await cluster.advanceUntil(STEP_MS, async () => {
     await write();
     const shares = (await sql(first, 'show cluster balance')).filter(([db]) => db === 'd');
     expect(shares.map((row) => `${String(row[2])} ${String(row.at(-1))}`)).toEqual([

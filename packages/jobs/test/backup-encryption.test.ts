@@ -1,10 +1,10 @@
-/** Encrypted backups on real processes, in a folder that already has an unencrypted one. */
+/** Encrypted backups, in a folder that already has an unencrypted one. */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { refusal, sql } from '@tdnode/testkit';
+import { startDnode, type LocalDnode } from '@tdnode/testcluster';
+import { refusal, sql, FastClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { startTaosd, type Taosd } from '../harness.ts';
 
 test('backups and WAL are encrypted, and restore only with their key', async () => {
   const folder = mkdtempSync(`${tmpdir()}/tdnode-encryption-`);
@@ -18,11 +18,9 @@ test('backups and WAL are encrypted, and restore only with their key', async () 
     readdirSync(target, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map(({ parentPath, name }) => `${parentPath}/${name}`);
-  const start = async (settings: object): Promise<Taosd> => {
-    const started = await startTaosd({ backupTarget: `file://${target}`, ...settings });
-    onTestFinished(() => started.dispose());
-    return started;
-  };
+  const clock = new FastClock();
+  const start = (settings: object): Promise<LocalDnode> =>
+    startDnode({ backupTarget: `file://${target}`, ...settings }, clock);
 
   const dnode = await start({ backupWal: 1 });
   await sql(dnode, 'create database d');
@@ -34,7 +32,7 @@ test('backups and WAL are encrypted, and restore only with their key', async () 
   await dnode.stop();
   const plain = files();
   dnode.change({ backupKeyFile: `${folder}/key` });
-  await dnode.start();
+  await dnode.startServing();
   await sql(dnode, 'backup cluster');
   await sql(dnode, 'insert into d.visible values (now, 2)');
   await sql(dnode, 'drop database d');
@@ -55,7 +53,8 @@ test('backups and WAL are encrypted, and restore only with their key', async () 
   expect(await result('show users')).toContain('ann');
   expect(await sql(dnode, 'select v from old.visible')).toEqual([[1]]);
   const variables = JSON.stringify(await sql(dnode, 'show variables'));
-  expect(variables + (await dnode.finalLog())).not.toContain(key);
+  await dnode.stop();
+  expect(variables + dnode.log.text).not.toContain(key);
 
   const all = files();
   for (const file of all.filter((one) => !plain.includes(one)))
@@ -72,7 +71,8 @@ test('backups and WAL are encrypted, and restore only with their key', async () 
       'backup cluster',
     ])
       expect(await refusal(other, statement)).toContain(`the backup key is ${fault}`);
-    expect(await other.finalLog()).not.toContain(otherKey);
+    await other.stop();
+    expect(other.log.text).not.toContain(otherKey);
   }
   expect(files()).toEqual(all);
 

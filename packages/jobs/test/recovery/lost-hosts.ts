@@ -1,9 +1,8 @@
 /** The faults of the restore oracle that need a second dnode. */
-import { cpSync, rmSync } from 'node:fs';
-import path from 'node:path';
+import { prepareTakeOver, scheduleTakeOver } from '@tdnode/dnode';
+import { copyFiles, putVnodeBack } from '@tdnode/testcluster';
 import { until, endPoint, refusal, sql } from '@tdnode/testkit';
 import { expect } from 'vitest';
-import { startTool } from '../run-tool.ts';
 import { restart, write, type World } from './events.ts';
 import { rowsOf } from './history.ts';
 import { storedRows } from './site.ts';
@@ -39,11 +38,11 @@ export async function loseHost(world: World, play: Play): Promise<void> {
   const [inPlace, dropped] = lostIds;
   expect(await refusal(main, `restore vgroup ${inPlace}`)).toContain('which is online');
 
-  await host.stop('SIGKILL');
+  await host.kill();
   await until(async () => (await cluster.stateOf(host))?.status === 'offline');
   await write(world, tableIn(keptId), 3);
   const rows = rowsOf(history.tables);
-  const outage = Date.now();
+  const outage = site.clock.now();
   expect(await expectLatest(world, rows)).toContain(`the archive of vgroup ${inPlace} ends`);
   expect(await refusal(main, `restore database power as probe until ${outage}`)).toContain(
     'reaches only',
@@ -83,21 +82,20 @@ export async function takeOver(world: World, play: Play): Promise<void> {
   await sql(main, 'alter database power quorum 2');
   await play('insert', 'backup');
   const [[vgId]] = (await sql(main, 'show power.vgroups')) as [[number]];
-  const replica = path.join(main.dataDir, 'vnode', `vnode${vgId}`);
-  const lagging = `${site.folder}/lagging`;
   await sql(main, 'alter database power quorum 1');
-  await restart(world, () => cpSync(replica, lagging, { recursive: true }));
-  const before = { time: Date.now(), tables: structuredClone(history.tables) };
+  let lagging = main.fs;
+  await restart(world, () => void (lagging = copyFiles(main.fs)));
+  const before = { time: site.clock.now(), tables: structuredClone(history.tables) };
   await write(world, history.live[0]!, 10);
   const archived = rowsOf(history.tables);
   await expectLatest(world, archived);
 
-  await host.stop('SIGKILL');
-  await restart(world, async () => {
-    rmSync(replica, { recursive: true });
-    cpSync(lagging, replica, { recursive: true });
-    const words = ['-c', path.join(main.dir, 'cfg'), '--take-over', endPoint(host), '--yes'];
-    expect(await startTool('taosd', words, site.folder).result).toMatchObject({ status: 0 });
+  await host.kill();
+  await restart(world, () => {
+    putVnodeBack(main.fs, lagging, vgId);
+    const plan = prepareTakeOver(main.fs, '/data', [], endPoint(host));
+    expect(plan.taken).toContainEqual(expect.objectContaining({ vgId }));
+    scheduleTakeOver(main.fs, plan);
   });
   await sql(main, 'alter database power replica 1');
   history.tables = before.tables;

@@ -1,9 +1,9 @@
 /** What happens to the database: statements, faults and checks. Each returns false if it does not apply now. */
-import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import path from 'node:path';
-import { until, sql, type Dice, type Weighted } from '@tdnode/testkit';
+import { readVnodeConfigs } from '@tdnode/mnode';
+import { copyFiles } from '@tdnode/testcluster';
+import { until, sql, type Dice, type Weighted, type MemoryFileSystem } from '@tdnode/testkit';
+import { findVnodes, repairVnode } from '@tdnode/vnode';
 import { expect } from 'vitest';
-import { startTool } from '../run-tool.ts';
 import { USUAL_NAMES, rowsOf, type History, type Table } from './history.ts';
 import type { MinuteCounts, Subscriber } from './readers.ts';
 import { FIRST_MS, storedRows, type Site } from './site.ts';
@@ -17,8 +17,12 @@ export interface World {
   readonly counts: MinuteCounts;
   /** The last number that was given to a row or a table. */
   lastNumber: number;
-  /** The model at the time of the copy of the data folder. */
-  copy?: { readonly time: number; readonly tables: readonly Table[] };
+  /** A copy of the data folder, and the model at its time. */
+  copy?: {
+    readonly fs: MemoryFileSystem;
+    readonly time: number;
+    readonly tables: readonly Table[];
+  };
 }
 
 type Run = (world: World) => Promise<boolean>;
@@ -213,39 +217,55 @@ const backUpOther: Run = async ({ site }) => {
   return true;
 };
 
-export async function restart({ site }: World, whileStopped: () => unknown): Promise<void> {
-  await site.main.stop('SIGKILL');
-  await whileStopped();
-  await site.main.start();
+export async function restart({ site }: World, whileStopped: () => void): Promise<void> {
+  await site.main.kill();
+  whileStopped();
+  await site.main.startServing();
   await until(async () => (await site.main.sql('select count(*) from power.m')).status === 'succ');
 }
 
 /** Copies the data folder, or puts the copy back. */
 const copyOrPutBack: Run = async (world) => {
   const { site, history, copy } = world;
-  const saved = `${site.folder}/copy`;
   if (copy === undefined) {
-    await restart(world, () => cpSync(site.main.dataDir, saved, { recursive: true }));
-    world.copy = { time: Date.now(), tables: structuredClone(history.tables) };
+    await restart(world, () => {
+      const fs = copyFiles(site.main.fs);
+      world.copy = { fs, time: site.clock.now(), tables: structuredClone(history.tables) };
+    });
     return true;
   }
   history.tables = [...copy.tables];
   delete world.copy;
   await restart(world, () => {
-    rmSync(site.main.dataDir, { recursive: true });
-    cpSync(saved, site.main.dataDir, { recursive: true });
-    rmSync(saved, { recursive: true });
+    site.main.fs = copy.fs;
   });
   await afterRewind(world, copy.time);
   return true;
 };
+
+/** Flips a bit of `stored` in each WAL that has it, and repairs those vnodes as `taosd --repair` does. */
+function damageAndRepair(fs: MemoryFileSystem, stored: Buffer): void {
+  const configs = readVnodeConfigs(fs, '/data/mnode');
+  for (const { vgId, current } of findVnodes(fs, ['/data'])) {
+    const folder = current!;
+    const find = (file: string): number => Buffer.from(fs.readFile(file)).indexOf(stored);
+    const segments = fs
+      .list(`${folder}/wal`)
+      .map((name) => `${folder}/wal/${name}`)
+      .filter((file) => file.endsWith('.log') && find(file) >= 0);
+    if (segments.length === 0) continue;
+    for (const file of segments) fs.damage(file, (bytes) => void (bytes[find(file)]! ^= 1));
+    const mnodeConfig = configs.find((config) => config.vgId === vgId);
+    expect(repairVnode({ fs, folder, vgId, mnodeConfig }).failed).toEqual([]);
+  }
+}
 
 /** Loses the last record of a WAL, which the archive and the subscriber have already read. */
 const repair: Run = async (world) => {
   const { site, history, dice } = world;
   const table = dice.pick(history.live);
   if (table === undefined || site.isTargetAway) return false;
-  const time = Date.now();
+  const time = site.clock.now();
   await write(world, table, 2);
   await checkReaders(world);
   await site.job("restore database power as probe until 'latest'").then(
@@ -255,19 +275,7 @@ const repair: Run = async (world) => {
   );
   const row = table.rows.at(-1)!;
   const stored = Buffer.from(Float64Array.of(FIRST_MS + row * 1000).buffer);
-  await restart(world, async () => {
-    const folder = path.join(site.main.dataDir, 'vnode');
-    for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-      const bytes = /wal\/\d+\.log$/u.test(name)
-        ? readFileSync(path.join(folder, name))
-        : undefined;
-      if (bytes?.includes(stored) !== true) continue;
-      bytes[bytes.indexOf(stored)]! ^= 1;
-      writeFileSync(path.join(folder, name), bytes);
-    }
-    await startTool('taosd', ['-c', path.join(site.main.dir, 'cfg'), '--repair'], site.folder)
-      .result;
-  });
+  await restart(world, () => damageAndRepair(site.main.fs, stored));
   // An automatic backup may have flushed the row.
   if (!(await storedRows(site.main, 'power')).includes(`${table.name}:${row}:0`)) table.rows.pop();
   await afterRewind(world, time);
