@@ -4,29 +4,23 @@
  * `show vgroups`, `show scores` and `show variables` must reflect the real state. Expected values
  * are computed independently from the settings, other statements or this machine.
  */
-import { statfs } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { systemResources } from '@tdnode/common';
+import { startCluster, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { until, sql } from '@tdnode/testkit';
-import { afterEach, expect, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
+import { expect, test, onTestFinished } from 'vitest';
 
 const TABLES = 1200;
 const BATCH = 100;
 const BEGIN = 1_600_000_000_000;
 const FILLER = 'x'.repeat(500);
-/** What `maxVgroupsPerDb 0` means on one dnode here. */
-const DEFAULT_VGROUPS = Math.max(2, systemResources().cores());
-
-let cluster = new TestCluster();
-afterEach(() => cluster.dispose());
+/** Of each dnode of the test cluster. */
+const CORES = 2;
 
 type Settings = Record<string, string | number>;
 
-async function clusterOf(size: number, settings: Settings = {}): Promise<TestCluster> {
-  cluster = new TestCluster(settings);
-  for (let i = 0; i < size; i++) await cluster.join();
+async function clusterOf(size: number, settings: Settings = {}): Promise<LocalCluster> {
+  const cluster = await startCluster({ dnodes: size, settings });
   const mnodes = Math.min(size, Number(settings['numOfMnodes'] ?? 3));
   await until(async () => {
     const roles = (await sql(cluster.first, 'show mnodes')).map(([, , role]) => role);
@@ -38,7 +32,11 @@ async function clusterOf(size: number, settings: Settings = {}): Promise<TestClu
 /**
  * Creates tables `[from, to)` of `d.s`, one statement per batch, sent round-robin to the dnodes.
  */
-async function createTables(dnodes: readonly Taosd[], from: number, to: number): Promise<void> {
+async function createTables(
+  dnodes: readonly LocalDnode[],
+  from: number,
+  to: number,
+): Promise<void> {
   for (let begin = from; begin < to; begin += BATCH) {
     const count = Math.min(BATCH, to - begin);
     const each = Array.from({ length: count }, (_, i) => `d.t${begin + i} using d.s tags (1)`);
@@ -47,13 +45,13 @@ async function createTables(dnodes: readonly Taosd[], from: number, to: number):
   }
 }
 
-async function createDatabase(dnode: Taosd): Promise<void> {
+async function createDatabase(dnode: LocalDnode): Promise<void> {
   await sql(dnode, 'create database d cache 1 blocks 3');
   await sql(dnode, 'create table d.s (ts timestamp, v int) tags (g int)');
 }
 
 /** Tables of each vgroup, in order of creation. */
-async function fill(dnode: Taosd): Promise<number[]> {
+async function fill(dnode: LocalDnode): Promise<number[]> {
   return (await sql(dnode, 'show d.vgroups')).map(([, tables]) => Number(tables));
 }
 
@@ -83,7 +81,7 @@ const scenes: readonly {
   {
     name: 'the defaults: 1000 and 200',
     settings: {},
-    rule: { min: 1000, step: 1000, max: DEFAULT_VGROUPS },
+    rule: { min: 1000, step: 1000, max: CORES },
     end: [1000, 200],
   },
   {
@@ -139,7 +137,7 @@ test.each([
   {
     name: 'the defaults',
     settings: {},
-    rule: { min: 1000, step: 1000, max: 3 * systemResources().cores() },
+    rule: { min: 1000, step: 1000, max: 3 * CORES },
   },
   {
     name: 'six vgroups of 100, then steps of 100',
@@ -167,19 +165,17 @@ function points(percent: number): number {
   return percent < 90 ? 10 : 50;
 }
 
-/** Returns this machine's points for memory and disk. CPU is left out because it fluctuates. */
-async function lastingPoints({ dataDir }: Taosd): Promise<number> {
-  const { blocks, bavail } = await statfs(dataDir);
+/** Returns this machine's points for memory. The disk is empty, and CPU is left out because it fluctuates. */
+function lastingPoints(): number {
   const { availableBytes, totalBytes } = systemResources().memory();
-  return points(100 * (1 - availableBytes / totalBytes)) + points(100 * (1 - bavail / blocks));
+  return points(100 * (1 - availableBytes / totalBytes));
 }
 
 /** Checks every value of `show scores` against dnodes, mnodes, vgroups, and this machine. */
-async function checkScores(weight: number): Promise<void> {
-  const { first } = cluster;
-  const before = await lastingPoints(first);
+async function checkScores(first: LocalDnode, weight: number): Promise<void> {
+  const before = lastingPoints();
   const scores = await sql(first, 'show scores');
-  const after = await lastingPoints(first);
+  const after = lastingPoints();
   const mnodes = (await sql(first, 'show mnodes')).map(([id]) => id);
   const vgroups = await sql(first, 'show d.vgroups');
   const dnodes = await sql(first, 'show dnodes');
@@ -187,7 +183,7 @@ async function checkScores(weight: number): Promise<void> {
   for (const [i, row] of scores.entries()) {
     const [id, system, custom, module, vnode, total, openVnodes, cores, state] = row;
     const held = vgroups.filter((vgroup) => vgroup[4] === id).length;
-    expect([openVnodes, cores, state]).toEqual([held, systemResources().cores(), 'ready']);
+    expect([openVnodes, cores, state]).toEqual([held, CORES, 'ready']);
     expect([dnodes[i]![2], dnodes[i]![3]]).toEqual([openVnodes, cores]);
     expect(custom).toBe(0);
     expect(module).toBeCloseTo(mnodes.includes(id) ? weight / Number(cores) : 0, 4);
@@ -218,22 +214,23 @@ test.each([
       [1, 'master'],
     ]);
     expect((await sql(first, 'show dnodes')).map(([, , count]) => count)).toEqual(vnodes);
-    await checkScores(weight);
+    await checkScores(first, weight);
   },
 );
 
 test('scores follow the cluster as mnodes are added and a dnode leaves', async () => {
-  const { first } = await clusterOf(3, {
+  const cluster = await clusterOf(3, {
     maxVgroupsPerDb: 6,
     minTablesPerVnode: 4,
     tableIncStepPerVnode: 4,
   });
+  const { first } = cluster;
   const third = cluster.dnodes[2]!;
   await createDatabase(first);
   await createTables([first], 0, 24);
   expect((await sql(first, 'show dnodes')).map(([, , count]) => count)).toEqual([2, 2, 2]);
-  await checkScores(4);
-  await third.stop('SIGKILL');
+  await checkScores(first, 4);
+  await third.kill();
   await until(async () => (await cluster.stateOf(third))?.status === 'offline');
   expect((await sql(first, 'show scores')).map((row) => row[8])).toEqual([
     'ready',
@@ -262,7 +259,7 @@ test('show variables prints the values of taos.cfg on every dnode', async () => 
     adjustMaster: 0,
     balance: 0,
   };
-  const { dnodes } = await clusterOf(2, settings);
+  const { dnodes } = await clusterOf(2, { ...settings, charset: 'UTF-8', timezone: 'UTC' });
   for (const dnode of dnodes) {
     const shown = Object.fromEntries(await sql(dnode, 'show variables')) as Record<string, string>;
     const expected = Object.entries(settings).map(([name, value]) => [name, String(value)]);
@@ -272,7 +269,7 @@ test('show variables prints the values of taos.cfg on every dnode', async () => 
 });
 
 /** Sends a query and never reads its result, so that it runs until it is killed. */
-function sendWithoutReading({ port }: Taosd, text: string): Socket {
+function sendWithoutReading({ port }: LocalDnode, text: string): Socket {
   const user = Buffer.from('root:taosdata').toString('base64');
   const head = `POST /rest/sql HTTP/1.1\r\nhost: localhost\r\nauthorization: Basic ${user}\r\n`;
   const socket = connect(port + 11, '127.0.0.1').pause();
@@ -289,16 +286,17 @@ test('show connections and show queries list every client and query, on any dnod
     const rows = Array.from({ length: 1000 }, (_, n) => `(${BEGIN + 1000 * i + n},'${FILLER}')`);
     await sql(first, `insert into d.t values ${rows.join('')}`);
   }
-  const before = Date.now();
+  const before = first.clock.now();
   const text = 'select * from d.t';
   const sleeper = sendWithoutReading(first, text);
+  onTestFinished(() => void sleeper.destroy());
   await until(async () => (await sql(other, 'show queries')).length > 0);
   const [query] = await sql(other, 'show queries');
   const [id, user, address, , created, elapsedUs, statement] = query!;
   expect([user, statement]).toEqual(['root', text]);
   const createdAt = millis(created);
   expect(createdAt).toBeGreaterThanOrEqual(before);
-  expect(Number(elapsedUs)).toBeLessThanOrEqual((Date.now() - createdAt) * 1000);
+  expect(Number(elapsedUs)).toBeLessThanOrEqual((first.clock.now() - createdAt) * 1000);
   const connections = await sql(other, 'show connections');
   const mine = connections.find(([connId]) => String(id).startsWith(`${String(connId)}:`))!;
   expect([mine[1], mine[4]]).toEqual(['root', address]);

@@ -1,36 +1,30 @@
-/** Cluster settings on real processes: each must take effect on every dnode and thread. */
+/** Cluster settings: each must take effect on every dnode. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ErrorCode } from '@tdnode/common';
+import { startCluster, startDnode, waitForLog, type LocalDnode } from '@tdnode/testcluster';
 import { until, refusal, sql } from '@tdnode/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster, clusterOf } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
-import { waitForLog } from '../logs.ts';
+import { afterAll, expect, test } from 'vitest';
 
 const target = mkdtempSync(path.join(tmpdir(), 'tdnode-backups-'));
 const backupTarget = `file://${target}`;
-const cluster = new TestCluster({ numOfMnodes: 1, backupTarget });
-let first: Taosd;
-let second: Taosd;
+const cluster = await startCluster({ settings: { numOfMnodes: 1, backupTarget, timezone: 'UTC' } });
+const { first } = cluster;
+const second = await cluster.join({ timezone: 'UTC-8', statusInterval: 10 });
+await sql(first, 'create database d');
+await sql(first, 'create table d.t (ts timestamp, v int)');
 
-beforeAll(async () => {
-  first = await cluster.join();
-  second = await cluster.join({ timezone: 'UTC-8', statusInterval: 10, httpWorkers: 2 });
-  await sql(first, 'create database d');
-  await sql(first, 'create table d.t (ts timestamp, v int)');
-});
 afterAll(async () => {
-  await cluster.dispose();
+  await cluster.close();
   rmSync(target, { recursive: true });
 });
 
-async function settingOf(dnode: Taosd, name: string) {
+async function settingOf(dnode: LocalDnode, name: string) {
   return (await sql(dnode, 'show cluster settings')).find(([one]) => one === name)?.slice(1);
 }
 
-/** Concurrent requests reach all HTTP threads, and the repeated select comes from the plan cache. */
+/** The repeated select comes from the plan cache. */
 async function expectNoonAt(utcHour: number): Promise<void> {
   const noon = '2024-06-01 12:00:00.000';
   await sql(second, `insert into d.t values ('${noon}', ${utcHour})`);
@@ -88,10 +82,10 @@ test('a changed value outlasts restarts, until it is reset or every file is edit
   expect(await settingOf(first, 'keep')).toEqual(['3640', 'days', 'alter cluster', '1,2', '2']);
   await first.stop();
   first.change({ timezone: 'UTC-8' });
-  await first.start();
+  await first.startServing();
   expect((await settingOf(first, 'timezone'))?.[0]).toBe('Europe/Berlin');
   expect(await sql(first, 'show variables')).toContainEqual(['keep', '3640']);
-  await second.start();
+  await second.startServing();
   await until(async () =>
     expect(await settingOf(first, 'timezone')).toEqual(['UTC-8', '', 'taos.cfg', '', '']),
   );
@@ -114,7 +108,7 @@ test('archiving starts without a restart, and a restore brings the settings that
     expect(rows).toEqual([[100]]);
   });
 
-  const other = (await clusterOf(1, { backupTarget, dropGrace: 60 })).first;
+  const other = await startDnode({ backupTarget, dropGrace: 60, timezone: 'UTC' }, cluster.clock);
   const result = String(await sql(other, 'restore cluster'));
   expect(result).toContain("settings left to alter cluster: dropGrace '7200', backupWal '1'");
   expect(await settingOf(other, 'timezone')).toEqual(['UTC-8', '', 'restore cluster', '1', '']);

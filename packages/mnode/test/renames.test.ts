@@ -1,32 +1,21 @@
 /** Renames beside the caches of other dnodes, grants, restarts and backups. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { moment, startCluster, startDnode, waitForLog, type LocalDnode } from '@tdnode/testcluster';
 import { until, sql, WITH_POSTGRES } from '@tdnode/testkit';
 import { Client } from 'pg';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
-import { startTaosd, type Taosd } from '../harness.ts';
-import { waitForLog } from '../logs.ts';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 
 const folder = mkdtempSync(`${tmpdir()}/tdnode-renames-`);
 const backupTarget = `file://${folder}`;
-/** Concurrent requests open enough connections to reach every HTTP thread. */
-const CONNECTIONS = [0, 1, 2, 3];
 
-let cluster: TestCluster;
-let first: Taosd;
-let second: Taosd;
+const settings = { ...WITH_POSTGRES, backupTarget, backupWal: 1, numOfMnodes: 1 };
+const cluster = await startCluster({ dnodes: 2, settings });
+const [first, second] = cluster.dnodes as [LocalDnode, LocalDnode];
 let lastTime = Date.now() - 60_000;
 
-beforeAll(async () => {
-  const settings = { backupTarget, backupWal: 1, numOfMnodes: 1, httpWorkers: 2 };
-  cluster = new TestCluster({ ...WITH_POSTGRES, ...settings });
-  first = await cluster.join();
-  second = await cluster.join();
-});
-
 afterAll(async () => {
-  await cluster.dispose();
+  await cluster.close();
   rmSync(folder, { recursive: true });
 });
 
@@ -43,25 +32,18 @@ function swap(what: string, prefix: string, a: string, b: string): Promise<void>
   return run(...steps.map(([from, to]) => `alter ${what} ${prefix}${from} rename to ${to}`));
 }
 
-/** Writes `value` through every thread of both dnodes. */
+/** Writes `value` through both dnodes. */
 async function writeEverywhere(table: string, value: number): Promise<void> {
-  const insert = (dnode: Taosd) =>
+  const insert = (dnode: LocalDnode) =>
     sql(dnode, `insert into ${table} values (${++lastTime}, ${value})`);
-  await Promise.all([second, first].flatMap((dnode) => CONNECTIONS.map(() => insert(dnode))));
+  await Promise.all([second, first].map(insert));
 }
 
 async function valuesOf(table: string, dnode = second): Promise<unknown[]> {
   return (await sql(dnode, `select distinct v from ${table} order by v`)).flat();
 }
 
-/** Returns a time after all statements so far, and before all later ones. */
-async function moment(): Promise<number> {
-  const time = Date.now() + 1;
-  await until(() => Date.now() > time + 1);
-  return time;
-}
-
-test('every thread writes to the table that has the name now', async () => {
+test('every dnode writes to the table that has the name now', async () => {
   await run(
     'create database d',
     'create table d.m (ts timestamp, v int) tags (g int)',
@@ -119,7 +101,7 @@ test('swapped databases take their grants along, and are restored under the name
     await writeEverywhere(`${db}.t`, value);
   }
   await run("create user ann pass 'Secret_123'", 'grant read on blue.* to ann', 'backup cluster');
-  const readable = async (dnode: Taosd): Promise<string[]> => {
+  const readable = async (dnode: LocalDnode): Promise<string[]> => {
     const headers = { authorization: `Basic ${btoa('ann:Secret_123')}` };
     const names: string[] = [];
     for (const db of ['blue', 'green']) {
@@ -131,10 +113,10 @@ test('swapped databases take their grants along, and are restored under the name
   };
   expect(await readable(second)).toEqual(['blue']);
   await writeEverywhere('blue.t', 2);
-  const before = await moment();
+  const before = await moment(cluster.clock);
   await swap('database', '', 'blue', 'green');
   await writeEverywhere('blue.t', 3);
-  const after = await moment();
+  const after = await moment(cluster.clock);
   expect(await readable(second)).toEqual(['green']);
   await run(
     `restore database blue as earlier until ${before}`,
@@ -145,8 +127,7 @@ test('swapped databases take their grants along, and are restored under the name
     [1, 3],
   ]);
 
-  const other = await startTaosd({ backupTarget });
-  onTestFinished(() => other.dispose());
+  const other = await startDnode({ backupTarget }, cluster.clock);
   await sql(other, "restore cluster until 'latest'");
   expect([await valuesOf('green.t', other), await valuesOf('blue.t', other)]).toEqual([
     [0, 2],
@@ -174,14 +155,14 @@ test('a stopped dnode learns of renames when it is back', async () => {
     'create table e.m (ts timestamp, v int) tags (g int)',
     'create table e.a using e.m tags (1) e.b using e.m tags (2)',
   );
-  await second.stop('SIGKILL');
+  await second.kill();
   await until(async () => (await cluster.stateOf(second))?.status === 'offline');
   await run(
     'alter table e.a rename to x',
     'alter table e.b rename to a',
     'alter database e rename to f',
   );
-  await second.start();
+  await second.startServing();
   await until(async () => {
     const { data } = await second.sql('select tbname, g from f.m order by g');
     expect(data).toEqual([

@@ -1,15 +1,12 @@
 /**
- * Vnode moves under write load, on real processes: manual moves, changes of the replica count and
+ * Vnode moves under write load: manual moves, changes of the replica count and
  * dropped dnodes, as well as dnode roles. No statement may fail, no row may be lost or duplicated,
  * and a move must finish whichever dnode is killed during it.
  */
+import { startCluster, waitForLog, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { pause, until, sql, isFull, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
-import { waitForLog } from '../logs.ts';
 
-const DROPPED_STATUS = 78;
 const NOT_IN_DNODE = 824;
 const BEGIN = 1_600_000_000_000;
 const ROWS = 20_000;
@@ -26,27 +23,28 @@ const smallVnodes = {
 async function clusterOf(
   settings: Record<string, string | number>,
   each: readonly Record<string, string | number>[],
-): Promise<TestCluster> {
-  const cluster = new TestCluster(settings);
-  try {
-    for (const own of each) await cluster.join(own);
-    return cluster;
-  } catch (error) {
-    await cluster.dispose();
-    throw error;
-  }
+): Promise<LocalCluster> {
+  const cluster = await startCluster({ dnodes: 0, settings });
+  for (const own of each) await cluster.join(own);
+  return cluster;
 }
 
 /** Returns the ids of the dnodes with an in-sync mnode, leader first. */
-async function mnodes(dnode: Taosd): Promise<number[]> {
+async function mnodes(dnode: LocalDnode): Promise<number[]> {
   const rows = await sql(dnode, 'show mnodes');
   const inSync = rows.filter(([, , role]) => role === 'master' || role === 'slave');
   const sorted = inSync.toSorted((a, b) => Number(b[2] === 'master') - Number(a[2] === 'master'));
   return sorted.map(([id]) => Number(id));
 }
 
+/** Waits until a dnode has stopped because it was dropped. */
+async function untilDropped(dnode: LocalDnode): Promise<void> {
+  await until(() => !dnode.isRunning);
+  expect(dnode.log.text).toContain('was dropped from this cluster');
+}
+
 /** Vnodes by dnode id. */
-async function counts(dnode: Taosd): Promise<Record<string, number>> {
+async function counts(dnode: LocalDnode): Promise<Record<string, number>> {
   const rows = await sql(dnode, 'show dnodes');
   return Object.fromEntries(rows.map(([id, , vnodes]) => [String(id), Number(vnodes)]));
 }
@@ -57,7 +55,7 @@ interface Vgroup {
   readonly replicas: readonly (readonly [dnodeId: number, role: string])[];
 }
 
-async function vgroups(dnode: Taosd, db: string): Promise<Vgroup[]> {
+async function vgroups(dnode: LocalDnode, db: string): Promise<Vgroup[]> {
   return (await sql(dnode, `show ${db}.vgroups`)).map((row) => {
     const replicas: [number, string][] = [];
     for (let i = 4; i + 1 < row.length; i += 2)
@@ -67,7 +65,7 @@ async function vgroups(dnode: Taosd, db: string): Promise<Vgroup[]> {
 }
 
 /** Creates `count` tables `t0`, `t1`, … with rows, four per vnode. */
-async function fill(dnode: Taosd, db: string, count: number, rows = 10): Promise<void> {
+async function fill(dnode: LocalDnode, db: string, count: number, rows = 10): Promise<void> {
   await sql(dnode, `create table ${db}.s (ts timestamp, v int) tags (g int)`);
   const values = Array.from({ length: rows }, (_, i) => `(${BEGIN + i},${i})`);
   for (let t = 0; t < count; t++)
@@ -85,7 +83,7 @@ const WRITER_BEGIN = BEGIN + 1_000_000;
  * on the next dnode.
  */
 class Writer {
-  readonly #dnodes: readonly Taosd[];
+  readonly #dnodes: readonly LocalDnode[];
   readonly #db: string;
   readonly #tables: number;
   readonly #done: Promise<void>;
@@ -94,7 +92,7 @@ class Writer {
   rows: number;
   readonly failures: string[] = [];
 
-  constructor(dnodes: readonly Taosd[], db: string, tables: number, from = 0) {
+  constructor(dnodes: readonly LocalDnode[], db: string, tables: number, from = 0) {
     this.#dnodes = dnodes;
     this.#db = db;
     this.#tables = tables;
@@ -118,18 +116,16 @@ class Writer {
       const values = `(${WRITER_BEGIN + this.rows}, ${this.rows})`;
       const text = `insert into ${this.#db}.t${this.rows % this.#tables} values ${values}`;
       const answer = await this.#dnodes[turn % this.#dnodes.length]!.sql(text).catch(String);
-      if (typeof answer !== 'string' && answer.status === 'succ') {
-        this.rows++;
-        continue;
-      }
-      this.failures.push(typeof answer === 'string' ? answer : `${answer.code} ${answer.desc}`);
-      await pause(5);
+      if (typeof answer === 'string') this.failures.push(answer);
+      else if (answer.status === 'succ') this.rows++;
+      else this.failures.push(`${answer.code} ${answer.desc}`);
+      await pause(2); // the cluster's clock gains only while the process is idle
     }
   }
 }
 
 describe('balance 0', () => {
-  let cluster = new TestCluster();
+  let cluster: LocalCluster;
   let written = 0;
   let writer: Writer | undefined;
   afterEach(async () => {
@@ -145,10 +141,10 @@ describe('balance 0', () => {
     await cluster.join();
     await until(async () => (await mnodes(first)).length === 3);
   });
-  afterAll(() => cluster.dispose());
+  afterAll(() => cluster.close());
 
   /** Checks that every row from `fill` and from the writers exists exactly once. */
-  async function expectAllRows(dnode: Taosd): Promise<void> {
+  async function expectAllRows(dnode: LocalDnode): Promise<void> {
     const sum = (16 * ROWS * (ROWS - 1)) / 2;
     const filled = `select count(*), sum(v) from d.s where ts < ${WRITER_BEGIN}`;
     expect(await sql(dnode, filled)).toEqual([[16 * ROWS, sum]]);
@@ -233,9 +229,9 @@ describe('balance 0', () => {
       await writer.untilProgress();
       await move(vgroup!.vgId, source, target);
       const id = { source, target, mnode: leader! }[scene.victim];
-      await pause(scene.afterMs);
-      await dnodes[id - 1]!.stop('SIGKILL');
-      await dnodes[id - 1]!.start();
+      await cluster.clock.sleep(scene.afterMs);
+      await dnodes[id - 1]!.kill();
+      await dnodes[id - 1]!.startServing();
       // A target that misses three reports, as on a busy machine, is abandoned, so the move must be
       // requested again.
       if (scene.victim === 'target') await requestMoveAgain(vgroup!.vgId, source, target);
@@ -249,12 +245,12 @@ describe('balance 0', () => {
 });
 
 describe('balance 1', () => {
-  let cluster = new TestCluster();
+  let cluster: LocalCluster;
   beforeAll(async () => {
     cluster = await clusterOf(smallVnodes, [{}, {}, {}]);
     await until(async () => (await mnodes(cluster.first)).length === 3);
   });
-  afterAll(() => cluster.dispose());
+  afterAll(() => cluster.close());
 
   test('manual moves are refused while balancing is automatic', async () => {
     const { first } = cluster;
@@ -308,9 +304,8 @@ describe('balance 1', () => {
     const { code } = await first.sql(`drop dnode ${leaving}`);
     expect(code, 'three replicas need three dnodes').toBe(820);
     await sql(first, 'alter database f replica 2');
-    const ended = dnodes[leaving - 1]!.ended();
     await sql(first, `drop dnode ${leaving}`);
-    expect(await ended).toBe(DROPPED_STATUS);
+    await untilDropped(dnodes[leaving - 1]!);
     // The dropped database d was opened to be moved, and its vnodes count until it is closed again.
     await until(async () => expect(Object.values(await counts(first))).toEqual([1, 1]));
     expect(await sql(first, 'select count(*) from f.s')).toEqual([[10 * TABLES_PER_VNODE]]);
@@ -320,11 +315,8 @@ describe('balance 1', () => {
 });
 
 describe('dnode roles and offline dnodes', () => {
-  let cluster = new TestCluster();
-  afterEach(() => cluster.dispose());
-
   test('role 1 gets no vnodes and role 2 no mnode, as show dnodes reports', async () => {
-    cluster = await clusterOf(smallVnodes, [{ role: 1 }, { role: 2 }, {}, { role: 2 }]);
+    const cluster = await clusterOf(smallVnodes, [{ role: 1 }, { role: 2 }, {}, { role: 2 }]);
     const { first } = cluster;
     await until(async () => (await mnodes(first)).length === 2);
     expect((await sql(first, 'show dnodes')).map((row) => row[5])).toEqual([
@@ -342,19 +334,19 @@ describe('dnode roles and offline dnodes', () => {
   });
 
   test('no replica can be placed if no dnode accepts vnodes', async () => {
-    cluster = await clusterOf({}, [{ role: 1 }]);
+    const cluster = await clusterOf({}, [{ role: 1 }]);
     const { code, desc } = await cluster.first.sql('create database d');
     expect([code, desc]).toEqual([898, 'Invalid database options']);
   });
 
   test('a dnode that is offline longer than offlineThreshold is dropped and cannot rejoin', async () => {
     const settings = { ...smallVnodes, offlineThreshold: 5, numOfMnodes: 1 };
-    cluster = await clusterOf(settings, [{}, {}, {}, {}]);
+    const cluster = await clusterOf(settings, [{}, {}, {}, {}]);
     const { first } = cluster;
     await sql(first, 'create database d replica 3 quorum 2');
     await fill(first, 'd', 2 * TABLES_PER_VNODE);
     const gone = cluster.dnodes[3]!;
-    await gone.stop('SIGKILL');
+    await gone.kill();
     await until(async () => (await cluster.stateOf(gone))?.reason === 'status msg timeout');
     await until(async () => (await cluster.stateOf(gone)) === undefined);
     await waitForLog(first, 'exceeded offlineThreshold and is dropped');
@@ -367,8 +359,8 @@ describe('dnode roles and offline dnodes', () => {
     });
     const rows = 2 * TABLES_PER_VNODE * 10;
     expect(await sql(first, 'select count(*) from d.s')).toEqual([[rows]]);
-    gone.launch();
-    expect(await gone.ended()).toBe(DROPPED_STATUS);
+    await gone.start();
+    await untilDropped(gone);
     await expectEqualReplicas(first, 'd');
   });
 });
