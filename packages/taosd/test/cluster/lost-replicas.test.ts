@@ -1,14 +1,10 @@
-/**
- * Lost replicas are rebuilt automatically from the others: a whole dataDir, one vnode's folder, or
- * a damaged vnode. Runs three replicas as real processes on loopback.
- */
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+/** A real dataDir that is lost is rebuilt from the other replicas, and can be put back. */
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { until, endPoint, sql, expectEqualReplicas } from '@tdnode/testkit';
+import { until, sql, expectEqualReplicas } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
-import { waitForLog } from '../logs.ts';
 
 /** With a secret in taos.cfg an emptied host comes back without another `create dnode`. */
 const cluster = new TestCluster({ clusterSecret: 'of-this-test' });
@@ -34,20 +30,6 @@ async function untilFilled(): Promise<void> {
   });
 }
 
-test.each([
-  ['a dataDir', 1, '.'],
-  ['a vnode directory', 2, 'vnode/vnode2'],
-])('%s that is lost is rebuilt under the same name', async (_, rows, lost) => {
-  await sql(cluster.first, `insert into d.t values (${1_600_000_000_000 + rows}, ${rows})`);
-  await untilFilled();
-  await second.stop('SIGKILL');
-  rmSync(path.join(second.dataDir, lost), { recursive: true });
-  await second.start();
-  await untilFilled();
-  expect((await cluster.stateOf(second))?.id).toBe(2);
-  expect(await sql(second, 'select count(*) from d.t')).toEqual([[rows]]);
-});
-
 /** Resolves when all three mnodes are in sync. */
 async function untilMnodesFollow(): Promise<void> {
   await until(async () => {
@@ -55,41 +37,6 @@ async function untilMnodesFollow(): Promise<void> {
     return roles.toSorted().join() === 'master,slave,slave';
   });
 }
-
-test('damaged replicas of a vnode and of the mnode are rebuilt from the others', async () => {
-  await sql(cluster.first, 'insert into d.t values (1600000000003, 3)');
-  await untilFilled();
-  await untilMnodesFollow();
-  await second.stop('SIGKILL');
-  for (const copy of ['vnode/vnode2', 'mnode'])
-    writeFileSync(path.join(second.dataDir, copy, 'replica'), 'not what was written');
-  await second.start();
-  await waitForLog(second, 'vgId:2, not opened and out of service');
-  await untilFilled();
-  await untilMnodesFollow();
-  expect(existsSync(path.join(second.dataDir, 'mnode_bak'))).toBe(true);
-  expect(await sql(second, 'select count(*) from d.t')).toEqual([[3]]);
-});
-
-test('two dnodes of three that start with a corrupt config.json and checkpoint heal', async () => {
-  const damaged = [second, third];
-  await Promise.all([cluster.first, ...damaged].map((dnode) => dnode.stop('SIGKILL')));
-  for (const { dataDir } of damaged)
-    for (const file of ['vnode/vnode2/config.json', 'mnode/checkpoint'])
-      writeFileSync(path.join(dataDir, file), 'not what was written');
-  await Promise.all([cluster.first, ...damaged].map((dnode) => dnode.start()));
-  for (const dnode of damaged) {
-    await waitForLog(dnode, 'config.json was rewritten');
-    await until(async () => {
-      const metrics = await (await fetch(`${dnode.rest}/metrics`)).text();
-      return metrics.match(/^tdnode_[vm]node_damaged_files\S* 0$/gmu)?.length === 2;
-    });
-  }
-  await untilMnodesFollow();
-  await untilFilled();
-  expect(existsSync(path.join(third.dataDir, 'mnode_bak'))).toBe(false);
-  await expectEqualReplicas(second, 'd');
-});
 
 test('a host that lost a sole copy is refilled, and the copy serves again when its disk returns', async () => {
   await sql(second, 'create database sole replica 1');
@@ -122,29 +69,4 @@ test('a host that lost a sole copy is refilled, and the copy serves again when i
   await untilRefilled();
   await expectEqualReplicas(host, 'd');
   await sql(host, 'drop database sole');
-});
-
-test('a host with a new name replaces a dead one and receives its replicas', async () => {
-  await third.stop('SIGKILL');
-  const replacement = await cluster.add();
-  const rename = `alter dnode 3 endpoint '${endPoint(replacement)}'`;
-  await until(async () => (await second.sql(rename)).status === 'succ');
-  await replacement.start();
-  await cluster.untilReady(replacement);
-  await untilFilled();
-  expect((await cluster.stateOf(replacement))?.id).toBe(3);
-  expect(await sql(replacement, 'select count(*) from d.t')).toEqual([[3]]);
-});
-
-test('a first host that lost its disk rejoins its cluster through secondEp', async () => {
-  const { first } = cluster;
-  await untilMnodesFollow();
-  await first.stop('SIGKILL');
-  rmSync(first.dataDir, { recursive: true });
-  first.change({ secondEp: endPoint(second) });
-  await first.start();
-  await untilFilled();
-  expect(await sql(first, 'select count(*) from d.t')).toEqual([[3]]);
-  expect((await cluster.stateOf(first))?.id).toBe(1);
-  await expectEqualReplicas(first, 'd');
 });

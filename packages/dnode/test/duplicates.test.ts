@@ -1,16 +1,19 @@
 /** Duplicate timestamps through every dnode of a cluster, and in the copies of its vgroups. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { expect, onTestFinished, test } from 'vitest';
-import { clusterOf } from '../cluster-harness.ts';
+import { startCluster } from '@tdnode/testcluster';
 import { until, sql, expectEqualReplicas } from '@tdnode/testkit';
+import { expect, onTestFinished, test } from 'vitest';
 
 const T = Date.now();
 
 test('what a write has resolved stays so in replicas, splits and restores', async () => {
   const folder = mkdtempSync(`${tmpdir()}/tdnode-duplicates-`);
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const { first, dnodes } = await clusterOf(2, { backupTarget: `file://${folder}` });
+  const { first, dnodes } = await startCluster({
+    dnodes: 2,
+    settings: { backupTarget: `file://${folder}` },
+  });
   const rows = (ts: number, v: number) =>
     `into d.a using d.s tags (1) values (${ts}, ${v}) d.b using d.s tags (2) values (${ts}, ${v})`;
   await sql(first, 'create database d replica 2 quorum 2');

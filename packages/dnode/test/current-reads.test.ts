@@ -1,15 +1,13 @@
 /** A write through one dnode is read at once through every other. Each dnode has a concurrent writer. */
+import { startCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql, expectEqualReplicas } from '@tdnode/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
+import { beforeAll, expect, test } from 'vitest';
 
 const ROUNDS = 40;
 const START_MS = 1_600_000_000_000;
 
-const cluster = new TestCluster({ slaveQuery: 1 });
+const cluster = await startCluster({ dnodes: 3, settings: { slaveQuery: 1 } });
 beforeAll(async () => {
-  for (let i = 0; i < 3; i++) await cluster.join();
   for (const quorum of [1, 2]) {
     const db = `q${quorum}`;
     await sql(cluster.first, `create database ${db} replica 3 quorum ${quorum}`);
@@ -18,10 +16,9 @@ beforeAll(async () => {
       await sql(cluster.first, `create table ${db}.t${t} using ${db}.s tags (0)`);
   }
 });
-afterAll(() => cluster.dispose());
 
 /** Writes rows, tags and deletes through one dnode; every read must show them. */
-async function writeAndRead(dnode: Taosd, table: string, supertable: string): Promise<void> {
+async function writeAndRead(dnode: LocalDnode, table: string, supertable: string): Promise<void> {
   const readers = [...cluster.dnodes.filter((other) => other !== dnode), dnode];
   for (let i = 1; i <= ROUNDS; i++) {
     await sql(dnode, `insert into ${table} values (${START_MS + i}, ${i})`);

@@ -2,28 +2,20 @@
  * Connections and queries on one of three dnodes can be listed and killed from any other. All cases
  * share one cluster.
  */
-import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import { SqlClient } from '@tdnode/client';
 import { ErrorCode } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
+import { startCluster, waitForLog, type LocalDnode } from '@tdnode/testcluster';
 import { until, endPoint, sql, expectEqualReplicas } from '@tdnode/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
-import { waitForLog } from '../logs.ts';
+import { beforeAll, expect, test } from 'vitest';
 
 const START_MS = 1_600_000_000_000;
 const TABLES = 40;
 const ROWS = 2_500;
 
-const cluster = new TestCluster();
-let first: Taosd;
-let second: Taosd;
-let third: Taosd;
+const cluster = await startCluster({ dnodes: 3 });
+const [first, second, third] = cluster.dnodes as [LocalDnode, LocalDnode, LocalDnode];
 beforeAll(async () => {
-  for (let i = 0; i < 3; i++) await cluster.join();
-  [first, second, third] = cluster.dnodes as [Taosd, Taosd, Taosd];
   await sql(first, 'create database d');
   await sql(first, 'create table d.s (ts timestamp, v int, w double) tags (g int)');
   for (let t = 0; t < TABLES; t++) {
@@ -31,12 +23,11 @@ beforeAll(async () => {
     await sql(third, `insert into d.t${t} using d.s tags (${t}) values ${rows.join(' ')}`);
   }
 });
-afterAll(() => cluster.dispose());
 
 /** A query with a large result, which keeps running as long as its rows are not read. */
 const LONG = 'select w, v, ts from d.s order by ts asc';
 
-async function runningQueries(dnode: Taosd): Promise<readonly (readonly unknown[])[]> {
+async function runningQueries(dnode: LocalDnode): Promise<readonly (readonly unknown[])[]> {
   return sql(dnode, 'show queries');
 }
 
@@ -45,7 +36,7 @@ test('connections of all dnodes are listed by each, under the same ids', async (
     (dnode) => new SqlClient({ endPoint: endPoint(dnode), user: 'root', password: 'taosdata' }),
   );
   for (const client of clients) await client.connect();
-  const shells = async (dnode: Taosd): Promise<unknown[]> =>
+  const shells = async (dnode: LocalDnode): Promise<unknown[]> =>
     (await sql(dnode, 'show connections'))
       .filter((row) => row[2] === 'taos')
       .map(([id, user, , pid]) => [id, user, pid]);
@@ -91,7 +82,7 @@ test('only superusers can list and kill the work of other users', async () => {
 });
 
 test('a dnode without the mnode leader stops accepting a password that was changed elsewhere', async () => {
-  const login = async (dnode: Taosd, password: string): Promise<number> => {
+  const login = async (dnode: LocalDnode, password: string): Promise<number> => {
     const client = new SqlClient({ endPoint: endPoint(dnode), user: 'v', password });
     const code = await client.connect().then(
       () => 0,
@@ -137,27 +128,29 @@ test('alter dnode reaches another dnode, and reports when it cannot', async () =
   await waitForLog(second, 'debugFlag is 143 until');
   await sql(first, 'create database e replica 3');
   await sql(first, 'create table e.t (ts timestamp, v int)');
-  await third.stop('SIGKILL');
+  await third.kill();
   const answer = await second.sql('alter dnode 3 debugFlag 131');
   expect(answer).toMatchObject({ status: 'error', code: ErrorCode.RPC_NETWORK_UNAVAIL });
 });
 
 test('an offline dnode applies a database change when it returns', async () => {
   const [[vgId] = []] = await sql(first, 'show e.vgroups');
-  const blocksOf = (dnode: Taosd): unknown => {
-    const file = path.join(dnode.dataDir, `vnode/vnode${Number(vgId)}/config.json`);
-    return (JSON.parse(readFileSync(file, 'utf8')) as VnodeConfig).options.blocks;
+  const blocksOf = (dnode: LocalDnode): unknown => {
+    const file = `/data/vnode/vnode${Number(vgId)}/config.json`;
+    return (JSON.parse(Buffer.from(dnode.fs.readFile(file)).toString()) as VnodeConfig).options
+      .blocks;
   };
   await sql(first, 'alter database e blocks 10');
   await until(async () => blocksOf(first) === 10 && blocksOf(second) === 10);
   expect(blocksOf(third)).toBe(6);
-  await third.start();
+  await third.startServing();
   await until(async () => blocksOf(third) === 10);
   await expectEqualReplicas(first, 'e');
 });
 
 test('each debug flag was changed on its own dnode only', async () => {
-  const logs = await Promise.all(cluster.dnodes.map((dnode) => dnode.finalLog()));
+  await Promise.all(cluster.dnodes.map((dnode) => dnode.stop()));
+  const logs = cluster.dnodes.map((dnode) => dnode.log.text);
   expect(logs.map((log) => log.match(/debugFlag is \d+(?= until)/gu))).toEqual([
     null,
     ['debugFlag is 143'],
