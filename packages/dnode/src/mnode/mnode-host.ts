@@ -196,9 +196,13 @@ export class MnodeHost {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#ticker?.stop();
-    await this.#transition;
-    await this.#mnode?.close();
+    try {
+      await this.#transition;
+      await this.#mnode?.close();
+    } finally {
+      // Not earlier: a leader that is cut off waits for its last records until a tick makes it step down.
+      this.#ticker?.stop();
+    }
   }
 
   async #remove(): Promise<void> {
@@ -221,6 +225,7 @@ export class MnodeHost {
     const ticks = isAlone && this.#wasAlone ? IDLE_TICK_MS / MNODE_TICK_MS : 1;
     this.#wasAlone = isAlone;
     for (let i = 0; i < ticks; i++) mnode.tickReplica();
+    if (this.#isClosed) return true;
     if (isAlone || ++this.#ticks % TICKS_PER_MAINTENANCE === 0) void mnode.tick();
     if (mnode.failure === undefined || this.#isInTransition) return !isAlone;
     if (mnode.isSuperseded) this.#retireSuperseded(mnode);
