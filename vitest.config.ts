@@ -99,8 +99,7 @@ const ISOLATED = readdirSync(`${root}/packages`, { withFileTypes: true })
 const OWN_PROJECTS = ['smoke', 'packaging', 'bench'];
 
 /** Files that may take a minute or more. Without timings, Vitest starts the largest first, and many of these are small. */
-const SLOW =
-  /\/packages\/(?:sim|taosd\/test\/(?:duckdb|hosts|model|packaging|recovery|releases))\//u;
+const SLOW = /\/packages\/(?:sim|taosd\/test\/(?:duckdb|hosts|model|packaging|releases))\//u;
 
 /** Starts the slow files first, so that no core is idle while the last of them ends. */
 class SlowFirst extends BaseSequencer {

@@ -39,9 +39,11 @@ const DOUBLES = [
 /** In Berlin, 02:30 occurs twice on that day. */
 const timeOf = (i: number): string => `'2021-10-31T0${i % 2}:30:${10 + i}.123456789Z'`;
 
+/** The column definitions of that table. */
 export const AWKWARD_COLUMNS =
   'ts timestamp, b binary(20), n nchar(20), i bigint, u bigint unsigned, d double, f float, o bool, t timestamp';
 
+/** Its rows, as they follow `values`. */
 export const AWKWARD_ROWS = [...TEXTS, null]
   .map((text, i) => {
     const string = text === null ? 'null' : `'${text.replaceAll(/['\\]/g, '\\$&')}'`;

@@ -1,59 +1,72 @@
 /**
- * End-to-end tests must use the shared helpers to wait and to read logs, and must not depend on the
- * machine's speed or memory.
+ * Tests of whole servers must use the shared helpers to wait and to read logs, and must not depend on
+ * the machine's speed or memory.
  */
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync, readdirSync, existsSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { LAYERS } from './layers.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
 
-/** The test sources without comments, by path below `packages/taosd`. */
-const files = ['test', 'clients'].flatMap((folder) =>
-  readdirSync(path.join(root, 'packages/taosd', folder), { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.ts'))
-    .map((file) => ({
-      name: `${folder}/${file}`,
-      code: readFileSync(path.join(root, 'packages/taosd', folder, file), 'utf8').replaceAll(
-        /^\s*(?:\/\*\*|\*|\/\/).*/gmu,
-        '',
-      ),
-    })),
-);
+const folders = [...Object.keys(LAYERS).map((name) => `${name}/test`), 'taosd/clients'];
+
+/** The test sources without comments, by path below `packages`. */
+const files = folders
+  .filter((folder) => existsSync(path.join(root, 'packages', folder)))
+  .flatMap((folder) =>
+    readdirSync(path.join(root, 'packages', folder), { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.ts'))
+      .map((file) => ({
+        name: `${folder}/${file}`,
+        code: readFileSync(path.join(root, 'packages', folder, file), 'utf8').replaceAll(
+          /^\s*(?:\/\*\*|\*|\/\/).*/gmu,
+          '',
+        ),
+      })),
+  );
 
 /**
  * Files that may call `pause`, because time itself is the input: the timing of a fault, the pace of
  * a load, or a recorded delay.
  */
-const PAUSING =
-  `cluster/balance.test cluster/clocks.test cluster/election-timeout.test cluster/pauses.test cluster/split.test
-  cluster/zones.test console/console.test corpus feed/streams.test meter-load model/centre model/client model/faults model/operations
-  model/sick-host/disk-fault model/sick-host/races model/sick-host/site steady-consumer storage/sigkill.test`.split(
-    /\s+/u,
-  );
+const PAUSING = [
+  'coordinator/test/corpus',
+  'mnode/test/balance.test',
+  'mnode/test/zones.test',
+  'streams/test/windows',
+  'websocket/test/steady-consumer',
+  ...endToEnd('cluster/clocks.test', 'cluster/election-timeout.test', 'cluster/pauses.test'),
+  ...endToEnd('console/console.test', 'storage/sigkill.test'),
+  ...endToEnd('model/centre', 'model/client', 'model/faults', 'model/operations'),
+  ...endToEnd('model/sick-host/disk-fault', 'model/sick-host/races', 'model/sick-host/site'),
+];
+
+function endToEnd(...names: string[]): string[] {
+  return names.map((name) => `taosd/test/${name}`);
+}
 
 test.each([
   {
     rule: 'wait with `until`',
     banned:
       /\bexpect\s*\.poll\b|\bvi\s*\.wait|\bset(?:Timeout|Interval)\b|\bwaitForTimeout\b|\b(?:function|const|async) (?:until|eventually|sleep)\b/u,
-    allowed: [],
+    allowed: ['vnode/test/test-cluster'], // it is the scheduler of engines without a dnode
   },
   { rule: 'wait for a result, not for a time', banned: /\bpause\((?!\))/u, allowed: PAUSING },
   {
     rule: 'read logs with `waitForLog` or `finalLog`',
     banned: /\breadLog\b|taosdlog/u,
-    allowed: ['logs', 'harness', 'server/lifecycle.test', 'packaging/service.test'],
+    allowed: endToEnd('logs', 'harness', 'server/lifecycle.test', 'packaging/service.test'),
   },
   {
     rule: 'leave memory and latency to scripts/bench/limits.mjs',
     banned: /\bVm(?:RSS|HWM)\b|\bmemoryUsage\b|_seconds_bucket/u,
-    allowed: ['monitoring/prometheus-rules.test'], // its latencies are made up, not measured
+    allowed: endToEnd('monitoring/prometheus-rules.test'), // its latencies are made up, not measured
   },
-])('end-to-end tests $rule', ({ banned, allowed }) => {
+])('tests of servers $rule', ({ banned, allowed }) => {
   const found = files.filter(({ code }) => banned.test(code)).map(({ name }) => name);
-  expect(found.toSorted()).toEqual(allowed.map((name) => `test/${name}.ts`).toSorted());
+  expect(found.toSorted()).toEqual(allowed.map((name) => `${name}.ts`).toSorted());
 });
 
 test('unit tests wait with `until` too', () => {
