@@ -2,7 +2,8 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import './scripts/typescript/register.mjs'; // for `globalSetup`, which runs in this process
+// oxlint-disable-next-line import/no-unassigned-import -- `globalSetup` runs in this process, and needs the hooks
+import './scripts/typescript/register.mjs';
 
 /** Node.js loads tests and sources itself. Vite's module runner takes ten times as long, and slows every call between modules. */
 const NATIVE = {

@@ -15,6 +15,7 @@ import {
   RunningWork,
   type CoordinatorOptions,
   type SelectEnvironment,
+  type MergeThreads,
 } from '@tdnode/coordinator';
 import { Dnode } from '@tdnode/dnode';
 import { Monitor } from '@tdnode/monitor';
@@ -27,8 +28,8 @@ import { coordinatorSettings } from './settings/serving.ts';
 import { Settings } from './settings/settings.ts';
 import type { Shutdown } from './shutdown.ts';
 
-/** What a service can choose from. Each names its choice in its parameter's type. */
-export interface Core {
+/** The dnode, and what it stands on. */
+interface Base {
   /** taos.cfg, as read at the start. */
   readonly config: Config;
   /** taos.cfg with the changes of `alter dnode`. */
@@ -44,17 +45,21 @@ export interface Core {
   readonly pool: ResourcePool;
   readonly memory: MemoryGovernor;
   readonly dnode: Dnode;
-  readonly coordinator: Coordinator;
-  readonly coordinatorOptions: CoordinatorOptions;
-  /** What continuous queries and pipes read with. */
-  readonly environment: SelectEnvironment;
   readonly work: WorkRegistry;
-  readonly use: CurrentDatabases;
-  readonly audit: Audit;
   /** The progress of the continuous queries that run here, by uid. */
   readonly streamRuns: Map<number, StreamProgress>;
   /** Likewise for sources and pipes. */
   readonly transferRuns: Map<number, TransferProgress>;
+}
+
+/** What a service can choose from. Each names its choice in its parameter's type. */
+export interface Core extends Base {
+  readonly coordinator: Coordinator;
+  readonly coordinatorOptions: CoordinatorOptions;
+  /** What continuous queries and pipes read with. */
+  readonly environment: SelectEnvironment;
+  readonly use: CurrentDatabases;
+  readonly audit: Audit;
 }
 
 /** The ways in which a server can end without being told to. */
@@ -69,13 +74,22 @@ export interface Endings {
 export async function openCore(
   config: Config,
   platform: Platform,
-  { onDropped, onLost }: Endings,
+  endings: Endings,
   shutdown: Shutdown,
 ): Promise<Core> {
+  const base = await openBase(config, platform, endings, shutdown);
+  const merges = platform.threads.startMerges(base.pool, base.logger);
+  return withCoordinator(base, shutdown.add('storage', merges));
+}
+
+async function openBase(
+  config: Config,
+  platform: Platform,
+  { onDropped, onLost }: Endings,
+  shutdown: Shutdown,
+): Promise<Base> {
   const { clock, remotes, network, threads } = platform;
   const settings = new Settings(config, platform.log);
-  const setVariable = (name: string, value: string | undefined): void =>
-    settings.change(name, value);
   const monitor = shutdown.add('background', new Monitor({ logger: platform.log, clock }));
   const { logger } = monitor;
 
@@ -108,7 +122,7 @@ export async function openCore(
     pool,
     ledger: memory.ledger,
     variables: (cluster) => showVariables({ ...settings.config, ...cluster }, clock.now()),
-    operations: work.operations(setVariable),
+    operations: work.operations((name, value) => settings.change(name, value)),
     streamRuns,
     transferRuns,
     onJoined: (identity) => disks.onJoined(identity),
@@ -116,8 +130,27 @@ export async function openCore(
     onLost,
   });
   shutdown.add('storage', dnode);
+  return {
+    config,
+    settings,
+    remotes,
+    clock,
+    logger,
+    monitor,
+    certificates,
+    disks,
+    httpThreads,
+    pool,
+    memory,
+    dnode,
+    work,
+    streamRuns,
+    transferRuns,
+  };
+}
 
-  const merges = shutdown.add('storage', threads.startMerges(pool, logger));
+function withCoordinator(base: Base, merges: MergeThreads): Core {
+  const { config, remotes, clock, logger, monitor, httpThreads, pool, dnode, work } = base;
   const audit = new Audit(logger, clock);
   const use = new CurrentDatabases(clock);
   const coordinatorOptions: CoordinatorOptions = {
@@ -132,7 +165,7 @@ export async function openCore(
     work: work.own,
     use,
     audit,
-    setVariable,
+    setVariable: (name, value) => base.settings.change(name, value),
     observer: (event) => monitor.note(event),
   };
   const environment: SelectEnvironment = {
@@ -146,26 +179,6 @@ export async function openCore(
     pool,
     merges,
   };
-  return {
-    config,
-    settings,
-    remotes,
-    clock,
-    logger,
-    monitor,
-    certificates,
-    disks,
-    httpThreads,
-    pool,
-    memory,
-    dnode,
-    coordinator: new Coordinator(coordinatorOptions),
-    coordinatorOptions,
-    environment,
-    work,
-    use,
-    audit,
-    streamRuns,
-    transferRuns,
-  };
+  const coordinator = new Coordinator(coordinatorOptions);
+  return { ...base, coordinator, coordinatorOptions, environment, use, audit };
 }

@@ -1,7 +1,6 @@
 import { errorMessageOf, type Config } from '@tdnode/common';
 import { StatusLogins } from '@tdnode/monitor';
 import { Protocols } from '@tdnode/protocols';
-import type { StreamRunner } from '@tdnode/streams';
 import { openCore, type Core, type Endings } from './core.ts';
 import { PasswordReset } from './password-reset/submit.ts';
 import type { Platform } from './platform.ts';
@@ -12,7 +11,7 @@ import { warnOfDefaultPassword } from './services/default-password.ts';
 import { readinessChecks, startMonitor } from './services/monitoring.ts';
 import { startPostgres } from './services/postgres.ts';
 import { openPorts } from './services/protocols.ts';
-import { startStreams } from './services/streams.ts';
+import { newStreams } from './services/streams.ts';
 import { newTransfers } from './services/transfers.ts';
 import { Shutdown } from './shutdown.ts';
 import { portError } from './startup-error.ts';
@@ -51,7 +50,6 @@ export async function openServer(config: Config, platform: Platform): Promise<Se
 async function startServices(core: Core, platform: Platform, shutdown: Shutdown): Promise<void> {
   const { config, clock, logger, dnode, coordinator, monitor } = core;
   const { isOpenToNetwork } = platform.network;
-  let streams: StreamRunner | undefined;
 
   const passwordReset = shutdown.add('watchers', new PasswordReset(core));
   await joinCluster(core);
@@ -60,6 +58,7 @@ async function startServices(core: Core, platform: Platform, shutdown: Shutdown)
   const protocols = shutdown.add('clients', new Protocols(coordinator, clock, logger));
   const logins = new StatusLogins({ service: coordinator, mnode: dnode.mnode, clock });
   const console = shutdown.add('watchers', newConsole(core, { logins, isOpenToNetwork }));
+  const streams = shutdown.add('background', newStreams(core));
   const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
   shutdown.add('clients', await startPostgres(core));
   const rest = await startRest(core, platform.threads, { protocols, console, logins, isReady });
@@ -69,7 +68,7 @@ async function startServices(core: Core, platform: Platform, shutdown: Shutdown)
   startMonitor(core, () => protocols.counts.points + (rest?.workerPoints() ?? 0));
   if (isOpenToNetwork) void warnOfDefaultPassword(dnode.mnode, logger);
   const transfers = shutdown.add('background', newTransfers(core));
-  streams = shutdown.add('background', startStreams(core, transfers));
+  streams.start(() => transfers.tick()); // they share one timer
   shutdown.add('background', startAlerts(core));
 }
 

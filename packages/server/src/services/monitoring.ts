@@ -31,12 +31,9 @@ export function startMonitor(
 }
 
 /** Returns the components besides the dnode that must respond for the server to be ready. */
-export function readinessChecks(
-  monitor: Monitor,
-  streams: StreamRunner | undefined,
-): ReadinessCheck[] {
+export function readinessChecks(monitor: Monitor, streams: StreamRunner): ReadinessCheck[] {
   return [
     { name: 'the monitor', probe: async () => monitor.requireResponsive() },
-    { name: 'continuous queries', probe: async () => streams?.checkForHungRuns() },
+    { name: 'continuous queries', probe: async () => streams.checkForHungRuns() },
   ];
 }

@@ -1,5 +1,5 @@
 /** Runs the continuous queries that the mnode leader assigns to this dnode. */
-import { StreamRunner, type TransferRunner } from '@tdnode/streams';
+import { StreamRunner } from '@tdnode/streams';
 import type { Core } from '../core.ts';
 
 /** The session that removes a finished query from the mnode. */
@@ -10,14 +10,11 @@ type Parts = Pick<
   'settings' | 'clock' | 'logger' | 'dnode' | 'coordinator' | 'environment' | 'streamRuns'
 >;
 
-/**
- * Starts the runner. Its delays are read once, while the setting `stream` pauses and resumes it at
- * runtime. `transfers` shares its tick, whatever that setting is.
- */
-export function startStreams(parts: Parts, transfers: TransferRunner): StreamRunner {
+/** Creates the runner. Its delays are read once, while the setting `stream` pauses and resumes it at runtime. */
+export function newStreams(parts: Parts): StreamRunner {
   const { settings, clock, logger, dnode, environment } = parts;
   const { config } = settings;
-  const runner = new StreamRunner({
+  return new StreamRunner({
     environment,
     writer: parts.coordinator,
     clock,
@@ -33,6 +30,4 @@ export function startStreams(parts: Parts, transfers: TransferRunner): StreamRun
     },
     progress: parts.streamRuns,
   });
-  runner.start(() => transfers.tick());
-  return runner;
 }

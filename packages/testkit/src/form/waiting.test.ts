@@ -51,9 +51,9 @@ test.each([
     rule: 'wait with `until`',
     banned:
       /\bexpect\s*\.poll\b|\bvi\s*\.wait|\bset(?:Timeout|Interval)\b|\bwaitForTimeout\b|\b(?:function|const|async) (?:until|eventually|sleep)\b/u,
-    allowed: ['vnode/test/test-cluster'], // it is the scheduler of engines without a dnode
+    allowed: ['sync/test/transport-helpers'], // it tests the transport alone
   },
-  { rule: 'wait for a result, not for a time', banned: /\bpause\((?!\))/u, allowed: PAUSING },
+  { rule: 'wait for a result, not for a time', banned: /\bpause\((?!\)|\w+:)/u, allowed: PAUSING },
   {
     rule: 'read logs with `waitForLog` or `finalLog`',
     banned: /\breadLog\b|taosdlog/u,
