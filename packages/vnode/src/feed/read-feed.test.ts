@@ -1,0 +1,140 @@
+/** What readers of the feed learn of deletes, corrections and drops. */
+import { decode } from '@tdnode/codec';
+import { OLDEST_OFFSET, feedFrame, type Change } from '@tdnode/contracts';
+import { expect, test } from 'vitest';
+import { A, B, METERS, PUMP, PUMPS, SoleVnode } from '../../test/sole-vnode.ts';
+import { readFeed } from './read-feed.ts';
+
+/** The offset after the creation of the tables. */
+const FIRST = 2;
+const TIMES = { selection: { kind: 'times', schemaUid: METERS } };
+const HIDE: Change = { kind: 'hide', isComplete: false, uids: [A] };
+const REVEAL: Change = { kind: 'reveal', uid: A, name: 'back' };
+
+/** One response: its header, and the mode and uid of each table that has rows in it. */
+function read({ vnode }: SoleVnode, request = {}) {
+  vnode.sync();
+  vnode.replica.persist();
+  const frames = [];
+  const rows: [string, number][] = [];
+  const noteTables = (_, scan) => {
+    const { name, mode = 'insert' } = frames.at(-1);
+    for (const { uid } of scan.childTables(Number(name.slice(1)))) rows.push([mode, uid]);
+    return [];
+  };
+  const whole = { selection: { kind: 'database' }, from: FIRST, splits: [], ...request };
+  for (const frame of readFeed(vnode, whole, noteTables))
+    if (frame !== undefined) frames.push(decode(feedFrame, frame));
+  return { ...frames[0], rows };
+}
+
+function erase(host: SoleVnode, ...times: number[]): void {
+  const rows = times.map((at) => ({ at }));
+  host.run(host.submitOf({ mode: 'erase' }, rows));
+}
+
+test('a subscriber gets updated rows and no erased ones, and a pipe gets both in order', () => {
+  const host = new SoleVnode();
+  erase(host, 0);
+  host.run(host.submitOf({ mode: 'replace' }, [{ uid: B, at: 0, v: 1 }]));
+  expect(read(host).rows).toEqual([['insert', B]]);
+  expect(read(host, { withEvents: true }).rows).toEqual([
+    ['erase', A],
+    ['replace', B],
+  ]);
+});
+
+test('a pipe gets nothing that came from its target, and nothing of other supertables', () => {
+  const host = new SoleVnode();
+  host.run(host.submitOf({ copiedFrom: 8 }, [{ at: 0, v: 1 }]));
+  host.run(host.submitOf({ copiedFrom: 9 }, [{ uid: B, at: 0, v: 1 }]));
+  host.insert({ uid: PUMP, at: 0, v: 1 });
+  const uidsOf = (request: object) => read(host, request).rows.map(([, uid]) => uid);
+  expect(uidsOf({ exceptFrom: 8 })).toEqual([B, PUMP]);
+  expect(uidsOf({ supertable: `t${PUMPS}` })).toEqual([PUMP]);
+});
+
+test('the rows of a dropped table are withheld, and sent once after its undrop', () => {
+  const host = new SoleVnode();
+  host.insert({ at: 0, v: 1 }, { uid: B, at: 0, v: 1 });
+  host.change(HIDE);
+  const first = read(host);
+  host.change(REVEAL);
+  const second = read(host, { from: first.next, history: first.history });
+  expect([first.rows, second.rows]).toEqual([[['insert', B]], [['insert', A]]]);
+  expect(second.history.skipped).toEqual([]);
+});
+
+test('a pipe gets the rows of a dropped table, and is told of those of a purged one', () => {
+  const host = new SoleVnode();
+  host.insert({ at: 0, v: 1 }, { uid: B, at: 0, v: 1 });
+  host.change(HIDE, { kind: 'dropTables', uids: [B] });
+  expect(read(host, { withEvents: true, withIds: true })).toMatchObject({
+    rows: [['insert', A]],
+    events: [{ kind: 'unreadable', uid: B }],
+  });
+});
+
+test('deletes, drops and undrops are events, and the purge after a split is none', () => {
+  const host = new SoleVnode();
+  host.change({ kind: 'deleteRows', uid: METERS, isStable: true, from: 3, to: 5 }, HIDE, REVEAL);
+  host.change({ kind: 'release', after: 0, target: 7, uids: [B] }, { kind: 'purgeMoved', upTo: 7 });
+  host.change({ kind: 'dropStable', uid: PUMPS });
+  expect(read(host, { withEvents: true }).events).toMatchObject([
+    { kind: 'deleted', uid: METERS, from: 3, to: 5, isRetraction: false },
+    { kind: 'dropped', uid: A },
+    { kind: 'undropped', uid: A, name: 'back' },
+    { kind: 'purged', uid: PUMPS },
+  ]);
+});
+
+test('offsets before a purged split, or beyond the WAL, are missing', () => {
+  const host = new SoleVnode();
+  host.change({ kind: 'release', after: 0, target: 7, uids: [B] });
+  const splits = [{ vgId: 7, offset: FIRST }];
+  expect(read(host, { splits }).status).toBe('ok');
+  host.change({ kind: 'purgeMoved', upTo: 7 });
+  expect(read(host, { splits }).status).toBe('missing');
+  const { next, status, begin } = read(host, { splits, from: OLDEST_OFFSET });
+  expect([status, begin]).toEqual(['ok', FIRST + 1]);
+  expect(read(host, { from: next }).status).toBe('ok');
+  expect(read(host, { from: next + 1 })).toMatchObject({ cause: { kind: 'abandoned' } });
+});
+
+test('a position from another history of the WAL is refused', () => {
+  const [host, other] = [new SoleVnode(), new SoleVnode()];
+  other.clock.advance(5000);
+  host.insert({ at: 0, v: 1 });
+  other.insert({ at: 0, v: 2 });
+  const { next: from, history } = read(other);
+  expect(read(other, { from, history }).status).toBe('ok');
+  expect(read(host, { from, history })).toMatchObject({ cause: { kind: 'abandoned' } });
+});
+
+test('a continuous query is told the times of erased rows as a retraction', () => {
+  const host = new SoleVnode();
+  erase(host, 3, 5);
+  expect(read(host, TIMES).events).toMatchObject([
+    { kind: 'deleted', uid: A, from: host.start + 3, to: host.start + 5, isRetraction: true },
+  ]);
+});
+
+test('the states of a rollup are outdated by later rows and deletes, and all of them by an undrop', () => {
+  const host = new SoleVnode();
+  const changedSince = (offset: number) => host.vnode.recentChanges.since(METERS, { offset });
+  host.insert({ at: 0, v: 1 });
+  const { next } = read(host, TIMES);
+  expect([changedSince(next - 1), changedSince(next), changedSince(next + 1)]).toEqual([
+    undefined,
+    [],
+    undefined,
+  ]);
+  host.change({ kind: 'deleteRows', uid: A, isStable: false, from: 3, to: 5 });
+  host.clock.advance(1000);
+  host.insert({ at: 0, v: 1 }, { uid: PUMP, at: 60_000, v: 1 });
+  const written = { from: host.start, to: host.start };
+  expect(changedSince(next)).toEqual([{ from: 3, to: 5 }, written]);
+  expect(changedSince(next + 1)).toEqual([written]);
+  host.change(HIDE, REVEAL);
+  expect(changedSince(host.vnode.appliedVersion)).toBeUndefined();
+});
