@@ -222,6 +222,15 @@ test('expiry protects its windows and the next step of increase, also after keep
   expect((await health())['error']).toMatch(/are skipped, because other rows .* have expired/);
 });
 
+test('a new query computes no window from which expiry has removed rows', async () => {
+  await open();
+  await run(put('a', [40.5, 100], [5.5, 200]));
+  await expire(10, 10);
+  await run(put('a', [40.25, 1]), DAILY);
+  expect(await values('r')).toEqual([200]);
+  expect((await health())['error']).toMatch(/are skipped, because other rows .* have expired/);
+});
+
 test('a window that is longer than keep holds back removal, and gets all its rows', async () => {
   await open();
   const offsetHours = ((midnight + DAY) % (30 * DAY)) / 3_600_000;
