@@ -116,8 +116,8 @@ export class SourceCoverage implements Coverage {
       ...(looksBack ? await this.#lostSteps(piece, signal) : []),
     ];
     const byTable = new Map<string, SourceLoss[]>();
-    for (const loss of all) {
-      if (loss.to < piece.from || loss.from >= piece.rowsEnd) continue;
+    for (const loss of all.map((one) => this.#inTicks(one))) {
+      if (loss.from > loss.to || loss.to < piece.from || loss.from >= piece.rowsEnd) continue;
       // Without `partition by`, one result has the rows of all tables.
       const table = tags === undefined ? WHOLE_SOURCE : loss.table;
       if (!byTable.has(table)) byTable.set(table, []);
@@ -193,6 +193,12 @@ export class SourceCoverage implements Coverage {
     const earlier = { from, end: plan.windows.first(first) };
     if (earlier.from >= earlier.end) return undefined;
     return (await table.hasValues(earlier, signal)) ? first : undefined;
+  }
+
+  /** In ms and us, the bound that a delete or a recalculation leaves may lie between two ticks. */
+  #inTicks(loss: SourceLoss): SourceLoss {
+    if (this.#parts.planEnvironment.precision === 'ns') return loss;
+    return { ...loss, from: Math.ceil(loss.from), to: Math.floor(loss.to) };
   }
 
   #lossBefore(time: number): SourceLoss {
