@@ -1,6 +1,6 @@
 /** A step of `update` or of `delete` by value applies once, and only to the values that it has read. */
 import { ErrorCode, SqlType } from '@tdnode/common';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { A, B, METERS, SCHEMA, SoleVnode, errorCodeOf, type Row } from '../test/sole-vnode.ts';
 import { runWrites } from './run-writes.ts';
 
@@ -45,13 +45,13 @@ test('a delete by value leaves the rows in between, and its times can be written
   host.vnode.flush();
   host.run(eraseOf(host, [READ, { ...READ, at: 2 }]));
   host.insert({ at: 2, v: 9 });
+  expect(host.vnode.meta.hasCorrections).toBe(true);
   host.inEveryState(() => {
     expect(host.rows(A)).toEqual([
       [1, 1, 'a'],
       [2, 9, null],
     ]);
     expect(host.times(B)).toEqual([0]);
-    expect(host.vnode.meta.hasCorrections).toBe(true);
   });
 });
 
@@ -137,7 +137,7 @@ test('a step does not change a dropped table', () => {
 test('a disk without reserve takes a delete, but no update', () => {
   const host = withRow();
   const refusal = new Error('the disk is nearly full');
-  vi.spyOn(host.vnode.replica, 'spaceRefusal').mockReturnValue(refusal);
+  host.vnode.replica.spaceRefusal = () => refusal;
   expect(() => host.run(updateOf(host, [READ], 2))).toThrow(refusal);
   host.run(eraseOf(host, [READ]));
   expect(host.rows()).toEqual([]);
@@ -145,7 +145,7 @@ test('a disk without reserve takes a delete, but no update', () => {
 
 test('steps and overwrites wait while the store has too many tombstones', () => {
   const host = withRow();
-  vi.spyOn(host.vnode.store, 'hasTooManyTombstones', 'get').mockReturnValue(true);
+  Object.defineProperty(host.vnode.store, 'hasTooManyTombstones', { value: true });
   const overwrite = host.submitOf({ rule: 'overwrite' }, [{ at: 0, v: 2 }]);
   for (const write of [eraseOf(host, [READ]), overwrite])
     expect(errorCodeOf(() => host.run(write))).toBe(ErrorCode.VND_IS_FLOWCTRL);

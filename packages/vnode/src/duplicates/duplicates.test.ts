@@ -1,5 +1,5 @@
 /** What a row does to a stored one, as in "Duplicate timestamps" of docs/write/insert.md. */
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { A, B, PUMP, SoleVnode } from '../../test/sole-vnode.ts';
 
 const UPDATES = [0, 1, 2];
@@ -104,9 +104,9 @@ test('a write whose outcome depends on an unreadable row fails, and changes noth
   const host = new SoleVnode({ update: 1 });
   host.insert({ at: 0, ...OLD });
   const failure = new Error('the file cannot be read');
-  vi.spyOn(host.vnode.store, 'rowsAt').mockImplementation(() => {
+  host.vnode.store.rowsAt = () => {
     throw failure;
-  });
+  };
   expect(() => host.run(host.submitOf({ rule: 'ignore' }, [{ at: 0, v: 2 }]))).toThrow(failure);
   expect(host.rows()).toEqual([[0, 1, 'old']]);
 });

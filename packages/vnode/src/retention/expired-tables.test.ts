@@ -1,6 +1,6 @@
 /** The mnode drops the tables that a vnode reports as expired, so any doubt must keep a table. */
 import { MS_PER_DAY as DAY } from '@tdnode/common';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { A, B, SoleVnode } from '../../test/sole-vnode.ts';
 import { expiredTables } from './expired-tables.ts';
 
@@ -51,8 +51,9 @@ test.each<[string, (host: SoleVnode) => void]>([
   ['been purged', (host) => host.change({ kind: 'dropTables', uids: [A] })],
   [
     'lost rows to corruption',
-    ({ vnode: { store, meta } }) =>
-      vi.spyOn(store.healer, 'hasHole').mockImplementation((tid) => tid === meta.tables.find(A)),
+    ({ vnode: { store, meta } }) => {
+      store.healer.hasHole = (tid) => tid === meta.tables.find(A);
+    },
   ],
 ])('a table has not expired if it has %s', (_, prepare) => {
   const host = withOldRow();
