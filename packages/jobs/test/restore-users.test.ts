@@ -1,0 +1,77 @@
+/** Restores give no user more rights than before, and jobs are for superusers. */
+import { expect, test } from 'vitest';
+import { ARCHIVING } from './backup-setup.ts';
+import { TABLES, openSite } from './direct-setup.ts';
+
+async function open(settings = {}) {
+  const site = await openSite(settings);
+  const { run } = site;
+  await run(...TABLES, "create user ann pass 'old'", 'grant all on d.* to ann');
+  const rightsOf = async (user: string): Promise<string[]> =>
+    (await run('show user privileges'))
+      .filter(([name]) => name === user)
+      .map((row) => row.slice(1, 3).join(' '));
+  return { ...site, rightsOf };
+}
+
+test.each(['restore users', 'restore cluster'])(
+  '%s leaves the password, grants and tokens of an existing user alone',
+  async (restore) => {
+    const { run, column, rightsOf } = await open();
+    await run('create token leaked from user ann', "create user bob pass 'bob'");
+    await run('alter user bob privilege read', 'create token kept from user bob');
+    const bob = await run('show create user bob');
+    await run('backup cluster', 'drop user bob', 'drop token leaked', "alter user ann pass 'new'");
+    await run('revoke all on *.* from ann', 'drop database d');
+    const ann = await run('show create user ann');
+    await run(restore);
+    expect(await run('show create user ann')).toEqual(ann);
+    expect(await run('show create user bob')).toEqual(bob);
+    expect([await rightsOf('ann'), await rightsOf('bob')]).toEqual([[], ['read all']]);
+    expect(await column('show tokens')).toEqual(['kept']);
+    expect(await column('show databases')).toEqual(restore === 'restore users' ? [] : ['d']);
+  },
+);
+
+test('restore cluster adds nothing if one of its databases exists', async () => {
+  const { run, column, refusal } = await open();
+  await run('create database c', 'backup cluster', 'drop database c', 'drop user ann');
+  expect(await refusal('restore cluster')).toContain('database d exists');
+  expect(await column('show databases')).toEqual(['d']);
+  expect(await column('show users')).not.toContain('ann');
+});
+
+test('grants follow a rename, and do not pass to a later database of the name', async () => {
+  const { run, rightsOf } = await open(ARCHIVING);
+  await run('create database c', 'grant read on c.* to ann', 'backup cluster', 'drop user ann');
+  await run('alter database c rename to renamed', 'drop database d', 'create database d');
+  await run('backup database d', "restore users until 'latest'");
+  expect(await rightsOf('ann')).toEqual(['read renamed']);
+});
+
+test('restore database brings no grants back', async () => {
+  const { run, rightsOf } = await open();
+  await run('backup cluster', 'drop database d', 'restore database d');
+  expect(await rightsOf('ann')).toEqual([]);
+});
+
+test("a user who may write everywhere starts and kills no job, and sees no other user's", async () => {
+  const { server, run, refusal } = await open();
+  const [[id]] = (await run('grant all on *.* to ann', 'backup cluster')) as [[number]];
+  for (const text of [
+    'backup cluster',
+    'backup database d',
+    'verify backup',
+    'show backups',
+    'restore users',
+    'restore table n as x',
+    'restore vgroup 2',
+    'split vgroup 2',
+    'balance database d',
+    `kill job ${id}`,
+  ])
+    expect(await refusal(text, 'ann'), text).toContain('does not have the required privilege');
+  expect(await server.sql('show jobs', 'ann')).toEqual([]);
+  expect(await server.sql(`show jobs ${id}`, 'ann')).toEqual([]);
+  expect(await run('show jobs')).toHaveLength(1);
+});
