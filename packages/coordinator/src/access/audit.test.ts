@@ -77,3 +77,22 @@ test('a second statement is left out even if it has a line separator', () => {
   const sql = Buffer.from("select 1; create user u pass 'secret' \u2028 x");
   expect(recordedText(sql, 1024)).toBe('select 1; …');
 });
+
+test.each([
+  ['update t set v = 1 where true', true],
+  ['purge dropped', true],
+  ['undrop table t', true],
+  ['restore users', true],
+  ['drop vgroup 2', true],
+  ['alter stable m keep 1', true],
+  ['alter table t ttl 0', true],
+  ['repair pipe p with deletes', true],
+  ['check pipe p', false],
+  ["alter table t comment 'x'", false],
+])('%s is audited: %s', (sql, isAudited) => {
+  const lines: string[] = [];
+  const logger = { ...silentLogger, info: (_: string, text: string) => void lines.push(text) };
+  const client = { user: 'u', clientAddress: 'h' };
+  new Audit(logger, new ManualClock()).recordStatement(parseStatement(sql), sql, client);
+  expect(lines).toEqual(isAudited ? [`user u at h: ${sql}`] : []);
+});
