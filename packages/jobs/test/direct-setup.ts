@@ -6,33 +6,27 @@ import { onTestFinished, vi } from 'vitest';
 import { NewVgroup } from '../src/vgroups/new-vgroups.ts';
 import { newTarget } from './backup-setup.ts';
 
-const TICK_MS = 20;
+/** Jobs read only synced records, and a later sync would wait for the clock. */
+const SYNCED = { walLevel: 2, fsync: 0 };
 
 /** Opens a server without databases. Statements run in `d`, 10 ms apart. */
 export async function openSite(settings = {}) {
   const [target, clock] = [newTarget(), new ManualClock()];
-  const all = { backupTarget: `file://${target}`, ...settings };
+  const all = { backupTarget: `file://${target}`, ...SYNCED, ...settings };
   const server = await DirectServer.open(new MemoryFileSystem(), clock, all);
   onTestFinished(() => server.close());
-  const sql = (text: string, user = 'root'): Promise<unknown[][]> => {
-    if (!/^(?:backup|restore|split|drop database|alter database) /u.test(text))
-      return server.sql(text, user);
-    // Jobs and the archive poll until the WAL is synced, which needs a clock that moves.
-    const ticks = setInterval(() => clock.advance(TICK_MS), TICK_MS);
-    return server.sql(text, user).finally(() => clearInterval(ticks));
-  };
   /** Returns the last statement's rows. */
   const run = async (...statements: string[]): Promise<unknown[][]> => {
     let rows: unknown[][] = [];
     for (const text of statements) {
-      rows = await sql(text);
+      rows = await server.sql(text);
       clock.advance(10);
     }
     return rows;
   };
   const column = async (text: string): Promise<unknown[]> => (await run(text)).map(([one]) => one);
   const refusal = (text: string, user = 'root'): Promise<string> =>
-    sql(text, user).then(() => 'accepted', errorMessageOf);
+    server.sql(text, user).then(() => 'accepted', errorMessageOf);
   return { server, target, clock, run, column, refusal };
 }
 

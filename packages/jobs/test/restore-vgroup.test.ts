@@ -14,7 +14,7 @@ async function loseVgroup(...changes: string[]) {
   for (const i of [0, 1, 2]) await sql(first, `insert into d.t${i} values (now, ${i})`);
   for (const text of ['backup database d', ...changes]) await sql(first, text);
   await host.kill();
-  await until(async () => (await cluster.stateOf(host))?.status === 'offline');
+  await cluster.advanceUntil(1000, async () => (await cluster.stateOf(host))?.status === 'offline');
   const rows = () => sql(first, 'select tbname, v from d.meters order by v');
   return { cluster, first, host, rows };
 }
