@@ -7,10 +7,14 @@ import { ManualClock, until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { scriptedBroker } from './scripted-broker.ts';
 
-async function setUp(clauses = '', { granted = 1, options = '' } = {}) {
+async function setUp(clauses = '', { granted = 1, options = '', user = 'root' } = {}) {
   const clock = new ManualClock();
   const { server } = await openWithTables(clock, options);
   onTestFinished(() => server.close());
+  if (user !== 'root') {
+    await server.sql(`create user ${user} pass 'x'`);
+    await server.sql(`grant all on d.* to ${user}`);
+  }
   const broker = await scriptedBroker(granted);
   const seen = { state: '', problem: '', error: '', failure: '', failedWrites: 0, detail: '' };
   const fullDatabases = new Set<string>();
@@ -38,7 +42,7 @@ async function setUp(clauses = '', { granted = 1, options = '' } = {}) {
     const sql = `create source s from b topic 'p/{d}' into r ${current}`;
     const stored = {
       sql,
-      user: 'root',
+      user,
       sessionDb: 'd',
       timezone: 'UTC',
       dialect: 2,
@@ -301,4 +305,67 @@ test('a lax broker loses nothing by QoS 2 or the retain flag, and QoS 0 is repor
   expect(await column('select value from r')).toEqual([1, 2, 3]);
   broker.publish(['4'], { qos: 0 });
   await until(() => expect(seen.detail).toMatch(/QoS 0.*retained messages ignored: 1/));
+});
+
+test('only a source that is ending gives up its session', async () => {
+  const { broker, restart } = await setUp();
+  await restart('', { formerFilters: ['old/+'] });
+  await restart('', { session: 'ending' });
+  expect(broker.session).toEqual({ cleanFlags: [false, false, true], removed: ['old/+'] });
+});
+
+test('a session that the broker has lost is recorded, but not a first one', async () => {
+  const { column, restart } = await setUp();
+  const reasons = () => column('select reason from mqtt_log.rejected');
+  expect(await reasons()).toEqual([]);
+  await restart();
+  await until(async () =>
+    expect(await reasons()).toEqual([expect.stringContaining('lost the session')]),
+  );
+});
+
+test('a source writes with the rights of its user, and its messages wait for them', async () => {
+  const { broker, column, deliver, seen } = await setUp('', { user: 'ann' });
+  await deliver('1');
+  await column('revoke write on d.* from ann');
+  broker.publish(['2']);
+  await until(() => expect(seen.problem).toContain('messages wait to be stored'));
+  expect([broker.acknowledged, await column('select value from r')]).toEqual([[1], [1]]);
+  await column('grant write on d.* to ann');
+  await broker.untilAcknowledged();
+  expect(await column('select value from r')).toEqual([1, 2]);
+});
+
+test('a source that stops does not acknowledge what it could not store', async () => {
+  const { broker, fullDatabases, seen, stop } = await setUp();
+  fullDatabases.add('d');
+  broker.publish(['1']);
+  await until(() => seen.failedWrites > 0);
+  await stop();
+  expect(broker.acknowledged).toEqual([]);
+});
+
+test('points of one message and time are joined, or rejected if one would replace the other', async () => {
+  const { clock, column, deliver } = await setUp('rows p time t as ms');
+  const t = clock.now();
+  await deliver(
+    JSON.stringify({
+      p: [
+        { t, a: 1 },
+        { t, b: 2 },
+      ],
+    }),
+  );
+  await deliver(
+    JSON.stringify({
+      p: [
+        { t: t + 1, a: 3 },
+        { t: t + 1, a: 4 },
+      ],
+    }),
+  );
+  expect(await column('select a, b from r')).toEqual([1, 2]);
+  expect(await column('select reason from mqtt_log.rejected')).toEqual([
+    expect.stringContaining('differ in "a"'),
+  ]);
 });

@@ -10,6 +10,8 @@ export async function scriptedBroker(granted: number) {
   /** With the retain flag: sent when a session is resumed, and after a subscription. */
   const flagged = { queued: [] as string[], retained: [] as string[] };
   const acknowledged: number[] = [];
+  /** The clean flag of each accepted connection, and the filters that were removed. */
+  const session = { cleanFlags: [] as boolean[], removed: [] as string[] };
   let client: Socket;
   let lastId = 0;
   const send = (...packets: Packet[]) =>
@@ -28,6 +30,12 @@ export async function scriptedBroker(granted: number) {
       if (packet.cmd === 'connect' && packet.protocolVersion === 4)
         publish(flagged.queued, { retain: true });
       if (packet.cmd === 'subscribe') publish(flagged.retained, { retain: true });
+      if (packet.cmd === 'connect' && packet.protocolVersion === 4)
+        session.cleanFlags.push(packet.clean!);
+      if (packet.cmd === 'unsubscribe') {
+        session.removed.push(...packet.unsubscriptions);
+        send({ cmd: 'unsuback', messageId: packet.messageId!, granted: [] });
+      }
       if (packet.cmd === 'pubrec') send({ cmd: 'pubrel', messageId: packet.messageId! });
       if (packet.cmd === 'puback' || packet.cmd === 'pubcomp') acknowledged.push(packet.messageId!);
       if (packet.cmd === 'disconnect') socket.end();
@@ -44,6 +52,7 @@ export async function scriptedBroker(granted: number) {
     acknowledged,
     unsentBytes: () => client.writableLength,
     flagged,
+    session,
     publish,
     untilAcknowledged: () => until(() => acknowledged.length === lastId),
   };
