@@ -230,3 +230,16 @@ test('a quarantined vnode and a corrupt mnode checkpoint count as damage', async
   expect(text).toContain('tdnode_vnode_quarantined{vgroup="5",db="d"} 0');
   expect(text).toContain('tdnode_mnode_damaged_files 1');
 });
+
+test.each([
+  ['another database', { db: 'e', read: true, write: true }, []],
+  ['the right to write', { db: 'd', read: false, write: true }, []],
+  ['the right to read', { db: 'd', read: true, write: false }, ['alert="hot"', '"n"']],
+])('a user with %s sees only the figures that it allows', async (_, grant, readable) => {
+  const user = { name: 'u', privilege: 'writable', passwordId: 'p', grants: [grant] } as const;
+  const scrape = page([{}]);
+  await scrape();
+  const { text } = await scrape(user);
+  expect(text.includes('db="d"')).toBe(grant.db === 'd');
+  expect(['alert="hot"', '"n"'].filter((label) => text.includes(label))).toEqual(readable);
+});

@@ -4,9 +4,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { SqlClient } from '@tdnode/client';
 import { startDnode } from '@tdnode/testcluster';
-import { sql } from '@tdnode/testkit';
+import { objectsOf, sql } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { parseArguments, type DumpCommand, type RestoreCommand } from '../src/arguments.ts';
+import { dumpUsers, restoreUsers } from '../src/catalog/users.ts';
+import { DumpFolder, type DumpScope } from '../src/format/manifest.ts';
 import { runRestore } from '../src/in/run-restore.ts';
 import { openCluster } from '../src/open-cluster.ts';
 import { runDump } from '../src/out/run-dump.ts';
@@ -82,6 +84,7 @@ beforeAll(async () => {
     'create table src.m (ts timestamp, v int) tags (site binary(8))',
     `insert into src.a using src.m tags ('x') values (${T}, 1) (${T + 1}, 2) src.b using src.m tags ('y') values (${T}, 3) (${T + 1}, 4)`,
   );
+  await run('alter table src.a ttl 8000', 'alter table src.b ttl 8000');
   client = await openCluster(
     (parseArguments([...OPTIONS, 'src']) as DumpCommand).connection,
     print,
@@ -161,4 +164,29 @@ test('rows older than keep are reported, and keep is not changed', async () => {
 
 test('a dump does not overwrite a complete one', async () => {
   await expect(dump()).rejects.toThrow('already holds a complete dump');
+});
+
+test('a dropped user comes back with its rights, and an existing one gains none', async () => {
+  const users = new DumpFolder(root);
+  const definitionOf = (name: string) => sql(dnode, `show create user ${name}`);
+  for (const name of ['dropped', 'demoted'])
+    await run(`create user ${name} pass 'x'`, `grant all on src.* to ${name}`);
+  await dumpUsers(client, users, {} as DumpScope);
+  expect(fs.statSync(users.filePath('users.sql')).mode & 0o077).toBe(0);
+  await run("alter user demoted pass 'y'", 'revoke write on src.* from demoted');
+  const before = [await definitionOf('dropped'), await definitionOf('demoted')];
+  await run('drop user dropped');
+  expect(await restoreUsers(client, users)).toEqual([]);
+  expect([await definitionOf('dropped'), await definitionOf('demoted')]).toEqual(before);
+});
+
+test('a table keeps its own ttl, and one without gets that of the dump', async () => {
+  await createTarget();
+  await run("create table @a using @m tags ('x')", 'alter table @a ttl 9000');
+  await restore();
+  const ttls = await objectsOf(dnode, `show ${db}.ttls`);
+  expect(Object.fromEntries(ttls.map((one) => [one['table_name'], one['ttl']]))).toEqual({
+    a: 9000,
+    b: 8000,
+  });
 });

@@ -3,11 +3,12 @@ import { ErrorCode } from '@tdnode/common';
 import { startDnode } from '@tdnode/testcluster';
 import { sql, until } from '@tdnode/testkit';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { SocketClient } from './websocket-client.ts';
+import { SocketClient, bindMessage } from './websocket-client.ts';
 
 const dnode = await startDnode();
 const REFUSED = { code: expect.toBeOneOf([ErrorCode.MND_NO_RIGHTS, ErrorCode.TSC_NO_WRITE_AUTH]) };
 const BINARY_QUERY = 6;
+const BINARY_BIND = 9;
 
 beforeAll(async () => {
   await sql(dnode, 'create database d');
@@ -72,5 +73,27 @@ test('a change of password ends every kind of request', async () => {
   expect(await client.request('insert', { protocol: 1, data: 'm v=1' })).toMatchObject({ code: 3 });
   expect(await client.request('stmt2_init', {})).toMatchObject({ code: 3 });
   expect(await binaryQuery(client, 'drop table t')).toMatchObject({ code: 3 });
+  await expectUnchanged();
+});
+
+test('a prepared insert needs the right to write when it runs', async () => {
+  const client = await connectAs('prepared', 'all');
+  const { stmt_id: id } = await client.request('stmt2_init', {});
+  await client.request('stmt2_prepare', { stmt_id: id, sql: 'insert into ? values (?, ?)' });
+  const bound = bindMessage([
+    {
+      name: 't',
+      tags: [],
+      columns: [
+        [9, 8, [dnode.clock.now() + 1000]],
+        [4, 4, [2]],
+      ],
+    },
+  ]);
+  expect(JSON.parse(String(await client.send(BINARY_BIND, id as number, bound)))).toMatchObject({
+    code: 0,
+  });
+  await sql(dnode, 'revoke write on d.* from prepared');
+  expect(await client.request('stmt2_exec', { stmt_id: id })).toMatchObject(REFUSED);
   await expectUnchanged();
 });
