@@ -140,27 +140,30 @@ test('a database that cannot be read does not keep the others from being backed 
   ]);
 });
 
-test('a slow backup shows progress, and the next one continues where it was killed', async () => {
-  const cluster = await clusterWith(1, newTarget(), { backupRate: 0.0002 });
-  const { first } = cluster;
-  await fill(first, 'd');
-  const id = String((await sql(first, 'backup database d async'))[0]![0]);
-  const job = async (): Promise<readonly unknown[]> => (await sql(first, `show jobs ${id}`))[0]!;
-  await cluster.advanceUntil(
-    1000,
-    async () => Number((await job())[5]) > Number((await job())[6]) / 4,
-  );
-  await sql(first, `kill job ${id}`);
-  await until(async () => (await job())[4] === 'failed');
-  expect(await backups(first)).toEqual([]);
-  await first.stop();
-  first.change({ backupRate: 0 });
-  await first.startServing();
-  await sql(first, 'backup database d');
-  const [{ bytes, sent_bytes: sent } = {}] = await backups(first);
-  expect(sent).toBeLessThan(Number(bytes) * 0.9);
-  await sql(first, 'verify backup');
-});
+test.each([0, 864_000])(
+  'with backupKeep %i, a slow backup shows progress, and the next one continues where it was killed',
+  async (backupKeep) => {
+    const cluster = await clusterWith(1, newTarget(), { backupRate: 0.0002, backupKeep });
+    const { first } = cluster;
+    await fill(first, 'd');
+    const id = String((await sql(first, 'backup database d async'))[0]![0]);
+    const job = async (): Promise<readonly unknown[]> => (await sql(first, `show jobs ${id}`))[0]!;
+    await cluster.advanceUntil(
+      1000,
+      async () => Number((await job())[5]) > Number((await job())[6]) / 4,
+    );
+    await sql(first, `kill job ${id}`);
+    await until(async () => (await job())[4] === 'failed');
+    expect(await backups(first)).toEqual([]);
+    await first.stop();
+    first.change({ backupRate: 0 });
+    await first.startServing();
+    await sql(first, 'backup database d');
+    const [{ bytes, sent_bytes: sent } = {}] = await backups(first);
+    expect(sent).toBeLessThan(Number(bytes) * 0.9);
+    await sql(first, 'verify backup');
+  },
+);
 
 test('scheduled backups are pruned, and their age is a metric', async () => {
   const target = newTarget();

@@ -1,5 +1,7 @@
 /** The mnode's orders to remove expired rows, and what stays although it is old. */
 import { MS_PER_DAY } from '@tdnode/common';
+import { startCluster } from '@tdnode/testcluster';
+import { sql } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { openSite } from './direct-setup.ts';
 
@@ -73,4 +75,23 @@ test('a ttl spares the result of a continuous query, its source, and a later tab
   clock.advance(3 * MS_PER_DAY);
   await server.advanceUntil(HOUR_MS, async () => !(await column('show tables')).includes('b'));
   expect((await column('show tables')).toSorted()).toEqual(['a', 'c', 'r']);
+});
+
+test('a full disk ends the grace period, but only while its dnode is online', async () => {
+  const settings = { numOfMnodes: 1, dropGrace: 3600 };
+  const cluster = await startCluster({ dnodes: 3, settings });
+  const [first, , third] = cluster.dnodes;
+  await sql(first, 'create database d replica 3');
+  await sql(first, 'create table d.t (ts timestamp, v int)');
+  const { vnodes } = first.core.dnode;
+  let lastGraceMs: number | undefined;
+  vnodes.removeExpired = async ({ graceMs }) => void (lastGraceMs = graceMs);
+  const untilGrace = (ms: number) => cluster.advanceUntil(5000, () => lastGraceMs === ms);
+
+  await untilGrace(HOUR_MS);
+  third.core.disks.all[0].setFigures({ freeBytes: 0 });
+  await untilGrace(0);
+  await third.kill();
+  await untilGrace(HOUR_MS);
+  expect(await cluster.stateOf(third)).toMatchObject({ status: 'offline' });
 });

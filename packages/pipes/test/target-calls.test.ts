@@ -295,6 +295,8 @@ describe('admission', () => {
     for (const change of [...changesOf(plant), () => plant.call('open')])
       await expectRefusal(change, 'inflow is paused');
     for (const read of readsOf(plant)) expect(await read()).toBeDefined();
+    plant.sender = { ...plant.sender, run: 0 }; // as after a restart of the sender
+    await expectRefusal(() => plant.call('open'), 'inflow is paused');
     expect(await column('v, site from m')).toEqual([1, 1]);
   });
 

@@ -51,6 +51,17 @@ test('a new user has full access, the first grant replaces it, and later grants 
   expect(await code('create database c')).toBe(0);
 });
 
+test.each([
+  ['read', 'read', []],
+  ['read', 'write', ['read all']],
+  ['write', 'read', ['write all']],
+])('a user with privilege %s gains nothing from a revoke of %s', async (privilege, right, left) => {
+  const harness = await withUser();
+  await responseOf(harness.mnode, `alter user u privilege ${privilege}`);
+  await responseOf(harness.mnode, `revoke ${right} on *.* from u`);
+  expect(await privileges(harness)).toEqual(left);
+});
+
 test('revoke removes access, but cannot remove a grant on all databases from just one', async () => {
   const harness = await withUser();
   const { mnode } = harness;
