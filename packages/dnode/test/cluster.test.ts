@@ -21,7 +21,12 @@ test('an unknown dnode logs why it cannot join and serves nothing; after create 
 });
 
 test('vgroups and leaders spread over the dnodes, and any dnode writes and reads everything', async () => {
-  const settings = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 6 };
+  const settings = {
+    minTablesPerVnode: 4,
+    tableIncStepPerVnode: 4,
+    maxVgroupsPerDb: 6,
+    balance: 0,
+  };
   const { dnodes, first } = await startCluster({ dnodes: 3, settings });
   await sql(first, 'create database d');
   await sql(first, 'create table d.s (ts timestamp, v int) tags (g int)');

@@ -157,7 +157,19 @@ export async function startCluster(options: ClusterOptions = {}): Promise<LocalC
     onTestFailed(() => void process.stderr.write(cluster.lastLogLines()));
   }
   for (let i = 0; i < (options.dnodes ?? 1); i++) await cluster.join();
+  await untilMnodesRun(cluster);
   return cluster;
+}
+
+/** Dnodes join here before the leader has given them mnodes, which would move the vgroups that a test has just placed. */
+async function untilMnodesRun({ dnodes }: LocalCluster): Promise<void> {
+  const [first, second] = dnodes;
+  if (first === undefined || second === undefined) return;
+  const wanted = Math.min(dnodes.length, first.core.config.numOfMnodes);
+  await until(async () => {
+    const roles = (await first.sql('show mnodes')).data?.map(([, , role]) => role) ?? [];
+    expect(roles.filter((role) => role === 'master' || role === 'slave')).toHaveLength(wanted);
+  });
 }
 
 /** Starts a cluster of one dnode, and returns that dnode. */
