@@ -12,6 +12,7 @@ export { firstColumnStrings } from './select/first-column-strings.ts';
 export { Audit } from './access/audit.ts';
 export { recordedText } from './access/recorded-text.ts';
 export type { MergePort, SpillFolder } from './merge/merge-port.ts';
+export type { FromMerge } from './merge/protocol.ts';
 export { MergeService } from './merge/merge-service.ts';
 export { MergeThreads } from './merge/merge-threads.ts';
 export { RunningWork } from './sessions/running-work.ts';

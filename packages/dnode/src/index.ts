@@ -6,7 +6,7 @@ export { Dnode } from './service.ts';
 export type { DnodeOptions } from './service.ts';
 export { serveMnode } from './serve/serve-mnode.ts';
 export type { DnodeHealth } from './health/dnode-health.ts';
-export { VnodeExecutor, type VnodeState } from './vnodes/vnode-executor.ts';
+export type { VnodeState } from './vnodes/vnode-executor.ts';
 export { mnodeConfig } from './state/mnode-config.ts';
 export { TRANSPORT_OFFSET } from './network/replication-network.ts';
 export { SQL_CALLS, type SqlBackend } from './serve/serve-sql.ts';

@@ -8,9 +8,13 @@ import {
   type ResourcePool,
 } from '@tdnode/common';
 import { failureOf } from '@tdnode/contracts';
-import { MergeService, MergeThreads, type MergePort, type SpillFolder } from '@tdnode/coordinator';
-
-type FromMerge = Parameters<Parameters<MergePort['listen']>[0]>[0];
+import {
+  MergeService,
+  MergeThreads,
+  type MergePort,
+  type SpillFolder,
+  type FromMerge,
+} from '@tdnode/coordinator';
 
 /** Runs large plans and merges on this thread, through the messages of a merge thread. */
 export function localMerges(

@@ -1,7 +1,7 @@
 export { EngineClient } from './engine/engine-client.ts';
 export { CLUSTER_STATE_BYTES, ClusterStateCell } from './engine/cluster-state.ts';
 export { startEngineThreads } from './engine/start-threads.ts';
-export { startLocalEngine, startLocalEngines } from './engine/local-engine.ts';
+export { startLocalEngines } from './engine/local-engine.ts';
 export type { EngineHost, EnginesOptions } from './engine/start-engines.ts';
 export { DirectEngineClient } from './engine/direct-engine-client.ts';
 export { toEnginePort } from './engine/message-port.ts';
