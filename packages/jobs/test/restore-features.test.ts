@@ -1,0 +1,72 @@
+/** What a restore pauses, and what it leaves out or refuses at an older feature level. */
+import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
+import { Level } from '@tdnode/contracts';
+import { objectsOf } from '@tdnode/testkit';
+import { expect, onTestFinished, test } from 'vitest';
+import { TABLES, openSite } from './direct-setup.ts';
+
+/** The settings for a broker and a pipe target that close every connection. */
+async function closedRemotes() {
+  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => void server.close());
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return {
+    mqttBroker: `hall mqtt://${address}`,
+    pipeTarget: `far http://${address} token=tdn.u.x`,
+  };
+}
+
+/** Backs up `d` after these statements, and returns an empty server with the same target. */
+async function elsewhere(settings: object, ...statements: string[]) {
+  const remotes = await closedRemotes();
+  const first = await openSite(remotes);
+  await first.run(...TABLES, ...statements, 'backup database d');
+  const site = await openSite({ ...remotes, backupTarget: `file://${first.target}`, ...settings });
+  site.clock.advance(1000);
+  return site;
+}
+
+const PIPE = 'create pipe p from database d to far';
+const SOURCE = "create source s from hall topic 'p/a' into d.`{measurement}` format line";
+const ALERT = 'create alert hot every 1h as select v from n';
+
+test('sources and pipes come back paused, and only under the old name', async () => {
+  const { server, run } = await elsewhere({}, PIPE, SOURCE);
+  const statuses = async () =>
+    [
+      ...(await objectsOf(server.dnode, 'show pipes')),
+      ...(await objectsOf(server.dnode, 'show sources')),
+    ].map(({ name, status }) => [name, status]);
+  expect(String(await run('restore database d as e'))).toMatch(/pipe p is left out/u);
+  expect(await statuses()).toEqual([]);
+  expect(String(await run('restore database d'))).toContain('resume pipe p');
+  expect(await statuses()).toEqual([
+    ['p', 'paused'],
+    ['s', 'paused'],
+  ]);
+});
+
+test.each([
+  [Level.transfers, [PIPE], 'pipe p is left out, because it needs feature level'],
+  [Level.views, ['create view w as select v from n'], 'w is left out, because it needs'],
+  [Level.tableComments, ["alter table n comment 'x'"], 'table comments are left out'],
+  [Level.tableExpiry, ['alter table a ttl 5'], 'ttl and expire_tables are left out'],
+  [Level.pausedAlerts, [ALERT], 'alert hot runs and notifies'],
+  [Level.pausedAlerts, [ALERT, 'pause alert hot'], 'alert hot is left out'],
+])('below level %i, the rows come back after %j', async (level, statements, remark) => {
+  const { run, column } = await elsewhere({ maxFeatureLevel: level - 1 }, ...statements);
+  expect(String(await run('restore database d'))).toContain(remark);
+  expect(await column('select v from m order by v')).toEqual([1, 2]);
+});
+
+test('a database is not restored without its rollup, but a supertable is', async () => {
+  const { run, column, refusal } = await elsewhere(
+    { maxFeatureLevel: Level.rollups - 1 },
+    'create tsma daily on m function(sum(v)) interval(1d)',
+  );
+  expect(await refusal('restore database d')).toContain('rollup daily needs feature level');
+  expect(await column('show databases')).toEqual([]);
+  expect(String(await run('restore stable d.m'))).toContain('states of rollup daily are left out');
+});
