@@ -1,4 +1,4 @@
-import { silentLogger, yieldToEventLoop } from '@tdnode/common';
+import { ErrorCode, TaosError, silentLogger, yieldToEventLoop } from '@tdnode/common';
 import type { TransferDefinition, TransferProgress } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -35,8 +35,8 @@ class Rig {
     return this.progress.get(PIPE.uid);
   }
 
-  async end(): Promise<void> {
-    this.runs.at(-1)!.fail(new Error('no route'));
+  async end(error = new Error('no route')): Promise<void> {
+    this.runs.at(-1)!.fail(error);
     await yieldToEventLoop();
   }
 
@@ -138,4 +138,52 @@ test('a source outlasts an election, and starts again at once when it is altered
   expect(rig.runs.map(({ signal }) => signal.aborted)).toEqual([true, false]);
   rig.tick(1000);
   expect(rig.last.signal.aborted).toBe(true);
+});
+
+test.each([
+  [new TaosError(ErrorCode.MND_NO_RIGHTS, 'Refused', { detail: 'no grant' }), 'Refused: no grant'],
+  [new AggregateError([new Error('no IPv6'), new Error('no IPv4')]), 'no IPv6; no IPv4'],
+  [new AggregateError([new Error('no IPv6')], 'no route'), 'no route'],
+])('the reason of a failure is shown: %#', async (failure, error) => {
+  const rig = new Rig();
+  rig.tick();
+  await rig.end(failure);
+  expect(rig.tick()).toMatchObject({ status: 'failing', error });
+});
+
+test('a restart aborts only the matching runs, and ends their delay', async () => {
+  const rig = new Rig();
+  rig.definitions = [{ ...PIPE, name: 'other', uid: 2 }, PIPE];
+  const restart = () => rig.runner.restart(({ name }) => name === PIPE.name);
+  rig.tick();
+  restart();
+  expect(rig.runs.map(({ signal }) => signal.aborted)).toEqual([false, true]);
+  await rig.end();
+  expect(rig.tick(0)).toMatchObject({ status: 'connecting', error: '' });
+  await rig.end();
+  restart();
+  rig.tick(0);
+  expect(rig.runs).toHaveLength(4);
+  expect(await rig.retryDelay()).toBe(500);
+});
+
+test('totals outlast an election, but not a move', async () => {
+  const rig = new Rig();
+  rig.tick();
+  rig.last.count({ rows: 3 });
+  rig.definitions = undefined;
+  rig.tick();
+  await rig.end();
+  expect(rig.tick()?.rows).toBe(3);
+  rig.definitions = [];
+  expect(rig.tick()).toBeUndefined();
+});
+
+test('a new source does not wait for the session of a dropped one with its name', () => {
+  const rig = new Rig();
+  const source = { ...PIPE, kind: 'source' } as const;
+  const ending = { ...source, uid: 2, source: { session: 'ending' } } as TransferDefinition;
+  rig.definitions = [ending, source];
+  rig.tick();
+  expect(rig.runs.map(({ definition }) => definition.uid)).toEqual([2, 1]);
 });
