@@ -149,6 +149,13 @@ test('a restore resumes after its finished files, and the next one starts afresh
   expect(await stored()).toBe(DUMPED);
 });
 
+test('the stored rows of an unfinished file count as duplicates when it is resumed', async () => {
+  await interrupt();
+  expect((await restore()).totals.rows).toBe(3);
+  expect(lines.join()).toContain('discarded 1 row(s) whose timestamps exist already');
+  expect(await stored()).toBe(DUMPED);
+});
+
 test('a finished file is written again if its table was dropped since', async () => {
   await interrupt();
   await run('drop table @a', 'drop table @b');
