@@ -181,6 +181,10 @@ function repairMeta(
       );
       return;
     }
+    // Damage in the last record passes for a torn tail, whose copy the checkpoint would remove.
+    for (const name of fs.list(path))
+      if (name.endsWith('.cut')) report.aside.push(setAside(fs, `${path}/${name}`));
+    fs.syncFolder(path);
     metaStore.rebase(store.flushedVersion, store.tidEnd);
     const range = versionsText(reached + 1, store.flushedVersion);
     report.lost.push(
