@@ -1,4 +1,5 @@
-/** The reads on which pipes decide what to delete, and writes by series below their feature level. */
+/** The reads and changes by which pipes delete, and writes by series below their feature level. */
+import { ErrorCode } from '@tdnode/common';
 import { openWithTables } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
@@ -46,4 +47,55 @@ test('during an upgrade, a point is not written into another table that has its 
   await server.sql(`create table ${name} using m tags (3)`);
   await expect(server.writeLines('p,k=1 v=2i')).rejects.toThrow('is not a child table of "p"');
   expect(await server.sql(`select v from ${name}`)).toEqual([]);
+});
+
+async function openAccess() {
+  const { server } = await open();
+  const access = await TableAccess.open('d', { user: 'root' }, server.environment);
+  const metasOf = async (...names: string[]) =>
+    (await server.environment.mnode.tables('d', names)).map((meta) => meta!);
+  const names = async (what: string) => (await server.sql(`show ${what}`)).map(([name]) => name);
+  return { server, access, metasOf, names };
+}
+
+test('a drop takes the named tables, and their supertable only once it is empty', async () => {
+  const { access, metasOf, names } = await openAccess();
+  await access.drop(await metasOf('a', 'm'));
+  expect([await names('tables'), await names('stables')]).toEqual([['b'], ['m']]);
+  await access.drop(await metasOf('b'));
+  expect(await names('stables')).toEqual(['m']);
+  await access.drop(await metasOf('m'));
+  expect(await names('stables')).toEqual([]);
+});
+
+test('an alter runs the actions after a refused one, and reports the first refusal', async () => {
+  const { server, access } = await openAccess();
+  const actions = ['drop column x', 'drop column f', 'drop column y'];
+  expect(await access.alter('m', actions)).toContain('cannot alter table d.m drop column x');
+  expect(await access.alter('m', ['add tag at timestamp'])).toBeUndefined();
+  const columns = (await server.sql('describe m')).map(([name]) => name);
+  expect(columns).toEqual(['ts', 'v', 's', 'g', 'at']);
+});
+
+test('ensuring child tables overwrites no tag, and leaves a missing one NULL', async () => {
+  const { server, access, metasOf } = await openAccess();
+  const [m] = await metasOf('m');
+  const tag = (value: number) => new Map([[m!.schema.tags[0]!.colId, value]]);
+  const wanted = new Map(Object.entries({ a: tag(7), c: tag(0), e: new Map() }));
+  const tables = await access.ensureChildTables(m!, wanted);
+  expect(tables.map(({ name }) => name)).toEqual(['a', 'c', 'e']);
+  const tags = Object.fromEntries((await server.sql('select tbname, g from m')) as never);
+  expect(tags).toEqual({ a: 1, b: 2, c: 0, e: null });
+});
+
+test('the right to write gives no reader, and no access to another database', async () => {
+  const { server } = await open();
+  await server.sql('create database e');
+  await server.sql("create user u pass 'x'");
+  await server.sql('grant write on d.* to u');
+  const refusal = expect.objectContaining({ code: ErrorCode.MND_NO_RIGHTS });
+  const access = await TableAccess.open('d', { user: 'u' }, server.environment);
+  expect(() => access.reader()).toThrow(refusal);
+  expect(() => access.forPipe('p', 1).reader()).toThrow(refusal);
+  await expect(TableAccess.open('e', { user: 'u' }, server.environment)).rejects.toEqual(refusal);
 });

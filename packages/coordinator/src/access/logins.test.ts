@@ -29,3 +29,39 @@ test.each([
   ).toBe(isAccepted ? user : ErrorCode.RPC_AUTH_FAILURE);
   expect(refused).toEqual(isAccepted ? [] : [user]);
 });
+
+/** The mnode answers both steps of SCRAM with `answer`. */
+function openScram(answer: () => Promise<unknown>, level: number = Level.scram) {
+  const refused: string[] = [];
+  const mnode = { scramChallenge: answer, authenticateScram: answer };
+  const audit = { recordRefusedLogin: (...line: string[]) => refused.push(line.join(' ')) };
+  return { logins: new Logins({ mnode, audit, featureLevel: () => level } as never), refused };
+}
+
+const CLIENT = { address: 'h:1' } as never;
+
+test.each([
+  [Level.scram - 1, undefined],
+  [Level.scram, 'challenge'],
+])('at feature level %i, the challenge of SCRAM is %s', async (level, expected) => {
+  const { logins } = openScram(async () => 'challenge', level);
+  expect(await logins.scramChallenge('u', CLIENT)).toBe(expected);
+});
+
+test.each([
+  [ErrorCode.RPC_AUTH_FAILURE, ['u h:1']],
+  [ErrorCode.RPC_NETWORK_UNAVAIL, []],
+])('a proof that fails with code %i is refused, and audited as %j', async (code, lines) => {
+  const { logins, refused } = openScram(() => Promise.reject(new TaosError(code)));
+  const login = logins.authenticateScram({ user: 'u' } as never, CLIENT);
+  await expect(login).rejects.toMatchObject({ code });
+  expect(refused).toEqual(lines);
+});
+
+test('an overlong name reaches the mnode in neither step of SCRAM', async () => {
+  const { logins } = openScram(async () => 'accepted');
+  const user = 'u'.repeat(100_000);
+  const refusal = { code: ErrorCode.RPC_AUTH_FAILURE };
+  await expect(logins.scramChallenge(user, CLIENT)).rejects.toMatchObject(refusal);
+  await expect(logins.authenticateScram({ user } as never, CLIENT)).rejects.toMatchObject(refusal);
+});
