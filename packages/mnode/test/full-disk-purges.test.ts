@@ -50,3 +50,10 @@ test('a table and a database on another dnode can still be undropped', async () 
   await sql(first, 'undrop database e');
   for (const db of ['d', 'e']) expect(await sql(first, `select v from ${db}.t`)).toEqual([[1]]);
 });
+
+test('one full replica of two purges a database', async () => {
+  const { first, holders, create, fill } = await start(2);
+  await create('e', 2);
+  await sql(first, 'drop database e');
+  expect(await fill(holders[0]!, 'e.e')).toEqual([]);
+});

@@ -16,9 +16,9 @@ async function start(settings = {}) {
   let { server } = opened;
   onTestFinished(() => server.close());
   const feed = () => server.environment.mnode.feed;
-  const sender = (id: number, prefix: string, pipe = 'up') => {
+  const sender = (id: number, prefix: string, pipe = 'up', db = 'd') => {
     const key = inflowKeyOf({ id, pipe, prefix });
-    const scope = { db: 'd', prefix, tag: undefined };
+    const scope = { db, prefix, tag: undefined };
     return {
       admit: (change?: string, token?: string) =>
         feed().admitRequest({
@@ -166,6 +166,10 @@ test('a limited token is checked when it is created, and at each request', async
   await sender(1, 'north_').admit('change', token);
   expect(await outcome(sender(2, 'south_').admit(undefined, token))).toContain(
     "not into d prefix 'south_'",
+  );
+  await sql('create database e');
+  expect(await outcome(sender(1, 'north_', 'up', 'e').admit(undefined, token))).toContain(
+    "not into e prefix 'north_'",
   );
   clock.advance(86_400_000);
   expect(await outcome(sender(1, 'north_').admit('change', token))).toContain('no longer valid');
