@@ -76,7 +76,8 @@ export async function sql(
   text: string,
 ): Promise<NonNullable<SqlResponse['data']>> {
   const answer = await dnode.sql(text);
-  if (answer.status === 'error') throw new Error(`${text}: ${answer.code} ${answer.desc}`);
+  // TDengine 3's format has a code, but no status.
+  if ((answer.code ?? 0) !== 0) throw new Error(`${text}: ${answer.code} ${answer.desc}`);
   return answer.data ?? [];
 }
 
