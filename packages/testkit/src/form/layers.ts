@@ -3,6 +3,7 @@
 /** The layer of each package. A package may import only from lower layers, except in its tests. */
 export const LAYERS: Readonly<Record<string, number>> = {
   common: 0,
+  kernels: 0,
   codec: 1,
   sql: 1,
   wal: 1,
@@ -87,6 +88,7 @@ export const DOCUMENTED: ReadonlySet<string> = new Set([
   'http',
   'influxql',
   'jobs',
+  'kernels',
   'launch',
   'mqtt',
   'parquet',

@@ -1,0 +1,12 @@
+/** The inner loops of scans, in WebAssembly with vector instructions (docs/internals/decisions/0010-vector-instructions.md). */
+export { CHUNK_VALUES, MINI_BLOCK, type Chunk, type Scaling } from './chunk.ts';
+export {
+  Reduction,
+  maxNumber,
+  minNumber,
+  reduceRanges,
+  sumDense,
+  sumDeviations,
+} from './doubles.ts';
+export { borrowVector, returnVector } from './instance.ts';
+export { ownChunk } from './own-chunk.ts';

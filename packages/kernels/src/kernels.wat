@@ -1,0 +1,278 @@
+;; The inner loops of scans, with 128-bit vector instructions. `npm run build` assembles this file.
+;;
+;; Parameters of type i32 are addresses in the memory, unless a comment says otherwise. `$end` is the
+;; address after the last element. No function calls another in its inner loop, because Node.js 20
+;; does not inline. Each has a plain loop with the same result, in `plain-chunk.ts` or `doubles.ts`.
+(module
+  (import "host" "memory" (memory 1))
+
+  ;; ---- Packed integers ----
+
+  ;; Unpacks whole mini-blocks of 128 values to 32-bit integers. `$widths` has a byte for each.
+  (func (export "unpack") (param $packed i32) (param $widths i32) (param $out i32) (param $end i32)
+    (local $width i32)
+    (loop $miniBlocks
+      (local.set $width (i32.load8_u (local.get $widths)))
+      (if (i32.le_u (local.get $width) (i32.const 25))
+        (then (call $unpackNarrow (local.get $packed) (local.get $width) (local.get $out)))
+        (else (call $unpackWide (local.get $packed) (local.get $width) (local.get $out))))
+      (local.set $packed (i32.add (local.get $packed) (i32.shl (local.get $width) (i32.const 4))))
+      (local.set $widths (i32.add (local.get $widths) (i32.const 1)))
+      (local.set $out (i32.add (local.get $out) (i32.const 512)))
+      (br_if $miniBlocks (i32.lt_u (local.get $out) (local.get $end)))))
+
+  ;; A value of up to 25 bits lies within four bytes. A swizzle moves those into its lane, a product
+  ;; moves its bits to the top of the lane, and a shift moves them down. Eight values take `$width`
+  ;; bytes, so the same swizzles and factors serve the whole mini-block.
+  (func $unpackNarrow (param $packed i32) (param $width i32) (param $out i32)
+    (local $end i32) (local $half i32) (local $unused i32)
+    (local $bits v128) (local $bytes0 v128) (local $bytes1 v128) (local $factors0 v128) (local $factors1 v128)
+    (local.set $end (i32.add (local.get $out) (i32.const 512)))
+    (local.set $unused (i32.sub (i32.const 32) (local.get $width)))
+    ;; The first bit of values 0 to 3.
+    (local.set $bits (i32x4.mul (v128.const i32x4 0 1 2 3) (i32x4.splat (local.get $width))))
+    (local.set $bytes0 (call $bytesOf (local.get $bits)))
+    (local.set $factors0 (call $factorsOf (local.get $bits) (local.get $width)))
+    ;; Values 4 to 7 begin at byte `$half`, in its middle if the width is odd.
+    (local.set $half (i32.shr_u (local.get $width) (i32.const 1)))
+    (local.set $bits
+      (i32x4.add (local.get $bits) (i32x4.splat (i32.shl (i32.and (local.get $width) (i32.const 1)) (i32.const 2)))))
+    (local.set $bytes1 (call $bytesOf (local.get $bits)))
+    (local.set $factors1 (call $factorsOf (local.get $bits) (local.get $width)))
+    (loop $eights
+      (v128.store (local.get $out)
+        (i32x4.shr_u
+          (i32x4.mul (i8x16.swizzle (v128.load (local.get $packed)) (local.get $bytes0)) (local.get $factors0))
+          (local.get $unused)))
+      (v128.store offset=16 (local.get $out)
+        (i32x4.shr_u
+          (i32x4.mul
+            (i8x16.swizzle (v128.load (i32.add (local.get $packed) (local.get $half))) (local.get $bytes1))
+            (local.get $factors1))
+          (local.get $unused)))
+      (local.set $packed (i32.add (local.get $packed) (local.get $width)))
+      (local.set $out (i32.add (local.get $out) (i32.const 32)))
+      (br_if $eights (i32.lt_u (local.get $out) (local.get $end)))))
+
+  ;; For each lane, the numbers of the four bytes from the one that has this bit.
+  (func $bytesOf (param $bits v128) (result v128)
+    (i32x4.add
+      (i8x16.shuffle 0 0 0 0 4 4 4 4 8 8 8 8 12 12 12 12
+        (i32x4.shr_u (local.get $bits) (i32.const 3))
+        (local.get $bits))
+      (i32x4.splat (i32.const 0x03020100))))
+
+  ;; For each lane, 2^(32 - width - bit % 8). With a width of 0 that overflows to 0, as it should.
+  (func $factorsOf (param $bits v128) (param $width i32) (result v128)
+    (i32x4.shl
+      (v128.and
+        (i8x16.swizzle (v128.const i8x16 128 64 32 16 8 4 2 1 128 64 32 16 8 4 2 1)
+          (v128.and (local.get $bits) (i32x4.splat (i32.const 7))))
+        (i32x4.splat (i32.const 255)))
+      (i32.sub (i32.const 25) (local.get $width))))
+
+  ;; Wider values are rare, and are read one by one.
+  (func $unpackWide (param $packed i32) (param $width i32) (param $out i32)
+    (local $end i32) (local $bit i32) (local $mask i32)
+    (local.set $end (i32.add (local.get $out) (i32.const 512)))
+    (local.set $mask (i32.shr_u (i32.const -1) (i32.sub (i32.const 32) (local.get $width))))
+    (loop $values
+      (i32.store (local.get $out)
+        (i32.and
+          (i32.wrap_i64
+            (i64.shr_u
+              (i64.load (i32.add (local.get $packed) (i32.shr_u (local.get $bit) (i32.const 3))))
+              (i64.extend_i32_u (i32.and (local.get $bit) (i32.const 7)))))
+          (local.get $mask)))
+      (local.set $bit (i32.add (local.get $bit) (local.get $width)))
+      (local.set $out (i32.add (local.get $out) (i32.const 4)))
+      (br_if $values (i32.lt_u (local.get $out) (local.get $end)))))
+
+  ;; Replaces deltas with their running sum from the value `$start`, four at a time. `$zigzag` is 1
+  ;; if the deltas have their sign in the lowest bit, and otherwise 0.
+  (func (export "addUp") (param $at i32) (param $end i32) (param $start i32) (param $zigzag i32)
+    (local $x v128) (local $last v128) (local $zero v128)
+    (local.set $last (i32x4.splat (local.get $start)))
+    (loop $fours
+      (local.set $x (v128.load (local.get $at)))
+      (if (local.get $zigzag)
+        (then
+          (local.set $x
+            (v128.xor
+              (i32x4.shr_u (local.get $x) (i32.const 1))
+              (i32x4.shr_s (i32x4.shl (local.get $x) (i32.const 31)) (i32.const 31))))))
+      ;; Add each lane to the next, and then each pair to the next.
+      (local.set $x
+        (i32x4.add (local.get $x)
+          (i8x16.shuffle 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 (local.get $zero) (local.get $x))))
+      (local.set $x
+        (i32x4.add (local.get $x)
+          (i8x16.shuffle 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 (local.get $zero) (local.get $x))))
+      (local.set $x (i32x4.add (local.get $x) (local.get $last)))
+      (v128.store (local.get $at) (local.get $x))
+      (local.set $last
+        (i8x16.shuffle 12 13 14 15 12 13 14 15 12 13 14 15 12 13 14 15 (local.get $x) (local.get $x)))
+      (local.set $at (i32.add (local.get $at) (i32.const 16)))
+      (br_if $fours (i32.lt_u (local.get $at) (local.get $end)))))
+
+  ;; The next three convert unsigned integers to doubles, two at a time.
+
+  ;; origin + x
+  (func (export "toIntegers") (param $at i32) (param $end i32) (param $out i32) (param $origin f64)
+    (local $origins v128)
+    (local.set $origins (f64x2.splat (local.get $origin)))
+    (loop $pairs
+      (v128.store (local.get $out)
+        (f64x2.add (f64x2.convert_low_i32x4_u (v128.load64_zero (local.get $at))) (local.get $origins)))
+      (local.set $out (i32.add (local.get $out) (i32.const 16)))
+      (local.set $at (i32.add (local.get $at) (i32.const 8)))
+      (br_if $pairs (i32.lt_u (local.get $at) (local.get $end)))))
+
+  ;; (origin + x) / by
+  (func (export "toDoubles") (param $at i32) (param $end i32) (param $out i32) (param $origin f64) (param $by f64)
+    (local $origins v128) (local $divisors v128)
+    (local.set $origins (f64x2.splat (local.get $origin)))
+    (local.set $divisors (f64x2.splat (local.get $by)))
+    (loop $pairs
+      (v128.store (local.get $out)
+        (f64x2.div
+          (f64x2.add (f64x2.convert_low_i32x4_u (v128.load64_zero (local.get $at))) (local.get $origins))
+          (local.get $divisors)))
+      (local.set $out (i32.add (local.get $out) (i32.const 16)))
+      (local.set $at (i32.add (local.get $at) (i32.const 8)))
+      (br_if $pairs (i32.lt_u (local.get $at) (local.get $end)))))
+
+  ;; (origin + x) * by, rounded to single precision
+  (func (export "toFloats") (param $at i32) (param $end i32) (param $out i32) (param $origin f64) (param $by f64)
+    (local $origins v128) (local $factors v128)
+    (local.set $origins (f64x2.splat (local.get $origin)))
+    (local.set $factors (f64x2.splat (local.get $by)))
+    (loop $pairs
+      (v128.store (local.get $out)
+        (f64x2.promote_low_f32x4
+          (f32x4.demote_f64x2_zero
+            (f64x2.mul
+              (f64x2.add (f64x2.convert_low_i32x4_u (v128.load64_zero (local.get $at))) (local.get $origins))
+              (local.get $factors)))))
+      (local.set $out (i32.add (local.get $out) (i32.const 16)))
+      (local.set $at (i32.add (local.get $at) (i32.const 8)))
+      (br_if $pairs (i32.lt_u (local.get $at) (local.get $end)))))
+
+  ;; Writes a bit for each unsigned integer, eight at a time: whether it exceeds the value `$least`
+  ;; by at most the value `$span`.
+  (func (export "testRange") (param $at i32) (param $end i32) (param $bits i32) (param $least i32) (param $span i32)
+    (local $leasts v128) (local $spans v128)
+    (local.set $leasts (i32x4.splat (local.get $least)))
+    (local.set $spans (i32x4.splat (local.get $span)))
+    (loop $eights
+      (i32.store8 (local.get $bits)
+        (i16x8.bitmask
+          (i16x8.narrow_i32x4_s
+            (i32x4.le_u (i32x4.sub (v128.load (local.get $at)) (local.get $leasts)) (local.get $spans))
+            (i32x4.le_u (i32x4.sub (v128.load offset=16 (local.get $at)) (local.get $leasts)) (local.get $spans)))))
+      (local.set $bits (i32.add (local.get $bits) (i32.const 1)))
+      (local.set $at (i32.add (local.get $at) (i32.const 32)))
+      (br_if $eights (i32.lt_u (local.get $at) (local.get $end)))))
+
+  ;; The sum of unsigned integers.
+  (func (export "sumIntegers") (param $at i32) (param $end i32) (result f64)
+    (local $sums v128) (local $sum i64)
+    (block $done
+      (loop $fours
+        (br_if $done (i32.gt_u (i32.add (local.get $at) (i32.const 16)) (local.get $end)))
+        (local.set $sums
+          (i64x2.add (local.get $sums)
+            (i64x2.add (v128.load32x2_u (local.get $at)) (v128.load32x2_u offset=8 (local.get $at)))))
+        (local.set $at (i32.add (local.get $at) (i32.const 16)))
+        (br $fours)))
+    (local.set $sum (i64.add (i64x2.extract_lane 0 (local.get $sums)) (i64x2.extract_lane 1 (local.get $sums))))
+    (block $done
+      (loop $rest
+        (br_if $done (i32.ge_u (local.get $at) (local.get $end)))
+        (local.set $sum (i64.add (local.get $sum) (i64.load32_u (local.get $at))))
+        (local.set $at (i32.add (local.get $at) (i32.const 4)))
+        (br $rest)))
+    (f64.convert_i64_s (local.get $sum)))
+
+  ;; ---- Doubles ----
+
+  ;; The sum of doubles without NaN, in four parts that do not wait for each other.
+  (func $sum (export "sum") (param $at i32) (param $end i32) (result f64)
+    (local $ab v128) (local $cd v128) (local $a f64)
+    (block $done
+      (loop $fours
+        (br_if $done (i32.gt_u (i32.add (local.get $at) (i32.const 32)) (local.get $end)))
+        (local.set $ab (f64x2.add (local.get $ab) (v128.load (local.get $at))))
+        (local.set $cd (f64x2.add (local.get $cd) (v128.load offset=16 (local.get $at))))
+        (local.set $at (i32.add (local.get $at) (i32.const 32)))
+        (br $fours)))
+    (local.set $a (f64x2.extract_lane 0 (local.get $ab)))
+    (block $done
+      (loop $rest
+        (br_if $done (i32.ge_u (local.get $at) (local.get $end)))
+        (local.set $a (f64.add (local.get $a) (f64.load (local.get $at))))
+        (local.set $at (i32.add (local.get $at) (i32.const 8)))
+        (br $rest)))
+    (f64.add
+      (f64.add (local.get $a) (f64x2.extract_lane 1 (local.get $ab)))
+      (f64.add (f64x2.extract_lane 0 (local.get $cd)) (f64x2.extract_lane 1 (local.get $cd)))))
+
+  ;; The greatest double if `$sign` is 1, and the least if it is -1. NaN is skipped.
+  (func $extreme (export "extreme") (param $at i32) (param $end i32) (param $sign f64) (result f64)
+    (local $signs v128) (local $a v128) (local $b v128) (local $c v128)
+    (local.set $signs (f64x2.splat (local.get $sign)))
+    (local.set $a (local.tee $b (local.tee $c (v128.const f64x2 -inf -inf))))
+    (block $done
+      (loop $sixes
+        (br_if $done (i32.gt_u (i32.add (local.get $at) (i32.const 48)) (local.get $end)))
+        (local.set $a (f64x2.pmax (local.get $a) (f64x2.mul (v128.load (local.get $at)) (local.get $signs))))
+        (local.set $b (f64x2.pmax (local.get $b) (f64x2.mul (v128.load offset=16 (local.get $at)) (local.get $signs))))
+        (local.set $c (f64x2.pmax (local.get $c) (f64x2.mul (v128.load offset=32 (local.get $at)) (local.get $signs))))
+        (local.set $at (i32.add (local.get $at) (i32.const 48)))
+        (br $sixes)))
+    (local.set $a (f64x2.pmax (local.get $a) (f64x2.pmax (local.get $b) (local.get $c))))
+    (block $done
+      (loop $rest
+        (br_if $done (i32.ge_u (local.get $at) (local.get $end)))
+        (local.set $a (f64x2.pmax (local.get $a) (f64x2.mul (v128.load64_splat (local.get $at)) (local.get $signs))))
+        (local.set $at (i32.add (local.get $at) (i32.const 8)))
+        (br $rest)))
+    (f64.mul (f64.max (f64x2.extract_lane 0 (local.get $a)) (f64x2.extract_lane 1 (local.get $a))) (local.get $sign)))
+
+  ;; Writes a double to `$out` for each range of `$data`: its sum if `$sign` is 0, and otherwise its
+  ;; extreme. `$from` and `$to` have the row numbers of the ranges, and `$end` is that of `$from`.
+  (func (export "reduceRanges")
+    (param $data i32) (param $from i32) (param $end i32) (param $to i32) (param $out i32) (param $sign f64)
+    (local $first i32) (local $after i32)
+    (loop $ranges
+      (local.set $first (i32.add (local.get $data) (i32.shl (i32.load (local.get $from)) (i32.const 3))))
+      (local.set $after (i32.add (local.get $data) (i32.shl (i32.load (local.get $to)) (i32.const 3))))
+      (f64.store (local.get $out)
+        (if (result f64) (f64.eq (local.get $sign) (f64.const 0))
+          (then (call $sum (local.get $first) (local.get $after)))
+          (else (call $extreme (local.get $first) (local.get $after) (local.get $sign)))))
+      (local.set $out (i32.add (local.get $out) (i32.const 8)))
+      (local.set $to (i32.add (local.get $to) (i32.const 4)))
+      (local.set $from (i32.add (local.get $from) (i32.const 4)))
+      (br_if $ranges (i32.lt_u (local.get $from) (local.get $end)))))
+
+  ;; For a multiple of four doubles, writes two to `$out`: the sum of their distances from `$base`,
+  ;; and the sum of the squares of those.
+  (func (export "deviations") (param $at i32) (param $end i32) (param $out i32) (param $base f64)
+    (local $bases v128) (local $x v128) (local $y v128)
+    (local $ab v128) (local $cd v128) (local $abSquares v128) (local $cdSquares v128)
+    (local.set $bases (f64x2.splat (local.get $base)))
+    (loop $fours
+      (local.set $x (f64x2.sub (v128.load (local.get $at)) (local.get $bases)))
+      (local.set $y (f64x2.sub (v128.load offset=16 (local.get $at)) (local.get $bases)))
+      (local.set $ab (f64x2.add (local.get $ab) (local.get $x)))
+      (local.set $cd (f64x2.add (local.get $cd) (local.get $y)))
+      (local.set $abSquares (f64x2.add (local.get $abSquares) (f64x2.mul (local.get $x) (local.get $x))))
+      (local.set $cdSquares (f64x2.add (local.get $cdSquares) (f64x2.mul (local.get $y) (local.get $y))))
+      (local.set $at (i32.add (local.get $at) (i32.const 32)))
+      (br_if $fours (i32.lt_u (local.get $at) (local.get $end))))
+    (local.set $x (f64x2.add (local.get $ab) (local.get $cd)))
+    (local.set $y (f64x2.add (local.get $abSquares) (local.get $cdSquares)))
+    (f64.store (local.get $out) (f64.add (f64x2.extract_lane 0 (local.get $x)) (f64x2.extract_lane 1 (local.get $x))))
+    (f64.store offset=8 (local.get $out)
+      (f64.add (f64x2.extract_lane 0 (local.get $y)) (f64x2.extract_lane 1 (local.get $y))))))
