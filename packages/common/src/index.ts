@@ -50,7 +50,15 @@ export {
   isNullString,
   vectorValue,
 } from './block/vector.ts';
-export type { Batch, F64Vector, I64Vector, StrVector, Vector } from './block/vector.ts';
+export type {
+  Batch,
+  CodedColumn,
+  F64Vector,
+  I64Vector,
+  StrVector,
+  Vector,
+} from './block/vector.ts';
+export { TextSlots } from './block/text-slots.ts';
 export { decodeBatch, decodeOwnBatch, encodeBatch } from './block/batch-codec.ts';
 export { ValueHash } from './block/value-hash.ts';
 export { ColumnForm, readSubmit, summarizeSubmit } from './block/submit.ts';

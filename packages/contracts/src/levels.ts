@@ -149,6 +149,10 @@ export const Level = {
   verifiedCopies: 38,
   /** A rollup can name every function that its states serve, such as `var_pop`. */
   rollupFunctions: 38,
+  /** Segment files of format 3, in which nanosecond times are integers. */
+  segmentTicks: 38,
+  /** A scan for an asof or window join knows the times of the other side. */
+  nearRows: 38,
 } as const;
 
 /** The highest level that this build supports. */

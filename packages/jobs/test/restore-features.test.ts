@@ -70,3 +70,27 @@ test('a database is not restored without its rollup, but a supertable is', async
   expect(await column('show databases')).toEqual([]);
   expect(String(await run('restore stable d.m'))).toContain('states of rollup daily are left out');
 });
+
+test('nanoseconds that need a newer segment format are restored only where every dnode reads it', async () => {
+  const older = { maxFeatureLevel: Level.segmentTicks - 1 };
+  const backUp = async (settings: object): Promise<object> => {
+    const { run, target } = await openSite(settings);
+    await run("create database d precision 'ns'", 'create table n (ts timestamp, v int)');
+    await run(
+      'insert into n values (now, 1) (now + 1s, 2) (now + 3s, 3)',
+      'flush database d',
+      'backup database d',
+    );
+    return { backupTarget: `file://${target}` };
+  };
+  const restore = async (settings: object): Promise<unknown> => {
+    const site = await openSite(settings);
+    site.clock.advance(1000);
+    const outcome = await site.refusal('restore database d');
+    return outcome === 'accepted' ? site.column('select v from n') : outcome;
+  };
+  const [ofOlder, ofNewer] = [await backUp(older), await backUp({})];
+  expect(await restore({ ...ofOlder, ...older })).toEqual([1, 2, 3]);
+  expect(await restore(ofNewer)).toEqual([1, 2, 3]);
+  expect(await restore({ ...ofNewer, ...older })).toContain('needs feature level 38');
+});

@@ -76,6 +76,11 @@ export class ColumnBuilder {
     }
   }
 
+  /** Appends the string `bytes[from, to)`. */
+  appendBytes(bytes: Uint8Array, from: number, to: number): void {
+    this.#part().appendBytes(this.#rows++, bytes, from, to);
+  }
+
   appendNumber(value: number): void {
     if (this.#wide === undefined) this.#numbers[this.#rows++] = value;
     else this.#wide[this.#rows++] = value === value ? BigInt(value) : this.#nullBits();
@@ -130,10 +135,8 @@ export class ColumnBuilder {
   }
 
   #appendString(vector: StrVector, row: number): void {
-    const bytes = isNullString(vector, row)
-      ? undefined
-      : vector.bytes.subarray(vector.offsets[row], vector.offsets[row + 1]);
-    this.#part().append(this.#rows++, bytes);
+    if (isNullString(vector, row)) this.#part().appendNull(this.#rows++);
+    else this.appendBytes(vector.bytes, vector.offsets[row]!, vector.offsets[row + 1]!);
   }
 
   #nullBits(): bigint {
@@ -166,15 +169,19 @@ class StringPart {
     this.#nulls = new Uint8Array((capacity + 7) >> 3);
   }
 
-  append(row: number, value: Uint8Array | undefined): void {
-    if (value === undefined) {
-      this.#nulls[row >> 3]! |= 1 << (row & 7);
-      this.#nullCount++;
-    } else {
-      this.#makeRoom(value.length);
-      this.#bytes.set(value, this.length);
-      this.length += value.length;
-    }
+  appendNull(row: number): void {
+    this.#nulls[row >> 3]! |= 1 << (row & 7);
+    this.#nullCount++;
+    this.#offsets[row + 1] = this.length;
+  }
+
+  appendBytes(row: number, source: Uint8Array, from: number, to: number): void {
+    this.#makeRoom(to - from);
+    const bytes = this.#bytes;
+    // A view costs more than copying a few bytes.
+    if (to - from > 32) bytes.set(source.subarray(from, to), this.length);
+    else for (let i = from, at = this.length; i < to; i++) bytes[at++] = source[i]!;
+    this.length += to - from;
     this.#offsets[row + 1] = this.length;
   }
 
@@ -182,14 +189,14 @@ class StringPart {
   appendRange(row: number, { bytes, offsets }: StrVector, from: number, to: number): void {
     if (from >= to) return;
     const shift = this.length - offsets[from]!;
-    this.append(row, bytes.subarray(offsets[from], offsets[to]));
+    this.appendBytes(row, bytes, offsets[from]!, offsets[to]!);
     for (let i = 1; i <= to - from; i++) this.#offsets[row + i] = offsets[from + i]! + shift;
   }
 
   /** Appends one value `count` times, doubling the copied region at each step. */
   repeat(row: number, value: Uint8Array | undefined, count: number): void {
     if (value === undefined) {
-      for (let i = 0; i < count; i++) this.append(row + i, undefined);
+      for (let i = 0; i < count; i++) this.appendNull(row + i);
       return;
     }
     const total = value.length * count;

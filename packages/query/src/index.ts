@@ -1,5 +1,17 @@
 /** Planning and running of SELECT: binder, logical plan, rules, physical plan, operators and functions. */
-export type { BlockCursor, RunBatch, Scan, ScanSpec, ScanTable, TagTest } from './scan.ts';
+export type {
+  BlockCursor,
+  KeyOrder,
+  KeyOrderCache,
+  LatestRows,
+  LatestSpec,
+  RunBatch,
+  Scan,
+  ScanSpec,
+  ScanTable,
+  TableSets,
+  TagTest,
+} from './scan.ts';
 export { TABLE_NAME } from './scan.ts';
 export { spellingsOf } from './dialect/dialect-2-conditions.ts';
 export { PlanCache } from './plan/plan-cache.ts';

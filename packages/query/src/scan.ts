@@ -1,4 +1,4 @@
-import type { SqlType, TagValue, Vector } from '@tdnode/common';
+import type { Batch, CodedColumn, SqlType, TagValue, Vector } from '@tdnode/common';
 import type { FeedPosition, TimeRange } from '@tdnode/contracts';
 
 export interface ScanTable {
@@ -78,6 +78,8 @@ export interface ScanBlock {
   ts(): Float64Array;
   /** Column `colIds[i]` of the spec, decoded on demand. */
   column(i: number): Vector;
+  /** Column `colIds[i]` as a dictionary and codes, if that is cheaper than `column`. */
+  coded?(i: number): CodedColumn | undefined;
   /**
    * Tests numeric column `colIds[i]` against the inclusive `range` without decoding it: sets bit
    * `row & 31` of `bits[row >> 5]` for rows in the range, and clears it for the others. Returns
@@ -139,6 +141,54 @@ export interface RunBatch {
   runs(): BatchRuns;
 }
 
+/** The columns and the time range of which the latest values are wanted. */
+export interface LatestSpec extends Pick<ScanSpec, 'colIds' | 'columns' | 'from' | 'to'> {
+  /** For each of `colIds`, whether the newest value that is not NULL is wanted, instead of the newest row's. */
+  readonly skipsNulls: readonly boolean[];
+}
+
+/** The latest values of some tables, one row each. */
+export interface LatestRows {
+  /** The time of the newest row in the range. -Infinity if there is none, and NaN if the table must be read. */
+  readonly times: Float64Array;
+  /** Each value with its time, which is NaN for NULL. */
+  readonly columns: readonly { readonly times: Float64Array; readonly values: Vector }[];
+}
+
+/** Tables that all differ in some keys, in the order of those. */
+export interface KeyOrder {
+  /** Ascending. */
+  readonly tids: Uint32Array;
+  /** The positions in `tids`, in the order of the keys. */
+  readonly positions: Uint32Array;
+  /** The keys, in that order. */
+  readonly keys: readonly Batch[];
+  readonly bytes: number;
+}
+
+/** Keeps orders of a supertable's tables for later queries, until a name or a tag changes. It may drop them at any time. */
+export interface KeyOrderCache {
+  get(name: string): KeyOrder | undefined;
+  set(name: string, order: KeyOrder): void;
+}
+
+/** Reads many tables of one schema at a time. A set of tables is an array of ascending tids, and is not empty. */
+export interface TableSets {
+  /** The tables of `Scan.childTables`, a few thousand at a time. Some arrays may be empty. */
+  childTids(supertableUid: number, tests: readonly TagTest[]): Iterable<Uint32Array>;
+  tableAt(tid: number): ScanTable;
+  /** One tag of each table, or with `TABLE_NAME` its name. */
+  tags(tids: Uint32Array, colId: number, type: SqlType): Vector;
+  keyOrders(supertableUid: number): KeyOrderCache | undefined;
+  /**
+   * Reads rows in no particular order. It yields undefined at yield points, and a batch is valid
+   * until the next step. Returns undefined if reading table by table is as fast.
+   */
+  openBatches(tids: Uint32Array, spec: ScanSpec): Iterable<RunBatch | undefined> | undefined;
+  /** Gets the latest values without a cursor, and yields at yield points. Undefined if the tables must be read. */
+  latest(tids: Uint32Array, spec: LatestSpec): Generator<undefined, LatestRows> | undefined;
+}
+
 /**
  * The interface through which a fragment reads rows. The vnode implements it over memtables and
  * segment files, and tests over plain arrays.
@@ -168,12 +218,8 @@ export interface Scan {
    */
   retention?(schemaUid: number): { readonly cutoff: number; readonly removedBefore: number };
   open(table: ScanTable, spec: ScanSpec): BlockCursor;
-  /**
-   * Reads child tables of one supertable together and in no particular order; `tids` ascend. It
-   * yields undefined at yield points, and a batch is valid until the next step. Returns undefined,
-   * or is omitted, if reading table by table is as fast.
-   */
-  openBatches?(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined;
+  /** Omitted by a scan that can only go table by table. */
+  readonly sets?: TableSets | undefined;
   /**
    * Ranges that cover the times of a schema's rows that were written or deleted from a position of
    * the change feed on. Undefined if they are not known.
@@ -184,12 +230,4 @@ export interface Scan {
   ): readonly TimeRange[] | undefined;
   /** The number of a table's rows in `[from, to]`; undefined if that takes a scan. */
   countRows(table: ScanTable, from: number, to: number): number | undefined;
-  /**
-   * The table's cached newest row, as one-row vectors of `colIds`, valid until the next call.
-   * Undefined if the vnode has not cached it, and `null` if the table is known to be empty.
-   */
-  lastRow(
-    table: ScanTable,
-    colIds: readonly number[],
-  ): { ts: number; columns: Vector[] } | null | undefined;
 }

@@ -3,11 +3,15 @@ import type { Column, SqlType, TagValue, Vector } from '@tdnode/common';
 import type {
   BlockCursor,
   ColumnStats,
+  LatestRows,
+  LatestSpec,
   Scan,
   ScanBlock,
   ScanSpec,
   ScanTable,
+  TableSets,
 } from '../src/scan.ts';
+import { TABLE_NAME } from '../src/scan.ts';
 
 /**
  * A table whose rows ascend in time. A row's values follow the order of the columns after the time
@@ -34,7 +38,7 @@ export interface ArrayScanOptions {
 }
 
 /**
- * A `Scan` over plain arrays of rows, for tests. The block size, statistics and last-row cache are
+ * A `Scan` over plain arrays of rows, for tests. The block size, statistics and latest values are
  * configurable. It counts open cursors, so that a test can check that all were closed.
  */
 export class ArrayScan implements Scan {
@@ -91,16 +95,52 @@ export class ArrayScan implements Scan {
     return undefined;
   }
 
-  lastRow(
-    table: ScanTable,
-    colIds: readonly number[],
-  ): { ts: number; columns: Vector[] } | null | undefined {
+  get sets(): TableSets | undefined {
     if (!this.#options.hasNewestRow) return undefined;
-    const source = this.#tables[table.tid - 1]!;
-    const newest = source.rows.at(-1);
-    if (newest === undefined) return null;
-    return { ts: newest.ts, columns: colIds.map((colId) => columnOf(source, [newest], colId)) };
+    const tableAt = (tid: number): ScanTable => scanTable(this.#tables[tid - 1]!, tid);
+    const tagOf = (table: ScanTable, colId: number): TagValue =>
+      colId === TABLE_NAME ? Buffer.from(table.name) : table.tag(colId);
+    return {
+      childTids: (uid) => [Uint32Array.from(this.childTables(uid), ({ tid }) => tid)],
+      tableAt,
+      tags: (tids, colId, type) =>
+        makeVector(
+          type,
+          Array.from(tids, (tid) => tagOf(tableAt(tid), colId)),
+        ),
+      keyOrders: () => undefined,
+      openBatches: () => undefined,
+      latest: (tids, spec) =>
+        latestOf(
+          Array.from(tids, (tid) => this.#tables[tid - 1]!),
+          spec,
+        ),
+    };
   }
+}
+
+function* latestOf(
+  tables: readonly ArrayTable[],
+  spec: LatestSpec,
+): Generator<undefined, LatestRows> {
+  yield undefined;
+  const rows = tables.map((table) => table.rows.filter(({ ts }) => ts >= spec.from));
+  const columns = spec.colIds.map((colId, i) => {
+    const found = tables.map((table, t) => {
+      const at = table.columns.findIndex((column) => column.colId === colId);
+      const all = rows[t]!.map(({ ts, values }) => ({ ts, value: values[at - 1] ?? null }));
+      return (spec.skipsNulls[i] ? all : all.slice(-1)).findLast(({ value }) => value !== null);
+    });
+    return {
+      times: Float64Array.from(found, (one) => one?.ts ?? NaN),
+      values: makeVector(
+        spec.columns[i]!.type,
+        found.map((one) => one?.value ?? null),
+      ),
+    };
+  });
+  const newest = rows.map((own) => own.at(-1)?.ts ?? -Infinity);
+  return { times: Float64Array.from(newest, (ts) => (ts > spec.to ? NaN : ts)), columns };
 }
 
 function scanTable(table: ArrayTable, tid: number): ScanTable {

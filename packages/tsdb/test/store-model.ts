@@ -208,6 +208,12 @@ export function plain(value: null | number | bigint | Uint8Array): Value {
   return value;
 }
 
+/** The time of a table's newest row, and each column's latest value with its time. */
+export interface Latest {
+  readonly ts: number;
+  readonly values: readonly { readonly ts: number; readonly value: Value }[];
+}
+
 /** A store together with its expected contents. */
 export class StoreModel {
   store: Store;
@@ -342,6 +348,45 @@ export class StoreModel {
         ts,
         row: new Map(columns.map(({ colId }) => [colId, row.get(colId) ?? null])),
       }));
+  }
+
+  /**
+   * The latest values that the store has for these tables: the time of each one's newest row, and each
+   * column's value. `between` runs wherever the store yields.
+   */
+  latest(
+    tids: readonly number[],
+    columns: readonly Column[],
+    { from = -Infinity, to = Infinity, skipsNulls = false, between = (): void => {} } = {},
+  ): Latest[] {
+    const spec = {
+      ...this.spec(columns, from, to, false),
+      skipsNulls: columns.map(() => skipsNulls),
+    };
+    const reading = this.store.latest(Uint32Array.from(tids), spec);
+    let step = reading.next();
+    for (; step.done !== true; step = reading.next()) between();
+    const { times, columns: found } = step.value;
+    return tids.map((_, i) => ({
+      ts: times[i]!,
+      values: found.map((one) => ({ ts: one.times[i]!, value: plain(vectorValue(one.values, i)) })),
+    }));
+  }
+
+  /** What `latest` should return for a table, unless it leaves that to a cursor. */
+  expectedLatest(
+    tid: number,
+    columns: readonly Column[],
+    { from = -Infinity, to = Infinity, skipsNulls = false } = {},
+  ): Latest {
+    const rows = this.expected(tid, columns, from, to);
+    const values = columns.map(({ colId }) => {
+      const found = (skipsNulls ? rows : rows.slice(-1)).findLast(
+        ({ row }) => row.get(colId) !== null,
+      );
+      return { ts: found?.ts ?? NaN, value: found?.row.get(colId) ?? null };
+    });
+    return { ts: rows.at(-1)?.ts ?? -Infinity, values };
   }
 
   spec(columns: readonly Column[], from: number, to: number, descending: boolean): CursorSpec {

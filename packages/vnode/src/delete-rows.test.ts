@@ -13,7 +13,7 @@ import {
   errorCodeOf,
 } from '../test/sole-vnode.ts';
 import { rowRanges } from './row-ranges.ts';
-import { VnodeScan } from './vnode-read.ts';
+import { VnodeScan } from './vnode-scan.ts';
 
 const TABLES = [A, B, PUMP, PLAIN];
 const ALL = [0, 1, 2, 3];

@@ -8,7 +8,7 @@ export { toEnginePort } from './engine/message-port.ts';
 export { nodeScheduler } from './engine/port.ts';
 export { Vnode } from './vnode.ts';
 export { replicationWithoutTransport } from './replication/open-replica.ts';
-export { VnodeScan } from './vnode-read.ts';
+export { VnodeScan } from './vnode-scan.ts';
 export { runWrites } from './run-writes.ts';
 export type { VnodeWrite } from './vnode-write.ts';
 export { checkVnode, highestUid } from './integrity/check.ts';

@@ -25,7 +25,7 @@ import {
 import { rowsOf } from './fixtures/read-rows.ts';
 import { replicationWithoutTransport } from './replication/open-replica.ts';
 import { runWrites } from './run-writes.ts';
-import { VnodeScan } from './vnode-read.ts';
+import { VnodeScan } from './vnode-scan.ts';
 import { Vnode } from './vnode.ts';
 
 const clock = new ManualClock();

@@ -37,6 +37,7 @@ import { replicationStats } from './replication/stats.ts';
 import { WaitingWrites } from './replication/waiting-writes.ts';
 import { Remover } from './retention/remover.ts';
 import { Retention } from './retention/retention.ts';
+import { segmentFormatOf } from './segment-format.ts';
 
 /** The dependencies of a vnode. */
 export interface VnodeServices {
@@ -499,6 +500,7 @@ function openFiles({ services, folder, config }: Opening): VnodeFiles {
     options: config.options,
     clock,
     logger,
+    segmentFormat: () => segmentFormatOf(services),
     ...(openFiles === undefined ? {} : { openFiles }),
     ...(cache === undefined ? {} : { cache }),
     ...(reserveBytes === undefined ? {} : { reserveBytes }),

@@ -18,7 +18,7 @@ import { onTestFinished } from 'vitest';
 import { asWrite, metersConfig } from '../src/fixtures/meters.ts';
 import { replicationWithoutTransport } from '../src/replication/open-replica.ts';
 import { runWrites } from '../src/run-writes.ts';
-import { VnodeScan } from '../src/vnode-read.ts';
+import { VnodeScan } from '../src/vnode-scan.ts';
 import type { VnodeWrite } from '../src/vnode-write.ts';
 import { Vnode, type VnodeServices } from '../src/vnode.ts';
 

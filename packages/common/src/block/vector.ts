@@ -44,6 +44,16 @@ export interface StrVector {
 /** A column in one of its three forms. */
 export type Vector = F64Vector | I64Vector | StrVector;
 
+/** A column with few distinct values, as a dictionary: row i is row `codes[i]` of `values`. */
+export interface CodedColumn {
+  readonly kind: 'coded';
+  /** NULL is a value like the others. Some values may be equal, or belong to no row. */
+  readonly values: Vector;
+  /** The rows of `values`. */
+  readonly size: number;
+  readonly codes: Int32Array;
+}
+
 /** A batch of rows as columns, at most 4096 rows. */
 export interface Batch {
   readonly rows: number;

@@ -146,6 +146,19 @@ const topRows = struct({
 });
 export type TopRows = TypeOf<typeof topRows>;
 
+/** The rows of a scan that the other side of an asof or window join can match. */
+const nearRows = struct({
+  keys: list(union(tableKeys)),
+  /**
+   * For the tables with these values of the keys: the inclusive ranges `[from[i], to[i]]`, whose
+   * starts and ends both ascend. Other tables have no match.
+   */
+  groups: list(struct({ key: list(tagValue), from: list(f64), to: list(f64) })),
+  /** Only the first or the last rows of each range that pass the filter. */
+  nearest: maybe(struct({ count: f64, isLast: bool })),
+});
+export type NearRows = TypeOf<typeof nearRows>;
+
 /**
  * How an aggregate sends its states when they outgrow its memory. Windows that depend on the rows
  * may then be split, and have the start of their first piece and the end of their last.
@@ -154,8 +167,8 @@ const pieces = struct({
   /** The memory at which it sends a piece. */
   bytes: f64,
   /**
-   * Set if each group is one table, and the groups are needed in this order of their keys. A stream
-   * that starts with an empty batch has that order, with ascending windows.
+   * Set if the groups are needed in this order of their keys, and either each is one table or there
+   * are no windows. A stream that starts with an empty batch has that order, with ascending windows.
    */
   order: maybe(oneOf('ascending', 'descending')),
 });
@@ -205,6 +218,8 @@ const operators = {
     tableLimit: maybe(f64),
     /** Only these rows are needed. More may be returned, and only ties keep their order. */
     top: since(Level.topRows, topRows),
+    /** Only these rows are needed, though more may be returned. */
+    near: advisory(Level.nearRows, nearRows),
   }),
   /** Functions of consecutive rows, computed per table, with other outputs of the same rows. */
   series: variant(1, {

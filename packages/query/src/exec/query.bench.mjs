@@ -46,7 +46,6 @@ const scan = {
   childTables: () => tables,
   childTableCount: () => TABLES,
   countRows: () => undefined,
-  lastRow: () => undefined,
   open(table, spec) {
     const blocks = data[table.tid % DISTINCT];
     let at = 0;

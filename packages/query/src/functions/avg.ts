@@ -1,10 +1,11 @@
 /** `avg(column)`: sum in doubles and count. */
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
+import { Reduction, reduceRanges, sumDense } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition, RowRange, SlotRanges } from './aggregator.ts';
-import { asNumbers, countValues, sumDense, sumNumbers } from './ranges.ts';
+import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { NO_DOUBLES, newDoubles } from './short-arrays.ts';
 import { isNumeric } from './types.ts';
 import { STORED_AVERAGE } from './stored-states.ts';
@@ -26,14 +27,15 @@ class Average implements Aggregator {
     this.#counts[slot]! += dense ? to - from : countValues(input, from, to);
   }
 
-  addRanges(input: Vector, { from, to, slots, count }: SlotRanges): boolean {
+  addRanges(input: Vector, ranges: SlotRanges): boolean {
     if (input.kind !== 'f64' || input.nullCount !== 0) return false;
     const sums = this.#sums;
     const counts = this.#counts;
-    const { data } = input;
+    const { from, to, slots, count } = ranges;
+    const added = reduceRanges(input.data, ranges, Reduction.SUM);
     for (let k = 0; k < count; k++) {
       const slot = slots[k]!;
-      sums[slot]! += sumDense(data, from[k]!, to[k]!);
+      sums[slot]! += added[k]!;
       counts[slot]! += to[k]! - from[k]!;
     }
     return true;

@@ -1,4 +1,4 @@
-import { isStringType, isUnsignedType, isNullString } from '@tdnode/common';
+import { TextSlots, isStringType, isUnsignedType, isNullString } from '@tdnode/common';
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
@@ -15,18 +15,17 @@ export class Cells {
   /** The size of the long strings. */
   heldBytes = 0;
   readonly #type: SqlType;
-  readonly #isString: boolean;
   #numbers = NO_DOUBLES;
   #wide: Map<number, bigint> | undefined;
-  #bytes: (Uint8Array | undefined)[] = [];
+  readonly #texts: TextSlots | undefined;
 
   constructor(type: SqlType) {
     this.#type = type;
-    this.#isString = isStringType(type);
+    this.#texts = isStringType(type) ? new TextSlots() : undefined;
   }
 
   grow(slots: number): void {
-    if (!this.#isString) this.#numbers = grown(this.#numbers, slots, NaN);
+    if (this.#texts === undefined) this.#numbers = grown(this.#numbers, slots, NaN);
   }
 
   /** The value of a numeric slot, exact; NaN for NULL. */
@@ -59,11 +58,9 @@ export class Cells {
       case 'i64':
         return this.setNumber(slot, wideValue(vector.data[row]!, vector.unsigned));
       case 'str':
-        this.heldBytes -= longBytes(this.#bytes[slot]);
-        this.#bytes[slot] = isNullString(vector, row)
-          ? undefined
-          : vector.bytes.slice(vector.offsets[row], vector.offsets[row + 1]);
-        this.heldBytes += longBytes(this.#bytes[slot]);
+        this.heldBytes -= longBytes(this.#texts!.lengthOf(slot));
+        this.#texts!.set(slot, vector, row);
+        this.heldBytes += longBytes(this.#texts!.lengthOf(slot));
     }
   }
 
@@ -71,13 +68,13 @@ export class Cells {
   isBelow(slot: number, vector: Vector, row: number): boolean {
     const value = valueOf(vector, row)!;
     return value instanceof Uint8Array
-      ? Buffer.compare(this.#bytes[slot]!, value) < 0
+      ? Buffer.compare(this.#texts!.view(slot), value) < 0
       : this.number(slot) < value;
   }
 
   /** Slots `[0, slots)`, or the slots listed in `order`, as a vector. */
   toVector(slots: number, order?: Uint32Array): Vector {
-    if (this.#isString) return stringVector(this.#bytes, slots);
+    if (this.#texts !== undefined) return this.#texts.toVector(slots);
     if (this.#wide === undefined || this.#wide.size === 0) {
       return { kind: 'f64', data: this.#numbers.subarray(0, slots), nullCount: -1 };
     }
@@ -92,8 +89,8 @@ export class Cells {
   }
 }
 
-function longBytes(value: Uint8Array | undefined): number {
-  return value === undefined || value.length < LONG_BYTES ? 0 : value.length;
+function longBytes(length: number): number {
+  return length < LONG_BYTES ? 0 : length;
 }
 
 const MAX_EXACT = 2n ** 53n;

@@ -4,10 +4,11 @@
  */
 import type { Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
+import { Reduction, maxNumber, minNumber, reduceRanges } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown, grownInts, type Aggregator, type RowRange, type SlotRanges } from './aggregator.ts';
 import { Cells, wideValue } from './cells.ts';
-import { maxIndex, maxNumber, minIndex, minNumber } from './ranges.ts';
+import { maxIndex, minIndex } from './ranges.ts';
 import { NO_DOUBLES, NO_INTS } from './short-arrays.ts';
 
 export class Extreme implements Aggregator {
@@ -42,13 +43,14 @@ export class Extreme implements Aggregator {
     this.#origins[slot] = origin;
   }
 
-  addRanges(input: Vector, { from, to, slots, count }: SlotRanges): boolean {
+  addRanges(input: Vector, ranges: SlotRanges): boolean {
     const values = this.#values.exactNumbers;
     if (input.kind !== 'f64' || this.#tracksRow || values === undefined) return false;
-    const { data } = input;
+    const { slots, count } = ranges;
     const isMax = this.#isMax;
+    const extremes = reduceRanges(input.data, ranges, isMax ? Reduction.MAX : Reduction.MIN);
     for (let k = 0; k < count; k++) {
-      const best = isMax ? maxNumber(data, from[k]!, to[k]!) : minNumber(data, from[k]!, to[k]!);
+      const best = extremes[k]!;
       const before = values[slots[k]!]!;
       if (Number.isFinite(best) && !(isMax ? before >= best : before <= best))
         values[slots[k]!] = best;

@@ -3,7 +3,7 @@
  * first brackets the k-th value. The remaining candidates are counted in equal-width buckets
  * between their minimum and maximum, and the search repeats in the bucket that contains it.
  */
-import { maxNumber, minNumber } from './ranges.ts';
+import { maxNumber, minNumber } from '@tdnode/kernels';
 
 /** Inputs up to this length are simply sorted. */
 const SORTED_BELOW = 512;

@@ -1,7 +1,7 @@
 import type { StrVector } from '@tdnode/common';
+import { maxNumber, minNumber } from '@tdnode/kernels';
 import { grown } from './aggregator.ts';
 import { neighbours } from './order-statistic.ts';
-import { maxNumber, minNumber } from './ranges.ts';
 import { RankTree } from './rank-tree.ts';
 import { numbersOf, ValueLists } from './value-lists.ts';
 

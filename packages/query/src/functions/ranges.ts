@@ -1,6 +1,7 @@
 /** Hot loops over rows `[from, to)` of one vector, shared by several functions. */
 import { isNullString } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
+import { maxNumber, minNumber } from '@tdnode/kernels';
 import { wideValue } from './cells.ts';
 
 /** Counts the rows that are not NULL. */
@@ -43,23 +44,6 @@ export function sumNumbers(data: Float64Array, from: number, to: number): number
   return sum;
 }
 
-/** The sum of a range without NULLs, using four independent accumulators. */
-export function sumDense(data: Float64Array, from: number, to: number): number {
-  let a = 0;
-  let b = 0;
-  let c = 0;
-  let d = 0;
-  let i = from;
-  for (; i + 4 <= to; i += 4) {
-    a += data[i]!;
-    b += data[i + 1]!;
-    c += data[i + 2]!;
-    d += data[i + 3]!;
-  }
-  for (; i < to; i++) a += data[i]!;
-  return a + b + (c + d);
-}
-
 /** A numeric vector's values as doubles. An f64 vector's array is returned without a copy. */
 export function asNumbers(vector: Vector, from: number, to: number): Float64Array {
   if (vector.kind === 'f64') return vector.data;
@@ -86,36 +70,6 @@ export function maxIndex(vector: Vector, from: number, to: number): number {
     return greatest === -Infinity ? -1 : vector.data.indexOf(greatest, from);
   }
   return wideBest(vector, from, to, true);
-}
-
-/** The least number, Infinity when all are NULL (NaN compares false). */
-export function minNumber(data: Float64Array, from: number, to: number): number {
-  let least = Infinity;
-  let other = least;
-  let i = from;
-  for (; i + 2 <= to; i += 2) {
-    const value = data[i]!;
-    const next = data[i + 1]!;
-    least = value < least ? value : least;
-    other = next < other ? next : other;
-  }
-  if (i < to && data[i]! < least) least = data[i]!;
-  return other < least ? other : least;
-}
-
-/** The greatest number, -Infinity when all are NULL. */
-export function maxNumber(data: Float64Array, from: number, to: number): number {
-  let greatest = -Infinity;
-  let other = greatest;
-  let i = from;
-  for (; i + 2 <= to; i += 2) {
-    const value = data[i]!;
-    const next = data[i + 1]!;
-    greatest = value > greatest ? value : greatest;
-    other = next > other ? next : other;
-  }
-  if (i < to && data[i]! > greatest) greatest = data[i]!;
-  return other > greatest ? other : greatest;
 }
 
 function wideBest(vector: Vector, from: number, to: number, isMax: boolean): number {

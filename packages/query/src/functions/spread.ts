@@ -7,11 +7,12 @@ import {
   type Vector,
 } from '@tdnode/common';
 import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
+import { maxNumber, minNumber } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
 import { valueOf } from './cells.ts';
 import { Extreme } from './extreme.ts';
-import { asNumbers, maxNumber, minNumber } from './ranges.ts';
+import { asNumbers } from './ranges.ts';
 import { isOnNumberLine } from './types.ts';
 import { STORED_SPREAD } from './stored-states.ts';
 

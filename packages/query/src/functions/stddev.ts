@@ -7,10 +7,14 @@ import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
 import { Level } from '@tdnode/contracts';
+import { sumDeviations } from '@tdnode/kernels';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { STORED_DISPERSION } from './stored-states.ts';
+
+/** Used within one call only. */
+const deviations = new Float64Array(2);
 
 class Dispersion implements Aggregator {
   readonly #isSample: boolean;
@@ -83,31 +87,15 @@ class Dispersion implements Aggregator {
    */
   #addDense(slot: number, data: Float64Array, from: number, to: number): void {
     const base = data[from]!;
-    let a = 0;
-    let b = 0;
-    let aSquares = 0;
-    let bSquares = 0;
-    let i = from;
-    for (; i + 2 <= to; i += 2) {
-      const x = data[i]! - base;
-      const y = data[i + 1]! - base;
-      a += x;
-      b += y;
-      aSquares += x * x;
-      bSquares += y * y;
-    }
-    if (i < to) {
-      const x = data[i]! - base;
-      a += x;
-      aSquares += x * x;
-    }
+    sumDeviations(data, from, to, deviations);
+    const sum = deviations[0]!;
     const count = to - from;
-    const mean = (a + b) / count;
-    if (aSquares + bSquares === Infinity) {
+    const mean = sum / count;
+    if (deviations[1] === Infinity) {
       this.#combine(slot, count, base + mean, squaresOf(data, from, to, base + mean));
       return;
     }
-    const squares = aSquares + bSquares - mean * (a + b);
+    const squares = deviations[1]! - mean * sum;
     this.#combine(slot, count, base + mean, squares > 0 ? squares : 0);
   }
 

@@ -7,6 +7,7 @@
  */
 import { SqlType, isFloatType, isUnsignedType, isWideType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
+import { Reduction, reduceRanges, sumDense } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import {
   grown,
@@ -16,7 +17,7 @@ import {
   type SlotRanges,
 } from './aggregator.ts';
 import { wideValue } from './cells.ts';
-import { countValues, sumDense, sumNumbers } from './ranges.ts';
+import { countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { checkedInteger } from './checked-integer.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
@@ -40,9 +41,11 @@ class FloatSum implements Aggregator {
     else if (countValues(input, from, to) > 0) this.#plus(slot, sumNumbers(input.data, from, to));
   }
 
-  addRanges(input: Vector, { from, to, slots, count }: SlotRanges): boolean {
+  addRanges(input: Vector, ranges: SlotRanges): boolean {
     if (input.kind !== 'f64' || input.nullCount !== 0) return false;
-    for (let k = 0; k < count; k++) this.#plus(slots[k]!, sumDense(input.data, from[k]!, to[k]!));
+    const { slots, count } = ranges;
+    const added = reduceRanges(input.data, ranges, Reduction.SUM);
+    for (let k = 0; k < count; k++) this.#plus(slots[k]!, added[k]!);
     return true;
   }
 
@@ -111,9 +114,11 @@ class IntegerSum implements Aggregator {
     }
   }
 
-  addRanges(input: Vector, { from, to, slots, count }: SlotRanges): boolean {
+  addRanges(input: Vector, ranges: SlotRanges): boolean {
     if (input.kind !== 'f64' || input.nullCount !== 0 || this.#isWide) return false;
-    for (let k = 0; k < count; k++) this.#plus(slots[k]!, sumDense(input.data, from[k]!, to[k]!));
+    const { slots, count } = ranges;
+    const added = reduceRanges(input.data, ranges, Reduction.SUM);
+    for (let k = 0; k < count; k++) this.#plus(slots[k]!, added[k]!);
     return true;
   }
 

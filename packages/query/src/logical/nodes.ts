@@ -6,6 +6,7 @@
 import type { Member } from '@tdnode/codec';
 import type { TagValue } from '@tdnode/common';
 import type {
+  NearRows,
   Interpolation,
   IntervalWindow,
   TimeRange,
@@ -59,6 +60,8 @@ export interface ScanNode {
   /** The most rows that are needed: in total, and per table. */
   readonly limit: number | undefined;
   readonly tableLimit: number | undefined;
+  /** A join above needs only these rows, and tolerates others. */
+  readonly near?: NearRows;
 }
 
 /** Rows that are known at planning. */

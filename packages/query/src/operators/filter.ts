@@ -19,6 +19,7 @@ import {
   countBoth,
   countInRange,
   narrowToRange,
+  selectBits,
   selectInRange,
   type NumberRange,
 } from './range-loops.ts';
@@ -130,7 +131,8 @@ export class RowFilter {
     const parts = this.#undecidedParts(block);
     if (parts.length === 0) return this.#selectAll(from, to);
     const counted = to - from === block.rows ? this.#countBits(parts, block) : undefined;
-    if (counted !== undefined) return counted === 0 ? 0 : this.#selectBits(block.rows);
+    if (counted !== undefined)
+      return counted === 0 ? 0 : selectBits(this.#bits, (block.rows + 31) >> 5, this.#selection);
     let count = this.#selectPart(parts[0]!, block, from, to);
     for (let i = 1; i < parts.length && count > 0; i++) {
       count = this.#narrow(parts[i]!, block, { from, to, depth: 0 }, count);
@@ -176,19 +178,6 @@ export class RowFilter {
       if (count !== undefined) for (let i = 0; i < words; i++) this.#bits[i]! &= bits[i]!;
       count = countBits(this.#bits, words);
       if (count === 0) return 0;
-    }
-    return count;
-  }
-
-  /** Selects the rows whose bits are set; returns how many. */
-  #selectBits(rows: number): number {
-    const bits = this.#bits;
-    const selection = this.#selection;
-    const words = (rows + 31) >> 5;
-    let count = 0;
-    for (let i = 0; i < words; i++) {
-      for (let word = bits[i]!; word !== 0; word &= word - 1)
-        selection[count++] = i * 32 + 31 - Math.clz32(word & -word);
     }
     return count;
   }

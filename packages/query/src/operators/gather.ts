@@ -1,8 +1,12 @@
-import type { Vector } from '@tdnode/common';
+import type { CodedColumn, Vector } from '@tdnode/common';
 import { takeRows } from './vectors.ts';
 
 /** Shared and empty, since most gatherers never copy anything and a query may have thousands. */
 const NO_NUMBERS: Float64Array = new Float64Array(0);
+const NO_CODES: Int32Array = new Int32Array(0);
+
+/** From this many consecutive rows on, one copy is faster than a loop. */
+const RUN_ROWS = 64;
 
 /**
  * Copies selected rows into contiguous memory, so that functions see plain ranges. The memory is
@@ -10,13 +14,26 @@ const NO_NUMBERS: Float64Array = new Float64Array(0);
  */
 export class Gatherer {
   #numbers = NO_NUMBERS;
+  #codes = NO_CODES;
 
-  /** Numbers of the listed rows; valid until the next call. */
+  /** Numbers of the listed rows, which ascend; valid until the next call. */
   numbers(data: Float64Array, selection: Uint32Array, count: number): Float64Array {
     if (this.#numbers.length < count)
       this.#numbers = new Float64Array(Math.max(count, this.#numbers.length * 2));
     const packed = this.#numbers;
-    for (let i = 0; i < count; i++) packed[i] = data[selection[i]!]!;
+    for (let i = 0; i < count;) {
+      // A measurement that passes a filter tends to do so for a while.
+      const first = selection[i]!;
+      let end = i;
+      while (
+        end + RUN_ROWS <= count &&
+        selection[end + RUN_ROWS - 1] === first + end - i + RUN_ROWS - 1
+      )
+        end += RUN_ROWS;
+      if (end > i) packed.set(data.subarray(first, first + end - i), i);
+      for (i = end, end = Math.min(count, i + RUN_ROWS); i < end; i++)
+        packed[i] = data[selection[i]!]!;
+    }
     return packed;
   }
 
@@ -27,5 +44,18 @@ export class Gatherer {
       return { kind: 'f64', data, nullCount: vector.nullCount === 0 ? 0 : -1 };
     }
     return takeRows(vector, selection.subarray(0, count));
+  }
+
+  /** The listed rows of a coded column; valid until the next call. */
+  coded(
+    { values, size, codes: all }: CodedColumn,
+    selection: Uint32Array,
+    count: number,
+  ): CodedColumn {
+    if (this.#codes.length < count)
+      this.#codes = new Int32Array(Math.max(count, this.#codes.length * 2));
+    const codes = this.#codes;
+    for (let i = 0; i < count; i++) codes[i] = all[selection[i]!]!;
+    return { kind: 'coded', values, size, codes };
   }
 }

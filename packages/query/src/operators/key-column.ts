@@ -1,5 +1,5 @@
 import { isNullString, isStringType } from '@tdnode/common';
-import type { SqlType, TagValue, Vector } from '@tdnode/common';
+import type { CodedColumn, SqlType, TagValue, Vector } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
 import { wideValue } from '../functions/cells.ts';
 import { DIGIT_BASE, Dictionary } from './dictionary.ts';
@@ -22,6 +22,10 @@ const WIDE_BYTES = 100;
 export class KeyColumn {
   #strings: Dictionary | undefined;
   #wide: { readonly codes: Map<bigint, number>; readonly values: bigint[] } | undefined;
+  /** The codes of the values of the last coded column, as far as its rows have had them. */
+  #translated:
+    | { readonly values: Vector; readonly codes: Float64Array; readonly isKnown: Uint8Array }
+    | undefined;
 
   get byteSize(): number {
     return (this.#strings?.byteSize ?? 0) + (this.#wide?.values.length ?? 0) * WIDE_BYTES;
@@ -60,6 +64,22 @@ export class KeyColumn {
       const { data } = vector;
       for (let i = 0; i < count; i++) into[i] = data[from + i]! + 0;
     } else for (let i = 0; i < count; i++) into[i] = this.codeAt(vector, from + i, adds);
+  }
+
+  /** Like `codesAt`, but looks each of the column's values up only once. */
+  translate(column: CodedColumn, from: number, count: number, into: Float64Array): void {
+    const { values, size, codes: rows } = column;
+    if (this.#translated?.values !== values)
+      this.#translated = { values, codes: new Float64Array(size), isKnown: new Uint8Array(size) };
+    const { codes, isKnown } = this.#translated;
+    for (let i = 0; i < count; i++) {
+      const row = rows[from + i]!;
+      if (isKnown[row] === 0) {
+        codes[row] = this.codeAt(values, row, true);
+        isKnown[row] = 1;
+      }
+      into[i] = codes[row]!;
+    }
   }
 
   /** The code of a single value. */

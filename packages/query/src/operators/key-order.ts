@@ -58,10 +58,15 @@ class KeySort {
   #descend(from: number, to: number, k: number, depth: number): void {
     const column = this.#columns[k];
     if (to - from < 2 || column === undefined) return;
+    this.#loadKeys(column, from, to, k, depth);
+    // Tables are often created in the order of their keys.
+    if (!isAscending(this.#keys, from, to)) this.#ranges.push(from, to, k, depth);
+  }
+
+  #loadKeys(column: KeyColumn, from: number, to: number, k: number, depth: number): void {
     const width = this.#columns.length;
     for (let i = from; i < to; i++)
       this.#keys[i] = column.sortKey(this.#codes[this.order[i]! * width + k]!, depth);
-    this.#ranges.push(from, to, k, depth);
   }
 
   #partition(from: number, to: number, k: number, depth: number): void {
@@ -94,4 +99,10 @@ class KeySort {
     }
     return end;
   }
+}
+
+/** Whether each number is greater than the one before it. */
+function isAscending(keys: Float64Array, from: number, to: number): boolean {
+  for (let i = from + 1; i < to; i++) if (keys[i]! <= keys[i - 1]!) return false;
+  return true;
 }

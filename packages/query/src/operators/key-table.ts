@@ -1,4 +1,4 @@
-import type { SqlType, TagValue, Vector } from '@tdnode/common';
+import type { CodedColumn, SqlType, TagValue, Vector } from '@tdnode/common';
 import { grown, grownLength } from '../functions/aggregator.ts';
 import { NO_DOUBLES } from '../functions/short-arrays.ts';
 import { LOOK_UP_ROWS } from './dictionary.ts';
@@ -76,16 +76,18 @@ export class KeyTable {
    * `groupAt`. A key column without a vector has the value that it has in the group `like`.
    */
   groupAll(
-    vectors: readonly (Vector | undefined)[],
+    vectors: readonly (Vector | CodedColumn | undefined)[],
     from: number,
     to: number,
     into: Int32Array,
     like = NO_GROUP,
   ): void {
     const given = vectors.filter((vector) => vector !== undefined);
+    // Codes are translated faster than runs are found.
+    const compared = given.every((vector) => vector.kind !== 'coded') ? given : undefined;
     for (let at = from; at < to;) {
       const count = Math.min(LOOK_UP_ROWS, to - at);
-      const run = sameRowsEnd(given, at, to) - at;
+      const run = compared === undefined ? 1 : sameRowsEnd(compared, at, to) - at;
       const looked = run < MIN_RUN_ROWS ? count : 1;
       this.#encode(vectors, at, looked, like, true);
       this.#lookUpAll(looked, into, at, true);
@@ -129,7 +131,7 @@ export class KeyTable {
   }
 
   #encode(
-    vectors: readonly (Vector | undefined)[],
+    vectors: readonly (Vector | CodedColumn | undefined)[],
     from: number,
     count: number,
     like: number,
@@ -138,6 +140,8 @@ export class KeyTable {
     for (let k = 0; k < this.#columns.length; k++) {
       const vector = vectors[k];
       if (vector === undefined) rowCodes[k]!.fill(this.#code(like, k), 0, count);
+      else if (vector.kind === 'coded')
+        this.#columns[k]!.translate(vector, from, count, rowCodes[k]!);
       else this.#columns[k]!.codesAt(vector, from, count, rowCodes[k]!, adds);
     }
   }

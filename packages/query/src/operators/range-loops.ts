@@ -98,3 +98,26 @@ export function countBits(bits: Int32Array, words: number): number {
   }
   return count;
 }
+
+/** The row numbers from 0 on. */
+let allRows = new Uint32Array(0);
+
+/** Writes the numbers of the bits that are set in the first `words` words to `selection`; returns how many. */
+export function selectBits(bits: Int32Array, words: number, selection: Uint32Array): number {
+  if (allRows.length < 32 * words) allRows = new Uint32Array(64 * words).map((_, row) => row);
+  let count = 0;
+  for (let i = 0; i < words;) {
+    let end = i;
+    while (end < words && bits[end] === -1) end++;
+    if (end > i + 1) {
+      selection.set(allRows.subarray(32 * i, 32 * end), count);
+      count += 32 * (end - i);
+      i = end;
+      continue;
+    }
+    for (let word = bits[i]!; word !== 0; word &= word - 1)
+      selection[count++] = i * 32 + 31 - Math.clz32(word & -word);
+    i++;
+  }
+  return count;
+}

@@ -35,6 +35,13 @@ export function filterOfTable(
   }
 }
 
+/** Whether `filterOfTable` leaves the condition as it is, whatever the table. */
+export function readsOnlyColumns(condition: Condition): boolean {
+  if (condition.kind === 'and' || condition.kind === 'or')
+    return condition.parts.every(readsOnlyColumns);
+  return condition.kind === 'test' && condition.operand.source === 'column';
+}
+
 function holdsFor(program: Program, table: ScanTable): boolean {
   const listed = tagListOf(program);
   if (listed === undefined) return valueOfTable(program, table) === 1;

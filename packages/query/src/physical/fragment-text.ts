@@ -60,6 +60,10 @@ export class FragmentText {
     if ('limit' in fragment && fragment.limit !== undefined) parts.push(`limit ${fragment.limit}`);
     if ('tableLimit' in fragment && fragment.tableLimit !== undefined)
       parts.push(`${fragment.tableLimit} per table`);
+    if (fragment.kind === 'rows' && fragment.near !== undefined)
+      parts.push(
+        `near ${fragment.near.groups.reduce((sum, { from }) => sum + from.length, 0)} times`,
+      );
     if (fragment.kind === 'rows' && fragment.top !== undefined) {
       const { top, outputs } = fragment;
       const keys = top.keys.map((key) => this.#output(outputs[key.column]!) + directionText(key));

@@ -43,13 +43,14 @@ export const pushAggregate: PushDown = (node, wanted, lowering) => {
 function piecesOf(
   { order, interp, lookBack, windowLimit }: AggregateNode,
   { table }: ScanNode,
-  { groupBy, window }: AggregateShape,
+  { groupBy, window, functions }: AggregateShape,
   environment: PlanEnvironment,
 ): NonNullable<AggregateFragment['pieces']> {
   const isOneTable = table.kind !== 'stable';
   const vgroups = isOneTable ? 1 : Math.max(1, environment.vgroups(table.db).length);
+  const isByTags = groupBy.every(({ kind }) => kind !== 'column');
   const isByTable =
-    groupBy.every(({ kind }) => kind !== 'column') &&
+    isByTags &&
     (isOneTable ||
       (order.groups !== 'appearance' && groupBy.some(({ kind }) => kind === 'tbname')));
   const hasAscendingWindows =
@@ -57,10 +58,17 @@ function piecesOf(
     !order.windowsDescending &&
     (interp ?? lookBack ?? windowLimit) === undefined &&
     !windowsOverlap(window);
+  // States that are results already, and arrive in order, need no merge.
+  const sortsGroups =
+    isByTags &&
+    groupBy.length > 0 &&
+    order.groups !== 'appearance' &&
+    (window ?? interp ?? lookBack) === undefined &&
+    functions.every(({ name }) => findFunction(name)!.resultOf !== undefined);
   const direction = order.groups === 'descending' ? 'descending' : 'ascending';
   return {
     bytes: environment.memoryBudgetBytes / vgroups,
-    order: isByTable && hasAscendingWindows ? direction : undefined,
+    order: sortsGroups || (isByTable && hasAscendingWindows) ? direction : undefined,
   };
 }
 

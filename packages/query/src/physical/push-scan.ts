@@ -42,7 +42,7 @@ export function pushScan(
   skipsRepeats = false,
   top?: TopRows,
 ): Gather {
-  const { table, order, limit, tableLimit } = scan;
+  const { table, order, limit, tableLimit, near } = scan;
   const { columns, filter } = openScan(scan, lowering);
   // One table is read in time order anyway: only several need a key to be merged by.
   const key = table.kind === 'stable' ? order : undefined;
@@ -79,6 +79,7 @@ export function pushScan(
     limit,
     tableLimit,
     memoryBudgetBytes,
+    ...(near !== undefined && { near }),
   };
   return gathered(
     scan,

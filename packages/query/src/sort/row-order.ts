@@ -29,6 +29,20 @@ export class RowOrder {
     return previous === undefined || this.compare(previous, previous.rows - 1, batch, 0) !== 0;
   }
 
+  /** Whether each row of a batch differs from the one before it. */
+  isDistinct(batch: Batch): boolean {
+    const key = this.#keys.at(-1);
+    const vector = key && batch.columns[key.column]!;
+    for (let row = 1; row < batch.rows; row++) {
+      if (vector?.kind === 'f64')
+        row = strictRunEnd(vector.data, key!.descending ? -1 : 1, row, batch.rows);
+      if (vector?.kind === 'str' && vector.nulls === undefined)
+        row = nextRepeat(vector, row, batch.rows);
+      if (row < batch.rows && this.compare(batch, row - 1, batch, row) === 0) return false;
+    }
+    return true;
+  }
+
   /** Whether the rows `[from, to)` are in this order. */
   isSorted(batch: Batch, from: number, to: number): boolean {
     const key = this.#keys[0];
@@ -79,6 +93,20 @@ function strictRunEnd(data: Float64Array, sign: number, from: number, to: number
   let row = from;
   while (row < to && sign * data[row]! > sign * data[row - 1]!) row++;
   return row;
+}
+
+/** The first row in `[from, to)` that has the bytes of the row before it, or `to`. */
+function nextRepeat({ offsets, bytes }: StrVector, from: number, to: number): number {
+  for (let row = from; row < to; row++) {
+    const start = offsets[row]!;
+    const length = offsets[row + 1]! - start;
+    if (length !== start - offsets[row - 1]!) continue;
+    // Sorted strings differ near their ends.
+    let at = start + length - 1;
+    while (at >= start && bytes[at] === bytes[at - length]) at--;
+    if (at < start) return row;
+  }
+  return to;
 }
 
 /** Compares two rows, given by their numbers. */

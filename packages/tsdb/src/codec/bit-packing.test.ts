@@ -1,7 +1,4 @@
-/**
- * Every bit width round-trips, in full mini-blocks (unrolled), in partial ones (looped), and next
- * to other widths.
- */
+/** Every bit width round-trips, in full mini-blocks, in partial ones, and next to other widths. */
 import { seededRandom } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { MINI_BLOCK, bitWidth, miniBlocks, pack, packedWordCount, unpack } from './bit-packing.ts';
@@ -29,7 +26,7 @@ function roundTrip(values: Int32Array, widths: readonly number[]): Int32Array {
 }
 
 test.each(Array.from({ length: 33 }, (_, width) => width))('width %i round-trips', (width) => {
-  for (const rows of [1, 2, 31, 32, 33, 127, 128, 129, 300]) {
+  for (const rows of [1, 2, 31, 32, 33, 127, 128, 129, 300, 4200]) {
     const widths = Array.from({ length: miniBlocks(rows) }, () => width);
     const values = valuesOfWidths(widths, rows);
     // Put the largest value first, last, and at the end of a mini-block.

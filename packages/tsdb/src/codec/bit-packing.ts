@@ -3,15 +3,13 @@
  * mini-block.
  *
  * A mini-block starts at a 32-bit word. Its value i occupies bits [i·width, (i+1)·width), counted
- * from the low bit of the first word. Full mini-blocks are decoded by unrolled unpackers. A partial
- * one is decoded by a loop that always loads two words per value, so the word after the last must
- * be readable.
+ * from the low bit of the first word.
  */
+import { CHUNK_VALUES, MINI_BLOCK, ownChunk } from '@tdnode/kernels';
+import { UnknownEncoding } from './column-format.ts';
 import { packerOf } from './packers.ts';
-import { unpackerOf } from './unpackers.ts';
 
-/** The number of values that share one bit width. Part of the file format. */
-export const MINI_BLOCK = 128;
+export { MINI_BLOCK };
 
 /** The number of mini-blocks needed for `rows` values. */
 export function miniBlocks(rows: number): number {
@@ -75,54 +73,29 @@ export function pack(target: PackedWords, values: Int32Array, rows: number): num
 
 /** Unpacks to plain values, zero-extended; returns the index after the last word. */
 export function unpack(source: PackedWords, out: Int32Array, rows: number): number {
-  let at = source.at;
-  for (let from = 0, block = source.widthsAt; from < rows; from += MINI_BLOCK, block++) {
-    const count = Math.min(MINI_BLOCK, rows - from);
-    const width = source.widths[block]!;
-    unpackBlock(source.words, at, width, out, from, count);
-    at += (count * width + 31) >>> 5;
+  let { at } = source;
+  for (let from = 0; from < rows; from += CHUNK_VALUES) {
+    const count = Math.min(CHUNK_VALUES, rows - from);
+    at = unpackChunk(source, at, from, count);
+    out.set(ownChunk().integers.subarray(0, count), from);
   }
   return at;
 }
 
-/** Unpacks one mini-block of `count` values from `words[at]` into `out`, starting at index `to`. */
-export function unpackBlock(
-  words: Int32Array,
-  at: number,
-  width: number,
-  out: Int32Array,
-  to: number,
-  count: number,
-): void {
-  if (width === 0) {
-    out.fill(0, to, to + count);
-    return;
+/**
+ * Unpacks `count` values into the thread's chunk. The first is value `from`, which begins a
+ * mini-block at word `at`. Returns the index after their last word.
+ */
+export function unpackChunk(source: PackedWords, at: number, from: number, count: number): number {
+  const chunk = ownChunk();
+  const widthsAt = source.widthsAt + from / MINI_BLOCK;
+  let end = at;
+  for (let block = 0, left = count; left > 0; block++, left -= MINI_BLOCK) {
+    const width = source.widths[widthsAt + block]!;
+    if (!(width <= 32)) throw new UnknownEncoding(`integers of ${width} bits`);
+    chunk.widths[block] = width;
+    end += (Math.min(MINI_BLOCK, left) * width + 31) >>> 5;
   }
-  if (count === MINI_BLOCK) {
-    unpackerOf(width)(words, at, out, to);
-    return;
-  }
-  const mask = width === 32 ? -1 : (1 << width) - 1;
-  const end = to + count;
-  for (let i = to, bit = at << 5; i < end; i++, bit += width) {
-    const w = bit >>> 5;
-    out[i] = ((words[w]! >>> bit) | ((words[w + 1]! << 1) << ~bit)) & mask;
-  }
-}
-
-/** Replaces zigzag-encoded deltas, in place, with their prefix sums starting from `value`. */
-export function sumZigzag(out: Int32Array, rows: number, value: number): void {
-  for (let i = 0; i < rows; i++) {
-    const x = out[i]!;
-    value = (value + ((x >>> 1) ^ -(x & 1))) | 0;
-    out[i] = value;
-  }
-}
-
-/** Replaces deltas, in place, with their prefix sums starting from `value`. */
-export function sumDeltas(out: Int32Array, rows: number, value: number): void {
-  for (let i = 0; i < rows; i++) {
-    value = (value + out[i]!) | 0;
-    out[i] = value;
-  }
+  chunk.unpack(source.words.subarray(at, end), count);
+  return end;
 }

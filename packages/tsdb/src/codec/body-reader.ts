@@ -58,7 +58,7 @@ function plainReader(source: AlignedBytes, at: number): BodyReader {
 
 /**
  * Reads packed integers (`packed-integers.ts`) with one loop for all widths and orders. It is slower
- * per value than the generated unpackers, but V8 has to compile it only once. Deltas are added up
+ * per value than the kernels, but copies nothing, which suits a few rows. Deltas are added up
  * from where the last read ended, so ascending ranges take one pass.
  */
 class PackedReader implements BodyReader {

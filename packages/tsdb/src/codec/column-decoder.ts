@@ -4,23 +4,26 @@
  */
 import { inflateRawSync } from 'node:zlib';
 import { SqlType, isStringType } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
+import type { CodedColumn, Vector } from '@tdnode/common';
 import { AlignedBytes } from './aligned-bytes.ts';
-import { COLUMN_HEADER, Encoding, FLAG_DEFLATED, FLAG_INT64, FLAG_NULLS } from './column-format.ts';
+import {
+  COLUMN_HEADER,
+  Encoding,
+  FLAG_DEFLATED,
+  FLAG_INT64,
+  FLAG_NULLS,
+  UnknownEncoding,
+} from './column-format.ts';
 import type { ColumnScratch } from './column-scratch.ts';
 import { unscaleDoubles, unscaler } from './decimals.ts';
+import { readPackedValues } from './distances.ts';
 import { bitmapBytes, restoreNulls } from './nulls.ts';
-import { readPackedValues } from './packed-values.ts';
 import { readPlain, readPlainInt64 } from './plain.ts';
 import { RUN_VALUE_TYPE, readRunDeltas, type InnerDecoder } from './run-deltas.ts';
-import { readDictionary, readStrings } from './strings.ts';
+import { readCoded, readDictionary, readStrings } from './strings.ts';
+import { DISTANCES_AT, toTimes } from './ticks.ts';
 import { readWide } from './wide-integers.ts';
 import { readLane } from './xor.ts';
-
-/** Thrown for an encoding that is unknown, or invalid for the column. */
-export class UnknownEncoding extends Error {
-  override readonly name = 'UnknownEncoding';
-}
 
 /** The column metadata that the index supplies to the decoder. */
 export interface ColumnShape {
@@ -59,6 +62,23 @@ export function decodeColumn(
   return { kind: 'f64', data, nullCount: shape.nullCount };
 }
 
+/** Whether `decodeCoded` takes the column at `at`, once it is inflated. */
+export function isCoded(source: AlignedBytes, at: number): boolean {
+  return source.bytes[at] === Encoding.DICTIONARY;
+}
+
+/** Decodes a column to its dictionary and codes. The codes are backed by `scratch`. */
+export function decodeCoded(
+  { source, at }: ColumnLocation,
+  rows: number,
+  scratch: ColumnScratch,
+): CodedColumn {
+  const nullsAt = (source.bytes[at + 1]! & FLAG_NULLS) === 0 ? undefined : at + COLUMN_HEADER;
+  const bodyAt = at + COLUMN_HEADER + (nullsAt === undefined ? 0 : bitmapBytes(rows));
+  const distinct = source.words[(at >> 2) + 1]!;
+  return readCoded(source, { at: bodyAt, distinct, nullsAt }, scratch.codes(rows), rows);
+}
+
 /** A column's header and body: `[at, end)` of `source`. */
 export interface ColumnLocation {
   readonly source: AlignedBytes;
@@ -77,6 +97,7 @@ const PARTLY_DECODED: ReadonlySet<number> = new Set([
   Encoding.SCALED,
   Encoding.RUNS,
   Encoding.SCALED_RUNS,
+  Encoding.TICKS,
 ]);
 
 /** Whether decoding some rows of the column at `at` takes as long as decoding all. */
@@ -142,6 +163,9 @@ function decodeDoubles(
     case Encoding.SCALED_WIDE:
       decodeScaled(source, { at, bodyAt }, to, scratch);
       break;
+    case Encoding.TICKS:
+      decodeTicks(source, at, to, scratch);
+      break;
     case Encoding.XOR:
       decodeXor(source, bodyAt, to, scratch);
       break;
@@ -193,6 +217,17 @@ function decodeScaled(
   const positions = new Uint16Array(source.bytes.buffer, end, count);
   const values = ((end + 2 * count + 7) & ~7) >> 3;
   for (let i = 0; i < count; i++) data[positions[i]!] = source.doubles[values + i]!;
+}
+
+function decodeTicks(
+  source: AlignedBytes,
+  at: number,
+  { rows, skipped, wanted, runs, data }: Required<ColumnShape> & { readonly data: Float64Array },
+  scratch: ColumnScratch,
+): void {
+  const distances = { type: SqlType.BIGINT, rows, nullCount: 0, skipped, wanted, runs, data };
+  decodeDoubles(source, at + DISTANCES_AT, distances, scratch);
+  toTimes(source, at, data, skipped, wanted);
 }
 
 /** Returns the offset after the body. */

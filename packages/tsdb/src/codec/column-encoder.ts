@@ -24,6 +24,7 @@ import { appendPacked } from './packed-integers.ts';
 import { appendPlain, appendPlainInt64, plainBytes } from './plain.ts';
 import { RUN_VALUE_TYPE, appendRunDeltas } from './run-deltas.ts';
 import { appendDictionary, appendStrings, buildDictionary } from './strings.ts';
+import { NO_UNIT, toDistances } from './ticks.ts';
 import { MAX_SPREAD, appendWide } from './wide-integers.ts';
 import { appendLane } from './xor.ts';
 
@@ -51,15 +52,15 @@ export interface ColumnJob {
    * rows.
    */
   readonly runs?: Uint16Array | undefined;
+  /** Whether the values are stored nanosecond times, in a file whose format has TICKS. */
+  readonly mayUseTicks?: boolean;
 }
 
 /** Encodes columns one at a time, reusing its scratch memory. */
 export class ColumnEncoder {
   /** Statistics of the last encoded column: `nullCount` always, the rest only for f64 vectors. */
   readonly measured: Measure = newMeasure();
-  /**
-   * Encodes the two columns nested in the RUNS encoding: each run's first value, and the deltas.
-   */
+  /** Encodes the columns nested in RUNS and TICKS. */
   #inner: ColumnEncoder | undefined;
   #filled = new Float64Array(0);
   #low = new Int32Array(0);
@@ -99,6 +100,7 @@ export class ColumnEncoder {
       out.size += 16;
       return setEncoding(out, start, Encoding.LINEAR);
     }
+    if (job.mayUseTicks === true && comp > 0 && this.#appendTicks(out, data, job, start)) return;
     let values = data;
     if (stats.nullCount > 0 && !(isFloat && comp === 0)) {
       out.bytes[start + 1]! |= FLAG_NULLS;
@@ -121,6 +123,31 @@ export class ColumnEncoder {
     }
     appendPlain(out, values, rows, type);
     setEncoding(out, start, Encoding.PLAIN);
+  }
+
+  /** Returns false, and appends nothing, if the times cannot be converted. */
+  #appendTicks(
+    out: AlignedBytes,
+    times: Float64Array,
+    { rows, runs }: ColumnJob,
+    start: number,
+  ): boolean {
+    const earliest = this.measured.min;
+    const unit = toDistances(times, rows, earliest, this.#filled);
+    if (unit === NO_UNIT) return false;
+    setEncoding(out, start, Encoding.TICKS);
+    out.bytes[start + 2] = unit;
+    out.reserve(8);
+    out.doubles[out.size >> 3] = earliest;
+    out.size += 8;
+    this.#inner ??= new ColumnEncoder();
+    this.#inner.encode(out, f64Vector(this.#filled, 0), {
+      type: SqlType.BIGINT,
+      rows,
+      comp: 1,
+      runs,
+    });
+    return true;
   }
 
   /** Returns false if the range of the values is too wide to pack. */

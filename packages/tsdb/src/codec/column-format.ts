@@ -4,7 +4,7 @@
  *
  *   0  u8   encoding
  *   1  u8   flags
- *   2  u8   decimal places (SCALED*)
+ *   2  u8   decimal places (SCALED*), or the unit as a power of ten (TICKS)
  *   3  u8   0
  *   4  u32  count: exceptions (SCALED*), distinct values (DICTIONARY), bytes (STRINGS), else 0
  *   8  null bitmap if `FLAG_NULLS` is set (1 bit per row, set for NULL; padded to 8), then the body
@@ -44,6 +44,8 @@ export const Encoding = {
   RUNS: 10,
   /** Like RUNS, for decimals times 10^places, then exceptions. */
   SCALED_RUNS: 11,
+  /** Stored nanosecond times as whole units from the earliest (`ticks.ts`). Since segment format 3. */
+  TICKS: 12,
 } as const;
 /** The number of an encoding. */
 export type Encoding = (typeof Encoding)[keyof typeof Encoding];
@@ -57,3 +59,8 @@ export const FLAG_INT64 = 4;
 
 /** The size of a column header in bytes. */
 export const COLUMN_HEADER = 8;
+
+/** Thrown for an encoding that is unknown, or invalid for the column. */
+export class UnknownEncoding extends Error {
+  override readonly name = 'UnknownEncoding';
+}

@@ -111,7 +111,7 @@ test('a range filter selects the same rows as decoding', () => {
     ),
     runs,
   );
-  // Constants, second-order deltas, exceptions and wide ranges are not supported.
+  // Constants, exceptions and wide ranges are not supported.
   expect(tested).toBeGreaterThan(80);
 });
 

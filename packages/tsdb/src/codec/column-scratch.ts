@@ -1,27 +1,37 @@
+import { CHUNK_VALUES, borrowVector, returnVector } from '@tdnode/kernels';
+
 /**
  * Reusable memory for one decoded column. A vector is valid until the next decode into the same
  * scratch, so a cursor keeps one scratch per column.
  */
 export class ColumnScratch {
-  #f64 = new Float64Array(0);
+  #f64: Float64Array = new Float64Array(0);
   #i64 = new BigInt64Array(0);
   #offsets = new Uint32Array(0);
   #bytes = new Uint8Array(0);
   #nulls = new Uint8Array(0);
   #i32 = new Int32Array(0);
   #i32High = new Int32Array(0);
+  #codes = new Int32Array(0);
+  /** Doubles in the kernels' memory, which they read and write without a copy. */
+  #borrowed: Float64Array | undefined;
   #usedBytes = 0;
   readonly #onGrowth: ((bytes: number) => void) | undefined;
+  readonly #mayBorrow: boolean;
 
-  constructor(onGrowth?: (bytes: number) => void) {
+  /** With `mayBorrow`, the owner must `close` the scratch. */
+  constructor(onGrowth?: (bytes: number) => void, mayBorrow = false) {
     this.#onGrowth = onGrowth;
+    this.#mayBorrow = mayBorrow;
   }
 
   /** At least `rows` doubles. */
   f64(rows: number): Float64Array {
     this.#use(rows * 8);
-    if (this.#f64.length < rows) this.#f64 = new Float64Array(rounded(rows));
-    return this.#f64;
+    if (this.#f64.length >= rows) return this.#f64;
+    const borrowed = this.#mayBorrow && rows <= CHUNK_VALUES ? borrowVector() : undefined;
+    this.#borrowed ??= borrowed;
+    return (this.#f64 = borrowed ?? new Float64Array(rounded(rows)));
   }
 
   /** At least `rows` 64-bit integers. */
@@ -43,6 +53,12 @@ export class ColumnScratch {
     return this.#i32High;
   }
 
+  /** At least `rows` dictionary codes, which outlast a decode of the same column. */
+  codes(rows: number): Int32Array {
+    if (this.#codes.length < rows) this.#codes = new Int32Array(rounded(rows));
+    return this.#codes;
+  }
+
   /** At least `rows` + 1 offsets. */
   offsets(rows: number): Uint32Array {
     if (this.#offsets.length <= rows) this.#offsets = new Uint32Array(rounded(rows + 1));
@@ -60,6 +76,12 @@ export class ColumnScratch {
   nulls(size: number): Uint8Array {
     if (this.#nulls.length < size) this.#nulls = new Uint8Array(rounded(size));
     return this.#nulls;
+  }
+
+  /** Gives back the borrowed memory. The scratch must not be used afterwards. */
+  close(): void {
+    if (this.#borrowed !== undefined) returnVector(this.#borrowed);
+    this.#borrowed = undefined;
   }
 
   /** Reports the largest use, not the capacity, because untouched pages are not resident. */

@@ -25,12 +25,12 @@ function sumsOf(values: readonly number[], bounds: readonly number[], type: SqlT
   out.size = 8;
   const vector = { kind: 'f64', data: Float64Array.from(values), nullCount: -1 } as const;
   encoder.encode(out, vector, { type, rows, comp: 1 });
-  const { nullCount, min, max } = encoder.measured;
+  const { nullCount } = encoder.measured;
   const count = bounds.length - 1;
   const sums = new Float64Array(count);
   const offset = bounds[0]!;
   const stretches = { bounds: Int32Array.from(bounds, (at) => at - offset), count, offset };
-  const shape = { type, rows, nullCount, min, max };
+  const shape = { type, rows, nullCount };
   const isKnown = sumColumn(out, 8, shape, stretches, sums);
   const decoded = decodeColumn(out, 8, shape, scratch);
   const data = decoded.kind === 'f64' ? decoded.data : new Float64Array(0);
@@ -43,7 +43,7 @@ function sumsOf(values: readonly number[], bounds: readonly number[], type: SqlT
 /** Widths of 0 to 32 bits, as differences and as distances. */
 const samples = fc
   .record({
-    rows: fc.oneof(fc.integer({ min: 1, max: 300 }), fc.constantFrom(128, 4096)),
+    rows: fc.oneof(fc.integer({ min: 1, max: 300 }), fc.constantFrom(128, 4096, 4500)),
     start: fc.constantFrom(0, -500, 2 ** 31 - 10, 2 ** 40, -(2 ** 40)),
     bits: fc.integer({ min: 0, max: 31 }),
     isWalk: fc.boolean(),
@@ -75,13 +75,16 @@ test('sums of row ranges equal those of the decoded values', () => {
   expect(known).toBeGreaterThan(200);
 });
 
-test('deltas that wrap around in 32 bits, NULLs and other types fall back to decoding', () => {
+test('NULLs and other types fall back to decoding', () => {
   const walk = Array.from({ length: 256 }, (_, i) => (i * 7) % 100);
   const isKnown = (values: readonly number[], type: SqlType): boolean =>
     sumsOf(values, [3, 200], type).found !== undefined;
   expect(isKnown(walk, SqlType.INT)).toBe(true);
   expect(isKnown(walk.with(3, NaN), SqlType.INT)).toBe(false);
   expect(isKnown(walk, SqlType.DOUBLE)).toBe(false);
-  const round = walk.map((value) => (value % 2 === 0 ? 0 : 2 ** 32 - 1));
-  expect(isKnown(round, SqlType.BIGINT)).toBe(false);
+});
+
+test('deltas that wrap around in 32 bits are summed', () => {
+  const values = Array.from({ length: 256 }, (_, i) => (i % 2 === 0 ? 0 : 2 ** 32 - 1));
+  expect(sumsOf(values, [3, 200], SqlType.BIGINT).found).toEqual([99 * (2 ** 32 - 1)]);
 });

@@ -2,12 +2,26 @@
  * Takes generated columns of every type through the encoder, each of its readers and the block
  * statistics. A column has a pattern that suits some encoding, overwritten by runs of edge values.
  */
-import { NULL_BIGINT, SqlType, seededRandom, storedSecond, vectorValue } from '@tdnode/common';
+import {
+  storedNanoseconds,
+  NULL_BIGINT,
+  SqlType,
+  seededRandom,
+  storedSecond,
+  vectorValue,
+} from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { appendRecord, readStats } from '../segment/block-records.ts';
 import { AlignedBytes } from './aligned-bytes.ts';
-import { decodeColumn, inflate, isDeflated, type ColumnShape } from './column-decoder.ts';
+import {
+  decodeCoded,
+  decodeColumn,
+  isCoded,
+  inflate,
+  isDeflated,
+  type ColumnShape,
+} from './column-decoder.ts';
 import { ColumnEncoder } from './column-encoder.ts';
 import { COLUMN_HEADER, Encoding, FLAG_INT64 } from './column-format.ts';
 import { testColumn } from './column-range.ts';
@@ -109,11 +123,22 @@ function withEdgeRuns<T>(values: T[], edge: () => T): T[] {
   return values;
 }
 
-function encode(vector: Vector, type: SqlType, lengths: readonly number[]): Block {
+function encode(
+  vector: Vector,
+  type: SqlType,
+  lengths: readonly number[],
+  mayUseTicks = false,
+): Block {
   const rows = sumOf(lengths);
   const runs = lengths.length > 1 ? Uint16Array.from(lengths) : undefined;
   const source = new AlignedBytes(64);
-  encoder.encode(source, vector, { type, rows, runs, comp: pick([0, 1, 1, 2, 2] as const) });
+  encoder.encode(source, vector, {
+    type,
+    rows,
+    runs,
+    mayUseTicks,
+    comp: pick([0, 1, 1, 2, 2] as const),
+  });
   return { source, shape: { type, rows, runs, nullCount: encoder.measured.nullCount } };
 }
 
@@ -200,7 +225,7 @@ function checkStatistics(block: Block, values: readonly number[], isInteger: boo
   const cut = below(rows);
   const ranges = { bounds: Int32Array.of(0, cut, rows), count: 2, offset: 0 };
   const sums = new Float64Array(2);
-  if (sumColumn(block.source, 0, { ...block.shape, min, max }, ranges, sums))
+  if (sumColumn(block.source, 0, block.shape, ranges, sums))
     expectRead('sums', block, sums, [sumOf(values.slice(0, cut)), sumOf(values.slice(cut))]);
 }
 
@@ -221,6 +246,21 @@ function checkNumbers(runs: readonly number[]): void {
   checkRange(block, values);
   checkStatistics(block, values, isInteger);
   checkOlderReader(block, values);
+}
+
+function checkTimes(runs: readonly number[]): void {
+  const unit = pick([1n, 1_000_000n]);
+  const steps = pattern(runs, true).map((step) => BigInt(Math.round(step) % 1e9 || 0));
+  const values = steps.map((step) => storedNanoseconds(1_700_000_000_000_000_123n + step * unit));
+  const block = encode(
+    { kind: 'f64', data: Float64Array.from(values), nullCount: 0 },
+    SqlType.DOUBLE,
+    runs,
+    true,
+  );
+  checkDecoded(block, values);
+  checkRunReader(block, values);
+  expectRead('statistics', block, [block.shape.nullCount], [0]);
 }
 
 function checkInt64(runs: readonly number[]): void {
@@ -259,6 +299,14 @@ function checkStrings(runs: readonly number[]): void {
   expectRead('statistics', block, [block.shape.nullCount], [nulls.length]);
 
   const source = isDeflated(block.source, 0) ? inflate(block.source, 0) : block.source;
+  if (isCoded(source, 0)) {
+    const coded = decodeCoded({ source, at: 0, end: source.size }, values.length, scratch);
+    const texts = values.map((_, row) => vectorValue(coded.values, coded.codes[row]!));
+    const actual = texts.map((text) =>
+      text instanceof Uint8Array ? Buffer.from(text).toString('latin1') : text,
+    );
+    expectRead('coded', block, actual, values);
+  }
   const wanted = pick(values) ?? '';
   const text = Buffer.from(wanted, 'latin1');
   const isWanted = (bytes: Uint8Array, from: number, to: number): boolean =>
@@ -273,7 +321,7 @@ function checkStrings(runs: readonly number[]): void {
 test('every reader of every encoding returns what was written, bit for bit', () => {
   for (let seed = FIRST_SEED; seed < FIRST_SEED + CASES; seed++) {
     random = seededRandom(seed);
-    const check = below(6) === 0 ? pick([checkInt64, checkStrings]) : checkNumbers;
+    const check = below(6) === 0 ? pick([checkInt64, checkStrings, checkTimes]) : checkNumbers;
     expect(() => check(someRuns()), `TDNODE_SEED=${seed}`).not.toThrow();
   }
   expect(Object.fromEntries(met)).toEqual({
@@ -281,10 +329,11 @@ test('every reader of every encoding returns what was written, bit for bit', () 
     statistics: new Set(Object.keys(Encoding)),
     int64: new Set(['PLAIN', 'XOR']),
     deflated: new Set(['PLAIN', 'XOR', 'STRINGS', 'DICTIONARY']),
-    runs: new Set(['LINEAR', 'PACKED', 'SCALED', 'RUNS', 'SCALED_RUNS']),
+    runs: new Set(['LINEAR', 'PACKED', 'SCALED', 'RUNS', 'SCALED_RUNS', 'TICKS']),
     range: new Set(['PACKED', 'SCALED']),
     sums: new Set(['LINEAR', 'PACKED']),
     strings: new Set(['ALL_NULL', 'STRINGS', 'DICTIONARY']),
+    coded: new Set(['DICTIONARY']),
     older: new Set(['LINEAR']),
   });
 });

@@ -16,7 +16,7 @@
  */
 import { align8 } from './aligned-bytes.ts';
 import type { AlignedBytes } from './aligned-bytes.ts';
-import { miniBlocks, pack, sumDeltas, sumZigzag, unpack } from './bit-packing.ts';
+import { miniBlocks, pack } from './bit-packing.ts';
 import { smallestResiduals } from './residuals.ts';
 
 const WIDTHS_AT = 17;
@@ -70,22 +70,4 @@ export function readPackedHeader(source: AlignedBytes, at: number, rows: number)
     widthsAt: at + WIDTHS_AT,
     wordsAt: align8(at + WIDTHS_AT + miniBlocks(rows)) >> 2,
   };
-}
-
-/** Reads distances from the origin (unsigned) into `out`; returns the offset after the body. */
-export function readPacked(
-  source: AlignedBytes,
-  at: number,
-  out: Int32Array,
-  rows: number,
-): number {
-  const { words, bytes } = source;
-  const { order, first, firstDelta, widthsAt, wordsAt } = readPackedHeader(source, at, rows);
-  const end = unpack({ words, at: wordsAt, widths: bytes, widthsAt }, out, rows);
-  if (order === 1) sumZigzag(out, rows, first);
-  if (order === 2) {
-    sumZigzag(out, rows, firstDelta);
-    sumDeltas(out, rows, (first - firstDelta) | 0);
-  }
-  return align8(end << 2);
 }

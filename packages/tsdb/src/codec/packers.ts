@@ -1,5 +1,8 @@
-/** Generates one unrolled packer per bit width, on first use: the reverse of `unpackers.ts`. */
-import { compileFunction } from './unpackers.ts';
+/**
+ * Generates one unrolled packer per bit width, on first use. With a constant width, every shift is
+ * constant and there are no branches.
+ */
+import { compileFunction } from '../compile-function.ts';
 
 /** Packs 128 values from `values[from]` into `words`, starting at index `at`. They must fit the width. */
 type Packer = (words: Int32Array, at: number, values: Int32Array, from: number) => void;

@@ -4,6 +4,7 @@ import { COLUMN_HEADER, Encoding, FLAG_NULLS } from './column-format.ts';
 import { unscaleDoubles } from './decimals.ts';
 import { bitmapBytes } from './nulls.ts';
 import { RUNS_HEADER } from './run-deltas.ts';
+import { DISTANCES_AT, toTimes } from './ticks.ts';
 
 /** The first value and the steps of a run. Used within one call only. */
 let terms = new Float64Array(0);
@@ -28,6 +29,7 @@ export interface SharedShape {
 export function hasRunReader(source: AlignedBytes, at: number, rows: number): boolean {
   const { bytes, words } = source;
   const encoding = bytes[at]!;
+  if (encoding === Encoding.TICKS) return hasRunReader(source, at + DISTANCES_AT, rows);
   if ((bytes[at + 1]! & ~FLAG_NULLS) !== 0 || encoding === Encoding.PLAIN) return false;
   if (!hasSteps(encoding)) return encoding === Encoding.SCALED || hasBodyReader(encoding);
   const bodyAt = bodyOf(source, at, rows);
@@ -54,15 +56,19 @@ export class RunReader {
   readonly #steps: BodyReader | undefined;
   readonly #source: AlignedBytes;
   readonly #at: number;
+  /** Where the column begins if it has TICKS, whose distances are at `#at`. */
+  readonly #ticksAt: number | undefined;
   readonly #isFloat: boolean;
   /** The decimal places, or -1 if the values are not scaled. */
   readonly #places: number;
   readonly #exceptionCount: number;
   readonly #exceptionsAt: number;
 
-  /** The column at `at` must stay there. */
-  constructor(source: AlignedBytes, at: number, { isFloat, rows, runs }: SharedShape) {
+  /** The column must stay at `columnAt`. */
+  constructor(source: AlignedBytes, columnAt: number, { isFloat, rows, runs }: SharedShape) {
     const { bytes, words } = source;
+    this.#ticksAt = bytes[columnAt] === Encoding.TICKS ? columnAt : undefined;
+    const at = this.#ticksAt === undefined ? columnAt : columnAt + DISTANCES_AT;
     const encoding = bytes[at]!;
     const isScaled = encoding === Encoding.SCALED || encoding === Encoding.SCALED_RUNS;
     const bodyAt = bodyOf(source, at, rows);
@@ -97,6 +103,8 @@ export class RunReader {
     }
     if (this.#places >= 0)
       unscaleDoubles(out, outAt, outAt + to - from, this.#places, this.#isFloat);
+    if (this.#ticksAt !== undefined)
+      toTimes(this.#source, this.#ticksAt, out, outAt, outAt + to - from);
     if (this.#exceptionCount > 0) this.#restoreExceptions(part, out, outAt);
     if (this.hasNulls) this.#restoreNulls(part, out, outAt);
   }

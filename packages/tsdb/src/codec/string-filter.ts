@@ -4,8 +4,8 @@ import { align8, type AlignedBytes } from './aligned-bytes.ts';
 import type { ColumnLocation, ColumnShape } from './column-decoder.ts';
 import { COLUMN_HEADER, Encoding, FLAG_NULLS } from './column-format.ts';
 import type { ColumnScratch } from './column-scratch.ts';
+import { readPacked } from './distances.ts';
 import { bitmapBytes } from './nulls.ts';
-import { readPacked } from './packed-integers.ts';
 
 /**
  * Returns true if no row equals or contains `text`. Every string encoding stores values

@@ -7,10 +7,11 @@
  *   plain:       packed lengths · bytes, padded to 8                   count = bytes
  *   dictionary:  packed lengths · bytes, padded to 8 · packed codes    count = distinct values
  */
-import type { StrVector } from '@tdnode/common';
+import type { CodedColumn, StrVector } from '@tdnode/common';
 import { align8 } from './aligned-bytes.ts';
 import type { AlignedBytes } from './aligned-bytes.ts';
-import { appendPacked, readPacked } from './packed-integers.ts';
+import { readPacked } from './distances.ts';
+import { appendPacked } from './packed-integers.ts';
 
 /**
  * A dictionary is used only if each value occurs this often on average. This is checked after
@@ -137,6 +138,38 @@ export function readDictionary(
     end = repeatValue(source.bytes, valuesAt + starts[code]!, lengths[code]!, i - first, out, end);
   }
   return out;
+}
+
+/**
+ * Reads the dictionary form without expanding it. `nullsAt` is the offset of the column's bitmap, if
+ * it has one. NULL becomes one more value.
+ */
+export function readCoded(
+  source: AlignedBytes,
+  {
+    at,
+    distinct,
+    nullsAt,
+  }: { readonly at: number; readonly distinct: number; readonly nullsAt: number | undefined },
+  codes: Int32Array,
+  rows: number,
+): CodedColumn {
+  const offsets = new Uint32Array(distinct + 2);
+  const valuesAt = readPacked(source, at, codes, distinct);
+  const end = valuesAt + sumLengths(codes, distinct, offsets);
+  const bytes = source.bytes.slice(valuesAt, end);
+  readPacked(source, align8(end), codes, rows);
+  if (nullsAt === undefined) {
+    const values: StrVector = { kind: 'str', offsets, bytes, nulls: undefined, nullCount: 0 };
+    return { kind: 'coded', values, size: distinct, codes };
+  }
+  for (let row = 0; row < rows; row++)
+    if ((source.bytes[nullsAt + (row >> 3)]! & (1 << (row & 7))) !== 0) codes[row] = distinct;
+  offsets[distinct + 1] = bytes.length;
+  const nulls = new Uint8Array((distinct >> 3) + 1);
+  nulls[distinct >> 3] = 1 << (distinct & 7);
+  const values: StrVector = { kind: 'str', offsets, bytes, nulls, nullCount: 1 };
+  return { kind: 'coded', values, size: distinct + 1, codes };
 }
 
 /**

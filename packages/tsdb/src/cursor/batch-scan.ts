@@ -123,7 +123,7 @@ export class BatchScan {
   readonly #selectedRuns: number[] = [];
   #selectedCount = 0;
 
-  constructor(sources: BatchSources, tids: readonly number[], spec: CursorSpec) {
+  constructor(sources: BatchSources, tids: ArrayLike<number>, spec: CursorSpec) {
     this.#sources = sources;
     this.#tids = new Int32Array(tids);
     this.#spec = spec;

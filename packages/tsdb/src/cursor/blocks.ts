@@ -2,7 +2,7 @@
  * The two kinds of block that a cursor returns: a whole piece, or row ranges assembled from pieces.
  * A piece is a range of rows from one file or memtable (`piece.ts`).
  */
-import { f64Vector, type SqlType, type Vector } from '@tdnode/common';
+import { f64Vector, type CodedColumn, type SqlType, type Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { StringPredicate } from '../codec/string-filter.ts';
 import type { ColumnKind } from '../segment/layouts.ts';
@@ -64,6 +64,10 @@ export class PieceBlock implements ScanBlock {
   column(i: number): Vector {
     if (this.#colIds[i] === TIME_COL_ID) return f64Vector(this.#open.ts(), 0);
     return this.#open.column(i);
+  }
+
+  coded(i: number): CodedColumn | undefined {
+    return this.#colIds[i] === TIME_COL_ID ? undefined : this.#open.coded(i);
   }
 
   test(i: number, range: ValueRange, bits: Int32Array): boolean {
@@ -148,6 +152,14 @@ export class RunsBlock implements ScanBlock {
 
   column(i: number): Vector {
     return (this.#columns[i] ??= this.#buildColumn(i));
+  }
+
+  coded(i: number): CodedColumn | undefined {
+    // Each piece has a dictionary of its own.
+    if (this.#runs.length > 1 || this.#spec.colIds[i] === TIME_COL_ID) return undefined;
+    const { open, from, to } = this.#runs[0]!;
+    const whole = open.coded(i);
+    return whole && { ...whole, codes: whole.codes.subarray(from, to) };
   }
 
   test(): boolean {

@@ -2,7 +2,7 @@
  * Rows of a file as pieces, the units that a cursor merges: a whole block, or one table's rows (a
  * run) in a block that several tables share.
  */
-import { f64Vector, type Vector } from '@tdnode/common';
+import { f64Vector, type CodedColumn, type Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { ColumnScratch } from '../codec/column-scratch.ts';
 import type { RowRanges } from '../codec/column-sums.ts';
@@ -51,6 +51,11 @@ export class BlockPiece implements Piece {
     if (this.#spec.nullsOnly?.[i] === true) return this.#block.readNulls(index, scratch.column(i));
     if (this.#isCached) return this.#block.cachedColumn(index);
     return this.#block.readColumn(index, scratch.column(i), from, to);
+  }
+
+  coded(i: number, scratch: BlockScratch): CodedColumn | undefined {
+    const index = this.#indexOf(i);
+    return index < 0 ? undefined : this.#block.readCoded(index, scratch.column(i));
   }
 
   test(i: number, range: ValueRange, bits: Int32Array): boolean {

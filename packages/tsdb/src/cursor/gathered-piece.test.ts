@@ -96,16 +96,8 @@ test.each([
         .toSorted();
     const { lines } = scan(model, tids, from, to);
     expect(lines).toEqual(linesOf((tid) => model.expected(tid, columns, from, to)));
-    for (const tid of tids) {
-      const newest = model.expected(tid, columns, -Infinity, Infinity).at(-1);
-      const found = model.store.lastRow(
-        tid,
-        columns.map(({ colId }) => colId),
-      );
-      expect(found?.columns.map((vector) => plain(vectorValue(vector, 0)))).toEqual(
-        newest && [...newest.row.values()],
-      );
-    }
+    for (const tid of tids)
+      expect(model.latest([tid], columns)).toEqual([model.expectedLatest(tid, columns)]);
     // Adjacent tables leave decoded blocks in the cache, which only the last rounds are to find.
     model.cache.limitBytes = round < 9 ? 0 : Infinity;
     model.cache.limitBytes = Infinity;

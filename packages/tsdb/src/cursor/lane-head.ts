@@ -3,7 +3,7 @@
  * of a file or memtable that do not overlap in time (`piece.ts`). The merge decodes a piece's
  * timestamps only when it has to split the piece.
  */
-import { firstRegularRow, type Vector } from '@tdnode/common';
+import { firstRegularRow, type CodedColumn, type Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { StringPredicate } from '../codec/string-filter.ts';
 import type { RowRanges } from '../codec/column-sums.ts';
@@ -74,6 +74,11 @@ export class OpenPiece {
     this.#decodedFrom[i] = from;
     this.#decodedTo[i] = to;
     return (this.#columns[i] = this.piece.column(i, this.#memory(), from, to));
+  }
+
+  /** As `ScanBlock.coded`. */
+  coded(i: number): CodedColumn | undefined {
+    return this.piece.coded?.(i, this.#memory());
   }
 
   /** As `ScanBlock.test`. Returns false if the column is already decoded. */

@@ -6,7 +6,7 @@
  * in scan direction. A table's lanes are ordered oldest first, and that order resolves duplicate
  * timestamps.
  */
-import type { Vector } from '@tdnode/common';
+import type { CodedColumn, Vector } from '@tdnode/common';
 import type { BlockScratch } from './scratch.ts';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { StringPredicate } from '../codec/string-filter.ts';
@@ -28,6 +28,8 @@ export interface Piece {
   ts(scratch: BlockScratch): Float64Array;
   /** Column i of the cursor's spec, backed by `scratch`. Rows outside `[from, to)` are unspecified. */
   column(i: number, scratch: BlockScratch, from?: number, to?: number): Vector;
+  /** As in `ScanBlock`, backed by `scratch`. */
+  coded?(i: number, scratch: BlockScratch): CodedColumn | undefined;
   /** As in `ScanBlock`. */
   test(i: number, range: ValueRange, bits: Int32Array): boolean;
   /** As in `ScanBlock`. */

@@ -7,7 +7,7 @@
  * come in reverse order, but rows within a block always ascend. A block and its vectors are valid
  * until the cursor's next step. A cursor sees the store as it was when the cursor was opened.
  */
-import type { SqlType, Vector } from '@tdnode/common';
+import type { CodedColumn, SqlType, Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { StringPredicate } from '../codec/string-filter.ts';
 
@@ -58,6 +58,8 @@ export interface ScanBlock {
   ts(): Float64Array;
   /** Column `colIds[i]` of the spec, decoded on demand. */
   column(i: number): Vector;
+  /** Column `colIds[i]` as a dictionary and codes, if it is stored as such. */
+  coded(i: number): CodedColumn | undefined;
   /**
    * Sets bit `row & 31` of `bits[row >> 5]` for rows whose value in the numeric column `colIds[i]`
    * is in `range` (inclusive), and clears it for the others. Returns false if that is not cheaper
@@ -120,8 +122,16 @@ export interface RunBatch {
   runs(): BatchRuns;
 }
 
-/** The newest row of a table, as one-row vectors of the requested columns. */
-export interface LastRow {
-  readonly ts: number;
-  readonly columns: Vector[];
+/** The columns and the time range of which the latest values are wanted. */
+export interface LatestSpec extends Pick<CursorSpec, 'colIds' | 'types' | 'from' | 'to'> {
+  /** By position in `colIds`: whether the newest value that is not NULL is wanted, instead of the newest row's. */
+  readonly skipsNulls: readonly boolean[];
+}
+
+/** The latest values of some tables, one row each. */
+export interface LatestRows {
+  /** The time of the newest row in the range. -Infinity if there is none, and NaN if only a cursor can tell. */
+  readonly times: Float64Array;
+  /** Each value with its time, which is NaN for NULL. */
+  readonly columns: readonly { readonly times: Float64Array; readonly values: Vector }[];
 }

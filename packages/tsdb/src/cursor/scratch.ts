@@ -19,10 +19,21 @@ export class BlockScratch {
   };
   readonly ts = new ColumnScratch(this.#onGrowth);
   readonly #columns: ColumnScratch[] = [];
+  readonly #mayBorrow: boolean;
+
+  /** As in `ColumnScratch`. */
+  constructor(mayBorrow = false) {
+    this.#mayBorrow = mayBorrow;
+  }
 
   column(i: number): ColumnScratch {
-    while (this.#columns.length <= i) this.#columns.push(new ColumnScratch(this.#onGrowth));
+    while (this.#columns.length <= i)
+      this.#columns.push(new ColumnScratch(this.#onGrowth, this.#mayBorrow));
     return this.#columns[i]!;
+  }
+
+  close(): void {
+    for (const column of this.#columns) column.close();
   }
 }
 
@@ -36,7 +47,7 @@ export class ScratchPool {
   #freeBytes = 0;
 
   take(): BlockScratch {
-    const scratch = this.#free.pop() ?? new BlockScratch();
+    const scratch = this.#free.pop() ?? new BlockScratch(true);
     this.#freeBytes -= scratch.bytes;
     lentBytes += scratch.bytes;
     return scratch;
@@ -44,7 +55,8 @@ export class ScratchPool {
 
   release(scratch: BlockScratch): void {
     lentBytes -= scratch.bytes;
-    if (this.#free.length >= MAX_POOLED || this.#freeBytes >= MAX_POOLED_BYTES) return;
+    if (this.#free.length >= MAX_POOLED || this.#freeBytes >= MAX_POOLED_BYTES)
+      return scratch.close();
     this.#free.push(scratch);
     this.#freeBytes += scratch.bytes;
   }

@@ -23,6 +23,15 @@ export function nullBits(unsigned: boolean): bigint {
   return unsigned ? -1n : NULL_BIGINT;
 }
 
+/** The last row of `[from, to)` that is not NULL, or -1. */
+export function lastValueRow(vector: Vector, from: number, to: number): number {
+  let row = to - 1;
+  if (vector.kind === 'f64') while (row >= from && Number.isNaN(vector.data[row])) row--;
+  else if (vector.kind === 'str') while (row >= from && isNullString(vector, row)) row--;
+  else while (row >= from && vector.data[row] === nullBits(vector.unsigned)) row--;
+  return row < from ? -1 : row;
+}
+
 /** A column that is NULL in every row. */
 export function nullVector(type: SqlType, rows: number, scratch: ColumnScratch): Vector {
   if (!isStringType(type)) {

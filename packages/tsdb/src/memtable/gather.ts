@@ -100,28 +100,6 @@ export function gatherColumn(
   return f64Vector(target);
 }
 
-const single = new Float64Array(1);
-
-/**
- * Reads one numeric value, with NaN for NULL. Returns undefined for a string or a natively stored
- * 64-bit integer.
- */
-export function numberAt(
-  pool: GroupPool,
-  { group, row }: { readonly group: number; readonly row: number },
-  column: GatherColumn,
-): number | undefined {
-  if (isStringType(column.type)) return undefined;
-  const layout = pool.layoutId(group);
-  const index = column.indexOf[layout]!;
-  if (index < 0) return NaN;
-  const at = pool.columnAt(group, index);
-  const type = arrayType(pool.layout(layout), index);
-  if (isWideType(type)) return undefined;
-  widen(type, pool.views(group), at / typeWidth(type) + row, 1, single, 0);
-  return single[0];
-}
-
 /**
  * Dispatches to the loop for the type's width. `at` is the first value's index in a view of that
  * width.

@@ -135,6 +135,11 @@ export class GroupPool {
     return this.#buffers.length;
   }
 
+  /** The number of the group that was added last. */
+  get lastGroup(): number {
+    return this.#groups - 1;
+  }
+
   /** Adds a group and returns its number. */
   add(group: SubmitGroup): number {
     const id = this.#groups++;

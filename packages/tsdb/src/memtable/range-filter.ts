@@ -1,12 +1,12 @@
 /**
  * Evaluates a range filter on a memtable's native arrays, without converting them to doubles.
  *
- * One function per type is generated on first use, as in `codec/unpackers.ts`, because a loop that
+ * One function per type is generated on first use, as in `codec/packers.ts`, because a loop that
  * has seen several array types is three times slower.
  */
 import { SqlType, isStringType, isWideType, typeWidth, sqlTypes } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
-import { compileFunction } from '../codec/unpackers.ts';
+import { compileFunction } from '../compile-function.ts';
 import type { GatherColumn } from './gather.ts';
 import { arrayType, type BufferViews, type GroupPool } from './group-pool.ts';
 import type { RunRange } from './run-list.ts';

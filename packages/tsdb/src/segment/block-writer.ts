@@ -9,7 +9,7 @@ import { encodeFooter, encodeHeader } from './footer.ts';
 import { LayoutTable, columnKinds } from './layouts.ts';
 import { PageBuilder, type BlockEntry, type PageSummary } from './page-builder.ts';
 import { isRegular } from './regular-times.ts';
-import { BLOCK_REGULAR, FOOTER_BYTES, timesType } from './segment-format.ts';
+import { BLOCK_REGULAR, FOOTER_BYTES, hasTicks, timesType } from './segment-format.ts';
 import { appendPageEntries, type PageEntry } from './segment-index.ts';
 import type { Compression, RawBlock, SegmentFormat, SegmentInfo } from './segment-types.ts';
 import type { CollectedRows } from './shared-block.ts';
@@ -52,11 +52,11 @@ export class BlockWriter {
     const comp = this.#comp;
     const [start, record] = [out.size, this.page.records.size];
     const { tsFirst, tsLast, flags } = measureTimes(ts, runs ?? [rows]);
-    // Single-table blocks always store their timestamps, so that they can be copied into either
-    // format.
+    // Single-table blocks always store their timestamps, so that they can be copied into format 1.
     if (runs === undefined || flags !== BLOCK_REGULAR) {
       const type = timesType(tsFirst, tsLast);
-      this.#encoder.encode(out, f64Vector(ts, 0), { type, rows, comp, runs });
+      const mayUseTicks = hasTicks(this.#format, type);
+      this.#encoder.encode(out, f64Vector(ts, 0), { type, rows, comp, runs, mayUseTicks });
     }
     const columns = block.columns.toSorted((a, b) => a.colId - b.colId);
     for (const { type, vector } of columns) {
@@ -99,11 +99,11 @@ export class BlockWriter {
     });
   }
 
-  /** Writes the page and begins the next. Format 2 only. */
+  /** Writes the page and begins the next. Not for format 1. */
   endPage(): void {
     const { out } = this.#file;
     const start = out.size;
-    const summary = this.page.append(out, 2, this.#encoder);
+    const summary = this.page.append(out, this.#format, this.#encoder);
     const [offset, size] = [this.#file.positionOf(start), out.size - start];
     this.#pages.push({ ...summary, offset, size, crc: crcOf(out, start, out.size) });
     this.page = new PageBuilder();
@@ -114,10 +114,10 @@ export class BlockWriter {
     assert(this.page.blocks > 0, 'a segment has at least one block');
     const format = this.#format;
     const { out } = this.#file;
-    if (format === 2) this.endPage();
+    if (format >= 2) this.endPage();
     const start = out.size;
-    if (format === 2) appendPageEntries(out, this.#pages);
-    const pages = format === 2 ? this.#pages : [this.page.append(out, 1, this.#encoder)];
+    if (format >= 2) appendPageEntries(out, this.#pages);
+    const pages = format >= 2 ? this.#pages : [this.page.append(out, 1, this.#encoder)];
     this.#layouts.append(out);
     const sizeBytes = this.#file.positionOf(out.size) + FOOTER_BYTES;
     const info = { ...summarize(pages), sizeBytes, maxVersion, crc: 0 };
@@ -128,7 +128,7 @@ export class BlockWriter {
       indexBytes: out.size - start,
       indexCrc: crcOf(out, start, out.size),
       layouts: this.#layouts.layouts.length,
-      extent: format === 2 ? pages.length : pages[0]!.recordBytes,
+      extent: format >= 2 ? pages.length : pages[0]!.recordBytes,
     });
     appendBytes(out, footer);
     return { ...info, crc: this.#file.finish() };
@@ -151,7 +151,7 @@ export class BlockWriter {
     const { out } = this.#file;
     const offset = this.#file.positionOf(start);
     assert(offset < MAX_OFFSET, 'a segment is smaller than 32 GiB');
-    const firstEnd = this.#format === 2 ? this.#appendColumnCrcs(start, block) : out.size;
+    const firstEnd = this.#format >= 2 ? this.#appendColumnCrcs(start, block) : out.size;
     const crc = crcOf(out, start, firstEnd);
     const size = out.size - start;
     const { tid, tidLast, tsFirst, tsLast, rows, layout, flags, record } = block;

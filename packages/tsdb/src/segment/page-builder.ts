@@ -95,14 +95,14 @@ export class PageBuilder {
       halves[(parts.rows >> 1) + i] = block.rows;
       halves[(parts.layout >> 1) + i] = block.layout;
       bytes[at + parts.flags + i] = block.flags;
-      if (format === 2) words[((at + parts.tidLast) >> 2) + i] = block.tidLast;
+      if (format >= 2) words[((at + parts.tidLast) >> 2) + i] = block.tidLast;
       page.rows += block.rows;
       page.tsFirst = Math.min(page.tsFirst, block.tsFirst);
       page.tsLast = Math.max(page.tsLast, block.tsLast);
     }
     bytes.set(records.bytes.subarray(0, records.size), at + parts.records);
     out.size += size;
-    if (runs > blocks) appendRunDirectory(out, this.#runs, page, encoder);
+    if (runs > blocks) appendRunDirectory(out, this.#runs, page, format, encoder);
     const [tidFirst, tidLast] = [this.#runs.tid[0]!, this.#runs.tid[runs - 1]!];
     return { ...page, blocks, runs, recordBytes: records.size, tidFirst, tidLast };
   }

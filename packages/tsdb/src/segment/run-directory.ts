@@ -8,8 +8,9 @@ import type { AlignedBytes } from '../codec/aligned-bytes.ts';
 import { decodeColumn } from '../codec/column-decoder.ts';
 import type { ColumnEncoder } from '../codec/column-encoder.ts';
 import { ColumnScratch } from '../codec/column-scratch.ts';
-import { timesType, type PageParts } from './segment-format.ts';
+import { hasTicks, timesType, type PageParts } from './segment-format.ts';
 import type { PageEntry } from './segment-index.ts';
+import type { SegmentFormat } from './segment-types.ts';
 
 /** Decoded bytes of a run's table, of its two times, and of its place in its block. */
 const TID_BYTES = 4;
@@ -37,6 +38,7 @@ export function appendRunDirectory(
   out: AlignedBytes,
   runs: RunColumns,
   page: Pick<PageEntry, 'tsFirst' | 'tsLast'>,
+  format: SegmentFormat,
   encoder: ColumnEncoder,
 ): void {
   const rows = runs.tid.length;
@@ -45,7 +47,9 @@ export function appendRunDirectory(
     values.set(runs[field]);
     out.reserve(8);
     const start = (out.size += 8);
-    encoder.encode(out, f64Vector(values, 0), { type: typeOf(field, page), rows, comp: 1 });
+    const type = typeOf(field, page);
+    const mayUseTicks = hasTicks(format, type);
+    encoder.encode(out, f64Vector(values, 0), { type, rows, comp: 1, mayUseTicks });
     out.doubles[(start >> 3) - 1] = out.size - start;
   }
 }

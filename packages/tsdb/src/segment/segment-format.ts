@@ -105,3 +105,8 @@ export function timesType(tsFirst: number, tsLast: number): SqlType {
     ? SqlType.DOUBLE
     : SqlType.TIMESTAMP;
 }
+
+/** Whether a column of times with this `timesType` may have the encoding TICKS. */
+export function hasTicks(format: number, type: SqlType): boolean {
+  return format >= 3 && type === SqlType.DOUBLE;
+}

@@ -4,9 +4,9 @@ import type { ColumnKind, Layout } from './layouts.ts';
 
 /**
  * The segment format version. Format 2 adds blocks shared by several tables, a paged index and a
- * checksum per column.
+ * checksum per column. Format 3 adds only the encoding TICKS.
  */
-export type SegmentFormat = 1 | 2;
+export type SegmentFormat = 1 | 2 | 3;
 
 /**
  * A database's `comp`: 0 is plain, 1 uses the encodings, and 2 adds deflate where it saves space.

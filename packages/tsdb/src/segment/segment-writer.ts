@@ -1,7 +1,7 @@
 /**
  * Writes one segment file (docs/internals/formats/segment.md), and decides which block and which
  * index page rows go to. A run is the rows of one table in one block. Long runs get blocks of their
- * own. In format 2, short runs of tables with the same columns share a block.
+ * own. From format 2 on, short runs of tables with the same columns share a block.
  *
  * Rows must come ascending by table and time. Nothing is readable before `finish` has returned, and
  * after any error the file must be aborted.
@@ -182,7 +182,7 @@ export class SegmentWriter {
     const maxRuns = Math.min(PAGE_RUNS_MAX, PAGE_RUNS * (1 + this.#unfinished.size));
     const isPageFull =
       blocks >= PAGE_BLOCKS || runs >= maxRuns || this.#bufferedBytes >= BUFFER_BYTES;
-    if (isPageFull && this.#format === 2) {
+    if (isPageFull && this.#format >= 2) {
       for (const block of this.#unfinished) this.#writeShared(block);
       this.#writer.endPage();
     }

@@ -3,7 +3,14 @@
  * with their own block or page.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { CorruptionError, SqlType, f64Vector, seededRandom, vectorValue } from '@tdnode/common';
+import {
+  CorruptionError,
+  SqlType,
+  f64Vector,
+  seededRandom,
+  storedNanoseconds,
+  vectorValue,
+} from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -114,6 +121,24 @@ test('a segment of format 2 still opens', () => {
   if (process.env['WRITE_FIXTURE'] === '1') writeFileSync(FIXTURE, fs.readFile(PATH));
   fs.damage(PATH, () => new Uint8Array(readFileSync(FIXTURE)));
   expect(stored(fs, mixed())).toEqual(lines(mixed()));
+});
+
+test('a segment of format 3 still opens', () => {
+  const fixture = new URL('../../testdata/segment-v3.seg', import.meta.url);
+  const long = fleet(1, 600, 8).map(([, ...rest]): Run => [31, ...rest]);
+  const runs = [...fleet(30, 12, 50), ...long].map(([tid, source, from, to]): Run => {
+    const ticks = source.ts.map((ms, row) => ms - row * (864e5 - 15_000));
+    const ts = ticks.map((ms) => storedNanoseconds(BigInt(ms) * 1_000_000n));
+    return [tid, { ...source, ts }, from, to];
+  });
+  const fs = write(runs, { comp: 2, format: 3 });
+  expect(fs.readFile(PATH).length).toBeLessThan(
+    0.7 * write(runs, { comp: 2 }).readFile(PATH).length,
+  );
+  expect(stored(fs, runs)).toEqual(lines(runs));
+  if (process.env['WRITE_FIXTURE'] === '3') writeFileSync(fixture, fs.readFile(PATH));
+  fs.damage(PATH, () => new Uint8Array(readFileSync(fixture)));
+  expect(stored(fs, runs)).toEqual(lines(runs));
 });
 
 test.each([

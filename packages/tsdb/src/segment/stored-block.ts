@@ -3,16 +3,18 @@
  * rows (a run) of each of several tables, ascending by tid.
  */
 import { CorruptionError, SqlType, f64Vector } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
+import type { CodedColumn, Vector } from '@tdnode/common';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
 import {
-  UnknownEncoding,
+  decodeCoded,
   decodeColumn,
   inflate,
+  isCoded,
   isDecodedWhole,
   isDeflated,
 } from '../codec/column-decoder.ts';
 import type { ColumnLocation } from '../codec/column-decoder.ts';
+import { UnknownEncoding } from '../codec/column-format.ts';
 import { testColumn, type ValueRange } from '../codec/column-range.ts';
 import { ColumnScratch } from '../codec/column-scratch.ts';
 import { sumColumn, type RowRanges } from '../codec/column-sums.ts';
@@ -166,6 +168,14 @@ export class StoredBlock {
     return this.#decode(column, from, to, scratch);
   }
 
+  /** Decodes a column to its dictionary and codes. Undefined if it is not stored as such. */
+  readCoded(column: number, scratch: ColumnScratch): CodedColumn | undefined {
+    const { source, at } = this.#locate(column);
+    return isCoded(source, at)
+      ? decodeCoded(this.#locateInflated(column), this.rows, scratch)
+      : undefined;
+  }
+
   /**
    * A reader for single tables of a column. Undefined if the column is decoded already, or must be
    * decoded whole.
@@ -273,8 +283,7 @@ export class StoredBlock {
     const stats = { nullCount: 0, sum: 0, min: 0, max: 0, first: 0, last: 0 };
     if (!this.stats(column, stats) || stats.nullCount > 0) return false;
     const { source, at } = this.#locate(column);
-    const { min, max } = stats;
-    const shape = { type: this.#type(column), rows: this.rows, nullCount: 0, min, max };
+    const shape = { type: this.#type(column), rows: this.rows, nullCount: 0 };
     return sumColumn(source, at, shape, ranges, sums);
   }
 

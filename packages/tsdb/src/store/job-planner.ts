@@ -124,7 +124,7 @@ export class JobPlanner {
 
   #nextCompaction(): Job | undefined {
     const { context, hasUndoableDrop } = this.#host;
-    if (!this.#knowsFormats && context.format === 2) this.#findOldFormatFiles();
+    if (!this.#knowsFormats && context.format >= 2) this.#findOldFormatFiles();
     // A dropped table may come back in a rollback, so wait until the drop is flushed.
     if (hasUndoableDrop) return undefined;
     const [plan] = this.#plans;

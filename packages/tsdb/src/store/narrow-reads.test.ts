@@ -68,9 +68,7 @@ test('scattered tables are read without decoding a block, and again without the 
   for (const tid of tids) {
     const expected = model.expected(tid, columns, -Infinity, Infinity);
     expect(readAll(model.store.cursor(tid, spec), columns).flat()).toEqual(expected);
-    expect(vectorValue(model.store.lastRow(tid, [2])!.columns[0]!, 0)).toBe(
-      expected.at(-1)!.row.get(2),
-    );
+    expect(model.latest([tid], columns)).toEqual([model.expectedLatest(tid, columns)]);
   }
   for (const spy of [read, ...decoded]) expect(spy).not.toHaveBeenCalled();
 });

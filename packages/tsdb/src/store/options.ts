@@ -14,7 +14,7 @@ export interface StoreOptions {
   readonly openFiles?: OpenFiles;
   /** Shared by all stores of a thread. Default: a private instance. */
   readonly cache?: PageCache;
-  /** The format of new files. Default: 2. Both formats are always readable. */
+  /** The newest format that new files may have. Default: 3. All formats are always readable. */
   readonly segmentFormat?: () => SegmentFormat;
   /** Expired files are not kept in the trash when free space is below this. Default: 0. */
   readonly reserveBytes?: number;

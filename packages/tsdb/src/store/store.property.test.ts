@@ -90,6 +90,16 @@ const append: fc.Arbitrary<Append> = fc.record({
 
 const operation = fc.oneof(
   { weight: 8, arbitrary: append },
+  {
+    weight: 4,
+    arbitrary: fc.record({
+      kind: fc.constant('latest' as const),
+      from: fc.option(fc.integer({ min: -5, max: 70 }), { freq: 2 }),
+      to: fc.option(fc.integer({ min: 70, max: 170 }), { freq: 2 }),
+      mask: fc.integer({ min: 0, max: 255 }),
+      skipsNulls: fc.boolean(),
+    }),
+  },
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('begin' as const) }) },
   {
     weight: 4,
@@ -245,7 +255,7 @@ function checkBatches(model: StoreModel, tids: readonly number[], from: number, 
   );
 }
 
-/** Checks every table's block statistics against its values, and its newest row. */
+/** Checks every table's block statistics against its values, and its latest values. */
 function checkAll(model: StoreModel): void {
   const columns = model.columns.filter((c) => c.colId > 1);
   for (let tid = 1; tid <= TIDS; tid++) {
@@ -266,8 +276,9 @@ function checkAll(model: StoreModel): void {
     cursor.close();
     expect(rows).toBe(expected.length);
     expect(model.store.rowCount(tid)).toBeGreaterThanOrEqual(rows);
-    checkLast(model, tid, columns, expected[expected.length - 1]);
   }
+  for (const skipsNulls of [false, true])
+    checkLatest(model, columns, { from: -Infinity, to: Infinity, skipsNulls });
 }
 
 function checkStats(
@@ -289,25 +300,20 @@ function checkStats(
     expect([stats.first, stats.last]).toEqual([numbers[0], numbers[numbers.length - 1]]);
 }
 
-function checkLast(
+function checkLatest(
   model: StoreModel,
-  tid: number,
   columns: readonly Column[],
-  newest: { ts: number; row: ReadonlyMap<number, Value> } | undefined,
+  options: { from: number; to: number; skipsNulls: boolean },
 ): void {
-  const last = model.store.lastRow(
-    tid,
-    columns.map((c) => c.colId),
-  );
-  // With tombstones, finding the newest row needs a scan.
-  if (last === undefined) return;
-  if (newest === undefined) {
-    expect(last).toBeNull();
-    return;
+  const tids = [1, 2, 3, 4];
+  const between = (): void => void model.store.runSlice(model.clock.monotonic());
+  for (const [i, found] of model.latest(tids, columns, { ...options, between }).entries()) {
+    // A table is left to a cursor only if it has rows after the range, or if a small cache has evicted it.
+    const hasLaterRows = model.expectedLatest(tids[i]!, []).ts > options.to;
+    if (hasLaterRows) expect(found.ts).toBeNaN();
+    else if (!Number.isNaN(found.ts) || model.cache.limitBytes > 8000)
+      expect(found).toEqual(model.expectedLatest(tids[i]!, columns, options));
   }
-  expect(last!.ts).toBe(newest.ts);
-  const row = new Map(columns.map((c, i) => [c.colId, plain(vectorValue(last!.columns[i]!, 0))]));
-  expect(row).toEqual(newest.row);
 }
 
 function isUndoable({ store }: StoreModel): boolean {
@@ -369,6 +375,12 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
       return store.compact();
     case 'batches':
       return checkBatches(model, op.tids, tickAt(op.from), tickAt(op.from + op.length));
+    case 'latest':
+      return checkLatest(model, pick(model, op.mask), {
+        from: op.from === null ? -Infinity : tickAt(op.from),
+        to: op.to === null ? Infinity : tickAt(op.to),
+        skipsNulls: op.skipsNulls,
+      });
     case 'final':
       return makeFinal(model);
     case 'undo': {

@@ -355,7 +355,7 @@ test('a delete that matches no rows rewrites no file, and the newest row still n
   model.store.flush();
   const files = disk.list('/v/tsdb').filter((name) => name.endsWith('.seg'));
   model.deleteRows(2, BASE, BASE + 999);
-  expect(model.store.lastRow(2, [1])).toMatchObject({ ts: BASE + 1000 });
+  expect(model.latest([2], [])).toMatchObject([{ ts: BASE + 1000 }]);
   model.store.flush();
   while (model.store.runSlice(Infinity) === 'more');
   expect(disk.list('/v/tsdb').filter((name) => name.endsWith('.seg'))).toEqual(files);

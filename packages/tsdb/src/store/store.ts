@@ -10,9 +10,11 @@ import { BatchScan, hasShortRuns } from '../cursor/batch-scan.ts';
 import { MergeCursor } from '../cursor/merge-cursor.ts';
 import type { Lane } from '../cursor/piece.ts';
 import { duplicatePolicyOf, type DuplicatePolicy } from '../cursor/duplicates.ts';
-import type { BlockCursor, CursorSpec, LastRow, RunBatch } from '../cursor/scan.ts';
-import { BlockScratch, ScratchPool } from '../cursor/scratch.ts';
+import type { BlockCursor, CursorSpec, LatestRows, LatestSpec, RunBatch } from '../cursor/scan.ts';
+import { ScratchPool } from '../cursor/scratch.ts';
 import { StoreHealer } from '../heal/store-healer.ts';
+import { LatestValues } from '../latest/latest-values.ts';
+import { NO_ROW, findNewestRow, type NewestRow } from '../latest/newest-row.ts';
 import { FileSet, type FileEnvironment } from '../manifest/file-set.ts';
 import { ManifestInstaller } from '../manifest/installer.ts';
 import {
@@ -51,8 +53,6 @@ import { DroppedTables } from './dropped-tables.ts';
 import { JobPlanner, type PlannerHost } from './job-planner.ts';
 import type { FrozenMemtable, JobContext } from './jobs.ts';
 import { fileLanes, memtableLanes, type CursorSources } from './lanes.ts';
-import { LastRowCache } from './last-row-cache.ts';
-import { findLastRow } from './last-row.ts';
 import { openManifest } from './open-manifest.ts';
 import type { StoreOptions, StoreStats } from './options.ts';
 import { NewestTimes } from './newest-times.ts';
@@ -77,7 +77,6 @@ const MAX_TOMBSTONES = 200_000;
 
 /** Shared by the stores of a thread, so that an idle vnode holds no decoding buffers. */
 const scratches = new ScratchPool();
-const lastRowScratch = new BlockScratch();
 
 const ALL_TIMES: TimeRange = { from: -Infinity, to: Infinity };
 
@@ -103,6 +102,7 @@ export interface StoreView {
 export class Store {
   readonly healer: StoreHealer;
   readonly newest: NewestTimes;
+  readonly cache: PageCache;
   readonly #options: StoreOptions;
   readonly #fileEnvironment: FileEnvironment;
   readonly #span: PartitionSpan;
@@ -112,7 +112,7 @@ export class Store {
   readonly #dropped: DroppedTables;
   readonly #expired = new ExpiredPartitions();
   readonly #trash: Trash;
-  readonly #lastRows: LastRowCache;
+  readonly #latest: LatestValues;
   /** The highest version that may be flushed. The owner may still roll back later versions. */
   flushPermittedVersion = Infinity;
   /** The state of the vgroup's retention clock. Every flush saves it in the manifest. */
@@ -144,8 +144,13 @@ export class Store {
     this.#db = options.options;
     this.#span = new PartitionSpan(this.#db.days, this.#db.precision);
     const { openFiles = new OpenFiles(), cache = new PageCache() } = options;
+    this.cache = cache;
     this.#fileEnvironment = { ...options, openFiles, cache };
-    this.#lastRows = new LastRowCache(cache);
+    this.#latest = new LatestValues(cache, {
+      hasHole: (tid) => this.healer.holes.length > 0 && this.healer.hasHole(tid, ALL_TIMES),
+      newestRow: (tid) => this.#newestRow(tid),
+      cursor: (tid, spec) => this.cursor(tid, spec),
+    });
     this.#files = FileSet.of(this.#fileEnvironment, manifest, () => true);
     this.time = manifest.time;
     this.#trash = removedFiles(options);
@@ -251,7 +256,9 @@ export class Store {
     this.#recordWrite(version);
     this.newest.cover(group, tids);
     if (group.mode !== 'insert') this.#deleteTimes(version, group, tids);
-    if (group.mode !== 'erase') this.#active.append(group, tids);
+    if (group.mode === 'erase') return;
+    this.#active.append(group, tids);
+    this.#latest.append(group, tids, this.#active.pool);
   }
 
   /** Deletes the stored rows that have the timestamps of a group's rows. */
@@ -278,6 +285,7 @@ export class Store {
       this.#dropped.add(tid, version);
       this.#removeFromHoles(version, tid, ALL_TIMES);
       this.newest.drop(tid);
+      this.#latest.forget(tid);
       this.#active.drop(tid);
       this.#frozen?.memtable.drop(tid);
     }
@@ -293,6 +301,7 @@ export class Store {
   #deleteRanges(version: number, tid: number, ranges: readonly TimeRange[]): void {
     if (ranges.length === 0) return;
     this.#deleteVersion = version;
+    this.#latest.forget(tid);
     const span = { from: ranges[0]!.from, to: ranges.at(-1)!.to };
     if (this.#frozen?.memtable.mayHave(tid, span) === true || this.#files.mayHave(tid, span))
       this.#active.tombstones.add(tid, ranges);
@@ -364,6 +373,7 @@ export class Store {
       for (const memtable of this.#memtables()) memtable.deletePartition(partition, from, to);
     }
     this.#publishFiles(this.#files.manifest);
+    this.#latest.clear();
   }
 
   /** The bytes held by the active and the frozen memtable. */
@@ -524,12 +534,12 @@ export class Store {
    * yields undefined where other work may run. Returns undefined if tables have many rows per file
    * and memtable, because cursors are then as fast. Throws CorruptionError.
    */
-  batches(tids: readonly number[], spec: CursorSpec): Iterable<RunBatch | undefined> | undefined {
+  batches(tids: ArrayLike<number>, spec: CursorSpec): Iterable<RunBatch | undefined> | undefined {
     const isShort = hasShortRuns({ files: this.#files.files, memtables: this.#memtables() }, spec);
     return isShort ? this.#batches(tids, spec) : undefined;
   }
 
-  *#batches(tids: readonly number[], spec: CursorSpec): Generator<RunBatch | undefined, void> {
+  *#batches(tids: ArrayLike<number>, spec: CursorSpec): Generator<RunBatch | undefined, void> {
     const files = this.#files;
     const sources = {
       files: files.files,
@@ -610,21 +620,18 @@ export class Store {
     }
   }
 
-  /**
-   * The newest row of a table, or null if it has none. Returns undefined if a scan is needed
-   * because of tombstones, holes or duplicates to merge.
-   */
-  lastRow(tid: number, colIds: readonly number[]): LastRow | null | undefined {
-    if (this.#dropped.has(tid)) return null;
-    if (this.#hasTombstones(tid) || this.healer.hasHole(tid, ALL_TIMES)) return undefined;
-    const sources = {
-      files: this.#files,
-      memtables: this.#memtables(),
-      cache: this.#lastRows,
-      duplicates: this.#duplicates,
-      scratch: lastRowScratch,
-    };
-    return findLastRow(sources, tid, colIds, this.#options.columnsOf(tid) ?? []);
+  /** The latest values of some tables, best given by ascending tid. Yields where other work may run. Throws CorruptionError. */
+  latest(tids: Uint32Array, spec: LatestSpec): Generator<undefined, LatestRows> {
+    return this.#latest.read(tids, spec);
+  }
+
+  #newestRow(tid: number): NewestRow | undefined {
+    if (this.#dropped.has(tid)) return NO_ROW;
+    if (this.#hasTombstones(tid)) return undefined;
+    return findNewestRow(
+      { files: this.#files, memtables: this.#memtables(), duplicates: this.#duplicates },
+      tid,
+    );
   }
 
   /** Counts a table's rows in a time range. Returns undefined if that needs a scan. */
@@ -676,7 +683,7 @@ export class Store {
    * WAL.
    */
   close(): void {
-    this.#lastRows.clear();
+    this.#latest.clear();
     if (this.#background.stop()) this.#releaseFiles(this.#files);
   }
 
@@ -688,8 +695,10 @@ export class Store {
     return this.#db.comp === 0 ? 0 : this.#db.comp === 1 ? 1 : 2;
   }
 
+  /** Only nanoseconds gain from format 3, so other files stay readable for earlier releases. */
   get #format(): SegmentFormat {
-    return this.#options.segmentFormat?.() ?? 2;
+    const newest = this.#options.segmentFormat?.() ?? 3;
+    return newest === 3 && this.#db.precision !== 'ns' ? 2 : newest;
   }
 
   /** The memtables, oldest first. */
@@ -786,6 +795,7 @@ export class Store {
     }
     this.#expired.forget(manifest.flushedVersion);
     this.#publishFiles(manifest);
+    if (kind === 'salvage' || kind === 'patch') this.#latest.clear();
     this.#dropped.retainListed(manifest.droppedTids, manifest.flushedVersion);
     this.#planner.filesChanged();
     if (kind === 'salvage') this.#planner.onSalvaged();
@@ -808,7 +818,6 @@ export class Store {
     const isVisible = (entry: SegmentEntry): boolean => !this.#expired.has(entry);
     this.#files = FileSet.of(this.#fileEnvironment, manifest, isVisible, before);
     this.#releaseFiles(before);
-    this.#lastRows.clear();
   }
 
   #releaseFiles(files: FileSet): void {

@@ -269,7 +269,7 @@ export class Engine {
   }
 
   #newImages(): EngineImages {
-    const { place, scheduler, clock, logger, pool } = this.#services;
+    const { place, scheduler, clock, logger, pool, featureLevel } = this.#services;
     const files = {
       fs: place.fs,
       clock,
@@ -277,6 +277,7 @@ export class Engine {
       pool,
       openFiles: this.#openFiles,
       cache: this.#cache,
+      ...(featureLevel !== undefined && { featureLevel }),
     };
     return new EngineImages({
       disks: this.#disks,

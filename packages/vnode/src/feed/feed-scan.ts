@@ -103,10 +103,6 @@ export class FeedScan implements Scan {
     return undefined;
   }
 
-  lastRow(): undefined {
-    return undefined;
-  }
-
   #tableAt(position: number): ScanTable | undefined {
     const uid = this.#rows.uids[position]!;
     const tid = this.#isWanted(uid) ? this.#meta.tables.find(uid) : 0;

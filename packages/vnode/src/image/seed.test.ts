@@ -5,7 +5,7 @@ import { encodeChanges, optionsHash } from '@tdnode/contracts';
 import { expect, onTestFinished, test } from 'vitest';
 import { A, B, METERS, PLAIN, PUMP, SoleVnode, creationOf } from '../../test/sole-vnode.ts';
 import { replicationWithoutTransport } from '../replication/open-replica.ts';
-import { VnodeScan } from '../vnode-read.ts';
+import { VnodeScan } from '../vnode-scan.ts';
 import { Vnode } from '../vnode.ts';
 import { Seed } from './seed.ts';
 

@@ -19,6 +19,12 @@ const step = fc.oneof(
   },
 );
 
+function tidsOf(meta: Meta, tests: readonly TagTest[]): number[] {
+  return [...childTids(meta, { supertableUid: SUPERTABLE, tests })].flatMap((tids) =>
+    Array.from(tids),
+  );
+}
+
 test('lookups stay correct under random creates, drops and tag changes', () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 10, maxLength: 60 }), (steps) => {
@@ -41,9 +47,7 @@ test('lookups stay correct under random creates, drops and tag changes', () => {
             const passes: TagTest['passes'] = (value) => value === equal;
             return { colId: i + 2, passes, ...(equal > 0 && { equal: [equal] }) };
           });
-          const lookUp = (): number[] => [
-            ...childTids(meta, { supertableUid: SUPERTABLE, tests }, (tid) => meta.tables.uid(tid)),
-          ];
+          const lookUp = (): number[] => tidsOf(meta, tests).map((tid) => meta.tables.uid(tid));
           const right = [...tables].filter(([, values]) =>
             values.every((v, i) => v === one.values[i]),
           );
@@ -83,9 +87,7 @@ test('an equality lookup visits only the matching tables', () => {
     passes: () => true,
     equal: [value],
   }));
-  const lookUp = (): number[] => [
-    ...childTids(meta, { supertableUid: SUPERTABLE, tests: both }, (tid) => tid),
-  ];
+  const lookUp = (): number[] => tidsOf(meta, both);
   // While the indexes are built, each step also yields its last table.
   expect(lookUp()).toEqual([1235, 2048, 3000]);
 

@@ -19,17 +19,16 @@ const TABLE_UNITS = 40;
 const MAX_STEP_VALUES = STEP_TABLES / 16;
 
 /**
- * Yields `make(tid)` for the live child tables, by ascending tid. Each of `tests` is a condition on
+ * Yields the tids of the live child tables, ascending and a few thousand at a time. Each of `tests` is a condition on
  * one tag. Indexed tables that fail a test are skipped. Tables that are not indexed yet are added
  * to the indexes and may be yielded untested, and a test whose index would not save time is ignored,
  * so the caller must still apply its filter. If a test lists the values that pass, only their tables
  * are visited.
  */
-export function* childTids<T>(
+export function* childTids(
   meta: Meta,
   { supertableUid, tests }: { readonly supertableUid: number; readonly tests: readonly TagTest[] },
-  make: (tid: number) => T,
-): Generator<T> {
+): Generator<Uint32Array> {
   const schema = meta.schema(supertableUid);
   if (schema === undefined) return;
   const tids = schema.tids.all();
@@ -51,13 +50,37 @@ export function* childTids<T>(
     used.filter((one) => one !== best).map(({ test, index }) => index.test(test)),
   );
   const end = found?.length ?? indexedCount;
-  for (let i = 0; i < end; i++) {
-    const position = found === undefined ? i : found[i]!;
-    if (position < indexedCount && passes(position) && meta.tables.has(tids[position]!))
-      yield make(tids[position]!);
-  }
+  const indexed = { tids, found, indexedCount, passes };
+  for (let from = 0; from < end; from += STEP_TABLES)
+    yield selectStep(meta, indexed, from, Math.min(end, from + STEP_TABLES));
   for (let from = indexedCount; from < tids.length; from += STEP_TABLES)
-    for (const tid of indexStep(meta, tids, from, used)) if (meta.tables.has(tid)) yield make(tid);
+    yield indexStep(meta, tids, from, used);
+}
+
+/** The part of a supertable's list that the indexes cover, and the positions that one of them has found. */
+interface IndexedTables {
+  readonly tids: Uint32Array;
+  readonly found: Uint32Array | undefined;
+  readonly indexedCount: number;
+  readonly passes: PositionTest;
+}
+
+/** The live tables that pass among the candidates `[from, to)`. */
+function selectStep(
+  { tables }: Meta,
+  indexed: IndexedTables,
+  from: number,
+  to: number,
+): Uint32Array {
+  const { tids, found, indexedCount, passes } = indexed;
+  const selected = new Uint32Array(to - from);
+  let count = 0;
+  for (let i = from; i < to; i++) {
+    const position = found === undefined ? i : found[i]!;
+    if (position < indexedCount && passes(position) && tables.has(tids[position]!))
+      selected[count++] = tids[position]!;
+  }
+  return count === selected.length ? selected : selected.subarray(0, count);
 }
 
 /** Indexes some tables from this position on, and returns the tids of those that may pass. */
@@ -66,7 +89,7 @@ function indexStep(
   tids: Uint32Array,
   from: number,
   used: readonly IndexedTest[],
-): number[] {
+): Uint32Array {
   const to = Math.min(tids.length, from + STEP_TABLES);
   for (const { test, index } of used)
     while (index.count < to) addTable(index, meta, tids[index.count]!, test.colId);
@@ -76,7 +99,7 @@ function indexStep(
   const found: number[] = [];
   // The last one is always there, so that the caller can end its time slice.
   for (let at = from; at < to; at++) if (passes(at) || at === to - 1) found.push(tids[at]!);
-  return found;
+  return Uint32Array.from(found.filter((tid) => meta.tables.has(tid)));
 }
 
 /** Combines tests with AND. Most filters have at most one. */

@@ -46,6 +46,8 @@ export interface MetaSchema {
   readonly tids: TidList;
   /** Indexes of the tags that filters have used, by colId. */
   readonly tagIndexes: Map<number, TagIndex>;
+  /** How often the schema, or a name or tag of one of its tables, has changed since the vnode was opened. */
+  revision: number;
   expiry: SchemaExpiry;
 }
 
@@ -255,7 +257,7 @@ export class Meta {
         const tid = this.tables.find(change.uid);
         if (tid === 0) return [];
         this.tables.setTags(tid, replaceTag(this.tables.tags(tid), change.colId, change.value));
-        this.schemaOf(tid)?.tagIndexes.delete(change.colId);
+        this.#noteChange(tid, change.colId);
         this.series.invalidate(this.schemaOf(tid)!, [tid]);
         return [];
       }
@@ -271,7 +273,14 @@ export class Meta {
     const tid = this.tables.find(uid);
     if (tid === 0) return;
     this.tables.setName(tid, encoder.encode(name));
-    this.schemaOf(tid)?.tagIndexes.delete(TABLE_NAME);
+    this.#noteChange(tid, TABLE_NAME);
+  }
+
+  /** Outdates what was derived from a live table's tag or name. */
+  #noteChange(tid: number, colId: number): void {
+    const schema = this.schemaOf(tid)!;
+    schema.tagIndexes.delete(colId);
+    schema.revision++;
   }
 
   #applyMarkChange(change: MarkChange): number[] {
@@ -290,6 +299,7 @@ export class Meta {
       known.name = name;
       known.schema = schema;
       known.typeOf = typeOf;
+      known.revision++;
       return;
     }
     const number = this.#byNumber.length;
@@ -303,6 +313,7 @@ export class Meta {
       typeOf,
       tids,
       tagIndexes,
+      revision: 0,
       expiry: NO_EXPIRY,
     };
     this.#schemas.set(uid, made);

@@ -89,6 +89,19 @@ export class TableMap {
     return this.#arena.view(this.#tagsAt[slot]!, this.#tagsLength[slot]!);
   }
 
+  /** The buffer that has a table's name, from `nameStart`. It spares scans a view for each. */
+  nameChunk(tid: number): Uint8Array {
+    return this.#arena.chunk(this.#nameAt[this.#slots.of(tid)]!);
+  }
+
+  nameStart(tid: number): number {
+    return startInChunk(this.#nameAt[this.#slots.of(tid)]!);
+  }
+
+  nameLength(tid: number): number {
+    return this.#nameLength[this.#slots.of(tid)]!;
+  }
+
   /** The buffer that has a child table's tags, from `tagsStart`. It spares scans a view for each. */
   tagsChunk(tid: number): Uint8Array {
     return this.#arena.chunk(this.#tagsAt[this.#slots.of(tid)]!);

@@ -43,7 +43,7 @@ export function findTag(tags: Uint8Array, colId: number, start = 0): TagValue {
     for (let i = 0; i < NUMBER_BYTES; i++) numberBytes[i] = tags[at + 1 + i]!;
     return number[0]!;
   }
-  if (tags[at] === TEXT) return tags.subarray(endOfLength(tags, at + 1), endOfValue(tags, at));
+  if (tags[at] === TEXT) return tags.subarray(startOfText(tags, at), endOfValue(tags, at));
   return tagValue.read(new ByteReader(tags.subarray(at)), 0);
 }
 
@@ -84,9 +84,9 @@ export function endOfValue(tags: Uint8Array, at: number): number {
   }
 }
 
-/** Returns the offset after a varint. */
-function endOfLength(tags: Uint8Array, at: number): number {
-  let end = at;
+/** Returns the offset of the bytes of the string value at `at`, which follow its type and a varint. */
+export function startOfText(tags: Uint8Array, at: number): number {
+  let end = at + 1;
   while (tags[end]! >= 0x80) end++;
   return end + 1;
 }

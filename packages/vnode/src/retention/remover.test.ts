@@ -3,7 +3,7 @@ import { MS_PER_DAY as DAY } from '@tdnode/common';
 import { Level, optionsHash, type RemovalOrder } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { A, METERS, PLAIN, PUMP, PUMPS, SoleVnode } from '../../test/sole-vnode.ts';
-import { VnodeScan } from '../vnode-read.ts';
+import { VnodeScan } from '../vnode-scan.ts';
 
 const ALL = [-25 * DAY, -15 * DAY, 0];
 
@@ -173,11 +173,12 @@ test('scans and counts hide the expired rows of each schema', () => {
 test('the cached last row is hidden once it has expired', () => {
   const host = new SoleVnode({ keep: [30, 30, 30], cacheLast: 1 });
   host.insert({ at: -30 * DAY, v: 1 });
-  const lastRow = () => {
+  const newestTime = () => {
     const scan = new VnodeScan(host.vnode);
-    return scan.lastRow(scan.table(A)!, [2]);
+    const spec = { colIds: [], columns: [], skipsNulls: [], from: -Infinity, to: Infinity };
+    return scan.latest(Uint32Array.of(scan.table(A)!.tid), spec)!.next().value?.times[0];
   };
-  expect(lastRow()).toMatchObject({ ts: host.start - 30 * DAY });
+  expect(newestTime()).toBe(host.start - 30 * DAY);
   host.clock.advance(1);
-  expect(lastRow()).toBeNull();
+  expect(newestTime()).toBe(-Infinity);
 });

@@ -172,12 +172,11 @@ export class AggregateRun implements SlotStates {
   }
 
   get #hasOwnSlots(): boolean {
-    const { groupBy, pieces } = this.fragment;
-    return (
-      this.#heldBytes > 0 ||
-      pieces?.order !== undefined ||
-      groupBy.some(({ kind }) => kind === 'tbname')
-    );
+    const { groupBy, pieces, window } = this.fragment;
+    if (this.#heldBytes > 0) return true;
+    // Without windows, the states are put in order at the end, for which they must all be there.
+    if (pieces?.order !== undefined) return window !== undefined;
+    return groupBy.some(({ kind }) => kind === 'tbname');
   }
 
   /**
@@ -204,8 +203,9 @@ export class AggregateRun implements SlotStates {
     return slot;
   }
 
-  /** As `Groups.appendSlots`, growing every aggregator. */
-  appendSlots(slot: number, step: number, count: number): boolean {
+  /** Whether the `count` windows after that of `slot` have the next numbers. They are created if that is possible. */
+  hasNextSlots(slot: number, step: number, count: number): boolean {
+    if (this.groups.areConsecutive(slot, step, count)) return true;
     if (!this.groups.appendSlots(slot, step, count)) return false;
     if (this.groups.slots > this.#grownSlots) this.#grow(this.groups.slots);
     return true;
@@ -448,9 +448,12 @@ export class AggregateRun implements SlotStates {
     const { from, to } = range;
     const vectors = this.fragment.groupBy.map((key, k) => {
       if (key.kind !== 'column') return undefined;
-      const vector = block.column(key.index);
-      if (selection === undefined) return vector;
-      return (this.#keyGatherers[k] ??= new Gatherer()).vector(vector, selection, count);
+      const column = block.coded?.(key.index) ?? block.column(key.index);
+      if (selection === undefined) return column;
+      const gatherer = (this.#keyGatherers[k] ??= new Gatherer());
+      return column.kind === 'coded'
+        ? gatherer.coded(column, selection, count)
+        : gatherer.vector(column, selection, count);
     });
     const groups = (rowGroups = grownInts(rowGroups, to));
     this.groups.groupAll(vectors, from, to, groups, group);
@@ -473,7 +476,7 @@ let rowGroups = NO_INTS;
 /** A table's value for a group key; NULL for a column key. */
 export function valueOfKey(key: GroupKey, table: ScanTable): TagValue {
   if (key.kind === 'tag') return table.tag(key.colId);
-  return key.kind === 'tbname' ? encoder.encode(table.name) : null;
+  return key.kind === 'tbname' ? (table.nameBytes?.() ?? encoder.encode(table.name)) : null;
 }
 
 function edgeOf(calls: readonly FunctionCall[]): AggregateRun['edge'] {

@@ -12,12 +12,12 @@ import { BlockRowsFinder, type SelectedRows } from '../../operators/block-rows.t
 import { Gatherer } from '../../operators/gather.ts';
 import type { WindowCutter } from '../../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
-import type { BatchRuns, RunBatch, ScanBlock } from '../../scan.ts';
+import type { BatchRuns, RunBatch, ScanBlock, TableSets } from '../../scan.ts';
 import { inputOf, type AggregateRun } from './aggregate-run.ts';
 import { BlockRange } from '../scan/block-range.ts';
 import { BLOCK_UNITS } from '../host/slice.ts';
 import { Stretches } from './stretches.ts';
-import type { FilteredTable } from '../scan/table-list.ts';
+import { STEP_TABLES, keyVectors } from '../scan/table-sets.ts';
 
 /** The cost of finding a run's slot, and of reading a block, in slice units. */
 const RUN_UNITS = 16;
@@ -93,7 +93,11 @@ class SlotRangeBuffer implements SlotRanges {
 
 /** Takes the batches of one list of tables, which all have the same condition. */
 export class BatchAggregate {
-  readonly #tables: readonly FilteredTable[];
+  readonly #tids: Uint32Array;
+  readonly #sets: TableSets;
+  /** The group keys of `STEP_TABLES` tables, from position `#keysFrom` on. */
+  #keys: readonly Vector[] = [];
+  #keysFrom = -Infinity;
   readonly #finder: BlockRowsFinder;
   readonly #windows: WindowCutter | undefined;
   readonly #isGrouped: boolean;
@@ -110,14 +114,20 @@ export class BatchAggregate {
   readonly #ranges = new SlotRangeBuffer();
   readonly #regular = new BlockRange();
 
-  constructor(fragment: AggregateFragment, tables: readonly FilteredTable[]) {
+  constructor(
+    fragment: AggregateFragment,
+    tids: Uint32Array,
+    condition: Condition | undefined,
+    sets: TableSets,
+  ) {
     // The scan has cut the runs to the time range; a block's times are not sorted, so they cannot be searched here.
     const scan = { ...fragment.scan, from: -Infinity, to: Infinity };
-    this.#tables = tables;
-    this.#finder = new BlockRowsFinder(scan, tables[0]!.condition);
+    this.#tids = tids;
+    this.#sets = sets;
+    this.#finder = new BlockRowsFinder(scan, condition);
     this.#windows = isIntervalWindow(fragment.window) ? windowCutter(fragment.window) : undefined;
     this.#isGrouped = fragment.groupBy.length > 0;
-    this.#groups = new Int32Array(tables.length);
+    this.#groups = new Int32Array(this.#isGrouped ? tids.length : 1);
   }
 
   /** Returns the work done, in slice units. */
@@ -220,6 +230,20 @@ export class BatchAggregate {
   #groupOf(run: AggregateRun, table: number): number {
     const at = this.#isGrouped ? table : 0;
     const known = this.#groups[at]!;
-    return known >= 0 ? known : (this.#groups[at] = run.groupOf(this.#tables[at]!.table));
+    return known >= 0 ? known : (this.#groups[at] = this.#lookUpGroup(run, at));
+  }
+
+  #lookUpGroup(run: AggregateRun, table: number): number {
+    // Tables mostly come in order. For one that does not, the keys of its neighbours would be wasted.
+    if (table < this.#keysFrom) return run.groupOf(this.#sets.tableAt(this.#tids[table]!));
+    if (table >= this.#keysFrom + STEP_TABLES) {
+      this.#keysFrom = table;
+      this.#keys = keyVectors(
+        run.fragment.groupBy,
+        this.#tids.subarray(table, table + STEP_TABLES),
+        this.#sets,
+      );
+    }
+    return run.groups.groupAt(this.#keys, table - this.#keysFrom);
   }
 }

@@ -6,8 +6,8 @@ import type { BlockRange } from '../scan/block-range.ts';
 /** Maps a group and a window start to a slot. */
 interface Slots {
   slot(group: number, start: number): number;
-  /** As in `Groups`. */
-  appendSlots(slot: number, step: number, count: number): boolean;
+  /** As in `AggregateRun`. */
+  hasNextSlots(slot: number, step: number, count: number): boolean;
   /** The slot of a group without windows. */
   onlySlot(group: number): number;
 }
@@ -44,12 +44,11 @@ export class Stretches implements SlotRanges {
     if (Number.isInteger(rows) && Number.isInteger(range.stride) && rows < end) {
       // Every window but the first and the last has the same number of rows.
       let to = range.firstAt(start + step, from, end);
-      let slot = slots.slot(group, start);
-      // A group's first table makes all its windows, and needs no look-ups.
-      if (slots.appendSlots(slot, step, Math.ceil((end - to) / rows))) {
-        for (; to < end; to += rows | 0) this.#add(to, slot++);
-        return this.#add(end, slot);
-      }
+      const slot = slots.slot(group, start);
+      const later = Math.ceil((end - to) / rows);
+      // A group's first table makes all its windows in order, so that they need no look-ups.
+      if (slots.hasNextSlots(slot, step, later))
+        return this.#takeRegular(to, rows | 0, end, slot, later + 1);
       for (; to < end; to += rows | 0, start += step) this.#add(to, slots.slot(group, start));
       return this.#add(end, slots.slot(group, start));
     }
@@ -79,13 +78,27 @@ export class Stretches implements SlotRanges {
         this.#add(row, slots.onlySlot(groups[row - 1]!));
   }
 
-  #add(to: number, slot: number): void {
-    if (this.count + 1 === this.bounds.length) {
-      this.bounds = grownInts(this.bounds, this.count + 2);
-      this.slots = grownInts(this.slots, this.count + 2);
-      this.from = this.bounds;
-      this.to = this.bounds.subarray(1);
+  /** `count` stretches with consecutive slots, of which the first ends at `to`, and all but the last have `rows` rows. */
+  #takeRegular(to: number, rows: number, end: number, slot: number, count: number): void {
+    if (count >= this.bounds.length) this.#grow(count + 1);
+    const { bounds, slots } = this;
+    for (let k = 0; k < count; k++) {
+      bounds[k + 1] = to + k * rows;
+      slots[k] = slot + k;
     }
+    bounds[count] = end;
+    this.count = count;
+  }
+
+  #grow(length: number): void {
+    this.bounds = grownInts(this.bounds, length);
+    this.slots = grownInts(this.slots, length);
+    this.from = this.bounds;
+    this.to = this.bounds.subarray(1);
+  }
+
+  #add(to: number, slot: number): void {
+    if (this.count + 1 === this.bounds.length) this.#grow(this.count + 2);
     this.slots[this.count++] = slot;
     this.bounds[this.count] = to;
   }

@@ -14,8 +14,8 @@ const TABLE_BYTES = 100;
 type Tables = IterableIterator<FilteredTable | undefined>;
 
 /**
- * Sorts the tables of an aggregate whose groups are tables into the order of `pieces`. They stay as
- * they are if they share blocks, which that order would decode many times, or if they are too many
+ * Sorts the tables of an aggregate whose groups are tables into the order of `pieces`. Returns
+ * undefined if they share blocks, which that order would decode many times, or if they are too many
  * to list. Like `tables`, yields undefined at the end of each time slice.
  */
 export function* tablesByKey(
@@ -23,8 +23,8 @@ export function* tablesByKey(
   tables: Tables,
   scan: Scan,
   memory: QueryMemory,
-): Generator<undefined, { tables: Iterable<FilteredTable | undefined>; isSorted: boolean }> {
-  if (fragment.tables.kind === 'one') return { tables, isSorted: true };
+): Generator<undefined, Iterable<FilteredTable | undefined> | undefined> {
+  if (fragment.tables.kind === 'one') return tables;
   const list: FilteredTable[] = [];
   const keys = new KeyTable(fragment.groupBy.length);
   const claim = memory.claim();
@@ -33,11 +33,11 @@ export function* tablesByKey(
     const isLast = step.done === true;
     if (!isLast && step.value === undefined) yield undefined;
     else if (isLast || list.push(step.value!) % SAMPLE_TABLES === 0) {
-      const tids = list.slice(keys.count).map(({ table }) => table.tid);
+      const tids = Uint32Array.from(list.slice(keys.count), ({ table }) => table.tid);
       const bytes = list.length * TABLE_BYTES + 2 * keys.byteSize;
       const sharesBlocks =
         tids.length >= FEW_TABLES &&
-        scan.openBatches?.(tids, {
+        scan.sets?.openBatches(tids, {
           colIds,
           columns: fragment.scan.columns,
           from,
@@ -52,14 +52,9 @@ export function* tablesByKey(
       if (!isLast) continue;
       const order = yield* keys.ordered();
       if (fragment.pieces!.order === 'descending') order.reverse();
-      return { tables: Array.from(order, (group) => list[group]!), isSorted: true };
+      return Array.from(order, (group) => list[group]!);
     }
   }
   claim.set(0);
-  return { tables: followedBy(list, tables), isSorted: false };
-}
-
-function* followedBy(list: readonly FilteredTable[], rest: Tables): Tables {
-  yield* list;
-  yield* rest;
+  return undefined;
 }

@@ -1,28 +1,31 @@
 import { encodeBatch } from '@tdnode/common';
 import type { AggregateFragment } from '@tdnode/contracts';
 import { BlockRowsFinder } from '../../operators/block-rows.ts';
-import type { Scan } from '../../scan.ts';
+import type { LatestSpec, Scan, TableSets } from '../../scan.ts';
 import { AggregateRun } from '../aggregate/aggregate-run.ts';
 import { BatchAggregate, isSameCondition, takesBatches } from '../aggregate/batch-aggregate.ts';
 import { ConsecutiveRows } from '../aggregate/consecutive-rows.ts';
-import { hasFoundAllRows, readNewestRow } from '../aggregate/edge-scan.ts';
-import { emitPartials } from '../aggregate/partials.ts';
+import {
+  LatestInput,
+  hasFoundAllRows,
+  latestSpecOf,
+  readLatest,
+} from '../aggregate/latest-rows.ts';
+import { latestByTable } from '../aggregate/latest-by-table.ts';
+import { emitInOrder, emitPartials } from '../aggregate/partials.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
-import { BLOCK_UNITS, Slice } from '../host/slice.ts';
+import { BLOCK_UNITS, STEP_UNITS, Slice } from '../host/slice.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
+import { STEP_TABLES, setsOfFragment, type TableSet } from '../scan/table-sets.ts';
 import { tablesByKey } from '../aggregate/tables-by-key.ts';
 
-/**
- * Bounds on the tables read together: enough to pay for the setup, and few enough to keep their
- * list small.
- */
+/** Fewer tables do not pay for the setup of a scan in batches. */
 const MIN_BATCH_TABLES = 16;
-const CHUNK_TABLES = 16_384;
-/** The cost of a scan step that returns no rows, such as reading an index page. */
-const STEP_UNITS = 10_000;
+/** The coordinator orders this many groups itself as quickly. */
+const FEW_GROUPS = 1024;
 
 /**
- * Runs an aggregate fragment, table by table or in batches of many tables. Yields encoded partial
+ * Runs an aggregate fragment, table by table or for sets of many tables. Yields encoded partial
  * states, and undefined at the end of each time slice. Large states are sent before all rows are
  * read.
  */
@@ -32,12 +35,70 @@ export function* runAggregate(
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {
   const context = newContext(fragment, scan, memory);
-  const tables = tablesOfFragment(fragment, scan, context.slice);
-  const sorted = fragment.pieces?.order && (yield* tablesByKey(context.run, tables, scan, memory));
-  context.isOrdered = sorted?.isSorted === true;
-  const read = takesBatches(fragment) && !context.isOrdered ? runInChunks : runTables;
-  yield* read(sorted?.tables ?? tables, context);
-  yield* emitPartials(context.run, context.hasSentPiece);
+  const order = fragment.pieces?.order;
+  if (order !== undefined && fragment.window !== undefined) yield* runByKey(context, memory);
+  else yield* runByTid(context);
+  const { run, hasSentPiece } = context;
+  const canSort = order !== undefined && fragment.window === undefined && !hasSentPiece;
+  yield* canSort && run.groups.slots > FEW_GROUPS
+    ? emitInOrder(run, order)
+    : emitPartials(run, hasSentPiece);
+}
+
+/** Reads the tables in the order of their groups, if that is cheap, so that every piece of states is in order. */
+function* runByKey(context: TableContext, memory: QueryMemory): Generator<Uint8Array | undefined> {
+  const { run, scan, slice } = context;
+  const sorted = yield* tablesByKey(run, tablesOfFragment(run.fragment, scan, slice), scan, memory);
+  context.isOrdered = sorted !== undefined;
+  yield* sorted === undefined ? runByTid(context) : runTables(sorted, context);
+}
+
+/** Reads sets of tables if the scan and the functions allow it, and otherwise one table after another. */
+function* runByTid(context: TableContext): Generator<Uint8Array | undefined> {
+  const { scan, slice } = context;
+  const { fragment } = context.run;
+  const { sets } = scan;
+  const latest = sets && latestSpecOf(context.run);
+  if (sets === undefined || (latest === undefined && !takesBatches(fragment)))
+    return yield* runTables(tablesOfFragment(fragment, scan, slice), context);
+  const listed: TableSet[] = [];
+  for (const set of setsOfFragment(fragment, scan, sets, slice))
+    if (set === undefined) yield undefined;
+    else if (latest === undefined) yield* runBatches(set, sets, context);
+    else listed.push(set);
+  if (latest === undefined || (yield* tryLatestByTable(listed, sets, latest, context))) return;
+  for (const set of listed)
+    for (let from = 0; from < set.tids.length; from += STEP_TABLES)
+      yield* runLatest({ set, from, sets, spec: latest }, context);
+}
+
+/** Sends the latest values of many tables that are a group each. Returns false if it has sent nothing. */
+function* tryLatestByTable(
+  listed: readonly TableSet[],
+  sets: TableSets,
+  spec: LatestSpec,
+  { run: { fragment, claim }, slice }: TableContext,
+): Generator<Uint8Array | undefined, boolean> {
+  const { pieces } = fragment;
+  const count = listed.reduce((sum, { tids }) => sum + tids.length, 0);
+  if (
+    pieces?.order === undefined ||
+    count <= FEW_GROUPS ||
+    !listed.every((set) => set.isUnfiltered)
+  )
+    return false;
+  const tids = new Uint32Array(count);
+  let end = 0;
+  for (const set of listed) {
+    tids.set(set.tids, end);
+    end += set.tids.length;
+  }
+  const reserve = (bytes: number): boolean => bytes <= pieces.bytes && claim.trySet(bytes);
+  const batches = yield* latestByTable(tids, spec, { fragment, sets, slice, reserve });
+  if (batches !== undefined) yield encodeBatch({ rows: 0, columns: [] });
+  for (const batch of batches ?? []) yield encodeBatch(batch);
+  claim.set(0);
+  return batches !== undefined;
 }
 
 function newContext(fragment: AggregateFragment, scan: Scan, memory: QueryMemory): TableContext {
@@ -53,78 +114,85 @@ function* runTables(
 ): Generator<Uint8Array | undefined> {
   for (const filtered of tables)
     if (filtered === undefined) yield undefined;
-    else if (!tryAddWithoutScan(context.run, filtered, context.scan))
-      yield* runTable(filtered, context);
+    else if (!tryAddCount(context.run, filtered, context.scan)) yield* runTable(filtered, context);
     else {
       if (context.slice.spend(BLOCK_UNITS)) yield undefined;
       if (context.run.isFull) yield* emitAndRestart(context);
     }
 }
 
-/** Passes the tables to the scan in chunks. */
-function* runInChunks(
-  tables: Iterable<FilteredTable | undefined>,
+/** Aggregates the latest values of a set's next `STEP_TABLES` tables. They keep their order, which decides ties. */
+function* runLatest(
+  { set, from, sets, spec }: { set: TableSet; from: number; sets: TableSets; spec: LatestSpec },
   context: TableContext,
 ): Generator<Uint8Array | undefined> {
-  const chunk: FilteredTable[] = [];
-  for (const filtered of tables)
-    if (filtered === undefined) yield undefined;
-    else if (chunk.push(filtered) === CHUNK_TABLES) yield* runChunk(chunk.splice(0), context);
-  yield* (chunk.length < MIN_BATCH_TABLES ? runTables : runChunk)(chunk, context);
+  const tids = set.tids.subarray(from, from + STEP_TABLES);
+  const isUnfiltered = (at: number): boolean => set.conditionAt(from + at) === undefined;
+  const needsRows = set.isUniform && !isUnfiltered(0);
+  const rows = needsRows ? undefined : yield* readLatest(tids, spec, sets, context.slice);
+  const input = rows && new LatestInput(context.run, rows, tids, sets);
+  for (let at = 0; at < tids.length; at++) {
+    let end = at;
+    while (end < tids.length && isUnfiltered(end)) end++;
+    at = input?.add(context.run, at, end) ?? at;
+    if (at < tids.length)
+      yield* runTable(
+        { table: sets.tableAt(tids[at]!), condition: set.conditionAt(from + at) },
+        context,
+      );
+  }
+  if (context.slice.spend(tids.length * BLOCK_UNITS)) yield undefined;
+  context.run.updateHeldBytes();
+  if (context.run.isFull) yield* emitAndRestart(context);
 }
 
 /**
  * Reads the tables that share the first one's condition in batches, if the scan offers that, and
  * the others one by one.
  */
-function* runChunk(
-  chunk: readonly FilteredTable[],
+function* runBatches(
+  set: TableSet,
+  sets: TableSets,
   context: TableContext,
 ): Generator<Uint8Array | undefined> {
-  const isAlike = ({ condition }: FilteredTable): boolean =>
-    isSameCondition(condition, chunk[0]!.condition);
-  const tables = chunk.filter(isAlike);
+  const condition = set.conditionAt(0);
+  const isAlike = (at: number): boolean => isSameCondition(set.conditionAt(at), condition);
+  const tids = set.isUniform ? set.tids : set.tids.filter((_, at) => isAlike(at));
   const { fragment, colIds, nullsOnly } = context.run;
-  const spec = {
-    colIds,
-    columns: fragment.scan.columns,
-    from: fragment.scan.from,
-    to: fragment.scan.to,
-    descending: false,
-    nullsOnly,
-  };
-  const tids = tables.map(({ table }) => table.tid);
-  const batches =
-    tids.length < MIN_BATCH_TABLES ? undefined : context.scan.openBatches?.(tids, spec);
-  if (batches === undefined) {
-    yield* runTables(chunk, context);
-    return;
-  }
-  const aggregate = new BatchAggregate(fragment, tables);
+  const { columns, from, to } = fragment.scan;
+  const spec = { colIds, columns, from, to, descending: false, nullsOnly };
+  const batches = tids.length < MIN_BATCH_TABLES ? undefined : sets.openBatches(tids, spec);
+  if (batches === undefined)
+    return yield* runTables(
+      tablesOf(set, sets, () => true),
+      context,
+    );
+  const aggregate = new BatchAggregate(fragment, tids, condition, sets);
   for (const batch of batches) {
     const units = batch === undefined ? STEP_UNITS : aggregate.add(context.run, batch);
     if (context.slice.spend(units)) yield undefined;
     context.run.updateHeldBytes();
     if (context.run.isFull) yield* emitAndRestart(context);
   }
-  if (tables.length === chunk.length) return;
-  yield* runTables(
-    chunk.filter((table) => !isAlike(table)),
-    context,
-  );
+  if (tids.length < set.tids.length)
+    yield* runTables(
+      tablesOf(set, sets, (at) => !isAlike(at)),
+      context,
+    );
 }
 
-/**
- * Aggregates a table without opening a cursor, from the cached newest row or a row count. Returns
- * false if it must be read. This is the hot path for millions of small tables.
- */
-function tryAddWithoutScan(
-  run: AggregateRun,
-  { table, condition }: FilteredTable,
-  scan: Scan,
-): boolean {
+function* tablesOf(
+  set: TableSet,
+  sets: TableSets,
+  isWanted: (at: number) => boolean,
+): Generator<FilteredTable> {
+  for (let at = 0; at < set.tids.length; at++)
+    if (isWanted(at)) yield { table: sets.tableAt(set.tids[at]!), condition: set.conditionAt(at) };
+}
+
+/** Aggregates a table from its number of rows, without opening a cursor. Returns false if it must be read. */
+function tryAddCount(run: AggregateRun, { table, condition }: FilteredTable, scan: Scan): boolean {
   if (condition !== undefined) return false;
-  if (run.edge === 'newest') return !run.origins.keepsRows && readNewestRow(run, table, scan);
   if (!run.countsOnly || run.bound !== undefined) return false;
   const { from, to } = run.fragment.scan;
   const rows = scan.countRows(table, from, to);
@@ -190,6 +258,8 @@ function* runTable(
     cursor.close();
   }
   if (consecutive !== undefined) yield* consecutive.end(run);
+  // A table without rows in the range has cost something too.
+  if (slice.spend(BLOCK_UNITS)) yield undefined;
   if (run.isFull) yield* emitAndRestart(context);
 }
 

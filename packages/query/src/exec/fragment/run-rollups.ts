@@ -6,13 +6,18 @@
 import type { TimeArithmetic } from '@tdnode/common';
 import type { AggregateFragment, TimeRange } from '@tdnode/contracts';
 import { AggregateRun } from '../aggregate/aggregate-run.ts';
-import { hasFoundAllRows, readNewestRow } from '../aggregate/edge-scan.ts';
+import {
+  LatestInput,
+  hasFoundAllRows,
+  latestSpecOf,
+  readLatest,
+} from '../aggregate/latest-rows.ts';
 import { emitPartials } from '../aggregate/partials.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import { BLOCK_UNITS, Slice } from '../host/slice.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 import { BlockRowsFinder } from '../../operators/block-rows.ts';
-import type { Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
+import type { LatestSpec, Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
 import { RollupStates } from '../aggregate/rollup-states.ts';
 
 /** The tables whose state tables are looked up together. */
@@ -46,6 +51,7 @@ class RollupReader {
   readonly #finder: BlockRowsFinder;
   readonly #range: TimeRange;
   readonly #rawSpec: Pick<ScanSpec, 'colIds' | 'columns' | 'readsExpired'>;
+  readonly #latestSpec: LatestSpec | undefined;
   #run: AggregateRun;
   /** What is left of the filter for the current table. */
   #condition: FilteredTable['condition'];
@@ -62,6 +68,9 @@ class RollupReader {
     // Expired rows stay until a rollup has their windows. Until then, they stand in for its states.
     this.#range = { from: Math.max(part.from, keptFrom), to: part.to };
     this.#rawSpec = { colIds: this.#run.colIds, columns: part.columns, readsExpired: true };
+    // The states find an older value faster than a search of the raw rows would.
+    const latest = latestSpecOf(this.#run);
+    this.#latestSpec = latest && { ...latest, skipsNulls: latest.skipsNulls.map(() => false) };
   }
 
   *add(chunk: readonly FilteredTable[]): Steps {
@@ -70,7 +79,10 @@ class RollupReader {
     const all = chunk.map(({ table }) => table);
     for (const { table, condition } of chunk) {
       this.#condition = condition;
-      if (this.#run.edge !== 'newest' || !this.#addNewestRows(table)) {
+      const isAnswered =
+        this.#run.edge === 'newest' &&
+        ((yield* this.#addLatest(table)) || this.#addNewestRows(table));
+      if (!isAnswered) {
         stateTables ??= this.#sources.map((source) => source.tablesOf(all));
         yield* this.#addTable(table, stateTables);
       }
@@ -82,10 +94,21 @@ class RollupReader {
     yield* emitPartials(this.#run, this.#hasSentPieces);
   }
 
-  /** Answers `last` from the newest raw rows, if they have a value for every call. */
+  /** Answers `last` from the table's newest row, if that has a value for every call. */
+  *#addLatest({ tid }: ScanTable): Steps<boolean> {
+    const { sets } = this.#scan;
+    const spec = this.#latestSpec;
+    const tids = Uint32Array.of(tid);
+    const rows = spec && sets && (yield* readLatest(tids, spec, sets, this.slice));
+    if (rows === undefined) return false;
+    const input = new LatestInput(this.#run, rows, tids, sets!);
+    if (input.isComplete(0)) input.add(this.#run, 0, 1);
+    return input.isComplete(0);
+  }
+
+  /** Answers `last` from the newest block of raw rows, if they have a value for every call. */
   #addNewestRows(table: ScanTable): boolean {
     const run = this.#run;
-    if (this.#scan.lastRow(table, run.colIds) && readNewestRow(run, table, this.#scan)) return true;
     const cursor = this.#scan.open(table, { ...this.#rawSpec, ...this.#range, descending: true });
     try {
       const block = cursor.next();

@@ -4,7 +4,8 @@ import { BlockRowsFinder, type SelectedRows } from '../../operators/block-rows.t
 import { Projector } from '../../operators/project.ts';
 import type { Scan, ScanBlock, ScanSpec } from '../../scan.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
-import { Slice } from '../host/slice.ts';
+import { BLOCK_UNITS, Slice } from '../host/slice.ts';
+import { NearSearch } from '../scan/near-ranges.ts';
 import { orderedTables, type FilteredTable } from '../scan/table-list.ts';
 
 interface Run {
@@ -13,6 +14,7 @@ interface Run {
   readonly slice: Slice;
   readonly finder: BlockRowsFinder;
   readonly spec: ScanSpec;
+  readonly near: NearSearch | undefined;
   /** Rows remaining under the limits: in total, and for the current table. */
   left: number;
   leftOfTable: number;
@@ -35,6 +37,7 @@ export function* runRows(
     slice: new Slice(),
     finder: new BlockRowsFinder(fragment.scan),
     spec: { colIds: columns.map(({ colId }) => colId), columns, from, to, descending },
+    near: fragment.near && new NearSearch(fragment.near, fragment.scan),
     left: fragment.limit ?? Infinity,
     leftOfTable: 0,
   };
@@ -52,15 +55,24 @@ function* runTable(
   scan: Scan,
 ): Generator<Uint8Array | undefined> {
   const { fragment, projector, slice, finder, spec } = run;
+  const ranges = run.near?.rangesOf(filtered.table, scan) ?? 'all';
+  if (ranges === 'none') return;
   finder.switchTable(fragment.scan, filtered.condition);
   const cursor = scan.open(filtered.table, spec);
   const values = projector.valuesOf(filtered.table);
   run.leftOfTable = Math.min(run.left, fragment.tableLimit ?? Infinity);
   try {
+    if (ranges !== 'all') yield* run.near!.narrow(ranges, filtered, scan, spec, slice);
     while (run.leftOfTable > 0) {
       const block = cursor.next();
       if (block === undefined) break;
-      const rows = finder.find(block);
+      if (ranges !== 'all' && !ranges.overlaps(block)) {
+        if (slice.spend(BLOCK_UNITS)) yield undefined;
+        continue;
+      }
+      const passing = finder.find(block);
+      const rows =
+        ranges === 'all' || passing.count === 0 ? passing : ranges.select(block, passing);
       const edge = run.leftOfTable === 1 && rows.isWhole ? edgeRow(run, block, values) : undefined;
       if (edge !== undefined) {
         projector.append({ selection: undefined, from: 0, to: 1 }, [], edge);

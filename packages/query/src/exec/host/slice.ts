@@ -4,6 +4,8 @@ const UNITS_PER_SLICE = 200_000;
 const FIRST_UNITS = UNITS_PER_SLICE / 32;
 /** The fixed cost of visiting a block, in slice units. */
 export const BLOCK_UNITS = 64;
+/** The cost of a scan step that returns no rows, such as reading an index page. */
+export const STEP_UNITS = 10_000;
 
 /** The reading of the work meter up to which its count has been spent. */
 let meteredBefore = 0;

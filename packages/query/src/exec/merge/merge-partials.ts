@@ -3,7 +3,7 @@
  *
  * The states are merged in memory if they fit. Otherwise they are brought into the order of the
  * result, and merged a few slots at a time. Fragments may send them in that order; others go through
- * a sort, which spills to disk. The large sets of distinct aggregates go to disk first.
+ * a sort, which spills to disk. Ordered states that are complete skip the merge. The large sets of distinct aggregates go to disk first.
  */
 import { MAX_BATCH_ROWS, batchRows, decodeBatch, type Batch } from '@tdnode/common';
 import { Distinct } from '../../functions/distinct.ts';
@@ -14,6 +14,7 @@ import type { AggregateMerge } from '../../physical/nodes.ts';
 import { mergeInOrder } from '../../sort/merge-in-order.ts';
 import { RowOrder } from '../../sort/row-order.ts';
 import type { PlanColumn } from '../../types/metadata.ts';
+import { resultOfComplete } from './complete-states.ts';
 import { AggregateMerger, ROWS_PER_STEP } from './merge-aggregate.ts';
 import { resultOfOneBatch } from './one-batch.ts';
 import { partialBatches } from '../aggregate/partials.ts';
@@ -48,6 +49,8 @@ export async function* mergePartials(
     if (first.done === true) continue;
     const batch = decodeBatch(first.value);
     const second = batch.rows === 0 || streams.length === 1 ? await stream.next() : undefined;
+    // An ordered stream may have no states at all.
+    if (batch.rows === 0 && second?.done === true) continue;
     const direct = second?.done === true ? resultOfOneBatch(merge, first.value) : undefined;
     if (direct !== undefined) return yield* direct;
     const read = second?.done === false ? [batch, decodeBatch(second.value)] : [batch];
@@ -70,8 +73,8 @@ async function* inOrder(
   merge: AggregateMerge,
   host: Host,
 ): AsyncGenerator<Batch> {
-  // So many results are not for the thread that serves requests.
-  host.expect?.(Infinity);
+  // Windows come in order only if they are too many for the thread that serves requests.
+  if (merge.shape.window !== undefined) host.expect?.(Infinity);
   const types = partialTypes(merge.shape, ordered[0]!.read[0]!);
   const sources = ordered.map((source) => batchesOf([source]));
   if (others.length > 0) sources.push(sortPartials(batchesOf(others), merge, types, host));
@@ -103,6 +106,19 @@ async function* sliced(batches: AsyncIterable<Batch>, rows: number): AsyncGenera
   for await (const batch of batches)
     for (let from = 0; from < batch.rows; from += rows)
       yield sliceBatch(batch, from, Math.min(batch.rows, from + rows));
+}
+
+/** Pairs each batch that has rows with the next such. */
+async function* withNext(
+  batches: AsyncIterable<Batch>,
+): AsyncGenerator<readonly [Batch, Batch | undefined]> {
+  let held: Batch | undefined;
+  for await (const batch of batches) {
+    if (batch.rows === 0) continue;
+    if (held !== undefined) yield [held, batch];
+    held = batch;
+  }
+  if (held !== undefined) yield [held, undefined];
 }
 
 class Merging {
@@ -156,22 +172,31 @@ class Merging {
     const maxBytes = this.#host.memory.budgetBytes * SHARE_AT_ONCE;
     let last: Batch | undefined;
     let isFull = false;
-    for await (const batch of this.#withinBudget(partials)) {
+    for await (const [batch, next] of withNext(this.#withinBudget(partials))) {
+      const isApart =
+        together.startsRun(last, batch, 0) &&
+        (next === undefined || together.startsRun(batch, next, 0));
+      const result = isApart ? resultOfComplete(this.#merge, batch) : undefined;
+      if (result !== undefined && together.isDistinct(batch)) {
+        if (this.#merger.groups.slots > 0) yield* this.#takeResults();
+        yield result;
+        last = batch;
+        isFull = false;
+        if (this.#host.isDue()) await this.#host.pause();
+        continue;
+      }
       let cut = 0;
       if (isFull) {
         while (cut < batch.rows && !together.startsRun(last, batch, cut)) cut++;
         if (cut > 0) await this.#add(sliceBatch(batch, 0, cut));
-        if (cut < batch.rows) {
-          yield* this.#results();
-          this.#restart();
-        }
+        if (cut < batch.rows) yield* this.#takeResults();
       }
       if (cut < batch.rows) await this.#add(sliceBatch(batch, cut, batch.rows));
       last = batch;
       if (this.#distinct.length > 0 && !this.#merger.reserve(Infinity)) this.#spillSets();
       isFull = this.#merger.charge() > maxBytes || this.#merger.groups.slots >= SLOTS_AT_ONCE;
     }
-    yield* this.#results();
+    if (last === undefined || this.#merger.groups.slots > 0) yield* this.#results();
   }
 
   #withinBudget(partials: AsyncIterable<Batch>): AsyncIterable<Batch> {
@@ -215,6 +240,11 @@ class Merging {
       if (batch !== undefined) yield batch;
       else if (isDue()) await pause();
     this.#merger.release();
+  }
+
+  async *#takeResults(): AsyncGenerator<Batch> {
+    yield* this.#results();
+    this.#restart();
   }
 
   /** Yields and forgets the states that have been merged, and then yields the remaining ones. */

@@ -1,11 +1,10 @@
 import { decodeBatch } from '@tdnode/common';
-import type { Batch, TagValue, Vector } from '@tdnode/common';
+import type { Batch, F64Vector, TagValue, Vector } from '@tdnode/common';
 import { valueOf } from '../../functions/cells.ts';
-import { findFunction } from '../../functions/table.ts';
 import { sameRowsEnd, takeBatch } from '../../operators/vectors.ts';
-import { isIntervalWindow } from '../../operators/window.ts';
 import type { AggregateMerge } from '../../physical/nodes.ts';
 import { compareKeys } from '../../sort/row-order.ts';
+import { resultOfComplete } from './complete-states.ts';
 
 /** The most groups that are sorted without a pause. */
 const MAX_GROUPS = 1024;
@@ -26,22 +25,13 @@ export function resultOfOneBatch(
   merge: AggregateMerge,
   bytes: Uint8Array,
 ): readonly Batch[] | undefined {
-  const { shape, outputs, order } = merge;
+  const { shape, order } = merge;
   const { groupBy, window } = shape;
-  if (shape.companions.length > 0 || (window !== undefined && !isIntervalWindow(window)))
-    return undefined;
-  const { rows, columns: states } = decodeBatch(bytes);
-  const starts = window === undefined ? undefined : states[groupBy.length]!;
-  if (starts !== undefined && starts.kind !== 'f64') return undefined;
-  const results = resultsOf(merge, states, rows);
-  if (results === undefined || !hasResultInEveryRow(results, rows)) return undefined;
-  const columns: Vector[] = [];
-  for (const output of outputs) {
-    if (output.kind === 'function') columns.push(results[output.index]!);
-    else if (output.kind === 'group') columns.push(states[output.index]!);
-    else if (output.kind === 'start' && starts !== undefined) columns.push(starts);
-    else return undefined;
-  }
+  const batch = decodeBatch(bytes);
+  const { rows, columns: states } = batch;
+  const columns = rows === 0 ? undefined : resultOfComplete(merge, batch)?.columns;
+  if (columns === undefined) return undefined;
+  const starts = window === undefined ? undefined : (states[groupBy.length] as F64Vector);
   if (groupBy.length === 0 && !order.windowsDescending && isAscending(starts?.data, 0, rows))
     return [{ rows, columns, memory: bytes }];
   const runs = orderedRuns(states.slice(0, groupBy.length), rows, order.groups);
@@ -103,31 +93,5 @@ function orderedRows(
 function isAscending(starts: Float64Array | undefined, from: number, to: number): boolean {
   if (starts === undefined) return true;
   for (let row = from + 1; row < to; row++) if (starts[row - 1]! > starts[row]!) return false;
-  return true;
-}
-
-function resultsOf(
-  { shape }: AggregateMerge,
-  states: readonly Vector[],
-  rows: number,
-): readonly Vector[] | undefined {
-  const results: Vector[] = [];
-  let at = shape.groupBy.length + (shape.window === undefined ? 0 : 1);
-  for (const { name } of shape.functions) {
-    const { partialColumns, resultOf } = findFunction(name)!;
-    const result = resultOf?.(states.slice(at, at + partialColumns), rows);
-    if (result?.kind !== 'f64') return undefined;
-    results.push(result);
-    at += partialColumns;
-  }
-  return results;
-}
-
-/** Whether the first function has a result in every row. Otherwise rows may have to be dropped. */
-function hasResultInEveryRow(results: readonly Vector[], rows: number): boolean {
-  const first = results[0];
-  if (first?.kind !== 'f64') return false;
-  const { data } = first;
-  for (let row = 0; row < rows; row++) if (data[row] !== data[row]) return false;
   return true;
 }

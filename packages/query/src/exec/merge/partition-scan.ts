@@ -61,10 +61,6 @@ export class PartitionScan implements Scan {
     return undefined;
   }
 
-  lastRow(): undefined {
-    return undefined;
-  }
-
   #block(from: number, rows: number, colIds: readonly number[]): ScanBlock {
     const ts = this.#times.subarray(from, from + rows);
     const columns = colIds.map((colId) =>

@@ -1,5 +1,5 @@
 import { batchBytes, type Batch } from '@tdnode/common';
-import { maxNumber } from '../../functions/ranges.ts';
+import { maxNumber } from '@tdnode/kernels';
 import { sliceBatch } from '../../operators/vectors.ts';
 import type { Fill } from '../../physical/nodes.ts';
 import { RowOrder } from '../../sort/row-order.ts';

@@ -95,6 +95,17 @@ export class Groups extends KeyTable {
     return true;
   }
 
+  /** Whether the `count` slots after `slot` are the next windows of its group, `step` ticks apart. */
+  areConsecutive(slot: number, step: number, count: number): boolean {
+    if (slot + count >= this.#slots) return false;
+    const groups = this.#slotGroup;
+    const windows = this.#slotWindow;
+    const group = groups[slot]!;
+    for (let next = slot + 1, end = slot + count; next <= end; next++)
+      if (groups[next] !== group || windows[next] !== windows[next - 1]! + step) return false;
+    return true;
+  }
+
   #isSlot(slot: number, group: number, window: number): boolean {
     return (
       slot < this.#slots && this.#slotWindow[slot] === window && this.#slotGroup[slot] === group

@@ -1,9 +1,10 @@
-import { assert, type Vector } from '@tdnode/common';
+import { assert, type CodedColumn, type Vector } from '@tdnode/common';
 import type { Condition, Program, ScanColumn } from '@tdnode/contracts';
 import { BlockRowsFinder } from '../../operators/block-rows.ts';
 import { filterOfTable } from '../../operators/tag-filter.ts';
-import { attempt } from '../../scalar/evaluate.ts';
-import { storedColumns } from '../../scalar/program.ts';
+import { takeRows } from '../../operators/vectors.ts';
+import { attempt, type ProgramInputs } from '../../scalar/evaluate.ts';
+import { onlyTextColumn, storedColumns } from '../../scalar/program.ts';
 import type { Failures } from '../../scalar/scalar-function.ts';
 import type {
   BlockCursor,
@@ -75,11 +76,6 @@ class ComputingScan extends ForwardingScan {
       close: () => cursor.close(),
     };
   }
-
-  /** The last-row cache has stored columns only. */
-  override lastRow(): undefined {
-    return undefined;
-  }
 }
 
 interface BlockContext {
@@ -110,6 +106,8 @@ class ComputedBlock implements ScanBlock {
   readonly #block: ScanBlock;
   readonly #context: BlockContext;
   readonly #computed: Vector[] = [];
+  /** Null for a column that cannot be computed on a dictionary. */
+  readonly #coded: (CodedColumn | null)[] = [];
 
   constructor(block: ScanBlock, context: BlockContext) {
     this.rows = block.rows;
@@ -131,19 +129,51 @@ class ComputedBlock implements ScanBlock {
     const colId = this.#context.spec.colIds[i]!;
     const program = this.#context.programs.get(colId);
     if (program === undefined) return this.#stored(colId);
-    return (this.#computed[i] ??= this.#compute(colId, program));
+    if (this.#computed[i] !== undefined) return this.#computed[i];
+    const coded = this.coded(i);
+    return (this.#computed[i] =
+      coded === undefined
+        ? this.#compute(colId, program)
+        : takeRows(coded.values, coded.codes.subarray(0, this.rows)));
+  }
+
+  coded(i: number): CodedColumn | undefined {
+    const program = this.#context.programs.get(this.#context.spec.colIds[i]!);
+    if (program === undefined) return this.#block.coded?.(this.#storedAt(i));
+    if (this.#coded[i] === undefined) this.#coded[i] = this.#computeCoded(program) ?? null;
+    return this.#coded[i] ?? undefined;
+  }
+
+  /** Evaluates a function of one coded column once for each of its values. */
+  #computeCoded(program: Program): CodedColumn | undefined {
+    const colId = onlyTextColumn(program);
+    const input =
+      colId === undefined ? undefined : this.#block.coded?.(this.#context.stored.indexOf(colId));
+    if (input === undefined || input.size > this.rows) return undefined;
+    const { vector, failures } = attempt(
+      program,
+      this.#inputs(() => input.values),
+      0,
+      input.size,
+    );
+    // Only the rows can tell whether a failure matters.
+    return failures === undefined ? { ...input, values: vector } : undefined;
+  }
+
+  #inputs(column: ProgramInputs['column']): ProgramInputs {
+    const { table } = this.#context;
+    return {
+      column,
+      time: () => this.#block.ts(),
+      tag: (tag) => table.tag(tag),
+      tableName: table.name,
+    };
   }
 
   #compute(colId: number, program: Program): Vector {
-    const { table } = this.#context;
     const { vector, failures } = attempt(
       program,
-      {
-        column: (input) => this.#stored(input),
-        time: () => this.#block.ts(),
-        tag: (tag) => table.tag(tag),
-        tableName: table.name,
-      },
+      this.#inputs((input) => this.#stored(input)),
       0,
       this.rows,
     );

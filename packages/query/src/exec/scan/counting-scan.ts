@@ -3,11 +3,12 @@ import type { Vector } from '@tdnode/common';
 import type {
   BlockCursor,
   ColumnStats,
+  LatestRows,
   RunBatch,
-  Scan,
   ScanBlock,
   ScanSpec,
   ScanTable,
+  TableSets,
 } from '../../scan.ts';
 import { ForwardingScan } from './forwarding-scan.ts';
 
@@ -15,7 +16,7 @@ import { ForwardingScan } from './forwarding-scan.ts';
 export interface ScanCounts {
   /** Tables whose rows were read or counted. */
   readonly tables: number;
-  /** Tables served from the last-row cache. */
+  /** Tables served from their latest values. */
   readonly newestRows: number;
   readonly blocks: number;
   /** Blocks that were not decoded, because their statistics sufficed. */
@@ -40,6 +41,7 @@ export class CountingScan extends ForwardingScan {
   #blocks = 0;
   #decoded = 0;
   #rows = 0;
+  readonly sets = this.scan.sets && this.#countedSets(this.scan.sets);
 
   counts(): ScanCounts {
     return {
@@ -65,9 +67,27 @@ export class CountingScan extends ForwardingScan {
     };
   }
 
-  openBatches(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined {
-    const batches = this.scan.openBatches?.(tids, spec);
-    return batches && this.#countedBatches(batches, tids.length);
+  #countedSets(sets: TableSets): TableSets {
+    return {
+      childTids: (supertableUid, tests) => sets.childTids(supertableUid, tests),
+      tableAt: (tid) => sets.tableAt(tid),
+      tags: (tids, colId, type) => sets.tags(tids, colId, type),
+      keyOrders: (supertableUid) => sets.keyOrders(supertableUid),
+      openBatches: (tids, spec) => {
+        const batches = sets.openBatches(tids, spec);
+        return batches && this.#countedBatches(batches, tids.length);
+      },
+      latest: (tids, spec) => {
+        const reading = sets.latest(tids, spec);
+        return reading && this.#countedLatest(reading);
+      },
+    };
+  }
+
+  *#countedLatest(reading: Generator<undefined, LatestRows>): Generator<undefined, LatestRows> {
+    const rows = yield* reading;
+    for (const time of rows.times) if (!Number.isNaN(time)) this.#newestRows++;
+    return rows;
   }
 
   *#countedBatches(
@@ -85,12 +105,6 @@ export class CountingScan extends ForwardingScan {
     const rows = this.scan.countRows(table, from, to);
     if (rows !== undefined) this.#tables++;
     return rows;
-  }
-
-  override lastRow(table: ScanTable, colIds: readonly number[]): ReturnType<Scan['lastRow']> {
-    const row = this.scan.lastRow(table, colIds);
-    if (row !== undefined) this.#newestRows++;
-    return row;
   }
 
   #counted(block: ScanBlock): ScanBlock {
@@ -113,6 +127,11 @@ export class CountingScan extends ForwardingScan {
       column: (i: number): Vector => {
         decoded();
         return block.column(i);
+      },
+      coded: (i) => {
+        const column = block.coded?.(i);
+        if (column !== undefined) decoded();
+        return column;
       },
       test: (i, range, bits) => {
         const isDone = block.test?.(i, range, bits) ?? false;

@@ -1,4 +1,4 @@
-/** The base class of scan decorators. It forwards every call to the wrapped scan. */
+/** The base class of scan decorators. It forwards every call to the wrapped scan, but goes table by table. */
 import type { FeedPosition, TimeRange } from '@tdnode/contracts';
 import type { BlockCursor, Scan, ScanSpec, ScanTable, TagTest } from '../../scan.ts';
 
@@ -38,9 +38,5 @@ export class ForwardingScan implements Scan {
 
   countRows(table: ScanTable, from: number, to: number): number | undefined {
     return this.scan.countRows(table, from, to);
-  }
-
-  lastRow(table: ScanTable, colIds: readonly number[]): ReturnType<Scan['lastRow']> {
-    return this.scan.lastRow(table, colIds);
   }
 }

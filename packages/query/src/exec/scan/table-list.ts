@@ -9,7 +9,7 @@ import type { Slice } from '../host/slice.ts';
 /** Estimated size of one table in a list. */
 const TABLE_BYTES = 100;
 /** The cost of visiting a table, in slice units. The filter counts its own. */
-const TABLE_UNITS = 256;
+export const TABLE_UNITS = 256;
 
 /** A table whose tags pass, and the condition its rows must still meet (undefined: none). */
 export interface FilteredTable {

@@ -1,0 +1,125 @@
+/** Lists the tables that a fragment reads as arrays of tids, without an object for each. */
+import { SqlType, type Vector } from '@tdnode/common';
+import type { Condition, Fragment, GroupKey } from '@tdnode/contracts';
+import { filterOfTable, readsOnlyColumns } from '../../operators/tag-filter.ts';
+import { tagTestsOf } from '../../operators/tag-tests.ts';
+import { TABLE_NAME, type Scan, type TableSets } from '../../scan.ts';
+import type { Slice } from '../host/slice.ts';
+import { TABLE_UNITS } from './table-list.ts';
+
+/** A set is passed on at this size: enough to pay for the setup of a scan, and still little memory. */
+const SET_TABLES = 16_384;
+/** The tables whose tags are read in one step. A table's tags may take 16 KB. */
+export const STEP_TABLES = 256;
+/** The cost of listing a tid, in slice units. */
+const TID_UNITS = 4;
+
+/** Tables whose tags pass, each with the condition that its rows must still meet. */
+export class TableSet {
+  readonly tids: Uint32Array;
+  /** By position, or one for all. */
+  readonly #conditions: readonly (Condition | undefined)[];
+
+  constructor(tids: Uint32Array, conditions: readonly (Condition | undefined)[]) {
+    this.tids = tids;
+    this.#conditions = conditions;
+  }
+
+  /** Whether all tables are known to have the same condition. */
+  get isUniform(): boolean {
+    return this.#conditions.length === 1;
+  }
+
+  /** Whether no table has a condition. */
+  get isUnfiltered(): boolean {
+    return this.#conditions.every((condition) => condition === undefined);
+  }
+
+  conditionAt(position: number): Condition | undefined {
+    return this.#conditions[this.isUniform ? 0 : position];
+  }
+}
+
+/** Like `tablesOfFragment`, for many tables at a time. No set is empty. */
+export function* setsOfFragment(
+  { tables, filter }: Pick<Fragment, 'tables' | 'filter'>,
+  scan: Scan,
+  sets: TableSets,
+  slice: Slice,
+): Generator<TableSet | undefined> {
+  const only = tables.kind === 'one' ? scan.table(tables.uid) : undefined;
+  const steps =
+    tables.kind === 'children'
+      ? sets.childTids(tables.stableUid, tagTestsOf(filter))
+      : only && [Uint32Array.of(only.tid)];
+  const listed = new SetBuilder(filter, sets);
+  for (const tids of steps ?? []) {
+    for (let at = 0; at < tids.length;) {
+      at = listed.add(tids, at, slice);
+      if (listed.hasUsedSlice) yield undefined;
+    }
+    if (listed.count >= SET_TABLES) yield listed.take();
+  }
+  if (listed.count > 0) yield listed.take();
+}
+
+class SetBuilder {
+  /** Whether the last `add` has ended a time slice. */
+  hasUsedSlice = false;
+  readonly #filter: Condition | undefined;
+  readonly #sets: TableSets;
+  readonly #testsTags: boolean;
+  #tids: number[] = [];
+  #conditions: (Condition | undefined)[] = [];
+
+  constructor(filter: Condition | undefined, sets: TableSets) {
+    this.#filter = filter;
+    this.#sets = sets;
+    this.#testsTags = filter !== undefined && !readsOnlyColumns(filter);
+  }
+
+  get count(): number {
+    return this.#tids.length;
+  }
+
+  /** Adds those that pass, from position `from` on until the slice is used up. Returns the next position. */
+  add(tids: Uint32Array, from: number, slice: Slice): number {
+    let at = from;
+    if (!this.#testsTags) {
+      while (at < tids.length) this.#tids.push(tids[at++]!);
+      this.hasUsedSlice = slice.spend((at - from) * TID_UNITS);
+      return at;
+    }
+    for (this.hasUsedSlice = false; at < tids.length && !this.hasUsedSlice; at++) {
+      const rest = filterOfTable(this.#filter, this.#sets.tableAt(tids[at]!));
+      this.hasUsedSlice = slice.spend(TABLE_UNITS);
+      if (rest === false) continue;
+      this.#tids.push(tids[at]!);
+      this.#conditions.push(rest === true ? undefined : rest);
+    }
+    return at;
+  }
+
+  take(): TableSet {
+    const set = new TableSet(
+      new Uint32Array(this.#tids),
+      this.#testsTags ? this.#conditions : [this.#filter],
+    );
+    this.#tids = [];
+    this.#conditions = [];
+    return set;
+  }
+}
+
+/** The values of group keys that are tags or the name, for each of these tables. */
+export function keyVectors(
+  keys: readonly GroupKey[],
+  tids: Uint32Array,
+  sets: TableSets,
+): Vector[] {
+  return keys.map((key) =>
+    key.kind === 'tag'
+      ? sets.tags(tids, key.colId, key.type)
+      : sets.tags(tids, TABLE_NAME, SqlType.BINARY),
+  );
+}

@@ -1,0 +1,212 @@
+import { isStringType, type SqlType, type SubmitGroup, f64Vector } from '@tdnode/common';
+import { ColumnScratch } from '../codec/column-scratch.ts';
+import { TIME_COL_ID } from '../cursor/blocks.ts';
+import type { LatestRows, LatestSpec } from '../cursor/scan.ts';
+import { lastValueRow } from '../cursor/vectors.ts';
+import { gatherColumn, type GatherColumn } from '../memtable/gather.ts';
+import type { GroupPool } from '../memtable/group-pool.ts';
+import { grownInt32 } from '../memtable/grow.ts';
+import type { RunRange } from '../memtable/run-list.ts';
+import { NO_SLOT } from '../tid-slots.ts';
+import { LatestColumn, NO_VALUE, TimesByTable } from './latest-column.ts';
+import { rowsOfGroup, type NewestRow } from './newest-row.ts';
+
+/** Used within one call only. */
+const lastRowsScratch = new ColumnScratch();
+const segmentScratch = new ColumnScratch();
+let slots = new Int32Array(0);
+let segments = new Int32Array(0);
+let groups = new Int32Array(0);
+let starts = new Int32Array(0);
+let ends = new Int32Array(0);
+
+/**
+ * The latest values of some tables and columns. Schemas share the arrays of a colId, so that many
+ * small supertables cost no more than a large one.
+ *
+ * Invariant: a column knows a table only if `rowTimes` does.
+ */
+export class LatestArrays {
+  /** The time of each table's newest row; -Infinity if it has none. */
+  readonly rowTimes = new TimesByTable();
+  /** How often a table was forgotten. A search that began at another count may be outdated. */
+  forgotten = 0;
+  readonly #columns = new Map<number, LatestColumn>();
+
+  get byteSize(): number {
+    let bytes = this.rowTimes.byteSize;
+    for (const column of this.#columns.values()) bytes += column.byteSize;
+    return bytes;
+  }
+
+  /** The columns of a query, which are created as needed. The time column needs none. */
+  columnsOf({ colIds, types }: LatestSpec): (LatestColumn | undefined)[] {
+    return colIds.map((colId, i) => {
+      if (colId === TIME_COL_ID) return undefined;
+      const key = keyOf(colId, types[i]!);
+      if (!this.#columns.has(key))
+        this.#columns.set(key, new LatestColumn(isStringType(types[i]!)));
+      return this.#columns.get(key);
+    });
+  }
+
+  /** Takes from a table's newest row what these columns do not know yet. */
+  load(
+    tid: number,
+    newest: NewestRow,
+    spec: LatestSpec,
+    columns: readonly (LatestColumn | undefined)[],
+  ): void {
+    this.rowTimes.set(tid, newest.ts);
+    for (let i = 0; i < columns.length; i++) {
+      const column = columns[i];
+      if (column === undefined || column.valueTimes.has(tid)) continue;
+      const { vector, row } = newest.value(spec.colIds[i]!, spec.types[i]!);
+      if (lastValueRow(vector, row, row + 1) < 0) column.setNullSince(tid, newest.ts);
+      else column.setValue(tid, newest.ts, vector, row);
+    }
+  }
+
+  forget(tid: number): void {
+    if (!this.rowTimes.has(tid)) return;
+    this.forgotten++;
+    this.rowTimes.remove(tid);
+    for (const column of this.#columns.values()) column.remove(tid);
+  }
+
+  /** Follows a write. `group` is the last of `pool`, and `tids[i]` the table of its segment i. */
+  append(group: SubmitGroup, tids: Uint32Array, pool: GroupPool): void {
+    const count = this.#extendTables(group, tids);
+    if (count === 0) return;
+    const lastRows = lastRowsOf(group, count, pool.lastGroup);
+    // A column that the group lacks is NULL in its rows, which changes nothing that is known.
+    for (const { colId, type } of group.columns) {
+      const column = this.#columns.get(keyOf(colId, type));
+      if (column === undefined) continue;
+      const gathered = { type, indexOf: pool.locate(colId) };
+      const vector = gatherColumn(pool, lastRows, gathered, count, lastRowsScratch);
+      for (let k = 0; k < count; k++) {
+        const tid = tids[segments[k]!]!;
+        if (!column.valueTimes.has(tid)) continue;
+        if (lastValueRow(vector, k, k + 1) >= 0)
+          column.setValue(tid, group.ts[starts[k]!]!, vector, k);
+        else takeEarlierValue({ group, pool, gathered }, segments[k]!, column, tid);
+      }
+    }
+  }
+
+  /** Lists in `segments` those that follow the rows of a known table, and returns their number. */
+  #extendTables({ ts, rowFrom }: SubmitGroup, tids: Uint32Array): number {
+    if (segments.length < tids.length) segments = grownInt32(segments, tids.length);
+    let count = 0;
+    for (let i = 0; i < tids.length; i++) {
+      const tid = tids[i]!;
+      const newest = this.rowTimes.of(tid);
+      if (newest !== newest) continue;
+      // Late rows may replace or hide any value, by rules that only a read of the table knows.
+      if (ts[rowFrom[i]!]! <= newest) this.forget(tid);
+      else {
+        this.rowTimes.set(tid, ts[rowFrom[i + 1]! - 1]!);
+        segments[count++] = i;
+      }
+    }
+    return count;
+  }
+
+  /** Copies out what is known of these tables. */
+  read(tids: Uint32Array, spec: LatestSpec): LatestRows {
+    const times = new Float64Array(tids.length);
+    for (let row = 0; row < tids.length; row++) {
+      const time = this.rowTimes.of(tids[row]!);
+      times[row] = time < spec.from ? -Infinity : time > spec.to ? NaN : time;
+    }
+    const columns = this.columnsOf(spec).map((column, i) => {
+      if (column === undefined) {
+        const own = times.map((time) => (time === -Infinity ? NaN : time));
+        return { times: own, values: f64Vector(own) };
+      }
+      const own = findValues(column, tids, times, spec.skipsNulls[i]! ? spec.from : undefined);
+      return { times: own, values: column.values(slots, tids.length, spec.types[i]!) };
+    });
+    return { times, columns };
+  }
+}
+
+/** A column keeps its colId when its type is widened, and its values stay valid. */
+function keyOf(colId: number, type: SqlType): number {
+  return 2 * colId + (isStringType(type) ? 1 : 0);
+}
+
+/**
+ * Lists in `slots` each table's value from the time `from` on, or without it the value of the newest
+ * row, and returns their times. Sets `rowTimes` to NaN for a table whose value is not known.
+ */
+function findValues(
+  column: LatestColumn,
+  tids: Uint32Array,
+  rowTimes: Float64Array,
+  from: number | undefined,
+): Float64Array {
+  if (slots.length < tids.length) slots = grownInt32(slots, tids.length);
+  const { valueTimes } = column;
+  const times = new Float64Array(tids.length);
+  for (let row = 0; row < tids.length; row++) {
+    const slot = valueTimes.slots.of(tids[row]!);
+    const time = valueTimes.times[slot]!;
+    const isFound = Number.isFinite(rowTimes[row]) && time >= (from ?? rowTimes[row]!);
+    times[row] = isFound ? time : NaN;
+    slots[row] = isFound ? slot : NO_VALUE;
+    if (time === time || rowTimes[row] === -Infinity) continue;
+    if (slot === NO_SLOT || (from !== undefined && column.nullSince(slot) > from))
+      rowTimes[row] = NaN;
+  }
+  return times;
+}
+
+/** The last row of each of the first `count` of `segments`. Their numbers are left in `starts`. */
+function lastRowsOf({ rowFrom }: SubmitGroup, count: number, group: number): RunRange {
+  if (groups.length < count) {
+    groups = grownInt32(groups, count);
+    starts = new Int32Array(groups.length);
+    ends = new Int32Array(groups.length);
+  }
+  for (let k = 0; k < count; k++) {
+    groups[k] = group;
+    ends[k] = rowFrom[segments[k]! + 1]!;
+    starts[k] = ends[k]! - 1;
+  }
+  return {
+    group: groups,
+    from: starts,
+    to: ends,
+    runBegin: 0,
+    rowBegin: starts[0]!,
+    runLast: count - 1,
+    rowEnd: ends[count - 1]!,
+  };
+}
+
+/** For a segment whose last row is NULL. */
+function takeEarlierValue(
+  {
+    group,
+    pool,
+    gathered,
+  }: { readonly group: SubmitGroup; readonly pool: GroupPool; readonly gathered: GatherColumn },
+  segment: number,
+  column: LatestColumn,
+  tid: number,
+): void {
+  const from = group.rowFrom[segment]!;
+  const rows = group.rowFrom[segment + 1]! - 1 - from;
+  if (rows === 0) return;
+  const vector = gatherColumn(
+    pool,
+    rowsOfGroup(pool.lastGroup, from, from + rows),
+    gathered,
+    rows,
+    segmentScratch,
+  );
+  const row = lastValueRow(vector, 0, rows);
+  if (row >= 0) column.setValue(tid, group.ts[from + row]!, vector, row);
+}
