@@ -13,6 +13,7 @@ import { countable, expectedRows, SMALL_SHARE } from '../logical/sizes.ts';
 import type { QueryPlan } from '../physical/nodes.ts';
 import { aggregateBelowJoin } from '../rules/aggregate-below-join.ts';
 import { nearTimes, overlapping, withKeys } from '../rules/filter-by-keys.ts';
+import { nearIntoScan } from '../rules/near-into-scan.ts';
 import { isExchangeable, orderJoins } from '../rules/order-joins.ts';
 import { FILTER_RULES, rewriter } from '../rules/rewriter.ts';
 import { BIGINT } from '../scalar/value-types.ts';
@@ -189,9 +190,9 @@ class JoinPlanner {
       matching = overlapping(matching, periods[other], times, exprs);
     }
     const result: JoinNode = { ...join, [side]: values, [other]: pushFilters(matching) };
-    return time.length === 0
-      ? result
-      : { ...result, right: nearTimes(result, column(keys.length), exprs) };
+    if (time.length === 0) return result;
+    const narrowed = { ...result, right: nearIntoScan(result, known, column(keys.length), exprs) };
+    return { ...result, right: nearTimes(narrowed, column(keys.length), exprs) };
   }
 
   /** Undefined if the input has too many rows, or values that must be computed only for rows that match. */

@@ -1,5 +1,5 @@
 /** A range of time on the left rows of an asof or window join bounds the right rows too. */
-import { timeArithmetic } from '@tdnode/common';
+import { timeArithmetic, type Precision } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import { conjunctsOf, newField, type Expr, type Exprs } from '../logical/expr.ts';
 import { joinKeysOf } from '../logical/join-keys.ts';
@@ -8,7 +8,7 @@ import { fieldOfScan, fieldsOf } from '../logical/properties.ts';
 import { timeConstant, withinRange } from '../logical/ranges.ts';
 import { splitByTime } from '../logical/time-range.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
-import { offsetsOf } from '../types/time-match.ts';
+import { offsetsOf, type TimeMatch } from '../types/time-match.ts';
 import type { Rule } from './rule.ts';
 
 export const boundTimeJoin: Rule = (node, exprs) => {
@@ -23,16 +23,25 @@ export const boundTimeJoin: Rule = (node, exprs) => {
   return filtered({ ...join, left, right: rightRowsNear(join, range, exprs) }, rest, exprs);
 };
 
-/** The right rows that can match left rows of this range. */
-export function rightRowsNear(join: JoinNode, { from, to }: TimeRange, exprs: Exprs): LogicalNode {
-  const { right: time, match } = join.near!;
+/** The right times that can match left times of this range. */
+export function rangeNear(
+  match: TimeMatch,
+  { from, to }: TimeRange,
+  precision: Precision,
+): TimeRange {
   const offsets = offsetsOf(match);
   const moved = (bound: number, ticks: number, open: number): number =>
     Math.abs(bound) === MAX_TIME || !Number.isFinite(ticks)
       ? open
-      : timeArithmetic(exprs.precision).add(bound, ticks);
-  const range = { from: moved(from, offsets.from, MIN_TIME), to: moved(to, offsets.to, MAX_TIME) };
-  const needsLastRow = offsets.from === -Infinity && from > MIN_TIME && from <= to;
+      : timeArithmetic(precision).add(bound, ticks);
+  return { from: moved(from, offsets.from, MIN_TIME), to: moved(to, offsets.to, MAX_TIME) };
+}
+
+/** The right rows that can match left rows of this range. */
+export function rightRowsNear(join: JoinNode, { from, to }: TimeRange, exprs: Exprs): LogicalNode {
+  const { right: time, match } = join.near!;
+  const range = rangeNear(match, { from, to }, exprs.precision);
+  const needsLastRow = offsetsOf(match).from === -Infinity && from > MIN_TIME && from <= to;
   const rows = (needsLastRow && fromLastRowBefore(join, from, exprs)) || join.right;
   return filtered(rows, withinRange(time, range, exprs), exprs);
 }
