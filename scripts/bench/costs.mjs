@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Timings } from './checked-query.mjs';
 import { DEVICES, duckdbStatements, queriesOf, statementsOf } from './costs-queries.mjs';
+import { SHAPE_QUERIES, duckdbShapeStatements, shapeStatements } from './costs-shapes.mjs';
 import { DuckDb } from './duckdb.mjs';
 import { startServer } from './own-server.mjs';
 
@@ -80,20 +81,29 @@ function chosen(all, list) {
   );
 }
 
+function* allStatements(perDevice) {
+  yield* statementsOf(perDevice);
+  yield* shapeStatements(perDevice * DEVICES);
+}
+
 /** Prints a line per query. The exit status tells whether each gave DuckDB's result. */
 export async function run(options) {
   const { port, showProgress } = options;
   const rows = options.rows * options.scale;
   if (!(rows > 0)) throw new Error('--rows: wanted a positive number');
   const perDevice = Math.ceil(rows / DEVICES);
-  const queries = chosen(queriesOf(perDevice), options.queries);
+  const queries = chosen({ ...queriesOf(perDevice), ...SHAPE_QUERIES }, options.queries);
   const own = await startServer({ port, settings: SETTINGS });
   const duckdb = await DuckDb.open({ threads: '1' });
   try {
     console.log(`costs: ${perDevice * DEVICES} rows under memoryLimit 1024, beside ${duckdb.name}`);
     showProgress('costs: loading');
-    await own.refill(statementsOf(perDevice));
-    for (const statement of duckdbStatements(perDevice)) await duckdb.rows(statement);
+    await own.refill(allStatements(perDevice));
+    for (const statement of [
+      ...duckdbShapeStatements(perDevice * DEVICES),
+      ...duckdbStatements(perDevice),
+    ])
+      await duckdb.rows(statement);
     await untilIdle(own);
     await measure(own, duckdb, queries, options);
   } finally {

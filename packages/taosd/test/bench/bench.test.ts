@@ -24,7 +24,7 @@ test('every schema is written, and queried with SQL and InfluxQL', async () => {
     expect(fleets.map((fleet) => fleet.match(/relative to DuckDB +[\d.]+ x/gu)?.length)).toEqual([
       3, 3, 3,
     ]);
-    expect(stdout.match(/\d {2}(?:holds|MISSED)/gu)).toHaveLength(12);
+    expect(stdout.match(/\d {2}(?:holds|MISSED)/gu)).toHaveLength(21);
     expect(stdout.match(/last 500 +[\d.]+ +[\d.]+$/gmu)).toHaveLength(4);
   } finally {
     await taosd.dispose();
