@@ -7,7 +7,7 @@ export { clientRoutes } from './rest/client-routes.ts';
 export type { HttpWorkerPool, HttpWorkersOptions } from './rest/http-worker-pool.ts';
 export { transferRoutes } from './rest/transfer-routes.ts';
 export { consoleRoutes } from './services/console.ts';
-export { requiresPostgresTls } from './services/postgres.ts';
+export { postgresSettings, requiresPostgresTls } from './services/postgres.ts';
 export {
   REST_OFFSET,
   coordinatorSettings,

@@ -60,8 +60,14 @@ async function startServices(core: Core, platform: Platform, shutdown: Shutdown)
   const console = shutdown.add('watchers', newConsole(core, { logins, isOpenToNetwork }));
   const streams = shutdown.add('background', newStreams(core));
   const isReady = (): Promise<void> => dnode.ready(readinessChecks(monitor, streams));
-  shutdown.add('clients', await startPostgres(core));
-  const rest = await startRest(core, platform.threads, { protocols, console, logins, isReady });
+  const postgres = shutdown.add('clients', await startPostgres(core));
+  const rest = await startRest(core, platform.threads, {
+    protocols,
+    console,
+    logins,
+    isReady,
+    postgres,
+  });
   shutdown.add('clients', rest);
   await openPorts(protocols, config);
 

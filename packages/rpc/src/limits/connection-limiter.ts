@@ -6,8 +6,6 @@ export interface ConnectionLimiterOptions {
   readonly max: number;
   /** Whether a fully received request of this connection is being processed. */
   readonly isWorking: (socket: Socket) => boolean;
-  /** Closes a connection whose place is needed. Default: destroys it. */
-  readonly evict?: (socket: Socket) => void;
   /**
    * Called when a connection is refused or evicted, with the address that has the most connections.
    */
@@ -36,20 +34,14 @@ export class ConnectionLimiter {
    * none can be evicted.
    */
   enter(socket: Socket): void {
-    if (!this.tryEnter(socket)) socket.destroy();
-  }
-
-  /** Like `enter`, but returns false instead of destroying the new connection. */
-  tryEnter(socket: Socket): boolean {
     const address = hostOf(socket);
-    if (this.#sockets.get(address)?.has(socket) === true) return true; // already counted: handed back after an HTTP upgrade request
-    if (this.#count >= this.#options.max && !this.#evictOne(address)) return false;
+    if (this.#sockets.get(address)?.has(socket) === true) return; // already counted: handed back after an HTTP upgrade request
+    if (this.#count >= this.#options.max && !this.#evictOne(address)) return void socket.destroy();
     let sockets = this.#sockets.get(address);
     if (sockets === undefined) this.#sockets.set(address, (sockets = new Set()));
     sockets.add(socket);
     this.#count++;
     socket.once('close', () => this.#leave(address, socket));
-    return true;
   }
 
   /** Stops counting a connection that stays open. */
@@ -90,12 +82,11 @@ export class ConnectionLimiter {
     for (const [address, sockets] of this.#sockets)
       if (sockets.size > size) [most, size] = [address, sockets.size];
     this.#options.onFull(most);
-    const { isWorking, evict } = this.#options;
+    const { isWorking } = this.#options;
     for (const socket of this.#sockets.get(most) ?? []) {
       if (most === newcomer ? socket.bytesRead > 0 : isWorking(socket)) continue;
       this.#leave(most, socket);
-      if (evict === undefined) socket.destroy();
-      else evict(socket);
+      socket.destroy();
       return true;
     }
     return false;

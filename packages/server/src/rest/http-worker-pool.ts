@@ -5,6 +5,7 @@ import type { CurrentDatabases } from '@tdnode/coordinator';
 import type { Dnode } from '@tdnode/dnode';
 import type { MetricsSource, ReadyProbe } from '@tdnode/http';
 import type { Monitor, StatusLogins } from '@tdnode/monitor';
+import type { PostgresServer } from '@tdnode/postgres';
 import type { ProtocolCounts } from '@tdnode/protocols';
 import type { CertificateFiles } from '@tdnode/rpc';
 import type { WorkRegistry } from './work-registry.ts';
@@ -17,6 +18,8 @@ export interface HttpWorkersOptions {
   readonly certificates: CertificateFiles;
   readonly remotes: ReloadableRemotes;
   readonly dnode: Dnode;
+  /** Undefined unless `postgresPort` is set. */
+  readonly postgres: PostgresServer | undefined;
   readonly monitor: Monitor;
   readonly logins: StatusLogins;
   readonly work: WorkRegistry;

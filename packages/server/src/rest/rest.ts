@@ -1,6 +1,7 @@
 /** The REST port and the threads that serve it. */
 import { RestServer, type MetricsSource, type ReadyProbe } from '@tdnode/http';
 import type { StatusLogins } from '@tdnode/monitor';
+import type { PostgresServer } from '@tdnode/postgres';
 import type { Protocols } from '@tdnode/protocols';
 import { webSocketRoutes } from '@tdnode/websocket';
 import type { Core } from '../core.ts';
@@ -18,6 +19,8 @@ interface RestServices {
   readonly console: Console;
   readonly logins: StatusLogins;
   readonly isReady: ReadyProbe;
+  /** Its sessions run on the HTTP workers too. */
+  readonly postgres: PostgresServer | undefined;
 }
 
 /** The open REST port. */
@@ -31,7 +34,7 @@ interface RestPort {
 export async function startRest(
   core: Core,
   threads: Pick<Threads, 'startHttpWorkers' | 'untilIdle'>,
-  { protocols, console, logins, isReady }: RestServices,
+  { protocols, console, logins, isReady, postgres }: RestServices,
 ): Promise<RestPort | undefined> {
   const { config, clock, logger, remotes, certificates, dnode, coordinator } = core;
   if (config.http !== 1) return undefined;
@@ -43,6 +46,7 @@ export async function startRest(
     certificates,
     remotes,
     dnode,
+    postgres,
     monitor: core.monitor,
     logins,
     work: core.work,

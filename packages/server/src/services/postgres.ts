@@ -1,5 +1,5 @@
 import { listenAddress, type Config } from '@tdnode/common';
-import { createPostgresServer, type PostgresServer } from '@tdnode/postgres';
+import { createPostgresServer, type PostgresServer, type SessionsOptions } from '@tdnode/postgres';
 import { socketsWithin, type TlsOptions } from '@tdnode/rpc';
 import type { Core } from '../core.ts';
 import { StartupError, portError } from '../startup-error.ts';
@@ -19,9 +19,7 @@ export async function startPostgres(parts: Parts): Promise<PostgresServer | unde
   if (port === 0) return undefined;
   const server = createPostgresServer({
     ...listenAddress(postgresHost === '' ? listenHost : postgresHost, port),
-    maxConnections: socketsWithin(config.maxConnections, SHARE_OF_FILES),
-    certificate,
-    isTlsRequired: requiresPostgresTls(config, certificate),
+    ...postgresSettings(config, certificate),
     results: () => settings.postgresResults,
     service: parts.coordinator,
     work: parts.work.own,
@@ -34,6 +32,18 @@ export async function startPostgres(parts: Parts): Promise<PostgresServer | unde
   }
   logger.info('HTP', `PostgreSQL server listening on port ${port}`);
   return server;
+}
+
+/** The settings of PostgreSQL's sessions, which are the same in every thread. Throws StartupError. */
+export function postgresSettings(
+  config: Config,
+  certificate: TlsOptions | undefined,
+): Pick<SessionsOptions, 'maxConnections' | 'certificate' | 'isTlsRequired'> {
+  return {
+    maxConnections: socketsWithin(config.maxConnections, SHARE_OF_FILES),
+    certificate,
+    isTlsRequired: requiresPostgresTls(config, certificate),
+  };
 }
 
 /** Whether logins need TLS. Throws StartupError if they do and there is no certificate. */

@@ -7,6 +7,7 @@ import { bytes, mapped, nothing, type Shape } from '@tdnode/codec';
 import type { ThreadStall, LogEntry } from '@tdnode/common';
 import { call, catalogUpdate, service, stream, type Call } from '@tdnode/contracts';
 import type { MetricsPage } from '@tdnode/monitor';
+import type { Admission, SessionKey } from '@tdnode/postgres';
 import type { ProtocolCounts } from '@tdnode/protocols';
 import type { Login } from '@tdnode/rpc';
 import type { StatementEvent, DatabaseChoice } from '@tdnode/coordinator';
@@ -46,6 +47,19 @@ export const mainCalls = service('main', {
   checkStatusLogin: local(cloned<{ readonly login: Login; readonly address: string }>(), nothing),
   /** Streams the console's event lines for a user. */
   follow: stream({ request: cloned<{ readonly user: string }>(), isIdempotent: false }),
+});
+
+/** A worker's `SessionDirectory`, which the main thread serves. */
+export const sessionTableCalls = service('sessionTable', {
+  enter: local(cloned<string>(), cloned<Admission | undefined>()),
+  leave: local(cloned<number>(), nothing),
+  cancel: local(cloned<SessionKey>(), nothing),
+});
+
+/** A worker as a `SessionThread`. */
+export const sessionCalls = service('session', {
+  cancel: local(cloned<number>(), nothing),
+  evictIfIdle: local(cloned<number>(), cloned<boolean>()),
 });
 
 /** What the main thread calls in a worker. */

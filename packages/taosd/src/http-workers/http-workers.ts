@@ -24,6 +24,10 @@ import type { HttpWorkerPool, HttpWorkersOptions } from '@tdnode/server';
 import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
 import { descriptorCopier, type CopyDescriptor } from './descriptors.ts';
+import { serveSessionTable } from './postgres-sessions.ts';
+
+/** The ports whose clients the workers serve. */
+export type ClientPort = 'rest' | 'postgres';
 
 /** The `workerData` of an HTTP worker. */
 export interface HttpWorkerData {
@@ -36,7 +40,8 @@ export interface HttpWorkerData {
   readonly pem: TlsPem | undefined;
   readonly remotes: RemoteConfig;
   readonly pool: PoolHandle;
-  readonly connections: SharedArrayBuffer;
+  /** The cells of the `ConnectionCounts` of each port. */
+  readonly connections: Readonly<Record<ClientPort, SharedArrayBuffer>>;
   /** One byte, which is 1 while this dnode is the only one in its cluster. */
   readonly singleDnodeFlag: SharedArrayBuffer;
   /** The feature level, read through `sharedLevel`. */
@@ -51,7 +56,7 @@ export type WorkerMessage =
   | { readonly kind: 'certificate'; readonly pem: TlsPem }
   | { readonly kind: 'remotes'; readonly remotes: RemoteConfig }
   /** Transfers ownership of a connection's descriptor to the worker. */
-  | { readonly kind: 'connection'; readonly descriptor: number }
+  | { readonly kind: 'connection'; readonly port: ClientPort; readonly descriptor: number }
   /** A direct channel to engine thread `engine` of `engines`. */
   | {
       readonly kind: 'engine';
@@ -95,14 +100,15 @@ export async function startHttpWorkers(
  * The pool of HTTP workers (`httpWorkers`). Each worker has its own coordinator, and reads
  * requests, parses them, merges results and writes responses in its own thread.
  *
- * The main thread accepts connections and assigns each to the thread that has the fewest. It also
- * owns the dnode-wide state and forwards the workers' mnode and vnode calls as bytes. A worker that
+ * The main thread accepts connections and assigns each to the thread that has the fewest; those of
+ * PostgreSQL only to workers. It also owns the dnode-wide state and forwards the workers' mnode and vnode calls as bytes. A worker that
  * exits loses its connections and is replaced.
  */
 export class HttpWorkers implements HttpWorkerPool {
   readonly #options: HttpWorkersOptions;
   readonly #copy: CopyDescriptor;
-  readonly #connections: ConnectionCounts;
+  /** Each port is balanced by itself, because each thread has an equal share of its limits. */
+  readonly #connections: Readonly<Record<ClientPort, ConnectionCounts>>;
   /** Keyed by thread index, starting at 1. */
   readonly #workers = new Map<number, WorkerHandle>();
   #counts = { points: 0, refusedPoints: 0, refusedSeries: 0, unstoredItems: 0, refusedLogins: 0 };
@@ -112,7 +118,11 @@ export class HttpWorkers implements HttpWorkerPool {
   constructor(options: HttpWorkersOptions, copy: CopyDescriptor) {
     this.#options = options;
     this.#copy = copy;
-    this.#connections = new ConnectionCounts(options.httpThreads);
+    this.#connections = {
+      rest: new ConnectionCounts(options.httpThreads),
+      postgres: new ConnectionCounts(options.httpThreads),
+    };
+    options.postgres?.share((socket) => this.#handOff('postgres', socket, this.#openWorkers()));
     options.use.share((choice) => this.#broadcastUse(choice, undefined));
     const { tls } = options.certificates;
     tls?.onChange(() => this.#broadcast({ kind: 'certificate', pem: tls.pem }));
@@ -133,28 +143,16 @@ export class HttpWorkers implements HttpWorkerPool {
 
   get connections(): readonly number[] {
     return Array.from({ length: this.#options.httpThreads }, (_, thread) =>
-      this.#connections.of(thread),
+      this.#connections.rest.of(thread),
     );
   }
 
   dispatch(socket: Socket): boolean {
-    const connections = this.#connections;
-    const open = Array.from(this.#workers.keys()).filter(
-      (index) => this.#workers.get(index)!.isOpen,
-    );
-    const index = connections.leastLoaded([0, ...open]);
-    const worker = this.#workers.get(index)?.worker;
-    const descriptor = worker === undefined ? undefined : this.#copy(socket);
-    if (descriptor === undefined) {
-      connections.increment(0);
-      socket.once('close', () => connections.decrement(0));
-      return false;
-    }
-    connections.increment(index);
-    const message: WorkerMessage = { kind: 'connection', descriptor };
-    worker!.postMessage(message);
-    socket.destroy(); // closes only this thread's descriptor; the duplicate keeps the connection open
-    return true;
+    if (this.#handOff('rest', socket, [0, ...this.#openWorkers()])) return true;
+    const { rest } = this.#connections;
+    rest.increment(0);
+    socket.once('close', () => rest.decrement(0));
+    return false;
   }
 
   async close(): Promise<void> {
@@ -168,6 +166,26 @@ export class HttpWorkers implements HttpWorkerPool {
     );
   }
 
+  /** The indexes of the workers that take connections. */
+  #openWorkers(): number[] {
+    if (this.#isClosing) return [];
+    return Array.from(this.#workers.keys()).filter((index) => this.#workers.get(index)!.isOpen);
+  }
+
+  /** Gives a connection to the least loaded of `threads`. Returns false if no worker has got it. */
+  #handOff(port: ClientPort, socket: Socket, threads: readonly number[]): boolean {
+    if (threads.length === 0) return false;
+    const index = this.#connections[port].leastLoaded(threads);
+    const worker = this.#workers.get(index)?.worker;
+    const descriptor = worker === undefined ? undefined : this.#copy(socket);
+    if (descriptor === undefined) return false;
+    this.#connections[port].increment(index);
+    const message: WorkerMessage = { kind: 'connection', port, descriptor };
+    worker!.postMessage(message);
+    socket.destroy(); // closes only this thread's descriptor; the duplicate keeps the connection open
+    return true;
+  }
+
   #broadcast(message: WorkerMessage): void {
     for (const { worker } of this.#workers.values()) worker.postMessage(message);
   }
@@ -175,7 +193,7 @@ export class HttpWorkers implements HttpWorkerPool {
   #start(index: number): void {
     const { config, httpThreads, pool, dnode } = this.#options;
     const share = pool.newThread();
-    const connections = this.#connections.cells;
+    const { rest, postgres } = this.#connections;
     const { singleDnodeFlag } = dnode.directEngineAccess;
     const pem = this.#options.certificates.tls?.pem;
     const workerData: HttpWorkerData = {
@@ -185,7 +203,7 @@ export class HttpWorkers implements HttpWorkerPool {
       pem,
       remotes: this.#options.remotes.config,
       pool: share,
-      connections,
+      connections: { rest: rest.cells, postgres: postgres.cells },
       singleDnodeFlag,
       featureLevel: dnode.features.shared,
       zone: dnode.settings.timeZone.buffer,
@@ -214,7 +232,8 @@ export class HttpWorkers implements HttpWorkerPool {
     worker.on('error', (error) => (cause = error));
     worker.on('exit', () => {
       this.#workers.delete(index);
-      this.#connections.reset(index);
+      rest.reset(index);
+      postgres.reset(index);
       pool.releaseThread(share);
       stopServing();
       disconnectEngines();
@@ -241,7 +260,7 @@ export class HttpWorkers implements HttpWorkerPool {
     }, RESTART_MS).unref();
   }
 
-  /** Serves a worker's calls. The returned function stops forwarding mnode changes to it. */
+  /** Serves a worker's calls. The returned function is for when it has exited. */
   #serve(index: number, handle: WorkerHandle, channel: ThreadCalls): () => void {
     const { dnode, monitor, work, use, setVariable, isReady, metrics, follow } = this.#options;
     serveVnodes(channel, dnode.vnodes);
@@ -265,12 +284,18 @@ export class HttpWorkers implements HttpWorkerPool {
         this.#options.logins.check(login, { address, isGone: () => signal.aborted }),
       follow: ({ user }) => linesOf((signal) => follow(user, signal)),
     });
-    return serveMnode(channel, {
+    const { postgres } = this.#options;
+    const forgetSessions = postgres && serveSessionTable(channel, postgres.table);
+    const stopChanges = serveMnode(channel, {
       current: () => dnode.mnode,
       onChange: (listener) => dnode.mnode.onChange(listener),
       grantLease: () => dnode.mnode.grantLease(dnode.dnodeId),
       push: (news) => dnode.mnode.trackDelivery(applied(handle, handle.calls.news(news))),
     });
+    return () => {
+      stopChanges();
+      forgetSessions?.();
+    };
   }
 
   #count(counts: ProtocolCounts & { readonly refusedLogins: number }): void {

@@ -1,6 +1,6 @@
 /**
- * Entry point of an HTTP worker: a REST server without a listener of its own, and a coordinator
- * that reaches the mnode and the vnodes through the main thread.
+ * Entry point of an HTTP worker: a REST server and PostgreSQL's sessions, without listeners of
+ * their own, and a coordinator that reaches the mnode and the vnodes through the main thread.
  */
 import { Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -32,6 +32,7 @@ import {
   clientRoutes,
   consoleRoutes,
   capsOf,
+  postgresSettings,
   spillFolderOf,
   coordinatorSettings,
   restSettings,
@@ -43,7 +44,8 @@ import { webSocketRoutes } from '@tdnode/websocket';
 import { watchThreads } from '../watchdog/thread-stalls.ts';
 import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
-import type { HttpWorkerData, WorkerMessage } from './http-workers.ts';
+import type { ClientPort, HttpWorkerData, WorkerMessage } from './http-workers.ts';
+import { workerSessions } from './postgres-sessions.ts';
 import { workerVnodes } from './worker-vnodes.ts';
 
 /** Interval between reports of counters to the main thread. */
@@ -150,23 +152,30 @@ const rest = new RestServer({
   sockets: webSocketRoutes(sql, clock),
 });
 
+const postgres = workerSessions(channel, () => ({
+  ...postgresSettings(config, tls),
+  threads: httpThreads - 1,
+  service: sql,
+  work,
+  logger,
+}));
+
 function receive(message: WorkerMessage): void {
   if (message.kind === 'parcels') channel.receive(message.parcels);
-  else if (message.kind === 'connection') serveConnection(message.descriptor);
+  else if (message.kind === 'connection') serveConnection(message.port, message.descriptor);
   else if (message.kind === 'certificate') tls?.replace(message.pem);
   else if (message.kind === 'remotes') remotes.replace(message.remotes);
   else engines.connect(message.engine, message.engines, toEnginePort(message.port));
 }
 
-const connections = new ConnectionCounts(httpThreads, cells);
-
 /** Serves a connection that the main thread has already accepted and counted. */
-function serveConnection(descriptor: number): void {
-  const options = { fd: descriptor, readable: true, writable: true, allowHalfOpen: true };
-  const socket = new Socket(options);
+function serveConnection(clientPort: ClientPort, fd: number): void {
+  const isRest = clientPort === 'rest';
+  const socket = new Socket({ fd, readable: true, writable: true, allowHalfOpen: isRest });
+  const connections = new ConnectionCounts(httpThreads, cells[clientPort]);
   socket.once('close', () => connections.decrement(index));
   socket.setNoDelay(true);
-  rest.adopt(socket);
+  (isRest ? rest : postgres).adopt(socket);
 }
 
 const countsNow = () => ({ ...protocols.counts, refusedLogins: audit.refusedLogins });
@@ -199,7 +208,7 @@ serve(channel, workerCalls, {
   reportNow: reportCounts,
   open: () => rest.open(),
   close: async () => {
-    await rest.close();
+    await Promise.all([rest.close(), postgres.close()]);
     await protocols.close();
     merges.close();
     reportCounts();
