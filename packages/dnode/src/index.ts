@@ -11,3 +11,5 @@ export { mnodeConfig } from './state/mnode-config.ts';
 export { TRANSPORT_OFFSET } from './network/replication-network.ts';
 export { SQL_CALLS, type SqlBackend } from './serve/serve-sql.ts';
 export { mountPointOf } from './startup/last-cluster.ts';
+export type { DnodeMessage } from './workers/protocol.ts';
+export { WorkerDnode } from './workers/worker-dnode.ts';

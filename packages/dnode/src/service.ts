@@ -19,6 +19,7 @@ import {
   imageCalls,
   operationCalls,
   ping,
+  remoteVnodes,
   versionWithLevel,
   type CallTable,
   type DnodeCommands,
@@ -54,7 +55,6 @@ import { Absences } from './routing/absences.ts';
 import { ClusterMap } from './state/cluster-map.ts';
 import { ClusterRpc } from './network/cluster-rpc.ts';
 import { ClusterSettings } from './state/cluster-settings.ts';
-import { DirectEngineAccess } from './vnodes/direct-engine-access.ts';
 import type { DnodeHealth } from './health/dnode-health.ts';
 import { FeatureLevel } from './state/feature-level.ts';
 import { ForeignContacts } from './membership/foreign-contacts.ts';
@@ -76,6 +76,8 @@ import { planStart } from './startup/plan-start.ts';
 import type { StartContext, StartPlan } from './startup/start-context.ts';
 import { VnodeExecutor, type VnodeState } from './vnodes/vnode-executor.ts';
 import { VnodeRouter } from './routing/vnode-router.ts';
+import type { ClusterView } from './workers/protocol.ts';
+import { WorkerAccess } from './workers/worker-access.ts';
 
 const MIB = 1024 ** 2;
 const GIB = 1024 ** 3;
@@ -245,7 +247,7 @@ export class Dnode {
   }
 
   private constructor(options: DnodeOptions, parts: OpenedParts) {
-    const { config, clock, logger } = options;
+    const { clock } = options;
     const { files, identity, map, engines } = parts;
     this.#options = options;
     this.#plan = parts.plan;
@@ -261,10 +263,11 @@ export class Dnode {
     this.#clusterState = parts.clusterState;
     this.#engines = engines;
     this.#map = map;
-    this.#executor = new VnodeExecutor(engines, options);
+    this.#executor = new VnodeExecutor(engines, {
+      ...options,
+      onChange: () => this.workers.publish(),
+    });
     this.#rpc = this.#newRpc(identity !== undefined);
-    this.directEngineAccess = new DirectEngineAccess(engines, map);
-    const { client } = this.#rpc;
     this.#mnodes = new MnodeRouter({
       remote: this.#remoteMnode(),
       featureLevel: this.features.current,
@@ -272,29 +275,20 @@ export class Dnode {
       claim: () => this.#foreign.claim,
       areWritesInOrder: () => this.#vnodes.areWritesInOrder,
     });
-    this.#vnodes = this.#newVnodeRouter();
+    const absences = this.#newAbsences();
+    this.#vnodes = this.#newVnodeRouter(absences);
+    this.workers = new WorkerAccess({
+      engines,
+      router: this.#vnodes,
+      absences,
+      view: () => this.#view(),
+    });
     this.#membership = this.#newMembership(files, identity);
     engines.onRole(() => this.#membership.announce());
     this.#host = this.#newHost(parts.early);
-    this.#replication = new ReplicationNetwork({
-      config,
-      arbitrator: () => this.settings.config.arbitrator,
-      engines,
-      mnode: this.#host,
-      map,
-      rpc: this.#rpc,
-      route: options.route,
-      files,
-      clock,
-      logger,
-      onDnodeLost: (dnodeId) => {
-        this.#saveLostAt(files, dnodeId);
-        this.#host.mnode?.dnodeLost(dnodeId);
-        const lost = map.dnodes.find((one) => one.dnodeId === dnodeId);
-        if (lost !== undefined) client.drop(lost.endPoint); // pending calls fail now
-      },
-      identity: () => this.#membership,
-    });
+    this.#replication = this.#newReplication(files);
+    map.onChange(() => this.workers.publish());
+    this.settings.follow(() => this.workers.publish());
   }
 
   readonly settings: ClusterSettings;
@@ -302,8 +296,8 @@ export class Dnode {
   /** The cluster's feature level. */
   readonly features: FeatureLevel;
 
-  /** Direct access to the engines for the HTTP workers. */
-  readonly directEngineAccess: DirectEngineAccess;
+  /** How the HTTP workers reach the vnodes. */
+  readonly workers: WorkerAccess;
 
   /** Every vnode of the cluster. */
   get vnodes(): VnodeService {
@@ -477,6 +471,19 @@ export class Dnode {
     throw new RedirectError(others, `${own} has no mnode`);
   }
 
+  #view(): ClusterView {
+    const { dnodeId } = this;
+    const { dnodes } = this.#map;
+    const peers = dnodes.map((dnode) => dnode.dnodeId).filter((id) => id !== dnodeId);
+    return {
+      dnodeId,
+      dnodes,
+      unreachable: peers.filter((id) => !this.#replication.mayBeReachable(id)),
+      hasArbitrator: this.settings.config.arbitrator !== '',
+      vgIds: this.#executor.vgIds,
+    };
+  }
+
   #fitness(): FitnessReport {
     const lost = this.health().peers.filter(({ isReachable }) => !isReachable);
     return { unreachable: lost.map(({ dnodeId }) => dnodeId), stalledShare: this.#stalls.read() };
@@ -575,6 +582,7 @@ export class Dnode {
         onJoined: (joined) => {
           this.#options.onJoined(joined);
           this.#engines.identify(joined.dnodeId);
+          this.workers.publish();
         },
         onOnlineChange: (isOnline) =>
           void Atomics.store(this.#clusterState, ClusterStateCell.isOnline, isOnline ? 1 : 0),
@@ -598,7 +606,42 @@ export class Dnode {
     return this.#host.mnode === undefined ? others : [endPointOf(this.#options.config), ...others];
   }
 
-  #newVnodeRouter(): VnodeRouter {
+  #newReplication(files: IdentityFiles): ReplicationNetwork {
+    const { config, clock, logger, route } = this.#options;
+    return new ReplicationNetwork({
+      config,
+      arbitrator: () => this.settings.config.arbitrator,
+      engines: this.#engines,
+      mnode: this.#host,
+      map: this.#map,
+      rpc: this.#rpc,
+      route,
+      files,
+      clock,
+      logger,
+      onDnodeLost: (dnodeId) => {
+        this.#saveLostAt(files, dnodeId);
+        this.#host.mnode?.dnodeLost(dnodeId);
+        const lost = this.#map.dnodes.find((one) => one.dnodeId === dnodeId);
+        if (lost !== undefined) this.#rpc.client.drop(lost.endPoint); // pending calls fail now
+      },
+      onReachability: () => this.workers.publish(),
+      identity: () => this.#membership,
+    });
+  }
+
+  #newAbsences(): Absences {
+    const { config, clock } = this.#options;
+    return new Absences({
+      silentMs: (dnodeId) => this.#replication.silentMs(dnodeId),
+      ping: async (dnodeId) =>
+        this.#rpc.client.call(this.#map.endPointOf(dnodeId), ping, undefined),
+      clock,
+      electionTimeoutMs: config.electionTimeout,
+    });
+  }
+
+  #newVnodeRouter(absences: Absences): VnodeRouter {
     const { config, clock } = this.#options;
     const map = this.#map;
     return new VnodeRouter({
@@ -607,16 +650,11 @@ export class Dnode {
       hasLocal: (vgId) => this.#executor.has(vgId),
       placements: this.#mnodes,
       mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),
-      absences: new Absences({
-        silentMs: (dnodeId) => this.#replication.silentMs(dnodeId),
-        ping: async (dnodeId) => this.#rpc.client.call(map.endPointOf(dnodeId), ping, undefined),
-        clock,
-        electionTimeoutMs: config.electionTimeout,
-      }),
+      absences,
       hasArbitrator: () => this.settings.config.arbitrator !== '',
       connectionTo: (dnodeId) => this.#replication.connectionTo(dnodeId),
       map,
-      client: this.#rpc.calls,
+      remote: (dnodeId) => remoteVnodes(this.#rpc.calls, () => map.endPointOf(dnodeId)),
       clock,
       electionTimeoutMs: config.electionTimeout,
       featureLevel: this.features.current,

@@ -70,6 +70,8 @@ export interface ReplicationNetworkOptions {
   readonly logger: Logger;
   /** Called when a connected dnode has become unreachable. */
   readonly onDnodeLost: (dnodeId: number) => void;
+  /** Called when `mayBeReachable` may have changed for any dnode. */
+  readonly onReachability: () => void;
   /** This dnode's identity; the id is 0 before it has joined. */
   readonly identity: () => { readonly dnodeId: number; readonly clusterId: string };
 }
@@ -223,6 +225,7 @@ export class ReplicationNetwork {
       logger.info('SYN', `replication server listening on port ${port}`);
       this.#offerTimer = clock.every(OFFER_SECRET_MS, () => void this.#offerSecret(transport));
       this.updatePeers();
+      this.#options.onReachability();
     } catch (error) {
       const isTaken = (error as { readonly code?: unknown }).code === 'EADDRINUSE';
       const what = isTaken ? 'is in use by another program' : `cannot be opened: ${String(error)}`;
@@ -279,6 +282,7 @@ export class ReplicationNetwork {
     transport.onPeer((event) => {
       const { kind, dnodeId } = event;
       if (kind === 'up' && dnodeId === ARBITRATOR_ID) this.#arbitratorSince = clock.now();
+      if (kind !== 'room') this.#options.onReachability();
       if (kind !== 'down') return;
       const wasSilent = isSilence(event.reason);
       this.#heardAt.set(dnodeId, clock.monotonic() - (wasSilent ? timing.silenceMs : 0));

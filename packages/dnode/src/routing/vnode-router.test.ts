@@ -12,7 +12,6 @@ import {
   type ResponseStream,
   type VnodeService,
 } from '@tdnode/contracts';
-import type { RpcClient } from '@tdnode/rpc';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { ClusterMap } from '../state/cluster-map.ts';
@@ -67,7 +66,8 @@ function routerOf(
     hasArbitrator: () => false,
     absences: { isDown: async (id) => down.includes(id) },
     map,
-    client: { call: (at: string) => answer(map.idOf(at)!) } as unknown as RpcClient,
+    remote: (id) =>
+      ({ write: () => answer(id), stats: () => answer(id) }) as unknown as VnodeService,
     clock,
     featureLevel: () => level,
     slaveQuery: false,
@@ -268,10 +268,11 @@ function readers(slaveQuery: boolean) {
     hasArbitrator: () => false,
     absences: { isDown: async () => false },
     map,
-    client: {
-      call: (at: string) => stats(map.idOf(at)!),
-      stream: (at: string, _call: unknown, request: object) => stream(map.idOf(at)!, request),
-    } as unknown as RpcClient,
+    remote: (id) =>
+      ({
+        stats: () => stats(id),
+        query: (request: object) => stream(id, request),
+      }) as unknown as VnodeService,
     clock: { ...systemClock, now: () => state.nowMs, monotonic: () => state.nowMs },
     featureLevel: () => BUILD_LEVEL,
     slaveQuery,

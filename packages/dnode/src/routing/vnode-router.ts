@@ -15,10 +15,8 @@ import {
   NetworkError,
   RedirectError,
   isStream,
-  remoteVnodes,
   routed,
   vnodeCalls,
-  type CallClient,
   type QueryRequest,
   type ResponseStream,
   type VnodeService,
@@ -63,13 +61,14 @@ export interface VnodeRouterOptions {
   readonly mayBeReachable: (dnodeId: number) => boolean;
   readonly absences: Pick<Absences, 'isDown'>;
   readonly hasArbitrator: () => boolean;
+  /** Creates a client of another dnode's vnodes. */
+  readonly remote: (dnodeId: number) => VnodeService;
   /**
-   * Returns the calls that use the replication connection to that dnode; undefined if all must
-   * use RPC.
+   * Returns the calls that use a standing connection to that dnode; undefined if all must use
+   * `remote`.
    */
   readonly connectionTo?: (dnodeId: number) => Pick<VnodeService, 'write' | 'query'> | undefined;
   readonly map: ClusterMap;
-  readonly client: CallClient;
   readonly clock: Clock;
   readonly featureLevel: () => number;
   /** Whether followers take a share of long queries. */
@@ -122,7 +121,7 @@ interface Search {
 export class VnodeRouter {
   readonly vnodes: VnodeService = {
     ...routed(vnodeCalls, (invoke, request, call) => {
-      if ('dnodeId' in request) return invoke(this.#service(request.dnodeId));
+      if ('dnodeId' in request) return invoke(this.vnodesOn(request.dnodeId));
       assert(!isStream(call), 'streaming calls without a dnodeId use #stream');
       return this.#call(request.vgId, call.isIdempotent, async (service) => invoke(service));
     }),
@@ -202,7 +201,7 @@ export class VnodeRouter {
         openedAt = clock.monotonic();
         search.dnodeId = reader?.dnodeId ?? this.#choose(search);
         const sent = reader === undefined ? request : { ...request, atLeast: reader.atLeast };
-        return open(this.#service(search.dnodeId), sent);
+        return open(this.vnodesOn(search.dnodeId), sent);
       },
       watch: async (response) => {
         const value = await this.#silence.watch(vgId, search.dnodeId, response, request.waitMs);
@@ -233,7 +232,7 @@ export class VnodeRouter {
     const replicas = this.#options.placements.replicasOf(vgId) ?? [];
     const survey = await surveyReplicas(
       replicas.length > 1 ? replicas.filter((dnodeId) => this.#mayBeReachable(dnodeId)) : [],
-      async (dnodeId) => (await this.#service(dnodeId).stats({ vgId })).replication,
+      async (dnodeId) => (await this.vnodesOn(dnodeId).stats({ vgId })).replication,
       waitMs,
     );
     if (survey.leader !== undefined) this.#leaders.set(vgId, survey.leader);
@@ -461,19 +460,20 @@ export class VnodeRouter {
         const dnodeId = this.#choose(search);
         if (search.round === 1 && !this.#mayBeReachable(dnodeId)) await this.#checkOutage(search);
         if (search.outage !== undefined) throw search.outage;
-        return await this.#silence.watch(vgId, dnodeId, call(this.#service(dnodeId)));
+        return await this.#silence.watch(vgId, dnodeId, call(this.vnodesOn(dnodeId)));
       } catch (error) {
         await this.#prepareRetry(search, error);
       }
     }
   }
 
-  #service(dnodeId: number): VnodeService {
-    const { self, local, client, map, connectionTo } = this.#options;
+  /** The vnodes of one dnode, whose calls are neither redirected nor retried. */
+  vnodesOn(dnodeId: number): VnodeService {
+    const { self, local, connectionTo } = this.#options;
     if (dnodeId === self()) return local;
     let remote = this.#remotes.get(dnodeId);
     if (remote === undefined) {
-      const calls = remoteVnodes(client, () => map.endPointOf(dnodeId));
+      const calls = this.#options.remote(dnodeId);
       remote = {
         ...calls,
         write: (...write) => (connectionTo?.(dnodeId) ?? calls).write(...write),

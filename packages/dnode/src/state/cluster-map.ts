@@ -2,19 +2,29 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 import type { DnodeAddress } from '@tdnode/contracts';
 import type { IdentityFiles } from './identity.ts';
 
+type MapFiles = Pick<IdentityFiles, 'readDnodes' | 'readMnodes' | 'writeDnodes' | 'writeMnodes'>;
+
+/** The files of another thread's copy of the map, which starts empty and saves nothing. */
+export const UNSAVED: MapFiles = {
+  readDnodes: () => [],
+  readMnodes: () => [],
+  writeDnodes: () => {},
+  writeMnodes: () => {},
+};
+
 /**
  * The cluster's dnodes and mnodes, according to the last status response. Both lists are stored
  * (`dnodeEps.json`, `mnodeEpSet.json`), so that a restarted dnode finds the cluster without
  * firstEp.
  */
 export class ClusterMap {
-  readonly #files: IdentityFiles;
+  readonly #files: MapFiles;
   #dnodes: ReadonlyMap<number, string>;
   #mnodes: readonly DnodeAddress[];
   #idsByEndPoint = new Map<string, number>();
   readonly #listeners: (() => void)[] = [];
 
-  constructor(files: IdentityFiles) {
+  constructor(files: MapFiles) {
     this.#files = files;
     this.#dnodes = byId(files.readDnodes());
     this.#mnodes = files.readMnodes();

@@ -57,6 +57,8 @@ interface ExecutorOptions {
   readonly logger: Logger;
   readonly clock: Clock;
   readonly disks: readonly Pick<DiskHealth, 'isDown'>[];
+  /** Called when a vnode has been added or removed. */
+  readonly onChange?: () => void;
 }
 
 /**
@@ -123,6 +125,11 @@ export class VnodeExecutor {
     return [...new Set([...this.#vnodes.values()].flatMap(({ db }) => db ?? []))];
   }
 
+  /** The vgroups that have a vnode here. */
+  get vgIds(): readonly number[] {
+    return [...this.#vnodes.keys()];
+  }
+
   /** Whether this dnode has the vnode. */
   has(vgId: number): boolean {
     return this.#vnodes.has(vgId);
@@ -137,6 +144,7 @@ export class VnodeExecutor {
       }
       await this.#engines.create(config, incarnation);
       this.#vnodes.set(vgId, summaryOf(config));
+      this.#options.onChange?.();
       const origin = incarnation > 0 ? ', to be synchronized from the other replicas' : '';
       this.#logger.info('VND', `vgId:${vgId} is created here${origin}`);
     });
@@ -176,12 +184,14 @@ export class VnodeExecutor {
   async #remove(vgId: VgId): Promise<void> {
     await this.#engines.drop(vgId);
     this.#vnodes.delete(vgId);
+    this.#options.onChange?.();
     this.#readerOf(vgId).forget(vgId);
   }
 
   #registerOpened(config: VnodeConfig, origin: string): void {
     if (this.#vnodes.has(config.vgId)) return;
     this.#vnodes.set(config.vgId, summaryOf(config));
+    this.#options.onChange?.();
     this.#logger.info('VND', `vgId:${config.vgId} is created here from ${origin}`);
   }
 

@@ -92,6 +92,16 @@ test('an error arrives unchanged, and an unknown call fails', async () => {
   await expect(caller.call('', double, 1)).rejects.toThrow(TaosError);
 });
 
+test.each([true, false])('a NetworkError keeps wasSent %s', async (wasSent) => {
+  const { caller, callee } = pair();
+  callee.handle(fail, async (why) => {
+    throw new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, wasSent, why);
+  });
+  const response = caller.call('', fail, 'broke');
+  await expect(response).rejects.toThrow(NetworkError);
+  await expect(response).rejects.toMatchObject({ wasSent, detail: 'broke' });
+});
+
 test('a stream runs ahead of its reader by a bounded number of items', async () => {
   const { caller, callee } = pair();
   const taken: number[] = [];

@@ -30,12 +30,16 @@ export type ThreadMessage =
   | { readonly kind: 'cancel'; readonly id: number }
   /** The reader of a stream has consumed `count` items. */
   | { readonly kind: 'taken'; readonly id: number; readonly count: number }
-  /** `bytes` is empty for `end`, and an encoded failure for `failure`. */
-  | {
-      readonly kind: 'answer' | 'failure' | 'item' | 'end';
-      readonly id: number;
-      readonly bytes: Uint8Array;
-    };
+  | Response;
+
+/** `bytes` is empty for `end`, and an encoded failure for `failure`. */
+interface Response {
+  readonly kind: 'answer' | 'failure' | 'item' | 'end';
+  readonly id: number;
+  readonly bytes: Uint8Array;
+  /** Set if the failure is the NetworkError of a call that the handler has made. */
+  readonly wasSent?: boolean;
+}
 
 /** The channel to the other thread. */
 export interface ThreadPort {
@@ -232,14 +236,18 @@ export class ThreadCalls implements CallClient, CallServer {
         return;
       case 'answer':
       case 'failure':
-        this.#settle(id, message.kind, message.bytes);
+        this.#settle(message);
     }
   }
 
-  #settle(id: number, kind: 'answer' | 'failure', bytes: Uint8Array): void {
+  #settle({ id, kind, bytes, wasSent }: Response): void {
     const waiting = this.#waiting.take(id);
     if (kind === 'failure') {
-      const error = errorOf(decode(failureShape, bytes));
+      const failure = decode(failureShape, bytes);
+      const error =
+        wasSent === undefined
+          ? errorOf(failure)
+          : new NetworkError(failure.code, wasSent, failure.detail ?? failure.text);
       if (waiting === undefined) this.#closeStream(id, error);
       else waiting.reject(error);
     } else {
@@ -261,7 +269,7 @@ export class ThreadCalls implements CallClient, CallServer {
       const value = await run(decode(call.request, bytes, BUILD_LEVEL), incoming);
       this.#enqueue({ kind: 'answer', id, bytes: encode(call.response, value, BUILD_LEVEL) });
     } catch (error) {
-      this.#enqueue({ kind: 'failure', id, bytes: encode(failureShape, failureOf(error)) });
+      this.#enqueue(failureMessage(id, error));
     } finally {
       this.#incoming.take(id);
     }
@@ -277,7 +285,7 @@ export class ThreadCalls implements CallClient, CallServer {
       await sendItems(items, incoming, (item) => this.#enqueue({ kind: 'item', id, bytes: item }));
       this.#enqueue({ kind: 'end', id, bytes: NOTHING });
     } catch (error) {
-      this.#enqueue({ kind: 'failure', id, bytes: encode(failureShape, failureOf(error)) });
+      this.#enqueue(failureMessage(id, error));
     } finally {
       this.#incoming.take(id);
     }
@@ -302,6 +310,13 @@ export class ThreadCalls implements CallClient, CallServer {
     }
     this.#port.post(messages, [...transfer]);
   }
+}
+
+/** Keeps `wasSent`, without which the caller could repeat a write that has been applied. */
+function failureMessage(id: number, error: unknown): Response {
+  const bytes = encode(failureShape, failureOf(error));
+  const message: Response = { kind: 'failure', id, bytes };
+  return error instanceof NetworkError ? { ...message, wasSent: error.wasSent } : message;
 }
 
 function unknownCall(name: string): TaosError {

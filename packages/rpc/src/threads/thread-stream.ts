@@ -57,7 +57,7 @@ export class ThreadStream implements ResponseStream {
       while (!this.#isCancelled) {
         const item = this.#items.shift();
         if (item !== undefined) {
-          this.#events.taken(creditOf(item));
+          if (!this.#isOver) this.#events.taken(creditOf(item));
           yield item;
         } else if (this.#isOver) {
           if (this.#error !== undefined) throw this.#error;

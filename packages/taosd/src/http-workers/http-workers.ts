@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { Worker, type MessagePort } from 'node:worker_threads';
+import { Worker } from 'node:worker_threads';
 import {
   errorMessageOf,
   relayLogEntry,
@@ -12,11 +12,10 @@ import {
   clientOf,
   operationCalls,
   serve,
-  serveVnodes,
   type ResponseStream,
   type Service,
 } from '@tdnode/contracts';
-import { serveMnode } from '@tdnode/dnode';
+import { serveMnode, type DnodeMessage } from '@tdnode/dnode';
 import type { ProtocolCounts } from '@tdnode/protocols';
 import { ThreadCalls, type ThreadMessage, type TlsPem } from '@tdnode/rpc';
 import type { DatabaseChoice } from '@tdnode/coordinator';
@@ -42,8 +41,6 @@ export interface HttpWorkerData {
   readonly pool: PoolHandle;
   /** The cells of the `ConnectionCounts` of each port. */
   readonly connections: Readonly<Record<ClientPort, SharedArrayBuffer>>;
-  /** One byte, which is 1 while this dnode is the only one in its cluster. */
-  readonly singleDnodeFlag: SharedArrayBuffer;
   /** The feature level, read through `sharedLevel`. */
   readonly featureLevel: SharedArrayBuffer;
   /** The buffer of the cluster's `SharedTimeZone`. */
@@ -57,13 +54,7 @@ export type WorkerMessage =
   | { readonly kind: 'remotes'; readonly remotes: RemoteConfig }
   /** Transfers ownership of a connection's descriptor to the worker. */
   | { readonly kind: 'connection'; readonly port: ClientPort; readonly descriptor: number }
-  /** A direct channel to engine thread `engine` of `engines`. */
-  | {
-      readonly kind: 'engine';
-      readonly engine: number;
-      readonly engines: number;
-      readonly port: MessagePort;
-    };
+  | DnodeMessage;
 
 interface WorkerHandle {
   readonly worker: Worker;
@@ -101,7 +92,7 @@ export async function startHttpWorkers(
  * requests, parses them, merges results and writes responses in its own thread.
  *
  * The main thread accepts connections and assigns each to the thread that has the fewest; those of
- * PostgreSQL only to workers. It also owns the dnode-wide state and forwards the workers' mnode and vnode calls as bytes. A worker that
+ * PostgreSQL only to workers. It also owns the dnode-wide state and forwards the workers' mnode calls as bytes. A worker that
  * exits loses its connections and is replaced.
  */
 export class HttpWorkers implements HttpWorkerPool {
@@ -194,7 +185,6 @@ export class HttpWorkers implements HttpWorkerPool {
     const { config, httpThreads, pool, dnode } = this.#options;
     const share = pool.newThread();
     const { rest, postgres } = this.#connections;
-    const { singleDnodeFlag } = dnode.directEngineAccess;
     const pem = this.#options.certificates.tls?.pem;
     const workerData: HttpWorkerData = {
       config,
@@ -204,7 +194,6 @@ export class HttpWorkers implements HttpWorkerPool {
       remotes: this.#options.remotes.config,
       pool: share,
       connections: { rest: rest.cells, postgres: postgres.cells },
-      singleDnodeFlag,
       featureLevel: dnode.features.shared,
       zone: dnode.settings.timeZone.buffer,
     };
@@ -223,10 +212,9 @@ export class HttpWorkers implements HttpWorkerPool {
     this.#workers.set(index, handle);
     worker.on('message', (parcels: readonly ThreadMessage[]) => channel.receive(parcels));
     const stopServing = this.#serve(index, handle, channel);
-    const disconnectEngines = dnode.directEngineAccess.connect(index, (engine, engines, port) => {
-      const message: WorkerMessage = { kind: 'engine', engine, engines, port };
-      worker.postMessage(message, [port]);
-    });
+    const disconnect = dnode.workers.connect(index, channel, (message, transfer) =>
+      worker.postMessage(message, transfer),
+    );
     const unregister = this.#options.work.add(clientOf(operationCalls, channel));
     let cause: unknown;
     worker.on('error', (error) => (cause = error));
@@ -236,7 +224,7 @@ export class HttpWorkers implements HttpWorkerPool {
       postgres.reset(index);
       pool.releaseThread(share);
       stopServing();
-      disconnectEngines();
+      disconnect();
       unregister();
       channel.end('the HTTP worker has exited');
       if (!this.#isClosing) this.#restart(index, cause);
@@ -263,7 +251,6 @@ export class HttpWorkers implements HttpWorkerPool {
   /** Serves a worker's calls. The returned function is for when it has exited. */
   #serve(index: number, handle: WorkerHandle, channel: ThreadCalls): () => void {
     const { dnode, monitor, work, use, setVariable, isReady, metrics, follow } = this.#options;
-    serveVnodes(channel, dnode.vnodes);
     serve(channel, operationCalls, work.operations(setVariable));
     serve(channel, mainCalls, {
       report: ({ statements, ...counts }) => {

@@ -1,10 +1,9 @@
 /**
  * Entry point of an HTTP worker: a REST server and PostgreSQL's sessions, without listeners of
- * their own, and a coordinator that reaches the mnode and the vnodes through the main thread.
+ * their own, and a coordinator.
  */
 import { Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
-import { MnodeClient } from '@tdnode/client';
 import {
   ReloadableRemotes,
   ResourcePool,
@@ -13,10 +12,10 @@ import {
   collectWhenIdle,
   collectWhenTight,
   systemClock,
-  systemRandom,
   threadLogger,
 } from '@tdnode/common';
 import { clientOf, operationCalls, serve, sharedLevel } from '@tdnode/contracts';
+import { WorkerDnode } from '@tdnode/dnode';
 import { RestServer } from '@tdnode/http';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
 import { Protocols } from '@tdnode/protocols';
@@ -39,14 +38,13 @@ import {
   subscribeSettings,
   transferRoutes,
 } from '@tdnode/server';
-import { DirectEngineClient, toEnginePort, nodeScheduler } from '@tdnode/vnode';
+import { DirectEngineClient, nodeScheduler } from '@tdnode/vnode';
 import { webSocketRoutes } from '@tdnode/websocket';
 import { watchThreads } from '../watchdog/thread-stalls.ts';
 import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
 import type { ClientPort, HttpWorkerData, WorkerMessage } from './http-workers.ts';
 import { workerSessions } from './postgres-sessions.ts';
-import { workerVnodes } from './worker-vnodes.ts';
 
 /** Interval between reports of counters to the main thread. */
 const REPORT_MS = 250;
@@ -61,9 +59,8 @@ const {
   httpThreads,
   pool: poolHandle,
   connections: cells,
-  singleDnodeFlag,
 } = workerData as HttpWorkerData;
-const { featureLevel } = workerData as HttpWorkerData;
+const featureLevel = sharedLevel((workerData as HttpWorkerData).featureLevel);
 const zone = new SharedTimeZone((workerData as HttpWorkerData).zone).current;
 
 const channel = new ThreadCalls({
@@ -84,15 +81,9 @@ function truncateSql<T extends string | Uint8Array>(sql: T): T {
 watchThreads(({ ms, by }) => void main.heldThread({ thread: 'http', ms, by: truncateSql(by) }));
 
 const clock = systemClock;
-const mnode = new MnodeClient({
-  client: channel,
-  mnodes: () => [''],
-  clock,
-  random: systemRandom,
-  searchMs: 0, // the main thread locates the leader
-});
 const engines = new DirectEngineClient(index, nodeScheduler, capsOf(config).writes);
-const vnodes = workerVnodes(channel, engines, singleDnodeFlag);
+const dnode = new WorkerDnode({ config, main: channel, engines, clock, featureLevel });
+const { mnode, vnodes } = dnode;
 const operations = clientOf(operationCalls, channel);
 const pool = new ResourcePool(poolHandle);
 const work = new RunningWork(clock, { first: index + 1, step: httpThreads }, pool);
@@ -108,7 +99,7 @@ const sql = new Coordinator({
   mnode,
   vnodes,
   zone,
-  featureLevel: sharedLevel(featureLevel),
+  featureLevel,
   pool,
   merges,
   work,
@@ -165,7 +156,7 @@ function receive(message: WorkerMessage): void {
   else if (message.kind === 'connection') serveConnection(message.port, message.descriptor);
   else if (message.kind === 'certificate') tls?.replace(message.pem);
   else if (message.kind === 'remotes') remotes.replace(message.remotes);
-  else engines.connect(message.engine, message.engines, toEnginePort(message.port));
+  else dnode.receive(message);
 }
 
 /** Serves a connection that the main thread has already accepted and counted. */
@@ -204,7 +195,7 @@ serve(channel, operationCalls, {
 });
 serve(channel, workerCalls, {
   use: (choice) => use.learn(choice),
-  news: (news) => mnode.applyChanges(news),
+  news: (news) => dnode.applyChanges(news),
   reportNow: reportCounts,
   open: () => rest.open(),
   close: async () => {

@@ -34,7 +34,7 @@ function connect(): {
 test('batch ids carry the number of the writing thread', async () => {
   const { engines, sent, emit } = connect();
   expect([engines.reaches(vgId), engines.reaches(2 as VgId)]).toEqual([true, false]);
-  const written = engines.submit(vgId, Uint8Array.of(1, 2, 3));
+  const written = engines.vnodes.write(vgId, 'submit', Uint8Array.of(1, 2, 3));
   const [work] = sent;
   if (work?.kind !== 'work') throw new Error('nothing was sent');
   expect(work.batchId % MAX_REQUESTERS).toBe(5);
@@ -45,7 +45,7 @@ test('batch ids carry the number of the writing thread', async () => {
 
 test("an engine's exit fails its pending requests and makes it unreachable", async () => {
   const { engines, end } = connect();
-  const written = engines.submit(vgId, Uint8Array.of(1));
+  const written = engines.vnodes.write(vgId, 'submit', Uint8Array.of(1));
   const tids = engines.vnodes.tids({ vgId, uids: Float64Array.of(1) });
   const rows = engines.vnodes.query({ vgId, fragment: {} })[Symbol.asyncIterator]().next();
   end(new Error('out of memory'));

@@ -1,5 +1,5 @@
 import { ErrorCode, type VgId } from '@tdnode/common';
-import { NetworkError, type WriteResult } from '@tdnode/contracts';
+import { NetworkError, type VnodeService } from '@tdnode/contracts';
 import { PendingRequests, engineExitError } from './pending-requests.ts';
 import { vnodeMethods, type EngineChannel } from './engine-calls.ts';
 import { Outbox } from './outbox.ts';
@@ -17,8 +17,16 @@ interface EngineConnection extends EngineChannel {
  * must go through the main thread.
  */
 export class DirectEngineClient {
-  /** The vnode calls other than `write`. Use them only for vnodes for which `reaches` is true. */
-  readonly vnodes = vnodeMethods((vgId) => this.#of(vgId));
+  /** Use them only for vnodes for which `reaches` is true. */
+  readonly vnodes: VnodeService = {
+    ...vnodeMethods((vgId) => this.#of(vgId)),
+    write: (vgId, kind, payload) => {
+      const { outbox } = this.#of(vgId);
+      const written = outbox.add(vgId, kind, payload);
+      outbox.sendSoon(this.#scheduler);
+      return written;
+    },
+  };
   readonly #requester: number;
   readonly #scheduler: Scheduler;
   readonly #engines: (EngineConnection | undefined)[] = [];
@@ -56,14 +64,6 @@ export class DirectEngineClient {
   /** Whether the vnode's engine is connected. */
   reaches(vgId: VgId): boolean {
     return this.#engines[vgId % this.#engines.length] !== undefined;
-  }
-
-  /** Writes rows, like `VnodeService.write`. */
-  submit(vgId: VgId, payload: Uint8Array): Promise<WriteResult> {
-    const { outbox } = this.#of(vgId);
-    const written = outbox.add(vgId, 'submit', payload);
-    outbox.sendSoon(this.#scheduler);
-    return written;
   }
 
   #of(vgId: VgId): EngineConnection {

@@ -1,0 +1,36 @@
+/** What a dnode and its HTTP workers exchange to reach vnodes. It stays within the process. */
+import type { MessagePort } from 'node:worker_threads';
+import { bool, count, f64, struct } from '@tdnode/codec';
+import { call, service, type DnodeAddress } from '@tdnode/contracts';
+
+/** What routing needs to know of the cluster, besides the metadata. The main thread owns it. */
+export interface ClusterView {
+  /** 0 before this dnode has joined a cluster. */
+  readonly dnodeId: number;
+  readonly dnodes: readonly DnodeAddress[];
+  /** The dnodes to which there is no replication connection. */
+  readonly unreachable: readonly number[];
+  readonly hasArbitrator: boolean;
+  /** The vgroups that have a vnode on this dnode. */
+  readonly vgIds: readonly number[];
+}
+
+/** A message from the dnode to a worker. */
+export type DnodeMessage =
+  | { readonly kind: 'view'; readonly view: ClusterView }
+  /** A direct channel to engine thread `engine` of `engines`. */
+  | {
+      readonly kind: 'engine';
+      readonly engine: number;
+      readonly engines: number;
+      readonly port: MessagePort;
+    };
+
+/** The calls of `Absences`. */
+export const absenceCalls = service('absences', {
+  isDown: call({
+    request: struct({ dnodeId: count, leastMs: f64 }),
+    response: bool,
+    isIdempotent: true,
+  }),
+});
