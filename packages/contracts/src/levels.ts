@@ -153,6 +153,8 @@ export const Level = {
   segmentTicks: 38,
   /** A scan for an asof or window join knows the times of the other side. */
   nearRows: 38,
+  /** Engines and HTTP workers have their own connections to those of other dnodes. */
+  threadLinks: 38,
 } as const;
 
 /** The highest level that this build supports. */

@@ -277,16 +277,17 @@ export class Dnode {
     });
     const absences = this.#newAbsences();
     this.#vnodes = this.#newVnodeRouter(absences);
-    this.workers = new WorkerAccess({
-      engines,
-      router: this.#vnodes,
-      absences,
-      view: () => this.#view(),
-    });
     this.#membership = this.#newMembership(files, identity);
     engines.onRole(() => this.#membership.announce());
     this.#host = this.#newHost(parts.early);
     this.#replication = this.#newReplication(files);
+    this.workers = new WorkerAccess({
+      engines,
+      network: this.#replication,
+      router: this.#vnodes,
+      absences,
+      view: () => this.#view(),
+    });
     map.onChange(() => this.workers.publish());
     this.settings.follow(() => this.workers.publish());
   }

@@ -1,4 +1,5 @@
 /** An HTTP worker's `WorkerDnode` and coordinator, on the test's thread. */
+import type { Socket } from 'node:net';
 import { Coordinator } from '@tdnode/coordinator';
 import { WorkerDnode, serveMnode } from '@tdnode/dnode';
 import { ThreadCalls, type ThreadMessage } from '@tdnode/rpc';
@@ -8,11 +9,12 @@ import { onTestFinished } from 'vitest';
 
 /** A worker of one dnode. */
 export interface LocalWorker {
-  readonly dnode: WorkerDnode;
   /** The names of its calls to the main thread. */
   readonly calls: string[];
   /** Runs a statement, and returns the number of rows that it has written or read. */
   run(text: string): Promise<number>;
+  /** Stops serving other dnodes, as at a shutdown. */
+  stop(): Promise<void>;
 }
 
 function channelPair(onCall: (name: string) => void): [main: ThreadCalls, worker: ThreadCalls] {
@@ -30,11 +32,16 @@ function channelPair(onCall: (name: string) => void): [main: ThreadCalls, worker
 }
 
 /** Engines in process have no ports, so this worker reaches them through the main thread. */
-export function startWorker({ core }: LocalDnode): LocalWorker {
+export function startWorker({ core, log }: LocalDnode): LocalWorker {
   const { dnode: host, config, clock } = core;
   const calls: string[] = [];
   const [main, channel] = channelPair((name) => calls.push(name));
+  const sockets: Socket[] = [];
+  const withdraw = host.workers.shareConnections(1, (socket) => sockets.push(socket) - 1);
   const dnode = new WorkerDnode({
+    requester: 1,
+    socketOf: (descriptor) => sockets[descriptor]!,
+    logger: log,
     config,
     main: channel,
     engines: new DirectEngineClient(1),
@@ -53,12 +60,18 @@ export function startWorker({ core }: LocalDnode): LocalWorker {
   });
   const { mnode, vnodes } = dnode;
   const coordinator = new Coordinator({ ...core.coordinatorOptions, mnode, vnodes });
-  onTestFinished(() => {
+  onTestFinished(async () => {
+    await dnode.close();
     channel.end('the test is over');
     stopChanges();
     disconnect();
   });
-  return { dnode, calls, run: (text) => rowCountOf(coordinator, text) };
+  const stop = async (): Promise<void> => {
+    withdraw();
+    await dnode.drain();
+    await dnode.close();
+  };
+  return { calls, stop, run: (text) => rowCountOf(coordinator, text) };
 }
 
 async function rowCountOf(coordinator: Coordinator, text: string): Promise<number> {

@@ -1,13 +1,14 @@
 /** An HTTP worker finds leaders and retries by itself, with the view that its dnode gives it. */
+import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { startCluster, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql, until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { startWorker } from './local-worker.ts';
+import { startWorker, type LocalWorker } from './local-worker.ts';
 
 const START_MS = 1_600_000_000_000;
 
-async function clusterWith(options: string): Promise<LocalCluster> {
-  const cluster = await startCluster({ dnodes: 3, settings: { numOfMnodes: 3 } });
+async function clusterWith(options: string, level = BUILD_LEVEL): Promise<LocalCluster> {
+  const cluster = await startCluster({ dnodes: 3, level, settings: { numOfMnodes: 3 } });
   await sql(cluster.first, `create database d keep 36500 ${options}`);
   await sql(cluster.first, 'create table d.t (ts timestamp, v int)');
   return cluster;
@@ -56,4 +57,48 @@ test('it names the remedy for a sole copy that is down, and finds it again', asy
   await expect(worker.run('select * from d.t')).rejects.toMatchObject(failure);
   await holder.start();
   await until(async () => expect(await worker.run('select * from d.t')).toBe(1));
+});
+
+/** Writes a new row and reads it. Returns whether either has passed through the main thread. */
+async function isRelayed(worker: LocalWorker, row: number): Promise<boolean> {
+  worker.calls.length = 0;
+  await worker.run(`insert into d.t values (${START_MS + row}, 0)`);
+  expect(await worker.run('select * from d.t')).toBe(row + 1);
+  return worker.calls.some((name) => name.startsWith('relay.'));
+}
+
+/** A worker that is connected to that of the vgroup's only dnode. */
+async function linkedWorkers() {
+  const cluster = await clusterWith('replica 1 update 1');
+  const [holder, other] = await byRole(cluster);
+  const [far, near] = [startWorker(holder), startWorker(other)];
+  let rows = 0;
+  const isNextRelayed = (): Promise<boolean> => isRelayed(near, rows++);
+  await until(async () => !(await isNextRelayed()));
+  return { cluster, holder, other, far, isNextRelayed };
+}
+
+test("it uses the main thread again when the other dnode's worker stops, and no write fails", async () => {
+  const { far, isNextRelayed } = await linkedWorkers();
+  const stopping = far.stop();
+  await until(isNextRelayed);
+  await stopping;
+  expect(await isNextRelayed()).toBe(true);
+});
+
+test('it connects again after a cut', async () => {
+  const { cluster, holder, other, isNextRelayed } = await linkedWorkers();
+  const isReachable = (): boolean =>
+    other.core.dnode.health().peers.every((one) => one.isReachable);
+  cluster.cut(holder, other);
+  await until(() => !isReachable());
+  cluster.heal(holder, other);
+  await until(isReachable);
+  await until(async () => !(await isNextRelayed()));
+});
+
+test('below the feature level, it dials no other worker', async () => {
+  const [holder, other] = await byRole(await clusterWith('replica 1', Level.threadLinks - 1));
+  const [, near] = [startWorker(holder), startWorker(other)];
+  for (let row = 0; row < 20; row++) expect(await isRelayed(near, row)).toBe(true);
 });

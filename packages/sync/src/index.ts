@@ -41,3 +41,12 @@ export type { SendLane } from './transport/send-queue.ts';
 export { transportTiming } from './transport/limits.ts';
 export type { IdleCore } from './core/idle.ts';
 export { isSilence } from './transport/liveness.ts';
+export { TICKET_BYTES, threadName, type LinkThread, type Preamble } from './transport/preamble.ts';
+export type { LinkCredentials } from './transport/thread-endpoint.ts';
+export { ThreadLinks } from './transport/thread-links.ts';
+export type {
+  LinkHandler,
+  LinkSettings,
+  ThreadLink,
+  ThreadOffer,
+} from './transport/thread-links.ts';

@@ -77,6 +77,11 @@ export class WriteForwarder {
     this.#deadlineMs = scaledTimeoutMs(DEADLINE_MS, options.electionTimeoutMs);
   }
 
+  /** Whether a forwarded write awaits its response. */
+  get isWaiting(): boolean {
+    return [...this.#inFlight.values()].some(({ size }) => size > 0);
+  }
+
   /** Like `VnodeService.write`, on the given dnode. The payload is copied before this returns. */
   write(dnodeId: number, vgId: VgId, type: WriteKind, payload: Uint8Array): Promise<WriteResult> {
     let inFlight = this.#inFlight.get(dnodeId);

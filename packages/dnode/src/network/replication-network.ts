@@ -18,6 +18,7 @@ import {
   Transport,
   isSilence,
   transportTiming,
+  type LinkCredentials,
   type PeerAddress,
   type SendLane,
 } from '@tdnode/sync';
@@ -36,6 +37,7 @@ import {
   type SendQueryFrame,
 } from '../forwarding/query-frames.ts';
 import { NO_VGROUP } from '../forwarding/write-frames.ts';
+import { ThreadOffers, type ThreadSharing } from './thread-offers.ts';
 import { WriteForwarder } from '../forwarding/write-forwarder.ts';
 
 /** The replication transport listens on serverPort plus this offset. */
@@ -48,7 +50,7 @@ const ARBITRATOR_PORT = 6042;
 const RETRY_MS = 5_000;
 /** Interval at which a disconnected arbitrator is asked whether it needs the secret. */
 const OFFER_SECRET_MS = 1_000;
-/** Interval between checks for overdue forwarded queries. */
+/** Interval between checks for overdue forwarded queries, and for news for the other threads. */
 const EXPIRY_CHECK_MS = 1_000;
 
 /** Dependencies of `ReplicationNetwork`. */
@@ -82,6 +84,8 @@ export interface ReplicationNetworkOptions {
  * and does not load the transport, unless there is an arbitrator.
  */
 export class ReplicationNetwork {
+  /** The connections that engines and HTTP workers have besides these. */
+  readonly offers: ThreadOffers;
   readonly #options: ReplicationNetworkOptions;
   readonly #writes: WriteForwarder;
   readonly #queries: QueryForwarder;
@@ -120,6 +124,15 @@ export class ReplicationNetwork {
       random: systemRandom,
     });
     this.#incomingQueries = new IncomingQueries({ vnodes: engines.vnodes, send, clock });
+    this.offers = new ThreadOffers({
+      featureLevel: rpc.featureLevel,
+      credentials: () => this.#credentials(),
+      connected: () =>
+        map.dnodes
+          .filter(({ dnodeId }) => this.#transport?.isUp(dnodeId) === true)
+          .map((dnode) => peerOf(dnode, options.route)),
+      send: (dnodeId, frame) => this.send(dnodeId, NO_VGROUP, [frame], 'live'),
+    });
     rpc.startedQueries = this.#incomingQueries;
     engines.onSend(({ vgId, peer, bytes, lane }) => this.send(peer, vgId, [bytes], lane));
     map.onChange(() => this.updatePeers());
@@ -143,6 +156,12 @@ export class ReplicationNetwork {
     } else if (!(map.isAlone && arbitrator === '') && !this.#isStarting) {
       void this.#start();
     }
+  }
+
+  /** Lets other threads have connections of their own, or changes how many do. */
+  share(sharing: ThreadSharing): void {
+    this.#shareListener();
+    this.offers.share(sharing);
   }
 
   /** Returns false only if the dnode is known to be unreachable at this moment. */
@@ -197,13 +216,31 @@ export class ReplicationNetwork {
     await this.#transport?.close();
   }
 
+  #shareListener(): void {
+    this.#transport?.shareListener((preamble, socket) => this.offers.handOff(preamble, socket));
+  }
+
+  #credentials(): LinkCredentials {
+    const { config, rpc, identity } = this.#options;
+    const { dnodeId, clusterId } = identity();
+    const { tls } = rpc;
+    return {
+      self: { dnodeId, endPoint: `${config.fqdn}:${config.serverPort}` },
+      clusterId,
+      keys: rpc.secret.replication(),
+      pem: tls && { cert: tls.cert, key: tls.key, ca: tls.ca },
+      timing: transportTiming(config.electionTimeout),
+    };
+  }
+
   #expireQueries(now: number): void {
     this.#queries.expire(now);
     this.#incomingQueries.expire(now);
   }
 
-  /** Handles a frame of a forwarded write or query. */
+  /** Handles an offer of threads, or a frame of a forwarded write or query. */
   #receiveForwarded(from: number, bytes: Uint8Array): void {
+    if (this.offers.receive(from, bytes)) return;
     const frame = readQueryFrame(bytes);
     if (frame === undefined) this.#writes.receive(from, bytes);
     else if (frame.kind === QueryFrameKind.result || frame.kind === QueryFrameKind.useRpc)
@@ -219,9 +256,11 @@ export class ReplicationNetwork {
       const transport = await this.#open(port);
       if (this.#isClosed) return await transport.close();
       this.#transport = transport;
-      this.#expiryTimer = clock.every(EXPIRY_CHECK_MS, () =>
-        this.#expireQueries(clock.monotonic()),
-      );
+      if (this.offers.isSharing) this.#shareListener();
+      this.#expiryTimer = clock.every(EXPIRY_CHECK_MS, () => {
+        this.#expireQueries(clock.monotonic());
+        this.offers.refresh();
+      });
       logger.info('SYN', `replication server listening on port ${port}`);
       this.#offerTimer = clock.every(OFFER_SECRET_MS, () => void this.#offerSecret(transport));
       this.updatePeers();
@@ -260,11 +299,10 @@ export class ReplicationNetwork {
   }
 
   async #open(port: number): Promise<Transport> {
-    const { config, rpc, engines, mnode, clock, logger, identity } = this.#options;
-    const { dnodeId, clusterId } = identity();
-    const timing = transportTiming(config.electionTimeout);
+    const { config, rpc, engines, mnode, clock, logger } = this.#options;
+    const { self, clusterId, timing } = this.#credentials();
     const transport = new Transport({
-      self: { dnodeId, endPoint: `${config.fqdn}:${config.serverPort}` },
+      self,
       listen: listenAddress(config.listenHost, port),
       keys: rpc.secret.replication,
       clusterId,
@@ -283,7 +321,9 @@ export class ReplicationNetwork {
       const { kind, dnodeId } = event;
       if (kind === 'up' && dnodeId === ARBITRATOR_ID) this.#arbitratorSince = clock.now();
       if (kind !== 'room') this.#options.onReachability();
+      if (kind === 'up') this.offers.refresh();
       if (kind !== 'down') return;
+      this.offers.peerLost(dnodeId);
       const wasSilent = isSilence(event.reason);
       this.#heardAt.set(dnodeId, clock.monotonic() - (wasSilent ? timing.silenceMs : 0));
       this.#writes.peerLost(dnodeId);

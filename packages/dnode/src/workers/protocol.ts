@@ -1,7 +1,8 @@
 /** What a dnode and its HTTP workers exchange to reach vnodes. It stays within the process. */
 import type { MessagePort } from 'node:worker_threads';
-import { bool, count, f64, struct } from '@tdnode/codec';
+import { bool, count, f64, nothing, struct } from '@tdnode/codec';
 import { call, service, type DnodeAddress } from '@tdnode/contracts';
+import type { LinkSettings } from '@tdnode/sync';
 
 /** What routing needs to know of the cluster, besides the metadata. The main thread owns it. */
 export interface ClusterView {
@@ -18,6 +19,7 @@ export interface ClusterView {
 /** A message from the dnode to a worker. */
 export type DnodeMessage =
   | { readonly kind: 'view'; readonly view: ClusterView }
+  | { readonly kind: 'links'; readonly settings: LinkSettings }
   /** A direct channel to engine thread `engine` of `engines`. */
   | {
       readonly kind: 'engine';
@@ -33,4 +35,12 @@ export const absenceCalls = service('absences', {
     response: bool,
     isIdempotent: true,
   }),
+});
+
+/** Transfers the descriptor of a connection from another dnode to the worker. */
+export const adoptLink = call({
+  name: 'links.adopt',
+  request: count,
+  response: nothing,
+  isIdempotent: false,
 });

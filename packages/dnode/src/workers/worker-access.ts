@@ -1,14 +1,20 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import { serve, vnodeWrite, type CallServer } from '@tdnode/contracts';
+import { serve, vnodeWrite, type CallClient, type CallServer } from '@tdnode/contracts';
 import type { EngineClient } from '@tdnode/vnode';
+import type { ReplicationNetwork } from '../network/replication-network.ts';
+import type { ThreadSharing } from '../network/thread-offers.ts';
 import type { Absences } from '../routing/absences.ts';
 import type { VnodeRouter } from '../routing/vnode-router.ts';
-import { absenceCalls, type ClusterView, type DnodeMessage } from './protocol.ts';
+import { absenceCalls, adoptLink, type ClusterView, type DnodeMessage } from './protocol.ts';
 import { serveRelay } from './relay.ts';
 
 /** The parts of the dnode that its workers use. */
 export interface WorkerAccessOptions {
-  readonly engines: Pick<EngineClient, 'onOpen' | 'attach' | 'size'>;
+  readonly engines: Pick<
+    EngineClient,
+    'onOpen' | 'isOpen' | 'attach' | 'postLinks' | 'ping' | 'size'
+  >;
+  readonly network: Pick<ReplicationNetwork, 'share' | 'offers'>;
   readonly router: Pick<VnodeRouter, 'vnodes' | 'vnodesOn'>;
   readonly absences: Pick<Absences, 'isDown'>;
   readonly view: () => ClusterView;
@@ -30,11 +36,40 @@ export class WorkerAccess {
   }
 
   /**
+   * Lets the engines and that many workers have their own connections to other dnodes. Call it once.
+   * The returned function asks those dnodes to stop using the workers, before they close.
+   */
+  shareConnections(workers: number, detach: ThreadSharing['detach']): () => void {
+    const { engines, network } = this.#options;
+    engines.onOpen((index) => this.#linkEngine(index));
+    const share = (worker: number): void =>
+      network.share({ threads: { engine: engines.size, worker }, detach });
+    share(workers);
+    return () => share(0);
+  }
+
+  /** An engine that has exited is skipped, and registered anew when it has restarted. */
+  #linkEngine(index: number): void {
+    const { engines, network } = this.#options;
+    network.offers.add(
+      { kind: 'engine', index },
+      {
+        isRunning: () => engines.isOpen(index),
+        update: (settings) => engines.postLinks(index, { kind: 'links', settings }),
+        adopt: (descriptor) => {
+          engines.postLinks(index, { kind: 'adopt', descriptor });
+          return engines.ping(index);
+        },
+      },
+    );
+  }
+
+  /**
    * Connects the thread whose number is `requester` (above 0). The returned function is for when it
    * has exited.
    */
-  connect(requester: number, server: CallServer, post: PostToWorker): () => void {
-    const { engines, router, absences, view } = this.#options;
+  connect(requester: number, server: CallServer & CallClient, post: PostToWorker): () => void {
+    const { engines, network, router, absences, view } = this.#options;
     serveRelay(server, (dnodeId) => router.vnodesOn(dnodeId));
     serve(server, absenceCalls, {
       isDown: ({ dnodeId, leastMs }) => absences.isDown(dnodeId, leastMs),
@@ -44,6 +79,13 @@ export class WorkerAccess {
     );
     this.#workers.add(post);
     post({ kind: 'view', view: view() }, []);
+    const unlink = network.offers.add(
+      { kind: 'worker', index: requester - 1 },
+      {
+        update: (settings) => post({ kind: 'links', settings }, []),
+        adopt: (descriptor) => server.call('', adoptLink, descriptor),
+      },
+    );
     const stopAttaching = engines.onOpen((engine) => {
       const { port1, port2: port } = new MessageChannel();
       engines.attach(engine, requester, port1);
@@ -51,6 +93,7 @@ export class WorkerAccess {
     });
     return () => {
       stopAttaching();
+      unlink();
       this.#workers.delete(post);
     };
   }

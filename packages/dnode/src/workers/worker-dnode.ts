@@ -1,31 +1,50 @@
+import type { Socket } from 'node:net';
 import { MnodeClient } from '@tdnode/client';
-import { systemRandom, type Clock, type Config, type VgId } from '@tdnode/common';
+import {
+  systemRandom,
+  waitAtMost,
+  type Clock,
+  type Config,
+  type Logger,
+  type VgId,
+} from '@tdnode/common';
 import {
   clientOf,
   routed,
   vnodeCalls,
   vnodeWrite,
   type CallClient,
+  type CallServer,
   type CatalogUpdate,
   type MnodeService,
   type VnodeService,
 } from '@tdnode/contracts';
+import { ThreadLinks } from '@tdnode/sync';
 import { toEnginePort, type DirectEngineClient } from '@tdnode/vnode';
+import { WorkerLink } from '../forwarding/worker-link.ts';
 import { MnodeRouter } from '../mnode/mnode-router.ts';
 import { VnodeRouter } from '../routing/vnode-router.ts';
 import { ClusterMap, UNSAVED } from '../state/cluster-map.ts';
-import { absenceCalls, type ClusterView, type DnodeMessage } from './protocol.ts';
+import { absenceCalls, adoptLink, type ClusterView, type DnodeMessage } from './protocol.ts';
 import { relayedVnodes } from './relay.ts';
 
 /** Dependencies of a `WorkerDnode`. */
 export interface WorkerDnodeOptions {
+  /** The thread's number, from 1. */
+  readonly requester: number;
   readonly config: Pick<Config, 'electionTimeout' | 'slaveQuery'>;
   /** The channel to the main thread, which serves it with `WorkerAccess` and `serveMnode`. */
-  readonly main: CallClient;
+  readonly main: CallClient & CallServer;
   readonly engines: DirectEngineClient;
+  /** Opens the socket that `ThreadSharing.detach` has taken from the main thread. */
+  readonly socketOf: (descriptor: number) => Socket;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly featureLevel: () => number;
 }
+
+/** How long a closing worker goes on serving other dnodes. */
+const DRAIN_MS = 5_000;
 
 const NO_VIEW: ClusterView = {
   dnodeId: 0,
@@ -37,8 +56,9 @@ const NO_VIEW: ClusterView = {
 
 /**
  * The cluster as an HTTP worker reaches it. The worker has the routers of a dnode without an mnode,
- * so it finds leaders and retries by itself, and calls the local engines directly. The main thread
- * passes on what is for the mnode or another dnode.
+ * so it finds leaders and retries by itself, and calls the local engines directly. Writes and
+ * fragments for another dnode go to one of its workers. The main thread passes on all other calls,
+ * and these too while there is no such connection.
  */
 export class WorkerDnode {
   readonly mnode: MnodeService;
@@ -46,12 +66,13 @@ export class WorkerDnode {
   readonly #options: WorkerDnodeOptions;
   readonly #remoteMnode: MnodeClient;
   readonly #map = new ClusterMap(UNSAVED);
+  readonly #links: ThreadLinks<WorkerLink>;
   #view = NO_VIEW;
   #vgIds: ReadonlySet<number> = new Set();
 
   constructor(options: WorkerDnodeOptions) {
     this.#options = options;
-    const { main, clock, featureLevel } = options;
+    const { requester, config, main, socketOf, clock, logger, featureLevel } = options;
     this.#remoteMnode = new MnodeClient({
       client: main,
       mnodes: () => [''],
@@ -66,7 +87,20 @@ export class WorkerDnode {
       areWritesInOrder: () => false,
     });
     this.mnode = mnode;
-    const { vnodes } = this.#newRouter(mnode);
+    const local = this.#localVnodes();
+    const linkOptions = {
+      vnodes: local,
+      clock,
+      featureLevel,
+      electionTimeoutMs: config.electionTimeout,
+    };
+    this.#links = new ThreadLinks({
+      thread: { kind: 'worker', index: requester - 1 },
+      logger,
+      handlerOf: (link) => new WorkerLink(link, linkOptions),
+    });
+    main.handle(adoptLink, (descriptor) => this.#links.adopt(socketOf(descriptor)));
+    const { vnodes } = this.#newRouter(mnode, local);
     this.vnodes = {
       ...vnodes,
       // The main thread orders and numbers the changes of the whole process (`ChangeOrder`).
@@ -85,6 +119,8 @@ export class WorkerDnode {
         this.#vgIds = new Set(message.view.vgIds);
         this.#map.update(message.view.dnodes, []);
         return;
+      case 'links':
+        return this.#links.update(message.settings);
       case 'engine':
         this.#options.engines.connect(message.engine, message.engines, toEnginePort(message.port));
     }
@@ -95,18 +131,32 @@ export class WorkerDnode {
     this.#remoteMnode.applyChanges(news);
   }
 
-  #newRouter(placements: MnodeRouter): VnodeRouter {
-    const { config, main, clock, featureLevel } = this.#options;
+  /**
+   * Resolves when the other dnodes have got their responses and disconnected, which they do once
+   * the workers are no longer offered, or after `DRAIN_MS`.
+   */
+  async drain(): Promise<void> {
+    await waitAtMost(DRAIN_MS, this.#links.drain());
+  }
+
+  /** Ends the connections to other dnodes. */
+  close(): Promise<void> {
+    return this.#links.close();
+  }
+
+  #newRouter(placements: MnodeRouter, local: VnodeService): VnodeRouter {
+    const { requester, config, main, clock, featureLevel } = this.#options;
     const absences = clientOf(absenceCalls, main);
     return new VnodeRouter({
       self: () => this.#view.dnodeId,
-      local: this.#localVnodes(),
+      local,
       hasLocal: (vgId) => this.#vgIds.has(vgId),
       placements,
       mayBeReachable: (dnodeId) => !this.#view.unreachable.includes(dnodeId),
       absences: { isDown: (dnodeId, leastMs) => absences.isDown({ dnodeId, leastMs }) },
       hasArbitrator: () => this.#view.hasArbitrator,
       remote: (dnodeId) => relayedVnodes(main, () => dnodeId),
+      connectionTo: (dnodeId) => this.#links.to(dnodeId, requester - 1),
       map: this.#map,
       clock,
       electionTimeoutMs: config.electionTimeout,

@@ -1,8 +1,12 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
-import { followCertificate, secureContextOptions, type TlsOptions } from '@tdnode/rpc';
-import { interceptConnections } from './intercept-connections.ts';
+import {
+  followCertificate,
+  interceptConnections,
+  secureContextOptions,
+  type TlsOptions,
+} from '@tdnode/rpc';
 
 /** The TLS settings of the REST port. */
 export interface RestTls {

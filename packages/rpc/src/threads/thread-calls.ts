@@ -112,6 +112,11 @@ export class ThreadCalls implements CallClient, CallServer {
     this.#port = port;
   }
 
+  /** Whether a call or stream of this end awaits its response. */
+  get isWaiting(): boolean {
+    return this.#waiting.size + this.#streams.size > 0;
+  }
+
   call<Q, R>(
     _endPoint: string,
     call: Call<Q, R>,

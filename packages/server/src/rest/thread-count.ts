@@ -2,7 +2,7 @@ import type { Config, Logger } from '@tdnode/common';
 
 /** With fewer cores, a single HTTP thread is the default. */
 const CORES_MIN = 4;
-/** More threads would send more requests than the main thread can forward. */
+/** More threads would send more lookups than the main thread can answer. */
 const THREADS_MAX = 8;
 
 /**

@@ -5,6 +5,7 @@ import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import {
   ConnectionLimiter,
   hostOf,
+  interceptConnections,
   socketsWithin,
   followCertificate,
   secureContextOptions,
@@ -16,12 +17,15 @@ import {
 import type { WebSocket, WebSocketServer } from 'ws';
 import { PROTOCOL_VERSION } from '../messages/version.ts';
 import { MAX_MESSAGE_BYTES, MAX_SOCKETS, SHARE_OF_FILES } from './limits.ts';
+import { readPreamble, type Preamble } from './preamble.ts';
 
 /**
  * The URL path of the transport. The two dnode ids are in the query string, so that the signature
  * covers them.
  */
 export const SYNC_PATH = '/sync';
+const SYNC_REQUEST =
+  /^\/sync\?from=(\d{1,9})&to=(\d{1,9})(?:&protocol=(\d{1,9}))?(?:&thread=([\w-]{1,16}))?$/;
 const MAX_HEADER_BYTES = 8192;
 const HEADERS_TIMEOUT_MS = 5000;
 
@@ -35,11 +39,16 @@ export interface SyncCaller {
   readonly key: Uint8Array;
 }
 
+/** Takes a connection that is for another thread, or destroys it. */
+export type HandOff = (preamble: Preamble, socket: Socket) => void;
+
 /** The dependencies and options of an `Acceptor`. */
 export interface AcceptorOptions {
   readonly auth: Authenticator;
   readonly selfId: number;
   readonly clusterId: string;
+  /** The `threadName` that requests must name. Omitted on the main thread. */
+  readonly thread?: string;
   readonly tls: TlsOptions | undefined;
   /**
    * The maximum number of open connections. Default: `MAX_SOCKETS`, or fewer if the process's
@@ -75,6 +84,7 @@ export class Acceptor {
    * others.
    */
   readonly #authenticated = new Set<string>();
+  #handOff: HandOff | undefined;
 
   constructor(options: AcceptorOptions) {
     this.#options = options;
@@ -82,6 +92,33 @@ export class Acceptor {
 
   /** Starts listening and returns the port. */
   async listen({ host, port }: { readonly host?: string; readonly port: number }): Promise<number> {
+    const server = await this.#create();
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', reject);
+      server.listen({ port, ...(host === undefined ? {} : { host }) }, () => {
+        server.off('error', reject);
+        resolve();
+      });
+    });
+    return (server.address() as AddressInfo).port;
+  }
+
+  /** Starts without a port; connections arrive through `adopt`. */
+  async open(): Promise<void> {
+    (await this.#create()).emit('listening'); // starts Node's request timeout checks
+  }
+
+  /** Serves a connection that another thread has accepted. */
+  adopt(socket: Socket): void {
+    this.#server!.emit('connection', socket);
+  }
+
+  /** Passes later connections that begin with a preamble to `handOff`. */
+  share(handOff: HandOff): void {
+    this.#handOff = handOff;
+  }
+
+  async #create(): Promise<Server> {
     const { WebSocketServer: Upgrader } = await import('ws');
     this.#upgrader = new Upgrader({
       noServer: true,
@@ -101,6 +138,13 @@ export class Acceptor {
           );
     this.#server = server;
     watchTls(server, tls !== undefined, this.#options.onRefused);
+    const serve = interceptConnections(server, (socket) => {
+      const handOff = this.#handOff;
+      if (handOff === undefined) return serve(socket);
+      readPreamble(socket, HEADERS_TIMEOUT_MS, (preamble) =>
+        preamble === undefined ? serve(socket) : handOff(preamble, socket),
+      );
+    });
     const limiter = this.#newLimiter();
     server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
@@ -115,14 +159,7 @@ export class Acceptor {
       response.writeHead(426, { connection: 'close' }).end('replication between dnodes only\n');
     });
     server.on('upgrade', (request, socket, head) => this.#upgrade(request, socket, head));
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen({ port, ...(host === undefined ? {} : { host }) }, () => {
-        server.off('error', reject);
-        resolve();
-      });
-    });
-    return (server.address() as AddressInfo).port;
+    return server;
   }
 
   #newLimiter(): ConnectionLimiter {
@@ -185,8 +222,8 @@ export class Acceptor {
     const path = request.url ?? '';
     const caller = this.#verify(request, path);
     auth.admit(caller, 'any');
-    const match = /^\/sync\?from=(\d{1,9})&to=(\d{1,9})(?:&protocol=(\d{1,9}))?$/.exec(path);
-    if (match === null)
+    const match = SYNC_REQUEST.exec(path);
+    if (match === null || match[4] !== this.#options.thread)
       throw new TaosError(ErrorCode.RPC_INVALID_MSG_TYPE, undefined, { detail: `no path ${path}` });
     const [from, to] = [Number(match[1]), Number(match[2])];
     const refuse = (detail: string): never => {

@@ -18,6 +18,8 @@ export interface DiallerOptions {
   readonly selfId: number;
   readonly tls: TlsOptions | undefined;
   readonly handshakeMs: number;
+  /** For a connection between threads: the other's `threadName`, and the socket that leads to it. */
+  readonly thread?: { readonly name: string; readonly connect: () => Socket };
 }
 
 /** The callbacks of a dial. Unless it is aborted, exactly one of them is called, once. */
@@ -35,12 +37,13 @@ export interface DialOutcome {
 export function dial(
   { WebSocket: Dialled }: typeof Ws,
   address: PeerAddress,
-  { auth, selfId, tls, handshakeMs }: DiallerOptions,
+  { auth, selfId, tls, handshakeMs, thread }: DiallerOptions,
   { onOpen, onFailed }: DialOutcome,
 ): { abort(): void } {
   const host = address.host.includes(':') ? `[${address.host}]` : address.host;
   const place = `${host}:${address.port}`;
-  const path = `${SYNC_PATH}?from=${selfId}&to=${address.dnodeId}&protocol=${PROTOCOL_VERSION}`;
+  const query = `from=${selfId}&to=${address.dnodeId}&protocol=${PROTOCOL_VERSION}`;
+  const path = `${SYNC_PATH}?${query}${thread === undefined ? '' : `&thread=${thread.name}`}`;
   const signed = auth.sign({ method: 'GET', path, to: place, bodyHash: EMPTY_HASH });
   const socket = new Dialled(`${tls === undefined ? 'ws' : 'wss'}://${place}${path}`, {
     headers: signed.headers,
@@ -52,6 +55,7 @@ export function dial(
     // byte. ws skips a zero mask.
     generateMask: (mask: Buffer) => void mask.fill(0),
     ...(tls?.ca === undefined ? {} : { ca: tls.ca }),
+    ...(thread === undefined ? {} : { createConnection: thread.connect }),
   });
   let isDone = false;
   const fail = (reason: string): void => {

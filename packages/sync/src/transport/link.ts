@@ -45,6 +45,8 @@ export interface LinkOptions {
   readonly bulkRate: TokenBucket;
   readonly onProved: (link: Link, proved: NonNullable<HandshakeStep['proved']>) => void;
   readonly onFrame: (link: Link, vgId: number, bytes: Uint8Array, lane: Lane) => void;
+  /** Called when the socket has taken a message from the queue. */
+  readonly onSent?: () => void;
   readonly onDrain: (link: Link) => void;
   readonly onEnd: (link: Link, reason: string) => void;
 }
@@ -96,6 +98,11 @@ export class Link {
 
   get isDialled(): boolean {
     return this.#options.isDialled;
+  }
+
+  /** See `Liveness.silentMs`. */
+  get silentMs(): number {
+    return this.#liveness?.silentMs ?? Infinity;
   }
 
   /** The live and bulk bytes that are not sent yet. */
@@ -195,6 +202,7 @@ export class Link {
 
   #afterSend(): void {
     if (this.#isEnded) return;
+    this.#options.onSent?.();
     this.pump();
     if (this.#queue.takeDrained()) this.#options.onDrain(this);
   }

@@ -33,6 +33,12 @@ export class Liveness {
     this.#tickedAt = now;
   }
 
+  /** For how long either direction had been silent at the last tick. Infinity before any heartbeat. */
+  get silentMs(): number {
+    if (this.#reported === 0) return Infinity;
+    return this.#tickedAt - Math.min(this.#receivedAt, this.#reportedAt);
+  }
+
   /** Records the number of bytes that the peer reports having read. */
   reported(bytes: number, now: number): void {
     if (bytes <= this.#reported) return;

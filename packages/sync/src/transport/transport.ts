@@ -3,11 +3,12 @@ import type { Socket } from 'node:net';
 import type { Clock, Logger, Random } from '@tdnode/common';
 import { Authenticator, RateLimitedLog, type TlsOptions, type SigningKeys } from '@tdnode/rpc';
 import type * as Ws from 'ws';
-import { Acceptor, type AcceptorOptions, type SyncCaller } from './acceptor.ts';
+import { Acceptor, type AcceptorOptions, type HandOff, type SyncCaller } from './acceptor.ts';
 import { dial } from './dialler.ts';
 import { acceptorHandshake, diallerHandshake, type HandshakeContext } from './handshake.ts';
 import { BULK_BYTES_PER_SECOND, STANDARD_TIMING, type TransportTiming } from './limits.ts';
 import { Link, type LinkOptions } from './link.ts';
+import { LinkPump } from './link-pump.ts';
 import { Peer, type Dialling, type PeerAddress } from './peer.ts';
 import type { Lane, SendLane } from './send-queue.ts';
 import { TokenBucket } from './token-bucket.ts';
@@ -60,7 +61,7 @@ export type FrameListener = (from: number, vgId: number, bytes: Uint8Array, lane
 
 /**
  * The replication transport: one connection (`Link`) per pair of dnodes, which carries the frames
- * of all vgroups as opaque bytes. See docs/internals/protocols/transport.md. Each frame is sent in
+ * of all vgroups as opaque bytes, apart from those that `ThreadLinks` take. See docs/internals/protocols/transport.md. Each frame is sent in
  * a lane: `live` for urgent Raft messages, `lazy` for other Raft messages, or `bulk` for files.
  *
  * Guarantees:
@@ -84,12 +85,11 @@ export class Transport {
   readonly #instance = randomBytes(12).toString('hex');
   readonly #peers = new Map<number, Peer>();
   readonly #links = new Set<Link>();
-  readonly #dirty = new Set<Link>();
+  readonly #pump = new LinkPump();
   readonly #frameListeners: FrameListener[] = [];
   readonly #peerListeners: ((event: PeerEvent) => void)[] = [];
   #ws: typeof Ws | undefined;
   #ticker: NodeJS.Timeout | undefined;
-  #isPumping = false;
   #isClosed = false;
 
   constructor(options: TransportOptions) {
@@ -162,18 +162,12 @@ export class Transport {
    */
   send(dnodeId: number, vgId: number, parts: readonly Uint8Array[], lane: SendLane): boolean {
     const link = this.#peers.get(dnodeId)?.link;
-    if (link === undefined || !link.offer(vgId, parts, lane === 'lazy' ? 'live' : lane))
-      return false;
-    if (lane === 'lazy') {
-      link.pumpLater();
-      return true;
-    }
-    this.#dirty.add(link);
-    if (!this.#isPumping) {
-      this.#isPumping = true;
-      setImmediate(() => this.#pump());
-    }
-    return true;
+    return link !== undefined && this.#pump.send(link, vgId, parts, lane);
+  }
+
+  /** From now on, passes the connections that are for other threads to `handOff`. Call it after `start`. */
+  shareListener(handOff: HandOff): void {
+    this.#acceptor.share(handOff);
   }
 
   /** Registers a listener for incoming frames. */
@@ -200,12 +194,6 @@ export class Transport {
     if (refusalOfUnknownDnode !== undefined) return refusalOfUnknownDnode(caller);
     if (this.#peers.has(caller.dnodeId)) return undefined;
     return `dnode ${caller.dnodeId} (${caller.endPoint}) is not in the list of dnodes here`;
-  }
-
-  #pump(): void {
-    this.#isPumping = false;
-    for (const link of this.#dirty) link.pump();
-    this.#dirty.clear();
   }
 
   #tick(): void {

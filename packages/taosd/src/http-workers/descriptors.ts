@@ -9,13 +9,13 @@ import type { Socket } from 'node:net';
 const F_DUPFD_CLOEXEC = 1030;
 
 /**
- * Duplicates a socket's descriptor. Returns undefined if descriptors are exhausted or the socket is
- * closed.
+ * Destroys a socket, and returns a duplicate of its descriptor, which keeps the connection open.
+ * Returns undefined and leaves the socket alone if descriptors are exhausted or it is closed.
  */
-export type CopyDescriptor = (socket: Socket) => number | undefined;
+export type DetachSocket = (socket: Socket) => number | undefined;
 
 /** Loads the FFI library and returns a function that duplicates descriptors with `fcntl`. */
-export async function descriptorCopier(): Promise<CopyDescriptor> {
+export async function socketDetacher(): Promise<DetachSocket> {
   const { default: koffi } = await import('koffi');
   const fcntl = koffi.load(null).func('int fcntl(int fd, int command, ...)') as (
     fd: number,
@@ -28,6 +28,8 @@ export async function descriptorCopier(): Promise<CopyDescriptor> {
       readonly _handle: { readonly fd: number } | null;
     };
     const copy = handle === null ? -1 : fcntl(handle.fd, F_DUPFD_CLOEXEC, 'int', 0);
-    return copy < 0 ? undefined : copy;
+    if (copy < 0) return undefined;
+    socket.destroy();
+    return copy;
   };
 }

@@ -22,7 +22,7 @@ import type { DatabaseChoice } from '@tdnode/coordinator';
 import type { HttpWorkerPool, HttpWorkersOptions } from '@tdnode/server';
 import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
-import { descriptorCopier, type CopyDescriptor } from './descriptors.ts';
+import { socketDetacher, type DetachSocket } from './descriptors.ts';
 import { serveSessionTable } from './postgres-sessions.ts';
 
 /** The ports whose clients the workers serve. */
@@ -77,7 +77,7 @@ export async function startHttpWorkers(
 ): Promise<HttpWorkers | undefined> {
   if (options.httpThreads < 2) return undefined;
   try {
-    return new HttpWorkers(options, await descriptorCopier());
+    return new HttpWorkers(options, await socketDetacher());
   } catch (error) {
     options.monitor.logger.warn(
       'HTP',
@@ -97,23 +97,26 @@ export async function startHttpWorkers(
  */
 export class HttpWorkers implements HttpWorkerPool {
   readonly #options: HttpWorkersOptions;
-  readonly #copy: CopyDescriptor;
+  readonly #detach: DetachSocket;
   /** Each port is balanced by itself, because each thread has an equal share of its limits. */
   readonly #connections: Readonly<Record<ClientPort, ConnectionCounts>>;
   /** Keyed by thread index, starting at 1. */
   readonly #workers = new Map<number, WorkerHandle>();
   #counts = { points: 0, refusedPoints: 0, refusedSeries: 0, unstoredItems: 0, refusedLogins: 0 };
+  /** Asks other dnodes to stop sending their requests to these workers. */
+  readonly #withdraw: () => void;
   #isClosing = false;
 
   /** Starts the threads. Each receives connections as soon as it is ready. */
-  constructor(options: HttpWorkersOptions, copy: CopyDescriptor) {
+  constructor(options: HttpWorkersOptions, detach: DetachSocket) {
     this.#options = options;
-    this.#copy = copy;
+    this.#detach = detach;
     this.#connections = {
       rest: new ConnectionCounts(options.httpThreads),
       postgres: new ConnectionCounts(options.httpThreads),
     };
     options.postgres?.share((socket) => this.#handOff('postgres', socket, this.#openWorkers()));
+    this.#withdraw = options.dnode.workers.shareConnections(options.httpThreads - 1, detach);
     options.use.share((choice) => this.#broadcastUse(choice, undefined));
     const { tls } = options.certificates;
     tls?.onChange(() => this.#broadcast({ kind: 'certificate', pem: tls.pem }));
@@ -148,6 +151,7 @@ export class HttpWorkers implements HttpWorkerPool {
 
   async close(): Promise<void> {
     this.#isClosing = true;
+    this.#withdraw();
     await Promise.all(
       Array.from(this.#workers.values(), async ({ worker, calls, isOpen }) => {
         const late = new Promise<void>((resolve) => setTimeout(resolve, CLOSE_MS).unref());
@@ -168,12 +172,11 @@ export class HttpWorkers implements HttpWorkerPool {
     if (threads.length === 0) return false;
     const index = this.#connections[port].leastLoaded(threads);
     const worker = this.#workers.get(index)?.worker;
-    const descriptor = worker === undefined ? undefined : this.#copy(socket);
+    const descriptor = worker === undefined ? undefined : this.#detach(socket);
     if (descriptor === undefined) return false;
     this.#connections[port].increment(index);
     const message: WorkerMessage = { kind: 'connection', port, descriptor };
     worker!.postMessage(message);
-    socket.destroy(); // closes only this thread's descriptor; the duplicate keeps the connection open
     return true;
   }
 

@@ -82,7 +82,16 @@ watchThreads(({ ms, by }) => void main.heldThread({ thread: 'http', ms, by: trun
 
 const clock = systemClock;
 const engines = new DirectEngineClient(index, nodeScheduler, capsOf(config).writes);
-const dnode = new WorkerDnode({ config, main: channel, engines, clock, featureLevel });
+const dnode = new WorkerDnode({
+  requester: index,
+  config,
+  main: channel,
+  engines,
+  socketOf: (fd) => new Socket({ fd }),
+  clock,
+  logger,
+  featureLevel,
+});
 const { mnode, vnodes } = dnode;
 const operations = clientOf(operationCalls, channel);
 const pool = new ResourcePool(poolHandle);
@@ -199,8 +208,9 @@ serve(channel, workerCalls, {
   reportNow: reportCounts,
   open: () => rest.open(),
   close: async () => {
-    await Promise.all([rest.close(), postgres.close()]);
+    await Promise.all([rest.close(), postgres.close(), dnode.drain()]);
     await protocols.close();
+    await dnode.close();
     merges.close();
     reportCounts();
   },

@@ -23,6 +23,7 @@ import type { Scheduler, StartEngine } from './port.ts';
 import {
   MIN_TRANSFER_BYTES,
   type FromEngine,
+  type LinkMessage,
   type OpenedVnode,
   type ReplicaFrame,
   type RoleChange,
@@ -134,6 +135,16 @@ export class EngineClient {
    */
   attach(engine: number, requester: number, port: MessagePort): void {
     this.#engines[engine]!.attach(requester, port);
+  }
+
+  /** Whether an engine runs and has opened its vnodes. */
+  isOpen(engine: number): boolean {
+    return this.#engines[engine]!.isOpen;
+  }
+
+  /** Sends a message about its own connections to an engine, which must be open. */
+  postLinks(engine: number, message: LinkMessage): void {
+    this.#engines[engine]!.post(message);
   }
 
   /** The vnodes found on disk at startup, including those that failed to open. */

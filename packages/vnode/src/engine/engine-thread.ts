@@ -2,6 +2,7 @@
  * Entry point of an engine thread: runs an `Engine` on the real disk, clock and event loop, behind
  * a MessagePort.
  */
+import { Socket } from 'node:net';
 import {
   parentPort,
   receiveMessageOnPort,
@@ -21,6 +22,7 @@ import {
   offCpuTimer,
   watchedFileSystem,
 } from '@tdnode/common';
+import { EngineLinks } from './engine-links.ts';
 import { engineServicesOf, startPurgingDropped } from './engine-services.ts';
 import { ResponseRouter } from './response-router.ts';
 import { Engine } from './engine.ts';
@@ -68,7 +70,13 @@ const disks = data.disks.map((shared) => new DiskHealth(shared));
 const fs = watchedFileSystem(nodeFileSystem, disks, MAIN_DISK_THREAD + 1 + data.index);
 const services = engineServicesOf(data, { fs, clock: systemClock, scheduler }, logger);
 const router = new ResponseRouter(post);
-const engine = new Engine({ ...services, post: router.post });
+const links = new EngineLinks({
+  index: data.index,
+  logger,
+  scheduler: nodeScheduler,
+  onFrames: () => run([]),
+});
+const engine = new Engine({ ...services, post: router.post, shortcut: links });
 
 /** Passes `first` and the messages queued behind it on the port to the engine. */
 function drain(from: MessagePort, first: PostedToEngine): void {
@@ -78,8 +86,19 @@ function drain(from: MessagePort, first: PostedToEngine): void {
     if (next === undefined) break;
     messages.push(restoreRequest(next.message));
   }
-  for (const message of messages) if (message.kind === 'attach') attach(message);
-  watched('(writes and calls)', () => engine.drain(messages));
+  for (const message of messages) {
+    if (message.kind === 'attach') attach(message);
+    else if (message.kind === 'links') links.update(message.settings);
+    else if (message.kind === 'adopt') void links.adopt(new Socket({ fd: message.descriptor }));
+  }
+  run(messages);
+}
+
+/** Runs an iteration of the engine, after the frames that its own connections have received. */
+function run(messages: readonly ToEngine[]): void {
+  const frames = links.take();
+  const all = frames.length === 0 ? messages : [...frames, ...messages];
+  if (all.length > 0) watched('(writes and calls)', () => engine.drain(all));
 }
 
 /** Serves another thread on its own port, until that port closes. */

@@ -42,6 +42,7 @@ import { EngineMemory } from './engine-memory.ts';
 import { initialMembers } from './initial-members.ts';
 import { FragmentRunner, type RunningFragment, type StreamHead } from './fragment-runner.ts';
 import { WriteBatch } from './write-batch.ts';
+import type { FrameShortcut } from './outgoing-frames.ts';
 import type { PostFromEngine, Scheduler } from './port.ts';
 import {
   toWire,
@@ -80,6 +81,8 @@ export interface EngineServices extends DiskServices {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly post: PostFromEngine;
+  /** If omitted, all replication frames go through `post`. */
+  readonly shortcut?: FrameShortcut;
   /** `runFragment` of package query. */
   readonly runFragment: (...args: [...Parameters<RunFragment>, Account]) => ReturnType<RunFragment>;
   /** What the accounts of reads draw on. If omitted, only each fragment's own budget applies. */
@@ -212,6 +215,7 @@ export class Engine {
         logger,
         scheduler,
         post,
+        shortcut: services.shortcut,
         random,
         hasArbitrator: services.hasArbitrator ?? (() => false),
         electionTimeoutMs: services.electionTimeoutMs,
@@ -344,6 +348,10 @@ export class Engine {
       if (message.kind === 'work') {
         (batch ??= new WriteBatch()).add(message);
         if (message.spent !== undefined) this.#replication.recycle(message.spent);
+        continue;
+      }
+      if (message.kind === 'frames') {
+        for (const run of message.runs) (batch ??= new WriteBatch()).frames.push(run);
         continue;
       }
       hasNonWorkMessages = true;
@@ -485,7 +493,7 @@ export class Engine {
     });
   }
 
-  #handle(message: Exclude<ToEngine, { kind: 'work' }>): void {
+  #handle(message: Exclude<ToEngine, { kind: 'work' | 'frames' }>): void {
     switch (message.kind) {
       case 'read':
         this.#read(message);
@@ -496,8 +504,10 @@ export class Engine {
       case 'identify':
         this.#identify(message.dnodeId);
         return;
-      case 'attach': // handled by the thread's entry point
-        return;
+      case 'attach':
+      case 'links':
+      case 'adopt':
+        return; // handled by the thread's entry point
       case 'detach':
         this.#replication.cancelReadsOf(message.requester);
         this.#runner.cancelAllOf(message.requester);

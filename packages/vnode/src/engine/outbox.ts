@@ -2,7 +2,7 @@ import { ErrorCode, InFlightMap, TaosError, type VgId } from '@tdnode/common';
 import type { WriteKind, WriteResult } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import { RecordType } from '../record-type.ts';
-import { FrameRun, singleRun } from './frame-run.ts';
+import { IncomingFrames } from './incoming-frames.ts';
 import type { EnginePort, Scheduler } from './port.ts';
 import {
   MAX_REQUESTERS,
@@ -47,11 +47,6 @@ function queueFullError(bytes: number): TaosError {
  */
 const STAGING_BYTES = 4 * 1024;
 const SPARE_BYTES = 4 * 1024 * 1024;
-/**
- * Replication frames up to this size carry no records that the memtable would retain, so they share
- * a buffer.
- */
-const SMALL_FRAME_BYTES = 128;
 
 /** The unsent writes for one vnode. */
 class Staging {
@@ -102,9 +97,7 @@ export class Outbox {
   readonly #spare: Staging[] = [];
   #spareBytes = 0;
   readonly #queueBytes: number;
-  #smallFrames: FrameRun | undefined;
-  readonly #smallFramesBuffer = new ArrayBuffer(STAGING_BYTES);
-  #frames: Uint8Array<ArrayBuffer>[] = [];
+  readonly #frames = new IncomingFrames();
   #spent: ArrayBuffer[] = [];
   readonly #inFlight = new InFlightMap<SentWrites>();
   /**
@@ -134,9 +127,7 @@ export class Outbox {
 
   /** Whether there is nothing to send. */
   get isEmpty(): boolean {
-    return (
-      this.#stagings.size === 0 && this.#smallFrames === undefined && this.#frames.length === 0
-    );
+    return this.#stagings.size === 0 && this.#frames.isEmpty;
   }
 
   /** Copies one write into the next batch. */
@@ -173,13 +164,7 @@ export class Outbox {
    */
   addFrame(vgId: VgId, bytes: Uint8Array): void {
     if (this.#failure !== undefined) return; // replication tolerates lost frames
-    if (bytes.length <= SMALL_FRAME_BYTES) {
-      this.#smallFrames ??= new FrameRun(this.#smallFramesBuffer);
-      this.#smallFrames.add(vgId, [bytes]);
-      return;
-    }
-    this.#sealSmallFrames();
-    this.#frames.push(singleRun(vgId, [bytes]));
+    this.#frames.add(vgId, bytes);
   }
 
   /**
@@ -231,20 +216,14 @@ export class Outbox {
     this.#inFlight.set(batchId, { waiting: all, bytes });
     this.#sentBytes += bytes;
     this.#stagedBytes = 0;
-    this.#sealSmallFrames();
+    const frames = this.#frames.take();
     const work: Draft<ToEngine, 'work'> = { kind: 'work', batchId, vgIds, chunks };
     const transfer = bytes < MIN_TRANSFER_BYTES ? [] : [...chunks];
-    for (const run of this.#frames) if (run.length >= MIN_TRANSFER_BYTES) transfer.push(run.buffer);
+    for (const run of frames) if (run.length >= MIN_TRANSFER_BYTES) transfer.push(run.buffer);
     for (const buffer of this.#spent) transfer.push(buffer);
-    if (this.#frames.length > 0) work.frames = this.#frames.splice(0);
+    if (frames.length > 0) work.frames = frames;
     if (this.#spent.length > 0) work.spent = this.#spent.splice(0);
     this.#port.post(work, transfer);
-  }
-
-  #sealSmallFrames(): void {
-    if (this.#smallFrames === undefined) return;
-    this.#frames.push(this.#smallFrames.take().slice());
-    this.#smallFrames = undefined;
   }
 
   /** Settles the writes of one batch. The next batch is sent first, to keep the engine busy. */
@@ -296,8 +275,7 @@ export class Outbox {
     this.#failure = unavailableError;
     this.#failSent(inFlightError);
     this.#stagedBytes = 0;
-    this.#smallFrames = undefined;
-    this.#frames = [];
+    this.#frames.take();
     for (const vgId of this.#stagings.keys()) {
       for (const one of this.#take(vgId).waiting) one.reject(unavailableError);
     }

@@ -1,6 +1,6 @@
 import type { VgId } from '@tdnode/common';
 import type { SendLane } from '@tdnode/sync';
-import { FrameRun, singleRun } from './frame-run.ts';
+import { FrameRun, singleRun, visitFrames } from './frame-run.ts';
 import { MIN_TRANSFER_BYTES, type SentRun } from './protocol.ts';
 
 /** Maximum number of buffers kept for reuse. */
@@ -12,6 +12,16 @@ const KEPT_BYTES = 1024 * 1024;
  * starts a new one.
  */
 const RUN_BYTES = 256 * 1024;
+
+/** A way to other dnodes that spares the main thread. */
+export interface FrameShortcut {
+  /** Whether `send` may take any frame for that dnode. */
+  isOffered(peer: number): boolean;
+  /** Copies a frame, or returns false if the main thread must send it. */
+  send(peer: number, vgId: VgId, bytes: Uint8Array, lane: 'live' | 'lazy'): boolean;
+  /** Called after the last frame of an iteration. */
+  flush(): void;
+}
 
 interface OpenRun {
   readonly run: FrameRun;
@@ -54,6 +64,27 @@ export class OutgoingFrames {
     const runs = this.#runs;
     this.#runs = [];
     return runs;
+  }
+
+  /**
+   * Like `take`, but first sends what `shortcut` accepts. Files are not offered to it, because the
+   * main thread limits their rate for the whole dnode.
+   */
+  takeRest(shortcut: FrameShortcut): readonly SentRun[] {
+    if (this.isEmpty) return [];
+    for (const sent of this.take()) {
+      const [peer, lane, run] = sent;
+      if (lane === 'bulk' || !shortcut.isOffered(peer)) {
+        this.#runs.push(sent);
+        continue;
+      }
+      visitFrames(run, (vgId, bytes) => {
+        if (!shortcut.send(peer, vgId, bytes, lane)) this.add(vgId, peer, [bytes], lane);
+      });
+      if (run.length >= MIN_TRANSFER_BYTES) this.recycle([run.buffer]);
+    }
+    shortcut.flush();
+    return this.take();
   }
 
   /** Keeps the buffers of transmitted runs for reuse. */

@@ -17,7 +17,7 @@ import {
   type VgId,
 } from '@tdnode/common';
 import { RedirectError, type WriteResult } from '@tdnode/contracts';
-import type { Role, SendLane } from '@tdnode/sync';
+import type { LinkSettings, Role, SendLane } from '@tdnode/sync';
 import type { EngineMethod, EngineRead, EngineRequest } from './engine-calls.ts';
 import type { WireError } from './wire-error.ts';
 
@@ -69,6 +69,12 @@ export interface CallMessage<K extends EngineMethod = EngineMethod> {
   readonly request: EngineRequest<K>;
 }
 
+/** A message about an engine's own connections; see `EngineLinks`. */
+export type LinkMessage =
+  | { readonly kind: 'links'; readonly settings: LinkSettings }
+  /** Transfers ownership of a connection's descriptor to the engine. */
+  | { readonly kind: 'adopt'; readonly descriptor: number };
+
 /**
  * Messages to an engine. In both directions, lists that small writes never use are omitted when
  * empty, because the cost of cloning a message depends on its number of keys and lists, not on its
@@ -90,6 +96,9 @@ export type ToEngine =
        */
       readonly spent?: readonly ArrayBuffer[];
     }
+  /** Runs of frames that the engine's own connections have received. There is no response. */
+  | { readonly kind: 'frames'; readonly runs: readonly Uint8Array<ArrayBuffer>[] }
+  | LinkMessage
   | ReadMessage
   | { readonly kind: 'peerLost'; readonly peer: number }
   /** Attaches another thread, which sends its requests through `port`. */

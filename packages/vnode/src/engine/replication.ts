@@ -16,7 +16,7 @@ import { CommitGate } from './commit-gate.ts';
 import { FeedWaits } from './feed-waits.ts';
 import { visitFrames } from './frame-run.ts';
 import { Handovers } from './handovers.ts';
-import { OutgoingFrames } from './outgoing-frames.ts';
+import { OutgoingFrames, type FrameShortcut } from './outgoing-frames.ts';
 import type { PendingRead } from './pending-read.ts';
 import type { PostFromEngine, Scheduler } from './port.ts';
 import {
@@ -53,6 +53,7 @@ export interface ReplicationHost {
   readonly logger: Logger;
   readonly scheduler: Scheduler;
   readonly post: PostFromEngine;
+  readonly shortcut: FrameShortcut | undefined;
   /** Whether the cluster has an arbitrator. */
   readonly hasArbitrator: () => boolean;
   /** `electionTimeout` of taos.cfg, if it is set. */
@@ -312,11 +313,11 @@ export class EngineReplication {
 
   /** Sends the committed results, then the write responses, frames and role changes as one message. */
   sendOutput(): void {
-    const { post } = this.#host;
+    const { post, shortcut } = this.#host;
     this.gate.settle();
     const responses = this.#host.takeResponses();
     const late = this.#takeLate();
-    const sent = this.#outgoing.take();
+    const sent = shortcut === undefined ? this.#outgoing.take() : this.#outgoing.takeRest(shortcut);
     if (responses.length + late.length + sent.length + this.#roles.length === 0) return;
     const output: Draft<FromEngine, 'output'> = { kind: 'output', responses };
     if (late.length > 0) output.late = late;
