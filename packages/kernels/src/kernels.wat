@@ -9,47 +9,74 @@
   ;; ---- Packed integers ----
 
   ;; Unpacks whole mini-blocks of 128 values to 32-bit integers. `$widths` has a byte for each.
-  (func (export "unpack") (param $packed i32) (param $widths i32) (param $out i32) (param $end i32)
-    (local $width i32)
+  (func $unpack (export "unpack") (param $packed i32) (param $widths i32) (param $out i32) (param $end i32)
+    (local $width i32) (local $half i32) (local $blockEnd i32) (local $unused i32)
+    (local $bits v128) (local $bytes0 v128) (local $bytes1 v128) (local $factors0 v128) (local $factors1 v128)
+    (local.set $width (i32.const -1))
     (loop $miniBlocks
-      (local.set $width (i32.load8_u (local.get $widths)))
+      ;; Eight values take `$width` bytes, so the same swizzles and factors serve until the width changes.
+      (if (i32.ne (local.get $width) (i32.load8_u (local.get $widths)))
+        (then
+          (local.set $width (i32.load8_u (local.get $widths)))
+          (local.set $unused (i32.sub (i32.const 32) (local.get $width)))
+          ;; The first bit of values 0 to 3.
+          (local.set $bits (i32x4.mul (v128.const i32x4 0 1 2 3) (i32x4.splat (local.get $width))))
+          (local.set $bytes0 (call $bytesOf (local.get $bits)))
+          (local.set $factors0 (call $factorsOf (local.get $bits) (local.get $width)))
+          ;; Values 4 to 7 begin at byte `$half`, in its middle if the width is odd.
+          (local.set $half (i32.shr_u (local.get $width) (i32.const 1)))
+          (local.set $bits
+            (i32x4.add (local.get $bits)
+              (i32x4.splat (i32.shl (i32.and (local.get $width) (i32.const 1)) (i32.const 2)))))
+          (local.set $bytes1 (call $bytesOf (local.get $bits)))
+          (local.set $factors1 (call $factorsOf (local.get $bits) (local.get $width)))))
+      (local.set $blockEnd (i32.add (local.get $out) (i32.const 512)))
       (if (i32.le_u (local.get $width) (i32.const 25))
-        (then (call $unpackNarrow (local.get $packed) (local.get $width) (local.get $out)))
-        (else (call $unpackWide (local.get $packed) (local.get $width) (local.get $out))))
-      (local.set $packed (i32.add (local.get $packed) (i32.shl (local.get $width) (i32.const 4))))
+        (then
+          ;; A value lies within four bytes. A swizzle moves those into its lane, a product moves its
+          ;; bits to the top of the lane, and a shift moves them down.
+          (loop $eights
+            (v128.store (local.get $out)
+              (i32x4.shr_u
+                (i32x4.mul (i8x16.swizzle (v128.load (local.get $packed)) (local.get $bytes0)) (local.get $factors0))
+                (local.get $unused)))
+            (v128.store offset=16 (local.get $out)
+              (i32x4.shr_u
+                (i32x4.mul
+                  (i8x16.swizzle (v128.load (i32.add (local.get $packed) (local.get $half))) (local.get $bytes1))
+                  (local.get $factors1))
+                (local.get $unused)))
+            (local.set $packed (i32.add (local.get $packed) (local.get $width)))
+            (local.set $out (i32.add (local.get $out) (i32.const 32)))
+            (br_if $eights (i32.lt_u (local.get $out) (local.get $blockEnd)))))
+        (else
+          (call $unpackWide (local.get $packed) (local.get $width) (local.get $out)
+            (local.get $bytes0) (local.get $factors0))
+          (call $unpackWide (i32.add (local.get $packed) (local.get $half)) (local.get $width)
+            (i32.add (local.get $out) (i32.const 16)) (local.get $bytes1) (local.get $factors1))
+          (local.set $packed (i32.add (local.get $packed) (i32.shl (local.get $width) (i32.const 4))))
+          (local.set $out (local.get $blockEnd))))
       (local.set $widths (i32.add (local.get $widths) (i32.const 1)))
-      (local.set $out (i32.add (local.get $out) (i32.const 512)))
       (br_if $miniBlocks (i32.lt_u (local.get $out) (local.get $end)))))
 
-  ;; A value of up to 25 bits lies within four bytes. A swizzle moves those into its lane, a product
-  ;; moves its bits to the top of the lane, and a shift moves them down. Eight values take `$width`
-  ;; bytes, so the same swizzles and factors serve the whole mini-block.
-  (func $unpackNarrow (param $packed i32) (param $width i32) (param $out i32)
-    (local $end i32) (local $half i32) (local $unused i32)
-    (local $bits v128) (local $bytes0 v128) (local $bytes1 v128) (local $factors0 v128) (local $factors1 v128)
+  ;; Unpacks four of every eight values of a mini-block with more than 25 bits. Such a value may
+  ;; reach into a fifth byte, so its first byte and the next four are moved into place separately.
+  (func $unpackWide (param $packed i32) (param $width i32) (param $out i32) (param $bytes v128) (param $factors v128)
+    (local $end i32) (local $mask v128) (local $firstByte v128)
     (local.set $end (i32.add (local.get $out) (i32.const 512)))
-    (local.set $unused (i32.sub (i32.const 32) (local.get $width)))
-    ;; The first bit of values 0 to 3.
-    (local.set $bits (i32x4.mul (v128.const i32x4 0 1 2 3) (i32x4.splat (local.get $width))))
-    (local.set $bytes0 (call $bytesOf (local.get $bits)))
-    (local.set $factors0 (call $factorsOf (local.get $bits) (local.get $width)))
-    ;; Values 4 to 7 begin at byte `$half`, in its middle if the width is odd.
-    (local.set $half (i32.shr_u (local.get $width) (i32.const 1)))
-    (local.set $bits
-      (i32x4.add (local.get $bits) (i32x4.splat (i32.shl (i32.and (local.get $width) (i32.const 1)) (i32.const 2)))))
-    (local.set $bytes1 (call $bytesOf (local.get $bits)))
-    (local.set $factors1 (call $factorsOf (local.get $bits) (local.get $width)))
+    (local.set $mask (i32x4.splat (i32.shr_u (i32.const -1) (i32.sub (i32.const 32) (local.get $width)))))
+    ;; A swizzle gives 0 for a number beyond 15.
+    (local.set $firstByte (v128.or (local.get $bytes) (i32x4.splat (i32.const 0x70707000))))
     (loop $eights
       (v128.store (local.get $out)
-        (i32x4.shr_u
-          (i32x4.mul (i8x16.swizzle (v128.load (local.get $packed)) (local.get $bytes0)) (local.get $factors0))
-          (local.get $unused)))
-      (v128.store offset=16 (local.get $out)
-        (i32x4.shr_u
-          (i32x4.mul
-            (i8x16.swizzle (v128.load (i32.add (local.get $packed) (local.get $half))) (local.get $bytes1))
-            (local.get $factors1))
-          (local.get $unused)))
+        (v128.and (local.get $mask)
+          (v128.or
+            (i32x4.shr_u
+              (i32x4.mul (i8x16.swizzle (v128.load (local.get $packed)) (local.get $firstByte)) (local.get $factors))
+              (i32.const 8))
+            (i32x4.mul
+              (i8x16.swizzle (v128.load offset=1 (local.get $packed)) (local.get $bytes))
+              (local.get $factors)))))
       (local.set $packed (i32.add (local.get $packed) (local.get $width)))
       (local.set $out (i32.add (local.get $out) (i32.const 32)))
       (br_if $eights (i32.lt_u (local.get $out) (local.get $end)))))
@@ -62,35 +89,19 @@
         (local.get $bits))
       (i32x4.splat (i32.const 0x03020100))))
 
-  ;; For each lane, 2^(32 - width - bit % 8). With a width of 0 that overflows to 0, as it should.
+  ;; For each lane, 2^(32 - width - bit % 8), or for a width above 25, 2^(8 - bit % 8). With a width
+  ;; of 0 that overflows to 0, as it should.
   (func $factorsOf (param $bits v128) (param $width i32) (result v128)
     (i32x4.shl
       (v128.and
         (i8x16.swizzle (v128.const i8x16 128 64 32 16 8 4 2 1 128 64 32 16 8 4 2 1)
           (v128.and (local.get $bits) (i32x4.splat (i32.const 7))))
         (i32x4.splat (i32.const 255)))
-      (i32.sub (i32.const 25) (local.get $width))))
-
-  ;; Wider values are rare, and are read one by one.
-  (func $unpackWide (param $packed i32) (param $width i32) (param $out i32)
-    (local $end i32) (local $bit i32) (local $mask i32)
-    (local.set $end (i32.add (local.get $out) (i32.const 512)))
-    (local.set $mask (i32.shr_u (i32.const -1) (i32.sub (i32.const 32) (local.get $width))))
-    (loop $values
-      (i32.store (local.get $out)
-        (i32.and
-          (i32.wrap_i64
-            (i64.shr_u
-              (i64.load (i32.add (local.get $packed) (i32.shr_u (local.get $bit) (i32.const 3))))
-              (i64.extend_i32_u (i32.and (local.get $bit) (i32.const 7)))))
-          (local.get $mask)))
-      (local.set $bit (i32.add (local.get $bit) (local.get $width)))
-      (local.set $out (i32.add (local.get $out) (i32.const 4)))
-      (br_if $values (i32.lt_u (local.get $out) (local.get $end)))))
+      (select (i32.sub (i32.const 25) (local.get $width)) (i32.const 1) (i32.le_u (local.get $width) (i32.const 25)))))
 
   ;; Replaces deltas with their running sum from the value `$start`, four at a time. `$zigzag` is 1
   ;; if the deltas have their sign in the lowest bit, and otherwise 0.
-  (func (export "addUp") (param $at i32) (param $end i32) (param $start i32) (param $zigzag i32)
+  (func $addUp (export "addUp") (param $at i32) (param $end i32) (param $start i32) (param $zigzag i32)
     (local $x v128) (local $last v128) (local $zero v128)
     (local.set $last (i32x4.splat (local.get $start)))
     (loop $fours
@@ -118,7 +129,7 @@
   ;; The next three convert unsigned integers to doubles, two at a time.
 
   ;; origin + x
-  (func (export "toIntegers") (param $at i32) (param $end i32) (param $out i32) (param $origin f64)
+  (func $toIntegers (export "toIntegers") (param $at i32) (param $end i32) (param $out i32) (param $origin f64)
     (local $origins v128)
     (local.set $origins (f64x2.splat (local.get $origin)))
     (loop $pairs
@@ -129,7 +140,7 @@
       (br_if $pairs (i32.lt_u (local.get $at) (local.get $end)))))
 
   ;; (origin + x) / by
-  (func (export "toDoubles") (param $at i32) (param $end i32) (param $out i32) (param $origin f64) (param $by f64)
+  (func $toDoubles (export "toDoubles") (param $at i32) (param $end i32) (param $out i32) (param $origin f64) (param $by f64)
     (local $origins v128) (local $divisors v128)
     (local.set $origins (f64x2.splat (local.get $origin)))
     (local.set $divisors (f64x2.splat (local.get $by)))
@@ -142,25 +153,32 @@
       (local.set $at (i32.add (local.get $at) (i32.const 8)))
       (br_if $pairs (i32.lt_u (local.get $at) (local.get $end)))))
 
-  ;; (origin + x) * by, rounded to single precision
-  (func (export "toFloats") (param $at i32) (param $end i32) (param $out i32) (param $origin f64) (param $by f64)
-    (local $origins v128) (local $factors v128)
+  ;; (origin + x) * by, rounded to single precision, which must not overflow or be subnormal. The low
+  ;; 29 bits are rounded away, ties to even. In Node.js 20 that is faster than two conversions.
+  (func $toFloats (export "toFloats") (param $at i32) (param $end i32) (param $out i32) (param $origin f64) (param $by f64)
+    (local $origins v128) (local $factors v128) (local $x v128) (local $one v128) (local $belowHalf v128) (local $kept v128)
+    (local.set $one (i64x2.splat (i64.const 1)))
+    (local.set $belowHalf (i64x2.splat (i64.const 0x0fffffff)))
+    (local.set $kept (i64x2.splat (i64.const -0x20000000)))
     (local.set $origins (f64x2.splat (local.get $origin)))
     (local.set $factors (f64x2.splat (local.get $by)))
     (loop $pairs
+      (local.set $x
+        (f64x2.mul
+          (f64x2.add (f64x2.convert_low_i32x4_u (v128.load64_zero (local.get $at))) (local.get $origins))
+          (local.get $factors)))
       (v128.store (local.get $out)
-        (f64x2.promote_low_f32x4
-          (f32x4.demote_f64x2_zero
-            (f64x2.mul
-              (f64x2.add (f64x2.convert_low_i32x4_u (v128.load64_zero (local.get $at))) (local.get $origins))
-              (local.get $factors)))))
+        (v128.and (local.get $kept)
+          (i64x2.add
+            (i64x2.add (local.get $x) (local.get $belowHalf))
+            (v128.and (i64x2.shr_u (local.get $x) (i32.const 29)) (local.get $one)))))
       (local.set $out (i32.add (local.get $out) (i32.const 16)))
       (local.set $at (i32.add (local.get $at) (i32.const 8)))
       (br_if $pairs (i32.lt_u (local.get $at) (local.get $end)))))
 
   ;; Writes a bit for each unsigned integer, eight at a time: whether it exceeds the value `$least`
   ;; by at most the value `$span`.
-  (func (export "testRange") (param $at i32) (param $end i32) (param $bits i32) (param $least i32) (param $span i32)
+  (func $testRange (export "testRange") (param $at i32) (param $end i32) (param $bits i32) (param $least i32) (param $span i32)
     (local $leasts v128) (local $spans v128)
     (local.set $leasts (i32x4.splat (local.get $least)))
     (local.set $spans (i32x4.splat (local.get $span)))
@@ -175,7 +193,7 @@
       (br_if $eights (i32.lt_u (local.get $at) (local.get $end)))))
 
   ;; The sum of unsigned integers.
-  (func (export "sumIntegers") (param $at i32) (param $end i32) (result f64)
+  (func $sumIntegers (export "sumIntegers") (param $at i32) (param $end i32) (result f64)
     (local $sums v128) (local $sum i64)
     (block $done
       (loop $fours
@@ -241,7 +259,7 @@
 
   ;; Writes a double to `$out` for each range of `$data`: its sum if `$sign` is 0, and otherwise its
   ;; extreme. `$from` and `$to` have the row numbers of the ranges, and `$end` is that of `$from`.
-  (func (export "reduceRanges")
+  (func $reduceRanges (export "reduceRanges")
     (param $data i32) (param $from i32) (param $end i32) (param $to i32) (param $out i32) (param $sign f64)
     (local $first i32) (local $after i32)
     (loop $ranges
@@ -258,7 +276,7 @@
 
   ;; For a multiple of four doubles, writes two to `$out`: the sum of their distances from `$base`,
   ;; and the sum of the squares of those.
-  (func (export "deviations") (param $at i32) (param $end i32) (param $out i32) (param $base f64)
+  (func $deviations (export "deviations") (param $at i32) (param $end i32) (param $out i32) (param $base f64)
     (local $bases v128) (local $x v128) (local $y v128)
     (local $ab v128) (local $cd v128) (local $abSquares v128) (local $cdSquares v128)
     (local.set $bases (f64x2.splat (local.get $base)))
