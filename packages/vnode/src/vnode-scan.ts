@@ -103,12 +103,16 @@ export class VnodeScan implements Scan, TableSets {
       for (let i = 0; i < tids.length; i++) if (tables.has(tids[i]!)) yield this.tableAt(tids[i]!);
   }
 
-  *childTids(supertableUid: number, tests: readonly TagTest[]): Generator<Uint32Array> {
+  childTids(supertableUid: number, tests: readonly TagTest[]): Iterable<Uint32Array> {
     const { meta } = this.#vnode;
-    const isServed = (tid: number): boolean =>
-      !meta.marks.excludes(meta.tables.uid(tid), this.#lastSplit);
-    for (const tids of childTids(meta, { supertableUid, tests }))
-      yield meta.marks.isEmpty ? tids : tids.filter(isServed);
+    const all = childTids(meta, { supertableUid, tests });
+    return meta.marks.isEmpty ? all : this.#served(all);
+  }
+
+  *#served(steps: Iterable<Uint32Array>): Generator<Uint32Array> {
+    const { marks, tables } = this.#vnode.meta;
+    for (const tids of steps)
+      yield tids.filter((tid) => !marks.excludes(tables.uid(tid), this.#lastSplit));
   }
 
   tableAt(tid: number): ScanTable {

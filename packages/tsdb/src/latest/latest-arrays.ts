@@ -41,13 +41,18 @@ export class LatestArrays {
 
   /** The columns of a query, which are created as needed. The time column needs none. */
   columnsOf({ colIds, types }: LatestSpec): (LatestColumn | undefined)[] {
-    return colIds.map((colId, i) => {
-      if (colId === TIME_COL_ID) return undefined;
-      const key = keyOf(colId, types[i]!);
-      if (!this.#columns.has(key))
-        this.#columns.set(key, new LatestColumn(isStringType(types[i]!)));
-      return this.#columns.get(key);
-    });
+    const columns: (LatestColumn | undefined)[] = [];
+    for (let i = 0; i < colIds.length; i++)
+      columns.push(colIds[i] === TIME_COL_ID ? undefined : this.#columnOf(colIds[i]!, types[i]!));
+    return columns;
+  }
+
+  #columnOf(colId: number, type: SqlType): LatestColumn {
+    const key = keyOf(colId, type);
+    let column = this.#columns.get(key);
+    if (column === undefined)
+      this.#columns.set(key, (column = new LatestColumn(isStringType(type))));
+    return column;
   }
 
   /** Takes from a table's newest row what these columns do not know yet. */
@@ -85,12 +90,15 @@ export class LatestArrays {
       if (column === undefined) continue;
       const gathered = { type, indexOf: pool.locate(colId) };
       const vector = gatherColumn(pool, lastRows, gathered, count, lastRowsScratch);
+      const known = column.valueTimes.slots;
       for (let k = 0; k < count; k++) {
         const tid = tids[segments[k]!]!;
-        if (!column.valueTimes.has(tid)) continue;
-        if (lastValueRow(vector, k, k + 1) >= 0)
-          column.setValue(tid, group.ts[starts[k]!]!, vector, k);
-        else takeEarlierValue({ group, pool, gathered }, segments[k]!, column, tid);
+        const slot = known.of(tid);
+        if (slot === NO_SLOT) continue;
+        const isNull =
+          vector.kind === 'f64' ? Number.isNaN(vector.data[k]) : lastValueRow(vector, k, k + 1) < 0;
+        if (isNull) takeEarlierValue({ group, pool, gathered }, segments[k]!, column, tid);
+        else column.replaceValue(slot, group.ts[starts[k]!]!, vector, k);
       }
     }
   }
@@ -98,15 +106,16 @@ export class LatestArrays {
   /** Lists in `segments` those that follow the rows of a known table, and returns their number. */
   #extendTables({ ts, rowFrom }: SubmitGroup, tids: Uint32Array): number {
     if (segments.length < tids.length) segments = grownInt32(segments, tids.length);
+    const { slots: known, times } = this.rowTimes;
     let count = 0;
     for (let i = 0; i < tids.length; i++) {
       const tid = tids[i]!;
-      const newest = this.rowTimes.of(tid);
-      if (newest !== newest) continue;
+      const slot = known.of(tid);
+      if (slot === NO_SLOT) continue;
       // Late rows may replace or hide any value, by rules that only a read of the table knows.
-      if (ts[rowFrom[i]!]! <= newest) this.forget(tid);
+      if (ts[rowFrom[i]!]! <= times[slot]!) this.forget(tid);
       else {
-        this.rowTimes.set(tid, ts[rowFrom[i + 1]! - 1]!);
+        times[slot] = ts[rowFrom[i + 1]! - 1]!;
         segments[count++] = i;
       }
     }
@@ -120,15 +129,26 @@ export class LatestArrays {
       const time = this.rowTimes.of(tids[row]!);
       times[row] = time < spec.from ? -Infinity : time > spec.to ? NaN : time;
     }
-    const columns = this.columnsOf(spec).map((column, i) => {
-      if (column === undefined) {
-        const own = times.map((time) => (time === -Infinity ? NaN : time));
-        return { times: own, values: f64Vector(own) };
-      }
-      const own = findValues(column, tids, times, spec.skipsNulls[i]! ? spec.from : undefined);
-      return { times: own, values: column.values(slots, tids.length, spec.types[i]!) };
-    });
+    const columns: LatestRows['columns'][number][] = [];
+    for (let i = 0; i < spec.colIds.length; i++)
+      columns.push(this.#readColumn(tids, times, spec, i));
     return { times, columns };
+  }
+
+  #readColumn(
+    tids: Uint32Array,
+    rowTimes: Float64Array,
+    spec: LatestSpec,
+    i: number,
+  ): LatestRows['columns'][number] {
+    if (spec.colIds[i] === TIME_COL_ID) {
+      const times = rowTimes.map((time) => (time === -Infinity ? NaN : time));
+      return { times, values: f64Vector(times) };
+    }
+    const type = spec.types[i]!;
+    const column = this.#columnOf(spec.colIds[i]!, type);
+    const times = findValues(column, tids, rowTimes, spec.skipsNulls[i]! ? spec.from : undefined);
+    return { times, values: column.values(slots, tids.length, type) };
   }
 }
 

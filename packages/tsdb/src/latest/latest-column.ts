@@ -74,7 +74,12 @@ export class LatestColumn {
 
   /** Copies a row that is not NULL. */
   setValue(tid: number, time: number, vector: Vector, row: number): void {
-    const slot = this.#slotOf(tid, time);
+    this.replaceValue(this.#slotOf(tid, time), time, vector, row);
+  }
+
+  /** Like `setValue`, for the slot of a table that is known. */
+  replaceValue(slot: number, time: number, vector: Vector, row: number): void {
+    this.valueTimes.times[slot] = time;
     if (vector.kind === 'f64') this.#numbers[slot] = vector.data[row]!;
     else if (vector.kind === 'str') this.#texts!.set(slot, vector, row);
     else this.#setInteger(slot, vector, row);

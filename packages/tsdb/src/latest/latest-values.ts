@@ -70,17 +70,7 @@ export class LatestValues {
     this.#entry.isUsed = true;
     for (let at = this.#loadSome(reading, 0); at < tids.length; at = this.#loadSome(reading, at))
       yield undefined;
-    for (const [i, column] of reading.columns.entries()) {
-      if (column === undefined || !spec.skipsNulls[i]!) continue;
-      for (
-        let at = nextToSearch(reading, column, 0);
-        at < tids.length;
-        at = nextToSearch(reading, column, at + 1)
-      ) {
-        yield* this.#search(reading, i, tids[at]!);
-        yield undefined;
-      }
-    }
+    if (spec.skipsNulls.includes(true)) yield* this.#searchAll(reading);
     // Arrays that were given up meanwhile have missed writes. Their tables are left to cursors.
     const rows = (arrays === this.#arrays ? arrays : new LatestArrays()).read(tids, spec);
     this.#charge();
@@ -123,6 +113,21 @@ export class LatestValues {
       arrays.load(tid, newest ?? NO_ROW, spec, columns);
     } finally {
       cursor.close();
+    }
+  }
+
+  *#searchAll(reading: Reading): Generator<undefined, void> {
+    const { columns, tids, spec } = reading;
+    for (const [i, column] of columns.entries()) {
+      if (column === undefined || !spec.skipsNulls[i]!) continue;
+      for (
+        let at = nextToSearch(reading, column, 0);
+        at < tids.length;
+        at = nextToSearch(reading, column, at + 1)
+      ) {
+        yield* this.#search(reading, i, tids[at]!);
+        yield undefined;
+      }
     }
   }
 

@@ -80,7 +80,7 @@ function selectStep(
     if (position < indexedCount && passes(position) && tables.has(tids[position]!))
       selected[count++] = tids[position]!;
   }
-  return count === selected.length ? selected : selected.subarray(0, count);
+  return count === selected.length ? selected : selected.slice(0, count);
 }
 
 /** Indexes some tables from this position on, and returns the tids of those that may pass. */

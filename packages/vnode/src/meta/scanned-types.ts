@@ -7,5 +7,9 @@ export function scannedTypes(
   { typeOf }: MetaSchema,
   { colIds, columns }: Pick<ScanSpec, 'colIds' | 'columns'>,
 ): SqlType[] {
-  return colIds.map((colId, i) => (typeOf[colId] || columns[i]!.type) as SqlType);
+  // Not `map`, whose result changes its hidden class once it is optimized, so that its readers are compiled again.
+  const types: SqlType[] = [];
+  for (let i = 0; i < colIds.length; i++)
+    types.push((typeOf[colIds[i]!] || columns[i]!.type) as SqlType);
+  return types;
 }

@@ -3,7 +3,7 @@
  * the vnode knows the latest values of its tables, so none has to be read.
  */
 import { f64Vector, type Vector } from '@tdnode/common';
-import { TIME_INPUT } from '@tdnode/contracts';
+import { TIME_INPUT, type ScanColumn } from '@tdnode/contracts';
 import type { Aggregator, RowRange } from '../../functions/aggregator.ts';
 import { isNull } from '../../functions/cells.ts';
 import { findFunction } from '../../functions/table.ts';
@@ -24,15 +24,18 @@ export function latestSpecOf({
   fragment,
 }: AggregateRun): LatestSpec | undefined {
   if (edge !== 'newest' || origins.keepsRows) return undefined;
-  const ofColumns = calls.filter(({ input }) => input !== TIME_INPUT);
-  const columns = ofColumns.map(({ input }) => fragment.scan.columns[input]!);
-  return {
-    colIds: columns.map(({ colId }) => colId),
-    columns,
-    from: fragment.scan.from,
-    to: fragment.scan.to,
-    skipsNulls: ofColumns.map(({ name }) => !findFunction(name)!.seesNull),
-  };
+  const { from, to } = fragment.scan;
+  const colIds: number[] = [];
+  const columns: ScanColumn[] = [];
+  const skipsNulls: boolean[] = [];
+  for (const { input, name } of calls) {
+    if (input === TIME_INPUT) continue;
+    const column = fragment.scan.columns[input]!;
+    colIds.push(column.colId);
+    columns.push(column);
+    skipsNulls.push(!findFunction(name)!.seesNull);
+  }
+  return { colIds, columns, from, to, skipsNulls };
 }
 
 /** `TableSets.latest`, which yields only at the end of a time slice. */
@@ -63,7 +66,7 @@ export class LatestInput {
   readonly #rowTimes: Float64Array;
   readonly #keys: readonly Vector[];
   /** By call. The range has the times of the values, NaN where a table has none. */
-  readonly #inputs: readonly { readonly values: Vector; readonly range: RowRange }[];
+  readonly #inputs: { readonly values: Vector; readonly range: RowRange }[] = [];
 
   /** `rows` were read with the `latestSpecOf` the run. */
   constructor(
@@ -77,11 +80,12 @@ export class LatestInput {
     this.#rowTimes = rows.times;
     this.#keys = keyVectors(fragment.groupBy, tids, sets);
     let at = 0;
-    this.#inputs = calls.map(({ input, name }) => {
+    for (const { input, name } of calls) {
       const column = input === TIME_INPUT ? undefined : rows.columns[at++]!;
       const ts = column === undefined || findFunction(name)!.seesNull ? rows.times : column.times;
-      return { values: column?.values ?? f64Vector(rows.times, 0), range: { ts, from: 0, to: 0 } };
-    });
+      const values = column?.values ?? f64Vector(rows.times, 0);
+      this.#inputs.push({ values, range: { ts, from: 0, to: 0 } });
+    }
   }
 
   /** Adds the tables at positions `[from, to)`, up to the first that must be read. Returns its position, or `to`. */
@@ -104,8 +108,10 @@ export class LatestInput {
     else
       for (let row = from; row < to; row++)
         origins[row] = run.originOf(this.#sets.tableAt(this.#tids[row]!));
-    for (const [i, { values, range }] of this.#inputs.entries())
+    for (let i = 0; i < this.#inputs.length; i++) {
+      const { values, range } = this.#inputs[i]!;
       addEach(run.aggregators[i]!, values, range, from, to);
+    }
   }
 
   /** Whether every call has a value in the table at this position. */

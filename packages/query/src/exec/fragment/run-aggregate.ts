@@ -1,6 +1,7 @@
 import { encodeBatch } from '@tdnode/common';
 import type { AggregateFragment } from '@tdnode/contracts';
 import { BlockRowsFinder } from '../../operators/block-rows.ts';
+import { filterOfTable } from '../../operators/tag-filter.ts';
 import type { LatestSpec, Scan, TableSets } from '../../scan.ts';
 import { AggregateRun } from '../aggregate/aggregate-run.ts';
 import { BatchAggregate, isSameCondition, takesBatches } from '../aggregate/batch-aggregate.ts';
@@ -16,7 +17,7 @@ import { emitInOrder, emitPartials } from '../aggregate/partials.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
 import { BLOCK_UNITS, STEP_UNITS, Slice } from '../host/slice.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
-import { STEP_TABLES, setsOfFragment, type TableSet } from '../scan/table-sets.ts';
+import { STEP_TABLES, TableSet, setsOfFragment } from '../scan/table-sets.ts';
 import { tablesByKey } from '../aggregate/tables-by-key.ts';
 
 /** Fewer tables do not pay for the setup of a scan in batches. */
@@ -36,8 +37,8 @@ export function* runAggregate(
 ): Generator<Uint8Array | undefined> {
   const context = newContext(fragment, scan, memory);
   const order = fragment.pieces?.order;
-  if (order !== undefined && fragment.window !== undefined) yield* runByKey(context, memory);
-  else yield* runByTid(context);
+  const isByKey = order !== undefined && fragment.window !== undefined;
+  yield* isByKey ? runByKey(context, memory) : runByTid(context);
   const { run, hasSentPiece } = context;
   const canSort = order !== undefined && fragment.window === undefined && !hasSentPiece;
   yield* canSort && run.groups.slots > FEW_GROUPS
@@ -54,22 +55,55 @@ function* runByKey(context: TableContext, memory: QueryMemory): Generator<Uint8A
 }
 
 /** Reads sets of tables if the scan and the functions allow it, and otherwise one table after another. */
-function* runByTid(context: TableContext): Generator<Uint8Array | undefined> {
+function runByTid(context: TableContext): Generator<Uint8Array | undefined> {
   const { scan, slice } = context;
   const { fragment } = context.run;
+  const { tables, filter } = fragment;
   const { sets } = scan;
-  const latest = sets && latestSpecOf(context.run);
-  if (sets === undefined || (latest === undefined && !takesBatches(fragment)))
-    return yield* runTables(tablesOfFragment(fragment, scan, slice), context);
-  const listed: TableSet[] = [];
-  for (const set of setsOfFragment(fragment, scan, sets, slice))
+  const spec = sets && latestSpecOf(context.run);
+  if (
+    sets !== undefined &&
+    tables.kind === 'children' &&
+    (spec !== undefined || takesBatches(fragment))
+  ) {
+    const listing = setsOfFragment(tables.stableUid, filter, sets, slice);
+    return spec === undefined
+      ? runSets(listing, sets, context)
+      : runLatestOfSets(listing, sets, spec, context);
+  }
+  const only = spec !== undefined && tables.kind === 'one' ? scan.table(tables.uid) : undefined;
+  if (only === undefined || filterOfTable(filter, only) !== true)
+    return runTables(tablesOfFragment(fragment, scan, slice), context);
+  return runLatest(new TableSet(Uint32Array.of(only.tid), [undefined]), sets!, spec!, context);
+}
+
+function* runSets(
+  listing: Iterable<TableSet | undefined>,
+  sets: TableSets,
+  context: TableContext,
+): Generator<Uint8Array | undefined> {
+  for (const set of listing)
     if (set === undefined) yield undefined;
-    else if (latest === undefined) yield* runBatches(set, sets, context);
+    else
+      yield* set.tids.length < MIN_BATCH_TABLES
+        ? runTables(set.tables(sets), context)
+        : runBatches(set, sets, context);
+}
+
+function* runLatestOfSets(
+  listing: Iterable<TableSet | undefined>,
+  sets: TableSets,
+  spec: LatestSpec,
+  context: TableContext,
+): Generator<Uint8Array | undefined> {
+  const listed: TableSet[] = [];
+  for (const set of listing)
+    if (set === undefined) yield undefined;
     else listed.push(set);
-  if (latest === undefined || (yield* tryLatestByTable(listed, sets, latest, context))) return;
+  if (yield* tryLatestByTable(listed, sets, spec, context)) return;
   for (const set of listed)
     for (let from = 0; from < set.tids.length; from += STEP_TABLES)
-      yield* runLatest({ set, from, sets, spec: latest }, context);
+      yield* runLatest(set.slice(from, from + STEP_TABLES), sets, spec, context);
 }
 
 /** Sends the latest values of many tables that are a group each. Returns false if it has sent nothing. */
@@ -121,25 +155,23 @@ function* runTables(
     }
 }
 
-/** Aggregates the latest values of a set's next `STEP_TABLES` tables. They keep their order, which decides ties. */
+/** Aggregates the latest values of up to `STEP_TABLES` tables. They keep their order, which decides ties. */
 function* runLatest(
-  { set, from, sets, spec }: { set: TableSet; from: number; sets: TableSets; spec: LatestSpec },
+  set: TableSet,
+  sets: TableSets,
+  spec: LatestSpec,
   context: TableContext,
 ): Generator<Uint8Array | undefined> {
-  const tids = set.tids.subarray(from, from + STEP_TABLES);
-  const isUnfiltered = (at: number): boolean => set.conditionAt(from + at) === undefined;
-  const needsRows = set.isUniform && !isUnfiltered(0);
+  const { tids } = set;
+  const needsRows = set.isUniform && !set.isUnfiltered;
   const rows = needsRows ? undefined : yield* readLatest(tids, spec, sets, context.slice);
   const input = rows && new LatestInput(context.run, rows, tids, sets);
   for (let at = 0; at < tids.length; at++) {
     let end = at;
-    while (end < tids.length && isUnfiltered(end)) end++;
+    while (end < tids.length && set.conditionAt(end) === undefined) end++;
     at = input?.add(context.run, at, end) ?? at;
     if (at < tids.length)
-      yield* runTable(
-        { table: sets.tableAt(tids[at]!), condition: set.conditionAt(from + at) },
-        context,
-      );
+      yield* runTable({ table: sets.tableAt(tids[at]!), condition: set.conditionAt(at) }, context);
   }
   if (context.slice.spend(tids.length * BLOCK_UNITS)) yield undefined;
   context.run.updateHeldBytes();
@@ -162,11 +194,7 @@ function* runBatches(
   const { columns, from, to } = fragment.scan;
   const spec = { colIds, columns, from, to, descending: false, nullsOnly };
   const batches = tids.length < MIN_BATCH_TABLES ? undefined : sets.openBatches(tids, spec);
-  if (batches === undefined)
-    return yield* runTables(
-      tablesOf(set, sets, () => true),
-      context,
-    );
+  if (batches === undefined) return yield* runTables(set.tables(sets), context);
   const aggregate = new BatchAggregate(fragment, tids, condition, sets);
   for (const batch of batches) {
     const units = batch === undefined ? STEP_UNITS : aggregate.add(context.run, batch);
@@ -176,18 +204,9 @@ function* runBatches(
   }
   if (tids.length < set.tids.length)
     yield* runTables(
-      tablesOf(set, sets, (at) => !isAlike(at)),
+      set.tables(sets).filter((_, at) => !isAlike(at)),
       context,
     );
-}
-
-function* tablesOf(
-  set: TableSet,
-  sets: TableSets,
-  isWanted: (at: number) => boolean,
-): Generator<FilteredTable> {
-  for (let at = 0; at < set.tids.length; at++)
-    if (isWanted(at)) yield { table: sets.tableAt(set.tids[at]!), condition: set.conditionAt(at) };
 }
 
 /** Aggregates a table from its number of rows, without opening a cursor. Returns false if it must be read. */

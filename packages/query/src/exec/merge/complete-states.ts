@@ -18,8 +18,8 @@ export function resultOfComplete(
   const results: Vector[] = [];
   let times: Vector | undefined;
   let at = groupBy.length + (starts === undefined ? 0 : 1);
-  for (const [i, { name }] of functions.entries()) {
-    const { partialColumns, resultOf, isSelector } = findFunction(name)!;
+  for (let i = 0; i < functions.length; i++) {
+    const { partialColumns, resultOf, isSelector } = findFunction(functions[i]!.name)!;
     const result = resultOf?.(states.slice(at, at + partialColumns), rows);
     if (result === undefined) return undefined;
     // A selector's state is its value and the time of its row.
@@ -44,8 +44,13 @@ export function resultOfComplete(
         return times?.kind === 'f64' && !times.data.includes(NULL_TIME) ? times : undefined;
     }
   };
-  const columns = merge.outputs.map(columnOf);
-  return columns.every((column) => column !== undefined) ? { rows, columns } : undefined;
+  const columns: Vector[] = [];
+  for (const output of merge.outputs) {
+    const column = columnOf(output);
+    if (column === undefined) return undefined;
+    columns.push(column);
+  }
+  return { rows, columns };
 }
 
 function windowEnds(starts: Float64Array, window: Parameters<typeof windowCutter>[0]): Vector {

@@ -1,11 +1,11 @@
 /** Lists the tables that a fragment reads as arrays of tids, without an object for each. */
 import { SqlType, type Vector } from '@tdnode/common';
-import type { Condition, Fragment, GroupKey } from '@tdnode/contracts';
+import type { Condition, GroupKey } from '@tdnode/contracts';
 import { filterOfTable, readsOnlyColumns } from '../../operators/tag-filter.ts';
 import { tagTestsOf } from '../../operators/tag-tests.ts';
-import { TABLE_NAME, type Scan, type TableSets } from '../../scan.ts';
+import { TABLE_NAME, type TableSets } from '../../scan.ts';
 import type { Slice } from '../host/slice.ts';
-import { TABLE_UNITS } from './table-list.ts';
+import { TABLE_UNITS, type FilteredTable } from './table-list.ts';
 
 /** A set is passed on at this size: enough to pay for the setup of a scan, and still little memory. */
 const SET_TABLES = 16_384;
@@ -38,22 +38,33 @@ export class TableSet {
   conditionAt(position: number): Condition | undefined {
     return this.#conditions[this.isUniform ? 0 : position];
   }
+
+  /** The tables at positions `[from, to)`. */
+  slice(from: number, to: number): TableSet {
+    return new TableSet(
+      this.tids.subarray(from, to),
+      this.isUniform ? this.#conditions : this.#conditions.slice(from, to),
+    );
+  }
+
+  /** The tables as objects, to be read one by one. */
+  tables(sets: TableSets): FilteredTable[] {
+    const tables: FilteredTable[] = [];
+    for (let at = 0; at < this.tids.length; at++)
+      tables.push({ table: sets.tableAt(this.tids[at]!), condition: this.conditionAt(at) });
+    return tables;
+  }
 }
 
-/** Like `tablesOfFragment`, for many tables at a time. No set is empty. */
+/** Like `tablesOfFragment`, for many of a supertable's tables at a time. No set is empty. */
 export function* setsOfFragment(
-  { tables, filter }: Pick<Fragment, 'tables' | 'filter'>,
-  scan: Scan,
+  supertableUid: number,
+  filter: Condition | undefined,
   sets: TableSets,
   slice: Slice,
 ): Generator<TableSet | undefined> {
-  const only = tables.kind === 'one' ? scan.table(tables.uid) : undefined;
-  const steps =
-    tables.kind === 'children'
-      ? sets.childTids(tables.stableUid, tagTestsOf(filter))
-      : only && [Uint32Array.of(only.tid)];
   const listed = new SetBuilder(filter, sets);
-  for (const tids of steps ?? []) {
+  for (const tids of sets.childTids(supertableUid, tagTestsOf(filter))) {
     for (let at = 0; at < tids.length;) {
       at = listed.add(tids, at, slice);
       if (listed.hasUsedSlice) yield undefined;
@@ -117,9 +128,12 @@ export function keyVectors(
   tids: Uint32Array,
   sets: TableSets,
 ): Vector[] {
-  return keys.map((key) =>
-    key.kind === 'tag'
-      ? sets.tags(tids, key.colId, key.type)
-      : sets.tags(tids, TABLE_NAME, SqlType.BINARY),
-  );
+  const vectors: Vector[] = [];
+  for (const key of keys)
+    vectors.push(
+      key.kind === 'tag'
+        ? sets.tags(tids, key.colId, key.type)
+        : sets.tags(tids, TABLE_NAME, SqlType.BINARY),
+    );
+  return vectors;
 }
