@@ -83,6 +83,8 @@ export function duckdbShapeStatements(rows) {
 const latest = (call, groups) =>
   `select count(*), avg(x) from (select ${call} as x from fleet ${groups})`;
 const recent = (time) => `select count(*), max(c) from fleet where ts >= ${time}`;
+const logGroups = (groups) =>
+  `select count(*), max(n), avg(x) from (select count(*) as n, avg(ms) as x from logs ${groups})`;
 const windows = (groups) =>
   `select count(*), avg(x) from (select avg(a) as x from dense ${groups})`;
 
@@ -97,9 +99,9 @@ export const SHAPE_QUERIES = {
     duckdb: latest('arg_max(c, ts)', 'group by dev'),
   },
   recent: { sql: recent(START + 20_000), duckdb: recent(`epoch_ms(${START + 20_000})`) },
-  'logs-by-path': { sql: 'select path, count(*), avg(ms) from logs group by path' },
-  'logs-by-two': { sql: 'select level, path, count(*) from logs group by level, path' },
-  'logs-like': { sql: "select path, count(*) from logs where level like 'err%' group by path" },
+  'logs-by-path': { sql: logGroups('group by path') },
+  'logs-by-two': { sql: logGroups('group by level, path') },
+  'logs-like': { sql: logGroups("where level like 'err%' group by path") },
   'dense-windows': {
     sql: windows('interval(20s)'),
     duckdb: windows('group by time_bucket(interval 20 second, ts)'),
