@@ -56,7 +56,7 @@ const columns = {
   ],
 };
 
-const scratch = new ColumnScratch();
+const scratch = new ColumnScratch(undefined, true);
 const encoder = new ColumnEncoder();
 
 function measureColumn(name, type, value, comp) {
