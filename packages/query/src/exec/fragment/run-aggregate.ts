@@ -48,8 +48,9 @@ export function* runAggregate(
 
 /** Reads the tables in the order of their groups, if that is cheap, so that every piece of states is in order. */
 function* runByKey(context: TableContext, memory: QueryMemory): Generator<Uint8Array | undefined> {
-  const { run, scan, slice } = context;
-  const sorted = yield* tablesByKey(run, tablesOfFragment(run.fragment, scan, slice), scan, memory);
+  const { scan, slice } = context;
+  const tables = tablesOfFragment(context.run.fragment, scan, slice);
+  const sorted = yield* tablesByKey(context.run, tables, scan, memory);
   context.isOrdered = sorted !== undefined;
   yield* sorted === undefined ? runByTid(context) : runTables(sorted, context);
 }
