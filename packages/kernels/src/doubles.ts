@@ -17,6 +17,7 @@ export interface Ranges {
 
 /** What is computed for each range. The numbers are those of the kernel. */
 export const Reduction = { SUM: 0, MAX: 1, MIN: -1 } as const;
+/** One of the values of `Reduction`. */
 export type Reduction = (typeof Reduction)[keyof typeof Reduction];
 
 let results = new Float64Array(0);
