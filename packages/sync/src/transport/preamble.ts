@@ -24,7 +24,7 @@ export interface LinkThread {
 export interface Preamble {
   readonly from: number;
   readonly thread: LinkThread;
-  /** From the acceptor's `ThreadOffer`. It keeps strangers from occupying a thread. */
+  /** From the acceptor's `ThreadOffer`. It keeps unauthenticated clients from occupying a thread. */
   readonly ticket: Uint8Array;
 }
 
