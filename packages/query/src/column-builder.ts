@@ -1,6 +1,9 @@
 import { isNullString, isStringType, isUnsignedType } from '@tdnode/common';
 import type { SqlType, StrVector, TagValue, Vector } from '@tdnode/common';
 
+/** A string up to this length is copied in a loop, which costs less than a view of it. */
+const SHORT_BYTES = 32;
+
 const MIN_I64 = -(2n ** 63n);
 
 /**
@@ -178,8 +181,7 @@ class StringPart {
   appendBytes(row: number, source: Uint8Array, from: number, to: number): void {
     this.#makeRoom(to - from);
     const bytes = this.#bytes;
-    // A view costs more than copying a few bytes.
-    if (to - from > 32) bytes.set(source.subarray(from, to), this.length);
+    if (to - from > SHORT_BYTES) bytes.set(source.subarray(from, to), this.length);
     else for (let i = from, at = this.length; i < to; i++) bytes[at++] = source[i]!;
     this.length += to - from;
     this.#offsets[row + 1] = this.length;

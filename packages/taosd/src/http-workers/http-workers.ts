@@ -92,8 +92,8 @@ export async function startHttpWorkers(
  * requests, parses them, merges results and writes responses in its own thread.
  *
  * The main thread accepts connections and assigns each to the thread that has the fewest; those of
- * PostgreSQL only to workers. It also owns the dnode-wide state and forwards the workers' mnode calls as bytes. A worker that
- * exits loses its connections and is replaced.
+ * PostgreSQL only to workers. It also owns the dnode-wide state and forwards the workers' mnode
+ * calls as bytes. A worker that exits loses its connections and is replaced.
  */
 export class HttpWorkers implements HttpWorkerPool {
   readonly #options: HttpWorkersOptions;

@@ -102,8 +102,9 @@ class RollupReader {
     const rows = spec && sets && (yield* readLatest(tids, spec, sets, this.slice));
     if (rows === undefined) return false;
     const input = new LatestInput(this.#run, rows, tids, sets!);
-    if (input.isComplete(0)) input.add(this.#run, 0, 1);
-    return input.isComplete(0);
+    if (!input.isComplete(0)) return false;
+    input.add(this.#run, 0, 1);
+    return true;
   }
 
   /** Answers `last` from the newest block of raw rows, if they have a value for every call. */

@@ -3,7 +3,8 @@
  *
  * The states are merged in memory if they fit. Otherwise they are brought into the order of the
  * result, and merged a few slots at a time. Fragments may send them in that order; others go through
- * a sort, which spills to disk. Ordered states that are complete skip the merge. The large sets of distinct aggregates go to disk first.
+ * a sort, which spills to disk. Ordered states that are complete skip the merge. The large sets
+ * of distinct aggregates go to disk first.
  */
 import { MAX_BATCH_ROWS, batchRows, decodeBatch, type Batch } from '@tdnode/common';
 import { Distinct } from '../../functions/distinct.ts';
