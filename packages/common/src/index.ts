@@ -125,7 +125,7 @@ export { RecentValues } from './names/recent-values.ts';
 export { NameMap } from './names/name-map.ts';
 export type { NameList } from './names/name-map.ts';
 export { tableKey } from './names/table-key.ts';
-export { WARNING_HEADER, warningHeaderOf } from './errors/warning.ts';
+export { WARNING_HEADER, joinWarnings, warningHeaderOf, withWarnings } from './errors/warning.ts';
 export type { TimeZone } from './time/time-zone.ts';
 export { clockShiftMs, findZone, localToLaterUtcMs, localToUtcMs, timeZone } from './time/zone.ts';
 export {

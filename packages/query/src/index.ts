@@ -37,7 +37,7 @@ export { planIdentity, type ColumnIdentity } from './plan/plan-identity.ts';
 export { planStream } from './plan/plan-stream.ts';
 export type { StreamPlan } from './plan/plan-stream.ts';
 export type { WindowCutter } from './operators/window-cutter.ts';
-export { deletedRange, storedTable } from './plan/plan-delete.ts';
+export { boundingRange, deletedRange, storedTable } from './plan/plan-delete.ts';
 export { explainPlan } from './physical/explain.ts';
 export { decodeCounts } from './exec/scan/counting-scan.ts';
 export { RequestPatterns } from './exec/host/request-patterns.ts';

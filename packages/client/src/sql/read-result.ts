@@ -41,7 +41,9 @@ async function* batchesOf(frames: AsyncIterable<Frame>): AsyncGenerator<Batch> {
 /** What the server says about a result in its headers. */
 function remarksOf({ headers }: Reply): { readonly discarded?: number; readonly warning?: string } {
   const warning = headers[WARNING_HEADER];
-  if (typeof warning === 'string') return { warning: decodeURIComponent(warning) };
   const discarded = Number(headers[DISCARDED_HEADER] ?? 0);
-  return discarded > 0 ? { discarded } : {};
+  return {
+    ...(typeof warning === 'string' && { warning: decodeURIComponent(warning) }),
+    ...(discarded > 0 && { discarded }),
+  };
 }

@@ -5,3 +5,19 @@ export const WARNING_HEADER = 'x-taos-warning';
 export function warningHeaderOf(warning: string): string {
   return warning.replaceAll(/[^ -$&-~]+/gu, encodeURIComponent);
 }
+
+/** The one warning that a result carries for all those of its statement. Undefined if there are none. */
+export function joinWarnings(warnings: Iterable<string | undefined>): string | undefined {
+  const distinct = new Set(warnings);
+  distinct.delete(undefined);
+  return distinct.size === 0 ? undefined : [...distinct].join('. Also, ');
+}
+
+/** Adds warnings to a result, after the one that it may have. */
+export function withWarnings<Result extends object>(
+  result: Result & { readonly warning?: string },
+  warnings: Iterable<string | undefined>,
+): Result & { readonly warning?: string } {
+  const warning = joinWarnings([result.warning, ...warnings]);
+  return warning === undefined ? result : { ...result, warning };
+}

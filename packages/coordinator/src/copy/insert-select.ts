@@ -14,6 +14,7 @@ import {
   encodeBatch,
   invalidOperation,
   rowBytes,
+  withWarnings,
   type Account,
   type Batch,
   type DbOptions,
@@ -74,7 +75,7 @@ export async function executeInsertSelect(
       if (writes.isFull) await writes.send();
     }
     await writes.send();
-    return writes.result;
+    return withWarnings(writes.result, [result.warning]);
   } catch (error) {
     throw afterProgress(
       error,

@@ -22,6 +22,7 @@ import { failureOf } from '../write/write-errors.ts';
 import { cutIntoSteps, encodeStep, rowKeys, type RowLayout, type Step } from './correction-step.ts';
 import { selectFrom, type Correction } from './correction.ts';
 import { applyToMatches, matchedTable, readMatches, type MatchQuery } from './matches.ts';
+import { reportUnreachedWindows } from './rollup-windows.ts';
 
 const BACKOFF = { firstMs: 1, maxMs: 200 };
 /** How long a step is read again while other writes keep changing its rows, or a split holds them. */
@@ -56,6 +57,7 @@ export async function correctRows(
 ): Promise<number> {
   if (correction.environment.featureLevel() < Level.corrections)
     throw levelNotReached(Level.corrections);
+  await reportUnreachedWindows(correction);
   const sender = 1 + Math.floor(systemRandom.next() * (Number.MAX_SAFE_INTEGER - 1));
   const id = idleIds.pop() ?? { sender, number: 0 };
   try {

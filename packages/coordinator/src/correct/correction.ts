@@ -31,6 +31,8 @@ export interface Correction {
   readonly planEnvironment: ResolvedSelect['planEnvironment'];
   readonly account: Account;
   readonly access: TableAccess;
+  /** What the client is told along with the count. Any step may add to them. */
+  readonly warnings: Set<string>;
 }
 
 /** Looks up the statement's table. Throws TaosError if it is missing, or is no stored table. */
@@ -43,10 +45,11 @@ export async function openCorrection(
   const { table: name, where } = statement;
   const nowMs = shared.clock.now();
   const clock = clockAsOf(nowMs, shared.clock);
-  const environment = { ...shared, clock };
   const all = parseSelect(`select * from ${printTableName(name)}`);
-  const planEnvironment = await planEnvironmentOf(all, session, environment);
+  const planEnvironment = await planEnvironmentOf(all, session, { ...shared, clock });
   const table = storedTable(name, planEnvironment);
+  const warnings = new Set<string>();
+  const environment = { ...shared, clock, change: { tableUid: table.uid, warnings } };
   const comparesStringsAsNumbers =
     session.dialect === 3 || session.dialect === POSTGRES_0_3_DIALECT;
   return {
@@ -58,6 +61,7 @@ export async function openCorrection(
     planEnvironment,
     account,
     access: await TableAccess.open(table.db, { user: session.user, account }, environment),
+    warnings,
   };
 }
 

@@ -7,7 +7,7 @@ import {
   type VgId,
 } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
-import { windowCutter, windowOfRollup } from '@tdnode/query';
+import { boundingRange, windowCutter, windowOfRollup } from '@tdnode/query';
 import { boundsOf, fetchFeedHeader } from '../feed/feed-requests.ts';
 import { hasStates } from '../select/select-rollups.ts';
 import type { Correction } from './correction.ts';
@@ -41,6 +41,28 @@ export async function requireWholeWindows(
         `nothing was deleted: the rows from '${print(start)}' to before '${print(windows.end(start))}' are left only as one window of rollup ${rollup.name}; delete all of that window or none of it`,
       );
     }
+  }
+}
+
+/** Warns if a correction's time range has windows whose raw rows are gone. */
+export async function reportUnreachedWindows(correction: Correction): Promise<void> {
+  const { table, where, planEnvironment, account } = correction;
+  const { databases, precision } = planEnvironment;
+  const schemaUid = table.schemaUid ?? table.uid;
+  const rollups = databases[0]?.rollups?.filter(({ sourceUid }) => sourceUid === schemaUid) ?? [];
+  if (rollups.length === 0) return;
+  const { from, to } = boundingRange(table, where, planEnvironment);
+  const removedBefore = await readRemovedBefore(schemaUid, correction);
+  for (const rollup of rollups) {
+    const windows = windowCutter(windowOfRollup(rollup, precision));
+    const lastRemoved = timeArithmetic(precision).add(Math.max(0, removedBefore), -1);
+    const starts = { from: windows.first(Math.max(0, from)), to: Math.min(to, lastRemoved) };
+    if (starts.from > starts.to) continue;
+    if (!(await hasStates({ table, rollup, starts }, planEnvironment, account))) continue;
+    correction.warnings.add(
+      `the statement does not reach the windows of rollup ${rollup.name} whose rows have expired`,
+    );
+    return;
   }
 }
 

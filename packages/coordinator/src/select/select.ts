@@ -67,6 +67,11 @@ export interface SelectEnvironment extends MetadataSource {
   ) => Promise<readonly ListedView[]>;
   /** Whether selects also read the expired rows that have not been removed, as continuous queries do. */
   readonly readsExpired?: boolean;
+  /**
+   * Set for the selects of an `update` or `delete`, which gets their warnings. It reports the
+   * history of its own table itself.
+   */
+  readonly change?: { readonly tableUid: number; readonly warnings: Set<string> };
   /** The select is only described, so system tables need no rows. */
   readonly needsOnlyColumns?: true;
   /** The plan cache. Without it, every select is planned. */
@@ -130,7 +135,10 @@ function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
 async function startWithRollups(raw: QueryPlan, run: SelectRun): Promise<SelectResult> {
   const { statement, planEnvironment, environment, account } = run;
   const { plan, unused } = planRollups(raw, statement, planEnvironment, environment.usableRollups);
-  run.warning ??= await rollupWarning(unused, planEnvironment, account);
+  const { change } = environment;
+  const others = unused.filter(({ table }) => table.uid !== change?.tableUid);
+  run.warning ??= await rollupWarning(others, planEnvironment, account);
+  if (run.warning !== undefined) change?.warnings.add(run.warning);
   const result = await startPlan(plan, run);
   return run.warning === undefined ? result : { ...result, warning: run.warning };
 }

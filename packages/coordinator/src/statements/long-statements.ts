@@ -1,5 +1,5 @@
 /** Statements other than queries that the coordinator runs itself, over many vgroups and for any length of time. */
-import { ErrorCode, TaosError, type TimeZone } from '@tdnode/common';
+import { ErrorCode, TaosError, withWarnings, type TimeZone } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import type {
   CheckDatabase,
@@ -50,7 +50,7 @@ export async function executeLongStatement(
         statement.kind === 'delete'
           ? await executeDelete(correction)
           : await executeUpdate(statement, correction);
-      return { kind: 'affected', rows };
+      return withWarnings({ kind: 'affected', rows } as const, correction.warnings);
     }
     case 'flushDatabase':
     case 'compactDatabase':

@@ -6,6 +6,7 @@ export interface Inserted {
   readonly discarded?: number;
   /** For `reportsRepeats`, a table to which the statement wrote a timestamp more than once. */
   readonly repeatsTimeOf?: string;
+  readonly warning?: string;
 }
 
 /** Returns the result for `accepted` rows, of which some were discarded. */

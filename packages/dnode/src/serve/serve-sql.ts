@@ -200,8 +200,10 @@ function headersOf({
   readonly discarded?: number;
   readonly warning?: string;
 }): OutgoingHttpHeaders {
-  if (warning !== undefined) return { ...BINARY, [WARNING_HEADER]: warningHeaderOf(warning) };
-  return discarded === undefined ? BINARY : { ...BINARY, [DISCARDED_HEADER]: discarded };
+  const headers: OutgoingHttpHeaders = { ...BINARY };
+  if (warning !== undefined) headers[WARNING_HEADER] = warningHeaderOf(warning);
+  if (discarded !== undefined) headers[DISCARDED_HEADER] = discarded;
+  return headers;
 }
 
 async function serveHello({ request, response, service, logIn, withBody }: SqlCall): Promise<void> {

@@ -1,10 +1,11 @@
 /** The table and time range of `delete from t where ts …`. */
 import type { TimeRange } from '@tdnode/contracts';
-import { someExpression, type Expression, type TableName } from '@tdnode/sql';
+import { conjunctsOf, someExpression, type Expression, type TableName } from '@tdnode/sql';
 import { plainSite } from '../bind/context.ts';
 import { bindConjuncts } from '../bind/expression.ts';
 import { bindTable, type Relation } from '../bind/from.ts';
 import { bindContext } from '../bind/query.ts';
+import { both } from '../bind/syntax.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
 import { splitByTime, type TimeSplit } from '../logical/time-range.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
@@ -27,6 +28,23 @@ export function deletedRange(
   if (!isOfTime(where, relation)) return undefined;
   const { from, to, rest } = timeRangeOf(where, relation, environment);
   return rest.length === 0 ? { from, to } : undefined;
+}
+
+/** Returns a range of timestamps outside which a condition selects no row. */
+export function boundingRange(
+  name: Pick<TableName, 'db' | 'name'>,
+  where: Expression,
+  environment: PlanEnvironment,
+): TimeRange {
+  const relation = bindTable(
+    { alias: undefined, start: 0, db: name.db, name: name.name },
+    environment,
+  );
+  const withoutSubqueries = conjunctsOf(where)
+    .filter((conjunct) => !someExpression(conjunct, (part) => 'select' in part))
+    .reduce<Expression | undefined>(both, undefined);
+  const { from, to } = timeRangeOf(withoutSubqueries, relation, environment);
+  return { from, to };
 }
 
 /** Whether every conjunct compares the timestamp. Subqueries are left to the planner of selects. */
