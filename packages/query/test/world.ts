@@ -121,7 +121,7 @@ export async function queryAt(
   sql: string,
   world: World,
 ): Promise<QueryResult> {
-  const statement = parseStatement(sql);
+  const statement = parseStatement(sql, { dialect: environmentOf(world).dialect });
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   // Plans go to other threads, and fragments to other dnodes.
   const plan = structuredClone(planSelect(statement, { ...environmentOf(world), featureLevel }));
@@ -177,7 +177,7 @@ function planFromCache(sql: string, world: World): QueryPlan | undefined {
     where >= 0 && at > where ? String((Number(digit) + 1) % 10) : digit,
   );
   for (const text of [other, other, other, sql, sql]) {
-    const select = selects.parse(text);
+    const select = selects.parse(text, environment);
     if (select.kind !== 'select') return undefined;
     const known = plans.find(select, environment);
     if (known !== undefined && text === sql) return known;
@@ -187,7 +187,7 @@ function planFromCache(sql: string, world: World): QueryPlan | undefined {
       if (text === sql) throw error;
     }
   }
-  return plans.find(selects.parse(sql) as SelectStatement, environment);
+  return plans.find(selects.parse(sql, environment) as SelectStatement, environment);
 }
 
 async function* stream(fragment: Fragment, scan: ArrayScan): AsyncGenerator<Uint8Array> {

@@ -80,7 +80,7 @@ export function planRequestOf(
   environment: PlanEnvironment,
 ): PlanRequest {
   const { db, user, dialect, version, precision, now, keepColumnName } = environment;
-  const { memoryBudgetBytes, featureLevel, isStored } = environment;
+  const { memoryBudgetBytes, featureLevel, isStored, historyDays } = environment;
   const tables = new Map<string, PlanTable | undefined>();
   const listings = new Map<string, Listing | undefined>();
   const vgroups = new Map<string, readonly number[]>();
@@ -97,6 +97,7 @@ export function planRequestOf(
     version,
     precision,
     now,
+    historyDays,
     keepColumnName,
     memoryBudgetBytes,
     ...(featureLevel === undefined ? {} : { featureLevel }),

@@ -13,7 +13,13 @@ import {
   type ResourcePool,
   type TimeZone,
 } from '@tdnode/common';
-import { notATableError, type DbMeta, type Session, type VnodeService } from '@tdnode/contracts';
+import {
+  keepDaysOf,
+  notATableError,
+  type DbMeta,
+  type Session,
+  type VnodeService,
+} from '@tdnode/contracts';
 import {
   type PlanCache,
   type PlanEnvironment,
@@ -320,6 +326,16 @@ async function readEnvironment(
   );
 }
 
+/** The longest `keep` of the databases and their rollups. */
+function historyDaysOf(databases: readonly DbMeta[]): number {
+  let days = 0;
+  for (const { options, rollups = [] } of databases) {
+    days = Math.max(days, keepDaysOf(options, undefined));
+    for (const { keepDays } of rollups) days = Math.max(days, keepDays);
+  }
+  return days;
+}
+
 function environmentOver(
   { databases, precision, table, listing, vgroups }: SelectMetadata,
   session: Session & { readonly zone: TimeZone },
@@ -347,6 +363,7 @@ function environmentOver(
     precision,
     timeZone: session.zone,
     now: timeArithmetic(precision).fromMs(nowMs),
+    historyDays: historyDaysOf(databases),
     keepColumnName: environment.keepColumnName,
     memoryBudgetBytes: environment.memoryBudgetBytes,
     featureLevel: environment.featureLevel(),

@@ -6,7 +6,7 @@ import type { Expr, Exprs, Field } from '../logical/expr.ts';
 import { filtered, nodesOf } from '../logical/nodes.ts';
 import type { AggregateNode, LogicalNode, LookBack } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
-import { storedRowsOf, withSeries } from '../logical/series.ts';
+import { holdsValues, looksBack, storedRowsOf, withSeries } from '../logical/series.ts';
 import { isTag } from '../logical/time-axes.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { AggregateOrder } from '../types/metadata.ts';
@@ -24,8 +24,6 @@ import {
   bindPoints,
   carrying,
   checkJoinedSeries,
-  holdsValues,
-  looksBack,
   windowOfPoints,
 } from './look-around.ts';
 import { isTagOrName } from './scope.ts';

@@ -16,6 +16,7 @@ import type {
 } from '../logical/nodes.ts';
 import { separatesTables } from '../logical/properties.ts';
 import { storedOf } from '../logical/ranges.ts';
+import { holdsValues, looksBack } from '../logical/series.ts';
 import { isTag } from '../logical/time-axes.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
@@ -184,16 +185,6 @@ export function carrying(calls: readonly AggregateCall[]): AggregateCall[] {
   return calls.map((call) =>
     findFunction(call.name)!.carries ? { ...call, carries: true } : call,
   );
-}
-
-/** Whether the call continues from the previous row of a series. */
-export function looksBack({ name, carries }: AggregateCall): boolean {
-  return carries || findFunction(name)!.consecutive !== undefined;
-}
-
-/** Whether the call takes a row's value to hold until the next row. */
-export function holdsValues({ name, carries }: AggregateCall): boolean {
-  return carries || findFunction(name)!.consecutive === 'spans';
 }
 
 /** Undefined if no call looks before the range. `tags`: the fields that are constant in each series of rows. */

@@ -2,10 +2,28 @@
  * The series of a plan node's rows. A series is the rows of one stored table, or the results of an
  * aggregate for one combination of tags. Functions such as `increase` never step from one to another.
  */
+import { findFunction } from '../functions/table.ts';
 import { fieldsIn, newField, type Expr, type Exprs, type Field } from './expr.ts';
-import type { JoinNode, LogicalNode, ProjectNode, ScanNode, SetNode } from './nodes.ts';
+import type {
+  AggregateCall,
+  JoinNode,
+  LogicalNode,
+  ProjectNode,
+  ScanNode,
+  SetNode,
+} from './nodes.ts';
 import { fieldOfScan, fieldsOf } from './properties.ts';
 import { isTag } from './time-axes.ts';
+
+/** Whether the call continues from the previous row of a series. */
+export function looksBack({ name, carries }: AggregateCall): boolean {
+  return carries || findFunction(name)!.consecutive !== undefined;
+}
+
+/** Whether the call takes a row's value to hold until the next row. */
+export function holdsValues({ name, carries }: AggregateCall): boolean {
+  return carries || findFunction(name)!.consecutive === 'spans';
+}
 
 /** The scan whose rows a node passes on, each at most once. */
 export interface StoredRows {

@@ -5,7 +5,9 @@ import { fieldsIn, type Expr } from '../logical/expr.ts';
 import { filtered, type AggregateNode, type Source, type WindowShape } from '../logical/nodes.ts';
 import { isNeverNull } from '../logical/properties.ts';
 import { ALL_TIME, withinRange } from '../logical/ranges.ts';
+import { holdsValues } from '../logical/series.ts';
 import { isTag } from '../logical/time-axes.ts';
+import { dependsOnlyOn } from '../rules/rule.ts';
 import { MIN_TIME } from '../types/all-time.ts';
 import { aggregateMergeOf, neededCalls, needsWholeGroups } from './aggregate-shape.ts';
 import { FragmentColumns } from './fragment-columns.ts';
@@ -89,15 +91,19 @@ function valuesThatCut(shape: WindowShape | undefined): Expr[] {
 
 /** The keys of the partitions that the fragment takes for tables. `isWhole`: it must see each group as one. */
 function partitionKeysOf(node: AggregateNode, isWhole: boolean): Expr[] {
-  const { input, lookBack, followsTables } = node;
+  const { input, time, calls, lookBack, followsTables } = node;
   const keys = node.keys.map(({ expr }) => expr);
   if (lookBack === undefined) return keys;
   const isOfTable = (key: Expr): boolean => fieldsIn([key]).every((field) => isTag(input, field));
   // Other keys would cut a table, and lose the steps between its groups.
   const dividing = followsTables ? keys.filter(isOfTable) : keys;
-  if (!isWhole) return [...new Set([...dividing, ...lookBack.series])];
-  if (dividing.length < keys.length) throw needsWholeSeries();
-  return keys;
+  if (isWhole && dividing.length < keys.length) throw needsWholeSeries();
+  if (isWhole) return keys;
+  // So would a bucket of time in any series. Only a value that holds must stay in its group.
+  const takesSteps = !calls.some(holdsValues);
+  const isOfTime = (key: Expr): boolean => dependsOnlyOn(key, new Set([time]));
+  const ofSeries = takesSteps ? dividing.filter((key) => !isOfTime(key)) : dividing;
+  return [...new Set([...ofSeries, ...lookBack.series])];
 }
 
 function lowerInput(

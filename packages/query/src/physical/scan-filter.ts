@@ -12,9 +12,11 @@ import {
   operandsOf,
   type Call,
   type Expr,
+  type Exprs,
 } from '../logical/expr.ts';
 import { isPerTable } from '../logical/properties.ts';
-import { isNotNullOf, rangeOf } from '../logical/ranges.ts';
+import { rangeOf } from '../logical/ranges.ts';
+import { risingBucketsOf } from '../logical/time-buckets.ts';
 import { splitByTime } from '../logical/time-range.ts';
 import { MIN_LISTED, casesOfExclusion, chainsAsLists } from './chains-as-lists.ts';
 import type { FragmentColumns } from './fragment-columns.ts';
@@ -33,12 +35,18 @@ export function scanFilterOf(
 ): ScanFilter {
   const times = time === undefined ? [] : [time];
   const { from, to, rest: written } = splitByTime(conditions, times, columns.exprs);
-  const rest = chainsAsLists('and', written, columns);
-  const parts = rest
-    .filter((one) => !isNotNullOf(one, times) && !canFail(one))
-    .map((one) => conditionOf(one, columns));
+  const needed = written.filter((one) => !isTrueOfAllTimes(one, time, columns.exprs));
+  const rest = chainsAsLists('and', needed, columns);
+  const parts = rest.filter((one) => !canFail(one)).map((one) => conditionOf(one, columns));
   if (rest.some(canFail)) parts.push(...failingTests(rest.filter(canFail), columns, tagsOnly));
   return filterOf(from, to, parts);
+}
+
+/** Whether the condition only says that the time, or a bucket of it, is not NULL. */
+function isTrueOfAllTimes(condition: Expr, time: Expr | undefined, exprs: Exprs): boolean {
+  const operand = notNullOperand(condition);
+  if (operand === undefined || time === undefined) return false;
+  return operand === time || risingBucketsOf(operand, time, exprs) !== undefined;
 }
 
 /** The filter for the rows of a time range that pass all `parts`. */

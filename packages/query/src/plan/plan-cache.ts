@@ -26,7 +26,7 @@ interface CachedPlan {
   readonly groupBy: readonly Expression[];
   /** Undefined if the dialect adds conditions of its own. */
   readonly filter: PreparedFilter | undefined;
-  readonly settings: Pick<PlanEnvironment, 'precision' | 'dialect' | 'timeZone'>;
+  readonly settings: Pick<PlanEnvironment, 'precision' | 'dialect' | 'timeZone' | 'historyDays'>;
 }
 
 /**
@@ -79,7 +79,7 @@ export class PlanCache {
     const written = DIALECTS[environment.dialect].written?.(branch, relation.scope) ?? branch;
     const select = expandedSelect(written, relation.scope, environment.keepColumnName, false);
     const groupBy = isSeries(select) ? [] : select.groupBy;
-    const { precision, dialect, timeZone } = environment;
+    const { precision, dialect, timeZone, historyDays } = environment;
     const added = DIALECTS[dialect].where({ where: undefined, groupBy }, relation.scope);
     this.#plans.set(shape, {
       plan,
@@ -90,7 +90,7 @@ export class PlanCache {
         added === undefined
           ? new PreparedFilter(branch.where, relation, fragment.scan.columns, DIALECTS[dialect])
           : undefined,
-      settings: { precision, dialect, timeZone },
+      settings: { precision, dialect, timeZone, historyDays },
     });
   }
 }
@@ -99,7 +99,7 @@ export class PlanCache {
 function isValid(
   { relation, settings }: CachedPlan,
   table: PlanTable,
-  { precision, dialect, timeZone }: PlanEnvironment,
+  { precision, dialect, timeZone, historyDays }: PlanEnvironment,
 ): boolean {
   const planned = relation.node.table;
   return (
@@ -109,6 +109,7 @@ function isValid(
     table.schema.version === planned.schema.version &&
     precision === settings.precision &&
     dialect === settings.dialect &&
+    historyDays === settings.historyDays &&
     timeZone.name === settings.timeZone.name
   );
 }

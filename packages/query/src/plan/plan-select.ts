@@ -12,7 +12,7 @@ import type { LogicalNode } from '../logical/nodes.ts';
 import { loweringOf, lowerSetInput } from '../physical/lower.ts';
 import { columnsOf } from '../physical/lowering.ts';
 import type { PhysicalNode, QueryPlan } from '../physical/nodes.ts';
-import { rewriter } from '../rules/rewriter.ts';
+import { fullRewriter } from '../rules/rewriter.ts';
 import type { PlanColumn, PlanEnvironment } from '../types/metadata.ts';
 import { planJoins } from './plan-joins.ts';
 import type { PlanOf, PlanSteps } from './plan-steps.ts';
@@ -66,7 +66,7 @@ function* stepsOf(
   const watched = isPlain ? reuse.watch(environment) : environment;
   const context = bindContext(watched, DIALECTS, reuse, values);
   const { exprs } = context;
-  const rewrite = rewriter(exprs);
+  const rewrite = fullRewriter(exprs, environment);
   const lowering = loweringOf(environment, exprs);
   const planned = (node: LogicalNode, wanted: readonly Expr[]): QueryPlan => {
     const root = lowering.lower(rewrite(node), wanted);

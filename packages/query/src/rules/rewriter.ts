@@ -4,6 +4,7 @@ import { mapInputs } from '../logical/nodes.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
 import { boundTimeJoin } from './bound-time-join.ts';
 import { boundWindows } from './bound-windows.ts';
+import { bucketsIntoWindows, type History } from './buckets-into-windows.ts';
 import { chooseMergeJoin } from './choose-merge-join.ts';
 import { differencesInTicks } from './differences-in-ticks.ts';
 import { dropNullKeys } from './drop-null-keys.ts';
@@ -60,7 +61,7 @@ export const FILTER_RULES: Rules = {
  * Returns a function that rewrites plans of one statement. It memoizes the nodes that it has
  * rewritten.
  */
-export function rewriter(exprs: Exprs, rules = RULES): (node: LogicalNode) => LogicalNode {
+export function rewriter(exprs: Exprs, rules: Rules): (node: LogicalNode) => LogicalNode {
   const done = new Map<LogicalNode, LogicalNode>();
   const rewrite = (original: LogicalNode): LogicalNode => {
     const known = done.get(original);
@@ -76,4 +77,11 @@ export function rewriter(exprs: Exprs, rules = RULES): (node: LogicalNode) => Lo
     return node;
   };
   return rewrite;
+}
+
+/** The same with all rules. Buckets become windows last, and the others then go over what that has changed. */
+export function fullRewriter(exprs: Exprs, history: History): (node: LogicalNode) => LogicalNode {
+  const rewrite = rewriter(exprs, RULES);
+  const withWindows = rewriter(exprs, { aggregate: [bucketsIntoWindows(history)] });
+  return (node) => rewrite(withWindows(rewrite(node)));
 }

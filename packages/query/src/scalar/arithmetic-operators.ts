@@ -7,6 +7,7 @@ import { SqlType } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
 import { loops } from './arithmetic.ts';
 import type { ScalarFunction, ValueType } from './scalar-function.ts';
+import { OPERATOR_SHAPES } from './shape-arithmetic.ts';
 import { combineIntegers } from './times.ts';
 import { BIGINT, DOUBLE, isNullLiteral, isNumber, TIMESTAMP } from './value-types.ts';
 import { monotonicIn } from './trend.ts';
@@ -27,6 +28,7 @@ function operator(op: '+' | '-' | '*' | '/' | '%', trend: ScalarFunction['trend'
     roles: ['value'],
     strictIn: 'all',
     trend,
+    overTime: OPERATOR_SHAPES[op],
     neverFails: true,
     result: (args) => resultOf(op, args),
     evaluate([a, b], evaluation) {

@@ -27,6 +27,7 @@ import { isIntegral, isNumeric } from '../functions/types.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { jsonValueOf } from './json-value.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
+import { castShape } from './shape-arithmetic.ts';
 import { TextBuilder, mapTexts } from './text-builder.ts';
 import { afterCharacters, NCHAR_WIDTH } from './texts.ts';
 import { ticksOfText } from './times.ts';
@@ -102,6 +103,7 @@ export const cast: ScalarFunction = {
   roles: ['value'],
   strictIn: 'all',
   trend: (_args, _at, { type }) => (WIDE_TYPES.has(type) ? 'monotonic' : 'none'),
+  overTime: castShape,
   neverFails: true,
   result: ([x]) => typeOf(x!),
   evaluate: ([x], evaluation) => castRows(x!, evaluation, false),

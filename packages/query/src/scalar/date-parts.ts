@@ -13,18 +13,34 @@ import { instantsOf, isTimeLike, ticksPerMs } from './instants.ts';
 import { badArgument, literalChoice, literalOf, literalText } from './literals.ts';
 import type { Argument, Evaluation, ScalarFunction } from './scalar-function.ts';
 import { BIGINT, DOUBLE, isInteger } from './value-types.ts';
+import { calendarGrid, fixedGrid, type Grid } from '../types/buckets.ts';
+import { epochShape } from './shape-arithmetic.ts';
+import {
+  bucketsOnClock,
+  constantOf,
+  fieldOfClock,
+  type ShapedCall,
+  type TimeShape,
+} from './time-shape.ts';
 import type { Trend } from './trend.ts';
 
 type Reader = (time: Argument, evaluation: Evaluation) => Vector;
 
-interface Part {
+/** How a field is read, and how it follows the time. */
+interface Field {
   readonly read: Reader;
+  readonly shapeOf: (time: TimeShape | undefined, call: ShapedCall) => TimeShape | undefined;
+}
+
+interface Part extends Field {
   readonly trend: Trend;
 }
 
-/** A field of the local date, computed once for each run of rows in one day. */
-function ofDate(field: (day: number) => number): Reader {
-  return (time, evaluation) => {
+const DAYS = fixedGrid(MS_PER_DAY);
+
+/** A field of the local date that changes with this grid, computed once for each run of rows in one day. */
+function ofDate(field: (day: number) => number, grid: Grid = DAYS): Field {
+  const read: Reader = (time, evaluation) => {
     const { from, to, zone } = evaluation;
     const { ms } = instantsOf(time, evaluation);
     let lastDay = NaN;
@@ -39,11 +55,12 @@ function ofDate(field: (day: number) => number): Reader {
     }
     return { kind: 'f64', data: ms, nullCount: -1 };
   };
+  return { read, shapeOf: (time, call) => fieldOfClock(time, grid, call) };
 }
 
 /** Whole units of `unitUs` microseconds since the last multiple of `periodMs` on the local clock. */
-function ofClock(periodMs: number, unitUs: number): Reader {
-  return (time, evaluation) => {
+function ofClock(periodMs: number, unitUs: number): Field {
+  const read: Reader = (time, evaluation) => {
     const { from, to, zone } = evaluation;
     const perMs = ticksPerMs(evaluation);
     const { ms, ticks } = instantsOf(time, evaluation);
@@ -56,38 +73,53 @@ function ofClock(periodMs: number, unitUs: number): Reader {
     }
     return { kind: 'f64', data: ms, nullCount: -1 };
   };
+  const shapeOf: Field['shapeOf'] = (time, call) => {
+    const period = bucketsOnClock(time, fixedGrid(periodMs), call);
+    return period && { kind: 'elapsed', period, stepMs: Math.floor(unitUs / 1000), unitUs };
+  };
+  return { read, shapeOf };
 }
+
+const LAST_MICROSECOND = 0.999_999;
 
 const epoch: Reader = (time, evaluation) => {
   const { from, to } = evaluation;
   const perMs = ticksPerMs(evaluation);
   const { ms, ticks } = instantsOf(time, evaluation);
-  for (let i = from; i < to; i++) ms[i] = (ms[i]! * perMs + ticks[i]!) / (perMs * 1000);
+  const isRounded = evaluation.precision === 'ns';
+  for (let i = from; i < to; i++) {
+    const seconds = (ms[i]! * perMs + ticks[i]!) / (perMs * 1000);
+    // The last nanoseconds of a second must not be rounded into the next one.
+    ms[i] = isRounded ? Math.min(seconds, Math.floor(ms[i]! / 1000) + LAST_MICROSECOND) : seconds;
+  }
   return { kind: 'f64', data: ms, nullCount: -1 };
 };
 
 const PARTS = {
-  year: { read: ofDate(yearOf), trend: { within: 'always' } },
+  year: { ...ofDate(yearOf, calendarGrid(12)), trend: { within: 'always' } },
   isoyear: {
-    read: ofDate((day) => yearOf(day - daysSinceMonday(day) + 3)),
+    ...ofDate((day) => yearOf(day - daysSinceMonday(day) + 3)),
     trend: { within: 'always' },
   },
   quarter: {
-    read: ofDate((day) => Math.ceil(civilMonth(civilFromDays(day)) / 3)),
+    ...ofDate((day) => Math.ceil(civilMonth(civilFromDays(day)) / 3), calendarGrid(3)),
     trend: { within: 'year' },
   },
-  month: { read: ofDate((day) => civilMonth(civilFromDays(day))), trend: { within: 'year' } },
-  week: { read: ofDate((day) => weekOfYear(day, ISO_WEEKS)), trend: 'repeating' },
-  day: { read: ofDate((day) => civilDay(civilFromDays(day))), trend: { within: 'month' } },
-  dow: { read: ofDate(dayOfWeek), trend: 'repeating' },
-  isodow: { read: ofDate((day) => daysSinceMonday(day) + 1), trend: 'repeating' },
-  doy: { read: ofDate(dayOfYear), trend: { within: 'year' } },
-  hour: { read: ofClock(MS_PER_DAY, 3600e6), trend: { within: 'day' } },
-  minute: { read: ofClock(3_600_000, 60e6), trend: { within: 'hour' } },
-  second: { read: ofClock(60_000, 1e6), trend: 'repeating' },
-  millisecond: { read: ofClock(60_000, 1000), trend: 'repeating' },
-  microsecond: { read: ofClock(60_000, 1), trend: 'repeating' },
-  epoch: { read: epoch, trend: { within: 'always' } },
+  month: {
+    ...ofDate((day) => civilMonth(civilFromDays(day)), calendarGrid(1)),
+    trend: { within: 'year' },
+  },
+  week: { ...ofDate((day) => weekOfYear(day, ISO_WEEKS)), trend: 'repeating' },
+  day: { ...ofDate((day) => civilDay(civilFromDays(day))), trend: { within: 'month' } },
+  dow: { ...ofDate(dayOfWeek), trend: 'repeating' },
+  isodow: { ...ofDate((day) => daysSinceMonday(day) + 1), trend: 'repeating' },
+  doy: { ...ofDate(dayOfYear), trend: { within: 'year' } },
+  hour: { ...ofClock(MS_PER_DAY, 3600e6), trend: { within: 'day' } },
+  minute: { ...ofClock(3_600_000, 60e6), trend: { within: 'hour' } },
+  second: { ...ofClock(60_000, 1e6), trend: 'repeating' },
+  millisecond: { ...ofClock(60_000, 1000), trend: 'repeating' },
+  microsecond: { ...ofClock(60_000, 1), trend: 'repeating' },
+  epoch: { read: epoch, shapeOf: epochShape, trend: { within: 'always' } },
 } as const satisfies Record<string, Part>;
 
 /** The entry for a unit, which may be in upper case or in the plural; throws if there is none. */
@@ -111,6 +143,11 @@ const datePart: ScalarFunction = {
   strictIn: 'all',
   trend: ([unit]) =>
     unit!.value === undefined ? 'repeating' : findUnit('date_part', PARTS, unit!.value).trend,
+  overTime(call) {
+    const unit = constantOf(call.args[0]);
+    if (!(unit instanceof Uint8Array)) return undefined;
+    return findUnit('date_part', PARTS, unit).shapeOf(call.args[1], call);
+  },
   neverFails: true,
   result([unit, time]) {
     if (!isTextType(unit!.type) || !isTimeLike(time!)) return undefined;
@@ -137,6 +174,7 @@ const week: ScalarFunction = {
   roles: ['time', 'value'],
   strictIn: 'first',
   trend: 'repeating',
+  overTime: (call) => fieldOfClock(call.args[0], DAYS, call),
   neverFails: true,
   literalsFrom: 1,
   result([time, mode]) {
@@ -146,7 +184,7 @@ const week: ScalarFunction = {
   },
   evaluate([time, mode], evaluation) {
     const chosen = mode === undefined ? 0 : literalChoice(literalOf(mode, WEEK_MODE), 7, WEEK_MODE);
-    return ofDate((day) => weekOfYear(day, chosen))(time!, evaluation);
+    return ofDate((day) => weekOfYear(day, chosen)).read(time!, evaluation);
   },
 };
 
@@ -158,6 +196,7 @@ function shortForm(name: string, part: Part, description: string): ScalarFunctio
     roles: ['time'],
     strictIn: 'all',
     trend: part.trend,
+    overTime: (call) => part.shapeOf(call.args[0], call),
     neverFails: true,
     result: ([time]) => (isTimeLike(time!) ? BIGINT : undefined),
     evaluate: ([time], evaluation) => part.read(time!, evaluation),
@@ -175,12 +214,12 @@ export const dateParts: readonly ScalarFunction[] = [
   shortForm('dayofyear', PARTS.doy, 'Day of the year, 1 to 366.'),
   shortForm(
     'weekday',
-    { read: ofDate(daysSinceMonday), trend: 'repeating' },
+    { ...ofDate(daysSinceMonday), trend: 'repeating' },
     '0 for Monday to 6 for Sunday.',
   ),
   shortForm(
     'dayofweek',
-    { read: ofDate((day) => dayOfWeek(day) + 1), trend: 'repeating' },
+    { ...ofDate((day) => dayOfWeek(day) + 1), trend: 'repeating' },
     '1 for Sunday to 7 for Saturday.',
   ),
   shortForm('hour', PARTS.hour, 'Hour, 0 to 23.'),

@@ -7,6 +7,7 @@ import type { Vector } from '@tdnode/common';
 import { valueAt } from '../functions/extreme.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import type { Argument, ArgumentType, Evaluation, ScalarFunction } from './scalar-function.ts';
+import { OPERATOR_SHAPES } from './shape-arithmetic.ts';
 import { areUnsigned, BIGINT, isInteger, UBIGINT } from './value-types.ts';
 import type { Trend } from './trend.ts';
 
@@ -247,13 +248,13 @@ export function integerRemainder(args: readonly Argument[], evaluation: Evaluati
   return modulo.evaluate(args, { ...evaluation, type });
 }
 
-const modulo = binary('integer %', remainder, 'repeating');
+const modulo = { ...binary('integer %', remainder, 'repeating'), overTime: OPERATOR_SHAPES['%'] };
 
 /** By symbol. Only PostgreSQL's operator divides integers. */
 export const EXACT_OPERATORS = {
-  '+': binary('integer +', add, 'monotonic'),
-  '-': binary('integer -', subtract, 'monotonic', false),
-  '*': binary('integer *', multiply, 'monotonic'),
+  '+': { ...binary('integer +', add, 'monotonic'), overTime: OPERATOR_SHAPES['+'] },
+  '-': { ...binary('integer -', subtract, 'monotonic', false), overTime: OPERATOR_SHAPES['-'] },
+  '*': { ...binary('integer *', multiply, 'monotonic'), overTime: OPERATOR_SHAPES['*'] },
   '/': binary('integer /', quotient, 'none'),
   '%': modulo,
 } as const;

@@ -9,6 +9,7 @@ import { isIntegral } from '../functions/types.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { integerRemainder } from './integers.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
+import { floorShape, roundingShape, truncationShape } from './shape-arithmetic.ts';
 import { DOUBLE, isNumber, typeOf } from './value-types.ts';
 import { monotonicIn } from './trend.ts';
 
@@ -164,6 +165,7 @@ const round: ScalarFunction = {
   roles: ['value'],
   strictIn: 'all',
   trend: monotonicIn(0),
+  overTime: roundingShape,
   neverFails: true,
   result: (args) => (args.every(isNumber) ? typeOf(args[0]!) : undefined),
   evaluate(args, evaluation) {
@@ -345,6 +347,7 @@ const truncate: ScalarFunction = {
   roles: ['value'],
   strictIn: 'all',
   trend: 'none',
+  overTime: truncationShape,
   neverFails: true,
   result: (args) => (args.every(isNumber) ? typeOf(args[0]!) : undefined),
   evaluate(args, evaluation) {
@@ -370,7 +373,10 @@ export const mathematics: readonly ScalarFunction[] = [
   unaryFunction('degrees', 'Converts radians to degrees.', (x) => x * (180 / Math.PI)),
   div0,
   unaryFunction('exp', 'e to the power of x.', Math.exp),
-  roundingFunction('floor', 'Rounds down, in the input type.', Math.floor),
+  {
+    ...roundingFunction('floor', 'Rounds down, in the input type.', Math.floor),
+    overTime: floorShape,
+  },
   unaryFunction('ln', 'Natural logarithm.', Math.log),
   log,
   unaryFunction('log10', 'Logarithm to base 10.', Math.log10),

@@ -16,6 +16,7 @@ import type {
   TimeZone,
   Vector,
 } from '@tdnode/common';
+import type { ShapeRule } from './time-shape.ts';
 import type { Trend } from './trend.ts';
 import type { ValueList } from './value-list.ts';
 
@@ -106,6 +107,8 @@ export interface ScalarFunction {
   readonly strictIn: 'all' | 'first' | 'none';
   /** The trend in the argument `at`, while the others are constant. */
   readonly trend: Trend | ((args: readonly ArgumentType[], at: number, result: ValueType) => Trend);
+  /** How the result follows the row's time, if the arguments do; see `time-shape.ts`. */
+  readonly overTime?: ShapeRule;
   /** The index from which all arguments must be literals. Undefined if none must be. */
   readonly literalsFrom?: number;
   /** Equal arguments may give different results: calls must not be folded, shared, or kept in a cached plan. */

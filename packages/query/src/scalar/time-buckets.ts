@@ -1,16 +1,33 @@
 /** Calendar arithmetic in the evaluation's zone: `date_trunc`, `date`, `time_bucket`, and adding months. */
-import { addMonths, daysFromCivil, isTextType, localToUtcMs, MS_PER_DAY } from '@tdnode/common';
+import {
+  addMonths,
+  daysFromCivil,
+  isTextType,
+  localToUtcMs,
+  MS_PER_DAY,
+  timeZone,
+} from '@tdnode/common';
 import type { TimeZone, Vector } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
+import { calendarGrid, fixedGrid } from '../types/buckets.ts';
 import { bucketWidth, NS_PER_DAY } from './bucket-width.ts';
 import type { BucketWidth } from './bucket-width.ts';
 import { firstDayOfMonth, monthNumber } from './calendar.ts';
 import { findUnit } from './date-parts.ts';
 import { floorMod, instantsOf, isTimeLike, ticksPerMs, timestampsOf } from './instants.ts';
 import type { Instants } from './instants.ts';
-import { literalOf } from './literals.ts';
+import { literalOf, literalText } from './literals.ts';
+import { ticksOfText } from './times.ts';
 import type { Argument, Evaluation, ScalarFunction } from './scalar-function.ts';
 import { isInteger, isNumber, TIMESTAMP } from './value-types.ts';
+import {
+  UTC,
+  constantOf,
+  startOfBucket,
+  wholeMs,
+  type Bucketing,
+  type ShapeRule,
+} from './time-shape.ts';
 import { monotonicIn } from './trend.ts';
 
 /** Buckets that follow the local clock. Arguments and results are local times in milliseconds. */
@@ -113,6 +130,29 @@ const TRUNCATIONS = {
   },
 } as const;
 
+/** The buckets of each truncation. Those below a millisecond are too short to be worth windows. */
+const TRUNCATED_BUCKETS: Readonly<
+  Record<keyof typeof TRUNCATIONS, Omit<Bucketing, 'zone'> | undefined>
+> = {
+  year: { grid: calendarGrid(12), reading: 'bounds' },
+  quarter: { grid: calendarGrid(3), reading: 'bounds' },
+  month: { grid: calendarGrid(1), reading: 'bounds' },
+  week: { grid: fixedGrid(7 * MS_PER_DAY, LOCAL_ORIGIN), reading: 'bounds' },
+  day: { grid: fixedGrid(MS_PER_DAY), reading: 'bounds' },
+  hour: { grid: fixedGrid(3_600_000), reading: 'own offset' },
+  minute: { grid: fixedGrid(60_000), reading: 'own offset' },
+  second: { grid: fixedGrid(1000), reading: 'own offset' },
+  millisecond: { grid: fixedGrid(1), reading: 'own offset' },
+  microsecond: undefined,
+};
+
+const truncationShape: ShapeRule = (call) => {
+  const unit = constantOf(call.args[0]);
+  if (!(unit instanceof Uint8Array)) return undefined;
+  const buckets = findUnit('date_trunc', TRUNCATED_BUCKETS, unit);
+  return buckets && startOfBucket(call.args[1], { ...buckets, zone: call.zone }, call);
+};
+
 function truncated(name: string, truncate: Truncation, time: Argument, rows: Evaluation): Vector {
   const times = instantsOf(time, rows);
   truncate(times, rows);
@@ -132,6 +172,7 @@ const dateTrunc: ScalarFunction = {
   roles: ['value', 'time'],
   strictIn: 'all',
   trend: monotonicIn(1),
+  overTime: truncationShape,
   neverFails: true,
   result([unit, time]) {
     if (!isTextType(unit!.type) || !isTimeLike(time!)) return undefined;
@@ -157,6 +198,8 @@ const date: ScalarFunction = {
   roles: ['time'],
   strictIn: 'all',
   trend: 'monotonic',
+  overTime: (call) =>
+    startOfBucket(call.args[0], { ...TRUNCATED_BUCKETS.day!, zone: call.zone }, call),
   neverFails: true,
   result: ([time]) => (isTimeLike(time!) ? TIMESTAMP : undefined),
   evaluate: ([time], evaluation) => truncated('date', TRUNCATIONS.day, time!, evaluation),
@@ -220,6 +263,45 @@ function fixedBuckets(
   }
 }
 
+/** The buckets of `calendarBuckets` and `fixedBuckets`. An origin of NaN gives none. */
+function bucketingOf(
+  { months, nanoseconds }: BucketWidth,
+  originMs: number | undefined,
+  zoneName: string,
+): Bucketing | undefined {
+  if (Number.isNaN(originMs)) return undefined;
+  const zone = timeZone(zoneName);
+  const widthMs = Number(nanoseconds) / 1e6;
+  if (nanoseconds % NS_PER_DAY !== 0n) {
+    const grid = fixedGrid(widthMs, originMs ?? localToUtcMs(zone, LOCAL_ORIGIN));
+    return { grid, zone: UTC, reading: 'own offset' };
+  }
+  const local = originMs === undefined ? LOCAL_ORIGIN : originMs + zone.offsetMs(originMs);
+  const grid =
+    months > 0
+      ? calendarGrid(months, monthNumber(Math.floor(local / MS_PER_DAY)))
+      : fixedGrid(widthMs, local);
+  return { grid, zone: zoneName, reading: 'bounds' };
+}
+
+const bucketShape: ShapeRule = (call) => {
+  const { args, zone, precision } = call;
+  const [literal, time, origin] = args;
+  const written = constantOf(literal) ?? null;
+  if (written === null) return undefined;
+  const width = bucketWidth(written, BigInt(1e6 / ticksPerMs(call)));
+  const text = constantOf(origin);
+  const given =
+    text instanceof Uint8Array
+      ? ({
+          kind: 'constant',
+          value: ticksOfText(literalText(text), precision, timeZone(zone)) ?? null,
+        } as const)
+      : origin;
+  const bucketing = bucketingOf(width, given && wholeMs(given, precision), zone);
+  return bucketing && startOfBucket(time, bucketing, call);
+};
+
 const timeBucket: ScalarFunction = {
   name: 'time_bucket',
   doc: {
@@ -233,6 +315,7 @@ const timeBucket: ScalarFunction = {
   roles: ['width', 'time'],
   strictIn: 'all',
   trend: monotonicIn(1),
+  overTime: bucketShape,
   result([width, ...times]) {
     if (!(isTextType(width!.type) || isNumber(width!)) || !times.every(isTimeLike))
       return undefined;

@@ -23,6 +23,8 @@ import type {
   ScalarFunction,
   ValueType,
 } from './scalar-function.ts';
+import { fixedGrid } from '../types/buckets.ts';
+import { constantOf, startOfBucket, wholeMs, type ShapeRule } from './time-shape.ts';
 import { TextBuilder } from './text-builder.ts';
 import { BIGINT, isNumber, isText, isTime, TIMESTAMP } from './value-types.ts';
 
@@ -187,6 +189,17 @@ const timediff: ScalarFunction = {
   },
 };
 
+/** The buckets of `startOfMs`. */
+const truncationShape: ShapeRule = (call) => {
+  const [time, unit, local] = call.args;
+  const widthMs = wholeMs(unit, call.precision);
+  const zone = constantOf(local) === 0 ? UTC.name : call.zone;
+  const reading = widthMs >= MS_PER_DAY ? 'wall clock' : 'own offset';
+  // `lengthOf` takes only a double for a length.
+  if (typeof constantOf(unit) !== 'number') return undefined;
+  return startOfBucket(time, { grid: fixedGrid(widthMs), zone, reading }, call);
+};
+
 const timetruncate: ScalarFunction = {
   name: 'timetruncate',
   doc: {
@@ -199,6 +212,7 @@ const timetruncate: ScalarFunction = {
   roles: ['time', 'value'],
   strictIn: 'first',
   trend: { within: 'always' },
+  overTime: truncationShape,
   neverFails: true,
   literalsFrom: 1,
   // A unit below the precision is 0 ticks, and rightly leaves the time as it is.

@@ -15,6 +15,8 @@ import { literalOf, literalText } from './literals.ts';
 import type { ScalarFunction } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 import { MAX_FORMAT_GROWTH, formatMisuse, parseFormat } from './time-format.ts';
+import { calendarGrid, fixedGrid, type Grid } from '../types/buckets.ts';
+import { constantOf, fieldOfClock, type ShapeRule } from './time-shape.ts';
 import type { Trend } from './trend.ts';
 
 /** The local time of one row; reused for all rows. */
@@ -89,6 +91,26 @@ export function formatTrend(written: string): Trend {
   return format.includes('yy') ? 'none' : 'repeating';
 }
 
+/**
+ * Letters that each pattern of a size has, in every dialect, from the finest size up. Other text
+ * that has them only makes the buckets finer than they need be.
+ */
+const PATTERN_GRIDS: readonly (readonly [letters: RegExp, grid: Grid | undefined])[] = [
+  [/[SMUN]S|FF|TZ|OF/i, undefined],
+  [/MI/i, fixedGrid(60_000)],
+  [/HH|[AP]\.?M/i, fixedGrid(3_600_000)],
+  [/[DWJI]/i, fixedGrid(MS_PER_DAY)],
+  [/[MQ]/i, calendarGrid(1)],
+  [/^/, calendarGrid(12)],
+];
+
+/** The rule of a function that prints a time by a format. */
+export const formatShape: ShapeRule = (call) => {
+  const format = literalText(constantOf(call.args[1]) ?? null);
+  const [, grid] = PATTERN_GRIDS.find(([letters]) => letters.test(format))!;
+  return grid && fieldOfClock(call.args[0], grid, call);
+};
+
 export const toChar: ScalarFunction = {
   name: 'to_char',
   doc: {
@@ -101,6 +123,7 @@ export const toChar: ScalarFunction = {
   roles: ['time', 'value'],
   strictIn: 'first',
   trend: ([, format]) => formatTrend(literalText(format!.value ?? null)),
+  overTime: formatShape,
   neverFails: true,
   literalsFrom: 1,
   misuse: formatMisuse,

@@ -6,6 +6,7 @@ import { firstDayOfMonth } from './calendar.ts';
 import { ticksPerMs, timestampsOf } from './instants.ts';
 import { badArgument, literalOf, literalText } from './literals.ts';
 import type { Argument, Evaluation, Failure, ScalarFunction } from './scalar-function.ts';
+import { timeOfEpochShape } from './shape-arithmetic.ts';
 import { formatMisuse, parseFormat } from './time-format.ts';
 import { isNumber, isText, TIMESTAMP } from './value-types.ts';
 
@@ -273,6 +274,7 @@ export const toTimestamp: ScalarFunction = {
   roles: ['value'],
   strictIn: 'first',
   trend: 'none',
+  overTime: timeOfEpochShape,
   literalsFrom: 1,
   misuse: formatMisuse,
   result([value, format]) {

@@ -67,6 +67,8 @@ export interface PlanEnvironment {
   readonly timeZone: TimeZone;
   /** The statement's `now`, a stored time of `precision`. */
   readonly now: number;
+  /** No row or state that the statement can read is older. Default: the longest `keep`. */
+  readonly historyDays?: number | undefined;
   /** Whether the result columns of `last(*)` get the bare column names. */
   readonly keepColumnName: boolean;
   /** Bytes a query may hold at the coordinator and in each fragment. */

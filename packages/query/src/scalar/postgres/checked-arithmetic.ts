@@ -20,6 +20,7 @@ import type {
   Failure,
   ScalarFunction,
 } from '../scalar-function.ts';
+import { OPERATOR_SHAPES, roundingShape } from '../shape-arithmetic.ts';
 import { monotonicIn } from '../trend.ts';
 import { divisionByZero, outOfRange } from '../../types/data-errors.ts';
 import { INTERNAL } from './internal.ts';
@@ -133,6 +134,7 @@ function operator(op: ArithmeticOperator, trend: ScalarFunction['trend']): Scala
     name: `pg ${op}`,
     arity: [2, 3],
     trend,
+    overTime: OPERATOR_SHAPES[op],
     neverFails,
     evaluate(args, evaluation) {
       const [a, b, places] = args as readonly [Argument, Argument, Argument?];
@@ -159,6 +161,7 @@ const narrow: ScalarFunction = {
   name: 'pg narrow',
   arity: [1, 1],
   trend: 'monotonic',
+  overTime: roundingShape,
   evaluate([value], evaluation) {
     const { from, to, type } = evaluation;
     if (!isFloatType(type)) return toIntegers(value!.vector, evaluation);
@@ -172,6 +175,7 @@ const relabel: ScalarFunction = {
   name: 'pg as',
   arity: [1, 1],
   trend: 'monotonic',
+  overTime: ({ args: [value] }) => value,
   neverFails: true,
   evaluate: ([value]) => value!.vector,
 };

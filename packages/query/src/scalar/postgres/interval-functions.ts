@@ -6,6 +6,7 @@ import { badArgument, literalText } from '../literals.ts';
 import type { Evaluation, ScalarFunction } from '../scalar-function.ts';
 import { roundToEven } from '../../types/round-to-even.ts';
 import { divisionByZero } from '../../types/data-errors.ts';
+import { constantOf, tickUs, type ShapeRule } from '../time-shape.ts';
 import { INTERNAL } from './internal.ts';
 import {
   DAYS_PER_MONTH,
@@ -188,6 +189,16 @@ const add: ScalarFunction = {
   },
 };
 
+/** A fixed interval times a count of minutes, say, is a time that has elapsed. Its shape counts ticks. */
+const productShape: ShapeRule = (call) => {
+  const packed = constantOf(call.args[0]);
+  const count = call.args[1]!;
+  if (!(packed instanceof Uint8Array) || count.kind !== 'elapsed') return undefined;
+  const { months, days, micros } = new Interval().unpack(packed);
+  if (months !== 0 || days !== 0 || micros !== count.unitUs) return undefined;
+  return count.stepMs * 1000 === micros ? { ...count, unitUs: tickUs(call.precision) } : undefined;
+};
+
 function scale(op: '*' | '/'): ScalarFunction {
   return {
     ...INTERNAL,
@@ -238,7 +249,7 @@ export const intervalFunctions: readonly ScalarFunction[] = [
   field,
   adjust,
   add,
-  scale('*'),
+  { ...scale('*'), overTime: productShape },
   scale('/'),
   toTicks,
 ];

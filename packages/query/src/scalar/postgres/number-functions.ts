@@ -4,6 +4,7 @@ import { valueOf } from '../../functions/cells.ts';
 import { asNumbers } from '../../functions/ranges.ts';
 import { logarithm, POWERS_OF_TEN, roundToTens } from '../mathematics.ts';
 import type { ScalarFunction } from '../scalar-function.ts';
+import { truncationShape } from '../shape-arithmetic.ts';
 import { monotonicIn } from '../trend.ts';
 import { roundToEven } from '../../types/round-to-even.ts';
 import { integerIn } from './checked-arithmetic.ts';
@@ -126,7 +127,12 @@ export const postgresNumberFunctions: readonly ScalarFunction[] = [
   ofDoubles('power', power),
   ofDoubles('width_bucket', widthBucket),
   // A negative float becomes -0.
-  { ...ofDoubles('trunc', Math.trunc), neverFails: true, trend: 'monotonic' },
+  {
+    ...ofDoubles('trunc', Math.trunc),
+    neverFails: true,
+    trend: 'monotonic',
+    overTime: truncationShape,
+  },
   {
     ...ofDoubles('round even', (x) => roundToEven(x) || Math.trunc(x)),
     neverFails: true,

@@ -23,6 +23,9 @@ import { literalText } from '../literals.ts';
 import type { Argument, Evaluation, ScalarFunction } from '../scalar-function.ts';
 import { roundToEven } from '../../types/round-to-even.ts';
 import { outOfRange } from '../../types/data-errors.ts';
+import { fixedGrid } from '../../types/buckets.ts';
+import { startPlusElapsed } from '../shape-arithmetic.ts';
+import { asOtherMidnight, isInTicks, startOfBucket, type ShapeRule } from '../time-shape.ts';
 import { INTERNAL } from './internal.ts';
 import { intervalRows, justifyHours } from './interval-functions.ts';
 import {
@@ -79,12 +82,41 @@ function conversion(
   };
 }
 
+const localShape: ShapeRule = (call) => {
+  const { args, zone } = call;
+  const [time, named] = args;
+  if (named !== undefined || !isInTicks(time, call)) return undefined;
+  if (zone === UTC.name) return time;
+  if (time.kind === 'rising') return asOtherMidnight(time, zone);
+  return time.zone === UTC.name && time.shiftMs === 0 ? { ...time, zone } : undefined;
+};
+
+/** The local starts of buckets stay in order as instants, wherever windows can follow those buckets. */
+const instantShape: ShapeRule = (call) => {
+  const { args, zone } = call;
+  const [time, named] = args;
+  if (named !== undefined || !isInTicks(time, call)) return undefined;
+  if (zone === UTC.name) return time;
+  if (time.kind !== 'rising' || time.start !== 'local' || time.shiftMs !== 0) return undefined;
+  return time.buckets.zone === zone ? { ...time, start: 'neither' } : undefined;
+};
+
+const dateShape: ShapeRule = (call) => {
+  const [time] = call.args;
+  const isRising = time!.kind === 'rising';
+  const local = localShape(call);
+  const days = { grid: fixedGrid(MS_PER_DAY), zone: UTC.name, reading: 'bounds' } as const;
+  // A bucket that starts at a local midnight is a date already.
+  return isRising && call.zone !== UTC.name ? local : startOfBucket(local, days, call);
+};
+
 /** The date of an instant in the zone of the call. */
 const localDate: ScalarFunction = {
   ...INTERNAL,
   name: 'pg date',
   arity: [1, 1],
   trend: { within: 'always' },
+  overTime: dateShape,
   neverFails: true,
   evaluate([time], evaluation) {
     const { from, to, zone } = evaluation;
@@ -149,6 +181,7 @@ const shift: ScalarFunction = {
   arity: [2, 2],
   // The ends of months and skipped hours make it step back.
   trend: 'none',
+  overTime: (call) => startPlusElapsed(call.args[0]!, call.args[1]!, call),
   neverFails: ([, interval]) => interval!.value !== undefined,
   evaluate([time, intervals], evaluation) {
     const { from, to, zone } = evaluation;
@@ -282,11 +315,14 @@ function microsOf(hour: number, minute: number, second: number): number | undefi
 }
 
 export const timeArithmetic: readonly ScalarFunction[] = [
-  conversion('pg local', localMs, { within: 'always' }),
-  // A skipped hour steps back, but midnights stay in order.
-  conversion('pg instant', localToLaterUtcMs, ([local]) =>
-    local!.logical === 'date' ? 'monotonic' : 'none',
-  ),
+  { ...conversion('pg local', localMs, { within: 'always' }), overTime: localShape },
+  {
+    // A skipped hour steps back, but midnights stay in order.
+    ...conversion('pg instant', localToLaterUtcMs, ([local]) =>
+      local!.logical === 'date' ? 'monotonic' : 'none',
+    ),
+    overTime: instantShape,
+  },
   localDate,
   shift,
   between('pg difference', measureDays),

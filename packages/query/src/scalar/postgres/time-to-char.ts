@@ -21,7 +21,7 @@ import { instantsOf, ticksPerMs } from '../instants.ts';
 import { badArgument, literalOf, literalText } from '../literals.ts';
 import type { Argument, Evaluation, ScalarFunction } from '../scalar-function.ts';
 import { TextBuilder } from '../text-builder.ts';
-import { formatTrend } from '../to-char.ts';
+import { formatShape, formatTrend } from '../to-char.ts';
 import { formatTokens, ordinalSuffix } from './format-tokens.ts';
 import { Interval, US_PER_HOUR, US_PER_MINUTE, US_PER_SECOND } from '../../types/interval.ts';
 import { total } from './row-functions.ts';
@@ -279,6 +279,7 @@ function printRows([value, ...options]: readonly Argument[], rows: Evaluation): 
 /** Takes a value, the constant format, and the value's `TimeKind`. */
 export const timeToChar: ScalarFunction = {
   ...total('pg time to_char', printRows),
+  overTime: formatShape,
   trend([value, written]) {
     const format = literalText(written!.value ?? null);
     const trend = value!.logical === 'interval' ? 'none' : formatTrend(format);

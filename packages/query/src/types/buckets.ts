@@ -1,0 +1,42 @@
+/** The spans of time within which a function of the time keeps its value. Sizes are milliseconds. */
+
+/** Where buckets begin on a clock. */
+export interface Grid {
+  /** Exactly one of these two is not 0. */
+  readonly months: number;
+  readonly widthMs: number;
+  /** The number of a month in which a bucket begins, counted from the year 0. */
+  readonly firstMonth: number;
+  /** A bucket begins this long after 1970, or after the start of its month. */
+  readonly offsetMs: number;
+}
+
+/** How a function applies its grid. The three differ only where the zone's offset changes. */
+export type ClockReading =
+  /** It converts the bounds to instants, as `interval` does. */
+  | 'bounds'
+  /** It looks at the local time alone, so both passes of a repeated hour are in the same buckets. */
+  | 'wall clock'
+  /** It keeps the offset of each time, so the two passes stay apart. */
+  | 'own offset';
+
+/** The buckets of a row's time. */
+export interface Buckets {
+  readonly grid: Grid;
+  readonly zone: string;
+  readonly reading: ClockReading;
+  /** What is added to the time before the zone's clock is read. */
+  readonly shiftMs: number;
+  /** Nothing is known of earlier times, such as negative ones that a division rounds up. */
+  readonly fromMs: number;
+}
+
+/** Buckets of a fixed length. */
+export function fixedGrid(widthMs: number, offsetMs = 0): Grid {
+  return { months: 0, widthMs, firstMonth: 0, offsetMs };
+}
+
+/** Buckets of whole months. */
+export function calendarGrid(months: number, firstMonth = 0): Grid {
+  return { months, widthMs: 0, firstMonth, offsetMs: 0 };
+}
