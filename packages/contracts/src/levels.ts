@@ -149,6 +149,8 @@ export const Level = {
   verifiedCopies: 38,
   /** A rollup can name every function that its states serve, such as `var_pop`. */
   rollupFunctions: 38,
+  /** A rollup knows the times that it lacks, gains functions, outlasts an overflow, and follows its base. */
+  rollupCoverage: 38,
   /** Segment files of format 3, in which nanosecond times are integers. */
   segmentTicks: 38,
   /** A scan for an asof or window join knows the times of the other side. */

@@ -476,7 +476,7 @@ class LocalMnode implements Mnode {
       created: db.created,
       vgroups: shownVgroups(db).map(metaOf),
     };
-    const rollups = rollupMetas(db);
+    const rollups = rollupMetas(db, levelInForce(this.#context.sdb.state));
     if (rollups.length > 0) meta = { ...meta, rollups };
     return hidden.length === 0 ? meta : { ...meta, hidden };
   }

@@ -28,7 +28,10 @@ export { isPassedThrough, partsOfPlan, targetsOfPlan } from './physical/nodes.ts
 export type { PlanTarget, QueryPlan } from './physical/nodes.ts';
 export { windowCutter } from './operators/window.ts';
 export { windowOfRollup } from './rollup/fit.ts';
-export { useRollups, type UnusedStates } from './rollup/use-rollups.ts';
+export { finalBefore, type RemovedBefore } from './rollup/final-windows.ts';
+export { cutoffOf, historyGaps, rawRowsFrom, type HistoryFacts } from './rollup/history-gaps.ts';
+export { useRollups, type TableHistoryRead } from './rollup/use-rollups.ts';
+export { sumOrNull } from './functions/sum.ts';
 export { runFragment, type RunFragment } from './exec/fragment/run-fragment.ts';
 export { canMergeSynchronously, mergeSynchronously } from './exec/merge/merge-synchronously.ts';
 export { runPlan } from './exec/run-plan.ts';

@@ -3,7 +3,12 @@
  * computes and stores windows.
  */
 import { ErrorCode, TaosError, assert, timeZone, clockAsOf } from '@tdnode/common';
-import { sessionOfStored, type StreamDefinition, type TableMeta } from '@tdnode/contracts';
+import {
+  sessionOfStored,
+  type RollupBase,
+  type StreamDefinition,
+  type TableMeta,
+} from '@tdnode/contracts';
 import { planStream, type PlanEnvironment, type StreamPlan } from '@tdnode/query';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import {
@@ -15,6 +20,7 @@ import { partitionsOf, windowOf, type WindowRange } from './result-batch.ts';
 import { fitResultTable, resultMeta, stateLayout } from './result-layout.ts';
 import type { TableFailures } from './result-child-tables.ts';
 import { ResultTable, type ResultWriter, type Results } from './result-table.ts';
+import { findBase, rollupSelect } from './rollup-inputs.ts';
 import { RollupSources, SourceChangedError } from './rollup-sources.ts';
 import { windowAt, type Piece } from './schedule.ts';
 import type { Retraction } from './stream-feed.ts';
@@ -84,6 +90,10 @@ export interface QueryParts {
   readonly table: ResultTable;
   /** Only for a rollup. */
   readonly sources: RollupSources | undefined;
+  /** Only for a recursive rollup, once the cluster lets it follow its base. */
+  readonly base: RollupBase | undefined;
+  /** The cluster's feature level when it was planned. */
+  readonly level: number;
 }
 
 /** Valid for one version of each schema; `refreshed` returns its successor. */
@@ -105,10 +115,12 @@ export class BoundQuery {
       usableRollups,
     };
     const { mnode } = environment;
-    const select = parseStatement(sql, { dialect });
-    assert(select.kind === 'select', 'a continuous query is a select');
-    await requireStreamRights(definition, select, mnode);
-    const source = await sourceOf(definition, select, environment);
+    const level = environment.featureLevel();
+    const written = parseStatement(sql, { dialect });
+    assert(written.kind === 'select', 'a continuous query is a select');
+    await requireStreamRights(definition, written, mnode);
+    const source = await sourceOf(definition, written, environment);
+    const select = rollup === undefined ? written : rollupSelect(written, source, level);
     const session = { ...sessionOfStored(definition), zone: timeZone(timezone) };
     const clock = clockAsOf(created, environment.clock);
     const reader = { session, environment: { ...environment, clock } };
@@ -138,6 +150,8 @@ export class BoundQuery {
       plan,
       table,
       sources,
+      base: await findBase(definition, mnode),
+      level,
     };
     return new BoundQuery(parts);
   }
@@ -148,10 +162,11 @@ export class BoundQuery {
 
   /** Checks the user's rights, and returns this query, or a new one if a table has changed or moved. */
   async refreshed(signal: AbortSignal): Promise<BoundQuery> {
-    const { definition, host, select, source, table } = this.parts;
+    const { definition, host, select, source, table, level } = this.parts;
     const { environment } = host;
     await requireStreamRights(definition, select, environment.mnode);
     const isCurrent =
+      level === environment.featureLevel() &&
       isUnchanged(source, await sourceOf(definition, select, environment)) &&
       isUnchanged(table.layout.meta, await resultMeta(definition, environment.mnode));
     return isCurrent ? this : BoundQuery.open(definition, host, signal, this.parts);

@@ -8,7 +8,7 @@ import {
   type StreamSource,
   type TimeRange,
 } from '@tdnode/contracts';
-import { MIN_TIME } from '@tdnode/query';
+import { MIN_TIME, finalBefore } from '@tdnode/query';
 import type { Coverage, QueryParts, WindowTest } from './bound-query.ts';
 import type { WindowRange } from './result-batch.ts';
 import { windowAfter, windowFrom, type Piece } from './schedule.ts';
@@ -40,10 +40,15 @@ export class SourceCoverage implements Coverage {
     this.#expiry = expiry;
   }
 
-  /** The first window from which expiry is known to have removed no row, or -Infinity. */
+  /** The first window from which expiry is known to have removed nothing that it needs, or -Infinity. */
   get wholeFrom(): number {
-    const { definition, plan } = this.#parts;
-    const time = Math.max(this.#expiry.removedBefore, definition.rollup?.sourceFrom ?? MIN_TIME);
+    const { definition, plan, source, base } = this.#parts;
+    const expiry = this.#expiry;
+    const inputs = { sourceUid: source.uid, sourceFrom: definition.rollup?.sourceFrom, base };
+    const time = finalBefore(
+      inputs,
+      (uid) => (uid === base?.uid ? expiry.base! : expiry).removedBefore,
+    );
     // The query does not read the rows before its lower bound.
     if (!this.#isStored || time <= (plan.from ?? MIN_TIME)) return -Infinity;
     return windowFrom(plan.windows, time);
@@ -139,7 +144,9 @@ export class SourceCoverage implements Coverage {
   async hold(pending: number, oldestKept: number): Promise<void> {
     const { plan, planEnvironment } = this.#parts;
     const times = timeArithmetic(planEnvironment.precision);
-    const cutoffMs = times.toMs(this.#expiry.cutoff);
+    // A recursive rollup holds the states of its base, and has no use for those that `keep` has passed.
+    const { cutoff, base } = this.#expiry;
+    const cutoffMs = times.toMs(Math.max(cutoff, base?.cutoff ?? cutoff));
     const stepped = (ms: number): number =>
       plan.windows.first(times.fromMs(ms - (ms % HOLD_STEP_MS)));
     const writable = stepped(Math.max(cutoffMs, times.toMs(oldestKept)));
@@ -252,8 +259,9 @@ export class SourceCoverage implements Coverage {
   async #update(change: SourceChange): Promise<void> {
     if (!this.#isStored) return;
     const {
-      definition: { db, uid },
+      definition: { db, uid, rollup },
       host,
+      plan,
     } = this.#parts;
     const request = {
       db,
@@ -262,6 +270,8 @@ export class SourceCoverage implements Coverage {
       recalculated: [],
       losses: [],
       refilled: [],
+      // The first column is the window's start.
+      ...(rollup !== undefined && { stateCount: plan.columns.length - 1 }),
       ...change,
     };
     this.#source = await host.environment.mnode.feed.updateSource(request);

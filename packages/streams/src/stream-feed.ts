@@ -56,11 +56,13 @@ export interface Expiry {
   readonly cutoff: number;
   /** Older rows may have been removed. */
   readonly removedBefore: number;
+  /** The same for the states of a recursive rollup's base. */
+  readonly base?: Expiry;
 }
 
 /** The changes to the source's rows since the last accepted offsets. Times are as stored. */
 export interface WrittenRows {
-  /** Written, erased, undropped and restored rows. */
+  /** Written, erased, undropped and restored rows, and the changed states of a base. */
   readonly spans: readonly TimeSpan[];
   readonly retractions: readonly Retraction[];
   /** Only for a rollup. */
@@ -80,6 +82,8 @@ export interface FeedReader {
   readonly source: TableMeta;
   readonly precision: Precision;
   readonly isRollup: boolean;
+  /** For a recursive rollup, the uid of its base's state supertable. */
+  readonly baseUid?: number | undefined;
 }
 
 /** The responses of one vgroup, and the position after them. */
@@ -132,18 +136,45 @@ export class StreamFeed {
     return offsetsOf(this.#positions);
   }
 
-  /** Reads up to the current end of the feed. */
+  /**
+   * Reads up to the current end of the feed. A recursive rollup reads the changes of its base too.
+   * It still needs those of the raw rows, because queries take its progress to cover them.
+   */
   async read(onProgress: () => void): Promise<WrittenRows> {
+    const rows = await this.#readRows(onProgress);
+    const { baseUid } = this.#reader;
+    if (baseUid === undefined) return rows;
+    // This read ends no earlier than the first, so the offsets of that one leave nothing out.
+    const parts = await this.#readVgroups(baseUid, onProgress);
+    const heads = parts.flatMap((part) => part.heads);
+    const changed = heads.flatMap(({ spans, events = [] }) => [
+      ...spans!,
+      ...events.filter((event) => event.kind === 'deleted').map((event) => this.#inTicks(event)),
+    ]);
+    return {
+      ...rows,
+      spans: [...rows.spans, ...changed],
+      gap: rows.gap ?? parts.find(({ gap }) => gap !== undefined)?.gap,
+      expiry: { ...rows.expiry, base: expiryOf(heads) },
+    };
+  }
+
+  /** Reads the changes of one schema in the source's vgroups, from the accepted offsets on. */
+  async #readVgroups(schemaUid: number, onProgress: () => void): Promise<VgroupRead[]> {
     const { layout, wanted } = await vgroupsOf(this.#source, this.#environment);
-    const parts = await Promise.all(
+    return Promise.all(
       layout.vgroups.map(async (vgroup): Promise<VgroupRead> => {
         const { vgId, origin } = vgroup;
         const position = this.#positions.get(vgId) ?? { offset: origin };
         if (!wanted.has(vgId)) return { heads: [], gap: undefined, offsets: [[vgId, NOT_READ]] };
         const start = position.offset === NOT_READ ? { offset: OLDEST_OFFSET } : position;
-        return this.#readVgroup(vgroup, start, onProgress);
+        return this.#readVgroup(vgroup, schemaUid, start, onProgress);
       }),
     );
+  }
+
+  async #readRows(onProgress: () => void): Promise<WrittenRows> {
+    const parts = await this.#readVgroups(this.#source.schemaUid, onProgress);
     const heads = parts.flatMap((part) => part.heads);
     const events = heads
       .flatMap((head) => head.events ?? [])
@@ -166,12 +197,18 @@ export class StreamFeed {
 
   /** Asks for the current expiry alone. */
   async expiry(): Promise<Expiry> {
+    const { baseUid } = this.#reader;
+    const rows = await this.#expiryOf(this.#source.schemaUid);
+    return baseUid === undefined ? rows : { ...rows, base: await this.#expiryOf(baseUid) };
+  }
+
+  async #expiryOf(schemaUid: number): Promise<Expiry> {
     const { layout, wanted } = await vgroupsOf(this.#source, this.#environment);
     const vgroups = layout.vgroups.filter(({ vgId }) => wanted.has(vgId));
     const parts = await Promise.all(
       vgroups.map(async (vgroup) => {
         const { end } = await boundsOf(this.#environment.vnodes, vgroup.vgId);
-        return this.#readVgroup(vgroup, { offset: end });
+        return this.#readVgroup(vgroup, schemaUid, { offset: end });
       }),
     );
     return expiryOf(parts.flatMap(({ heads }) => heads));
@@ -215,11 +252,12 @@ export class StreamFeed {
 
   async #readVgroup(
     { vgId, origin, parent, replaces }: FeedVgroup,
+    schemaUid: number,
     start: FeedPosition,
     onProgress?: () => void,
   ): Promise<VgroupRead> {
     const { mnode, vnodes } = this.#environment;
-    const selection = { kind: 'times', schemaUid: this.#source.schemaUid } as const;
+    const selection = { kind: 'times', schemaUid } as const;
     // Only a split and a restore make a vgroup that begins with rows.
     const restore = parent === 0 && origin > 1 ? { restoredAt: origin } : {};
     const events = this.#reader.isRollup ? { withEvents: true } : {};

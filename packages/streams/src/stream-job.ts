@@ -127,10 +127,12 @@ export class StreamJob {
     const { uid, rollup } = definition;
     const {
       source,
+      base,
       planEnvironment: { precision },
     } = query.parts;
     const isRollup = rollup !== undefined;
-    const feed = await StreamFeed.open({ uid, source, precision, isRollup }, host.environment);
+    const reader = { uid, source, precision, isRollup, baseUid: base?.uid };
+    const feed = await StreamFeed.open(reader, host.environment);
     const coverage = await SourceCoverage.open(query.parts, feed);
     const start = isRollup
       ? await rollupStart(query, feed.completeBefore, coverage.wholeFrom, signal)
@@ -197,10 +199,11 @@ export class StreamJob {
     return Math.min(dueAt(this.#cursor, oldest, rules), this.#backlog?.since ?? Infinity);
   }
 
-  /** Follows schema changes. Returns a new job if the source has been dropped and created again, otherwise this one. */
+  /** Follows schema changes. Returns a new job if it has another source or base to follow, otherwise this one. */
   async refreshed(signal: AbortSignal): Promise<StreamJob> {
     const query = await this.#query.refreshed(signal);
-    if (query.parts.source.uid !== this.#query.parts.source.uid)
+    const { source, base } = this.#query.parts;
+    if (query.parts.source.uid !== source.uid || query.parts.base?.uid !== base?.uid)
       return StreamJob.open(query.parts.definition, this.#host, signal);
     if (query !== this.#query) this.#tagsAt = -Infinity;
     this.#query = query;
@@ -263,9 +266,8 @@ export class StreamJob {
     const ranges = windowsOver(windows, spans, { from: Math.max(oldest, recomputableFrom), end });
     const removed = { from: oldest, end: Math.min(recomputableFrom, end) };
     const expired = windowsOver(windows, [...written.spans, ...recalculations], removed);
-    // History that is loaded later gets states where it has none. A recursive rollup leaves that to its base.
-    if (this.#isRollup && this.#query.parts.definition.rollup?.baseUid === undefined)
-      ranges.push(...expired);
+    // History that is loaded later gets states where it has none.
+    if (this.#isRollup) ranges.push(...expired);
     else if (expired.length > 0) this.#noteExpired(expired[0]!.from);
     if (this.#isRollup) {
       const hidden = windowsOver(windows, spans, { from: Math.max(0, wholeFrom), end: oldest });

@@ -1,6 +1,7 @@
 /** Where a continuous query begins or resumes. */
 import { ErrorCode, MS_PER_DAY, TaosError, timeArithmetic } from '@tdnode/common';
 import type { BoundQuery, QueryParts } from './bound-query.ts';
+import { dependentKeepDays } from './rollup-inputs.ts';
 import { windowAfter, windowAt, windowFrom } from './schedule.ts';
 import { firstTime, lastTime } from './stream-reads.ts';
 
@@ -11,12 +12,15 @@ export interface StreamStart {
   readonly hasResults: boolean;
 }
 
-/** The start of the oldest window whose result is kept. */
+/** The start of the oldest window whose result is kept, or needed by a recursive rollup. */
 export async function oldestKept({ parts }: BoundQuery): Promise<number> {
   const { definition, host, plan, planEnvironment } = parts;
   const { mnode, clock } = host.environment;
-  const keepDays =
-    definition.rollup?.keepDays ?? (await mnode.database(definition.db))?.options.keep[2] ?? 0;
+  const database = await mnode.database(definition.db);
+  const keepDays = Math.max(
+    definition.rollup?.keepDays ?? database?.options.keep[2] ?? 0,
+    dependentKeepDays(database?.rollups ?? [], definition.uid),
+  );
   const kept = timeArithmetic(planEnvironment.precision).fromMs(
     clock.now() - keepDays * MS_PER_DAY,
   );

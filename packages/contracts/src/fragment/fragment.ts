@@ -20,6 +20,7 @@ import {
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import { feedHistory } from '../services/feed-position.ts';
+import { rollupBase } from '../services/rollups.ts';
 import { batchOf, sqlType, tagValue } from '../values.ts';
 import { condition } from './condition.ts';
 import { aggregateName } from './function-names.ts';
@@ -173,6 +174,15 @@ const pieces = struct({
   order: maybe(oneOf('ascending', 'descending')),
 });
 
+const stateColumn = struct({
+  colId: f64,
+  type: sqlType,
+  /** Windows that begin before this time lack it. */
+  from: advisory(Level.rollupCoverage, f64),
+  /** For a sum of integers, the column that counts them. A NULL beside a count above 0 is an overflow. */
+  countColId: advisory(Level.rollupCoverage, f64),
+});
+
 /** A rollup whose stored states an aggregate may merge in place of raw rows. */
 const rollupRead = struct({
   name: string,
@@ -184,9 +194,11 @@ const rollupRead = struct({
   sourceFrom: maybe(f64),
   window: intervalWindow,
   /** For each function of the aggregate, the columns that it is computed from. */
-  states: list(list(struct({ colId: f64, type: sqlType }))),
+  states: list(list(stateColumn)),
   /** The states of the windows before this time reflect all records before this feed position. */
   computed: maybe(struct({ before: f64, offset: f64, history: maybe(feedHistory) })),
+  /** Set if the fragment also names the base of this recursive rollup. */
+  base: advisory(Level.rollupCoverage, rollupBase),
 });
 export type RollupRead = TypeOf<typeof rollupRead>;
 

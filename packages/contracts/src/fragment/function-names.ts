@@ -55,4 +55,5 @@ export const aggregateName = nameFrom({
     regr_count, regr_intercept, regr_r2, regr_slope, regr_sxx, regr_sxy, regr_syy,
     pg interval avg, pg interval sum,
     value at first, value at last, value at least`),
+  [Level.rollupCoverage]: names(`sum or null`),
 });

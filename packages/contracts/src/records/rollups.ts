@@ -1,9 +1,24 @@
 /** Records about rollups. */
-import { f64, list, optional, string, struct, variant, type TypeOf } from '@tdnode/codec';
+import {
+  bool,
+  f64,
+  list,
+  optional,
+  since,
+  string,
+  struct,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
 import { Level } from '../levels.ts';
 
 /** A function of one column of the source, or of `NO_SOURCE_COLUMN`. */
-const call = struct({ name: string, sourceColId: f64 });
+const call = struct({
+  name: string,
+  sourceColId: f64,
+  /** Windows that begin before this stored time lack it: their rows were gone when it was added. */
+  from: since(Level.rollupCoverage, f64),
+});
 export type RollupCall = TypeOf<typeof call>;
 
 /** What makes a continuous query a rollup. Its name and its `keep` are those of its state supertable. */
@@ -20,6 +35,10 @@ const rollup = struct({
   states: list(call),
   /** The stored time before which the source lacks rows whose states were restored from a dump. */
   sourceFrom: optional(f64),
+  /** It has no states of the rows before this stored time, which were gone when it was created. */
+  statesFrom: since(Level.rollupCoverage, f64),
+  /** Set for a recursive rollup whose base has been made to compute all that it needs. */
+  hasWholeBase: since(Level.rollupCoverage, bool),
 });
 export type StoredRollup = TypeOf<typeof rollup>;
 

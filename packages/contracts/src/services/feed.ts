@@ -157,6 +157,8 @@ export const sourceCalls = service('feed', {
       losses: list(sourceLoss),
       /** Losses whose rows were loaded again. Each becomes a recalculation. */
       refilled: list(sourceLoss),
+      /** The states that a rollup's query computes. If the rollup has gained more, nothing changes. */
+      stateCount: advisory(Level.rollupCoverage, count),
     }),
   }),
 });

@@ -1,6 +1,7 @@
 /** Rollups, as a select learns of them with its database. */
-import { count, f64, list, optional, struct, type TypeOf } from '@tdnode/codec';
+import { advisory, count, f64, list, optional, struct, type TypeOf } from '@tdnode/codec';
 import { COLUMNS_MAX } from '@tdnode/common';
+import { Level } from '../levels.ts';
 import { name, sqlDialect, sqlType } from '../values.ts';
 import { feedOffsets } from './feed-position.ts';
 
@@ -11,8 +12,27 @@ export const MAX_ROLLUPS = 64;
 export const NO_SOURCE_COLUMN = -1;
 
 /** A column of a state supertable, with the function and the source's column that it stores. */
-const state = struct({ name, sourceColId: f64, colId: count, type: sqlType });
+const state = struct({
+  name,
+  sourceColId: f64,
+  colId: count,
+  type: sqlType,
+  /** Windows that begin before this stored time lack it. */
+  from: advisory(Level.rollupCoverage, f64),
+});
 export type RollupStateMeta = TypeOf<typeof state>;
+
+/** The shape of a `RollupBase`. */
+export const rollupBase = struct({
+  /** The uid of the base's state supertable. */
+  uid: f64,
+  /** The base may never have computed earlier windows, which were older than its `keep`. */
+  computedFrom: f64,
+  /** The base's own `sourceFrom`. */
+  sourceFrom: optional(f64),
+});
+/** The rollup that a recursive one is computed from. */
+export type RollupBase = TypeOf<typeof rollupBase>;
 
 /** The shape of a `RollupMeta`. */
 export const rollupMeta = struct({
@@ -35,7 +55,13 @@ export const rollupMeta = struct({
   sourceFrom: optional(f64),
   /** `count(*)` comes first. */
   states: list(state, COLUMNS_MAX),
-  /** Omitted until its continuous query has run, also after a restore or an undrop. */
+  /**
+   * Omitted until its continuous query has run, also after a restore or an undrop, and while it has
+   * windows to recalculate.
+   */
   progress: optional(struct({ offsets: feedOffsets, completeBefore: f64 })),
+  /** It has no states of the rows before this stored time, which were gone when it was created. */
+  statesFrom: advisory(Level.rollupCoverage, f64),
+  base: advisory(Level.rollupCoverage, rollupBase),
 });
 export type RollupMeta = TypeOf<typeof rollupMeta>;

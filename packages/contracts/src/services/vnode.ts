@@ -210,6 +210,13 @@ export const vnodeCalls = service('vnode', {
     response: list(struct({ uid: f64, from: f64, to: f64 })),
     isIdempotent: true,
   }),
+  /** For each supertable or normal table, the stored time from which `keep` has removed no row. */
+  removedBefore: call({
+    since: Level.rollupCoverage,
+    request: struct({ vgId, schemaUids: list(f64) }),
+    response: list(f64),
+    isIdempotent: true,
+  }),
   /** The tag values of a child table in its schema's order; undefined if the vnode has no such table. */
   tags: call({
     request: struct({ vgId, uid: f64 }),

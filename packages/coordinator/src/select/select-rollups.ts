@@ -1,10 +1,16 @@
-/** Gives a select its rollups, and warns if it reaches into times that only an unusable one has. */
-import { decodeOwnBatch, type Account } from '@tdnode/common';
-import type { DbMeta, Fragment, RollupMeta } from '@tdnode/contracts';
-import { useRollups, type PlanEnvironment, type QueryPlan, type UnusedStates } from '@tdnode/query';
+/** Gives a select its rollups, and finds the history that it lacks in spite of them. */
+import type { Account } from '@tdnode/common';
+import type { DbMeta, RollupMeta } from '@tdnode/contracts';
+import {
+  useRollups,
+  type PlanEnvironment,
+  type QueryPlan,
+  type TableHistoryRead,
+} from '@tdnode/query';
 import { skipsRollups, type SelectStatement } from '@tdnode/sql';
 import type { PlacedVnodes } from '../catalog/placed-vnodes.ts';
-import { QueryFragments } from './query-fragments.ts';
+import { missingRowsWarning } from '../history/missing-rows.ts';
+import type { RemovalEnvironment } from '../history/removals.ts';
 
 type Environment = PlanEnvironment & {
   readonly vnodes: PlacedVnodes;
@@ -23,7 +29,7 @@ export function planRollups(
   environment: Environment,
   usable: readonly number[] | undefined,
 ): ReturnType<typeof useRollups> {
-  if (!hasRollups(environment) || skipsRollups(select)) return { plan, unused: [] };
+  if (!hasRollups(environment) || skipsRollups(select)) return { plan, reads: [] };
   const { databases, now, precision } = environment;
   const rollups = (db: string): RollupMeta[] => {
     const all = databases.find(({ name }) => name === db)?.rollups ?? [];
@@ -32,52 +38,18 @@ export function planRollups(
   return useRollups(plan, { rollups, now, precision });
 }
 
-/** Returns the warning for the first of these ranges in which the rollup has a state. */
-export async function rollupWarning(
-  candidates: readonly UnusedStates[],
-  environment: Environment,
+/** Returns the warning about the history that these reads lack, if they lack any. */
+export async function historyWarning(
+  reads: readonly TableHistoryRead[],
+  { now, precision, vnodes, memoryBudgetBytes }: Environment,
+  cluster: RemovalEnvironment,
   account: Account,
 ): Promise<string | undefined> {
-  for (const unused of candidates) {
-    if (!(await hasStates(unused, environment, account))) continue;
-    const { table, rollup, reason } = unused;
-    return `the result may be incomplete: rows of ${table.db}.${table.name} older than ${rollup.sourceKeepDays} days have expired, and the query cannot take all of them from rollup ${rollup.name}, because ${reason}`;
+  const reader = { now, precision, cluster, states: { vnodes, memoryBudgetBytes, account } };
+  // One table is enough to make the point, and a statement may read hundreds.
+  for (const read of reads) {
+    const warning = await missingRowsWarning(read, reader);
+    if (warning !== undefined) return warning;
   }
   return undefined;
-}
-
-/** Whether the rollup has a state of the table, or of any child table, for one of these windows. */
-export async function hasStates(
-  { table, rollup, starts }: Omit<UnusedStates, 'reason'>,
-  environment: Environment,
-  account: Account,
-): Promise<boolean> {
-  const isSupertable = table.kind === 'stable';
-  const fragment: Fragment = {
-    kind: 'rows',
-    tables: { kind: 'children', stableUid: rollup.uid },
-    filter: isSupertable
-      ? undefined
-      : {
-          kind: 'test',
-          operand: { source: 'tag', colId: rollup.sourceTagId },
-          test: { kind: 'range', low: table.uid, high: table.uid, negated: false },
-        },
-    scan: { ...starts, columns: [] },
-    outputs: [{ kind: 'time' }],
-    order: 'none',
-    descending: false,
-    limit: 1,
-    tableLimit: 1,
-    memoryBudgetBytes: environment.memoryBudgetBytes,
-  };
-  const fragments = new QueryFragments(environment.vnodes, account);
-  try {
-    for (const vgId of isSupertable ? environment.vgroups(table.db) : [table.vgId])
-      for await (const bytes of fragments.stream({ vgId, fragment }))
-        if (decodeOwnBatch(bytes).rows > 0) return true;
-    return false;
-  } finally {
-    fragments.end();
-  }
 }

@@ -36,7 +36,7 @@ import { runMerge } from '../merge/run-merge.ts';
 import { placedVnodes, type PlacedVnodes } from '../catalog/placed-vnodes.ts';
 import { readForPlanner } from './planner-rows.ts';
 import { QueryFragments } from './query-fragments.ts';
-import { hasRollups, planRollups, rollupWarning } from './select-rollups.ts';
+import { hasRollups, planRollups, historyWarning } from './select-rollups.ts';
 import {
   lookUpSelect,
   peekMetadata,
@@ -140,10 +140,13 @@ function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
 
 async function startWithRollups(raw: QueryPlan, run: SelectRun): Promise<SelectResult> {
   const { statement, planEnvironment, environment, account } = run;
-  const { plan, unused } = planRollups(raw, statement, planEnvironment, environment.usableRollups);
-  const { change } = environment;
-  const others = unused.filter(({ table }) => table.uid !== change?.tableUid);
-  run.warning ??= await rollupWarning(others, planEnvironment, account);
+  const { plan, reads } = planRollups(raw, statement, planEnvironment, environment.usableRollups);
+  const { change, readsExpired } = environment;
+  // A continuous query knows what its source has lost, and a change reports on its own table.
+  const checked = reads.filter(
+    ({ table }) => readsExpired !== true && table.uid !== change?.tableUid,
+  );
+  run.warning ??= await historyWarning(checked, planEnvironment, environment, account);
   if (run.warning !== undefined) change?.warnings.add(run.warning);
   const result = await startPlan(plan, run);
   return run.warning === undefined ? result : { ...result, warning: run.warning };

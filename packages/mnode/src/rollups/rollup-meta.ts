@@ -1,15 +1,19 @@
-import { offsetsOf, keepDaysOf, type RollupMeta } from '@tdnode/contracts';
+import { MS_PER_DAY, timeArithmetic } from '@tdnode/common';
+import { Level, offsetsOf, keepDaysOf, type RollupBase, type RollupMeta } from '@tdnode/contracts';
 import { ownKeepOf, type DbState } from '../sdb/db-state.ts';
-import { rollupsOf } from '../sdb/rollups.ts';
+import { rollupOf, rollupsOf, type Rollup } from '../sdb/rollups.ts';
 import { SOURCE_TAG } from './states.ts';
 
 /** What a select needs to know of a database's rollups. */
-export function rollupMetas(db: DbState): RollupMeta[] {
+export function rollupMetas(db: DbState, level: number): RollupMeta[] {
   return rollupsOf(db).map(({ name, stream, definition, table, source, keepDays }) => {
-    const reader = db.feed.streams.get(table.uid);
+    // Until a recalculation ends, states may lack a function that was added.
+    const isRecalculating = (stream.source?.recalculations.length ?? 0) > 0;
+    const reader = isRecalculating ? undefined : db.feed.streams.get(table.uid);
+    const base = level < Level.rollupCoverage ? undefined : rollupOf(db, definition.baseUid);
     const states = definition.states.map((state, at) => {
       const { colId, type } = table.schema.columns[at + 1]!;
-      return { name: state.name, sourceColId: state.sourceColId, colId, type };
+      return { ...state, colId, type };
     });
     return {
       name,
@@ -23,10 +27,23 @@ export function rollupMetas(db: DbState): RollupMeta[] {
       keepDays,
       sourceKeepDays: keepDaysOf(db.options, ownKeepOf(source)),
       ...(definition.sourceFrom !== undefined && { sourceFrom: definition.sourceFrom }),
+      ...(definition.statesFrom !== undefined && { statesFrom: definition.statesFrom }),
+      ...(base !== undefined && { base: baseOf(db, base, stream.created) }),
       states,
       ...(reader !== undefined && {
         progress: { offsets: offsetsOf(reader.positions), completeBefore: reader.completeBefore },
       }),
     };
   });
+}
+
+/** From the creation of a recursive rollup on, its base has computed and kept what that needs. */
+function baseOf(db: DbState, base: Rollup, createdMs: number): RollupBase {
+  const { sourceFrom } = base.definition;
+  const times = timeArithmetic(db.options.precision);
+  return {
+    uid: base.table.uid,
+    computedFrom: times.fromMs(Math.max(0, createdMs - base.keepDays * MS_PER_DAY)),
+    ...(sourceFrom !== undefined && { sourceFrom }),
+  };
 }

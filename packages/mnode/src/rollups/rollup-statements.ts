@@ -1,4 +1,5 @@
 /** `create tsma`, `alter tsma` and `drop tsma`. */
+import { isDeepStrictEqual } from 'node:util';
 import {
   TABLE_NAME_MAX,
   ErrorCode,
@@ -18,23 +19,27 @@ import {
   type StoredRollup,
   type StreamState,
 } from '@tdnode/contracts';
+import type { RemovedBefore } from '@tdnode/query';
 import { printTableName, type AlterRollup, type CreateRollup, type DropRollup } from '@tdnode/sql';
 import { done } from '../catalog/databases.ts';
 import { dropAll } from '../catalog/drop-table.ts';
 import { supertableKeep } from '../catalog/supertable-keep.ts';
 import { nameTaken, requireTable, schemaRecord } from '../catalog/tables.ts';
-import { commit, requireDb, requireLevel, type Context } from '../context.ts';
+import { commit, requireDb, requireLevel, stateOf, type Context } from '../context.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { streamRecords } from '../sdb/definitions.ts';
 import { rollupOf, rollupsOf, type Rollup } from '../sdb/rollups.ts';
+import { levelInForce } from '../sdb/state.ts';
+import { addFunctions } from './add-functions.ts';
+import { completeBaseRecords, firstStatesFrom, readRemovedBefore } from './coverage.ts';
 import { checkedInterval } from './intervals.ts';
 import {
   SOURCE_TAG,
   bindFunctions,
+  datedStatesOf,
   levelOfFunction,
   stateColumns,
   stateSelect,
-  statesOf,
 } from './states.ts';
 
 const ROLLUP_NAME_BYTES_MAX = TABLE_NAME_MAX - STATE_TABLE_PREFIX.length;
@@ -47,11 +52,19 @@ export async function createRollup(
 ): Promise<AdminResult> {
   const { name, keep: days } = statement;
   requireLevel(context, Level.rollups, 'a rollup');
-  const db = requireDb(context, statement.on.db, session);
-  if (statement.ifNotExists && findRollup(db, name) !== undefined) return done;
-  checkNewRollup(db, name);
+  const before = requireDb(context, statement.on.db, session);
+  if (statement.ifNotExists && findRollup(before, name) !== undefined) return done;
+  checkNewRollup(before, name);
   const now = context.clock.now();
-  const rollup = defineRollup(db, statement, now);
+  const draft = defineRollup(before, statement, now);
+  const removed = await readRemovedBefore(context, before, draft);
+  const db = requireDb(context, statement.on.db, session);
+  const current = defineRollup(db, statement, now);
+  // The catalog has changed while the vgroups answered, so the checks and the question are repeated.
+  if (!isDeepStrictEqual(current, draft) || findRollup(db, name) !== undefined)
+    return createRollup(context, statement, session);
+  checkNewRollup(db, name);
+  const rollup = withCoverage(context, db, current, { statement, removed });
   for (const call of rollup.functions)
     requireLevel(context, levelOfFunction(call), `a rollup of ${call.name}`);
   const source = db.schemaByUid.get(rollup.sourceUid)!;
@@ -78,6 +91,9 @@ export async function createRollup(
     table,
     ...(kept === undefined ? [] : [kept.record]),
     ...streamRecords(db.name, stream),
+    ...(rollup.hasWholeBase === true
+      ? completeBaseRecords(context, db, rollup, days ?? db.options.keep[2])
+      : []),
   ];
   try {
     await commit(context, records, kept?.commands);
@@ -106,22 +122,46 @@ export function checkNewRollup(db: DbState, name: string): void {
 }
 
 function defineRollup(db: DbState, statement: CreateRollup, now: number): StoredRollup {
-  const { on, since } = statement;
-  if (since !== undefined && Math.abs(since) > now)
+  const { on, since, from } = statement;
+  const storedTime = (clause: string, ms: number): number => {
+    if (Math.abs(ms) <= now) return timeArithmetic(db.options.precision).fromMs(ms);
     throw invalidOperation(
       'invalid timestamp',
-      `since ${since}: expected a past time, in ms since 1970`,
+      `${clause} ${ms}: expected a past time, in ms since 1970`,
     );
+  };
   const base = statement.functions === undefined ? requireRollup(db, on.name) : undefined;
   const source = base?.source ?? requireSource(db, on.name);
-  const functions = base?.definition.functions ?? bindFunctions(source, statement.functions!);
+  const written = (statement.functions ?? []).map((one) =>
+    one.from === undefined ? one : { ...one, from: storedTime('from', one.from) },
+  );
+  const functions = base?.definition.functions ?? bindFunctions(source, written);
   return {
     sourceUid: source.uid,
     ...(base !== undefined && { baseUid: base.table.uid }),
     interval: checkedInterval(statement.interval, base),
     functions,
-    states: statesOf(functions),
-    ...(since !== undefined && { sourceFrom: timeArithmetic(db.options.precision).fromMs(since) }),
+    states: datedStatesOf(functions),
+    ...(since !== undefined && { sourceFrom: storedTime('since', since) }),
+    ...(from !== undefined && { statesFrom: storedTime('from', from) }),
+  };
+}
+
+/** Adds what a new rollup finds of its history. */
+function withCoverage(
+  context: Context,
+  db: DbState,
+  rollup: StoredRollup,
+  { statement, removed }: { readonly statement: CreateRollup; readonly removed: RemovedBefore },
+): StoredRollup {
+  if (levelInForce(stateOf(context)) < Level.rollupCoverage) return rollup;
+  // The statement of a dump says itself what the rollup lacks.
+  const isRestored = (statement.origin ?? statement.since ?? statement.from) !== undefined;
+  const statesFrom = isRestored ? -Infinity : firstStatesFrom(db, rollup, removed);
+  return {
+    ...rollup,
+    ...(statesFrom > -Infinity && { statesFrom }),
+    ...(rollup.baseUid !== undefined && { hasWholeBase: true }),
   };
 }
 
@@ -151,15 +191,22 @@ function rollupKeep(
   return supertableKeep(context, db, { uid, days, outlivesDb: true });
 }
 
-/** Sets a rollup's `keep`. */
+/** Sets a rollup's `keep`, or adds functions to it. */
 export async function alterRollup(
   context: Context,
-  { rollup, keep }: AlterRollup,
+  { rollup, change }: AlterRollup,
   session: Session,
 ): Promise<AdminResult> {
-  const db = requireDb(context, rollup.db, session);
-  const { table } = requireRollup(db, rollup.name);
-  const { record, commands } = rollupKeep(context, db, table.uid, keep);
+  const find = (): { readonly db: DbState; readonly rollup: Rollup } => {
+    const db = requireDb(context, rollup.db, session);
+    return { db, rollup: requireRollup(db, rollup.name) };
+  };
+  if (change.kind === 'addFunctions') {
+    await addFunctions(context, find, change.functions);
+    return done;
+  }
+  const { db, rollup: found } = find();
+  const { record, commands } = rollupKeep(context, db, found.table.uid, change.days);
   try {
     await commit(context, [record], commands);
   } finally {

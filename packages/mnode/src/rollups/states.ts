@@ -31,7 +31,11 @@ export function bindFunctions(
   source: SchemaState,
   functions: readonly RollupFunction[],
 ): RollupCall[] {
-  return distinct(functions.map((written) => bindFunction(source, written)));
+  const calls = functions.map(({ from, ...written }) => ({
+    ...bindFunction(source, written),
+    ...(from !== undefined && { from }),
+  }));
+  return distinct(calls);
 }
 
 function bindFunction(source: SchemaState, written: RollupFunction): RollupCall {
@@ -64,6 +68,16 @@ export function statesOf(functions: readonly RollupCall[]): RollupCall[] {
     return [...needs, ...extras].map((state) => ({ name: state, sourceColId }));
   });
   return distinct([{ name: 'count', sourceColId: NO_SOURCE_COLUMN }, ...needed]);
+}
+
+/** Like `statesOf`. Each state has the `from` of the first function that needs it. */
+export function datedStatesOf(functions: readonly RollupCall[]): RollupCall[] {
+  const states = statesOf([]);
+  for (const [at, { from }] of functions.entries()) {
+    const added = statesOf(functions.slice(0, at + 1)).slice(states.length);
+    states.push(...added.map((state) => (from === undefined ? state : { ...state, from })));
+  }
+  return states;
 }
 
 /** The feature level that a rollup needs for one of its functions. */

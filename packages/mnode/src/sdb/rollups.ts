@@ -68,19 +68,32 @@ export function namedCalls(
   return calls.map((call) => ({ name: call.name, column: argumentOf(schema.columns, call)?.name }));
 }
 
+/** The rollup that this one is built on, that one's base, and so on. */
+export function basesOf(db: DbState, { baseUid }: StoredRollup): Rollup[] {
+  const base = rollupOf(db, baseUid);
+  return base === undefined ? [] : [base, ...basesOf(db, base.definition)];
+}
+
 /** The statement that would create the rollup as it is now. */
 export function createSqlOf(db: DbState, { name, definition, table, source }: Rollup): string {
-  const { baseUid, functions, interval, sourceFrom } = definition;
+  const { baseUid, functions, interval, sourceFrom, statesFrom } = definition;
   const base = rollupOf(db, baseUid);
+  const times = timeArithmetic(db.options.precision);
+  const clauseOf = (time: number | undefined): { readonly from?: number } =>
+    time === undefined ? {} : { from: times.toMs(time) };
+  const written = namedCalls(source, functions).map((call, at) => ({
+    ...call,
+    ...clauseOf(functions[at]!.from),
+  }));
   return printCreateRollup({
     ifNotExists: false,
     name,
     on: { db: db.name, name: (base ?? source).name },
-    functions: base === undefined ? namedCalls(source, functions) : undefined,
+    functions: base === undefined ? written : undefined,
     interval: durationOfText(interval)!,
     keep: table.keep,
-    since:
-      sourceFrom === undefined ? undefined : timeArithmetic(db.options.precision).toMs(sourceFrom),
+    since: sourceFrom === undefined ? undefined : times.toMs(sourceFrom),
+    ...clauseOf(statesFrom),
   });
 }
 

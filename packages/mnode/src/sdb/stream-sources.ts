@@ -1,5 +1,6 @@
 /** The tables that continuous queries read, and the rows that they keep from being removed. */
 import {
+  Level,
   NEW_STREAM_SOURCE,
   NO_STREAM_OWNER,
   type RecordOf,
@@ -8,8 +9,9 @@ import {
 import { assert } from '@tdnode/common';
 import { parseStatement, tablesOf } from '@tdnode/sql';
 import { schemaOfTable, type DbState, type SchemaState } from './db-state.ts';
+import { rollupOf } from './rollups.ts';
 import { withLosses } from './source-losses.ts';
-import type { SdbState } from './state.ts';
+import { levelInForce, type SdbState } from './state.ts';
 
 /** A continuous query whose source exists. */
 export interface SourceReader {
@@ -53,11 +55,22 @@ export function sourceReaders({ dbs }: SdbState): SourceReader[] {
 
 /** The holds on the rows of a database. */
 export function streamHolds(state: SdbState, dbName: string): StreamHold[] {
-  return sourceReaders(state).flatMap(({ db, stream, schema }) => {
+  return sourceReaders(state).flatMap((reader) => {
+    const { db, stream } = reader;
     const from = heldFromOf(stream);
     if (db.name !== dbName || from === undefined) return [];
-    return [{ reader: stream.uid, uid: schema.uid, from }];
+    return heldSchemas(state, reader).map(({ uid }) => ({ reader: stream.uid, uid, from }));
   });
+}
+
+/** The schemas whose rows a query holds: its source or, for a recursive rollup, the states of its base. */
+export function heldSchemas(state: SdbState, { db, stream, schema }: SourceReader): SchemaState[] {
+  const base = rollupOf(db, stream.rollup?.baseUid);
+  if (base === undefined || levelInForce(state) < Level.rollupCoverage) return [schema];
+  const { definition, keepDays } = rollupOf(db, stream.uid)!;
+  // Under an earlier release, a base with a shorter `keep` has let go of states that are still needed.
+  const needsRows = definition.hasWholeBase !== true && base.keepDays < keepDays;
+  return needsRows ? [base.table, schema] : [base.table];
 }
 
 /** The stored time from which a query holds rows. One that may never run again holds none. */

@@ -6,6 +6,7 @@ import { MS_PER_DAY, timeArithmetic } from '@tdnode/common';
 import {
   NO_STREAM_PROGRESS,
   STREAM_ERROR_CHARACTERS,
+  keepDaysOf,
   type AdminResult,
   type Session,
   type StreamDefinition,
@@ -15,7 +16,8 @@ import {
 import { printTableName } from '@tdnode/sql';
 import { streamDefinitions } from '../cluster/stream-assignment.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
-import { heldFromOf, sourceReaders } from '../sdb/stream-sources.ts';
+import { ownKeepOf } from '../sdb/db-state.ts';
+import { heldFromOf, heldSchemas, sourceReaders } from '../sdb/stream-sources.ts';
 import { storedSource } from '../streams/source-service.ts';
 import { bigint, int, rowsResult, text, time } from './rows.ts';
 
@@ -108,11 +110,14 @@ interface ListedStream extends StreamDefinition, StreamProgress {
 /** By query, the start of a hold on times that are due for removal, in ms since 1970. */
 function overdueHolds(context: Context): Map<number, number> {
   const holds = new Map<number, number>();
-  for (const { stream, db, schema } of sourceReaders(stateOf(context))) {
+  const state = stateOf(context);
+  for (const reader of sourceReaders(state)) {
+    const { stream, db } = reader;
     const from = heldFromOf(stream);
     if (from === undefined) continue;
-    const { keep, precision } = db.options;
-    const keepMs = Math.min(keep[2], schema.keep ?? Infinity) * MS_PER_DAY;
+    const { precision } = db.options;
+    const days = heldSchemas(state, reader).map((one) => keepDaysOf(db.options, ownKeepOf(one)));
+    const keepMs = Math.min(...days) * MS_PER_DAY;
     const fromMs = timeArithmetic(precision).toMs(Math.max(0, from));
     if (fromMs < context.clock.now() - keepMs - context.config.dropGraceMs)
       holds.set(stream.uid, fromMs);

@@ -14,8 +14,11 @@ import { withLosses } from '../sdb/source-losses.ts';
 export function sourceService(context: Context): Service<typeof sourceCalls> {
   return {
     streamSource: async ({ db, uid }) => storedSource(context, db, uid),
-    updateSource: async ({ db, uid, heldFrom, recalculated, losses, refilled }) => {
+    updateSource: async ({ db, uid, heldFrom, recalculated, losses, refilled, stateCount }) => {
       const before = storedSource(context, db, uid);
+      const { rollup } = dbByName(context, db).streams.get(uid)!;
+      // The caller has yet to learn of an added function, so the work that it reports is not done.
+      if (stateCount !== undefined && stateCount !== rollup?.states.length) return before;
       const remaining = before.losses.filter(
         (loss) => !refilled.some((one) => isDeepStrictEqual(one, loss)),
       );

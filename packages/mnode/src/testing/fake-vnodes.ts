@@ -163,6 +163,10 @@ export class FakeVnodes implements VnodeService {
     return [];
   }
 
+  async removedBefore(request: { readonly schemaUids: readonly number[] }): Promise<number[]> {
+    return request.schemaUids.map(() => -Infinity);
+  }
+
   async catalog({ vgId }: { readonly vgId: VgId }): Promise<VnodeCatalog> {
     this.#mayServe();
     const { lastChange, tables, schemas } = this.#vnode(vgId);

@@ -5,7 +5,15 @@
  * Integer sums stay in a double while they are within ±2⁵³ and carry into a BigInt beyond that, so
  * the common path allocates none.
  */
-import { SqlType, isFloatType, isUnsignedType, isWideType, type Vector } from '@tdnode/common';
+import {
+  SqlType,
+  f64Vector,
+  isFloatType,
+  isUnsignedType,
+  isWideType,
+  sqlTypes,
+  type Vector,
+} from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { Reduction, reduceRanges, sumDense } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
@@ -16,10 +24,10 @@ import {
   type RowRange,
   type SlotRanges,
 } from './aggregator.ts';
-import { wideValue } from './cells.ts';
-import { countValues, sumNumbers } from './ranges.ts';
+import { isNull, wideValue } from './cells.ts';
+import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
-import { checkedInteger } from './checked-integer.ts';
+import { checkedInteger, type IntegerResultType } from './checked-integer.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
 import { storedResult } from './stored-states.ts';
 
@@ -163,16 +171,32 @@ class IntegerSum implements Aggregator {
     for (let slot = 0; slot < slots; slot++) {
       const sum = this.#sums[slot]!;
       if (sum !== sum) data[slot] = this.#unsigned ? -1n : -(2n ** 63n);
-      else {
-        const total = BigInt(sum) + (this.#carried.get(slot) ?? 0n);
-        data[slot] = checkedInteger(
-          'sum',
-          total,
-          this.#unsigned ? SqlType.UBIGINT : SqlType.BIGINT,
-        );
-      }
+      else data[slot] = checkedInteger('sum', this.#totalOf(slot), this.#type);
     }
     return { kind: 'i64', data, unsigned: this.#unsigned, nullCount: -1 };
+  }
+
+  /** The slots whose sums do not fit the result's type. */
+  protected overflowing(): number[] {
+    const [min, max] = sqlTypes[this.#type].range!;
+    return [...this.#carried.keys()].filter((slot) => {
+      const total = this.#totalOf(slot);
+      return total < min || total > max;
+    });
+  }
+
+  /** Leaves a slot without a value. */
+  protected clear(slot: number): void {
+    this.#sums[slot] = NaN;
+    this.#carried.delete(slot);
+  }
+
+  get #type(): IntegerResultType {
+    return this.#unsigned ? SqlType.UBIGINT : SqlType.BIGINT;
+  }
+
+  #totalOf(slot: number): bigint {
+    return BigInt(this.#sums[slot]!) + (this.#carried.get(slot) ?? 0n);
   }
 
   #plus(slot: number, sum: number): void {
@@ -187,6 +211,38 @@ class IntegerSum implements Aggregator {
     if (before !== before) this.#sums[slot] = 0;
     this.#carried.set(slot, (this.#carried.get(slot) ?? 0n) + sum);
   }
+}
+
+/** Gives NULL for a sum that overflows. Its second partial column is 1 for those, and otherwise 0. */
+class IntegerSumOrNull extends IntegerSum {
+  readonly #overflowed = new Set<number>();
+
+  override partial(slots: number): Vector[] {
+    const sums = this.result(slots);
+    const flags = new Float64Array(slots);
+    for (const slot of this.#overflowed) flags[slot] = 1;
+    return [sums, f64Vector(flags, 0)];
+  }
+
+  override merge(slot: number, partial: readonly Vector[], row: number): boolean {
+    const [, flags] = partial;
+    if (flags?.kind === 'f64' && flags.data[row] === 1) this.#overflowed.add(slot);
+    return super.merge(slot, partial, row);
+  }
+
+  override result(slots: number): Vector {
+    for (const slot of this.overflowing()) this.#overflowed.add(slot);
+    for (const slot of this.#overflowed) this.clear(slot);
+    return super.result(slots);
+  }
+}
+
+/** For each stored window, 1 if its sum has overflowed: it has values, but no sum. */
+export function overflowsOf(sums: Vector, countVector: Vector, rows: number): Float64Array {
+  const counts = asNumbers(countVector, 0, rows);
+  const flags = new Float64Array(rows);
+  for (let row = 0; row < rows; row++) if (counts[row]! > 0 && isNull(sums, row)) flags[row] = 1;
+  return flags;
 }
 
 /** Whether no partial sum of these integers can leave ±2⁵³. */
@@ -241,4 +297,18 @@ export const sum: FunctionDefinition = {
   },
   create: (call) => (isFloatType(call.type) ? new FloatSum() : new IntegerSum(call)),
   resultOf: ([sums]) => sums,
+};
+
+/** The form of `sum` with which a rollup computes its states of integers, so that none can fail it. */
+export const sumOrNull: FunctionDefinition = {
+  ...sum,
+  name: 'sum or null',
+  splits: 'no',
+  stored: {
+    needs: ['sum', 'count'],
+    partialOf: ([sums, counts], rows) => [sums!, f64Vector(overflowsOf(sums!, counts!, rows), 0)],
+  },
+  partialColumns: 2,
+  accepts: (type, isTime) => sum.accepts(type, isTime) && !isFloatType(type),
+  create: (call) => new IntegerSumOrNull(call),
 };

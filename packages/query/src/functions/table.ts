@@ -37,7 +37,7 @@ import { spread } from './spread.ts';
 import { statecount, stateduration } from './state-series.ts';
 import { stddev, stddevSamp, varPop, varSamp } from './stddev.ts';
 import { stringAgg, stringAggDistinct } from './string-agg.ts';
-import { sum } from './sum.ts';
+import { sum, sumOrNull } from './sum.ts';
 import { top } from './top.ts';
 import { twa } from './twa.ts';
 
@@ -107,6 +107,7 @@ export const functionForms: readonly FunctionDefinition[] = [
   intervalSum,
   stringAggDistinct,
   sumDistinct,
+  sumOrNull,
   tolerantIncrease,
   uniqueWithNull,
   valueAtFirst,

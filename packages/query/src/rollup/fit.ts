@@ -21,7 +21,7 @@ import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 
 /** The windows that a rollup stores. */
 export function windowOfRollup(
-  { interval, timezone }: RollupMeta,
+  { interval, timezone }: Pick<RollupMeta, 'interval' | 'timezone'>,
   precision: PlanEnvironment['precision'],
 ): IntervalWindow {
   const width = durationOfText(interval);

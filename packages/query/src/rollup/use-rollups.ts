@@ -3,23 +3,22 @@
  * It runs on the finished plan, because a rollup's progress changes while a cached plan does not.
  * The vnode decides for each window whether its state is current.
  */
-import { MS_PER_DAY, timeArithmetic } from '@tdnode/common';
-import type { Fragment, RollupMeta, RollupRead, TimeRange } from '@tdnode/contracts';
+import { isFloatType, timeArithmetic } from '@tdnode/common';
+import type { Fragment, RollupMeta, RollupRead } from '@tdnode/contracts';
+import { sumOrNull } from '../functions/sum.ts';
+import { findFunction } from '../functions/table.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { Gather, PhysicalNode, PlanTarget, QueryPlan } from '../physical/nodes.ts';
 import { MIN_TIME } from '../types/all-time.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import { alignedFrom } from './alignment.ts';
 import { statesFor, windowOfRollup } from './fit.ts';
-import { findFunction } from '../functions/table.ts';
+import type { HistoryRead, RollupReach } from './history-gaps.ts';
 
-/** Windows of a rollup whose raw rows have expired, and that a query needs but cannot use. */
-export interface UnusedStates {
+/** A plan's read of a table that has rollups. */
+export interface TableHistoryRead extends HistoryRead {
   readonly table: PlanTable;
-  readonly rollup: RollupMeta;
-  /** The starts of those windows. */
-  readonly starts: TimeRange;
-  readonly reason: string;
+  readonly vgIds: readonly number[];
 }
 
 /** The rollups by database, and the statement's time. */
@@ -28,35 +27,35 @@ export interface RollupEnvironment extends Pick<PlanEnvironment, 'now' | 'precis
 }
 
 /** What one rollup can do for one fragment. */
-interface Candidate extends Pick<RollupRead, 'window'> {
-  readonly rollup: RollupMeta;
-  /** A string is the reason why it can do nothing. */
-  readonly states: RollupRead['states'] | string;
-  /** From this time on, its windows lie within those of the query. */
-  readonly aligned: number;
+interface Candidate extends RollupReach, Pick<RollupRead, 'window'> {
+  /** Undefined if it can do nothing. */
+  readonly states: RollupRead['states'] | undefined;
+  /** Whether older windows of the fragment's range lack a function that was added later. */
+  readonly isPartial: boolean;
 }
 
 type ScanFragment = Extract<Fragment, { scan: unknown }>;
 
 const NOT_ALIGNED = "its windows do not consist of the rollup's";
-const CUT_WINDOW = "its time range begins or ends within one of the rollup's windows";
 
-/** Returns the plan with its rollups, and what its result lacks if those states exist. */
+/** Returns the plan with its rollups, and the reads whose history may be incomplete. */
 export function useRollups(
   plan: QueryPlan,
   environment: RollupEnvironment,
-): { readonly plan: QueryPlan; readonly unused: readonly UnusedStates[] } {
-  const unused: UnusedStates[] = [];
+): { readonly plan: QueryPlan; readonly reads: readonly TableHistoryRead[] } {
+  const reads: TableHistoryRead[] = [];
   const root = mapGathers(plan.root, (gather) => {
     const { table, targets } = gather;
     const fragment = targets[0]?.fragment;
     if (fragment === undefined || !('scan' in fragment)) return gather;
     const candidates = candidatesFor(fragment, table, environment);
     if (candidates.length === 0) return gather;
-    unused.push(...unusedStates(fragment, table, candidates, environment));
+    const { from, to } = fragment.scan;
+    if (from <= to && !readsNewestRows(fragment, environment.now))
+      reads.push({ table, vgIds: targets.map(({ vgId }) => vgId), from, to, reaches: candidates });
     return { ...gather, targets: targets.map((target) => withRollups(target, candidates)) };
   });
-  return { plan: { ...plan, root }, unused };
+  return { plan: { ...plan, root }, reads };
 }
 
 function mapGathers(node: PhysicalNode, map: (gather: Gather) => Gather): PhysicalNode {
@@ -72,19 +71,12 @@ function mapGathers(node: PhysicalNode, map: (gather: Gather) => Gather): Physic
 function candidatesFor(
   fragment: ScanFragment,
   table: PlanTable,
-  { rollups, now, precision }: RollupEnvironment,
+  environment: RollupEnvironment,
 ): Candidate[] {
+  const { rollups, now, precision } = environment;
   const times = timeArithmetic(precision);
-  const queried = fragment.kind === 'aggregate' ? fragment.window : undefined;
   const own = rollups(table.db).filter((one) => one.sourceUid === (table.schemaUid ?? table.uid));
-  const candidates = own.map((rollup): Candidate => {
-    const window = windowOfRollup(rollup, precision);
-    const aligned = isIntervalWindow(queried)
-      ? alignedFrom(queried, window, { nowMs: times.toMs(now), days: rollup.keepDays })
-      : MIN_TIME;
-    const states = aligned > now ? NOT_ALIGNED : statesFor(fragment, table, rollup);
-    return { rollup, window, states, aligned };
-  });
+  const candidates = own.map((rollup) => candidateOf(rollup, fragment, table, environment));
   const widthOf = ({ window }: Candidate): number => {
     const windows = windowCutter(window);
     const start = windows.first(now);
@@ -93,16 +85,101 @@ function candidatesFor(
   return candidates.sort((a, b) => widthOf(b) - widthOf(a));
 }
 
+function candidateOf(
+  rollup: RollupMeta,
+  fragment: ScanFragment,
+  table: PlanTable,
+  { now, precision }: RollupEnvironment,
+): Candidate {
+  const window = windowOfRollup(rollup, precision);
+  const queried = fragment.kind === 'aggregate' ? fragment.window : undefined;
+  const nowMs = timeArithmetic(precision).toMs(now);
+  const aligned = isIntervalWindow(queried)
+    ? alignedFrom(queried, window, { nowMs, days: rollup.keepDays })
+    : MIN_TIME;
+  const fitting = aligned > now ? NOT_ALIGNED : oldestStatesFor(fragment, table, rollup);
+  if (typeof fitting === 'string') {
+    const limit = { before: Infinity, reason: fitting };
+    return { rollup, window, states: undefined, isPartial: false, limit };
+  }
+  const states = withChecks(fitting, fragment, rollup);
+  const added = limitOfAdded(states, fragment);
+  const isPartial = added !== undefined && added.before > fragment.scan.from;
+  const unaligned = aligned === MIN_TIME ? undefined : { before: aligned, reason: NOT_ALIGNED };
+  const limit = added !== undefined && added.before > aligned ? added : unaligned;
+  return { rollup, window, states, isPartial, limit };
+}
+
+/** Like `statesFor`, but it prefers the states that all windows have to those that were added later. */
+function oldestStatesFor(
+  fragment: ScanFragment,
+  table: PlanTable,
+  rollup: RollupMeta,
+): ReturnType<typeof statesFor> {
+  const states = rollup.states.filter(
+    ({ from }) => from === undefined || from <= fragment.scan.from,
+  );
+  const whole = statesFor(fragment, table, { ...rollup, states });
+  if (typeof whole !== 'string' || states.length === rollup.states.length) return whole;
+  return statesFor(fragment, table, rollup);
+}
+
+/** Tells the vnode how to recognize the windows in which a column has no value to give. */
+function withChecks(
+  columnsByCall: RollupRead['states'],
+  fragment: ScanFragment,
+  { states }: RollupMeta,
+): RollupRead['states'] {
+  return columnsByCall.map((columns, at) => {
+    const passesOverflow =
+      fragment.kind === 'aggregate' && fragment.functions[at]!.name === sumOrNull.name;
+    return columns.map((column) => {
+      const { name, sourceColId, type, from } = states.find((one) => one.colId === column.colId)!;
+      const mayOverflow = name === 'sum' && !isFloatType(type) && !passesOverflow;
+      const count = mayOverflow
+        ? states.find((one) => one.name === 'count' && one.sourceColId === sourceColId)
+        : undefined;
+      return {
+        ...column,
+        ...(from !== undefined && { from }),
+        ...(count !== undefined && { countColId: count.colId }),
+      };
+    });
+  });
+}
+
+/** The limit that the call with the most recently added state sets, if any has one. */
+function limitOfAdded(states: RollupRead['states'], fragment: ScanFragment): Candidate['limit'] {
+  const starts = states.map((columns) => Math.max(...columns.map(({ from }) => from ?? -Infinity)));
+  const before = Math.max(...starts);
+  if (before === -Infinity || fragment.kind !== 'aggregate') return undefined;
+  const { name } = fragment.functions[starts.indexOf(before)]!;
+  return { before, reason: `${name}() of that argument was added after some of them were removed` };
+}
+
 function withRollups(target: PlanTarget, candidates: readonly Candidate[]): PlanTarget {
   const { vgId, fragment } = target;
   if (fragment.kind !== 'aggregate') return target;
-  const rollups = candidates.flatMap(({ rollup, window, states }): RollupRead[] => {
-    if (typeof states === 'string') return [];
-    const { name, uid, sourceUid, sourceTagId, sourceFrom, progress } = rollup;
+  const usable = candidates.filter(({ states }) => states !== undefined);
+  // A window goes to the first rollup that has it, so those that may lack a function come last.
+  usable.sort((a, b) => Number(a.isPartial) - Number(b.isPartial));
+  const rollups = usable.map(({ rollup, window, states }, at): RollupRead => {
+    const { name, uid, sourceUid, sourceTagId, sourceFrom, progress, base } = rollup;
     const [, offset, history] = progress?.offsets.find(([id]) => id === vgId) ?? [];
     const computed =
       offset === undefined ? undefined : { before: progress!.completeBefore, offset, history };
-    return [{ name, uid, sourceUid, sourceTagId, sourceFrom, window, states, computed }];
+    const read = {
+      name,
+      uid,
+      sourceUid,
+      sourceTagId,
+      sourceFrom,
+      window,
+      states: states!,
+      computed,
+    };
+    const isBeforeBase = usable.slice(at).some((one) => one.rollup.uid === base?.uid);
+    return isBeforeBase ? { ...read, base: base! } : read;
   });
   if (rollups.length === 0) return target;
   // It no longer equals the other fragments of its cached plan.
@@ -110,49 +187,6 @@ function withRollups(target: PlanTarget, candidates: readonly Candidate[]): Plan
   // States and raw rows are read one after the other, so a table's windows come in no order.
   const unordered = pieces && { pieces: { ...pieces, order: undefined } };
   return { vgId, fragment: { ...own, ...unordered, windowLimit: undefined, rollups } };
-}
-
-/** For each rollup, the times that neither raw rows nor a finer rollup answer in its place. */
-function unusedStates(
-  fragment: ScanFragment,
-  table: PlanTable,
-  candidates: readonly Candidate[],
-  { now, precision }: RollupEnvironment,
-): UnusedStates[] {
-  if (fragment.scan.from > fragment.scan.to || readsNewestRows(fragment, now)) return [];
-  const times = timeArithmetic(precision);
-  const ago = (days: number): number => times.fromMs(times.toMs(now) - days * MS_PER_DAY);
-  const { scan } = fragment;
-  const expiredBefore = ago(candidates[0]!.rollup.sourceKeepDays);
-  const answersFrom = ({ rollup, states, aligned }: Candidate): number =>
-    typeof states === 'string' ? Infinity : Math.max(aligned, ago(rollup.keepDays));
-  const answeredFrom = Math.min(expiredBefore, ...candidates.map(answersFrom));
-  const unused: UnusedStates[] = [];
-  for (const { rollup, window, states } of candidates) {
-    const from = Math.max(scan.from, ago(rollup.keepDays));
-    const to = Math.min(scan.to, times.add(answeredFrom, -1));
-    if (from > to) continue;
-    const starts = { from: windowCutter(window).first(from), to };
-    unused.push({
-      table,
-      rollup,
-      starts,
-      reason: typeof states === 'string' ? states : NOT_ALIGNED,
-    });
-  }
-  for (const bound of [scan.from, times.add(Math.min(scan.to, now), 1)]) {
-    const finest = candidates.findLast((one) => answersFrom(one) <= bound);
-    if (finest === undefined || bound > now) continue;
-    const start = windowCutter(finest.window).first(bound);
-    if (start < bound && Math.max(start, scan.from) < expiredBefore)
-      unused.push({
-        table,
-        rollup: finest.rollup,
-        starts: { from: start, to: start },
-        reason: CUT_WINDOW,
-      });
-  }
-  return unused;
 }
 
 /** A query for current values has no lower bound, and yet does not ask for expired times. */

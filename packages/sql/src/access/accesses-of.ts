@@ -89,6 +89,8 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'createRollup':
       return [...to('read', statement.on), ...to('write', statement.on)];
     case 'alterRollup':
+      if (statement.change.kind === 'keep') return to('write', statement.rollup);
+      return [...to('read', statement.rollup), ...to('write', statement.rollup)];
     case 'dropRollup':
       return to('write', statement.rollup);
     case 'showCreateRollup':

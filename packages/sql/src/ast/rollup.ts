@@ -11,6 +11,8 @@ export type RollupStatement = CreateRollup | AlterRollup | DropRollup | ShowCrea
 export interface RollupFunction {
   readonly name: string;
   readonly column: string | undefined;
+  /** Ms since 1970. Windows that begin earlier lack it. Only dumps need this. */
+  readonly from?: number;
 }
 
 /** `create [recursive] tsma [if not exists] name on table [function(…)] interval(…) [keep days]`. */
@@ -26,13 +28,17 @@ export interface CreateRollup extends Storable {
   readonly keep: number | undefined;
   /** Ms since 1970. Windows that begin earlier are never computed; taosdump restores their states. */
   readonly since: number | undefined;
+  /** Ms since 1970. It has no states of earlier rows. Only dumps need this. */
+  readonly from?: number;
 }
 
-/** `alter tsma name keep days`. */
+/** `alter tsma name keep days` or `alter tsma name add function(…)`. */
 export interface AlterRollup extends Span {
   readonly kind: 'alterRollup';
   readonly rollup: TableName;
-  readonly keep: number;
+  readonly change:
+    | { readonly kind: 'keep'; readonly days: number }
+    | { readonly kind: 'addFunctions'; readonly functions: readonly RollupFunction[] };
 }
 
 /** `drop tsma [if exists] name`. */

@@ -8,7 +8,7 @@ import { parseKeepDays } from './table-options.ts';
 
 /**
  * createRollup ::= 'recursive'? 'tsma' ifNotExists name 'on' tableName functions? 'interval' '('
- * duration ')' ('keep' days)? ('since' signed)?
+ * duration ')' ('keep' days)? ('since' signed)? from?
  */
 export function parseCreateRollup(cursor: Cursor, start: number): ast.CreateRollup {
   const isRecursive = cursor.optionalWord('recursive');
@@ -27,6 +27,7 @@ export function parseCreateRollup(cursor: Cursor, start: number): ast.CreateRoll
   cursor.expect(TokenKind.RIGHT_PAREN, ') (the windows of a rollup have no offset)');
   const keep = cursor.optionalKeyword('keep') ? parseKeepDays(cursor) : undefined;
   const since = cursor.optionalWord('since') ? parseSigned(cursor) : undefined;
+  const from = parseFrom(cursor);
   const end = cursor.previousEnd;
   return {
     kind: 'createRollup',
@@ -37,16 +38,22 @@ export function parseCreateRollup(cursor: Cursor, start: number): ast.CreateRoll
     interval: { amount, unit },
     keep,
     since,
+    ...from,
     start,
     end,
   };
 }
 
-/** functions ::= 'function' '(' function (',' function)* ')' */
+/** functions ::= 'function' '(' function from? (',' function from?)* ')' */
 function parseFunctions(cursor: Cursor): ast.RollupFunction[] {
   if (!cursor.optionalWord('function'))
     cursor.fail('function(…) (to build on a rollup, write create recursive tsma)');
-  return cursor.listInParens(parseFunction);
+  return cursor.listInParens(() => ({ ...parseFunction(cursor), ...parseFrom(cursor) }));
+}
+
+/** from ::= 'from' signed */
+function parseFrom(cursor: Cursor): { readonly from?: number } {
+  return cursor.optionalKeyword('from') ? { from: parseSigned(cursor) } : {};
 }
 
 /** function ::= name '(' ('*' | name) ')' */
@@ -58,12 +65,20 @@ function parseFunction(cursor: Cursor): ast.RollupFunction {
   return { name, column };
 }
 
-/** alterRollup ::= tableName 'keep' days */
+/** alterRollup ::= tableName ('keep' days | 'add' 'function' (function | '(' function (',' function)* ')')) */
 export function parseAlterRollup(cursor: Cursor, start: number): ast.AlterRollup {
   const rollup = parseTableName(cursor);
-  cursor.expectKeyword('keep');
-  const keep = parseKeepDays(cursor);
-  return { kind: 'alterRollup', rollup, keep, start, end: cursor.previousEnd };
+  const change = parseChange(cursor);
+  return { kind: 'alterRollup', rollup, change, start, end: cursor.previousEnd };
+}
+
+function parseChange(cursor: Cursor): ast.AlterRollup['change'] {
+  if (cursor.optionalKeyword('keep')) return { kind: 'keep', days: parseKeepDays(cursor) };
+  if (!cursor.optionalKeyword('add')) cursor.fail('keep or add function');
+  cursor.expectWord('function');
+  const isList = cursor.kind === TokenKind.LEFT_PAREN;
+  const functions = isList ? cursor.listInParens(parseFunction) : [parseFunction(cursor)];
+  return { kind: 'addFunctions', functions };
 }
 
 /** dropRollup ::= ifExists tableName */

@@ -261,6 +261,10 @@ export class Engine {
         }),
       flush: (request) => this.#flush(request),
       rowRanges: ({ vgId, uids }) => this.#withLease(vgId, (vnode) => rowRanges(vnode, uids)),
+      removedBefore: ({ vgId, schemaUids }) =>
+        this.#withLease(vgId, ({ retention }) =>
+          schemaUids.map((uid) => retention.removedBefore(uid)),
+        ),
       create: ({ config, incarnation }) => this.#create(config, incarnation),
       alter: (config) => this.#alter(config),
       drop: ({ vgId }) => this.#drop(vgId),

@@ -1,10 +1,18 @@
-import { timeArithmetic, type TimeArithmetic, type Vector } from '@tdnode/common';
+import {
+  SqlType,
+  invalidOperation,
+  timeArithmetic,
+  type TimeArithmetic,
+  type Vector,
+} from '@tdnode/common';
 import type { AggregateFragment, RollupRead, TimeRange } from '@tdnode/contracts';
 import { isNull } from '../../functions/cells.ts';
 import { asNumbers } from '../../functions/ranges.ts';
+import { overflowsOf } from '../../functions/sum.ts';
 import { findFunction } from '../../functions/table.ts';
 import type { WindowCutter } from '../../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
+import { finalBefore } from '../../rollup/final-windows.ts';
 import type { Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
 
 /** The most windows that are remembered from one table for the next. */
@@ -21,6 +29,8 @@ export interface StateWindow {
   readonly end: number;
   /** The starts of the query's windows that contain it. Empty if its states must not be used. */
   readonly targets: readonly number[];
+  /** The positions of the calls whose states it has. */
+  readonly calls: readonly number[];
   /** The window that was asked for after this one. */
   successor: StateWindow | undefined;
 }
@@ -37,25 +47,36 @@ export class RollupStates {
   readonly #colIds: readonly number[];
   /** The times of the rows that changed after the states were computed; undefined if unknown. */
   readonly #changed: readonly TimeRange[] | undefined;
-  readonly #removedBefore: number;
+  readonly #finalBefore: number;
+  /** For each call, the time before which windows lack its states. */
+  readonly #callsFrom: readonly number[];
+  readonly #allCalls: readonly number[];
   readonly #known = new Map<number, StateWindow>();
   #previous: StateWindow | undefined;
 
   constructor(fragment: AggregateFragment, rollup: RollupRead, scan: Scan) {
-    const { sourceUid, sourceFrom = -Infinity, window, states, computed } = rollup;
+    const { sourceUid, window, states, computed } = rollup;
     this.times = timeArithmetic(window.precision);
     this.#fragment = fragment;
     this.#rollup = rollup;
     this.#scan = scan;
     this.#windows = windowCutter(window);
     this.#queried = isIntervalWindow(fragment.window) ? windowCutter(fragment.window) : undefined;
-    this.#columns = [...new Map(states.flat().map((column) => [column.colId, column])).values()];
+    const counts = states
+      .flat()
+      .flatMap(({ countColId: colId }) =>
+        colId === undefined ? [] : [{ colId, type: SqlType.BIGINT }],
+      );
+    const columns = [...counts, ...states.flat()];
+    this.#columns = [...new Map(columns.map((column) => [column.colId, column])).values()];
     this.#colIds = this.#columns.map(({ colId }) => colId);
     this.#changed = scan.changedSince?.(sourceUid, computed);
-    this.#removedBefore = Math.max(
-      sourceFrom,
-      scan.retention?.(sourceUid).removedBefore ?? -Infinity,
+    this.#finalBefore = finalBefore(
+      rollup,
+      (uid) => scan.retention?.(uid).removedBefore ?? -Infinity,
     );
+    this.#callsFrom = states.map((own) => Math.max(...own.map(({ from }) => from ?? -Infinity)));
+    this.#allCalls = [...states.keys()];
   }
 
   /** Finds the tables that hold the states of these tables, by the uid of the latter. */
@@ -68,9 +89,9 @@ export class RollupStates {
     return new Map(Array.from(tables, (table) => [Number(table.tag(colId)), table]));
   }
 
-  /** What to read of such a table. */
-  get spec(): Pick<ScanSpec, 'colIds' | 'columns'> {
-    return { colIds: this.#colIds, columns: this.#columns };
+  /** What to read of such a table. Expired states stand in for a recursive rollup's open window. */
+  get spec(): Pick<ScanSpec, 'colIds' | 'columns' | 'readsExpired'> {
+    return { colIds: this.#colIds, columns: this.#columns, readsExpired: true };
   }
 
   /** For each call of the fragment, the partial states in a block. */
@@ -97,6 +118,35 @@ export class RollupStates {
     return marks;
   }
 
+  /** For each state of a block, 1 if a sum that a call needs has overflowed. Undefined if none has. */
+  overflowsIn(block: ScanBlock): Uint8Array | undefined {
+    const columnOf = (colId: number): Vector => block.column(this.#colIds.indexOf(colId));
+    let marks: Uint8Array | undefined;
+    for (const [call, columns] of this.#rollup.states.entries()) {
+      for (const { colId, countColId } of columns) {
+        if (countColId === undefined || columnOf(colId).nullCount === 0) continue;
+        const flags = overflowsOf(columnOf(colId), columnOf(countColId), block.rows);
+        const starts = block.ts();
+        for (let row = 0; row < block.rows; row++) {
+          if (flags[row] === 0 || starts[row]! < this.#callsFrom[call]!) continue;
+          marks ??= new Uint8Array(block.rows);
+          marks[row] = 1;
+        }
+      }
+    }
+    return marks;
+  }
+
+  /** Throws TaosError unless something finer can answer for a window whose sum has overflowed. */
+  requireFinerData({ start }: StateWindow): void {
+    if (start >= this.#finalBefore) return;
+    const time = new Date(this.times.toMs(start)).toISOString();
+    throw invalidOperation(
+      'sum out of range',
+      `sum() overflowed 64 bits in the window of rollup ${this.#rollup.name} at ${time}, whose rows have expired: leave that window out`,
+    );
+  }
+
   /** The window that begins at `start`. Most tables have the same windows, in the same order. */
   windowAt(start: number): StateWindow {
     const previous = this.#previous;
@@ -109,16 +159,21 @@ export class RollupStates {
 
   #newWindow(start: number): StateWindow {
     const end = this.#windows.end(start);
-    const targets = this.#isUsable(start, end) ? this.#targetsOf(start, end) : UNUSABLE;
-    const window = { start, last: this.times.add(end, -1), end, targets, successor: undefined };
+    const hasAllCalls = this.#callsFrom.every((from) => from <= start);
+    // The state of a final window is all that is known of it, even if it lacks a function.
+    const isUsable = start < this.#finalBefore || (hasAllCalls && this.#isCurrent(start, end));
+    const targets = isUsable ? this.#targetsOf(start, end) : UNUSABLE;
+    const calls = hasAllCalls
+      ? this.#allCalls
+      : this.#allCalls.filter((call) => this.#callsFrom[call]! <= start);
+    const last = this.times.add(end, -1);
+    const window = { start, last, end, targets, calls, successor: undefined };
     if (this.#known.size === KNOWN_WINDOWS_MAX) this.#known.clear();
     this.#known.set(start, window);
     return window;
   }
 
-  #isUsable(start: number, end: number): boolean {
-    // Its raw rows are gone, so the state is all that is known of it.
-    if (start < this.#removedBefore) return true;
+  #isCurrent(start: number, end: number): boolean {
     const { computed } = this.#rollup;
     if (computed === undefined || this.#changed === undefined) return false;
     return (

@@ -187,6 +187,7 @@ class RollupReader {
     const partials = source.partialsOf(block);
     const origin = run.originOf(table);
     const wanted = this.#condition && source.withValues(block);
+    const overflows = source.overflowsIn(block);
     let group: number | undefined;
     let stretch = covered.at(-1);
     for (let row = 0; row < block.rows; row++) {
@@ -194,14 +195,19 @@ class RollupReader {
       const window = source.windowAt(starts[row]!);
       if (window.last > to) break;
       if (window.targets.length === 0) continue;
+      if (overflows?.[row] === 1) {
+        // Its rows may still add up to a sum that fits, together with those of other windows.
+        source.requireFinerData(window);
+        continue;
+      }
       if (stretch?.end === window.start) stretch.end = window.end;
       else covered.push((stretch = { start: window.start, end: window.end }));
       if (wanted?.[row] === 0) continue;
       group ??= run.groupOf(table);
       for (const target of window.targets) {
         const slot = run.slot(group, target);
-        for (let i = 0; i < aggregators.length; i++)
-          aggregators[i]!.merge(slot, partials[i]!, row, origin);
+        for (const call of window.calls)
+          aggregators[call]!.merge(slot, partials[call]!, row, origin);
       }
     }
     return block.rows * aggregators.length * STATE_UNITS;

@@ -1,0 +1,45 @@
+import { MS_PER_DAY, timeArithmetic } from '@tdnode/common';
+import type { RollupMeta } from '@tdnode/contracts';
+import {
+  cutoffOf,
+  historyGaps,
+  rawRowsFrom,
+  type HistoryFacts,
+  type TableHistoryRead,
+} from '@tdnode/query';
+import { recentRemovals, type RemovalEnvironment } from './removals.ts';
+import { hasStates, type StateReader } from './stored-states.ts';
+
+/** The statement that reads. */
+export interface HistoryReader extends Pick<HistoryFacts, 'now' | 'precision'> {
+  readonly cluster: RemovalEnvironment;
+  readonly states: StateReader;
+}
+
+/** Returns the warning for a read that reaches into times whose rows it cannot get, if it does. */
+export async function missingRowsWarning(
+  read: TableHistoryRead,
+  { now, precision, cluster, states }: HistoryReader,
+): Promise<string | undefined> {
+  const times = timeArithmetic(precision);
+  // No `keep` is shorter than a day.
+  if (read.from >= times.fromMs(times.toMs(now) - MS_PER_DAY)) return undefined;
+  const { table, vgIds } = read;
+  const rollups = read.reaches.map(({ rollup }) => rollup);
+  const removedBefore = await recentRemovals({ rollups, vgIds }, cluster);
+  const facts = { now, precision, removedBefore };
+  for (const { rollup, starts, reason } of historyGaps(read, facts)) {
+    if (starts !== undefined && !(await hasStates({ table, vgIds, rollup, starts }, states)))
+      continue;
+    return `the result may be incomplete: rows of ${table.db}.${table.name} ${expiredRowsText(rollups, facts)} have expired, and the query cannot take all of them from rollup ${rollup.name}, because ${reason}`;
+  }
+  return undefined;
+}
+
+/** Which raw rows have expired, as in "older than 30 days". */
+export function expiredRowsText(rollups: readonly RollupMeta[], facts: HistoryFacts): string {
+  const days = rollups[0]!.sourceKeepDays;
+  const from = rawRowsFrom(rollups, facts);
+  if (from === cutoffOf(days, facts)) return `older than ${days} days`;
+  return `from before ${new Date(timeArithmetic(facts.precision).toMs(from)).toISOString()}`;
+}

@@ -1,0 +1,24 @@
+import type { RollupBase } from '@tdnode/contracts';
+
+/** For a supertable or normal table, the stored time from which `keep` has removed no row. */
+export type RemovedBefore = (schemaUid: number) => number;
+
+/** What a rollup is computed from. */
+export interface RollupInputs {
+  readonly sourceUid: number;
+  readonly sourceFrom?: number | undefined;
+  readonly base?: RollupBase | undefined;
+}
+
+/**
+ * Returns the time before which a rollup's windows are final, or -Infinity. Such a window has lost
+ * some of what it was computed from, so its state is all that is known of it, and never changes.
+ */
+export function finalBefore(rollup: RollupInputs, removedBefore: RemovedBefore): number {
+  const { sourceUid, sourceFrom = -Infinity, base } = rollup;
+  const rowsFrom = Math.max(removedBefore(sourceUid), base?.sourceFrom ?? -Infinity);
+  if (base === undefined) return Math.max(sourceFrom, rowsFrom);
+  // Either the raw rows or the base's states are enough for a recursive rollup.
+  const statesFrom = Math.max(removedBefore(base.uid), base.computedFrom);
+  return Math.max(sourceFrom, Math.min(rowsFrom, statesFrom));
+}
