@@ -157,6 +157,14 @@ export const Level = {
   nearRows: 38,
   /** Engines and HTTP workers have their own connections to those of other dnodes. */
   threadLinks: 38,
+  /** Stored means serve `sum`, and stored sums serve `avg`. */
+  sharedStates: 38,
+  /** Vnodes compute group keys such as `hour(ts)` for the states of a rollup. */
+  rollupKeys: 38,
+  /** Rollups of `increase` and `twa`. */
+  rollupCounters: 38,
+  /** A fragment converts its database's times to a finer precision. */
+  mixedPrecisions: 38,
 } as const;
 
 /** The highest level that this build supports. */

@@ -59,6 +59,7 @@ export {
   takeRows,
 } from './operators/vectors.ts';
 export { MAX_TIME, MIN_TIME } from './types/all-time.ts';
+export { finerTimesOf } from './types/finer-times.ts';
 export { withTicks } from './exec/rows/result-ticks.ts';
 export { hasAggregate } from './bind/syntax.ts';
 export { storedColumns } from './scalar/program.ts';

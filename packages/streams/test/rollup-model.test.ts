@@ -12,13 +12,30 @@ const KEEP_DAYS = 10;
 const DAYS = 75;
 const SEEDS = Number(process.env['TDNODE_ROLLUP_SEEDS'] ?? (isWholeRun ? 2 : 1));
 const TABLES = ['a', 'b', 'c', 'e', 'h', 'k'];
-const STORED =
-  'count(s) sum(v) min(v) max(f) avg(f) first(v) last(s) last(ts) spread(v) stddev(f)'.split(' ');
+const STORED = [
+  ...'count(s) sum(v) min(v) max(f) avg(f) first(v) last(s) last(ts) spread(v)'.split(' '),
+  ...'stddev(f) increase(v) twa(f)'.split(' '),
+];
+/** These follow from the states of others. */
+const SHARED = ['count(*)', 'count(v)', 'avg(v)', 'sum(f)'];
 const WINDOWS = [
   '',
   '',
   ...['1h', '3h', '1d', '1w', '1n', '1d, 2h'].map((one) => `interval(${one})`),
   'interval(6h) sliding(2h)',
+];
+/** Keys that are buckets of time, or follow from some. */
+const BUCKETS = [
+  ...['hour', 'day', 'week', 'month'].map((unit) => `date_trunc('${unit}', ts)`),
+  'date(ts)',
+  'timetruncate(ts, 2h)',
+  'timetruncate(ts, 1d)',
+  'time_bucket(3h, ts)',
+  "time_bucket('1 day', ts, '2020-01-01 06:00:00')",
+  "floor(date_part('epoch', ts) / 7200) * 7200",
+  "to_char(ts, 'yyyy-mm')",
+  'hour(ts)',
+  'year(ts) * 100 + month(ts)',
 ];
 
 class History {
@@ -129,13 +146,17 @@ class History {
   }
 
   #query(): string {
-    const source = this.#pick(['m', 'm', 'm', 'w', this.#pick([...this.#tables])]);
-    const key = this.#pick(source === 'w' ? ['', 'g'] : ['', 'g', 'tbname']);
-    const window = this.#pick(WINDOWS);
-    const keys = [key, window && '_wstart'].filter((one) => one !== '');
     const calls = Array.from({ length: 1 + this.below(3) }, () =>
-      this.#pick(['count(*)', ...STORED]),
+      this.#pick([...SHARED, ...STORED]),
     );
+    // `twa` follows one table.
+    const hasTwa = calls.includes('twa(f)');
+    const source = this.#pick(['m', 'm', 'm', hasTwa ? 'm' : 'w', this.#pick([...this.#tables])]);
+    const key = hasTwa ? 'tbname' : this.#pick(['', 'g', source === 'w' ? '' : 'tbname']);
+    const bucket = this.below(2) === 0 ? this.#pick(BUCKETS) : '';
+    const window = bucket === '' ? this.#pick(WINDOWS) : '';
+    const keys = [key, bucket, window && '_wstart'].filter((one) => one !== '');
+    const grouping = bucket === '' ? key && `partition by ${key}` : `group by ${keys.join()}`;
     const [from, to] = [this.#bound(), this.#bound()].toSorted((a, b) => a - b);
     const isBounded = this.below(3) > 0;
     const range = isBounded ? `ts >= ${literal(from!)} and ts < ${literal(to!)}` : '1 = 1';
@@ -145,7 +166,7 @@ class History {
       calls.length === 1 && /\([vfs]\)/.test(calls[0]!)
         ? `and ${calls[0]!.at(-2)} is not null`
         : '',
-      key && `partition by ${key}`,
+      grouping,
       window,
       window !== '' && isBounded ? this.#pick(['', 'fill(null)', 'fill(prev)']) : '',
       keys.length > 0 ? `order by ${keys.join()}` : '',

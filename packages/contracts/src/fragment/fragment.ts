@@ -21,7 +21,7 @@ import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import { feedHistory } from '../services/feed-position.ts';
 import { rollupBase } from '../services/rollups.ts';
-import { batchOf, sqlType, tagValue } from '../values.ts';
+import { batchOf, precision, sqlType, tagValue } from '../values.ts';
 import { condition } from './condition.ts';
 import { aggregateName } from './function-names.ts';
 import { program } from './program.ts';
@@ -181,6 +181,8 @@ const stateColumn = struct({
   from: advisory(Level.rollupCoverage, f64),
   /** For a sum of integers, the column that counts them. A NULL beside a count above 0 is an overflow. */
   countColId: advisory(Level.rollupCoverage, f64),
+  /** It stores another function than the call's, as a mean does for a sum. */
+  isSubstitute: since(Level.sharedStates, bool),
 });
 
 /** A rollup whose stored states an aggregate may merge in place of raw rows. */
@@ -201,6 +203,18 @@ const rollupRead = struct({
   base: advisory(Level.rollupCoverage, rollupBase),
 });
 export type RollupRead = TypeOf<typeof rollupRead>;
+
+/** The conversion of a database's times to the finer precision of another one in the same statement. */
+const rescaling = struct({
+  stored: precision,
+  wanted: precision,
+  /** The ids of the tags of type TIMESTAMP. */
+  timeTags: list(f64),
+});
+/** All times in a fragment that has one are in the precision `wanted`. */
+export type Rescaling = TypeOf<typeof rescaling>;
+
+const rescaled = { rescaling: since(Level.mixedPrecisions, rescaling) };
 
 const common = {
   tables,
@@ -232,6 +246,7 @@ const operators = {
     top: since(Level.topRows, topRows),
     /** Only these rows are needed, though more may be returned. */
     near: advisory(Level.nearRows, nearRows),
+    ...rescaled,
   }),
   /** Functions of consecutive rows, computed per table, with other outputs of the same rows. */
   series: variant(1, {
@@ -245,6 +260,7 @@ const operators = {
     limit: maybe(f64),
     /** From this position in each table on, rows without a result are returned too. 0 or 1. */
     keepsFrom: since(Level.seriesKeepsFrom, count),
+    ...rescaled,
   }),
   /** One row per table, of tags and names only. */
   tags: variant(2, {
@@ -256,9 +272,10 @@ const operators = {
     order: oneOf('none', 'name'),
     descending: bool,
     limit: maybe(f64),
+    ...rescaled,
   }),
   /** The number of tables, as the partial state of `functions` calls of `count`. */
-  'count-tables': variant(3, { ...common, functions: count }),
+  'count-tables': variant(3, { ...common, functions: count, ...rescaled }),
   /**
    * Partial aggregation. Its batches have the group keys, the window's start (for windows that
    * depend on the rows: number, start and end), the state columns of each function, and the
@@ -283,6 +300,7 @@ const operators = {
     pieces: advisory(Level.aggregatePieces, pieces),
     /** The coarsest first. */
     rollups: since(Level.rollups, list(rollupRead)),
+    ...rescaled,
   }),
 };
 

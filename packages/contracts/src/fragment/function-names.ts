@@ -55,5 +55,6 @@ export const aggregateName = nameFrom({
     regr_count, regr_intercept, regr_r2, regr_slope, regr_sxx, regr_sxy, regr_syy,
     pg interval avg, pg interval sum,
     value at first, value at last, value at least`),
-  [Level.rollupCoverage]: names(`sum or null`),
+  // This is also the entry of `rollupCounters`.
+  [Level.rollupCoverage]: names(`increase_within, sum or null, twa_area`),
 });

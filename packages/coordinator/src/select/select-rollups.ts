@@ -30,12 +30,12 @@ export function planRollups(
   usable: readonly number[] | undefined,
 ): ReturnType<typeof useRollups> {
   if (!hasRollups(environment) || skipsRollups(select)) return { plan, reads: [] };
-  const { databases, now, precision } = environment;
+  const { databases } = environment;
   const rollups = (db: string): RollupMeta[] => {
     const all = databases.find(({ name }) => name === db)?.rollups ?? [];
     return all.filter(({ uid }) => usable?.includes(uid) ?? true);
   };
-  return useRollups(plan, { rollups, now, precision });
+  return useRollups(plan, { ...environment, rollups });
 }
 
 /** Returns the warning about the history that these reads lack, if they lack any. */

@@ -164,6 +164,12 @@ export interface StateRecipe {
   readonly level?: number;
   /** Converts those results, in that order. */
   readonly partialOf: (stored: readonly Vector[], rows: number, call: FunctionCall) => Vector[];
+  /** The one of `needs` that is a multiple of ticks, and so depends on the database's precision. */
+  readonly inTicks?: string;
+  /** Whether a row of those results gives the exact state. If not, raw rows are preferred. Default: all do. */
+  readonly isExact?: (stored: readonly Vector[], row: number, call: FunctionCall) => boolean;
+  /** The recipe for a rollup that stores another function in place of this one. */
+  readonly substitute?: StateRecipe;
 }
 
 export interface FunctionDefinition {

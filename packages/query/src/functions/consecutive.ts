@@ -8,6 +8,7 @@ import type { TaosError, Vector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition } from './aggregator.ts';
 import { parseCounter } from './counter.ts';
+import { STORED_COUNTER } from './stored-states.ts';
 import { sum } from './sum.ts';
 import { isNumeric } from './types.ts';
 
@@ -101,6 +102,7 @@ export const increase: FunctionDefinition = {
   parameters: ['number', 'number'],
   optional: 2,
   parse: parseCounter,
+  stored: STORED_COUNTER,
   doc: {
     usage: 'increase(counter), increase(counter, tolerance), increase(counter, tolerance, limit)',
     description:
@@ -117,6 +119,8 @@ export const increase: FunctionDefinition = {
 export const tolerantIncrease: FunctionDefinition = {
   ...increase,
   name: 'increase with tolerance',
+  // The stored growth takes every step back for a reset.
+  stored: undefined,
 };
 
 export const timeInState: FunctionDefinition = {

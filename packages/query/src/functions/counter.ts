@@ -1,8 +1,18 @@
 /** The rules by which `increase` reads a counter. */
-import { SqlType, invalidOperation } from '@tdnode/common';
+import { SqlType, invalidOperation, type F64Vector, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 
-type Reading = number | bigint;
+/** A value of a counter. */
+export type Reading = number | bigint;
+
+/** For stretches of a counter: the growth within each, and its first and last reading. All are NULL without one. */
+export type CounterState = [
+  growths: F64Vector,
+  firsts: Vector,
+  firstTimes: F64Vector,
+  lasts: Vector,
+  lastTimes: F64Vector,
+];
 
 /** The relative distance between adjacent FLOAT values. */
 const FLOAT_EPSILON = 2 ** -23;

@@ -50,6 +50,8 @@ const cases: [string, readonly SqlType[]][] = [
   ['apercentile', numeric],
   ['leastsquares', [SqlType.TINYINT, SqlType.FLOAT]],
   ['twa', [SqlType.TINYINT, SqlType.FLOAT, SqlType.DOUBLE]],
+  ['twa_area', [SqlType.TINYINT]],
+  ['increase_within', [SqlType.TINYINT, SqlType.UINT]],
   ['rate', numeric],
   ['irate', numeric],
   ['count distinct', [...numeric, ...wide, SqlType.BINARY, SqlType.BOOL]],
@@ -121,14 +123,19 @@ function plain(aggregator: Aggregator): unknown[] {
   return aggregator.entrySlots === undefined ? values : values.map(String).sort();
 }
 
+const PARAMETERS: Readonly<Record<string, readonly number[]>> = {
+  histogram: [0, -10, 0, 10, 1000],
+  percentile_disc: [0.3, 1],
+  increase_within: [],
+};
+
 /** Integers of 64 bits are compared as they are, not scaled. */
 function callOf(name: string, type: SqlType): FunctionCall {
   return {
     name,
     input: 0,
     type,
-    parameters:
-      name === 'histogram' ? [0, -10, 0, 10, 1000] : [name === 'percentile_disc' ? 0.3 : 3, 1],
+    parameters: PARAMETERS[name] ?? [3, 1],
     ticksPerSecond: 1000,
     isWhole: false,
     tracksRow: false,

@@ -2,14 +2,97 @@
  * A rollup stores the results of ordinary functions, so that its tables do not depend on how
  * aggregators keep their state. This module turns those results into what `Aggregator.merge` takes.
  */
-import { NULL_BIGINT, SqlType, storedNanoseconds, type Vector } from '@tdnode/common';
-import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
+import {
+  NULL_BIGINT,
+  SqlType,
+  isFloatType,
+  isWideType,
+  storedNanoseconds,
+  type F64Vector,
+  type Vector,
+} from '@tdnode/common';
+import { Level, TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
 import type { StateRecipe } from './aggregator.ts';
+import { valueOf } from './cells.ts';
+import type { CounterState } from './counter.ts';
 import { asNumbers } from './ranges.ts';
+
+/** Up to this size, a mean times its count is within a half of an integer sum, also after several merges. */
+const MAX_RECOVERED_SUM = 2 ** 46;
+
+const AVERAGE_FROM_SUM: StateRecipe = {
+  needs: ['sum', 'count'],
+  partialOf([sums, counts], rows) {
+    const totals = asNumbers(sums!, 0, rows).slice(0, rows);
+    for (let row = 0; row < rows; row++) if (Number.isNaN(totals[row])) totals[row] = 0;
+    return [{ kind: 'f64', data: totals, nullCount: 0 }, numbersOf(counts!, rows)];
+  },
+};
+
+const SUM_FROM_AVERAGE: StateRecipe = {
+  needs: ['avg', 'count'],
+  partialOf([means, counts], rows, { type }) {
+    const data = asNumbers(means!, 0, rows).slice(0, rows);
+    const factors = asNumbers(counts!, 0, rows);
+    const isInteger = !isFloatType(type);
+    for (let row = 0; row < rows; row++) {
+      const total = data[row]! * factors[row]!;
+      data[row] = isInteger ? Math.round(total) + 0 : total;
+    }
+    return [{ kind: 'f64', data, nullCount: -1 }];
+  },
+  isExact([means, counts], row, { type }) {
+    if (isFloatType(type)) return true;
+    // A small mean of 64-bit integers may still have lost digits, where large values cancel out.
+    if (isWideType(type)) return false;
+    return (
+      Math.abs(Number(valueOf(means!, row)) * Number(valueOf(counts!, row))) <= MAX_RECOVERED_SUM
+    );
+  },
+};
 
 export const STORED_AVERAGE: StateRecipe = {
   needs: ['avg', 'count'],
   partialOf: ([means, counts], rows) => [totalsOf(means!, counts!, rows), numbersOf(counts!, rows)],
+  substitute: AVERAGE_FROM_SUM,
+};
+
+/** The count lets it serve `avg` too. */
+export const STORED_SUM: StateRecipe = {
+  ...storedResult('sum'),
+  extras: ['count'],
+  substitute: SUM_FROM_AVERAGE,
+};
+
+/** What lies between a window's first and last value, and those two. A query adds what lies between windows. */
+function betweenEnds(name: string): Pick<StateRecipe, 'needs' | 'level'> {
+  return { needs: [name, 'first', 'first_time', 'last', 'last_time'], level: Level.rollupCounters };
+}
+
+/** Its partial state is a `CounterState`, whose first column is also the state of a sum. */
+export const STORED_COUNTER: StateRecipe = {
+  ...betweenEnds('increase_within'),
+  partialOf: ([growths, firsts, firstTimes, lasts, lastTimes], rows): CounterState => [
+    // It is a copy, because `increase` adds the step from the previous window.
+    { kind: 'f64', data: asNumbers(growths!, 0, rows).slice(0, rows), nullCount: -1 },
+    firsts!,
+    storedTimesOf(firstTimes!, rows),
+    lasts!,
+    storedTimesOf(lastTimes!, rows),
+  ],
+};
+
+/** Its partial state has the layout `ENDS_AND_SUM`. */
+export const STORED_AREA: StateRecipe = {
+  ...betweenEnds('twa_area'),
+  inTicks: 'twa_area',
+  partialOf: ([areas, firsts, firstTimes, lasts, lastTimes], rows) => [
+    storedTimesOf(firstTimes!, rows),
+    numbersOf(firsts!, rows),
+    storedTimesOf(lastTimes!, rows),
+    numbersOf(lasts!, rows),
+    areas!,
+  ],
 };
 
 export const STORED_DISPERSION: StateRecipe = {
@@ -70,8 +153,8 @@ function valuesOf(vector: Vector, rows: number, { input }: FunctionCall): Vector
 }
 
 /** A column of nanoseconds holds ticks, whereas the time of a row is a stored time. */
-function storedTimesOf(vector: Vector, rows: number): Vector {
-  if (vector.kind !== 'i64') return vector;
+function storedTimesOf(vector: Vector, rows: number): F64Vector {
+  if (vector.kind !== 'i64') return vector as F64Vector;
   const data = new Float64Array(rows);
   for (let row = 0; row < rows; row++) {
     const ticks = vector.data[row]!;

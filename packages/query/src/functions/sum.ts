@@ -29,7 +29,7 @@ import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { checkedInteger, type IntegerResultType } from './checked-integer.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
-import { storedResult } from './stored-states.ts';
+import { STORED_SUM } from './stored-states.ts';
 
 /** 2⁵³ itself is excluded, because a sum of 2⁵³ + 1 is rounded to it. */
 const MAX_EXACT = Number.MAX_SAFE_INTEGER;
@@ -281,7 +281,7 @@ export const sum: FunctionDefinition = {
   ofNoRows: null,
   carries: false,
   splits: 'sum',
-  stored: { ...storedResult('sum'), extras: ['count'] },
+  stored: STORED_SUM,
   doc: {
     usage: 'sum([distinct] column)',
     description:

@@ -17,6 +17,7 @@ import { elapsed } from './elapsed.ts';
 import { first } from './first.ts';
 import { histogram } from './histogram.ts';
 import { hyperloglog } from './hyperloglog.ts';
+import { increaseWithin } from './increase-within.ts';
 import { interp } from './interp.ts';
 import { intervalAvg, intervalSum } from './interval-sum.ts';
 import { irate } from './irate.ts';
@@ -39,7 +40,7 @@ import { stddev, stddevSamp, varPop, varSamp } from './stddev.ts';
 import { stringAgg, stringAggDistinct } from './string-agg.ts';
 import { sum, sumOrNull } from './sum.ts';
 import { top } from './top.ts';
-import { twa } from './twa.ts';
+import { twa, twaArea } from './twa.ts';
 
 /** Every function, by name ascending. */
 export const allFunctions: readonly FunctionDefinition[] = [
@@ -65,6 +66,7 @@ export const allFunctions: readonly FunctionDefinition[] = [
   histogram,
   hyperloglog,
   increase,
+  increaseWithin,
   interp,
   irate,
   last,
@@ -94,6 +96,7 @@ export const allFunctions: readonly FunctionDefinition[] = [
   timeInState,
   top,
   twa,
+  twaArea,
   twaStep,
   unique,
   varPop,

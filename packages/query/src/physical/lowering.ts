@@ -1,4 +1,5 @@
 /** Types and helpers shared by the lowering of all nodes. */
+import { SqlType, type Precision } from '@tdnode/common';
 import type { Fragment, Program, TableSelector } from '@tdnode/contracts';
 import { fieldsIn, type Expr, type Exprs } from '../logical/expr.ts';
 import type { LogicalNode, ScanNode, SortKey } from '../logical/nodes.ts';
@@ -118,7 +119,19 @@ export function targetsOf(
   fragment: Fragment,
 ): PlanTarget[] {
   const vgIds = table.kind === 'stable' ? environment.vgroups(table.db) : [table.vgId];
-  return vgIds.map((vgId) => ({ vgId, fragment }));
+  const own = inPrecision(fragment, table, environment.precision);
+  return vgIds.map((vgId) => ({ vgId, fragment: own }));
+}
+
+/** The fragment with the conversion that it needs if its table has a coarser precision than the statement. */
+function inPrecision(fragment: Fragment, table: PlanTable, wanted: Precision): Fragment {
+  const { coarserPrecision: stored, schema } = table;
+  if (stored === undefined) return fragment;
+  const timeTags = schema.tags.filter(({ type }) => type === SqlType.TIMESTAMP);
+  return {
+    ...fragment,
+    rescaling: { stored, wanted, timeTags: timeTags.map(({ colId }) => colId) },
+  };
 }
 
 export function gathered(

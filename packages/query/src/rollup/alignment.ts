@@ -1,8 +1,10 @@
 /** Whether the windows of a query consist of whole windows of a rollup. Pure. */
 import { BoundedCache, MS_PER_DAY, timeArithmetic } from '@tdnode/common';
-import type { IntervalWindow } from '@tdnode/contracts';
-import { windowCutter } from '../operators/window.ts';
+import type { Fragment, IntervalWindow } from '@tdnode/contracts';
+import { nearestWindows } from '../operators/bucket-windows.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import { MIN_TIME } from '../types/all-time.ts';
+import { bucketsOfKeys } from './computed-keys.ts';
 
 /** A zone's offset lasts longer than this, so samples this far apart see each one. */
 const SAMPLE_MS = 28 * MS_PER_DAY;
@@ -11,14 +13,34 @@ const SAMPLE_WINDOWS = 2;
 
 const known = new BoundedCache<string, number>(1024);
 
+/** The days before a time. */
+interface Past {
+  readonly nowMs: number;
+  readonly days: number;
+}
+
 /**
- * Returns the time from which each bound of the query's windows is a bound of the rollup's, or
- * `MIN_TIME` if that holds for the last `days`. It depends on the time, because a zone's offset does.
+ * Returns the time from which each bound of a fragment's windows, and of the buckets of its keys, is
+ * a bound of the rollup's windows, or `MIN_TIME` if that holds for all of the past. It depends on
+ * the time, because a zone's offset does.
  */
-export function alignedFrom(
+export function alignedFrom(fragment: Fragment, rollup: IntervalWindow, past: Past): number {
+  if (fragment.kind !== 'aggregate') return MIN_TIME;
+  const { precision } = rollup;
+  const { window } = fragment;
+  let from = isIntervalWindow(window) ? windowsAlignedFrom(window, rollup, past) : MIN_TIME;
+  for (const buckets of bucketsOfKeys(fragment) ?? []) {
+    from = Math.max(from, windowsAlignedFrom(nearestWindows(buckets, precision), rollup, past));
+    if (Number.isFinite(buckets.fromMs))
+      from = Math.max(from, timeArithmetic(precision).fromMs(buckets.fromMs));
+  }
+  return from;
+}
+
+function windowsAlignedFrom(
   query: IntervalWindow,
   rollup: IntervalWindow,
-  { nowMs, days }: { readonly nowMs: number; readonly days: number },
+  { nowMs, days }: Past,
 ): number {
   const newestMs = Math.ceil(nowMs / SAMPLE_MS) * SAMPLE_MS;
   const key = JSON.stringify([query, rollup, newestMs, days]);

@@ -1,6 +1,7 @@
 /** Decides whether a rollup has what a fragment computes. Pure. */
 import { assert } from '@tdnode/common';
 import {
+  Level,
   NO_INPUT,
   NO_SOURCE_COLUMN,
   TIME_INPUT,
@@ -14,10 +15,13 @@ import {
 } from '@tdnode/contracts';
 import { durationOfText } from '@tdnode/sql';
 import { plainInterval } from '../bind/time-window.ts';
-import { ignoresOrder } from '../functions/aggregator.ts';
+import { ignoresOrder, type StateRecipe } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
 import { isIntervalWindow } from '../operators/window.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
+import { bucketsOfKeys } from './computed-keys.ts';
+
+type StateColumns = RollupRead['states'][number];
 
 /** The windows that a rollup stores. */
 export function windowOfRollup(
@@ -34,26 +38,30 @@ export function statesFor(
   fragment: Fragment,
   table: PlanTable,
   rollup: RollupMeta,
+  featureLevel: number,
 ): RollupRead['states'] | string {
   if (fragment.kind !== 'aggregate') return 'it needs single rows';
-  const obstacle = obstacleIn(fragment);
+  const obstacle = obstacleIn(fragment, featureLevel);
   if (obstacle !== undefined) return obstacle;
-  const states: RollupRead['states'][number][] = [];
+  const states: StateColumns[] = [];
   for (const call of fragment.functions) {
-    const columns = statesOfCall(call, columnOf(call, fragment, table), rollup);
+    const columns = statesOfCall(call, columnOf(call, fragment, table), rollup, featureLevel);
     if (columns === undefined) return `the rollup does not store ${call.name}() of that argument`;
     states.push(columns);
   }
   return states;
 }
 
-function obstacleIn(fragment: AggregateFragment): string | undefined {
-  const { filter, groupBy, window, companions, functions, interp, lookBack } = fragment;
+function obstacleIn(fragment: AggregateFragment, featureLevel: number): string | undefined {
+  const { filter, groupBy, window, companions, functions, interp } = fragment;
   if (filter !== undefined && needsRows(filter, functions))
     return 'it has a condition on single rows';
-  if (groupBy.some(({ kind }) => kind === 'column')) return 'it groups by the values of rows';
+  const computesKeys = featureLevel >= Level.rollupKeys && bucketsOfKeys(fragment) !== undefined;
+  if (groupBy.some(({ kind }) => kind === 'column') && !computesKeys)
+    return 'it groups by the values of rows';
   if (window !== undefined && !isIntervalWindow(window)) return 'its windows depend on the rows';
-  if ((interp ?? lookBack) !== undefined) return 'it needs consecutive rows';
+  if (interp !== undefined || functions.some(({ carries }) => carries))
+    return 'it needs consecutive rows';
   const needsRow =
     companions.some(({ kind }) => kind === 'column') || functions.some(tracksRowByValue);
   return needsRow ? 'it selects other values of the row that a function takes' : undefined;
@@ -106,15 +114,21 @@ function statesOfCall(
   call: FunctionCall,
   sourceColId: number | undefined,
   { states }: RollupMeta,
-): RollupRead['states'][number] | undefined {
+  featureLevel: number,
+): StateColumns | undefined {
+  const columnsFor = ({ needs }: StateRecipe): StateColumns | undefined => {
+    const columns: StateColumns[number][] = [];
+    for (const name of needs) {
+      const state = states.find((one) => one.name === name && one.sourceColId === sourceColId);
+      // After a column is widened, its states keep their type until the continuous query follows.
+      if (state?.type !== findFunction(name)!.result(call.type, 0).type) return undefined;
+      columns.push({ colId: state.colId, type: state.type });
+    }
+    return columns;
+  };
   const recipe = findFunction(call.name)!.stored;
-  if (recipe === undefined) return undefined;
-  const columns: RollupRead['states'][number][number][] = [];
-  for (const name of recipe.needs) {
-    const state = states.find((one) => one.name === name && one.sourceColId === sourceColId);
-    // After a column is widened, its states keep their type until the continuous query follows.
-    if (state?.type !== findFunction(name)!.result(call.type, 0).type) return undefined;
-    columns.push({ colId: state.colId, type: state.type });
-  }
-  return columns;
+  const own = recipe && columnsFor(recipe);
+  if (own !== undefined || recipe?.substitute === undefined || featureLevel < Level.sharedStates)
+    return own;
+  return columnsFor(recipe.substitute)?.map((column) => ({ ...column, isSubstitute: true }));
 }

@@ -4,14 +4,16 @@
  * The vnode decides for each window whether its state is current.
  */
 import { isFloatType, timeArithmetic } from '@tdnode/common';
-import type { Fragment, RollupMeta, RollupRead } from '@tdnode/contracts';
+import { BUILD_LEVEL, type Fragment, type RollupMeta, type RollupRead } from '@tdnode/contracts';
 import { sumOrNull } from '../functions/sum.ts';
 import { findFunction } from '../functions/table.ts';
-import { isIntervalWindow, windowCutter } from '../operators/window.ts';
+import { windowCutter } from '../operators/window.ts';
 import type { Gather, PhysicalNode, PlanTarget, QueryPlan } from '../physical/nodes.ts';
 import { MIN_TIME } from '../types/all-time.ts';
+import { finerTimesOf } from '../types/finer-times.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import { alignedFrom } from './alignment.ts';
+import { inFinerTimes } from './finer-rollup.ts';
 import { statesFor, windowOfRollup } from './fit.ts';
 import type { HistoryRead, RollupReach } from './history-gaps.ts';
 
@@ -22,7 +24,10 @@ export interface TableHistoryRead extends HistoryRead {
 }
 
 /** The rollups by database, and the statement's time. */
-export interface RollupEnvironment extends Pick<PlanEnvironment, 'now' | 'precision'> {
+export interface RollupEnvironment extends Pick<
+  PlanEnvironment,
+  'now' | 'precision' | 'featureLevel'
+> {
   readonly rollups: (db: string) => readonly RollupMeta[];
 }
 
@@ -76,7 +81,10 @@ function candidatesFor(
   const { rollups, now, precision } = environment;
   const times = timeArithmetic(precision);
   const own = rollups(table.db).filter((one) => one.sourceUid === (table.schemaUid ?? table.uid));
-  const candidates = own.map((rollup) => candidateOf(rollup, fragment, table, environment));
+  const finer = finerTimesOf(table, precision);
+  const candidates = own
+    .map((rollup) => (finer === undefined ? rollup : inFinerTimes(rollup, finer)))
+    .map((rollup) => candidateOf(rollup, fragment, table, environment));
   const widthOf = ({ window }: Candidate): number => {
     const windows = windowCutter(window);
     const start = windows.first(now);
@@ -89,15 +97,13 @@ function candidateOf(
   rollup: RollupMeta,
   fragment: ScanFragment,
   table: PlanTable,
-  { now, precision }: RollupEnvironment,
+  { now, precision, featureLevel = BUILD_LEVEL }: RollupEnvironment,
 ): Candidate {
   const window = windowOfRollup(rollup, precision);
-  const queried = fragment.kind === 'aggregate' ? fragment.window : undefined;
   const nowMs = timeArithmetic(precision).toMs(now);
-  const aligned = isIntervalWindow(queried)
-    ? alignedFrom(queried, window, { nowMs, days: rollup.keepDays })
-    : MIN_TIME;
-  const fitting = aligned > now ? NOT_ALIGNED : oldestStatesFor(fragment, table, rollup);
+  const aligned = alignedFrom(fragment, window, { nowMs, days: rollup.keepDays });
+  const fitting =
+    aligned > now ? NOT_ALIGNED : oldestStatesFor(fragment, table, rollup, featureLevel);
   if (typeof fitting === 'string') {
     const limit = { before: Infinity, reason: fitting };
     return { rollup, window, states: undefined, isPartial: false, limit };
@@ -115,13 +121,14 @@ function oldestStatesFor(
   fragment: ScanFragment,
   table: PlanTable,
   rollup: RollupMeta,
+  featureLevel: number,
 ): ReturnType<typeof statesFor> {
   const states = rollup.states.filter(
     ({ from }) => from === undefined || from <= fragment.scan.from,
   );
-  const whole = statesFor(fragment, table, { ...rollup, states });
+  const whole = statesFor(fragment, table, { ...rollup, states }, featureLevel);
   if (typeof whole !== 'string' || states.length === rollup.states.length) return whole;
-  return statesFor(fragment, table, rollup);
+  return statesFor(fragment, table, rollup, featureLevel);
 }
 
 /** Tells the vnode how to recognize the windows in which a column has no value to give. */

@@ -154,6 +154,16 @@ export function valueOfTable(program: Program, table: Table): TagValue {
   return valueOf(evaluate(program, inputsOf(table), 0, 1), 0);
 }
 
+/** The values of a program that reads no column, at some stored times of a table. */
+export function valuesAtTimes(
+  program: Program,
+  table: Table,
+  times: Float64Array,
+  isNeeded: (row: number) => boolean,
+): Vector {
+  return evaluate(program, { ...inputsOf(table), time: () => times }, 0, times.length, isNeeded);
+}
+
 /** The value of a program that reads nothing; undefined if it fails. */
 export function constantValue(program: Program): TagValue | undefined {
   const { vector, failures } = attempt(program, NO_INPUTS, 0, 1);

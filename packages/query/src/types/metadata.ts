@@ -26,6 +26,8 @@ export interface PlanTable {
   readonly schemaUid?: number;
   /** Shared between the child tables of a supertable. */
   readonly schema: Schema;
+  /** Its database's precision, if that is coarser than the statement's. */
+  readonly coarserPrecision?: Precision;
 }
 
 /** A column of a virtual table. */
@@ -62,7 +64,7 @@ export interface PlanEnvironment {
   readonly isStored?: boolean | undefined;
   /** The result of `server_version()` and `client_version()`. */
   readonly version: string;
-  /** Precision of the database of the tables. */
+  /** The finest precision among the databases of the tables. */
   readonly precision: Precision;
   readonly timeZone: TimeZone;
   /** The statement's `now`, a stored time of `precision`. */

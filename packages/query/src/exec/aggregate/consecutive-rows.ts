@@ -13,7 +13,7 @@ import {
 } from '@tdnode/common';
 import type { AggregateFragment, FunctionCall, LookBackRange } from '@tdnode/contracts';
 import { isNull, valueOf } from '../../functions/cells.ts';
-import { Counter } from '../../functions/counter.ts';
+import { Counter, type CounterState, type Reading } from '../../functions/counter.ts';
 import { findFunction } from '../../functions/table.ts';
 import { BlockRowsFinder, type SelectedRows } from '../../operators/block-rows.ts';
 import { ColumnBuilder } from '../../column-builder.ts';
@@ -30,6 +30,7 @@ interface CallState {
   readonly index: number;
   readonly call: FunctionCall;
   readonly kind: 'steps' | 'spans' | 'carries';
+  readonly counter: Counter;
   value: TagValue;
   time: number;
   /** The window that held the last row; NaN if none is known. */
@@ -66,20 +67,33 @@ export class ConsecutiveRows {
       const kind = call.carries ? 'carries' : findFunction(call.name)!.consecutive;
       return kind === undefined
         ? []
-        : [{ index, call, kind, value: null, time: NaN, start: NaN, end: NaN }];
+        : [
+            {
+              index,
+              call,
+              kind,
+              counter: new Counter(call),
+              value: null,
+              time: NaN,
+              start: NaN,
+              end: NaN,
+            },
+          ];
     });
   }
 
   /** Reads backwards from the start of the range until each call has a value. */
-  *begin(scan: Scan): Generator<undefined> {
+  *begin(scan: Scan, readsExpired = false): Generator<undefined> {
     const { columns, from: start, to: end } = this.#fragment.scan;
     if (start === MIN_TIME || start > end) return;
     const range = { from: this.#lookBack.from, to: this.#times.add(start, -1) };
+    if (range.from > range.to) return;
     const finder = new BlockRowsFinder({ columns, ...range }, this.#table.condition);
     const cursor = scan.open(this.#table.table, {
       colIds: columns.map(({ colId }) => colId),
       columns,
       descending: true,
+      readsExpired,
       ...range,
     });
     try {
@@ -92,6 +106,43 @@ export class ConsecutiveRows {
       }
     } finally {
       cursor.close();
+    }
+  }
+
+  /** The time from which a value before the range would be newer than one that a call begins with. */
+  get wantedFrom(): number {
+    const { from } = this.#lookBack;
+    return Math.min(...this.#states.map(({ time }) => (Number.isNaN(time) ? from : time)));
+  }
+
+  /**
+   * Lets each call begin with the last value of a stored state that starts before the range, unless
+   * it has a newer one. `partials` has a `CounterState` for each such call.
+   */
+  beginAfterState(partials: readonly Vector[][], row: number): void {
+    const { from } = this.#fragment.scan;
+    for (const state of this.#states) {
+      const [, , firstTimes, lasts, lastTimes] = partials[state.index] as CounterState;
+      // The range begins among the state's values, so the one before the range is not known.
+      const isCut = lastTimes.data[row]! >= from;
+      const time = (isCut ? firstTimes : lastTimes).data[row]!;
+      const isBefore = time >= this.#lookBack.from && time < from;
+      if (!isBefore || time < state.time || (isCut && time === state.time)) continue;
+      state.value = isCut ? null : valueOf(lasts, row);
+      state.time = time;
+    }
+  }
+
+  /** Adds the step from the previous value to the growth in a stored state, and goes on from its last value. */
+  stepIntoState(partials: readonly Vector[][], row: number): void {
+    for (const state of this.#states) {
+      const [growths, firsts, , lasts] = partials[state.index] as CounterState;
+      const first = valueOf(firsts, row) as Reading | null;
+      if (first === null) continue;
+      const step = state.value === null ? 0 : state.counter.step(state.value as Reading, first);
+      // The step between two infinite readings is NULL.
+      if (!Number.isNaN(step)) growths.data[row]! += step;
+      state.value = valueOf(lasts, row);
     }
   }
 
@@ -248,7 +299,7 @@ function takeLast(state: CallState, block: ScanBlock, rows: SelectedRows): void 
 /** The increase of a counter at each selected row. */
 function stepsOf(state: CallState, input: Vector, length: number, rows: SelectedRows): Vector {
   const data = new Float64Array(length).fill(NaN);
-  const counter = new Counter(state.call);
+  const { counter } = state;
   let before = state.value as number | bigint | null;
   for (let i = 0; i < rows.count; i++) {
     const row = rowAt(rows, i);

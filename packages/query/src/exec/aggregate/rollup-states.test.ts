@@ -35,7 +35,7 @@ function targetsOf(scene: Scene): readonly number[] {
     changedSince: (uid) => (uid === SOURCE_UID ? changed : []),
     retention: (uid) => ({ cutoff: 500, removedBefore: uid === SOURCE_UID ? removedBefore : 500 }),
   };
-  const fragment = { window: scene.queried } as AggregateFragment;
+  const fragment = { window: scene.queried, groupBy: [] } as unknown as AggregateFragment;
   return new RollupStates(fragment, rollup as unknown as RollupRead, scan as Scan).windowAt(100)
     .targets;
 }

@@ -1,18 +1,23 @@
 import {
   SqlType,
   invalidOperation,
+  ticksPerSecond,
   timeArithmetic,
   type TimeArithmetic,
   type Vector,
 } from '@tdnode/common';
 import type { AggregateFragment, RollupRead, TimeRange } from '@tdnode/contracts';
+import type { StateRecipe } from '../../functions/aggregator.ts';
 import { isNull } from '../../functions/cells.ts';
 import { asNumbers } from '../../functions/ranges.ts';
 import { overflowsOf } from '../../functions/sum.ts';
 import { findFunction } from '../../functions/table.ts';
+import { isInOneBucket } from '../../operators/bucket-windows.ts';
 import type { WindowCutter } from '../../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
+import { bucketsOfKeys } from '../../rollup/computed-keys.ts';
 import { finalBefore } from '../../rollup/final-windows.ts';
+import type { Buckets } from '../../types/buckets.ts';
 import type { Scan, ScanBlock, ScanSpec, ScanTable } from '../../scan.ts';
 
 /** The most windows that are remembered from one table for the next. */
@@ -38,6 +43,8 @@ export interface StateWindow {
 /** The stored states of one rollup in one vnode, for one fragment. */
 export class RollupStates {
   readonly times: TimeArithmetic;
+  /** The states of the windows before this time are all that is known of them. */
+  readonly finalBefore: number;
   readonly #fragment: AggregateFragment;
   readonly #rollup: RollupRead;
   readonly #scan: Scan;
@@ -47,10 +54,12 @@ export class RollupStates {
   readonly #colIds: readonly number[];
   /** The times of the rows that changed after the states were computed; undefined if unknown. */
   readonly #changed: readonly TimeRange[] | undefined;
-  readonly #finalBefore: number;
   /** For each call, the time before which windows lack its states. */
   readonly #callsFrom: readonly number[];
   readonly #allCalls: readonly number[];
+  readonly #recipes: readonly StateRecipe[];
+  /** Computed keys are constant within these. */
+  readonly #keyBuckets: readonly Buckets[];
   readonly #known = new Map<number, StateWindow>();
   #previous: StateWindow | undefined;
 
@@ -71,7 +80,12 @@ export class RollupStates {
     this.#columns = [...new Map(columns.map((column) => [column.colId, column])).values()];
     this.#colIds = this.#columns.map(({ colId }) => colId);
     this.#changed = scan.changedSince?.(sourceUid, computed);
-    this.#finalBefore = finalBefore(
+    this.#recipes = states.map(([first], i) => {
+      const recipe = findFunction(fragment.functions[i]!.name)!.stored!;
+      return first!.isSubstitute === true ? recipe.substitute! : recipe;
+    });
+    this.#keyBuckets = bucketsOfKeys(fragment)!;
+    this.finalBefore = finalBefore(
       rollup,
       (uid) => scan.retention?.(uid).removedBefore ?? -Infinity,
     );
@@ -96,24 +110,20 @@ export class RollupStates {
 
   /** For each call of the fragment, the partial states in a block. */
   partialsOf(block: ScanBlock): Vector[][] {
-    return this.#fragment.functions.map((call, i) => {
-      const recipe = findFunction(call.name)!.stored!;
-      const stored = this.#rollup.states[i]!.map(({ colId }) =>
-        block.column(this.#colIds.indexOf(colId)),
-      );
-      return recipe.partialOf(stored, block.rows, call);
-    });
+    return this.#fragment.functions.map((call, i) =>
+      this.#recipes[i]!.partialOf(this.#storedOf(block, i), block.rows, call),
+    );
   }
 
   /** For each state of a block, 1 if its window has a value for some call. */
   withValues(block: ScanBlock): Uint8Array {
     const marks = new Uint8Array(block.rows);
-    for (const [i, { name }] of this.#fragment.functions.entries()) {
-      const isCount = findFunction(name)!.stored!.needs[0] === 'count';
-      const first = block.column(this.#colIds.indexOf(this.#rollup.states[i]![0]!.colId));
-      const counts = isCount ? asNumbers(first, 0, block.rows) : undefined;
+    for (const [i, { needs }] of this.#recipes.entries()) {
+      const countAt = needs.indexOf('count');
+      const column = this.#storedOf(block, i)[Math.max(0, countAt)]!;
+      const counts = countAt < 0 ? undefined : asNumbers(column, 0, block.rows);
       for (let row = 0; row < block.rows; row++)
-        if (counts === undefined ? !isNull(first, row) : counts[row]! > 0) marks[row] = 1;
+        if (counts === undefined ? !isNull(column, row) : counts[row]! > 0) marks[row] = 1;
     }
     return marks;
   }
@@ -139,7 +149,7 @@ export class RollupStates {
 
   /** Throws TaosError unless something finer can answer for a window whose sum has overflowed. */
   requireFinerData({ start }: StateWindow): void {
-    if (start >= this.#finalBefore) return;
+    if (start >= this.finalBefore) return;
     const time = new Date(this.times.toMs(start)).toISOString();
     throw invalidOperation(
       'sum out of range',
@@ -147,9 +157,38 @@ export class RollupStates {
     );
   }
 
+  /** For each state of a block, 1 if something finer is left that gives a more exact result. Undefined if none can. */
+  inexactIn(block: ScanBlock): Uint8Array | undefined {
+    let marks: Uint8Array | undefined;
+    for (const [i, { isExact }] of this.#recipes.entries()) {
+      if (isExact === undefined) continue;
+      const call = this.#fragment.functions[i]!;
+      const stored = this.#storedOf(block, i);
+      const starts = block.ts();
+      marks ??= new Uint8Array(block.rows);
+      for (let row = 0; row < block.rows; row++)
+        if (starts[row]! >= this.finalBefore && !isExact(stored, row, call)) marks[row] = 1;
+    }
+    return marks;
+  }
+
+  /** The stored results that call `i` needs. */
+  #storedOf(block: ScanBlock, i: number): Vector[] {
+    const { needs, inTicks } = this.#recipes[i]!;
+    const { rescaling } = this.#fragment;
+    return this.#rollup.states[i]!.map(({ colId }, at) => {
+      const column = block.column(this.#colIds.indexOf(colId));
+      if (rescaling === undefined || needs[at] !== inTicks) return column;
+      const factor = ticksPerSecond(rescaling.wanted) / ticksPerSecond(rescaling.stored);
+      const data = asNumbers(column, 0, block.rows).map((value) => value * factor);
+      return { kind: 'f64', data, nullCount: column.nullCount };
+    });
+  }
+
   /** The window that begins at `start`. Most tables have the same windows, in the same order. */
   windowAt(start: number): StateWindow {
     const previous = this.#previous;
+    if (previous?.start === start) return previous;
     let window = previous?.successor;
     if (window?.start !== start) window = this.#known.get(start) ?? this.#newWindow(start);
     if (previous !== undefined) previous.successor = window;
@@ -161,7 +200,7 @@ export class RollupStates {
     const end = this.#windows.end(start);
     const hasAllCalls = this.#callsFrom.every((from) => from <= start);
     // The state of a final window is all that is known of it, even if it lacks a function.
-    const isUsable = start < this.#finalBefore || (hasAllCalls && this.#isCurrent(start, end));
+    const isUsable = start < this.finalBefore || (hasAllCalls && this.#isCurrent(start, end));
     const targets = isUsable ? this.#targetsOf(start, end) : UNUSABLE;
     const calls = hasAllCalls
       ? this.#allCalls
@@ -182,6 +221,9 @@ export class RollupStates {
   }
 
   #targetsOf(start: number, end: number): readonly number[] {
+    const { precision } = this.#rollup.window;
+    if (!this.#keyBuckets.every((one) => isInOneBucket(one, start, end, precision)))
+      return UNUSABLE;
     const queried = this.#queried;
     if (queried === undefined) return NO_WINDOW;
     const targets: number[] = [];

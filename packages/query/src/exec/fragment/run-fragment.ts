@@ -4,6 +4,7 @@ import { runRollups } from './run-rollups.ts';
 import type { Scan } from '../../scan.ts';
 import { withComputed } from '../scan/computing-scan.ts';
 import { CountingScan, encodeCounts } from '../scan/counting-scan.ts';
+import { RescaledScan } from '../scan/rescaled-scan.ts';
 import { QueryMemory } from '../host/query-memory.ts';
 import { runAggregate } from './run-aggregate.ts';
 import { runInterp } from './run-interp.ts';
@@ -41,9 +42,13 @@ export function* runFragment(
 
 function run(
   work: RunnableFragment,
-  source: Scan,
+  stored: Scan,
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {
+  const source =
+    'tables' in work && work.rescaling !== undefined
+      ? new RescaledScan(stored, work.rescaling, work.tables)
+      : stored;
   const scan =
     'scan' in work
       ? withComputed(withShortBlocks(source, work), work.scan.columns, work.filter)
@@ -63,7 +68,8 @@ function run(
     case 'count-tables':
       return runCountTables(work, scan);
     case 'aggregate':
-      if (work.rollups !== undefined) return runRollups(work, scan, memory);
+      if (work.rollups !== undefined)
+        return runRollups(work, { rows: scan, states: source }, memory);
       return work.interp === undefined
         ? runAggregate(work, scan, memory)
         : runInterp(work, work.interp, { scan, memory });
