@@ -2,6 +2,7 @@ import { MS_PER_DAY, timeArithmetic } from '@tdnode/common';
 import type { RollupMeta } from '@tdnode/contracts';
 import {
   cutoffOf,
+  finerTimesOf,
   historyGaps,
   rawRowsFrom,
   type HistoryFacts,
@@ -26,9 +27,13 @@ export async function missingRowsWarning(
   if (read.from >= times.fromMs(times.toMs(now) - MS_PER_DAY)) return undefined;
   const { table, vgIds } = read;
   const rollups = read.reaches.map(({ rollup }) => rollup);
-  const removedBefore = await recentRemovals({ rollups, vgIds }, cluster);
+  const removed = await recentRemovals({ rollups, vgIds }, cluster);
+  // The vnodes count in the table's own precision.
+  const finer = finerTimesOf(table, precision);
+  const removedBefore = (uid: number): number => finer?.bound(removed(uid)) ?? removed(uid);
   const facts = { now, precision, removedBefore };
-  for (const { rollup, starts, reason } of historyGaps(read, facts)) {
+  for (const { rollup, starts: wanted, reason } of historyGaps(read, facts)) {
+    const starts = wanted && (finer?.within(wanted) ?? wanted);
     if (starts !== undefined && !(await hasStates({ table, vgIds, rollup, starts }, states)))
       continue;
     return `the result may be incomplete: rows of ${table.db}.${table.name} ${expiredRowsText(rollups, facts)} have expired, and the query cannot take all of them from rollup ${rollup.name}, because ${reason}`;

@@ -5,9 +5,11 @@ import {
   invalidOperation,
   yieldToEventLoop,
   tableKey,
+  ticksPerSecond,
   type Precision,
 } from '@tdnode/common';
 import {
+  Level,
   type DbMeta,
   type LookedUp,
   type MnodeService,
@@ -33,6 +35,13 @@ export interface MetadataSource {
   readonly mnode: MnodeService;
   /** A view that is planned only for its columns. It hides what is stored under its name. */
   readonly described?: PlacedView;
+}
+
+/** What decides whether a select may read databases of different precision. */
+interface PrecisionRules {
+  readonly featureLevel: () => number;
+  /** Set if the select finds the rows that a statement changes. */
+  readonly change?: object;
 }
 
 /** A view and its database. */
@@ -110,21 +119,26 @@ export async function lookUpSelect(
 export async function readMetadata(
   { statement, byDatabase }: LookedUpSelect,
   sessionDb: string | undefined,
-  source: MetadataSource,
+  source: MetadataSource & PrecisionRules,
   readListing: (db: string, name: string) => Promise<Listing | undefined>,
 ): Promise<SelectMetadata> {
-  const databases: DbMeta[] = [];
+  const databases = byDatabase.flatMap(({ found }) => found?.database ?? []);
+  const precision =
+    databases.length === 0 ? (statement.precision ?? 'ms') : finestPrecision(databases, source);
   const tables = new Map<string, PlanTable | undefined>();
   const listings = new Map<string, Listing | undefined>();
   for (const { db, names, found } of byDatabase) {
     if (found === undefined)
       for (const name of names) listings.set(tableKey(db, name), await readListing(db, name));
     else {
-      databases.push(found.database);
-      names.forEach((name, i) => tables.set(tableKey(db, name), found.tables[i]));
+      const own = found.database.options.precision;
+      for (const [i, name] of names.entries()) {
+        const table = found.tables[i];
+        const isCoarser = table !== undefined && own !== precision;
+        tables.set(tableKey(db, name), isCoarser ? { ...table, coarserPrecision: own } : table);
+      }
     }
   }
-  const precision = databases.length === 0 ? (statement.precision ?? 'ms') : precisionOf(databases);
   const [first] = databases;
   const children = first && first.vgroups.length > 1 ? namedTables(statement) : undefined;
   const named = children && vgroupsOf(await source.mnode.tables(first!.name, children), first!);
@@ -169,17 +183,23 @@ function vgroupsOf(
   return vgIds.size === 0 || !isKnown ? undefined : [...vgIds].toSorted((a, b) => a - b);
 }
 
-/**
- * Returns the databases' common precision. Throws if they differ, because timestamps in different
- * units would be compared and printed wrongly.
- */
-function precisionOf(databases: readonly DbMeta[]): Precision {
-  const first = databases[0]!;
-  const { precision } = first.options;
+/** Returns the precision to which the times of all these databases are converted. Throws if they cannot be. */
+function finestPrecision(databases: readonly DbMeta[], rules: PrecisionRules): Precision {
+  const perSecond = ({ options }: DbMeta): number => ticksPerSecond(options.precision);
+  const finest = databases.reduce((best, one) => (perSecond(one) > perSecond(best) ? one : best));
+  const { precision } = finest.options;
   const other = databases.find(({ options }) => options.precision !== precision);
   if (other === undefined) return precision;
-  throw invalidOperation(
-    'tables of different precision',
-    `${first.name} has precision ${precision}, ${other.name} has ${other.options.precision}: query them separately`,
-  );
+  const refusal = (remedy: string): TaosError =>
+    invalidOperation(
+      'tables of different precision',
+      `${other.name} has precision ${other.options.precision}, ${finest.name} has ${precision}: ${remedy}`,
+    );
+  // The times that the select returns must be those by which the rows are stored.
+  if (rules.change !== undefined) throw refusal('update and delete read only one precision');
+  if (rules.featureLevel() < Level.mixedPrecisions)
+    throw refusal(
+      `query them separately until the cluster has feature level ${Level.mixedPrecisions}`,
+    );
+  return precision;
 }
