@@ -1,4 +1,5 @@
-// Loads the same rows with and without an hourly rollup, and times an hourly chart of all devices.
+// Loads the same rows with and without an hourly rollup, and times an hourly chart of all devices,
+// written with `interval` and with `date_trunc`.
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { median } from './measures.mjs';
@@ -11,7 +12,11 @@ const DEVICES = 100;
 const INSERT_ROWS = 5000;
 const SETTINGS = { maxSQLLength: 1_048_576, maxFirstStreamCompDelay: 1000 };
 const ROLLUP = 'create tsma hourly on m function(avg(v), max(v)) interval(1h)';
-const CHART = 'avg(v), max(v) from m interval(1h)';
+const CHART = '_wstart, avg(v), max(v) from m interval(1h)';
+const BUCKET_CHART = "date_trunc('hour', ts), avg(v), max(v) from m group by 1";
+/** The most that the chart may take with `date_trunc`, in times of that with `interval`. */
+const SPELLING_TARGET = 1.2;
+const RAW = '/*+ skip_tsma() */';
 const CATCH_UP_SECONDS = 300;
 
 /** Returns the rows per second. The devices advance together, as a live fleet does. */
@@ -44,30 +49,41 @@ async function catchUp(server, seconds) {
   throw new Error(`the rollup has not caught up after ${CATCH_UP_SECONDS} s`);
 }
 
+/** Times the chart in both spellings. They take turns, so that a slow moment affects both. */
 async function chart(server, hint, turns) {
-  const took = [];
-  let rows;
-  for (let turn = 0; turn < turns; turn++) {
-    const began = performance.now();
-    rows = await server.rows(`select ${hint} ${CHART}`);
-    took.push(performance.now() - began);
+  const took = { interval: [], bucket: [] };
+  const rows = {};
+  for (let turn = 0; turn < turns; turn++)
+    for (const [spelling, text] of Object.entries({ interval: CHART, bucket: BUCKET_CHART })) {
+      const began = performance.now();
+      rows[spelling] = await server.rows(`select ${hint} ${text}`);
+      took[spelling].push(performance.now() - began);
+    }
+  assertSameChart(rows.bucket, rows.interval);
+  return { ms: median(took.interval), bucketMs: median(took.bucket), rows: rows.interval };
+}
+
+function assertSameChart(rows, expected) {
+  assert.equal(rows.length, expected.length);
+  for (const [i, [time, avg, max]] of expected.entries()) {
+    const [ownTime, ownAvg, ownMax] = rows[i];
+    assert.deepEqual([ownTime, ownMax], [time, max]);
+    assert.ok(Math.abs(ownAvg - avg) < 1e-6, `the average at ${time}`);
   }
-  return { ms: median(took), rows };
 }
 
 async function compareCharts(own, turns) {
-  const raw = await chart(own, '/*+ skip_tsma() */', turns);
+  const raw = await chart(own, RAW, turns);
   const rolled = await chart(own, '', turns);
-  assert.equal(rolled.rows.length, raw.rows.length);
-  for (const [i, [time, avg, max]] of raw.rows.entries()) {
-    const [rolledTime, rolledAvg, rolledMax] = rolled.rows[i];
-    assert.deepEqual([rolledTime, rolledMax], [time, max]);
-    assert.ok(Math.abs(rolledAvg - avg) < 1e-6, `the average at ${time}`);
-  }
+  assertSameChart(rolled.rows, raw.rows);
   const ratio = (raw.ms / rolled.ms).toFixed(1);
   console.log(
     `  chart: ${raw.ms.toFixed(1)} ms raw, ${rolled.ms.toFixed(1)} ms rolled up: ${ratio}`,
   );
+  for (const [name, { ms, bucketMs }] of Object.entries({ raw, 'rolled up': rolled })) {
+    const times = `${bucketMs.toFixed(1)} ms / ${ms.toFixed(1)} ms = ${(bucketMs / ms).toFixed(2)}`;
+    console.log(`  date_trunc / interval, ${name}: ${times} (target: at most ${SPELLING_TARGET})`);
+  }
 }
 
 async function newServer(port) {
