@@ -205,7 +205,11 @@ test('a stopping server ends its streams, also one that is not read, and a token
   );
   await dnode.stop();
   expect(await reading.last()).toMatchObject({ code: 20, detail: 'this dnode is stopping' });
-  await expect(stalled.toArray()).rejects.toThrow('aborted');
+  // It is cut off, unless the kernel's buffers had room for all that it was sent.
+  const end = await stalled
+    .toArray()
+    .then((chunks) => String(Buffer.concat(chunks).subarray(-100)), String);
+  expect(end).toMatch(/aborted$|this dnode is stopping/u);
   await dnode.start();
   await run(`insert into d7.t values (${T0 - 1}, 'late')`);
   const resumed = await open({ topic: 'd7', time: 'epoch', resume: reading.token });
