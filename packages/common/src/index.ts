@@ -236,7 +236,7 @@ export {
   isTooComplex,
   workDone,
 } from './accounts/work-meter.ts';
-export { StopController } from './accounts/stop-signal.ts';
+export { StopController, asCancelRequest, isCancelRequest } from './accounts/stop-signal.ts';
 export type { StopSignal } from './accounts/stop-signal.ts';
 export { isHeapFull } from './threads/heap-limit.ts';
 export { freeBatch, freeBuffers } from './threads/free-buffers.ts';
@@ -278,3 +278,4 @@ export * from './state-tables.ts';
 export { gzipUpTo, type Compression } from './input/compression.ts';
 export { Input, type Intake } from './input/input.ts';
 export { InputClaim } from './input/input-claim.ts';
+export { isSameValue } from './block/same-value.ts';

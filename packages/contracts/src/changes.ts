@@ -23,7 +23,7 @@ import {
 } from '@tdnode/codec';
 import { ByteReader, ByteWriter, type TagValue } from '@tdnode/common';
 import { Level } from './levels.ts';
-import { schema, skippedTagValue, tagValue, uids } from './values.ts';
+import { columns, schema, skippedTagValue, tagValue, uids } from './values.ts';
 
 /** A table to create. */
 export interface NewTable {
@@ -128,6 +128,19 @@ export const change = withOwnLevel(
     once: variant(15, { sender: f64, number: f64 }, { since: Level.changeIds }),
     /** Only in the meta log: a submit has replaced or erased rows, which that log does not list. */
     corrected: variant(16, {}, { since: Level.corrections }),
+    /**
+     * The rows that this payload deletes go to the undo log. Its deletes have one range and one
+     * schema. So do the windows of these rollups that begin before `before`.
+     */
+    keepDeleted: variant(
+      26,
+      { undoId: f64, rollups: list(struct({ uid: f64, before: f64 })) },
+      { since: Level.undo },
+    ),
+    /** The undo log discards the statements below `nextId`, other than these. */
+    trimUndoLog: variant(27, { nextId: f64, keptIds: uids }, { since: Level.undo }),
+    /** Replaces the list of a schema's dropped columns whose values stay in its rows. */
+    keepColumns: variant(28, { uid: f64, columns }, { since: Level.undo }),
   }),
 );
 export type Change = TypeOf<typeof change>;
@@ -137,6 +150,9 @@ export type MarkChange = Member<
   Change,
   'hide' | 'reveal' | 'release' | 'purgeMoved' | 'placement' | 'seal'
 >;
+
+/** The change that makes a payload's deletes undoable. */
+export type KeepDeleted = Member<Change, 'keepDeleted'>;
 
 /** The shape of a change payload. */
 export const changeList = list(change);

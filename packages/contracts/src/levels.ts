@@ -165,6 +165,8 @@ export const Level = {
   rollupCounters: 38,
   /** A fragment converts its database's times to a finer precision. */
   mixedPrecisions: 38,
+  /** Deletes, updates and dropped columns can be undone. */
+  undo: 38,
 } as const;
 
 /** The highest level that this build supports. */

@@ -160,10 +160,11 @@ function sharedCopy(value: Uint8Array): Uint8Array {
   return copy;
 }
 
+/** A column or a tag. */
+export const column = structOf<Column>({ colId: u16, type: sqlType, bytes: u16, name: string });
+
 /** The columns or the tags of a table. */
-export const columns = list(
-  structOf<Column>({ colId: u16, type: sqlType, bytes: u16, name: string }),
-);
+export const columns = list(column);
 
 /** The columns and tags of a table. */
 export const schema = structOf<Schema>({ version: u32, columns, tags: columns });

@@ -11,7 +11,7 @@ import { dropVgroup } from './catalog/drop-vgroup.ts';
 import { grantRights, revokeRights } from './catalog/grants.ts';
 import { createSupertable, createTable } from './catalog/tables.ts';
 import { requireUser, type Context } from './context.ts';
-import { purgeObjects } from './dropped/purge.ts';
+import { purgeChange, purgeObjects } from './dropped/purge.ts';
 import { undropObject } from './dropped/undrop.ts';
 import { createTopic, dropConsumerGroup, dropTopic } from './feed/topics.ts';
 import type { Leadership } from './leadership.ts';
@@ -36,6 +36,7 @@ import * as tokens from './catalog/tokens.ts';
 import * as users from './catalog/users.ts';
 import { alterSource } from './transfers/alter-source.ts';
 import { alterTransfer, createTransfer, dropTransfer } from './transfers/transfers.ts';
+import { undoColumnDrop } from './undo/undo-column.ts';
 import { showCreateView } from './views/show-views.ts';
 import { createView, dropView } from './views/views.ts';
 
@@ -135,7 +136,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   createTable: (context, statement, session) => createTable(context, statement, session),
   createChildTables: withSql(createChildTables),
   dropTable,
-  alterTable,
+  alterTable: withSql(alterTable),
   renameTable,
   renameDatabase: (context, statement, session, { leadership }) =>
     leadership.serializeDropWork(() =>
@@ -145,6 +146,10 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
     leadership.serializeDropWork(() => undropObject(context, statement, session)),
   purge: (context, statement, session, { leadership }) =>
     leadership.serializeDropWork(() => purgeObjects(context, statement, session)),
+  undo: (context, statement, session, { leadership }) =>
+    leadership.serializeDropWork(() => undoColumnDrop(context, statement, session)),
+  purgeChange: (context, statement, session, { leadership }) =>
+    leadership.serializeDropWork(() => purgeChange(context, statement, session)),
 
   describe,
   explainDrop,
@@ -212,6 +217,7 @@ const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   select: refuse,
   showTags: refuse,
   explain: refuse,
+  explainChange: refuse,
   checkPipe: refuse,
   subscribe: refuse,
   insert: refuse,

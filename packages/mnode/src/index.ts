@@ -99,3 +99,4 @@ export { restoredTableRecords } from './streams/restored-tables.ts';
 export { movedViewRecord } from './views/moved-view.ts';
 export type { SettingsHost } from './settings/settings-host.ts';
 export { restoredTransfer } from './transfers/source-sessions.ts';
+export { keptColumnChanges } from './sdb/kept-columns.ts';

@@ -7,11 +7,11 @@ import {
   ErrorCode,
   SUBMIT_MARK_BYTES,
   TaosError,
+  isSameValue,
   readSubmit,
   vectorValue,
   type SubmitGroup,
   type SubmitMark,
-  type Vector,
 } from '@tdnode/common';
 import { WrittenRows, findRows } from '@tdnode/tsdb';
 import { checkGroup, requireRoomForTombstones } from './submit-check.ts';
@@ -57,20 +57,10 @@ function countStored({ store }: Vnode, group: SubmitGroup, tids: Uint32Array): n
       const spec = { colIds, types, from: block.tsFirst, to: block.tsLast, descending: false };
       findRows(store.cursor(tid, spec), block.ts().subarray(0, block.rows), (at, stored, row) => {
         for (let i = 0; i < wanted.length; i++)
-          if (!isSameValue(wanted[i]!, at, stored.column(i), row)) return;
+          if (!isSameValue(vectorValue(wanted[i]!, at), vectorValue(stored.column(i), row))) return;
         count++;
       });
     }
   }
   return count;
-}
-
-function isSameValue(left: Vector, leftRow: number, right: Vector, rightRow: number): boolean {
-  const a = vectorValue(left, leftRow);
-  const b = vectorValue(right, rightRow);
-  if (a === null || b === null) return a === b;
-  if (a instanceof Uint8Array || b instanceof Uint8Array)
-    return Buffer.compare(a as Uint8Array, b as Uint8Array) === 0;
-  // The same integer is a number in one vector and a bigint in another.
-  return typeof a === typeof b ? a === b : BigInt(a) === BigInt(b);
 }

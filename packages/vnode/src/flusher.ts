@@ -5,6 +5,7 @@ import type { Store } from '@tdnode/tsdb';
 import type { RetainedLog } from './feed/retained-log.ts';
 import type { VnodeHealer } from './heal/vnode-healer.ts';
 import type { MetaStore } from './meta/meta-store.ts';
+import type { UndoLog } from './undo/undo-log.ts';
 
 /** How long `tick` does nothing after a disk error. */
 const RETRY_MS = 1000;
@@ -21,6 +22,7 @@ export interface FlushHost {
   readonly replica: Replica;
   readonly log: RetainedLog;
   readonly healer: VnodeHealer;
+  readonly undo: UndoLog;
   readonly appliedVersion: number;
   hasWork: boolean;
 }
@@ -44,9 +46,9 @@ export type FlushState = 'idle' | 'waiting' | 'writing';
  * drop that removes rows from the frozen memtable would become permanent with its files, so it
  * makes the flush wait again. A sole replica never rolls back and does not wait for a majority.
  *
- * The table metadata is saved before the store may write the memtable, and the WAL is trimmed only
- * after the store has finished. A crash at any point therefore leaves every record in the files or
- * in the WAL.
+ * The table metadata and the undo log are saved before the store may write the memtable, and the WAL
+ * is trimmed only after the store has finished. A crash at any point therefore leaves every record
+ * in the files or in the WAL.
  */
 export class Flusher {
   readonly #host: FlushHost;
@@ -188,6 +190,7 @@ export class Flusher {
     if (!store.beginFlush(appliedVersion)) return this.#complete();
     this.#version = appliedVersion;
     this.#hasStartedSync = false;
+    this.#host.undo.seal();
     this.#tryRelease();
   }
 
@@ -203,7 +206,7 @@ export class Flusher {
       this.#hasStartedSync = true;
       replica.syncLater();
     }
-    if (this.#needsWalSync) return;
+    if (this.#needsWalSync || this.#host.undo.isSealing) return;
     this.#delayTicksOnError(() => {
       replica.prepareFlush(this.#version);
       metaStore.save(this.#version);
@@ -216,6 +219,7 @@ export class Flusher {
   #tryFinish(): void {
     if (this.#version === 0) return;
     if (this.#needsWalSync) this.#host.replica.sync();
+    this.#host.undo.finishSeal();
     if (this.state === 'waiting') this.#tryRelease();
     if (this.state === 'waiting') return;
     this.#host.store.finishFlush();

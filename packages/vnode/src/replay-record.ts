@@ -12,6 +12,7 @@ import type { MetaStore } from './meta/meta-store.ts';
 import type { Meta } from './meta/meta.ts';
 import { RecordType, unknownRecord } from './record-type.ts';
 import { tidsOfGroup } from './submit-check.ts';
+import type { UndoLog } from './undo/undo-log.ts';
 
 /** The state that WAL records modify. */
 export interface ReplayTarget {
@@ -20,6 +21,8 @@ export interface ReplayTarget {
   readonly store: Store;
   /** Omitted while no query can read the vnode. */
   readonly recentChanges?: RecentChanges;
+  /** Omitted in a copy, because the earlier rows stay in the vgroup that changed them. */
+  readonly undo?: UndoLog;
   dropTables(version: number, tids: Iterable<number>): void;
   append(version: number, group: SubmitGroup, tids: Uint32Array): void;
 }
@@ -32,18 +35,28 @@ export function replayWrite(
   target: ReplayTarget,
   { version, type, payload }: Omit<LogRecord, 'term'>,
 ): void {
-  if (type === RecordType.change) {
-    const changes = decodeChanges(payload);
-    const gone = target.metaStore.apply(version, payload, changes);
-    if (gone.length > 0) target.dropTables(version, gone);
-    deleteRows(target, version, changes);
-    target.recentChanges?.noteChanges(version, changes);
-    return;
-  }
+  if (type === RecordType.change) return applyChanges(target, version, payload);
   if (type !== RecordType.submit) throw unknownRecord(version, type);
-  const { sender, number } = readMark(payload);
+  const { sender, number, undoId } = readMark(payload);
   if (sender !== 0 && !target.meta.senders.hasPassed({ sender, number }))
     target.metaStore.apply(version, encodeChanges([{ kind: 'once', sender, number }]));
-  for (const group of readSubmit(payload))
-    target.append(version, group, tidsOfGroup(target.meta, group));
+  for (const group of readSubmit(payload)) {
+    const tids = tidsOfGroup(target.meta, group);
+    if (undoId !== 0) target.undo?.keepCorrected(undoId, version, group, tids);
+    target.append(version, group, tids);
+  }
+}
+
+/** Applies a change payload. A caller that has decoded it passes the `changes` too. */
+export function applyChanges(
+  target: ReplayTarget,
+  version: number,
+  payload: Uint8Array,
+  changes = decodeChanges(payload),
+): void {
+  const gone = target.metaStore.apply(version, payload, changes);
+  if (gone.length > 0) target.dropTables(version, gone);
+  target.undo?.applyChanges(version, changes);
+  deleteRows(target, version, changes);
+  target.recentChanges?.noteChanges(version, changes);
 }

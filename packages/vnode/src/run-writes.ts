@@ -26,10 +26,9 @@ import {
 import { Level, changeList, decodeChanges, encodeChanges, type Change } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
 import { checkCorrection } from './correction.ts';
-import { deleteRows } from './delete-rows.ts';
 import type { Meta } from './meta/meta.ts';
 import { RecordType } from './record-type.ts';
-import { replayWrite } from './replay-record.ts';
+import { applyChanges, replayWrite } from './replay-record.ts';
 import { checkGroup, checkTags, checkTimes, type TimeBounds } from './submit-check.ts';
 import { payloadOf, type CheckedSubmit, type VnodeWrite } from './vnode-write.ts';
 import type { Vnode } from './vnode.ts';
@@ -156,10 +155,7 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
       continue;
     }
     if (!logAll(vnode, [write], RecordType.change)) continue;
-    const droppedTids = vnode.metaStore.apply(write.version, payloadOf(write), changes);
-    if (droppedTids.length > 0) vnode.dropTables(write.version, droppedTids);
-    deleteRows(vnode, write.version, changes);
-    vnode.recentChanges.noteChanges(write.version, changes);
+    applyChanges(vnode, write.version, payloadOf(write), changes);
     vnode.appliedVersion = write.version;
     if (mustBeFinal) awaitFinal(vnode, write);
   }

@@ -38,6 +38,7 @@ import { WaitingWrites } from './replication/waiting-writes.ts';
 import { Remover } from './retention/remover.ts';
 import { Retention } from './retention/retention.ts';
 import { segmentFormatOf } from './segment-format.ts';
+import { UndoLog } from './undo/undo-log.ts';
 
 /** The dependencies of a vnode. */
 export interface VnodeServices {
@@ -107,6 +108,8 @@ export class Vnode {
   /** Decides which rows have expired and which timestamps may be written. */
   readonly retention: Retention;
   readonly remover: Remover;
+  /** The rows that statements have deleted or updated. */
+  readonly undo: UndoLog;
   /** Writes that are in the WAL but not yet acknowledged. */
   readonly waiting = new WaitingWrites();
   /** The fixed views that `check database` reads. */
@@ -165,13 +168,20 @@ export class Vnode {
     this.appliedVersion = store.flushedVersion;
     this.retention = new Retention(this);
     this.remover = new Remover(this);
+    this.undo = new UndoLog(services, folder, this);
     try {
+      this.#loadUndoFiles();
       this.healer = new VnodeHealer(services.fs, folder, this);
       this.replica = openReplica(services, folder, this);
     } catch (error) {
       closeVnodeFiles(this);
       throw error;
     }
+  }
+
+  /** A placeholder's flushed version may be too low, and would remove files that are still valid. */
+  #loadUndoFiles(): void {
+    if (this.openError === undefined) this.undo.files.load(this.store.flushedVersion);
   }
 
   #start(): void {
@@ -369,6 +379,7 @@ export class Vnode {
     this.readViews.clear();
     this.pins.clear();
     this.healer.stop();
+    this.undo.stop();
     closeVnodeFiles(this);
     between();
     const opening = { services: this.#services, folder: this.#folder, config: this.#config };
@@ -376,6 +387,7 @@ export class Vnode {
     this.metaStore = metaStore;
     this.store = store;
     this.openError = openError;
+    this.#loadUndoFiles();
     this.#flusher.resetLimit();
     this.hasWork = true;
   }
@@ -423,10 +435,11 @@ export class Vnode {
       this.hasWork = false;
       return 'idle';
     }
+    const isSaving = this.undo.runSlice(deadline);
     const isBusy = this.store.runSlice(deadline, mayCompact) === 'more';
     const isHealing = this.healer.runSlice(deadline);
     const isRemoving = this.remover.runSlice(deadline);
-    this.hasWork = isBusy || isHealing || isRemoving;
+    this.hasWork = isSaving || isBusy || isHealing || isRemoving;
     this.#flusher.afterSlice();
     return this.hasWork ? 'more' : 'idle';
   }
@@ -479,6 +492,7 @@ export class Vnode {
     } finally {
       this.readViews.clear();
       this.pins.clear();
+      this.undo.stop();
       closeVnodeFiles(this);
     }
   }

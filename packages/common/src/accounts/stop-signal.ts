@@ -50,3 +50,16 @@ export class StopController implements StopSignal {
     for (const listener of listeners) listener();
   }
 }
+
+const cancelRequests = new WeakSet<object>();
+
+/** Marks the reason of an abort as one that the client has asked for, instead of just leaving. */
+export function asCancelRequest<Reason extends Error>(reason: Reason): Reason {
+  cancelRequests.add(reason);
+  return reason;
+}
+
+/** Whether the signal was aborted with a reason of `asCancelRequest`. */
+export function isCancelRequest({ reason }: StopSignal): boolean {
+  return reason instanceof Error && cancelRequests.has(reason);
+}

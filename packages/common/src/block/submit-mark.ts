@@ -15,7 +15,8 @@ const RULES = [undefined, ...DUPLICATE_RULES] as const;
 const COLUMNS_AT = 12;
 const MODE_AT = 14;
 const RULE_AT = 15;
-const COPIED_FROM_AT = 16;
+/** `undoId` in a mark with a sender, and otherwise `copiedFrom`. No pipe's write has a sender. */
+const ID_AT = 16;
 const SENDER_AT = 24;
 const NUMBER_AT = 32;
 
@@ -35,6 +36,8 @@ export interface SubmitMark {
   /** Unless `sender` is 0, a vnode applies each `number` of it once, like those of changes. */
   readonly sender: number;
   readonly number: number;
+  /** With a sender: the statement for which the undo log keeps the changed rows, or 0. */
+  readonly undoId: number;
 }
 
 const UNMARKED: SubmitMark = {
@@ -43,6 +46,7 @@ const UNMARKED: SubmitMark = {
   copiedFrom: 0,
   sender: 0,
   number: 0,
+  undoId: 0,
 };
 
 /** Whether the header at this offset is a mark. */
@@ -54,26 +58,36 @@ export function isMarkAt(payload: Uint8Array, at: number): boolean {
 export function readMark(payload: Uint8Array): SubmitMark {
   if (!isMarkAt(payload, 0)) return UNMARKED;
   const view = new DataView(payload.buffer, payload.byteOffset);
+  const sender = view.getFloat64(SENDER_AT, true);
+  const id = view.getFloat64(ID_AT, true);
   return {
     mode: MODES[payload[MODE_AT]!]!,
     rule: RULES[payload[RULE_AT]!],
-    copiedFrom: view.getFloat64(COPIED_FROM_AT, true),
-    sender: view.getFloat64(SENDER_AT, true),
+    copiedFrom: sender === 0 ? id : 0,
+    sender,
     number: view.getFloat64(NUMBER_AT, true),
+    undoId: sender === 0 ? 0 : id,
   };
 }
 
 /** Returns a copy of an unmarked payload after a mark. */
 export function markSubmit(
   payload: Uint8Array,
-  { mode = 'insert', rule, copiedFrom = 0, sender = 0, number = 0 }: Partial<SubmitMark>,
+  {
+    mode = 'insert',
+    rule,
+    copiedFrom = 0,
+    sender = 0,
+    number = 0,
+    undoId = 0,
+  }: Partial<SubmitMark>,
 ): Uint8Array<ArrayBuffer> {
   const marked = new Uint8Array(SUBMIT_MARK_BYTES + payload.length);
   const view = new DataView(marked.buffer);
   view.setUint32(0, SUBMIT_MARK_BYTES, true);
   marked[MODE_AT] = MODES.indexOf(mode);
   marked[RULE_AT] = RULES.indexOf(rule);
-  view.setFloat64(COPIED_FROM_AT, copiedFrom, true);
+  view.setFloat64(ID_AT, sender === 0 ? copiedFrom : undoId, true);
   view.setFloat64(SENDER_AT, sender, true);
   view.setFloat64(NUMBER_AT, number, true);
   marked.set(payload, SUBMIT_MARK_BYTES);

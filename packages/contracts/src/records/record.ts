@@ -15,6 +15,7 @@ import { pipeRecords } from './pipes.ts';
 import { streamSourceRecords } from './stream-sources.ts';
 import { streamRecords } from './streams.ts';
 import { transferRecords } from './transfers.ts';
+import { undoRecords } from './undo.ts';
 import { userRecords } from './users.ts';
 import { vgroupRecords } from './vgroups.ts';
 import { viewRecords } from './views.ts';
@@ -39,6 +40,7 @@ export const sdbRecord = withOwnLevel(
     ...transferRecords,
     ...viewRecords,
     ...rollupRecords,
+    ...undoRecords,
   }),
 );
 export type SdbRecord = TypeOf<typeof sdbRecord>;

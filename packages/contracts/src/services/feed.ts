@@ -26,6 +26,7 @@ import { copyCalls } from './copies.ts';
 import { feedOffsets } from './feed-position.ts';
 import { inflowCalls } from './inflows.ts';
 import { pipeCalls } from './pipes.ts';
+import { undoCalls } from './undo.ts';
 
 /** A topic as it was created, without its database. */
 export const topicFields = {
@@ -170,6 +171,7 @@ export const feedCalls = {
   ...pipeCalls,
   ...inflowCalls,
   ...copyCalls,
+  ...undoCalls,
 };
 
 export type FeedService = Service<typeof feedCalls>;

@@ -34,6 +34,7 @@ import {
 import { tagValue, vgId } from '../values.ts';
 import { diskUsage } from './disk-usage.ts';
 import { feedFrame, feedRead } from './feed-read.ts';
+import { undoPage, undoPosition } from './undo.ts';
 import { vnodeStats } from './vnode-state.ts';
 
 const MAX_UIDS = 1_000_000;
@@ -216,6 +217,14 @@ export const vnodeCalls = service('vnode', {
     request: struct({ vgId, schemaUids: list(f64) }),
     response: list(f64),
     isIdempotent: true,
+  }),
+  /** Reads the rows that the statement `undoId` has deleted or updated, a page at a time. */
+  undoRows: call({
+    since: Level.undo,
+    request: struct({ vgId, undoId: f64, position: maybe(undoPosition) }),
+    response: undoPage,
+    isIdempotent: true,
+    maxBytes: MAX_LARGE_BYTES,
   }),
   /** The tag values of a child table in its schema's order; undefined if the vnode has no such table. */
   tags: call({

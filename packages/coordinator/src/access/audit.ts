@@ -104,7 +104,9 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'renameDatabase':
     case 'renameTable':
     case 'undrop':
+    case 'undo':
     case 'purge':
+    case 'purgeChange':
     case 'recalculate':
     case 'backup':
     case 'restore':
@@ -149,6 +151,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'resetQueryCache':
     case 'verifyBackup':
     case 'explainBalance':
+    case 'explainChange':
     case 'explainDrop':
       return undefined;
   }

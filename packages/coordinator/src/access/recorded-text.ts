@@ -37,6 +37,7 @@ const HARMLESS_WORDS: ReadonlySet<string> = new Set([
   'resume',
   'split',
   'subscribe',
+  'undo',
   'undrop',
   'verify',
 ]);

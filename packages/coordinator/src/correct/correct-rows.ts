@@ -1,50 +1,11 @@
-/**
- * Updates or deletes the rows that a select has found, in steps. A vgroup's leader accepts a step only
- * if its rows still have the values that were read. Otherwise those rows are read again, and the ones
- * that still match make the next attempt. All attempts of a step have one id, which a vnode applies once.
- */
 import { levelNotReached } from '@tdnode/codec';
-import {
-  ErrorCode,
-  SqlType,
-  backoffMs,
-  markSubmit,
-  systemRandom,
-  ticksOfStored,
-  type Batch,
-  type Column,
-} from '@tdnode/common';
+import type { Column } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
-import { concatBatches, takeBatch } from '@tdnode/query';
 import { printExpression, printName, type Expression } from '@tdnode/sql';
-import { tableGone, type TableRef } from '../tables/send-changes.ts';
-import { failureOf } from '../write/write-errors.ts';
-import { cutIntoSteps, encodeStep, rowKeys, type RowLayout, type Step } from './correction-step.ts';
 import { selectFrom, type Correction } from './correction.ts';
-import { applyToMatches, matchedTable, readMatches, type MatchQuery } from './matches.ts';
+import { applyToMatches, readMatches, type MatchQuery } from './matches.ts';
 import { reportUnreachedWindows } from './rollup-windows.ts';
-
-const BACKOFF = { firstMs: 1, maxMs: 200 };
-/** How long a step is read again while other writes keep changing its rows, or a split holds them. */
-const CONFLICT_MS = 60_000;
-/** How long a step waits for a flush or a compaction. */
-const BUSY_MS = 600_000;
-
-/** The refusals of a step whose rows have changed, are moving in a split, or have left the vgroup. */
-const OUTDATED: ReadonlySet<number> = new Set([
-  ErrorCode.VND_ACTION_NEED_REPROCESSED,
-  ErrorCode.TDB_TABLE_RECONFIGURE,
-  ErrorCode.TDB_INVALID_TABLE_ID,
-]);
-
-/** Has one step under way, the one with `number`. */
-interface StepId {
-  readonly sender: number;
-  number: number;
-}
-
-/** A vnode remembers a limited number of senders, so statements reuse them. */
-const idleIds: StepId[] = [];
+import { withSteps, type StepSource } from './send-steps.ts';
 
 /**
  * Gives the matching rows new values or, without any, deletes them. `read` are the columns that the
@@ -55,140 +16,36 @@ export async function correctRows(
   read: readonly Column[],
   values: ReadonlyMap<Column, Expression> = new Map(),
 ): Promise<number> {
-  if (correction.environment.featureLevel() < Level.corrections)
-    throw levelNotReached(Level.corrections);
+  const { environment, table, query, undo } = correction;
+  if (environment.featureLevel() < Level.corrections) throw levelNotReached(Level.corrections);
   await reportUnreachedWindows(correction);
-  const sender = 1 + Math.floor(systemRandom.next() * (Number.MAX_SAFE_INTEGER - 1));
-  const id = idleIds.pop() ?? { sender, number: 0 };
-  try {
-    return await new RowCorrector(correction, read, values, id).run();
-  } finally {
-    idleIds.push(id);
-  }
-}
-
-class RowCorrector {
-  readonly #correction: Correction;
-  readonly #layout: RowLayout;
-  readonly #items: string;
-  readonly #mode: 'replace' | 'erase';
-  readonly #id: StepId;
-
-  constructor(
-    correction: Correction,
-    read: readonly Column[],
-    values: ReadonlyMap<Column, Expression>,
-    id: StepId,
-  ) {
-    const stored = read.map(({ name }) => printName(name));
-    const computed = Array.from(values.values(), (value) => printExpression(value));
-    this.#correction = correction;
-    this.#layout = { read, assigned: [...values.keys()] };
-    this.#items = ['tbname', this.#timeColumn, ...stored, ...computed].join(', ');
-    this.#mode = values.size === 0 ? 'erase' : 'replace';
-    this.#id = id;
-  }
-
-  run(): Promise<number> {
-    const done = this.#mode === 'erase' ? 'rows were deleted' : 'rows were updated';
-    return applyToMatches(this.#correction, this.#query(), done, async (matches, onChanged) => {
-      for (const step of this.#steps(matches)) {
-        this.#id.number++;
-        await this.#apply(step, onChanged);
-      }
-    });
-  }
-
-  async #apply(first: Step, onChanged: (rows: number) => void): Promise<void> {
-    const { table, environment, account } = this.#correction;
-    const { vnodes, clock } = environment;
-    const mark = { mode: this.#mode, ...this.#id };
-    const startedAt = clock.monotonic();
-    // After a split, the step's rows lie in two vgroups.
-    const pending = [first];
-    let failures = 0;
-    for (let step = pending.pop(); step !== undefined; step = pending.pop()) {
-      account.throwIfAborted();
-      const payload = markSubmit(encodeStep(step, table, this.#layout), mark);
-      const error = await failureOf(vnodes.write(step.vgId, 'submit', payload));
-      if (error === undefined) {
-        onChanged(step.order.length);
-        continue;
-      }
-      const elapsedMs = clock.monotonic() - startedAt;
-      const isBusy = error.code === ErrorCode.VND_IS_FLOWCTRL && elapsedMs < BUSY_MS;
-      const isOutdated = OUTDATED.has(error.code) && elapsedMs < CONFLICT_MS;
-      // The router has already retried whatever a failover can cure.
-      if (!isBusy && !isOutdated) throw error;
-      await clock.sleep(backoffMs(BACKOFF, ++failures) * systemRandom.next());
-      pending.push(...(isBusy ? [step] : await this.#readAgain(step)));
-    }
-  }
-
-  /** Returns those of a step's rows that still match, with their current values and vgroups. */
-  async #readAgain(step: Step): Promise<Step[]> {
-    const { precision } = this.#correction.planEnvironment;
-    const wanted = new Map<number, Set<number>>();
-    for (const row of step.order) {
-      const times = wanted.get(step.uids[row]!) ?? new Set();
-      wanted.set(step.uids[row]!, times.add(step.times[row]!));
-    }
-    const tables = this.#tablesOf(step);
-    const found: Batch[] = [];
-    for await (const matches of readMatches(
-      this.#correction,
-      this.#query(this.#around(step, tables)),
-    )) {
-      const { uids, times } = rowKeys(matches, precision);
-      const rows = Uint32Array.from(times.keys());
-      const own = rows.filter((row) => wanted.get(uids[row]!)?.has(times[row]!));
-      if (own.length > 0) found.push(takeBatch(matches, own));
-    }
-    await this.#requireNames(tables);
-    if (found.length === 0) return [];
-    const { read, assigned } = this.#layout;
-    const keys = [SqlType.DOUBLE, SqlType.DOUBLE, SqlType.BINARY, SqlType.TIMESTAMP];
-    const columns = [...keys.map((type) => ({ type })), ...read, ...assigned];
-    return [...this.#steps(concatBatches(found, columns))];
-  }
-
-  #tablesOf({ matches, uids, order }: Step): TableRef[] {
-    const rowByUid = new Map(Array.from(order, (row) => [uids[row]!, row]));
-    return Array.from(rowByUid.values(), (row) => matchedTable(this.#correction, matches, row));
-  }
-
-  /** A read by names misses a renamed table, whose rows must not pass for ones that no longer match. */
-  async #requireNames(tables: readonly TableRef[]): Promise<void> {
-    const { db } = this.#correction.table;
-    const names = tables.map(({ name }) => name);
-    const metas = await this.#correction.environment.mnode.tables(db, names);
-    const gone = tables.find(({ uid }, i) => metas[i]?.uid !== uid);
-    if (gone !== undefined) throw tableGone(db, gone.name);
-  }
-
-  /** Further conditions that all rows of a step pass, and few others. */
-  #around({ times, order }: Step, tables: readonly TableRef[]): string {
-    const own = Array.from(order, (row) => times[row]!);
-    const from = ticksOfStored(Math.min(...own));
-    const to = ticksOfStored(Math.max(...own));
-    const range = `and ${this.#timeColumn} between ${from} and ${to}`;
-    if (this.#correction.table.kind !== 'stable') return range;
-    const literals = tables.map(({ name: value }) =>
-      printExpression({ kind: 'string', value, start: 0, end: 0 }),
-    );
-    return `${range} and tbname in (${literals.join(', ')})`;
-  }
-
-  get #timeColumn(): string {
-    return printName(this.#correction.table.schema.columns[0]!.name);
-  }
-
-  #query(conditions = ''): MatchQuery {
-    const select = selectFrom(this.#correction, this.#items, conditions);
-    return { select, assigned: this.#layout.assigned };
-  }
-
-  #steps(matches: Batch): Iterable<Step> {
-    return cutIntoSteps(matches, this.#layout, this.#correction.planEnvironment.precision);
-  }
+  const isUpdate = values.size > 0;
+  const assigned = [...values.keys()];
+  const stored = [table.schema.columns[0]!, ...read].map(({ name }) => printName(name));
+  const computed = Array.from(values.values(), (value) => printExpression(value));
+  const items = ['tbname', ...stored, ...computed].join(', ');
+  const matchQuery = (conditions = ''): MatchQuery => ({
+    select: selectFrom(correction, items, conditions),
+    assigned,
+  });
+  const source: StepSource = {
+    layout: { read, assigned },
+    mode: isUpdate ? 'replace' : 'erase',
+    read: (conditions) => readMatches(correction, matchQuery(conditions)),
+  };
+  return withSteps(correction, source, (send) =>
+    applyToMatches(correction, matchQuery(), {
+      done: isUpdate ? 'rows were updated' : 'rows were deleted',
+      async begin(total, vgIds) {
+        // A delete can be run again, but half an update cannot: it would change some rows twice.
+        if (isUpdate) query.outliveClient();
+        await undo.begin(total, vgIds);
+      },
+      apply: (matches, onChanged) =>
+        send(matches, (rows) => {
+          undo.addRows(rows);
+          onChanged(rows);
+        }),
+    }),
+  );
 }

@@ -16,9 +16,18 @@ import {
   type ResolvedSelect,
   type SelectEnvironment,
 } from '../select/select.ts';
+import type { RunningQuery } from '../sessions/running-work.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import { TableAccess } from '../tables/table-access.ts';
 import { narrowedForStrings } from './conditions.ts';
+import { UndoEntry } from './undo-entry.ts';
+
+/** What one run of such a statement has. */
+export interface CorrectionRun {
+  readonly select: SelectEnvironment;
+  readonly text: string;
+  readonly query: Pick<RunningQuery, 'account' | 'outliveClient' | 'progress'>;
+}
 
 /** One running `update` or `delete`. */
 export interface Correction {
@@ -31,6 +40,8 @@ export interface Correction {
   readonly planEnvironment: ResolvedSelect['planEnvironment'];
   readonly account: Account;
   readonly access: TableAccess;
+  readonly query: CorrectionRun['query'];
+  readonly undo: UndoEntry;
   /** What the client is told along with the count. Any step may add to them. */
   readonly warnings: Set<string>;
 }
@@ -39,9 +50,9 @@ export interface Correction {
 export async function openCorrection(
   statement: Delete | Update,
   session: ZonedSession,
-  shared: SelectEnvironment,
-  account: Account,
+  { select: shared, text: sql, query }: CorrectionRun,
 ): Promise<Correction> {
+  const { account } = query;
   const { table: name, where } = statement;
   const nowMs = shared.clock.now();
   const clock = clockAsOf(nowMs, shared.clock);
@@ -61,6 +72,8 @@ export async function openCorrection(
     planEnvironment,
     account,
     access: await TableAccess.open(table.db, { user: session.user, account }, environment),
+    query,
+    undo: new UndoEntry({ verb: statement.kind, table, user: session.user, sql }, environment),
     warnings,
   };
 }

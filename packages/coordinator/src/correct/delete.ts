@@ -5,7 +5,7 @@
  * delete, and may miss rows that are written at the same moment. Any other condition is a correction.
  */
 import { retryAfterSplit } from '@tdnode/client';
-import { vectorValue, type Batch, type VgId } from '@tdnode/common';
+import { MS_PER_DAY, timeArithmetic, vectorValue, type Batch, type VgId } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import { deletedRange } from '@tdnode/query';
 import type { Expression } from '@tdnode/sql';
@@ -13,6 +13,7 @@ import { readScalarNumber } from '../select/scalar-query.ts';
 import { executeSelect } from '../select/select.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import type { TableRef } from '../tables/send-changes.ts';
+import type { TableAccess } from '../tables/table-access.ts';
 import { columnsRead, splitCondition } from './conditions.ts';
 import { correctRows } from './correct-rows.ts';
 import { selectFrom, type Correction } from './correction.ts';
@@ -44,11 +45,13 @@ export async function executeDelete(deletion: Correction): Promise<number> {
 /** Deletes a time range from a table, or from all child tables of a supertable. */
 async function deleteRange({ from, to }: TimeRange, deletion: Correction): Promise<number> {
   if (from > to) return 0;
-  const { table, access } = deletion;
+  const { table, planEnvironment, undo } = deletion;
   const counted = await retryAfterSplit(deletion.environment.clock, () =>
     readScalarNumber(query(withExpired(deletion), 'count(*)')),
   );
   const rows = counted ?? 0;
+  const vgIds = table.kind === 'stable' ? planEnvironment.vgroups(table.db) : [table.vgId];
+  const access = await undoableAccess(deletion, rows, vgIds);
   if (table.kind === 'stable') await access.deleteFromSupertable(table, { from, to }, rows);
   else {
     const { name, uid, schemaUid = uid } = table;
@@ -57,7 +60,28 @@ async function deleteRange({ from, to }: TimeRange, deletion: Correction): Promi
       { table: { name, uid, schemaUid, vgId }, ranges: [{ from, to }], rows },
     ]);
   }
+  undo.addRows(rows);
   return rows;
+}
+
+/** Lists the statement in `show dropped`, and returns the access whose deletes can be undone. */
+async function undoableAccess(
+  { table, access, undo, planEnvironment }: Correction,
+  rows: number,
+  vgIds: Iterable<number>,
+): Promise<TableAccess> {
+  await undo.begin(rows, vgIds);
+  if (undo.id === 0) return access;
+  const { databases, precision, now } = planEnvironment;
+  const times = timeArithmetic(precision);
+  const all = databases[0]?.rollups ?? [];
+  const own = all.filter(({ sourceUid }) => sourceUid === (table.schemaUid ?? table.uid));
+  // An undo cannot write expired rows, so it needs the states of their windows.
+  const rollups = own.map(({ uid, sourceKeepDays, sourceFrom = -Infinity }) => {
+    const expiredBefore = times.fromMs(times.toMs(now) - sourceKeepDays * MS_PER_DAY);
+    return { uid, before: Math.max(expiredBefore, sourceFrom) };
+  });
+  return access.keeping({ kind: 'keepDeleted', undoId: undo.id, rollups });
 }
 
 /**
@@ -83,8 +107,11 @@ async function findTargets(condition: Expression, deletion: Correction): Promise
 async function deleteFromTables(
   targets: readonly Target[],
   range: TimeRange,
-  { access }: Correction,
+  deletion: Correction,
 ): Promise<number> {
+  const total = targets.reduce((sum, { rows }) => sum + rows, 0);
+  const vgIds = new Set(targets.map(({ table }) => table.vgId));
+  const access = await undoableAccess(deletion, total, vgIds);
   const ranges = [range];
   const edits = targets.map((target) => ({ ...target, ranges }));
   let deleted = 0;
@@ -94,6 +121,8 @@ async function deleteFromTables(
     });
   } catch (error) {
     throw afterProgress(error, `${deleted} rows were deleted before the error`);
+  } finally {
+    deletion.undo.addRows(deleted);
   }
   return deleted;
 }

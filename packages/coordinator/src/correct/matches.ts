@@ -42,26 +42,33 @@ export interface MatchQuery {
 /** Changes the rows or tables of one batch, and reports each number that it has changed. */
 export type ApplyMatches = (matches: Batch, onChanged: (count: number) => void) => Promise<void>;
 
-/**
- * Reads all matches, applies them, and returns the number that were changed. `done` completes the
- * sentence with which an error reports progress, as in "rows were deleted".
- */
+/** How matches are applied. */
+export interface MatchChange {
+  /** Completes the sentence with which progress is reported, as in "rows were deleted". */
+  readonly done: string;
+  /** Called once all matches are read, with their number and vgroups. */
+  readonly begin: (total: number, vgIds: ReadonlySet<number>) => Promise<void>;
+  readonly apply: ApplyMatches;
+}
+
+/** Reads all matches, applies them, and returns the number that were changed. */
 export async function applyToMatches(
   correction: Correction,
   query: MatchQuery,
-  done: string,
-  apply: ApplyMatches,
+  { done, begin, apply }: MatchChange,
 ): Promise<number> {
   // The count reveals values, so the write right is not enough.
   await requireRights(query.select, correction.session, correction.environment.mnode);
-  const { store, total } = await retryAfterSplit(correction.environment.clock, () =>
+  const { store, total, vgIds } = await retryAfterSplit(correction.environment.clock, () =>
     storeMatches(correction, query),
   );
   let changed = 0;
   const onChanged = (count: number): void => {
     changed += count;
+    correction.query.progress = `${changed} of ${total} ${done}`;
   };
   try {
+    await begin(total, vgIds);
     for await (const matches of store.read()) await apply(matches, onChanged);
     return changed;
   } catch (error) {
@@ -74,7 +81,7 @@ export async function applyToMatches(
 async function storeMatches(
   correction: Correction,
   query: MatchQuery,
-): Promise<{ readonly store: RowStore; readonly total: number }> {
+): Promise<{ store: RowStore; total: number; vgIds: Set<number> }> {
   const { environment, account } = correction;
   const disk = environment.merges?.disk;
   const store = new RowStore(MEMORY_BYTES, {
@@ -83,17 +90,24 @@ async function storeMatches(
     isDue: account.isDue,
     ...(disk === undefined ? {} : { newFile: () => disk.newFile(account) }),
   });
+  const vgIds = new Set<number>();
   let total = 0;
   try {
     for await (const matches of readMatches(correction, query)) {
+      addVgroups(vgIds, matches);
       store.add(matches);
       total += matches.rows;
     }
-    return { store, total };
+    return { store, total, vgIds };
   } catch (error) {
     store.close();
     throw error;
   }
+}
+
+function addVgroups(vgIds: Set<number>, { rows, columns }: Batch): void {
+  const { data } = columns[MatchColumn.vgId] as F64Vector;
+  for (let row = 0; row < rows; row++) if (data[row] !== data[row - 1]) vgIds.add(data[row]!);
 }
 
 /** Yields batches with the columns of `MatchColumn`, which stay valid. */

@@ -7,12 +7,14 @@ import {
   isTextType,
   sqlTypes,
   vectorValue,
+  type Batch,
   type Column,
   type TagValue,
 } from '@tdnode/common';
 import {
   conjunctsOf,
   printExpression,
+  printName,
   someExpression,
   type Expression,
   type Update,
@@ -128,7 +130,7 @@ async function requireValuesOfOneRow(values: NewValues, correction: Correction):
 }
 
 function updateTags(values: NewValues, correction: Correction): Promise<number> {
-  const { table, where, access } = correction;
+  const { table, where, query } = correction;
   const other = [where, ...values.values()]
     .flatMap(namesIn)
     .find((name) => !isTagName(name, table));
@@ -138,22 +140,46 @@ function updateTags(values: NewValues, correction: Correction): Promise<number> 
     );
   const assigned = [...values.keys()];
   const computed = Array.from(values.values(), (value) => printExpression(value));
-  const select = selectFrom(correction, `tags tbname, ${computed.join(', ')}`);
+  const items = [...assigned.map(({ name }) => printName(name)), ...computed].join(', ');
+  const select = selectFrom(correction, `tags tbname, ${items}`);
   return applyToMatches(
     correction,
     { select, assigned },
-    'tables were updated',
-    (matches, onChanged) => {
-      const vectors = matches.columns.slice(MatchColumn.values);
-      const edits = Array.from({ length: matches.rows }, (_, row) => ({
-        table: matchedTable(correction, matches, row),
-        tags: new Map(
-          assigned.map((tag, i) => [tag.colId, storedTag(vectorValue(vectors[i]!, row), tag)]),
-        ),
-      }));
-      return access.setTags(edits, (applied) => onChanged(applied.length));
+    {
+      done: 'tables were updated',
+      begin: async () => query.outliveClient(),
+      apply: (matches, onChanged) => setTags(correction, assigned, matches, onChanged),
     },
   );
+}
+
+/** The matches have the tags' current values, and then their new ones. */
+function setTags(
+  correction: Correction,
+  assigned: readonly Column[],
+  matches: Batch,
+  onChanged: (tables: number) => void,
+): Promise<void> {
+  const vectors = matches.columns.slice(MatchColumn.values);
+  const edits = Array.from({ length: matches.rows }, (_, row) => {
+    const valuesFrom = (first: number): TagValue[] =>
+      assigned.map((_, i) => copyOf(vectorValue(vectors[first + i]!, row)));
+    const after = valuesFrom(assigned.length).map((value, i) => storedTag(value, assigned[i]!));
+    const tags = new Map(assigned.map(({ colId }, i) => [colId, after[i]!]));
+    return { table: matchedTable(correction, matches, row), tags, before: valuesFrom(0), after };
+  });
+  return correction.access.setTags(edits, (applied) => {
+    for (const { table, before, after } of applied) {
+      const { uid, name, vgId } = table;
+      correction.undo.addTags(assigned, { uid, name, before, after }, vgId);
+    }
+    onChanged(applied.length);
+  });
+}
+
+/** A string is a view of its batch. */
+function copyOf(value: TagValue): TagValue {
+  return value instanceof Uint8Array ? Uint8Array.from(value) : value;
 }
 
 function storedTag(value: TagValue, tag: Column): TagValue {

@@ -3,6 +3,7 @@ import {
   ErrorCode,
   InFlightMap,
   TaosError,
+  isCancelRequest,
   newOwner,
   type Clock,
   type ResourcePool,
@@ -70,7 +71,13 @@ export class RunningQuery {
   readonly #connection: KnownConnection;
   readonly #signal: StopSignal | undefined;
   readonly #timer: NodeJS.Timeout | undefined;
-  readonly #onDisconnect = (): void => this.kill('the client disconnected');
+  /** How far a long statement has come, for `show queries`. */
+  progress: string | undefined;
+  #outlivesClient = false;
+  readonly #onDisconnect = (): void => {
+    if (!this.#outlivesClient || isCancelRequest(this.#signal!))
+      this.kill('the client disconnected');
+  };
 
   constructor(
     connection: KnownConnection,
@@ -91,6 +98,11 @@ export class RunningQuery {
     this.#signal = signal;
     signal?.addEventListener('abort', this.#onDisconnect);
     if (signal?.aborted === true) this.#onDisconnect();
+  }
+
+  /** From now on, it goes on if its client just leaves. A kill, a timeout or a cancel request ends it. */
+  outliveClient(): void {
+    this.#outlivesClient = true;
   }
 
   /** Cancels and ends the query. Its client gets `Query terminated` at its next read. */
@@ -190,7 +202,7 @@ export class RunningWork {
       connections.push(connection);
       const { id: connectionId, user, address } = connection;
       const inOrder = running.values().sort((a, b) => a.number - b.number);
-      for (const { number, sql, createdAt, account } of inOrder) {
+      for (const { number, sql, progress, createdAt, account } of inOrder) {
         const elapsedUs = (now - createdAt) * 1000;
         queries.push({
           connectionId,
@@ -199,7 +211,7 @@ export class RunningWork {
           address,
           createdAt,
           elapsedUs,
-          sql,
+          sql: progress === undefined ? sql : `${sql} -- ${progress}`,
           account: account.owner.id,
         });
       }

@@ -79,6 +79,8 @@ export class Dispatcher {
       case 'insertSelect':
       case 'delete':
       case 'update':
+      case 'undo':
+      case 'explainChange':
       case 'flushDatabase':
       case 'compactDatabase':
       case 'compactVnodes':
@@ -163,6 +165,7 @@ export class Dispatcher {
       case 'grant':
       case 'kill':
       case 'purge':
+      case 'purgeChange':
       case 'recalculate':
       case 'renameDatabase':
       case 'renameTable':
@@ -230,11 +233,13 @@ export class Dispatcher {
         select: this.#parts.environment,
         writer: this.#parts.writes.rows,
         account,
+        query,
+        text,
         checkPipe,
       };
       return await executeLongStatement(statement, session, environment);
     } catch (error) {
-      if (isCorrection && error instanceof PartialFailure)
+      if ((isCorrection || statement.kind === 'undo') && error instanceof PartialFailure)
         this.#options.audit?.recordStatement(statement, `stopped part-way: ${text}`, context);
       throw error;
     } finally {

@@ -1,5 +1,5 @@
 /** Statements other than queries that the coordinator runs itself, over many vgroups and for any length of time. */
-import { ErrorCode, TaosError, withWarnings, type TimeZone } from '@tdnode/common';
+import { ErrorCode, TaosError, type TimeZone } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import type {
   CheckDatabase,
@@ -7,36 +7,47 @@ import type {
   CompactDatabase,
   CompactVnodes,
   Delete,
+  ExplainChange,
   FlushDatabase,
   InsertSelect,
+  Undo,
   Update,
 } from '@tdnode/sql';
 import { checkDatabase } from '../check/check-database.ts';
 import type { PipeCheck } from '../coordinator-options.ts';
 import { executeInsertSelect, type CopyEnvironment } from '../copy/insert-select.ts';
-import { openCorrection } from '../correct/correction.ts';
-import { executeDelete } from '../correct/delete.ts';
-import { executeUpdate } from '../correct/update.ts';
+import { executeCorrection, explainCorrection } from '../correct/execute-correction.ts';
 import { flushReplicas } from '../flush/flush-replicas.ts';
 import { vgroupsById, vgroupsOfDatabase } from '../flush/named-vgroups.ts';
+import type { RunningQuery } from '../sessions/running-work.ts';
 import type { SqlResult } from '../sql-service.ts';
+import { executeUndo } from '../undo/undo.ts';
 
 /** A statement that `executeLongStatement` runs. */
 export type LongStatement =
   | InsertSelect
   | Delete
   | Update
+  | Undo
+  | ExplainChange
   | FlushDatabase
   | CompactDatabase
   | CompactVnodes
   | CheckDatabase
   | CheckPipe;
 
+/** What one run of such a statement has. */
+export interface LongEnvironment extends CopyEnvironment {
+  readonly text: string;
+  readonly query: RunningQuery;
+  readonly checkPipe: PipeCheck | undefined;
+}
+
 /** Runs a statement whose rights have been checked. Throws TaosError. */
 export async function executeLongStatement(
   statement: LongStatement,
   session: Session & { readonly zone: TimeZone },
-  environment: CopyEnvironment & { readonly checkPipe: PipeCheck | undefined },
+  environment: LongEnvironment,
 ): Promise<SqlResult> {
   const { select, account } = environment;
   const { mnode, vnodes, clock } = select;
@@ -44,14 +55,12 @@ export async function executeLongStatement(
     case 'insertSelect':
       return executeInsertSelect(statement, session, environment);
     case 'delete':
-    case 'update': {
-      const correction = await openCorrection(statement, session, select, account);
-      const rows =
-        statement.kind === 'delete'
-          ? await executeDelete(correction)
-          : await executeUpdate(statement, correction);
-      return withWarnings({ kind: 'affected', rows } as const, correction.warnings);
-    }
+    case 'update':
+      return executeCorrection(statement, session, environment);
+    case 'explainChange':
+      return explainCorrection(statement.change, session, environment);
+    case 'undo':
+      return executeUndo(statement, session, environment);
     case 'flushDatabase':
     case 'compactDatabase':
     case 'compactVnodes': {

@@ -69,11 +69,11 @@ export async function sendToSupertable(
 }
 
 function markedPayload(
-  { copiedFrom }: TableScope,
+  { copiedFrom, keepDeleted }: TableScope,
   changes: readonly Change[],
 ): Uint8Array<ArrayBuffer> {
-  if (copiedFrom === undefined) return encodeChanges(changes);
-  return encodeChanges([{ kind: 'copy', copiedFrom }, ...changes]);
+  const copy: Change[] = copiedFrom === undefined ? [] : [{ kind: 'copy', copiedFrom }];
+  return encodeChanges([...copy, ...changes, ...(keepDeleted === undefined ? [] : [keepDeleted])]);
 }
 
 /** Looks up the current vgroup of each edit's table. */

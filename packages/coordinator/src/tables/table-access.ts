@@ -2,6 +2,7 @@ import { Account, requireAccess, type TagValue, type UserRights } from '@tdnode/
 import {
   taggedSupertable,
   type Change,
+  type KeepDeleted,
   type MnodeService,
   type Service,
   type TableMeta,
@@ -81,6 +82,11 @@ export class TableAccess {
   forPipe(pipe: string, copiedFrom: number): TableAccess {
     const audit = (text: string): void => this.#scope.audit?.(`pipe ${printName(pipe)}: ${text}`);
     return new TableAccess({ ...this.#scope, copiedFrom, audit }, this.#rights);
+  }
+
+  /** The same access for one statement's delete, whose rows go to the undo logs if that is given. */
+  keeping(keepDeleted: KeepDeleted | undefined): TableAccess {
+    return new TableAccess({ ...this.#scope, keepDeleted }, this.#rights);
   }
 
   /** Logs a change that was made by a write of rows. */

@@ -27,6 +27,7 @@ import {
   leastReplicas,
   marksRecord,
   rollupAgainstSplit,
+  keptColumnChanges,
   schemaChange,
   schemaOfTable,
   stateOf,
@@ -242,8 +243,9 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
   const normals = [...schemas].filter(({ isStable: isSupertable }) => !isSupertable);
   const current = normals.map(({ uid }) => db.schemaByUid.get(uid)!);
   const marks = { parent: order.vgId, parentVersion: version - 1, needsCompaction: true };
+  const schemaChanges = [...db.supertables.values(), ...current].map(schemaChange);
   await building.commit([
-    ...target.records(db.name, marks, [...db.supertables.values(), ...current].map(schemaChange)),
+    ...target.records(db.name, marks, [...schemaChanges, ...keptColumnChanges(db)]),
     {
       kind: 'moveTables',
       db: db.name,

@@ -10,6 +10,7 @@ import {
   invalidOperation,
   rowBytes,
   widthInRow,
+  withWarnings,
   type Column,
   type Schema,
 } from '@tdnode/common';
@@ -17,6 +18,7 @@ import {
   encodeChanges,
   type AdminResult,
   type Change,
+  type SdbRecord,
   type Session,
   type TableMeta,
 } from '@tdnode/contracts';
@@ -37,6 +39,7 @@ import { widenStates } from '../rollups/follow-source.ts';
 import { vgroupOf, type DbState, type SchemaState } from '../sdb/db-state.ts';
 import { rollupsOf } from '../sdb/rollups.ts';
 import { protectResults, protectStored } from '../stored/protect.ts';
+import { columnDropRecords } from '../undo/dropped-column.ts';
 import {
   checkJsonTag,
   columnTypeOf,
@@ -63,12 +66,14 @@ interface SchemaChange {
   readonly resultColumns: readonly Column[];
 }
 
+/** Runs the statement, whose text is `sql`. */
 export function alterTable(
   context: Context,
   statement: AlterTable,
   session: Session,
+  sql: string,
 ): Promise<AdminResult> {
-  return alter(context, statement, session, undefined);
+  return alter(context, statement, session, { sql });
 }
 
 /** `checkedUid` is the table for which the stored statements are known to allow the change. */
@@ -76,7 +81,7 @@ async function alter(
   context: Context,
   statement: AlterTable,
   session: Session,
-  checkedUid: number | undefined,
+  { sql, checkedUid }: { readonly sql: string; readonly checkedUid?: number },
 ): Promise<AdminResult> {
   const db = requireDb(context, statement.table.db, session);
   const table = requireTable(db, statement.table.name);
@@ -105,14 +110,16 @@ async function alter(
       ? protectStored(context, table, action, session)
       : protectResults(context, table, change.resultColumns[0]!, session));
     // The schema may have changed meanwhile.
-    return alter(context, statement, session, table.uid);
+    return alter(context, statement, session, { sql, checkedUid: table.uid });
   }
-  await replaceSchema(context, db, entry, change);
-  return {
-    kind: 'affected',
-    rows: 0,
-    columns: change.resultColumns.map(({ name, type, bytes }) => ({ name, type, bytes })),
-  };
+  const isDrop = action.kind === 'dropColumn' || action.kind === 'dropTag';
+  const { records: before, refusal } = isDrop
+    ? columnDropRecords(context, db, { table, name: action.name, user: session.user, sql })
+    : { records: [] };
+  await replaceSchema(context, db, entry, change, { before });
+  const columns = change.resultColumns.map(({ name, type, bytes }) => ({ name, type, bytes }));
+  const warning = refusal && `this cannot be undone, because ${refusal}`;
+  return withWarnings({ kind: 'affected', rows: 0, columns } as const, [warning]);
 }
 
 /** Throws if the action does not apply to this kind of table. */
@@ -165,11 +172,13 @@ function hintColumn({ schema }: TableMeta, action: HintColumn): AdminResult {
   return done;
 }
 
-async function replaceSchema(
+/** Commits the next version of a schema, between other records of the same statement. */
+export async function replaceSchema(
   context: Context,
   db: DbState,
   entry: SchemaState,
-  change: SchemaChange,
+  change: Omit<SchemaChange, 'resultColumns'>,
+  { before = [], after = [] }: Partial<Record<'before' | 'after', readonly SdbRecord[]>>,
 ): Promise<void> {
   const schema: Schema = {
     version: entry.schema.version + 1,
@@ -193,7 +202,7 @@ async function replaceSchema(
     .filter(({ source }) => source === entry)
     .flatMap(({ table, definition }) => widenStates(db.name, table, definition, schema.columns));
   try {
-    await commit(context, [...states, record]);
+    await commit(context, [...before, ...states, record, ...after]);
   } finally {
     for (const state of states) context.notify({ db: db.name, table: state.name });
     context.notify({ db: db.name, table: name });

@@ -8,6 +8,7 @@ import { Level, decodeChanges, type Change, type VnodeCatalog } from '@tdnode/co
 import { normalTableChanges, schemaChange, type SchemaDefinition } from '../sdb/change-queue.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { recordsOf } from '../sdb/dropped.ts';
+import { keptColumnChanges } from '../sdb/kept-columns.ts';
 import { isSkippedUid } from '../sdb/skipped-ids.ts';
 import { levelInForce, type SdbState } from '../sdb/state.ts';
 import { entryOf, visitTableRows, type TableEntry } from '../sdb/table-rows.ts';
@@ -109,7 +110,9 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
   for (const uid of found.schemaUids)
     if (!schemas.has(uid) && wasIssued(state, uid)) changes.push({ kind: 'dropStable', uid });
   const marks = markChanges(place, queue);
-  return { changes: changes.concat(marks, renames), dropped: uids.length, untagged };
+  const purges = queue.filter(({ kind }) => kind === 'keepColumns' || kind === 'trimUndoLog');
+  const kept = [...purges, ...keptColumnChanges(db)];
+  return { changes: changes.concat(marks, renames, kept), dropped: uids.length, untagged };
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Makes drops irreversible: on request, when `dropGrace` has passed, and when a disk is full. */
+/** Makes drops and changes irreversible: on request, when `dropGrace` has passed, and when a disk is full. */
 import { ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 import {
   Level,
@@ -6,8 +6,9 @@ import {
   type Dropped,
   type SdbRecord,
   type Session,
+  type Undoable,
 } from '@tdnode/contracts';
-import type { Purge } from '@tdnode/sql';
+import type { Purge, PurgeChange } from '@tdnode/sql';
 import { isShortOfSpace } from '../balance/score.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { marksRecord } from '../delivery/marks.ts';
@@ -18,6 +19,9 @@ import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import { droppedIn } from '../sdb/dropped.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { strandedOn } from '../sdb/stranded.ts';
+import { purgeChanges, type PurgeReason } from '../undo/purge-changes.ts';
+import { surplusOf } from '../undo/surplus.ts';
+import { findOwnUndoable, removalRecords } from '../undo/undoables.ts';
 import { closeCarrier, hasArrived, openCarrier } from './carriers.ts';
 import { removeHiddenVgroups, removeVnodes } from './hidden-vgroups.ts';
 import { closedPart, findDropped } from './undrop.ts';
@@ -27,8 +31,6 @@ const PURGES_PER_RECORD = 10_000;
 /** Maximum number of objects that a log line names. */
 const NAMED = 10;
 
-type Reason = 'it was requested' | 'dropGrace has passed' | 'a disk is full';
-
 /** `purge …`; the result counts the objects. */
 export async function purgeObjects(
   context: Context,
@@ -36,19 +38,36 @@ export async function purgeObjects(
   session: Session,
 ): Promise<AdminResult> {
   const reason = 'it was requested';
-  if (object === undefined)
-    return { kind: 'affected', rows: await purgeWhere(context, reason, () => true) };
+  if (object === undefined) {
+    const changes = await purgeChanges(context, reason, (all) => all);
+    return { kind: 'affected', rows: changes + (await purgeWhere(context, reason, () => true)) };
+  }
   const { db, entries } = findDropped(context, object, session);
   await purge(context, db, entries, reason);
   return { kind: 'affected', rows: entries.length };
 }
 
+/** `purge change …` */
+export async function purgeChange(
+  context: Context,
+  { id }: PurgeChange,
+  { user }: Session,
+): Promise<AdminResult> {
+  const { undoable } = findOwnUndoable(context, id, user);
+  const only = (all: readonly Undoable[]): Undoable[] => all.filter((one) => one === undoable);
+  return { kind: 'affected', rows: await purgeChanges(context, 'it was requested', only) };
+}
+
 /**
- * Purges the objects that were dropped by `cutoff`, and the dropped objects with data on dnodes
- * that are out of space.
+ * Purges the drops and changes that were made by `cutoff`, the surplus changes, and the drops and
+ * changes with data on dnodes that are out of space.
  */
 export async function purgeDue(context: Context, cutoff: number): Promise<void> {
   await purgeWhere(context, 'dropGrace has passed', ({ droppedAt }) => droppedAt <= cutoff);
+  await purgeChanges(context, 'dropGrace has passed', (all) =>
+    all.filter(({ madeAt }) => madeAt <= cutoff),
+  );
+  await purgeChanges(context, 'the database has too many', surplusOf);
   for (const db of stateOf(context).dbs.values()) await removeHiddenVgroups(context, db);
   const { dnodes, vgroups } = stateOf(context);
   const { liveness } = context.cluster;
@@ -58,6 +77,9 @@ export async function purgeDue(context: Context, cutoff: number): Promise<void> 
   if (full.length === 0) return;
   const onFull = new Set(
     full.flatMap((id) => Array.from(vgroups.on(id), ({ vgroup }) => vgroup.vgId)),
+  );
+  await purgeChanges(context, 'a disk is full', (all) =>
+    all.filter(({ vgIds }) => vgIds.some((id) => onFull.has(id))),
   );
   // A dropped database's vnodes wait in the folder vnode_bak, which a full dnode empties
   // automatically. The database cannot be undropped without a majority of each vgroup's copies.
@@ -93,7 +115,7 @@ export async function drainDropped(context: Context): Promise<void> {
 
 async function purgeWhere(
   context: Context,
-  reason: Reason,
+  reason: PurgeReason,
   isDue: (entry: Dropped) => boolean,
 ): Promise<number> {
   let count = 0;
@@ -121,7 +143,7 @@ async function purge(
   context: Context,
   db: DbState | undefined,
   chosen: readonly Dropped[],
-  reason: Reason,
+  reason: PurgeReason,
 ): Promise<void> {
   const entries = db === undefined ? chosen : withTheirRollups(db, chosen);
   if (db === undefined) for (const entry of entries) await closeCarrier(context, entry);
@@ -140,6 +162,7 @@ async function purge(
     { kind: 'purge', db: db?.name ?? '', ids },
     ...states,
     ...notes,
+    ...(db === undefined ? [] : changeRemovals(context, db, ids)),
     ...marks,
   ]);
   const names = entries.slice(0, NAMED).map(({ name }) => (db ? `${db.name}.${name}` : name));
@@ -150,6 +173,15 @@ async function purge(
   );
   for (const vgId of closed) if (db?.dropped.has(-vgId) !== true) await removeVnodes(context, vgId);
   if (db !== undefined) await removeHiddenVgroups(context, db);
+}
+
+/** The earlier rows of a table must not outlast its purge. */
+function changeRemovals(context: Context, db: DbState, uids: readonly number[]): SdbRecord[] {
+  const purged = new Set(uids);
+  const changes = [...db.undoables.values()].filter(
+    ({ table, schemaUid }) => purged.has(table.uid) || purged.has(schemaUid),
+  );
+  return changes.length === 0 ? [] : removalRecords(context, db, changes);
 }
 
 function noteRecords(context: Context, db: DbState, entries: readonly Dropped[]): SdbRecord[] {

@@ -23,6 +23,7 @@ import type { DbState } from '../sdb/db-state.ts';
 import type { ReaderState } from '../sdb/feed-state.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { sourceService } from '../streams/source-service.ts';
+import { undoService } from '../undo/undo-service.ts';
 import { assignmentOf, familiesOf } from './assignment.ts';
 import { commitReaders, requireTopic } from './commit-feed.ts';
 import { layoutOf } from './layout.ts';
@@ -81,6 +82,7 @@ export class Feeds {
       ...this.#readerService,
       ...sourceService(context),
       ...pipeService(context),
+      ...undoService(context),
       ...copyService(context, serializeDropWork),
       ...inflowService(context, this.inflowChanges),
     };

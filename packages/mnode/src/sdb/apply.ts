@@ -152,6 +152,11 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   putDropped: operation,
   hideVgroup: inDb((db, { vgId }) => void (vgroupOf(db, vgId).hidesWhenEmpty = true)),
   revokeDropped,
+  putUndoable: inDb((db, { undoable }, state) => {
+    db.undoables.set(undoable.id, undoable);
+    state.nextUid = Math.max(state.nextUid, undoable.id + 1);
+  }),
+  dropUndoables: inDb((db, { ids }) => ids.forEach((id) => db.undoables.delete(id))),
 
   setDbId: inDb((db, { id }) => void (db.inheritedId = id)),
   putJob,

@@ -5,6 +5,7 @@
  */
 import { encodeChanges, type Change, type RecordOf, type SdbRecord } from '@tdnode/contracts';
 import { vgroupOf, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
+import { keptColumnChanges } from './kept-columns.ts';
 import { withTagIds } from './old-changes.ts';
 import type { SdbState } from './state.ts';
 
@@ -40,7 +41,12 @@ export function firstChanges(db: DbState, vgId: number): SdbRecord {
   const payloads =
     db.supertables.size === 0
       ? []
-      : [encodeChanges([...db.supertables.values()].map(schemaChange))];
+      : [
+          encodeChanges([
+            ...Array.from(db.supertables.values(), schemaChange),
+            ...keptColumnChanges(db),
+          ]),
+        ];
   return { kind: 'setChanges', db: db.name, vgId, trimmed: 0, payloads };
 }
 

@@ -13,6 +13,7 @@ import type {
   SupertableKeep,
   StreamState,
   TransferState,
+  Undoable,
   VgroupMarks,
   ViewDefinition,
   StoredRollup,
@@ -134,6 +135,8 @@ export interface DbState {
   readonly dropped: Map<number, Dropped>;
   /** An index of the state supertables in `dropped`, by uid. */
   readonly droppedRollups: Map<number, DroppedRollup>;
+  /** The deletes, updates and drops of columns that can be undone, by id, oldest first. */
+  readonly undoables: Map<number, Undoable>;
 }
 
 /** What still matters of a rollup that can be undropped. */
@@ -175,6 +178,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     views: new Map(),
     dropped: new Map(),
     droppedRollups: new Map(),
+    undoables: new Map(),
   };
 }
 

@@ -41,6 +41,11 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
       db: name,
       dropped,
     })),
+    ...Array.from(db.undoables.values(), (undoable) => ({
+      kind: 'putUndoable' as const,
+      db: name,
+      undoable,
+    })),
   ];
 }
 

@@ -1,11 +1,13 @@
 /**
- * `show dropped`: the objects that `undrop` can restore, in the databases that the user may access.
+ * `show dropped`: what `undrop` and `undo` can bring back, in the databases that the user may access.
  */
 import { shownDatabases } from '../sdb/stranded.ts';
 import { mayAccess, isStateTableName, rollupNameOf } from '@tdnode/common';
-import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
+import type { AdminResult, Dropped, Session, UserState } from '@tdnode/contracts';
 import { requireUser, stateOf, type Context } from '../context.ts';
-import { int, rowsResult, text, time } from './rows.ts';
+import { currentNames } from '../pipes/current-names.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { bigint, int, rowsResult, text, time } from './rows.ts';
 
 const COLUMNS = [
   text('kind', 8),
@@ -14,28 +16,86 @@ const COLUMNS = [
   int('tables'),
   time('dropped_time'),
   time('purge_time'),
+  bigint('id'),
+  text('user', 24),
+  bigint('rows'),
+  text('sql', 4000),
 ];
 
-/** One row per dropped object, newest first. */
+/** One row. A number that does not apply is NaN. */
+interface Listed {
+  readonly kind: string;
+  readonly db: string;
+  readonly name: string;
+  readonly tables: number;
+  readonly at: number;
+  readonly change?: { id: number; user: string; rows: number; sql: string };
+}
+
+const NO_CHANGE = { id: NaN, user: '', rows: NaN, sql: '' };
+
+/** One row per dropped object and per change, newest first. */
 export function showDropped(context: Context, session: Session): AdminResult {
-  const { dropped } = stateOf(context);
+  const state = stateOf(context);
   const user = requireUser(context, session.user);
-  const all: (Dropped & { readonly db: string })[] = [
-    ...Array.from(dropped.values(), (entry) => ({ ...entry, db: entry.name })),
-    ...shownDatabases(stateOf(context)).flatMap((db) =>
-      Array.from(db.dropped.values(), (entry) => ({ ...entry, db: db.name })),
-    ),
+  const all = [
+    ...[...state.dropped.values()].flatMap((entry) => listedDrop(entry, entry.name)),
+    ...shownDatabases(state).flatMap((db) => [
+      ...[...db.dropped.values()].flatMap((entry) => listedDrop(entry, db.name)),
+      ...listedChanges(db, user),
+    ]),
   ];
   const { dropGraceMs } = context.config;
   const rows = all
-    .filter(({ what, db }) => what !== 'vgroup' && mayAccess(user, { db, right: 'any' }))
+    .filter(({ db }) => mayAccess(user, { db, right: 'any' }))
     .reverse()
-    .sort((a, b) => b.droppedAt - a.droppedAt)
-    .map(({ what, db, name, tables, droppedAt: at }) => [
-      ...(isStateTableName(name) ? ['tsma', db, rollupNameOf(name)] : [what, db, name]),
+    .sort((a, b) => b.at - a.at)
+    .map(({ kind, db, name, tables, at, change = NO_CHANGE }) => [
+      kind,
+      db,
+      name,
       tables,
       at,
       at + dropGraceMs,
+      change.id,
+      change.user,
+      change.rows,
+      change.sql,
     ]);
   return rowsResult(COLUMNS, rows);
+}
+
+function listedDrop({ what, name, tables, droppedAt: at }: Dropped, db: string): Listed[] {
+  if (what === 'vgroup') return [];
+  if (isStateTableName(name)) return [{ kind: 'tsma', db, name: rollupNameOf(name), tables, at }];
+  return [{ kind: what, db, name, tables, at }];
+}
+
+function listedChanges(db: DbState, viewer: UserState): Listed[] {
+  const changes = [...db.undoables.values()];
+  const names = currentNames(
+    db,
+    changes.map(({ table }) => table),
+  );
+  // A condition or a new value may reveal the data.
+  const mayRead = mayAccess(viewer, { db: db.name, right: 'read' });
+  return changes.map(({ id, madeAt: at, table, schemaUid, user, sql, effect }) => {
+    const common = { db: db.name, name: names.get(table.uid) ?? table.name, at };
+    const change = { id, user, rows: NaN, sql: mayRead || user === viewer.name ? sql : '' };
+    switch (effect.kind) {
+      case 'rows':
+        return {
+          ...common,
+          kind: effect.verb,
+          tables: NaN,
+          change: { ...change, rows: effect.rows },
+        };
+      case 'tags':
+        return { ...common, kind: 'update', tables: effect.tables.length, change };
+      case 'column': {
+        const tables = db.schemaByUid.get(schemaUid)?.tables ?? NaN;
+        return { ...common, kind: effect.isTag ? 'tag' : 'column', tables, change };
+      }
+    }
+  });
 }

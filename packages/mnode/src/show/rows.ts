@@ -10,6 +10,7 @@ import {
 } from '@tdnode/common';
 import type { AdminResult, ResultColumn } from '@tdnode/contracts';
 
+/** A value in a result. NaN is NULL. */
 export type Cell = string | number;
 
 const encoder = new TextEncoder();
@@ -63,10 +64,8 @@ export function float(name: string): ResultColumn {
 function vectorOf(column: ResultColumn, rows: readonly (readonly Cell[])[], index: number): Vector {
   if (isStringType(column.type))
     return stringVector(rows.map((row) => encoder.encode(String(row[index]))));
-  return f64Vector(
-    Float64Array.from(rows, (row) => Number(row[index])),
-    0,
-  );
+  const numbers = Float64Array.from(rows, (row) => Number(row[index]));
+  return f64Vector(numbers, numbers.filter(Number.isNaN).length);
 }
 
 /** Builds a string vector without NULLs. */

@@ -159,6 +159,10 @@ export class FakeVnodes implements VnodeService {
     return new Float64Array(0);
   }
 
+  async undoRows(): Promise<{ kind: 'none' }> {
+    return { kind: 'none' };
+  }
+
   async rowRanges(): Promise<never[]> {
     return [];
   }
@@ -267,6 +271,9 @@ function apply(vnode: FakeVnode, change: Change): void {
     case 'seal':
     case 'once':
     case 'corrected':
+    case 'keepDeleted':
+    case 'trimUndoLog':
+    case 'keepColumns':
     case 'setExpiry':
     case 'trackRemovals':
       throw new Error(`the mnode sends no ${change.kind}`);

@@ -1,4 +1,10 @@
-import { ErrorCode, TaosError, timeZone, type StopController } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  asCancelRequest,
+  timeZone,
+  type StopController,
+} from '@tdnode/common';
 import type { Portal } from '../session/portal.ts';
 import type { Session } from '../session/session.ts';
 import { durationMs } from '../session/setting-table.ts';
@@ -161,5 +167,6 @@ export class Executor {
 
 /** PostgreSQL's error for a statement that was stopped. */
 export function canceled(cause: 'user request' | 'statement timeout'): PostgresError {
-  return new PostgresError(SqlState.queryCanceled, `canceling statement due to ${cause}`);
+  const message = `canceling statement due to ${cause}`;
+  return asCancelRequest(new PostgresError(SqlState.queryCanceled, message));
 }

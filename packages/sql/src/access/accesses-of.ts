@@ -60,6 +60,8 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
       return reads(statement.select);
     case 'explainDrop':
       return accessesOf(statement.drop, db);
+    case 'explainChange':
+      return accessesOf(statement.change, db);
     case 'delete':
     case 'update':
     case 'createStable':
@@ -127,6 +129,8 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     }
     case 'explainBalance':
       return to('any', { db: statement.name ?? ALL_DATABASES });
+    case 'undo':
+    case 'purgeChange': // the change's database is checked at lookup
     case 'insert':
     case 'resetQueryCache':
       return [];

@@ -40,6 +40,22 @@ export interface Purge extends Span {
   readonly object: DataObject | undefined;
 }
 
+/** `undo 17 [into [d.]t | as c]`, for a change that `show dropped` lists. */
+export interface Undo extends Span {
+  readonly kind: 'undo';
+  readonly id: number;
+  /** A new table for the earlier rows, which then do not return to their own. */
+  readonly into: Pick<TableName, 'db' | 'name'> | undefined;
+  /** Another name for a dropped column or tag. */
+  readonly newName: string | undefined;
+}
+
+/** `purge change 17`. */
+export interface PurgeChange extends Span {
+  readonly kind: 'purgeChange';
+  readonly id: number;
+}
+
 /** A statement that runs as a job on the mnode leader. */
 interface Job extends Span {
   /** Written with `async`: the statement returns without waiting for the job. */
@@ -104,5 +120,7 @@ export type OperationStatement =
   | RenameTable
   | RenameDatabase
   | Undrop
+  | Undo
   | Purge
+  | PurgeChange
   | ExplainBalance;

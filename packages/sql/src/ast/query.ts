@@ -260,6 +260,8 @@ export interface DurationLiteral extends Span {
   readonly kind: 'duration';
   readonly amount: number;
   readonly unit: DurationUnit;
+  /** Minutes, written as `6M`, by which other programs mean months. */
+  readonly isCapitalM?: true;
 }
 /** Units of a duration, smallest first; `n` months and `y` years have no fixed length. */
 export type DurationUnit = 'b' | 'u' | 'a' | 's' | 'm' | 'h' | 'd' | 'w' | 'n' | 'y';

@@ -30,6 +30,7 @@ export type Statement =
   | RollupStatement
   | admin.Explain
   | ExplainDrop
+  | ExplainChange
   | admin.InsertSelect
   | Delete
   | Update;
@@ -92,6 +93,12 @@ export interface InsertStatement extends Span {
 export interface ExplainDrop extends Span {
   readonly kind: 'explainDrop';
   readonly drop: table.DropTable | DropView | admin.DropDatabase | admin.DropUser;
+}
+
+/** `explain delete …` or `explain update …`; not in 2.1.2. */
+export interface ExplainChange extends Span {
+  readonly kind: 'explainChange';
+  readonly change: Delete | Update;
 }
 
 /** `kind` of a statement. */

@@ -169,6 +169,7 @@ const contextual = [
   'ttl',
   'ttls',
   'unbounded',
+  'undo',
   'undrop',
   'until',
   'us',

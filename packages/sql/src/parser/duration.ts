@@ -35,7 +35,8 @@ export function parseDuration(cursor: Cursor): DurationLiteral {
     if (whole === undefined) cursor.failAt(start, 'a duration of whole nanoseconds');
     return { kind: 'duration', amount: whole.amount, unit: whole.unit, start, end };
   }
-  return { kind: 'duration', amount: integerOf(text.slice(0, -1)), unit, start, end };
+  const amount = integerOf(text.slice(0, -1));
+  return { kind: 'duration', amount, unit, ...capitalOf(text, unit), start, end };
 }
 
 /** intervalLiteral ::= 'interval' (STRING | (STRING | INTEGER) unit) — PostgreSQL's other forms are casts */
@@ -77,5 +78,10 @@ function spelled(cursor: Cursor, text: string, start: number): DurationLiteral {
   const duration = durationOfText(text);
   if (duration === undefined) cursor.failAt(start, "a duration such as 10s or '1 day'");
   const { amount, unit } = duration;
-  return { kind: 'duration', amount, unit, start, end: cursor.previousEnd };
+  const end = cursor.previousEnd;
+  return { kind: 'duration', amount, unit, ...capitalOf(text, unit), start, end };
+}
+
+function capitalOf(text: string, unit: DurationUnit): Pick<DurationLiteral, 'isCapitalM'> {
+  return unit === 'm' && text.endsWith('M') ? { isCapitalM: true } : {};
 }

@@ -1,4 +1,4 @@
-/** Productions for undrop, backup, restore, split and balance. They reserve no word. */
+/** Productions for undrop, undo, backup, restore, split and balance. They reserve no word. */
 import type * as ast from '../ast/operations.ts';
 import type { Span } from '../ast/span.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
@@ -11,6 +11,7 @@ type Production = (cursor: Cursor, start: number) => ast.OperationStatement;
 
 const productions: ReadonlyMap<string, Production> = new Map<string, Production>([
   ['undrop', parseUndrop],
+  ['undo', parseUndo],
   ['purge', parsePurge],
   ['backup', parseBackup],
   ['verify', parseVerify],
@@ -20,8 +21,8 @@ const productions: ReadonlyMap<string, Production> = new Map<string, Production>
 ]);
 
 /**
- * operation ::= undrop | purge | backup | verify | restore | split | balance — undefined if another
- * word comes first
+ * operation ::= undrop | undo | purge | backup | verify | restore | split | balance — undefined if
+ * another word comes first
  */
 export function parseOperation(cursor: Cursor): ast.OperationStatement | undefined {
   const { start, kind } = cursor;
@@ -47,12 +48,31 @@ function parseUndrop(cursor: Cursor, start: number): ast.Undrop {
   return { kind: 'undrop', object, newName: newName?.name, start, end: cursor.previousEnd };
 }
 
-/** purge ::= 'purge' ('dropped' | droppedObject) */
-function parsePurge(cursor: Cursor, start: number): ast.Purge {
+/** undo ::= 'undo' 'change'? INTEGER ('into' tableName | 'as' name)? */
+function parseUndo(cursor: Cursor, start: number): ast.Undo {
+  cursor.optionalKeyword('change');
+  const id = parseChangeId(cursor);
+  const table = cursor.optionalKeyword('into') ? parseNewTableName(cursor) : undefined;
+  const into = table && { db: table.db, name: table.name };
+  const isRenamed = into === undefined && cursor.optionalKeyword('as');
+  const newName = isRenamed ? parseName(cursor, 'a column or tag name') : undefined;
+  return { kind: 'undo', id, into, newName, start, end: cursor.previousEnd };
+}
+
+function parseChangeId(cursor: Cursor): number {
+  if (cursor.kind !== TokenKind.INTEGER || !Number.isSafeInteger(Number(cursor.text())))
+    cursor.fail('the id of a change, as in show dropped');
+  return Number(parseId(cursor));
+}
+
+/** purge ::= 'purge' ('dropped' | 'change' INTEGER | droppedObject) */
+function parsePurge(cursor: Cursor, start: number): ast.Purge | ast.PurgeChange {
+  if (cursor.optionalKeyword('change'))
+    return { kind: 'purgeChange', id: parseChangeId(cursor), start, end: cursor.previousEnd };
   const isAll = cursor.optionalWord('dropped');
   const object = isAll
     ? undefined
-    : parseDropped(cursor, 'dropped, database, stable, table or tsma');
+    : parseDropped(cursor, 'dropped, change, database, stable, table or tsma');
   return { kind: 'purge', object, start, end: cursor.previousEnd };
 }
 

@@ -1,7 +1,7 @@
 /** The entry point of the grammar. */
 import type { Explain, InsertSelect } from '../ast/admin.ts';
 import type { ExplainBalance } from '../ast/operations.ts';
-import type { CreateStored, ExplainDrop, Statement } from '../ast/statement.ts';
+import type { CreateStored, ExplainChange, ExplainDrop, Statement } from '../ast/statement.ts';
 import { insertSelectForm } from '../insert/insert-select.ts';
 import { mayBeginStatement } from '../lexer/characters.ts';
 import { invisibleCharacterError } from '../lexer/invisible.ts';
@@ -284,12 +284,16 @@ function parseDrop(cursor: Cursor): Statement {
   }
 }
 
-/** explain ::= 'explain' 'analyze'? union | explainBalance | explainDrop */
-function parseExplain(cursor: Cursor): Explain | ExplainBalance | ExplainDrop {
+/** explain ::= 'explain' 'analyze'? union | 'explain' (delete | update) | explainBalance | explainDrop */
+function parseExplain(cursor: Cursor): Explain | ExplainBalance | ExplainChange | ExplainDrop {
   const start = cursor.start;
   cursor.next();
   if (cursor.atWord('balance')) return parseExplainBalance(cursor, start);
   if (cursor.atKeyword('drop')) return parseExplainDrop(cursor, start);
+  if (cursor.atWord('delete') || cursor.atKeyword('update')) {
+    const change = cursor.atWord('delete') ? parseDelete(cursor) : parseUpdate(cursor);
+    return { kind: 'explainChange', change, start, end: change.end };
+  }
   const analyze = cursor.atWord('analyze');
   if (analyze) cursor.next();
   const select = parseSelectStatement(cursor);

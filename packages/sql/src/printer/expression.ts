@@ -88,7 +88,7 @@ export function printExpression(expression: Expression): string {
     case 'parameter':
       return `$${expression.index + 1}`;
     case 'duration':
-      return `${expression.amount}${expression.unit}`;
+      return `${expression.amount}${expression.isCapitalM ? 'M' : expression.unit}`;
     case 'column':
       return qualified(expression.db, qualified(expression.table, printName(expression.name)));
     case 'star':

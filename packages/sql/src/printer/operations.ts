@@ -1,4 +1,4 @@
-/** Rename, undrop, backup, restore, split and balance as SQL. */
+/** Rename, undrop, undo, backup, restore, split and balance as SQL. */
 import type * as ast from '../ast/operations.ts';
 import { printLiteral, printName, printTableName } from './name.ts';
 
@@ -15,6 +15,13 @@ export function printOperation(statement: ast.OperationStatement): string {
       const { object, newName } = statement;
       return `undrop ${printObject(object)}${newName === undefined ? '' : ` as ${printName(newName)}`}`;
     }
+    case 'undo': {
+      const { id, into, newName } = statement;
+      if (into !== undefined) return `undo ${id} into ${printTableName(into)}`;
+      return newName === undefined ? `undo ${id}` : `undo ${id} as ${printName(newName)}`;
+    }
+    case 'purgeChange':
+      return `purge change ${statement.id}`;
     case 'purge':
       return `purge ${statement.object === undefined ? 'dropped' : printObject(statement.object)}`;
     case 'explainBalance':

@@ -25,6 +25,8 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
       return `explain ${statement.analyze ? 'analyze ' : ''}${printSelect(statement.select)}`;
     case 'explainDrop':
       return `explain ${printStatement(statement.drop)}`;
+    case 'explainChange':
+      return `explain ${printStatement(statement.change)}`;
     case 'insertSelect': {
       const { rule, table, columns, select } = statement;
       const or = rule === undefined ? '' : ` or ${rule === 'ignore' ? 'ignore' : 'replace'}`;
@@ -61,7 +63,9 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'renameDatabase':
     case 'renameTable':
     case 'undrop':
+    case 'undo':
     case 'purge':
+    case 'purgeChange':
     case 'backup':
     case 'verifyBackup':
     case 'restore':

@@ -12,6 +12,8 @@ export interface FileEnvironment {
   readonly dir: string;
   readonly openFiles: OpenFiles;
   readonly cache: PageCache;
+  /** The name of a segment's file. Default: `segmentName`. */
+  readonly nameOf?: (entry: SegmentEntry) => string;
 }
 
 /** A file's index is dropped from memory once it has been unused for one to two times this long. */
@@ -70,7 +72,8 @@ export class FileSet {
   ): FileSet {
     const known = new Map(before?.allFiles.map((file) => [file.entry.seq, file]));
     const files = manifest.segments.map((entry) => {
-      const path = `${place.dir}/${segmentName(entry.partition, entry.seq)}`;
+      const name = place.nameOf?.(entry) ?? segmentName(entry.partition, entry.seq);
+      const path = `${place.dir}/${name}`;
       return known.get(entry.seq) ?? new SegmentFile(place, path, entry);
     });
     return new FileSet(manifest, files, isVisible);

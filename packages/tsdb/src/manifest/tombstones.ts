@@ -81,6 +81,14 @@ export class PendingTombstones {
     return this.#ranges.get(tid) ?? NONE;
   }
 
+  /** Takes over the deleted times of a table that has none here. */
+  share(tid: number, from: PendingTombstones): void {
+    const ranges = from.of(tid);
+    if (ranges.length === 0) return;
+    this.#ranges.set(tid, ranges);
+    this.#count += ranges.length;
+  }
+
   /** A copy that later deletes do not change. */
   copy(): PendingTombstones {
     const copy = new PendingTombstones();

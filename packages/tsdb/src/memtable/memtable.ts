@@ -342,6 +342,26 @@ export class MemTable {
     };
   }
 
+  /** Like `view`, for some tables' rows in a time range. Its cost does not depend on other tables. */
+  viewOf(tids: Iterable<number>, range: TimeRange): MemTableView {
+    const chains = new Map<number, { first: number; last: number; isUnordered: boolean }>();
+    const tombstones = new PendingTombstones();
+    for (const tid of tids) {
+      tombstones.share(tid, this.tombstones);
+      if (!this.mayHave(tid, range)) continue;
+      const slot = this.#slots.of(tid);
+      const isUnordered = this.#unordered[slot] === 1;
+      chains.set(tid, { first: this.#first[slot]!, last: this.#last[slot]!, isUnordered });
+    }
+    const runs = (tid: number, duplicates: DuplicatePolicy): RunList => {
+      const { first, last, isUnordered } = chains.get(tid)!;
+      const list = new RunList(1);
+      this.#appendRuns(list, first, last);
+      return isUnordered ? sortRuns(this.pool, list, duplicates) : list;
+    };
+    return { pool: this.pool, tombstones, mayHave: (tid) => chains.has(tid), runs };
+  }
+
   /** A view of a table's rows with one of the ascending `times`, valid until the next call or write. */
   narrowedTo(tid: number, times: Float64Array): NarrowedView {
     const { pool, tombstones } = this;

@@ -19,6 +19,7 @@ import { FileSet, type FileEnvironment } from '../manifest/file-set.ts';
 import { ManifestInstaller } from '../manifest/installer.ts';
 import {
   EMPTY_MANIFEST,
+  type Hole,
   type Manifest,
   type SegmentEntry,
   type TimeRange,
@@ -50,6 +51,7 @@ import { Background, type JobKind } from './background.ts';
 import { countRows } from './count-rows.ts';
 import { coveringRanges } from './covering-ranges.ts';
 import { DroppedTables } from './dropped-tables.ts';
+import { EarlierRows } from './earlier-rows.ts';
 import { JobPlanner, type PlannerHost } from './job-planner.ts';
 import type { FrozenMemtable, JobContext } from './jobs.ts';
 import { fileLanes, memtableLanes, type CursorSources } from './lanes.ts';
@@ -581,17 +583,39 @@ export class Store {
 
   /** A snapshot of all tables, which stays readable during writes, flushes and compactions. */
   view(): StoreView {
-    const files = this.#files;
     const memtables = this.#memtables().map((memtable) => memtable.view());
-    const sources = { files, memtables };
-    const { holes } = this.healer;
-    files.retain();
+    return this.#pin({ files: this.#files, memtables }, this.healer.holes);
+  }
+
+  /** Like `view`, for the tables and times that a delete or a correction is about to change. */
+  earlierRows(tids: Uint32Array, range: TimeRange): EarlierRows {
+    const memtables = this.#memtables().map((memtable) => memtable.viewOf(tids, range));
+    const sources = { files: this.#files, memtables };
+    const view = this.#pin(sources, this.healer.holes);
+    return new EarlierRows(sources, {
+      duplicates: this.#duplicates,
+      scratches,
+      cursor: (tid, spec) => view.cursor(tid, spec),
+      release: () => view.close(),
+    });
+  }
+
+  /** Opens links to segment files that this store once had, as `EarlierRows.segments` listed them. */
+  openLinked(manifest: Manifest, place: Pick<FileEnvironment, 'dir' | 'nameOf'>): StoreView {
+    const files = FileSet.of({ ...this.#fileEnvironment, ...place }, manifest, () => true);
+    const view = this.#pin({ files, memtables: [] }, []);
+    this.#releaseFiles(files);
+    return view;
+  }
+
+  #pin(sources: CursorSources, holes: readonly Hole[]): StoreView {
+    sources.files.retain();
     return {
       cursor: (tid, spec) => {
         this.healer.requireComplete(tid, spec, holes);
         return this.#merge(sources, fileLanes(sources, tid, spec), tid, spec);
       },
-      close: () => this.#releaseFiles(files),
+      close: () => this.#releaseFiles(sources.files),
     };
   }
 

@@ -31,6 +31,7 @@ import { shareScrubBytes } from '../heal/scrub.ts';
 import { expiredTables } from '../retention/expired-tables.ts';
 import { runWrites } from '../run-writes.ts';
 import { rowRanges } from '../row-ranges.ts';
+import { readUndoRows } from '../undo/read-undo.ts';
 import { readVnode } from '../vnode-read.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import { Vnode } from '../vnode.ts';
@@ -264,6 +265,10 @@ export class Engine {
       removedBefore: ({ vgId, schemaUids }) =>
         this.#withLease(vgId, ({ retention }) =>
           schemaUids.map((uid) => retention.removedBefore(uid)),
+        ),
+      undoRows: (request) =>
+        this.#withLease(request.vgId, (vnode) =>
+          readUndoRows(vnode, this.#services.place.fs, request),
         ),
       create: ({ config, incarnation }) => this.#create(config, incarnation),
       alter: (config) => this.#alter(config),

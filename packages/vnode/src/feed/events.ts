@@ -117,6 +117,9 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
     case 'copy':
     case 'once':
     case 'corrected':
+    case 'keepDeleted':
+    case 'trimUndoLog':
+    case 'keepColumns':
       return [];
   }
 }

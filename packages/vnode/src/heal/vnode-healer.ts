@@ -38,6 +38,8 @@ import type { PatchRequest, Store } from '@tdnode/tsdb';
 import type { MetaStore } from '../meta/meta-store.ts';
 import { installFiles } from '../replication/install.ts';
 import { openSnapshot } from '../replication/snapshot.ts';
+import { UNDO_FOLDER } from '../undo/undo-files.ts';
+import type { UndoLog } from '../undo/undo-log.ts';
 import { hasOtherHoles, keepReplaced } from './keep-replaced.ts';
 import { partOf, rebuiltMark, removeRebuiltMark } from './open-files.ts';
 import { PatchWriter } from './patch-writer.ts';
@@ -73,6 +75,7 @@ export interface HealerHost {
   readonly replica: Replica;
   readonly store: Store;
   readonly metaStore: MetaStore;
+  readonly undo: UndoLog;
   readonly appliedVersion: number;
   /** Set if `store` and `metaStore` are placeholders: the error from opening the real files. */
   readonly openError: CorruptionError | undefined;
@@ -178,10 +181,12 @@ export class VnodeHealer implements RefillMachine {
 
   /**
    * Called when a file that this replica sent in a snapshot did not match its checksum. Verifies
-   * the table metadata, or reports the file to the store for repair.
+   * the table metadata, gives up an undo file, or reports the file to the store for repair.
    */
   noteCorrupt(name: string): void {
-    if (name.startsWith('meta/')) this.#verifyMeta();
+    const [folder, file = ''] = name.split('/');
+    if (folder === 'meta') this.#verifyMeta();
+    else if (folder === UNDO_FOLDER) this.#host.undo.giveUp(parseInt(file), `${name} is corrupt`);
     else this.noteError(new CorruptionError(`${this.#folder}/${name}`, 0, 'wrong file checksum'));
   }
 
@@ -230,13 +235,18 @@ export class VnodeHealer implements RefillMachine {
     this.#isMetaCorrupt = false;
   }
 
-  /** Pins all files as a snapshot. Returns undefined while one of them is corrupt. */
-  openSnapshot(): SnapshotSource | undefined {
-    const { store, openError } = this.#host;
+  /**
+   * Pins all files as a snapshot. Returns undefined while one of them is corrupt. Only a replica
+   * gets the undo log, which a new vgroup or a backup could not use.
+   */
+  openSnapshot(reader: 'replica' | 'image' = 'replica'): SnapshotSource | undefined {
+    const { store, openError, undo } = this.#host;
     if (openError !== undefined || store.healer.hasCorruptSegment) return undefined;
     this.#verifyMeta();
     if (this.#isMetaCorrupt) return undefined;
-    const pinned = { version: store.flushedVersion, segments: store.pinSegments() };
+    const version = store.flushedVersion;
+    const undoFiles = reader === 'replica' ? { undo: undo.files.pin(version) } : {};
+    const pinned = { version, segments: store.pinSegments(), ...undoFiles };
     return openSnapshot({ fs: this.#fs, folder: this.#folder, ...pinned });
   }
 

@@ -30,7 +30,7 @@ export async function pinImage(source: ImageSource, minVersion: number): Promise
   const isFlushed = (vnode: Vnode): boolean => vnode.flushUpTo(minVersion);
   await until(source, isFlushed, FLUSH_WAIT_MS, 'has not finished its flush');
   const { healer, store, pins, config, proofs } = source.vnode();
-  const snapshot = store.healer.holes.length > 0 ? undefined : healer.openSnapshot();
+  const snapshot = store.healer.holes.length > 0 ? undefined : healer.openSnapshot('image');
   if (snapshot === undefined)
     throw new TaosError(ErrorCode.TDB_FILE_CORRUPTED, undefined, {
       detail: `this replica of vgroup ${config.vgId} has damaged files`,

@@ -69,6 +69,7 @@ export function selectTables(
   for (const [tid, { schema }] of kept) {
     const copied = image.schemaOf(tid)!;
     requireWideEnough(schema, copied);
+    if (split !== undefined) schema.keptColumns = copied.keptColumns;
     // Restored rows get a new grace period, in which `keep` can be raised.
     const { removedBefore } = copied.expiry;
     if (split !== undefined) schema.expiry = copied.expiry;

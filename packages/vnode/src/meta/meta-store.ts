@@ -295,7 +295,8 @@ export function versionBeforeMetaLog(fs: FileSystem, folder: string): number {
  *   and which a split has moved to another vgroup;
  * - the `ChangeSenders`, if there are any (last piece only, and then always after marks);
  * - the sealed tables, if there are any (likewise, after senders);
- * - the changes that restore what is recorded about expired rows, if any (likewise, after those).
+ * - the changes that restore what is recorded about expired rows and kept columns, if any
+ *   (likewise, after those).
  */
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const { tables } = meta;
@@ -326,24 +327,26 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
     // With room for the usual end of a piece, which would otherwise double the buffer.
     header.reserve(body.length + Float64Array.BYTES_PER_ELEMENT);
     header.bytes(body.view());
-    const expiries = tid >= tables.end ? expiryChanges(meta) : [];
-    const hasSealed = expiries.length > 0 || (tid >= tables.end && meta.marks.sealed.size > 0);
+    const rest = tid >= tables.end ? remainingChanges(meta) : [];
+    const hasSealed = rest.length > 0 || (tid >= tables.end && meta.marks.sealed.size > 0);
     const hasSenders = hasSealed || (tid >= tables.end && !meta.senders.isEmpty);
     const hasMarks = hasSenders || (tid >= tables.end && meta.marks.isUsed);
     if (meta.lastChange > 0 || hasMarks) header.f64(meta.lastChange);
     if (hasMarks) meta.marks.write(header);
     if (hasSenders) meta.senders.write(header);
     if (hasSealed) uidList.write(header, [...meta.marks.sealed], 0);
-    if (expiries.length > 0) header.bytes(encodeChanges(expiries));
+    if (rest.length > 0) header.bytes(encodeChanges(rest));
     const type = tid >= tables.end ? MetaRecord.lastPiece : MetaRecord.piece;
     yield { type, payload: header.view() };
   } while (tid < tables.end);
 }
 
-function expiryChanges(meta: Meta): Change[] {
+function remainingChanges(meta: Meta): Change[] {
   const changes: Change[] = meta.tracksRemovals ? [{ kind: 'trackRemovals' }] : [];
-  for (const { uid, expiry } of meta.schemas())
+  for (const { uid, expiry, keptColumns: columns } of meta.schemas()) {
     if (expiry !== NO_EXPIRY) changes.push({ kind: 'setExpiry', uid, expiry });
+    if (columns.length > 0) changes.push({ kind: 'keepColumns', uid, columns });
+  }
   return changes;
 }
 

@@ -49,6 +49,8 @@ export interface MetaSchema {
   /** How often the schema, or a name or tag of one of its tables, has changed since the vnode was opened. */
   revision: number;
   expiry: SchemaExpiry;
+  /** The dropped columns that can be brought back, whose values flushes and compactions keep. */
+  keptColumns: readonly Column[];
 }
 
 /**
@@ -92,9 +94,10 @@ export class Meta {
     return this.tables.has(tid) ? this.#byNumber[this.tables.schema(tid)] : undefined;
   }
 
-  /** The current columns of a table, or undefined if it was dropped. */
+  /** The columns whose values a table stores, or undefined if it was dropped. */
   columnsOf(tid: number): readonly Column[] | undefined {
-    return this.schemaOf(tid)?.schema.columns;
+    const schema = this.schemaOf(tid);
+    return schema && storedColumnsOf(schema);
   }
 
   name(tid: number): string {
@@ -233,6 +236,11 @@ export class Meta {
         if (schema !== undefined) schema.expiry = change.expiry;
         return [];
       }
+      case 'keepColumns': {
+        const schema = this.#schemas.get(change.uid);
+        if (schema !== undefined) schema.keptColumns = change.columns;
+        return [];
+      }
       case 'once':
         this.senders.record(change);
         return [];
@@ -251,7 +259,9 @@ export class Meta {
         return this.#dropSupertable(change.uid);
       case 'copy':
       case 'deleteRows':
-        // The store applies deletes.
+      case 'keepDeleted':
+      case 'trimUndoLog':
+        // The store and the undo log apply these.
         return [];
       case 'setTag': {
         const tid = this.tables.find(change.uid);
@@ -315,6 +325,7 @@ export class Meta {
       tagIndexes,
       revision: 0,
       expiry: NO_EXPIRY,
+      keptColumns: [],
     };
     this.#schemas.set(uid, made);
     this.#byNumber.push(made);
@@ -399,6 +410,24 @@ function fits({ layout, tables }: CreateTables, schema: Schema): boolean {
   if (layout !== undefined && layout.schemaVersion > schema.version) return false;
   const count = (layout?.tagIds ?? schema.tags).length;
   return tables.every(({ tags }) => tags.length <= count);
+}
+
+/** Flushes ask for each table, and recognize equal columns by their identity. */
+const storedColumns = new WeakMap<
+  readonly Column[],
+  { readonly schema: Schema; readonly all: readonly Column[] }
+>();
+
+/** The current columns of a schema and its kept ones, by ascending id. */
+export function storedColumnsOf({ schema, keptColumns }: MetaSchema): readonly Column[] {
+  if (keptColumns.length === 0) return schema.columns;
+  const known = storedColumns.get(keptColumns);
+  if (known?.schema === schema) return known.all;
+  // A column is in both lists just before its drop, and just after that is undone.
+  const byId = new Map([...keptColumns, ...schema.columns].map((one) => [one.colId, one]));
+  const all = [...byId.values()].sort((a, b) => a.colId - b.colId);
+  storedColumns.set(keptColumns, { schema, all });
+  return all;
 }
 
 function typesByColId(schema: Schema): Uint8Array {

@@ -10,7 +10,7 @@ const GATHERED = 'restore.new';
 const SWITCHING = 'restore.switch';
 
 /** The subfolders that a snapshot can replace. */
-const FOLDERS = ['meta', 'tsdb'] as const;
+const FOLDERS = ['meta', 'tsdb', 'undo'] as const;
 
 /** Returns the folder in which files from another replica are staged until all have arrived. */
 export function stagingFolder(folder: string): string {

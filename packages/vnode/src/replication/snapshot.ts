@@ -1,6 +1,6 @@
 /**
- * Pins a vnode's current files for another replica to copy: the manifest, its segments and the meta
- * log (the table metadata in `meta/`). The meta log files are held open, so they stay readable if
+ * Pins a vnode's current files for another replica to copy: the manifest, its segments, the undo log
+ * and the meta log (the table metadata in `meta/`). The meta log files are held open, so they stay readable if
  * they are replaced; later appends to them are not included. The segments, of which there may be
  * thousands, are reference-counted by the store instead.
  */
@@ -23,21 +23,24 @@ export interface SnapshotOf {
    * omitted, the snapshot has only the meta log.
    */
   readonly segments?: PinnedSegments;
+  /** The files of the undo log, likewise. */
+  readonly undo?: { readonly files: readonly PinnedFile[]; readonly release: () => void };
 }
 
 /** A snapshot file with its read function. */
-interface Pinned extends SnapshotFile {
+export interface PinnedFile extends SnapshotFile {
   read(into: Uint8Array, position: number): number;
 }
 
 /** Pins the files of a vnode until the snapshot is released. */
-export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): SnapshotSource {
+export function openSnapshot({ fs, folder, version, segments, undo }: SnapshotOf): SnapshotSource {
   const handles: FileHandle[] = [];
   const release = (): void => {
     for (const handle of handles.splice(0)) handle.close();
     segments?.release();
+    undo?.release();
   };
-  const hold = (name: string): Pinned => {
+  const hold = (name: string): PinnedFile => {
     const handle = fs.open(`${folder}/${name}`, 'read');
     handles.push(handle);
     const size = handle.size();
@@ -45,7 +48,7 @@ export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): Sna
     return { name, size, crc: checksum(handle, size), read };
   };
   try {
-    const files: Pinned[] = [
+    const files: PinnedFile[] = [
       ...fs
         .list(`${folder}/meta`)
         .filter((name) => name.endsWith('.log'))
@@ -56,6 +59,7 @@ export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): Sna
         crc: file.crc,
         read: (into: Uint8Array, position: number) => file.read(into, position),
       })),
+      ...(undo?.files ?? []),
       // The manifest comes last, and is omitted before the first flush, when there is none.
       ...(version > 0 && segments !== undefined
         ? [inMemory('tsdb/manifest', segments.manifest)]
@@ -73,7 +77,7 @@ export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): Sna
   }
 }
 
-function inMemory(name: string, bytes: Uint8Array): Pinned {
+function inMemory(name: string, bytes: Uint8Array): PinnedFile {
   const read = (into: Uint8Array, position: number): number => {
     const part = bytes.subarray(position, position + into.length);
     into.set(part);

@@ -11,7 +11,7 @@ export const backupParameters = {
     0,
     31_536_000,
     'server clusterWide strict',
-    'How long a dropped database, supertable or table can be brought back with `undrop`, and expired rows with a longer `keep`. 0: both are final.',
+    'How long a dropped database, supertable or table can be brought back with `undrop`, deleted or updated rows and dropped columns with `undo`, and expired rows with a longer `keep`. 0: all are final.',
     's',
   ),
   splitGrace: int32(

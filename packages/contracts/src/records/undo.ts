@@ -1,0 +1,65 @@
+/** Records of the deletes, updates and dropped columns that can be undone. */
+import {
+  bool,
+  f64,
+  list,
+  oneOf,
+  string,
+  struct,
+  u16,
+  u32,
+  union,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
+import { Level } from '../levels.ts';
+import { column, tagValues, uids } from '../values.ts';
+
+/** A child table whose tags an `update` has set, with its name at that time. */
+const retaggedTable = struct({ uid: f64, name: string, before: tagValues, after: tagValues });
+
+/** See `retaggedTable`. */
+export type RetaggedTable = TypeOf<typeof retaggedTable>;
+
+/** What a statement did, and so where its earlier values are. */
+const effect = union({
+  /** They are in the undo logs of the vgroups. */
+  rows: variant(0, {
+    verb: oneOf('delete', 'update'),
+    rows: f64,
+    /** Whether each of the vgroups got a part of the statement, and so must have an undo file. */
+    isInEachVgroup: bool,
+  }),
+  /** They are here, in the order of `tagIds`. */
+  tags: variant(1, { tagIds: list(u16), tables: list(retaggedTable) }),
+  /** They are still in the rows or the tags, under the id of the dropped column. */
+  column: variant(2, { isTag: bool, column }),
+});
+
+/** See `effect`. */
+export type UndoEffect = TypeOf<typeof effect>;
+
+/** What the coordinator knows of a statement that can be undone. */
+export const undoableFields = {
+  /** The table or supertable that the statement names, with its name at that time. */
+  table: struct({ uid: f64, name: string }),
+  schemaUid: f64,
+  user: string,
+  sql: string,
+  /** The vgroups that have the changed rows. */
+  vgIds: list(u32),
+  effect,
+};
+
+/** A statement that can be undone. Its `id` is taken from the uids, so it is never reused. */
+export const undoable = struct({ id: f64, madeAt: f64, ...undoableFields });
+
+/** See `undoable`. */
+export type Undoable = TypeOf<typeof undoable>;
+
+/** The undo variants of `sdbRecord`. */
+export const undoRecords = {
+  /** Adds a statement, or replaces the one with its id. */
+  putUndoable: variant(130, { db: string, undoable }, { since: Level.undo }),
+  dropUndoables: variant(131, { db: string, ids: uids }, { since: Level.undo }),
+};

@@ -1,0 +1,105 @@
+/** What coordinators ask of the mnode and the vnodes to undo a statement. See docs/internals/formats/undo.md. */
+import {
+  bool,
+  count,
+  f64,
+  list,
+  maybe,
+  nothing,
+  string,
+  struct,
+  u16,
+  union,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
+import { call, service } from '../call.ts';
+import { Level } from '../levels.ts';
+import { MAX_LARGE_BYTES } from '../limits.ts';
+import { undoable, undoableFields } from '../records/undo.ts';
+import { batchOf, sqlType } from '../values.ts';
+
+const options = { since: Level.undo, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
+
+/** A table, with the name that it probably has. */
+const likelyTable = struct({ uid: f64, name: string });
+
+/** Served by the mnode leader. The caller checks the user's rights. */
+export const undoCalls = service('feed', {
+  /** Lists a statement before it changes anything, or says why it cannot be undone. */
+  beginUndoable: call({
+    ...options,
+    // A repeated call would leave an entry without rows.
+    isIdempotent: false,
+    request: struct({ db: string, ...undoableFields }),
+    response: union({ listed: variant(0, { id: f64 }), refused: variant(1, { reason: string }) }),
+  }),
+  /** Corrects the count of a listed statement. Returns false if it was purged while it ran. */
+  endUndoable: call({
+    ...options,
+    request: struct({ db: string, id: f64, rows: f64 }),
+    response: bool,
+  }),
+  /** `droppedColumns` are those of its table that can be brought back too. */
+  findUndoable: call({
+    ...options,
+    request: struct({ id: f64 }),
+    response: struct({
+      db: string,
+      undoable,
+      droppedColumns: list(struct({ id: f64, name: string })),
+    }),
+  }),
+  /** Removes a statement that has been undone. */
+  forgetUndoable: call({ ...options, request: struct({ db: string, id: f64 }), response: nothing }),
+  /** The current name of each table or supertable; undefined if it is dropped. */
+  tableNames: call({
+    ...options,
+    request: struct({ db: string, tables: list(likelyTable) }),
+    response: list(maybe(string)),
+  }),
+});
+
+/** A place in one replica's undo log. The replicas have the same rows, but in different files. */
+export const undoPosition = struct({
+  dnodeId: count,
+  /** The file, by the first version in it, and the offset of a frame there. */
+  file: f64,
+  offset: f64,
+  /** In a frame of linked segments: the index of a time range, and the time from which it is unread. */
+  range: count,
+  from: f64,
+});
+
+/** See `undoPosition`. */
+export type UndoPosition = TypeOf<typeof undoPosition>;
+
+/** The columns of some earlier rows, timestamp first. */
+export const undoColumns = list(struct({ colId: u16, type: sqlType }));
+
+/** The response to `vnode.undoRows`. */
+export const undoPage = union({
+  /** Earlier rows of tables with one schema. */
+  rows: variant(0, {
+    next: undoPosition,
+    /** The WAL record that changed them. */
+    version: f64,
+    schemaUid: f64,
+    columns: undoColumns,
+    /** In the order of the batch. A name is empty if the vnode no longer has the table. */
+    tables: list(struct({ uid: f64, name: string, rows: count })),
+    /** The `columns`, with stored times. For an `update`, the new values follow, without the timestamp. */
+    batch: batchOf(MAX_LARGE_BYTES, { isTrusted: false }),
+  }),
+  /** There is more, but not yet. */
+  later: variant(1, { next: maybe(undoPosition) }),
+  end: variant(2, {}),
+  /** The vgroup has no undo file of that statement. */
+  none: variant(3, {}),
+});
+
+/** See `undoPage`. */
+export type UndoPage = TypeOf<typeof undoPage>;
+
+/** A page that has rows. */
+export type UndoRows = Extract<UndoPage, { kind: 'rows' }>;

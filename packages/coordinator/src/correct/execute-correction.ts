@@ -1,0 +1,69 @@
+/** Runs or explains a `delete` or an `update`, and tells the client of its slips and how to undo it. */
+import { TaosError, withWarnings } from '@tdnode/common';
+import type { Delete, Update } from '@tdnode/sql';
+import { requireRights } from '../access/rights.ts';
+import { executeExplain } from '../select/select.ts';
+import type { ZonedSession } from '../sessions/sessions.ts';
+import type { SqlResult } from '../sql-service.ts';
+import { PartialFailure } from '../statements/partial-failure.ts';
+import { openCorrection, selectFrom, type Correction, type CorrectionRun } from './correction.ts';
+import { executeDelete } from './delete.ts';
+import { findSlips } from './slips.ts';
+import { executeUpdate } from './update.ts';
+
+/** Runs a statement whose rights have been checked. Throws TaosError. */
+export async function executeCorrection(
+  statement: Delete | Update,
+  session: ZonedSession,
+  run: CorrectionRun,
+): Promise<SqlResult> {
+  const correction = await openCorrection(statement, session, run);
+  const { undo } = correction;
+  let rows: number;
+  try {
+    rows =
+      statement.kind === 'delete'
+        ? await executeDelete(correction)
+        : await executeUpdate(statement, correction);
+  } catch (error) {
+    await undo.end();
+    throw undo.id === 0 ? error : withUndoAdvice(error, undo.id);
+  }
+  await undo.end();
+  const slips = slipsOf(statement, correction);
+  const warnings = [slips && (undo.id === 0 ? slips : `${slips}; ${adviceFor(undo.id)}`)];
+  if (undo.refusal !== undefined) warnings.push(`this cannot be undone, because ${undo.refusal}`);
+  return withWarnings({ kind: 'affected', rows } as const, [...warnings, ...correction.warnings]);
+}
+
+/** Returns the plan that finds the statement's rows, with the warning of its slips. Changes nothing. */
+export async function explainCorrection(
+  statement: Delete | Update,
+  session: ZonedSession,
+  run: CorrectionRun,
+): Promise<SqlResult> {
+  const correction = await openCorrection(statement, session, run);
+  const { environment, account } = correction;
+  const select = selectFrom(correction, '*');
+  await requireRights(select, session, environment.mnode);
+  const explain = { kind: 'explain', analyze: false, select, start: 0, end: 0 } as const;
+  const plan = await executeExplain(explain, session, environment, account);
+  return withWarnings(plan, [slipsOf(statement, correction)]);
+}
+
+function slipsOf(statement: Delete | Update, correction: Correction): string | undefined {
+  const { table, planEnvironment, session } = correction;
+  const { precision } = planEnvironment;
+  const slips = findSlips(statement, { schema: table.schema, precision, zone: session.zone });
+  return slips.length === 0 ? undefined : slips.join('; ');
+}
+
+function adviceFor(id: number): string {
+  return `to bring the earlier values back, run: undo ${id}`;
+}
+
+function withUndoAdvice(error: unknown, id: number): unknown {
+  if (!(error instanceof TaosError)) return error;
+  const detail = error.detail === undefined ? adviceFor(id) : `${error.detail}; ${adviceFor(id)}`;
+  return new PartialFailure(error.code, error.message, { detail, cause: error });
+}

@@ -1,0 +1,150 @@
+/** Finds the times in a `delete` or `update` that are valid, but probably not what was meant. Pure. */
+import {
+  MS_PER_DAY,
+  SqlType,
+  formatTimestamp,
+  type Precision,
+  type Schema,
+  type TimeZone,
+} from '@tdnode/common';
+import {
+  expressionsOf,
+  partsOf,
+  printExpression,
+  type Delete,
+  type Expression,
+  type Update,
+} from '@tdnode/sql';
+
+const MS_PER_MINUTE = 60_000;
+const SECONDS_PER_DAY = 86_400;
+/** Times before this were written in a coarser unit, or as digits such as 20240303. */
+const YEAR_1971_MS = 365 * MS_PER_DAY;
+/** A later time that falls between these in a finer unit was written in that one. */
+const LIKELY_MS = { from: Date.UTC(1990, 0), to: Date.UTC(2100, 0) };
+/** The last time that can be printed as a date. */
+const YEAR_9999_MS = Date.UTC(9999, 0);
+
+const UNITS = {
+  ms: { name: 'milliseconds', ticksPerMs: 1 },
+  us: { name: 'microseconds', ticksPerMs: 1e3 },
+  ns: { name: 'nanoseconds', ticksPerMs: 1e6 },
+} as const;
+
+const TIME_COLUMNS: ReadonlySet<string> = new Set(['_c0', '_rowts']);
+const TIME_FUNCTIONS = /^(?:now|today|current_timestamp|localtimestamp|timetruncate|date_trunc)$/;
+const COMPARISONS = /^(?:[<>]=?|=|<>)$/;
+
+/** How a statement's times are read. */
+export interface SlipContext {
+  readonly schema: Schema;
+  readonly precision: Precision;
+  readonly zone: TimeZone;
+}
+
+/** Returns a sentence for each likely slip, which says how it is read. */
+export function findSlips(statement: Delete | Update, context: SlipContext): string[] {
+  const assignments = statement.kind === 'update' ? statement.assignments : [];
+  const slips = new Set<string>();
+  const visit = (expression: Expression): void => {
+    for (const slip of slipsAt(expression, context)) slips.add(slip);
+    partsOf(expression).forEach(visit);
+    if (!('select' in expression)) return;
+    for (const branch of expression.select.branches) expressionsOf(branch).forEach(visit);
+  };
+  for (const { expression } of assignments) visit(expression);
+  visit(statement.where);
+  return [...slips];
+}
+
+function slipsAt(expression: Expression, context: SlipContext): string[] {
+  const boundsOf = (operand: Expression, bounds: readonly Expression[]): string[] =>
+    isTime(operand, context) ? bounds.flatMap((bound) => boundSlip(bound, context) ?? []) : [];
+  switch (expression.kind) {
+    case 'duration': {
+      const { amount, isCapitalM = false } = expression;
+      return isCapitalM
+        ? [`${amount}M is read as ${amount} minutes, and months are ${amount}n`]
+        : [];
+    }
+    case 'between':
+      return boundsOf(expression.operand, [expression.low, expression.high]);
+    case 'binary': {
+      const { op, left, right } = expression;
+      if (COMPARISONS.test(op)) return [...boundsOf(left, [right]), ...boundsOf(right, [left])];
+      if (op !== '+' && op !== '-') return [];
+      const offset = isTime(left, context) ? right : isTime(right, context) ? left : undefined;
+      const slip = offset && offsetSlip(expression, offset, context);
+      return slip === undefined ? [] : [slip];
+    }
+    default:
+      return [];
+  }
+}
+
+/** A program that counts ticks on purpose adds whole minutes, or more than a day. */
+function offsetSlip(
+  sum: Expression,
+  offset: Expression,
+  { precision }: SlipContext,
+): string | undefined {
+  const ticks = Math.abs(constantOf(offset) ?? 0);
+  const { name, ticksPerMs } = UNITS[precision];
+  const ms = ticks / ticksPerMs;
+  const isDaysInSeconds = ms % SECONDS_PER_DAY === 0 && ms % MS_PER_DAY !== 0;
+  const isMeant = ms >= MS_PER_DAY || (ms % MS_PER_MINUTE === 0 && !isDaysInSeconds);
+  if (ticks === 0 || isMeant) return undefined;
+  return `in ${printExpression(sum)}, the number is read as ${ticks} ${name}, and other units need a letter, as in ${ticks}s or ${ticks}d`;
+}
+
+function boundSlip(bound: Expression, { precision, zone }: SlipContext): string | undefined {
+  const ticks = constantOf(bound) ?? 0;
+  const { name, ticksPerMs } = UNITS[precision];
+  const ms = ticks / ticksPerMs;
+  const isLikelyIn = (finer: number): boolean =>
+    ms / finer >= LIKELY_MS.from && ms / finer < LIKELY_MS.to;
+  const isTooEarly = ticks > 0 && ms < YEAR_1971_MS;
+  if (!isTooEarly && !isLikelyIn(1e3) && !isLikelyIn(1e6)) return undefined;
+  const time =
+    ms < YEAR_9999_MS
+      ? `'${formatTimestamp(BigInt(Math.round(ticks)), precision, zone)}'`
+      : 'a time after the year 9999';
+  return `the bound ${printExpression(bound)} is read as ${name} since 1970, which is ${time}`;
+}
+
+function isTime(expression: Expression, context: SlipContext): boolean {
+  switch (expression.kind) {
+    case 'now':
+      return true;
+    case 'column': {
+      const { columns, tags } = context.schema;
+      const found = [...columns, ...tags].find(({ name }) => name === expression.name);
+      return found?.type === SqlType.TIMESTAMP || TIME_COLUMNS.has(expression.name);
+    }
+    case 'call':
+      return TIME_FUNCTIONS.test(expression.name);
+    case 'cast':
+      return expression.type.startsWith('timestamp');
+    case 'string':
+      return /^\d{4}-\d\d?-\d/.test(expression.value);
+    case 'binary': {
+      const { op, left, right } = expression;
+      // The difference of two times is no time.
+      return (op === '+' || op === '-') && isTime(left, context) && !isTime(right, context);
+    }
+    default:
+      return false;
+  }
+}
+
+/** The value of a number, or of a product such as `30 * 86400`. */
+function constantOf(expression: Expression): number | undefined {
+  if (expression.kind === 'number') return Number(expression.text);
+  if (expression.kind === 'unary' && expression.op === '-') {
+    const value = constantOf(expression.operand);
+    return value === undefined ? undefined : -value;
+  }
+  if (expression.kind !== 'binary' || expression.op !== '*') return undefined;
+  const [left, right] = [constantOf(expression.left), constantOf(expression.right)];
+  return left === undefined || right === undefined ? undefined : left * right;
+}

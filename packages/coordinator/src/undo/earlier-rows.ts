@@ -1,0 +1,86 @@
+/** Reads the rows of a change from the undo logs of its database. */
+import type { Batch, Column, F64Vector, VgId } from '@tdnode/common';
+import type { TableMeta, UndoPosition, UndoRows } from '@tdnode/contracts';
+import { takeBatch } from '@tdnode/query';
+import { currentTables, type UndoRun } from './undo-run.ts';
+
+/** The pause while a vnode is still writing the rows. */
+const RETRY_MS = 20;
+
+/** Earlier rows of tables that still exist, and have one schema. */
+export interface EarlierRows {
+  readonly vgId: VgId;
+  /** The WAL record that changed them. */
+  readonly version: number;
+  /** In the order of the rows. There is at least one. */
+  readonly tables: readonly { readonly meta: TableMeta; readonly rows: number }[];
+  /** Those of the saved columns that the tables still have, as they are now. The first is the timestamp. */
+  readonly columns: readonly Column[];
+  /** Their values before the change, with stored times. */
+  readonly before: Batch;
+  /** For an `update`, their values after it. */
+  readonly after: Batch | undefined;
+}
+
+/** Yields the rows of all vgroups, and returns those of the change's vgroups that have lost them. */
+export async function* earlierRows(run: UndoRun): AsyncGenerator<EarlierRows, number[]> {
+  const { change, database } = run;
+  const found = new Set<number>();
+  // A split during the change may have sent some of its steps to a vgroup that it does not list.
+  for (const { vgId } of [...database.vgroups, ...(database.hidden ?? [])]) {
+    const isFound = yield* rowsOfVgroup(run, vgId);
+    if (isFound) found.add(vgId);
+  }
+  return change.vgIds.filter((vgId) => !found.has(vgId));
+}
+
+async function* rowsOfVgroup(run: UndoRun, vgId: VgId): AsyncGenerator<EarlierRows, boolean> {
+  const { vnodes, clock } = run.environment.select;
+  let position: UndoPosition | undefined;
+  for (;;) {
+    run.environment.account.throwIfAborted();
+    const page = await vnodes.undoRows({ vgId, undoId: run.change.id, position });
+    if (page.kind === 'none' || page.kind === 'end') return page.kind === 'end';
+    position = page.next;
+    if (page.kind === 'later') await clock.sleep(RETRY_MS);
+    const rows = page.kind === 'rows' ? await withCurrentTables(run, page, vgId) : undefined;
+    if (rows !== undefined) yield rows;
+  }
+}
+
+async function withCurrentTables(
+  { change, database, environment, counts }: UndoRun,
+  page: UndoRows,
+  vgId: VgId,
+): Promise<EarlierRows | undefined> {
+  const metas = await currentTables(environment.select, database.name, page.tables);
+  const tables: EarlierRows['tables'][number][] = [];
+  const kept: number[] = [];
+  let first = 0;
+  for (const [i, { rows }] of page.tables.entries()) {
+    const meta = metas[i];
+    if (meta !== undefined) {
+      tables.push({ meta, rows });
+      for (let row = first; row < first + rows; row++) kept.push(row);
+    } else if (page.schemaUid === change.schemaUid) counts.dropped += rows;
+    first += rows;
+  }
+  if (tables.length === 0) return undefined;
+  const { batch } = page;
+  const { rows, columns: vectors } =
+    kept.length === batch.rows ? batch : takeBatch(batch, Uint32Array.from(kept));
+  const saved = new Map(page.columns.map(({ colId }, at) => [colId, at]));
+  const columns = tables[0]!.meta.schema.columns.filter(({ colId }) => saved.has(colId));
+  const valuesFrom = (shift: number): Batch => ({
+    rows,
+    columns: columns.map(({ colId }, i) => vectors[i === 0 ? 0 : saved.get(colId)! + shift]!),
+  });
+  const hasNewValues = vectors.length > saved.size;
+  const after = hasNewValues ? valuesFrom(saved.size - 1) : undefined;
+  return { vgId, version: page.version, tables, columns, before: valuesFrom(0), after };
+}
+
+/** The stored times of the rows. */
+export function timesOf({ before }: EarlierRows): Float64Array {
+  return (before.columns[0] as F64Vector).data.subarray(0, before.rows);
+}

@@ -1,0 +1,69 @@
+/** Decides which rows an undone `update` still reaches, and what they become. Pure. */
+import { isSameValue, vectorValue, type Batch, type Column, type Vector } from '@tdnode/common';
+import { ColumnBuilder, takeBatch } from '@tdnode/query';
+import { MatchColumn } from '../correct/matches.ts';
+import { timesOf, type EarlierRows } from './earlier-rows.ts';
+
+/** The rows of one page of an `update`, by table and time. */
+export class EarlierValues {
+  /** The tables' columns without the timestamp. */
+  readonly #columns: readonly Column[];
+  /** By position in `#columns`; undefined for a column that was added later. */
+  readonly #saved: readonly ({ readonly before: Vector; readonly after: Vector } | undefined)[];
+  readonly #rowsByTable = new Map<number, Map<number, number>>();
+
+  constructor(rows: EarlierRows, columns: readonly Column[]) {
+    this.#columns = columns;
+    const positions = new Map(rows.columns.map(({ colId }, at) => [colId, at]));
+    this.#saved = columns.map(({ colId }) => {
+      const at = positions.get(colId);
+      if (at === undefined) return undefined;
+      return { before: rows.before.columns[at]!, after: rows.after!.columns[at]! };
+    });
+    const times = timesOf(rows);
+    let row = 0;
+    for (const { meta, rows: count } of rows.tables) {
+      const byTime = this.#rowsByTable.get(meta.uid) ?? new Map<number, number>();
+      this.#rowsByTable.set(meta.uid, byTime);
+      for (const end = row + count; row < end; row++) byTime.set(times[row]!, row);
+    }
+  }
+
+  /**
+   * Takes matches with the current value of each column, and their tables and stored times. Returns
+   * those in which all values that the update changed are still its own, followed by the new rows.
+   */
+  revert(matches: Batch, keys: { uids: Float64Array; times: Float64Array }): Batch {
+    const current = matches.columns.slice(MatchColumn.values + 1);
+    const builders = this.#columns.map(({ type }) => new ColumnBuilder(matches.rows, type));
+    const reverted: number[] = [];
+    for (let row = 0; row < matches.rows; row++) {
+      const saved = this.#rowsByTable.get(keys.uids[row]!)?.get(keys.times[row]!);
+      if (saved === undefined || !this.#isAsUpdated(current, row, saved)) continue;
+      reverted.push(row);
+      for (let i = 0; i < builders.length; i++) {
+        if (this.#wasChanged(i, saved)) builders[i]!.appendRow(this.#saved[i]!.before, saved);
+        else builders[i]!.appendRow(current[i]!, row);
+      }
+    }
+    const { rows, columns } = takeBatch(matches, Uint32Array.from(reverted));
+    return { rows, columns: [...columns, ...builders.map((builder) => builder.finish())] };
+  }
+
+  #isAsUpdated(current: readonly Vector[], row: number, saved: number): boolean {
+    for (let i = 0; i < current.length; i++) {
+      if (!this.#wasChanged(i, saved)) continue;
+      if (!isSameCell(current[i]!, row, this.#saved[i]!.after, saved)) return false;
+    }
+    return true;
+  }
+
+  #wasChanged(column: number, row: number): boolean {
+    const values = this.#saved[column];
+    return values !== undefined && !isSameCell(values.before, row, values.after, row);
+  }
+}
+
+function isSameCell(left: Vector, leftRow: number, right: Vector, rightRow: number): boolean {
+  return isSameValue(vectorValue(left, leftRow), vectorValue(right, rightRow));
+}

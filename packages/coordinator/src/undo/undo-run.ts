@@ -1,0 +1,55 @@
+/** What the parts of one `undo` share: its change, its tables, and the count of what came back. */
+import { invalidOperation } from '@tdnode/common';
+import type { DbMeta, TableMeta, Undoable } from '@tdnode/contracts';
+import type { CopyEnvironment } from '../copy/insert-select.ts';
+import type { CorrectionRun } from '../correct/correction.ts';
+import type { ZonedSession } from '../sessions/sessions.ts';
+
+/** The dependencies of the statement. */
+export type UndoEnvironment = CopyEnvironment & CorrectionRun;
+
+/** The rows of a change or, for tags, its tables, by what became of them. */
+export class UndoCounts {
+  restored = 0;
+  /** Written to since the change, and so left as they are. */
+  rewritten = 0;
+  /** Older than `keep` by now. */
+  expired = 0;
+  /** In tables that are dropped. */
+  dropped = 0;
+
+  get total(): number {
+    return this.restored + this.rewritten + this.expired + this.dropped;
+  }
+}
+
+/** One running `undo`. */
+export interface UndoRun {
+  readonly change: Undoable;
+  readonly database: DbMeta;
+  /** The table or supertable that the change named, as it is now. */
+  readonly table: TableMeta;
+  /** In dialect 3, which compares table names exactly. */
+  readonly session: ZonedSession;
+  readonly environment: UndoEnvironment;
+  readonly counts: UndoCounts;
+}
+
+/** Looks up tables by uid, each with the name that it probably has. A dropped one is undefined. */
+export async function currentTables(
+  { mnode }: UndoEnvironment['select'],
+  db: string,
+  likely: readonly { readonly uid: number; readonly name: string }[],
+): Promise<(TableMeta | undefined)[]> {
+  const tables = likely.map(({ uid, name }) => ({ uid, name }));
+  const names = await mnode.feed.tableNames({ db, tables });
+  const existing = [...new Set(names)].filter((name) => name !== undefined);
+  const metas = await mnode.tables(db, existing);
+  const byUid = new Map(metas.flatMap((meta) => (meta === undefined ? [] : [[meta.uid, meta]])));
+  return likely.map(({ uid }) => byUid.get(uid));
+}
+
+/** The error of an `undo` that cannot be carried out. */
+export function undoFailed(detail: string): Error {
+  return invalidOperation('undo failed', detail);
+}

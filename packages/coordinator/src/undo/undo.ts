@@ -1,0 +1,131 @@
+/** `undo <id>`: brings back what a `delete`, an `update` or the drop of a column has taken. */
+import { levelNotReached } from '@tdnode/codec';
+import { ErrorCode, TaosError, requireAccess, requireAccessTo, withWarnings } from '@tdnode/common';
+import { Level, type UndoEffect } from '@tdnode/contracts';
+import type { Undo } from '@tdnode/sql';
+import type { ZonedSession } from '../sessions/sessions.ts';
+import type { SqlResult } from '../sql-service.ts';
+import { afterProgress } from '../statements/partial-failure.ts';
+import { earlierRows, type EarlierRows } from './earlier-rows.ts';
+import { undoDeletedRows } from './undo-delete.ts';
+import { openUndoCopy } from './undo-into.ts';
+import {
+  UndoCounts,
+  currentTables,
+  undoFailed,
+  type UndoEnvironment,
+  type UndoRun,
+} from './undo-run.ts';
+import { undoTags } from './undo-tags.ts';
+import { openUpdateUndo } from './undo-update.ts';
+
+type RowsEffect = Extract<UndoEffect, { kind: 'rows' }>;
+type Target = { readonly db: string; readonly name: string };
+
+/** Checks the rights and runs the statement. The result counts rows or, for tags, tables. Throws TaosError. */
+export async function executeUndo(
+  statement: Undo,
+  session: ZonedSession,
+  environment: UndoEnvironment,
+): Promise<SqlResult> {
+  const { mnode, featureLevel } = environment.select;
+  if (featureLevel() < Level.undo) throw levelNotReached(Level.undo);
+  const { id, newName } = statement;
+  const { db, undoable: change, droppedColumns } = await mnode.feed.findUndoable({ id });
+  const { effect } = change;
+  const into = statement.into && { db: statement.into.db ?? db, name: statement.into.name };
+  const user = await mnode.user(session.user);
+  requireAccessTo(`change ${id}`, user, { db, right: into === undefined ? 'write' : 'read' });
+  if (into !== undefined) requireAccess(user, [{ db: into.db, right: 'write' }]);
+  if (effect.kind === 'column') {
+    const { warning } = await mnode.execute(environment.text, session, statement);
+    return withWarnings({ kind: 'affected', rows: 0 } as const, [warning]);
+  }
+  if (newName !== undefined)
+    throw undoFailed(`change ${id} is no dropped column; for another table, write: into <table>`);
+  if (effect.kind === 'tags' && into !== undefined)
+    throw undoFailed(`change ${id} has set tags, which return only to their own tables`);
+  const [dropped] = droppedColumns;
+  // The rows would be written without that column, and lose the values that its own undo needs.
+  if (effect.kind === 'rows' && into === undefined && dropped !== undefined)
+    throw undoFailed(
+      `column ${dropped.name} is dropped; first run undo ${dropped.id} to keep its values, or purge change ${dropped.id} to give them up`,
+    );
+  const run = await openRun({ db, change }, session, environment);
+  const losses = effect.kind === 'rows' ? await undoRows(run, effect, into) : [];
+  if (effect.kind === 'tags') await undoTags(run, effect);
+  const { restored, total } = run.counts;
+  // What did not come back may still be wanted, in another table or after an undrop.
+  if (into === undefined && restored === total && losses.length === 0)
+    await mnode.feed.forgetUndoable({ db, id });
+  const warnings = [...losses, ...leftOut(run, effect.kind === 'rows' ? 'rows' : 'tables')];
+  return withWarnings({ kind: 'affected', rows: restored } as const, warnings);
+}
+
+async function openRun(
+  { db, change }: Pick<UndoRun, 'change'> & { readonly db: string },
+  session: ZonedSession,
+  environment: UndoEnvironment,
+): Promise<UndoRun> {
+  const database = await environment.select.mnode.database(db);
+  if (database === undefined)
+    throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
+      detail: `database ${db} was dropped or renamed meanwhile`,
+    });
+  const [table] = await currentTables(environment.select, db, [change.table]);
+  if (table === undefined)
+    throw undoFailed(`table ${change.table.name} is dropped; undrop it first`);
+  const counts = new UndoCounts();
+  return { change, database, table, session: { ...session, dialect: 3 }, environment, counts };
+}
+
+/** Returns the warning of rows that the undo logs no longer have, if there are any. */
+async function undoRows(
+  run: UndoRun,
+  effect: RowsEffect,
+  into: Target | undefined,
+): Promise<string[]> {
+  const { counts, database, change } = run;
+  const restore = await restorerOf(run, effect, into);
+  const pages = earlierRows(run);
+  let page: IteratorResult<EarlierRows, number[]>;
+  try {
+    for (page = await pages.next(); page.done !== true; page = await pages.next()) {
+      await restore(page.value);
+      run.environment.query.progress = `${counts.total} of ${effect.rows} rows`;
+    }
+  } catch (error) {
+    throw afterProgress(error, `${counts.restored} rows were brought back before the error`);
+  }
+  const lostVgIds = effect.isInEachVgroup ? page.value : [];
+  // A delete's count includes the rows that only a rollup had.
+  const hasRollup = database.rollups?.some(({ sourceUid }) => sourceUid === change.schemaUid);
+  if (lostVgIds.length === 0 && (hasRollup === true || counts.total >= effect.rows)) return [];
+  const where = lostVgIds.length === 0 ? 'the vgroups' : `vgroup ${lostVgIds.join(', ')}`;
+  return [
+    `only ${counts.total} of ${effect.rows} rows were found: ${where} could not keep the others, because of a full or damaged disk, or a restore`,
+  ];
+}
+
+async function restorerOf(
+  run: UndoRun,
+  { verb }: RowsEffect,
+  into: Target | undefined,
+): Promise<(rows: EarlierRows) => Promise<void>> {
+  if (into !== undefined) return openUndoCopy(run, into);
+  return verb === 'update' ? openUpdateUndo(run) : (rows) => undoDeletedRows(run, rows);
+}
+
+function leftOut({ change: { id }, counts }: UndoRun, noun: 'rows' | 'tables'): string[] {
+  const { rewritten, expired, dropped } = counts;
+  const copy = noun === 'rows' ? `; for their earlier values, run: undo ${id} into <table>` : '';
+  const warnings: string[] = [];
+  if (rewritten > 0)
+    warnings.push(`${rewritten} ${noun} have been changed since, and stay as they are${copy}`);
+  if (expired > 0) warnings.push(`${expired} rows are older than keep, and were not stored`);
+  if (dropped > 0) {
+    const what = noun === 'rows' ? 'rows belong to dropped tables' : 'tables are dropped';
+    warnings.push(`${dropped} ${what}; undrop those, and run undo ${id} again`);
+  }
+  return warnings;
+}

@@ -1,0 +1,50 @@
+/** `undo` of a dropped column or tag. The coordinator undoes all other changes. */
+import { invalidOperation, withWarnings } from '@tdnode/common';
+import type { AdminResult, Session } from '@tdnode/contracts';
+import type { Undo } from '@tdnode/sql';
+import { replaceSchema } from '../catalog/alter-table.ts';
+import { isColumnName } from '../catalog/column.ts';
+import { done } from '../catalog/databases.ts';
+import type { Context } from '../context.ts';
+import { withColumnBack } from './dropped-column.ts';
+import { findOwnUndoable, removalRecords } from './undoables.ts';
+
+/** No purge may run meanwhile. */
+export async function undoColumnDrop(
+  context: Context,
+  { id, into, newName }: Undo,
+  { user }: Session,
+): Promise<AdminResult> {
+  const { db, undoable } = findOwnUndoable(context, id, user);
+  const { effect, schemaUid, table } = undoable;
+  if (effect.kind !== 'column' || into !== undefined)
+    throw failed(
+      `change ${id} is a dropped column, which returns to its own table: undo ${id} [as <name>]`,
+    );
+  const entry = db.schemaByUid.get(schemaUid);
+  if (entry === undefined) throw failed(`table ${table.name} is dropped; undrop it first`);
+  const name = newName ?? effect.column.name;
+  if (newName !== undefined && !isColumnName({ name, quoted: true }))
+    throw invalidOperation('invalid column name', name);
+  const lists = withColumnBack(entry.schema, { ...effect.column, name }, effect.isTag);
+  const { nextColId, nextTagId } = entry;
+  const after = removalRecords(context, db, [undoable]);
+  await replaceSchema(context, db, entry, { ...lists, nextColId, nextTagId }, { after });
+  // An update replaces whole rows, with the columns that the table has at that time.
+  const updates = [...db.undoables.values()].filter(
+    (later) =>
+      later.id > id &&
+      later.schemaUid === schemaUid &&
+      later.effect.kind === 'rows' &&
+      later.effect.verb === 'update',
+  );
+  if (effect.isTag || updates.length === 0) return done;
+  const ids = updates.map((later) => later.id).join(', ');
+  return withWarnings(done, [
+    `${name} is NULL in the rows that were updated after its drop; undoing those changes (${ids}) brings its values back too`,
+  ]);
+}
+
+function failed(detail: string): Error {
+  return invalidOperation('undo failed', detail);
+}

@@ -1,0 +1,62 @@
+/** The handlers of `undoCalls`. */
+import type { Service, undoCalls } from '@tdnode/contracts';
+import { dbByName } from '../catalog/databases.ts';
+import { commit, type Context } from '../context.ts';
+import { currentNames } from '../pipes/current-names.ts';
+import { droppedColumnOf } from '../sdb/kept-columns.ts';
+import {
+  findUndoable,
+  newUndoable,
+  removalRecords,
+  toAllVgroups,
+  trimChange,
+  undoRefusal,
+} from './undoables.ts';
+
+/** Like all handlers of the feed, these may read uncommitted state. */
+export function undoService(context: Context): Service<typeof undoCalls> {
+  return {
+    async beginUndoable(request) {
+      const db = dbByName(context, request.db).name;
+      const reason = undoRefusal(context, request.vgIds);
+      if (reason !== undefined) return { kind: 'refused', reason };
+      const undoable = newUndoable(context, request);
+      await commit(context, [{ kind: 'putUndoable', db, undoable }]);
+      return { kind: 'listed', id: undoable.id };
+    },
+
+    async endUndoable({ db: name, id, rows }) {
+      const db = dbByName(context, name);
+      const listed = db.undoables.get(id);
+      if (listed === undefined) {
+        // The vnodes have kept the rows of its later steps.
+        await commit(context, toAllVgroups(db, [trimChange(context, db.undoables.values())]));
+        return false;
+      }
+      if (listed.effect.kind !== 'rows' || listed.effect.rows === rows) return true;
+      const effect = { ...listed.effect, rows, isInEachVgroup: false };
+      await commit(context, [{ kind: 'putUndoable', db: name, undoable: { ...listed, effect } }]);
+      return true;
+    },
+
+    async findUndoable({ id }) {
+      const { db, undoable } = findUndoable(context, id);
+      const droppedColumns = [...db.undoables.values()].flatMap((other) => {
+        const column = other.schemaUid === undoable.schemaUid ? droppedColumnOf(other) : undefined;
+        return column === undefined ? [] : { id: other.id, name: column.name };
+      });
+      return { db: db.name, undoable, droppedColumns };
+    },
+
+    async forgetUndoable({ db: name, id }) {
+      const db = dbByName(context, name);
+      const undoable = db.undoables.get(id);
+      if (undoable !== undefined) await commit(context, removalRecords(context, db, [undoable]));
+    },
+
+    async tableNames({ db, tables }) {
+      const names = currentNames(dbByName(context, db), tables);
+      return tables.map(({ uid }) => names.get(uid));
+    },
+  };
+}

@@ -1,0 +1,242 @@
+import {
+  CorruptionError,
+  errorMessageOf,
+  type Clock,
+  type FileSystem,
+  type Logger,
+  type SubmitGroup,
+} from '@tdnode/common';
+import type { Change } from '@tdnode/contracts';
+import { isIoError, type Store } from '@tdnode/tsdb';
+import type { Meta } from '../meta/meta.ts';
+import { correctedTables, deletedTables } from './changed-tables.ts';
+import { saveCorrected, saveDeleted, type ChangedTables, type FrameSink } from './save-rows.ts';
+import { UndoFiles } from './undo-files.ts';
+import { encodeFrame } from './undo-frame.ts';
+
+/** A delete copies this many values of a vnode before it links whole files. */
+const COPIED_VALUES_MAX = 1_000_000;
+/** With more jobs than this, a write runs the oldest itself, because each pins memory. */
+const WAITING_JOBS_MAX = 32;
+
+const NO_BYTES = new Uint8Array(0);
+
+/** The parts of a vnode that its undo log uses. */
+export interface UndoHost {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly config: { readonly vgId: number };
+  readonly meta: Meta;
+  readonly store: Store;
+  hasWork: boolean;
+}
+
+/** The disk of an undo log. Nothing is saved while it has less than `reserveBytes` free. */
+export interface UndoDisk {
+  readonly fs: FileSystem;
+  readonly reserveBytes?: number;
+}
+
+/** Saves the rows of one WAL record or, without `undoId`, seals the files. */
+interface Job {
+  readonly undoId: number | undefined;
+  readonly steps: Generator<void, void>;
+  /** Closed when the job ends. */
+  readonly pinned: readonly ChangedTables[];
+}
+
+/**
+ * Keeps the rows that statements have deleted or updated, until the mnode trims them away.
+ *
+ * Applying a WAL record only pins its earlier rows. A background job then writes them to a file,
+ * which a flush waits for and seals. So, like any rows, they are in a synced file or can be made
+ * again from the WAL, and each replica keeps its own. They give way to everything else: if they
+ * cannot be written, their statement is given up, and writes and flushes go on.
+ */
+export class UndoLog {
+  readonly files: UndoFiles;
+  readonly #disk: UndoDisk;
+  readonly #folder: string;
+  readonly #host: UndoHost;
+  /** In WAL order. */
+  #jobs: Job[] = [];
+  readonly #sinks = new Map<number, FrameSink>();
+  /** Statements whose later records are not saved either, since a part would pass for the whole. */
+  readonly #givenUp = new Set<number>();
+
+  constructor(disk: UndoDisk, folder: string, host: UndoHost) {
+    this.#disk = disk;
+    this.#folder = folder;
+    this.#host = host;
+    this.files = new UndoFiles(disk.fs, folder);
+  }
+
+  /** Applies a change payload, before the store applies its deletes. */
+  applyChanges(version: number, changes: readonly Change[]): void {
+    for (const change of changes) {
+      if (change.kind === 'trimUndoLog') this.#trim(change.nextId, new Set(change.keptIds));
+      if (change.kind !== 'keepDeleted' || !this.#saves(change.undoId, version)) continue;
+      const { meta, store } = this.#host;
+      const pinned = deletedTables({ meta, store, version }, changes, change);
+      this.#add(change.undoId, version, pinned, saveDeleted);
+    }
+  }
+
+  /** Keeps the rows that the store is about to replace or erase for a group. */
+  keepCorrected(undoId: number, version: number, group: SubmitGroup, tids: Uint32Array): void {
+    if (!this.#saves(undoId, version)) return;
+    const { meta, store } = this.#host;
+    const changed = correctedTables({ meta, store, version }, group, tids);
+    if (changed === undefined) return;
+    this.#add(undoId, version, [changed], (tables, sink) => saveCorrected(tables, group, sink));
+  }
+
+  /** Whether some rows of a statement are not in its files yet. */
+  isSaving(undoId: number): boolean {
+    return this.#jobs.some((job) => job.undoId === undoId);
+  }
+
+  /** Starts to make all records so far durable. To be called when a flush begins. */
+  seal(): void {
+    const { files } = this;
+    const isUnsealed = (id: number): boolean =>
+      files.filesOf(id).at(-1)?.unsealedBytes !== undefined;
+    if (this.#jobs.length === 0 && !files.ids().some(isUnsealed)) return;
+    this.#jobs.push({ undoId: undefined, steps: this.#sealAll(), pinned: [] });
+    this.#host.hasWork = true;
+  }
+
+  /** Whether a `seal` has yet to finish. */
+  get isSealing(): boolean {
+    return this.#jobs.some(({ undoId }) => undoId === undefined);
+  }
+
+  /** Finishes a `seal` synchronously. */
+  finishSeal(): void {
+    while (this.isSealing) this.#step();
+  }
+
+  /** Works until the monotonic `deadline`, and returns whether there is more to do. */
+  runSlice(deadline: number): boolean {
+    while (this.#jobs.length > 0) {
+      this.#step();
+      if (this.#host.clock.monotonic() >= deadline) break;
+    }
+    return this.#jobs.length > 0;
+  }
+
+  /** Discards a statement's rows, which this replica cannot keep whole. */
+  giveUp(undoId: number, reason: string): void {
+    this.#warn(`change ${undoId} cannot be undone from this replica: ${reason}`);
+    this.#givenUp.add(undoId);
+    this.#discard([undoId]);
+  }
+
+  /** Ends all jobs. Must be called before the store closes. */
+  stop(): void {
+    for (const job of this.#jobs.splice(0)) endJob(job);
+    this.#sinks.clear();
+    this.#givenUp.clear();
+  }
+
+  #saves(undoId: number, version: number): boolean {
+    return version > this.#host.store.flushedVersion && !this.#givenUp.has(undoId);
+  }
+
+  #add(
+    undoId: number,
+    version: number,
+    pinned: readonly ChangedTables[],
+    save: typeof saveDeleted,
+  ): void {
+    this.#jobs.push({ undoId, steps: this.#save(undoId, version, pinned, save), pinned });
+    this.#host.hasWork = true;
+    while (this.#jobs.length > WAITING_JOBS_MAX) this.#step();
+  }
+
+  *#save(
+    undoId: number,
+    version: number,
+    pinned: readonly ChangedTables[],
+    save: typeof saveDeleted,
+  ): Generator<void, void> {
+    const { fs, reserveBytes = 0 } = this.#disk;
+    if ((fs.freeBytes?.(this.#folder) ?? Infinity) < reserveBytes)
+      throw Object.assign(new Error('its disk is full'), { code: 'ENOSPC' });
+    const sink = this.#sinkOf(undoId);
+    // An empty file tells a record without rows from one whose rows are lost.
+    this.files.append(undoId, version, NO_BYTES);
+    for (const tables of pinned) yield* save(tables, sink);
+  }
+
+  #sinkOf(undoId: number): FrameSink {
+    let sink = this.#sinks.get(undoId);
+    if (sink === undefined) {
+      sink = {
+        valuesToCopy: COPIED_VALUES_MAX,
+        write: (frame) => this.files.append(undoId, frame.version, encodeFrame(frame)),
+        link: (entry, path) => this.files.link(undoId, entry, path),
+      };
+      this.#sinks.set(undoId, sink);
+    }
+    return sink;
+  }
+
+  *#sealAll(): Generator<void, void> {
+    const sealed: number[] = [];
+    for (const id of this.files.ids()) {
+      this.#orGiveUp([id], () => {
+        if (this.files.seal(id)) sealed.push(id);
+      });
+      yield;
+    }
+    if (sealed.length > 0) this.#orGiveUp(sealed, () => this.files.syncNames());
+  }
+
+  #step(): void {
+    const job = this.#jobs[0]!;
+    this.#orGiveUp(job.undoId === undefined ? [] : [job.undoId], () => {
+      if (job.steps.next().done === true) endJob(this.#jobs.shift()!);
+    });
+  }
+
+  #orGiveUp(undoIds: readonly number[], work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (!isIoError(error) && !(error instanceof CorruptionError)) throw error;
+      for (const id of undoIds) this.giveUp(id, errorMessageOf(error));
+    }
+  }
+
+  #trim(nextId: number, keptIds: ReadonlySet<number>): void {
+    const waiting = this.#jobs.flatMap(({ undoId }) => undoId ?? []);
+    const all = new Set([...this.files.ids(), ...waiting, ...this.#givenUp]);
+    const ended = [...all].filter((id) => id < nextId && !keptIds.has(id));
+    for (const id of ended) this.#givenUp.delete(id);
+    this.#discard(ended);
+  }
+
+  #discard(undoIds: readonly number[]): void {
+    const ids = new Set<number | undefined>(undoIds);
+    for (const job of this.#jobs) if (ids.has(job.undoId)) endJob(job);
+    this.#jobs = this.#jobs.filter(({ undoId }) => !ids.has(undoId));
+    for (const id of undoIds) this.#sinks.delete(id);
+    try {
+      this.files.remove(undoIds);
+    } catch (error) {
+      if (!isIoError(error)) throw error;
+      // A logged record must be applied.
+      this.#warn(`an undo file will be removed later: ${error.message}`);
+    }
+  }
+
+  #warn(text: string): void {
+    this.#host.logger.warn('VND', `vgId:${this.#host.config.vgId}, ${text}`);
+  }
+}
+
+function endJob({ steps, pinned }: Job): void {
+  steps.return();
+  for (const { earlier } of pinned) earlier.close();
+}
