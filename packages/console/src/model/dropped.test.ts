@@ -1,6 +1,6 @@
 /** Undo refers to the drop that the server would undo, even when names repeat. */
 import { expect, test } from 'vitest';
-import { droppedOf, graceOf, latestDrop } from './dropped.ts';
+import { changesOf, droppedOf, graceOf, latestDrop } from './dropped.ts';
 
 const all = droppedOf(
   (
@@ -32,4 +32,15 @@ test('dropGrace comes from a listed drop, or else from the parameter', () => {
   expect(graceOf([], '5')).toBe(5000);
   expect(graceOf([], '0')).toBe(0);
   expect(graceOf([], undefined)).toBeUndefined();
+});
+
+test('changes are listed apart from dropped objects', () => {
+  const times = { dropped_time: 1, purge_time: 2 };
+  const common = { db_name: 'd', name: 't', user: 'root', sql: 'text', ...times };
+  const rows = [
+    { ...common, kind: 'delete', id: 7, rows: 3, tables: null },
+    { ...common, kind: 'table', id: null, rows: null, tables: 1 },
+  ];
+  expect(changesOf(rows)).toMatchObject([{ id: 7, kind: 'delete', rows: 3, tables: undefined }]);
+  expect(droppedOf(rows)).toMatchObject([{ kind: 'table' }]);
 });

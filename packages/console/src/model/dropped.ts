@@ -10,16 +10,56 @@ export interface Dropped extends DataObject {
   readonly purgeAt: number;
 }
 
-/** In the server's order, newest first. */
-export function droppedOf(rows: readonly Row[]): Dropped[] {
-  return rows.map((row) => ({
-    kind: row['kind'] as DataObject['kind'],
-    db: row['kind'] === 'database' ? undefined : String(row['db_name']),
-    name: String(row['name']),
-    tables: Number(row['tables']),
-    droppedAt: Number(row['dropped_time']),
+/** A delete, an update or the drop of a column that can still be undone. */
+export interface ListedChange {
+  readonly id: number;
+  readonly kind: 'delete' | 'update' | 'column' | 'tag';
+  readonly table: DataObject;
+  readonly user: string;
+  /** Empty for a user who may not read the database. */
+  readonly sql: string;
+  /** It has one of these counts. */
+  readonly rows: number | undefined;
+  readonly tables: number | undefined;
+  /** ms since 1970. */
+  readonly madeAt: number;
+  readonly purgeAt: number;
+}
+
+/** Only changes have an id. */
+function isChange({ id }: Row): boolean {
+  return typeof id === 'number' || (typeof id === 'string' && id !== '');
+}
+
+/** The changes among the rows, newest first. */
+export function changesOf(rows: readonly Row[]): ListedChange[] {
+  const countOf = (cell: Row[string] | undefined): number | undefined =>
+    (cell ?? '') === '' ? undefined : Number(cell);
+  return rows.filter(isChange).map((row) => ({
+    id: Number(row['id']),
+    kind: row['kind'] as ListedChange['kind'],
+    table: { kind: 'table', db: String(row['db_name']), name: String(row['name']) },
+    user: String(row['user']),
+    sql: String(row['sql'] ?? ''),
+    rows: countOf(row['rows']),
+    tables: countOf(row['tables']),
+    madeAt: Number(row['dropped_time']),
     purgeAt: Number(row['purge_time']),
   }));
+}
+
+/** The dropped objects among the rows, newest first. */
+export function droppedOf(rows: readonly Row[]): Dropped[] {
+  return rows
+    .filter((row) => !isChange(row))
+    .map((row) => ({
+      kind: row['kind'] as DataObject['kind'],
+      db: row['kind'] === 'database' ? undefined : String(row['db_name']),
+      name: String(row['name']),
+      tables: Number(row['tables']),
+      droppedAt: Number(row['dropped_time']),
+      purgeAt: Number(row['purge_time']),
+    }));
 }
 
 /** The drop that `undrop` would undo. */

@@ -12,7 +12,7 @@ export interface DataObject {
   readonly name: string;
 }
 
-/** What a statement that must be confirmed removes. Only a `drop` can be undone. */
+/** What a statement that must be confirmed removes. */
 export type Removal =
   | { readonly kind: 'drop'; readonly objects: readonly DataObject[] }
   /** Without an object, everything that is dropped. */
@@ -104,6 +104,11 @@ function removalInDatabase(statement: AlterDatabase): Removal | undefined {
 export function explainDropSql(sql: string): string | undefined {
   const explain = `explain ${sql}`;
   return tryParse(explain)?.kind === 'explainDrop' ? explain : undefined;
+}
+
+/** Brings the earlier values of a change back. `target` is a new table for rows, or another name for a column. */
+export function undoSql(id: number, clause: 'into' | 'as', target = ''): string {
+  return target === '' ? `undo ${id}` : `undo ${id} ${clause} ${quoteName(target)}`;
 }
 
 /** `d.t`, for display. */

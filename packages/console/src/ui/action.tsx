@@ -14,6 +14,7 @@ import { runSql, type StatementResult } from '../net/sql.ts';
 import { useWords } from '../words/choose.ts';
 import { DropEffects } from './recovery/drop-effects.tsx';
 import { RemovedCount } from './recovery/removed-count.tsx';
+import { SlipWarning } from './recovery/slip-warning.tsx';
 
 /** An input of an action's dialog. */
 export interface Field {
@@ -162,6 +163,9 @@ function Preview({
       </div>
       {statements.map((sql) => (
         <RemovedCount key={sql} sql={sql} {...context} />
+      ))}
+      {statements.map((sql) => (
+        <SlipWarning key={sql} sql={sql} {...context} />
       ))}
       {explains.map((explain) => (
         <DropEffects key={explain} session={context.session} explain={explain} />

@@ -414,7 +414,7 @@ export const en = {
     purgeHelp:
       'The data of every dropped object with this name is deleted permanently. This cannot be undone.',
     purgeAllHelp:
-      'The data of all dropped databases, supertables and tables is deleted permanently. This cannot be undone.',
+      'The data of all dropped databases, supertables and tables, and the earlier values of all changes, are deleted permanently. This cannot be undone.',
     wasDropped: (name: string, until: string) =>
       `Dropped ${name}. You can undo this until ${until}.`,
     undone: (name: string) => `Restored ${name}.`,
@@ -429,6 +429,26 @@ export const en = {
     droppedAt: 'Dropped',
     purgeAt: 'Kept until',
   },
+  changes: {
+    title: 'Deletes, updates and dropped columns',
+    none: 'None. They can be undone here until dropGrace has passed.',
+    id: 'Id',
+    table: 'Table',
+    statement: 'Statement',
+    count: 'Changed',
+    rows: (count: string) => counted(count, 'row'),
+    tables: (count: string) => counted(count, 'table'),
+    user: 'User',
+    madeAt: 'Time',
+    undo: (id: number) => `Undo change ${id}`,
+    purge: (id: number) => `Purge change ${id}`,
+    newTable: 'Into a new table (optional)',
+    newName: 'Under another name (optional)',
+    rowsHelp: 'The earlier values return where nothing has been written since.',
+    inPart: (warning: string) => `The change was undone in part: ${warning}.`,
+    columnHelp: 'It returns to its place, with its values.',
+    purgeHelp: 'Its earlier values are deleted permanently. This cannot be undone.',
+  },
   removal: {
     title: 'Run this statement?',
     dropView: (name: string) => `Drop view ${name}`,
@@ -441,7 +461,7 @@ export const en = {
     keepHelp:
       'A longer retention brings the rows back within dropGrace (a day by default), unless a disk is full. After that, only a backup can.',
     final: 'This cannot be undone.',
-    onlyBackup: 'This cannot be undone. Only a backup can bring the data back.',
+    slip: (how: string) => `Is this what you mean? Note that ${how}.`,
     split: 'Split vgroups cannot be merged again.',
     counting: 'Counting …',
     countFailed: (why: string) => `Could not count what this removes: ${why}`,

@@ -10,6 +10,7 @@ import { PASTE_MARKS_OFF, PASTE_MARKS_ON, PasteFilter } from './paste-filter.ts'
 
 /** The prompt for the further lines of a statement. */
 const CONTINUATION_PROMPT = '   -> ';
+const CONFIRM_PROMPT = 'Run it anyway? [y/N] ';
 
 /** Dependencies of the `Repl`. */
 export interface ReplOptions {
@@ -46,6 +47,8 @@ export class Repl {
   #isExiting = false;
   #search: { readonly part: string; readonly found: string; readonly skip: number } | undefined;
   #end: (() => void) | undefined;
+  /** Takes the next line while a question waits for its answer. */
+  #answer: ((line: string) => void) | undefined;
 
   constructor(options: ReplOptions) {
     this.#options = options;
@@ -71,7 +74,8 @@ export class Repl {
     const onSignal = (): void => void session.cancel();
     process.on('SIGINT', onSignal);
     this.#line.on('line', (line) => {
-      this.#waiting.push(line);
+      if (this.#answer === undefined) this.#waiting.push(line);
+      else this.#answer(line);
       if (!this.#isBusy) void this.#work();
     });
     this.#line.on('SIGINT', () => this.#interrupt());
@@ -107,7 +111,7 @@ export class Repl {
 
   async #runAll(statements: readonly string[]): Promise<void> {
     for (const statement of statements) {
-      const outcome: Outcome = await this.#options.session.run(statement);
+      const outcome: Outcome = await this.#options.session.run(statement, () => this.#confirm());
       this.#completer.invalidate(statement);
       if (outcome === 'quit') this.#isExiting = true;
       if (this.#isExiting || outcome === 'interrupted') break;
@@ -115,22 +119,45 @@ export class Repl {
     this.#saveHistory();
   }
 
+  /** Asks while a statement is about to run. Anything but yes declines, also Ctrl-C and Ctrl-D. */
+  async #confirm(): Promise<boolean> {
+    if (this.#isExiting) return false;
+    const answer = await new Promise<string>((resolve) => {
+      this.#answer = (line) => {
+        this.#answer = undefined;
+        resolve(line);
+      };
+      this.#enterRawMode();
+      this.#line.setPrompt(CONFIRM_PROMPT);
+      this.#line.prompt();
+    });
+    this.#enterCookedMode();
+    return /^y(?:es)?$/i.test(answer.trim());
+  }
+
   async #inCookedMode(work: () => Promise<void>): Promise<void> {
-    const { input, output } = this.#options;
-    this.#line.pause();
-    input.pause();
-    input.setRawMode(false);
-    output.write(PASTE_MARKS_OFF);
+    this.#enterCookedMode();
     try {
       await work();
     } finally {
-      if (!this.#isExiting) {
-        output.write(PASTE_MARKS_ON);
-        input.setRawMode(true);
-        input.resume();
-        this.#line.resume();
-      }
+      if (!this.#isExiting) this.#enterRawMode();
     }
+  }
+
+  #enterCookedMode(): void {
+    const { input, output } = this.#options;
+    if (!this.#isExiting) this.#line.pause();
+    input.pause();
+    input.setRawMode(false);
+    output.write(PASTE_MARKS_OFF);
+  }
+
+  #enterRawMode(): void {
+    const { input, output } = this.#options;
+    output.write(PASTE_MARKS_ON);
+    input.setRawMode(true);
+    input.resume();
+    this.#line.resume();
   }
 
   async #complete(line: string, done: CompletionCallback): Promise<void> {
@@ -150,6 +177,12 @@ export class Repl {
    * Handles Ctrl-C in raw mode: cancels a running statement, or else discards the unfinished one.
    */
   #interrupt(): void {
+    if (this.#answer !== undefined) {
+      this.#replaceLine('');
+      this.#options.output.write('^C\n');
+      this.#answer('');
+      return;
+    }
     if (this.#isBusy) {
       this.#options.session.cancel();
       return;
@@ -163,6 +196,7 @@ export class Repl {
 
   #exit(): void {
     this.#isExiting = true;
+    this.#answer?.('');
     if (this.#isBusy) {
       this.#options.session.cancel();
       return;

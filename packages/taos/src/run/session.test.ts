@@ -324,3 +324,19 @@ test.each([
   await run.run(`${sql} >> ${file}`);
   expect(readFileSync(file, 'latin1').endsWith('PAR1')).toBe(hasFooter);
 });
+
+test('a typed change with a likely slip runs only if the user confirms it', async () => {
+  const { run, screen, server } = session((sql) => {
+    if (!sql.startsWith('explain')) return { kind: 'affected', rows: 1 };
+    return { ...numbers(1), ...(sql.includes('6M') && { warning: '6M is read as 6 minutes' }) };
+  });
+  const slip = '/* old */ DELETE from t where ts < now - 6M';
+  const ran = (): string[] => server.statements.splice(0).filter((sql) => !/^explain/u.test(sql));
+  expect(await run.run(slip, async () => false)).toBe('interrupted');
+  expect([ran(), screen.err]).toEqual([[], 'Warning: 6M is read as 6 minutes\n']);
+  expect(await run.run(slip, async () => true)).toBe('ok');
+  expect(await run.run('delete from t where v = 1', async () => false)).toBe('ok');
+  expect(ran()).toHaveLength(2);
+  await run.run(slip);
+  expect(server.statements).toHaveLength(1);
+});

@@ -18,6 +18,7 @@ import { fullPath, systemCodeOf } from './files.ts';
 import { helpText } from './help.ts';
 import type { Screen } from './screen.ts';
 import { runEncodedScript, type Outcome } from './script.ts';
+import { slipOf } from './slips.ts';
 
 /** Rows shown on a terminal for a select without LIMIT. */
 const SHOWN_ROWS = 100;
@@ -86,8 +87,11 @@ export class Session {
     return this.#running !== undefined;
   }
 
-  /** Runs one statement, given without its semicolon, and prints its result or error. */
-  async run(text: string): Promise<Outcome> {
+  /**
+   * Runs one statement, given without its semicolon, and prints its result or error. If a person has
+   * typed it, `confirm` asks whether to run it despite a likely slip.
+   */
+  async run(text: string, confirm?: () => Promise<boolean>): Promise<Outcome> {
     const statement = readStatement(text);
     const { screen } = this.#options;
     switch (statement.kind) {
@@ -122,6 +126,8 @@ export class Session {
           await screen.write('Dry run, statement skipped\n\n');
           return 'ok';
         }
+        if (confirm !== undefined && !(await this.#isConfirmed(statement.sql, confirm)))
+          return 'interrupted';
         return this.#guarded(statement.sql, (signal, startedMs) =>
           this.#runSql(statement, signal, startedMs),
         );
@@ -161,6 +167,19 @@ export class Session {
       this.#depth--;
       this.#dialect = outerDialect;
     }
+  }
+
+  async #isConfirmed(sql: string, confirm: () => Promise<boolean>): Promise<boolean> {
+    const { server, screen } = this.#options;
+    const outcome = await this.#guarded(sql, async (signal) => {
+      const slip = await slipOf(server, sql, { dialect: this.#dialect, signal });
+      if (slip === undefined) return 'ok';
+      screen.warn(`Warning: ${slip}\n`);
+      if (await confirm()) return 'ok';
+      await screen.write('Statement skipped\n\n');
+      return 'interrupted';
+    });
+    return outcome === 'ok';
   }
 
   /** Runs `work` with a cancellation signal, and prints any TaosError that it throws. */

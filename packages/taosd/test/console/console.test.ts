@@ -250,6 +250,26 @@ test('a drop in the editor is confirmed and can be undone', async () => {
   await until(async () => (await droppedNames('oops')).length === 0);
 });
 
+test('a slip in a delete is named before it runs, and the recovery page undoes it', async () => {
+  const { first } = cluster;
+  await sql(first, 'create database slip');
+  await sql(first, 'create table slip.t (ts timestamp, v int)');
+  await sql(first, 'insert into slip.t values (now - 1h, 7)');
+  const page = await open({}, '/#query');
+  await logIn(page);
+  await ask(page, 'delete from slip.t where ts < now - 6M');
+  await page.getByRole('dialog').getByText('6M is read as 6 minutes').waitFor();
+  await confirm(page, 'Delete rows of slip.t');
+  await until(async () => (await sql(first, 'select v from slip.t')).length === 0);
+  await page.getByRole('link', { name: 'Recovery' }).click();
+  const row = page.getByRole('row').filter({ hasText: 'delete from slip.t' });
+  await row.getByText('1 row').waitFor();
+  await row.getByRole('button', { name: /^Undo change/u }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Run' }).click();
+  await row.waitFor({ state: 'detached' });
+  expect(await sql(first, 'select v from slip.t')).toEqual([[7]]);
+});
+
 async function expectCells(page: Page, cells: readonly string[]): Promise<void> {
   await until(async () => {
     expect(await page.getByRole('gridcell').allTextContents()).toEqual(cells);

@@ -53,6 +53,7 @@ const DEFINING_VERBS: ReadonlySet<string> = new Set([
   'create',
   'alter',
   'rename',
+  'undo',
   'undrop',
   'restore',
 ]);

@@ -46,14 +46,17 @@ function explanationOf(
         : { title: recovery.titles.purge(nameOf(removal.object)), help: recovery.purgeHelp };
     case 'delete':
     case 'update':
-      return { title: words[removal.kind](fullName(removal.object)), help: words.onlyBackup };
+      return {
+        title: words[removal.kind](fullName(removal.object)),
+        help: <Grace session={session} />,
+      };
     case 'keep':
       return { title: words.keep(fullName(removal.object)), help: words.keepHelp };
     case 'dropColumn':
     case 'dropTag':
       return {
         title: words[removal.kind](removal.name, fullName(removal.object)),
-        help: words.onlyBackup,
+        help: <Grace session={session} />,
       };
     case 'dropView':
       return { title: words.dropView(fullName(removal.object)), help: words.final };

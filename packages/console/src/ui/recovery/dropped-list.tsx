@@ -24,7 +24,8 @@ export function DroppedList({ session }: { readonly session: Session }) {
     'show user privileges',
     EVERY_MS,
   );
-  const all = droppedOf((listing.rows ?? []).slice(0, MAX_ROWS));
+  const listed = droppedOf(listing.rows ?? []);
+  const all = listed.slice(0, MAX_ROWS);
   const purgeAll = (): void =>
     act({
       title: recovery.purgeAll,
@@ -55,9 +56,7 @@ export function DroppedList({ session }: { readonly session: Session }) {
       columns={columns}
       empty={recovery.nothingDropped}
     >
-      {(listing.rows?.length ?? 0) > MAX_ROWS && (
-        <p class="hint">{recovery.newestOnly(MAX_ROWS)}</p>
-      )}
+      {listed.length > MAX_ROWS && <p class="hint">{recovery.newestOnly(MAX_ROWS)}</p>}
       {all.length > 0 && <p class="trouble">{errorMessage}</p>}
       {all.length > 0 && mayWrite(privileges, session.user, undefined) && (
         <button type="button" onClick={purgeAll}>

@@ -1,8 +1,9 @@
-/** Data that can be brought back: dropped objects and backups. */
+/** Data that can be brought back: dropped objects, changes and backups. */
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Live } from '../use-cluster.ts';
 import { BackupList } from './backup-list.tsx';
+import { ChangeList } from './change-list.tsx';
 import { DroppedList } from './dropped-list.tsx';
 
 interface Props {
@@ -18,6 +19,7 @@ export function RecoveryPage({ live, session }: Props) {
     <div class="recovery page">
       <h1>{words.pages.recovery}</h1>
       <DroppedList session={session} />
+      <ChangeList session={session} />
       {privilege === 'super' ? (
         <BackupList session={session} databases={Object.keys(live.state!.databases)} />
       ) : (

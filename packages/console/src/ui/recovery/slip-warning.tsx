@@ -1,0 +1,35 @@
+import type { SqlDialect } from '@tdnode/common';
+import { removalOf } from '../../model/removal.ts';
+import type { Session } from '../../net/session.ts';
+import { runSql } from '../../net/sql.ts';
+import { useWords } from '../../words/choose.ts';
+import { useListing } from '../list.tsx';
+
+interface Props {
+  readonly session: Session;
+  readonly sql: string;
+  readonly dialect: SqlDialect | undefined;
+}
+
+/**
+ * Shows the likely slips that the server finds in a delete or update. If it cannot be planned,
+ * `RemovedCount` says why.
+ */
+export function SlipWarning({ session, sql, dialect }: Props) {
+  const words = useWords().removal;
+  const kind = removalOf(sql, session.db)?.kind;
+  const { rows } = useListing(
+    async (signal) => {
+      if (kind !== 'delete' && kind !== 'update') return [];
+      return [(await runSql(session, `explain ${sql}`, { dialect, signal })).warning ?? ''];
+    },
+    [session, sql, dialect],
+  );
+  const [slip = ''] = rows ?? [];
+  if (slip === '') return null;
+  return (
+    <p class="trouble" role="alert">
+      {words.slip(slip)}
+    </p>
+  );
+}
