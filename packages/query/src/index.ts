@@ -28,7 +28,7 @@ export { isPassedThrough, partsOfPlan, targetsOfPlan } from './physical/nodes.ts
 export type { PlanTarget, QueryPlan } from './physical/nodes.ts';
 export { windowCutter } from './operators/window.ts';
 export { windowOfRollup } from './rollup/fit.ts';
-export { finalBefore, type RemovedBefore } from './rollup/final-windows.ts';
+export { finalBefore, finalBeforeRemoval, type RemovedBefore } from './rollup/final-windows.ts';
 export { cutoffOf, historyGaps, rawRowsFrom, type HistoryFacts } from './rollup/history-gaps.ts';
 export { useRollups, type TableHistoryRead } from './rollup/use-rollups.ts';
 export { sumOrNull } from './functions/sum.ts';

@@ -20,7 +20,7 @@ import { partitionsOf, windowOf, type WindowRange } from './result-batch.ts';
 import { fitResultTable, resultMeta, stateLayout } from './result-layout.ts';
 import type { TableFailures } from './result-child-tables.ts';
 import { ResultTable, type ResultWriter, type Results } from './result-table.ts';
-import { findBase, rollupSelect } from './rollup-inputs.ts';
+import { dependentKeepDays, findBase, rollupSelect } from './rollup-inputs.ts';
 import { RollupSources, SourceChangedError } from './rollup-sources.ts';
 import { windowAt, type Piece } from './schedule.ts';
 import type { Retraction } from './stream-feed.ts';
@@ -92,6 +92,8 @@ export interface QueryParts {
   readonly sources: RollupSources | undefined;
   /** Only for a recursive rollup, once the cluster lets it follow its base. */
   readonly base: RollupBase | undefined;
+  /** Only for a rollup. It is read each time, since a recursive rollup can be created at any. */
+  readonly dependentKeepDays: (() => Promise<number>) | undefined;
   /** The cluster's feature level when it was planned. */
   readonly level: number;
 }
@@ -115,11 +117,11 @@ export class BoundQuery {
       usableRollups,
     };
     const { mnode } = environment;
-    const level = environment.featureLevel();
     const written = parseStatement(sql, { dialect });
     assert(written.kind === 'select', 'a continuous query is a select');
     await requireStreamRights(definition, written, mnode);
     const source = await sourceOf(definition, written, environment);
+    const level = environment.featureLevel();
     const select = rollup === undefined ? written : rollupSelect(written, source, level);
     const session = { ...sessionOfStored(definition), zone: timeZone(timezone) };
     const clock = clockAsOf(created, environment.clock);
@@ -151,6 +153,7 @@ export class BoundQuery {
       table,
       sources,
       base: await findBase(definition, mnode),
+      dependentKeepDays: rollup && (() => dependentKeepDays(definition, mnode)),
       level,
     };
     return new BoundQuery(parts);

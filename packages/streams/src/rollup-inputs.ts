@@ -44,8 +44,15 @@ export async function findBase(
 }
 
 /** The longest `keep` of the rollups that are built on this one, directly or not. 0 if there are none. */
-export function dependentKeepDays(rollups: readonly RollupMeta[], uid: number): number {
+export async function dependentKeepDays(
+  { db, uid }: StreamDefinition,
+  mnode: MnodeService,
+): Promise<number> {
+  return longestKeepAbove(uid, (await mnode.database(db))?.rollups ?? []);
+}
+
+function longestKeepAbove(uid: number, rollups: readonly RollupMeta[]): number {
   const dependents = rollups.filter(({ base }) => base?.uid === uid);
-  const days = dependents.map((one) => Math.max(one.keepDays, dependentKeepDays(rollups, one.uid)));
+  const days = dependents.map((one) => Math.max(one.keepDays, longestKeepAbove(one.uid, rollups)));
   return Math.max(0, ...days);
 }

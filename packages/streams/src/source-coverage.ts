@@ -8,7 +8,7 @@ import {
   type StreamSource,
   type TimeRange,
 } from '@tdnode/contracts';
-import { MIN_TIME, finalBefore } from '@tdnode/query';
+import { MIN_TIME, finalBeforeRemoval } from '@tdnode/query';
 import type { Coverage, QueryParts, WindowTest } from './bound-query.ts';
 import type { WindowRange } from './result-batch.ts';
 import { windowAfter, windowFrom, type Piece } from './schedule.ts';
@@ -42,13 +42,9 @@ export class SourceCoverage implements Coverage {
 
   /** The first window from which expiry is known to have removed nothing that it needs, or -Infinity. */
   get wholeFrom(): number {
-    const { definition, plan, source, base } = this.#parts;
-    const expiry = this.#expiry;
-    const inputs = { sourceUid: source.uid, sourceFrom: definition.rollup?.sourceFrom, base };
-    const time = finalBefore(
-      inputs,
-      (uid) => (uid === base?.uid ? expiry.base! : expiry).removedBefore,
-    );
+    const { definition, plan, base } = this.#parts;
+    const removed = { rows: this.#expiry.removedBefore, states: this.#expiry.base?.removedBefore };
+    const time = finalBeforeRemoval({ sourceFrom: definition.rollup?.sourceFrom, base }, removed);
     // The query does not read the rows before its lower bound.
     if (!this.#isStored || time <= (plan.from ?? MIN_TIME)) return -Infinity;
     return windowFrom(plan.windows, time);

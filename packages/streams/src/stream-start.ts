@@ -1,7 +1,6 @@
 /** Where a continuous query begins or resumes. */
 import { ErrorCode, MS_PER_DAY, TaosError, timeArithmetic } from '@tdnode/common';
 import type { BoundQuery, QueryParts } from './bound-query.ts';
-import { dependentKeepDays } from './rollup-inputs.ts';
 import { windowAfter, windowAt, windowFrom } from './schedule.ts';
 import { firstTime, lastTime } from './stream-reads.ts';
 
@@ -16,11 +15,9 @@ export interface StreamStart {
 export async function oldestKept({ parts }: BoundQuery): Promise<number> {
   const { definition, host, plan, planEnvironment } = parts;
   const { mnode, clock } = host.environment;
-  const database = await mnode.database(definition.db);
-  const keepDays = Math.max(
-    definition.rollup?.keepDays ?? database?.options.keep[2] ?? 0,
-    dependentKeepDays(database?.rollups ?? [], definition.uid),
-  );
+  const ownDays =
+    definition.rollup?.keepDays ?? (await mnode.database(definition.db))?.options.keep[2] ?? 0;
+  const keepDays = Math.max(ownDays, (await parts.dependentKeepDays?.()) ?? 0);
   const kept = timeArithmetic(planEnvironment.precision).fromMs(
     clock.now() - keepDays * MS_PER_DAY,
   );

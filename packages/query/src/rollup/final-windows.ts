@@ -15,10 +15,19 @@ export interface RollupInputs {
  * some of what it was computed from, so its state is all that is known of it, and never changes.
  */
 export function finalBefore(rollup: RollupInputs, removedBefore: RemovedBefore): number {
-  const { sourceUid, sourceFrom = -Infinity, base } = rollup;
-  const rowsFrom = Math.max(removedBefore(sourceUid), base?.sourceFrom ?? -Infinity);
-  if (base === undefined) return Math.max(sourceFrom, rowsFrom);
+  const { sourceUid, base } = rollup;
+  const states = base === undefined ? undefined : removedBefore(base.uid);
+  return finalBeforeRemoval(rollup, { rows: removedBefore(sourceUid), states });
+}
+
+/** Like `finalBefore`, given the times before which raw rows, and states of a base, were removed. */
+export function finalBeforeRemoval(
+  { sourceFrom = -Infinity, base }: Omit<RollupInputs, 'sourceUid'>,
+  { rows, states }: { readonly rows: number; readonly states: number | undefined },
+): number {
+  const rowsFrom = Math.max(rows, base?.sourceFrom ?? -Infinity);
+  if (base === undefined || states === undefined) return Math.max(sourceFrom, rowsFrom);
   // Either the raw rows or the base's states are enough for a recursive rollup.
-  const statesFrom = Math.max(removedBefore(base.uid), base.computedFrom);
+  const statesFrom = Math.max(states, base.computedFrom);
   return Math.max(sourceFrom, Math.min(rowsFrom, statesFrom));
 }
