@@ -154,7 +154,10 @@ export class Evaluator {
     const origin = { name, uid, targets, annotations: JSON.stringify(Object.fromEntries(pairs)) };
     await store.save(origin, transitionsOf(known, { active, at, forMs }, last?.values));
     stop.throwIfAborted();
-    store.runs.set(key, { at, error: '', failures: last?.failures ?? 0, values: active });
+    const { warning } = rows.result;
+    store.runs.set(key, { at, error: '', warning, failures: last?.failures ?? 0, values: active });
+    if (warning !== undefined && last?.warning === undefined)
+      logger.warn('MND', `alert ${name}: ${warning}`);
     if (last !== undefined && last.error !== '') logger.info('MND', `alert ${name} works again`);
   }
 

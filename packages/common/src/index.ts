@@ -61,7 +61,7 @@ export type {
 export { TextSlots } from './block/text-slots.ts';
 export { decodeBatch, decodeOwnBatch, encodeBatch } from './block/batch-codec.ts';
 export { ValueHash } from './block/value-hash.ts';
-export { ColumnForm, readSubmit, summarizeSubmit } from './block/submit.ts';
+export { ColumnForm, readSubmit, someSubmitGroup, summarizeSubmit } from './block/submit.ts';
 export type { SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
 export { SUBMIT_MARK_BYTES, isMarkAt, markSubmit, readMark } from './block/submit-mark.ts';
 export type { SubmitMark, SubmitMode } from './block/submit-mark.ts';
@@ -76,6 +76,7 @@ export {
   updateWithin,
   type DuplicateOptions,
   type DuplicateRule,
+  type SubmitRule,
 } from './block/duplicate-rule.ts';
 export { OmittedValues, type OrderedRows } from './block/omitted-values.ts';
 export { mergedOrder, orderByTime, type EarlierRows } from './block/time-order.ts';
@@ -125,6 +126,12 @@ export { RecentValues } from './names/recent-values.ts';
 export { NameMap } from './names/name-map.ts';
 export type { NameList } from './names/name-map.ts';
 export { tableKey } from './names/table-key.ts';
+export {
+  MISSING_HISTORY_HEADER,
+  REFUSE_EXPIRED_HINT,
+  parseMissingHistory,
+  type MissingHistory,
+} from './errors/missing-history.ts';
 export { WARNING_HEADER, joinWarnings, warningHeaderOf, withWarnings } from './errors/warning.ts';
 export type { TimeZone } from './time/time-zone.ts';
 export { clockShiftMs, findZone, localToLaterUtcMs, localToUtcMs, timeZone } from './time/zone.ts';

@@ -151,6 +151,12 @@ export const Level = {
   rollupFunctions: 38,
   /** A rollup knows the times that it lacks, gains functions, outlasts an overflow, and follows its base. */
   rollupCoverage: 38,
+  /** A user can have the warnings about missing history as errors. */
+  missingHistory: 38,
+  /** Writers learn of a supertable's own `keep`, and of who reads its older rows. */
+  expiredWrites: 38,
+  /** A point adds its fields to a stored row that lacks them, also under `update 0`. */
+  completingPoints: 38,
   /** Segment files of format 3, in which nanosecond times are integers. */
   segmentTicks: 38,
   /** A scan for an asof or window join knows the times of the other side. */

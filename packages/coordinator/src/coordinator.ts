@@ -167,7 +167,7 @@ export class Coordinator implements DataService {
     return queries.describe(statement, types, text, session, context);
   }
 
-  readSupertables(read: SupertableRead, context: RequestContext): Promise<void> {
+  readSupertables(read: SupertableRead, context: RequestContext): Promise<string | undefined> {
     return this.#parts.queries.readSupertables(read, context);
   }
 

@@ -39,7 +39,8 @@ export type ResultShape = Pick<QueryResult, 'columns' | 'precision'>;
  * The user of a write. Without a signal, a received write completes even if its client has
  * disconnected.
  */
-export type WriteContext = Pick<RequestContext, 'user'> & Partial<Pick<RequestContext, 'signal'>>;
+export type WriteContext = Pick<RequestContext, 'user' | 'missingHistory'> &
+  Partial<Pick<RequestContext, 'signal'>>;
 
 /** Each call checks the user's rights and throws TaosError. */
 export interface DataService extends SqlService {
@@ -76,8 +77,8 @@ export interface DataService extends SqlService {
     text: string,
     context: RequestContext,
   ): Promise<ResultShape>;
-  /** Reads the rows of many supertables as one query. */
-  readSupertables(read: SupertableRead, context: RequestContext): Promise<void>;
+  /** Reads the rows of many supertables as one query. Resolves with its warning, if any. */
+  readSupertables(read: SupertableRead, context: RequestContext): Promise<string | undefined>;
   /** Reads a topic or a select from the change feed, outside any consumer group. The caller closes it. */
   subscribe(
     source: SubscriptionSource,

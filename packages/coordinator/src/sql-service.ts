@@ -3,7 +3,15 @@
  * client. Endpoints know nothing of catalogs, vnodes or plans, and the coordinator knows nothing of
  * HTTP.
  */
-import type { Account, Batch, Intake, Precision, SqlDialect, StopSignal } from '@tdnode/common';
+import type {
+  Account,
+  Batch,
+  Intake,
+  MissingHistory,
+  Precision,
+  SqlDialect,
+  StopSignal,
+} from '@tdnode/common';
 import type { LoginClient, ResultColumn, SqlConnection, UserMeta } from '@tdnode/contracts';
 
 /**
@@ -25,6 +33,8 @@ export interface RequestContext {
   readonly timezone?: string | undefined;
   /** If undefined, the user's dialect applies, or else the server's. Generated SQL must set it. */
   readonly dialect: SqlDialect | undefined;
+  /** If undefined, the user's. */
+  readonly missingHistory?: MissingHistory | undefined;
   /** Aborted when the client disconnects, which cancels a running query. */
   readonly signal: StopSignal | undefined;
   /** The seconds that a query may take. It cannot extend `queryTimeout`. */

@@ -117,7 +117,7 @@ describe('points into an existing schema', () => {
   });
 
   test.each([
-    [0, [1, null]],
+    [0, [1, 2]],
     [1, [null, 2]],
     [2, [1, 2]],
   ])('update %d applies within a request as between requests', async (update, row) => {

@@ -48,16 +48,38 @@ test('a correction names the statement that removes the windows it cannot reach'
     'update m set g = 1 where g = 1',
     `delete from a where v > 1000 and ts < ${ago(70)}`,
   ])
-    expect(await history.warningOf(sql), sql).toBeUndefined();
+    expect((await history.warningOf(sql)) ?? '', sql).not.toContain('rollup');
   expect(await history.warningOf('delete from m where v > 1000')).toContain(
     "delete from d.m where ts < '2023-10-02T",
   );
 
   const warning = await history.warningOf(`update m set v = 10 where g = 1 and ts = ${ago(60)}`);
-  const remedy = /delete from .*/.exec(warning!)![0];
+  const remedy = /delete from [^<]*< '[^']*'/.exec(warning!)![0];
   expect(remedy).toContain("(g = 1) and ts >= '2023-09-02T00:00:00.000");
   await history.run(remedy);
   expect(await history.whole('select count(*), max(v) from m')).toEqual([59, 10]);
+});
+
+test('a late row names the statement that removes its window, if that is stored', async () => {
+  const history = await expired();
+  const insert = (table: string, time: number): string =>
+    `insert or replace into ${table} (ts, v) values (${time}, 10)`;
+  for (const sql of [insert('b', ago(60)), insert('a', ago(59) + HOUR), insert('a', ago(20))])
+    expect(await history.warningOf(sql), sql).toBeUndefined();
+
+  const late = insert('a', ago(60) + 1);
+  await expect(history.warningOf(late, { missingHistory: 'error' })).rejects.toThrow('missing');
+  const remedy = /delete from d\.a .*/.exec((await history.warningOf(late))!)![0];
+  await history.run(remedy);
+  expect(await history.warningOf(late)).toBeUndefined();
+  await history.run();
+  expect(await history.whole('select count(*), max(v) from m')).toEqual([62, 10]);
+});
+
+test('with missing_history error, a correction changes nothing', async () => {
+  const history = await expired('alter user root missing_history error');
+  await expect(history.server.sql('update m set v = 0 where v = 10')).rejects.toThrow('missing');
+  expect(await history.whole(`select min(v) from m where ts >= ${ago(20)}`)).toEqual([10]);
 });
 
 test('an added function keeps the history of the others', async () => {

@@ -171,6 +171,15 @@ test('a source that is dropped with its database and made again replaces no resu
   expect(await values('r')).toEqual([30, 2]);
 });
 
+test('an overwrite of the only matching row clears its filled window', async () => {
+  await open('update 1');
+  const peaks = 'create table r as select max(v) as v from m where v > 50 interval(1d) fill(null)';
+  await run(put('a', [2, 99]), peaks);
+  expect(await values('r limit 2')).toEqual([99, null]);
+  await run(put('a', [2, 1]));
+  expect(await values('r limit 2')).toEqual([null, null]);
+});
+
 test('corrections by value recompute and empty windows, also filled and stacked ones', async () => {
   await open();
   await run(

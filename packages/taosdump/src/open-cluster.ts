@@ -21,6 +21,8 @@ export async function openCluster(
     password,
     program: 'taosdump',
     dialect: 2,
+    // A dump has the expired history in the states of its rollups.
+    missingHistory: 'warning',
     tls: tlsOf(connection),
     onUnreachable: (endPoint, error) =>
       warn(`${error.detail ?? `${endPoint} does not answer`}; using the other dnodes`),

@@ -130,7 +130,7 @@ export class PreparedStatements {
         return {};
       case 'exec':
       case 'stmt2_exec':
-        return { affected: await this.#execute(statement) };
+        return this.#execute(statement);
       case 'get_tag_fields':
       case 'get_col_fields': {
         const { fields, precision } = await inserterOf(statement).fields();
@@ -235,7 +235,7 @@ export class PreparedStatements {
     return { is_insert: true, fields: list, fields_count: list.length };
   }
 
-  async #execute(statement: Statement): Promise<number> {
+  async #execute(statement: Statement): Promise<Members> {
     const { bound, inserter, sql } = statement;
     if (inserter !== undefined) {
       return inserter.write(bound).finally(() => clearBound(statement));
@@ -244,10 +244,12 @@ export class PreparedStatements {
     clearBound(statement);
     const values = parameters?.columns.map((column) => literalAt(column, 0)) ?? [];
     const response = await this.#host.query(fillPlaceholders(sql, values));
-    if (response['is_update'] === true) return Number(response['affected_rows']);
+    const { warning } = response;
+    const warned = warning === undefined ? {} : { warning };
+    if (response['is_update'] === true) return { affected: response['affected_rows'], ...warned };
     if (statement.result !== undefined) this.#host.free(Number(statement.result['id']));
     statement.result = response;
-    return 0;
+    return { affected: 0, ...warned };
   }
 }
 

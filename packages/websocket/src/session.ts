@@ -11,6 +11,7 @@ import {
   timeZone,
   type Account,
   type Clock,
+  type MissingHistory,
   type SqlDialect,
 } from '@tdnode/common';
 import type { SqlConnection } from '@tdnode/contracts';
@@ -56,6 +57,7 @@ interface Login extends Credentials {
   /** From the URL; undefined: the user's, or else the server's. */
   readonly dialect: SqlDialect | undefined;
   readonly timeoutSeconds: number | undefined;
+  readonly missingHistory: MissingHistory | undefined;
 }
 
 /** Handles the requests of one connection in order. */
@@ -182,7 +184,7 @@ export class TaosSession implements WebSocketListener {
 
   async #connect(args: Members): Promise<void> {
     const { user, password } = await logIn(this.#peer, args);
-    const { dialect, zone, timeoutSeconds } = this.#peer.sqlParameters();
+    const { dialect, zone, timeoutSeconds, missingHistory } = this.#peer.sqlParameters();
     const login = {
       user,
       password,
@@ -190,6 +192,7 @@ export class TaosSession implements WebSocketListener {
       timezone: zoneName(args['tz']) ?? zone?.name,
       dialect,
       timeoutSeconds,
+      missingHistory,
     };
     this.#login = login;
     const db = textOf(args['db']);
@@ -255,6 +258,7 @@ export class TaosSession implements WebSocketListener {
       pathDb: login.db,
       dialect: login.dialect,
       timeoutSeconds: login.timeoutSeconds,
+      missingHistory: login.missingHistory,
       ...(timezone === undefined ? {} : { timezone }),
       signal: this.#abort,
       clientAddress: this.#peer.clientAddress,

@@ -48,6 +48,7 @@ export class BatchWriter implements Writer {
   #timer: NodeJS.Timeout | undefined;
   #failure: { readonly error: unknown } | undefined;
   #hasWarnedOfDuplicates = false;
+  #hasWarnedOfOldRows = false;
   #isClosed = false;
 
   constructor(host: WriterHost, target: Target, options: WriterOptions) {
@@ -146,6 +147,10 @@ export class BatchWriter implements Writer {
       this.#host.warn(
         `${written.discarded} rows for ${name} were discarded: their timestamps are stored already, and database ${db} has update 0`,
       );
+    }
+    if (written.warning !== undefined && !this.#hasWarnedOfOldRows) {
+      this.#hasWarnedOfOldRows = true;
+      this.#host.warn(written.warning);
     }
     if (written.refused + written.expired === 0) return;
     if (this.#onRefused === undefined) throw refusalOf(written);

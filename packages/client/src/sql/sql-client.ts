@@ -1,6 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { decode, encode } from '@tdnode/codec';
-import { ErrorCode, TaosError, sleep, waitAtMost, type SqlDialect } from '@tdnode/common';
+import {
+  ErrorCode,
+  MISSING_HISTORY_HEADER,
+  TaosError,
+  type MissingHistory,
+  sleep,
+  waitAtMost,
+  type SqlDialect,
+} from '@tdnode/common';
 import {
   CHILDREN_ONLY_HEADER,
   MAX_SQL_BYTES,
@@ -48,6 +56,8 @@ export interface SqlClientOptions
    */
   readonly dialect: SqlDialect | undefined;
   readonly onUnreachable?: UnreachableListener;
+  /** Default: the user's. */
+  readonly missingHistory?: MissingHistory;
 }
 
 /** The settings of one statement, which override the client's. */
@@ -190,10 +200,13 @@ export class SqlClient {
       connection: this.#connection,
       ...(dialect === undefined ? {} : { dialect }),
     });
+    const { missingHistory } = this.#options;
+    const headers =
+      missingHistory === undefined ? {} : { [MISSING_HISTORY_HEADER]: missingHistory };
     const { verb } = outlineOf(decoder.decode(bytes.subarray(0, VERB_BYTES)));
     const isRepeatable = READ_VERBS.has(verb) || settings.isRepeatable;
     return this.#retry({ ...settings, isRepeatable }, async (endPoint) => {
-      const reply = await this.#transport.post(endPoint, { path: SQL_PATH, body, signal });
+      const reply = await this.#transport.post(endPoint, { path: SQL_PATH, headers, body, signal });
       const result = await readResult(reply, signal);
       if (result.kind === 'affected' && result.db !== undefined) this.#db = result.db;
       return read(result);

@@ -4,9 +4,18 @@
  * What happens to a row whose table has its timestamp already. `ignore` discards and counts it.
  * `overwrite` stores the values that it names, NULLs included, and keeps the others.
  */
-export const DUPLICATE_RULES = ['ignore', 'overwrite'] as const;
-/** One of `DUPLICATE_RULES`. */
-export type DuplicateRule = (typeof DUPLICATE_RULES)[number];
+export type DuplicateRule = 'ignore' | 'overwrite';
+
+/**
+ * The rules that a submit can have. Only schemaless points use `complete`, which keeps a stored row's
+ * values and fills in its NULLs.
+ */
+export const SUBMIT_RULES = ['ignore', 'overwrite', 'complete'] as const;
+/** One of `SUBMIT_RULES`. */
+export type SubmitRule = (typeof SUBMIT_RULES)[number];
+
+/** For `orderByTime`, in place of a value of `update`: each column takes its first value that is not NULL. */
+export const FIRST_VALUES = -1;
 
 /**
  * The most bytes of a write together with the stored values that its rows are combined with. The
@@ -38,11 +47,12 @@ export function duplicateRuleOf(
 
 /** The `update` with which `orderByTime` resolves the duplicates within a write. */
 export function updateWithin(
-  rule: DuplicateRule | undefined,
+  rule: SubmitRule | undefined,
   update: number,
   omitsValues: boolean,
 ): number {
   if (rule === undefined) return update;
   if (rule === 'ignore') return 0;
+  if (rule === 'complete') return FIRST_VALUES;
   return omitsValues ? 2 : 1;
 }

@@ -2,7 +2,7 @@
  * The mark that may begin a submit payload: a group header without columns, which says how the
  * payload's rows are to be applied (docs/internals/formats/submit.md).
  */
-import { DUPLICATE_RULES, type DuplicateRule } from './duplicate-rule.ts';
+import { SUBMIT_RULES, type SubmitRule } from './duplicate-rule.ts';
 
 /** The size of a mark, which is that of a group's header. */
 export const SUBMIT_MARK_BYTES = 40;
@@ -10,7 +10,7 @@ export const SUBMIT_MARK_BYTES = 40;
 /** A mode is stored as its position. */
 const MODES = ['insert', 'replace', 'erase'] as const;
 /** So is a rule. */
-const RULES = [undefined, ...DUPLICATE_RULES] as const;
+const RULES = [undefined, ...SUBMIT_RULES] as const;
 
 const COLUMNS_AT = 12;
 const MODE_AT = 14;
@@ -30,7 +30,7 @@ export type SubmitMode = (typeof MODES)[number];
 export interface SubmitMark {
   readonly mode: SubmitMode;
   /** Overrides `update` for an `insert`. Only the leader acts on it, before it logs the rows. */
-  readonly rule: DuplicateRule | undefined;
+  readonly rule: SubmitRule | undefined;
   /** The id of the database that a pipe has copied the rows from, or 0. */
   readonly copiedFrom: number;
   /** Unless `sender` is 0, a vnode applies each `number` of it once, like those of changes. */

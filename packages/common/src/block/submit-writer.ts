@@ -10,7 +10,7 @@ import {
   SUBMIT_GROUP_HEADER_BYTES,
   submitPrefixBytes,
 } from './submit.ts';
-import type { DuplicateRule } from './duplicate-rule.ts';
+import type { SubmitRule } from './duplicate-rule.ts';
 import { markSubmit } from './submit-mark.ts';
 
 /**
@@ -35,9 +35,10 @@ export type ColumnId = Pick<Column, 'colId' | 'type'>;
 const SMALL_COPY = 48;
 const INITIAL_BYTES = 4096;
 
-const MARKS: Readonly<Record<DuplicateRule, Uint8Array>> = {
+const MARKS: Readonly<Record<SubmitRule, Uint8Array>> = {
   ignore: markSubmit(new Uint8Array(0), { rule: 'ignore' }),
   overwrite: markSubmit(new Uint8Array(0), { rule: 'overwrite' }),
+  complete: markSubmit(new Uint8Array(0), { rule: 'complete' }),
 };
 
 /**
@@ -82,7 +83,7 @@ export class SubmitWriter {
   }
 
   /** Begins a payload with a mark that has this rule. */
-  mark(rule: DuplicateRule): void {
+  mark(rule: SubmitRule): void {
     const mark = MARKS[rule];
     const at = this.#reserve(mark.length);
     this.#u8.set(mark, at);

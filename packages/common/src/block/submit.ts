@@ -128,6 +128,18 @@ export function summarizeSubmit(payload: Uint8Array): SubmitSummary {
   return { rows, uids };
 }
 
+/** Whether a group passes a test of its schema and its oldest row. It reads only their headers. */
+export function someSubmitGroup(
+  payload: Uint8Array,
+  test: (schemaUid: number, tsMin: number) => boolean,
+): boolean {
+  const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
+  const start = isMarkAt(payload, 0) ? SUBMIT_MARK_BYTES : 0;
+  for (let at = start; at < payload.length; at += view.getUint32(at, true))
+    if (test(view.getFloat64(at + 16, true), view.getFloat64(at + 24, true))) return true;
+  return false;
+}
+
 function readGroup(view: DataView, payload: Uint8Array, at: number, mode: SubmitMode): SubmitGroup {
   const byteLength = view.getUint32(at, true);
   assert(

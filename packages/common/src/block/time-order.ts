@@ -3,8 +3,9 @@
  * timestamp. The database's `update` option resolves duplicate timestamps within a write, as it
  * does between writes.
  */
+import { FIRST_VALUES } from './duplicate-rule.ts';
 
-/** For each row, the previous row of the same table and timestamp, or -1. */
+/** For each row, the row of the same table and timestamp that fills in its NULLs, or -1. */
 export type EarlierRows = Int32Array;
 
 /**
@@ -12,6 +13,7 @@ export type EarlierRows = Int32Array;
  * row per timestamp: the first if `update` is 0, otherwise the last. `order` and `rowFrom` are
  * compacted in place. If `update` is 2 (merge duplicates column by column) and there were
  * duplicates, returns the links to the dropped rows for `mergedOrder`; otherwise returns undefined.
+ * `FIRST_VALUES` merges too, but keeps the first row and links it to the later ones.
  */
 export function orderByTime(
   order: Uint32Array,
@@ -23,6 +25,7 @@ export function orderByTime(
   if (!sortTables(order, rowFrom, tables, times)) return undefined;
   let earlier: EarlierRows | undefined;
   let kept = 0;
+  let previous = -1;
   for (let table = 0; table < tables; table++) {
     const from = rowFrom[table]!;
     const first = kept;
@@ -30,11 +33,15 @@ export function orderByTime(
     for (let at = from; at < rowFrom[table + 1]!; at++) {
       const row = order[at]!;
       if (kept === first || times[order[kept - 1]!] !== times[row]) order[kept++] = row;
-      else if (update !== 0) {
+      else if (update === FIRST_VALUES) {
+        earlier ??= new Int32Array(times.length).fill(-1);
+        earlier[previous] = row;
+      } else if (update !== 0) {
         if (update === 2)
           (earlier ??= new Int32Array(times.length).fill(-1))[row] = order[kept - 1]!;
         order[kept - 1] = row;
       }
+      previous = row;
     }
   }
   rowFrom[tables] = kept;
@@ -65,7 +72,7 @@ function sortTables(
 
 /**
  * Returns a variant of `order` for one column, filled at the positions `[from, to)`. Among rows
- * with the same table and timestamp, it picks the last whose value in that column is not NULL.
+ * with the same table and timestamp, it follows the links to one whose value in that column is not NULL.
  */
 export function mergedOrder(
   order: Uint32Array,

@@ -7,6 +7,7 @@ import {
   list,
   mapped,
   maybe,
+  oneOf,
   since,
   string,
   struct,
@@ -44,6 +45,8 @@ const user = struct({
   created: f64,
   /** The same password for SCRAM. Omitted if it was set below this level, or by a bare hash. */
   verifier: since(Level.scram, copiedBytes),
+  /** Omitted for the default, a warning. */
+  missingHistory: since(Level.missingHistory, oneOf('error')),
   /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: transient<readonly Grant[]>(),
   tokens: transient<readonly TokenState[]>(),

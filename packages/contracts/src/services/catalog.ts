@@ -25,7 +25,7 @@ import {
   type ObjectOf,
   type TypeOf,
 } from '@tdnode/codec';
-import { GRANTS_MAX, type Grant } from '@tdnode/common';
+import { GRANTS_MAX, type Grant, type MissingHistory } from '@tdnode/common';
 import { call, service } from '../call.ts';
 import { Level } from '../levels.ts';
 import {
@@ -71,6 +71,8 @@ const session = struct({
 export type Session = TypeOf<typeof session> & {
   /** It runs or restores a stored statement. Only the planner needs this, so it is not sent. */
   readonly isStored?: true;
+  /** If undefined, the user's. Only the coordinator needs this, so it is not sent. */
+  readonly missingHistory?: MissingHistory | undefined;
 };
 
 /** What the user should know about a statement that has succeeded. */
@@ -129,6 +131,8 @@ export const tableMetaShape = struct({
   stableName: maybe(name),
   /** Shared between the child tables of a supertable. */
   schema,
+  /** The `keep` of the supertable, if that is shorter than the database's. */
+  keepDays: advisory(Level.expiredWrites, count),
 });
 export type TableMeta = TypeOf<typeof tableMetaShape>;
 
@@ -148,6 +152,8 @@ const userMeta = struct({
   passwordId: text(64),
   /** The default dialect of the user's requests. If omitted, the server's. */
   dialect: optional(sqlDialect),
+  /** Omitted for the default, a warning. */
+  missingHistory: advisory(Level.missingHistory, oneOf('error')),
   /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: trailing(list(structOf<Grant>({ db: name, read: bool, write: bool }), GRANTS_MAX)),
 });

@@ -145,9 +145,19 @@ export const readerCalls = service('feed', {
 
 const sourceCall = { since: Level.streamSources, isIdempotent: true, response: streamSource };
 
-/** The calls by which a continuous query reads and changes its `StreamSource`. */
+/** The calls about the sources of continuous queries, such as those that read and change a `StreamSource`. */
 export const sourceCalls = service('feed', {
   streamSource: call({ ...sourceCall, request: struct(streamKey) }),
+  /**
+   * The age in days up to which a supertable's rows are of use: to queries or to its rollups. It is
+   * infinite if another continuous query reads them.
+   */
+  usefulDays: call({
+    since: Level.expiredWrites,
+    request: struct({ db: string, schemaUid: f64 }),
+    response: f64,
+    isIdempotent: true,
+  }),
   /** Sets the hold, ends the recalculations with these ids, and adds losses. */
   updateSource: call({
     ...sourceCall,

@@ -135,5 +135,7 @@ export const rowsWritten = struct({
   refusals: list(refusal, MAX_ROW_REFUSALS),
   /** Those of `rows` that the rule `ignore` has discarded, if any. Sent as `DISCARDED_HEADER`. */
   discarded: transient<number>(),
+  /** Of rows that are stored, but that queries will not count. Sent as `WARNING_HEADER`. */
+  warning: transient<string>(),
 });
 export type RowsWritten = TypeOf<typeof rowsWritten>;

@@ -24,6 +24,13 @@ interface Database {
   readonly tables: NameMap;
 }
 
+/** A supertable or normal table with a `keep` of its own or a rollup, whose old rows need a closer look. */
+export interface LimitedSchema {
+  readonly database: DbMeta;
+  /** The first of its tables that was looked up. */
+  readonly table: TableMeta;
+}
+
 const encoder = new TextEncoder();
 const keyWriter = new ByteWriter();
 
@@ -56,6 +63,7 @@ export class CatalogCache implements InsertCatalog {
   /** An undefined slot is invalidated; the tables that refer to it count as not cached. */
   #schemas: (TableSchema | undefined)[] = [];
   #schemaByUid = new Map<number, number>();
+  #limitedSchemas = new Map<number, LimitedSchema>();
   /** By database, a map from supertable name to schema uid. */
   #uidBySupertable = new Map<string, Map<string, number>>();
   /** The child tables that were found by their tags, by the encoded values. */
@@ -87,6 +95,11 @@ export class CatalogCache implements InsertCatalog {
 
   get size(): number {
     return this.#tables;
+  }
+
+  /** By schema uid. */
+  get limitedSchemas(): ReadonlyMap<number, LimitedSchema> {
+    return this.#limitedSchemas;
   }
 
   findDatabase(name: InsertName): number {
@@ -231,6 +244,7 @@ export class CatalogCache implements InsertCatalog {
     this.#seriesKeyBytes = 0;
     this.#schemas = [];
     this.#schemaByUid = new Map();
+    this.#limitedSchemas = new Map();
     this.#uidBySupertable = new Map();
   }
 
@@ -240,7 +254,8 @@ export class CatalogCache implements InsertCatalog {
     return unused >= MIN_UNUSED_TABLES && unused > this.#tables / 2;
   }
 
-  #schemaOrdinal(meta: TableMeta, database: number, { options }: DbMeta): number {
+  #schemaOrdinal(meta: TableMeta, database: number, dbMeta: DbMeta): number {
+    const { options, rollups = [] } = dbMeta;
     const uid = meta.schemaUid;
     const supertable = meta.kind === 'stable' ? meta.name : meta.stableName;
     if (supertable !== undefined) {
@@ -261,6 +276,9 @@ export class CatalogCache implements InsertCatalog {
     const update = updateOf(options);
     this.#schemas.push({ ordinal, schemaUid: uid, schema, precision, update, database });
     this.#schemaByUid.set(uid, ordinal);
+    if (meta.keepDays !== undefined || rollups.some(({ sourceUid }) => sourceUid === uid))
+      this.#limitedSchemas.set(uid, { database: dbMeta, table: meta });
+    else this.#limitedSchemas.delete(uid);
     return ordinal;
   }
 
@@ -306,6 +324,7 @@ export class CatalogCache implements InsertCatalog {
     if (ordinal === undefined) return;
     this.#schemas[ordinal] = undefined;
     this.#schemaByUid.delete(uid!);
+    this.#limitedSchemas.delete(uid!);
   }
 
   #grow(): void {

@@ -75,7 +75,7 @@ export async function executeInsertSelect(
       if (writes.isFull) await writes.send();
     }
     await writes.send();
-    return withWarnings(writes.result, [result.warning]);
+    return withWarnings(writes.result, [result.warning, writes.warning]);
   } catch (error) {
     throw afterProgress(
       error,
@@ -91,6 +91,8 @@ class PendingWrites {
    * when the vnode adds the stored values of their other columns.
    */
   readonly maxRows: number;
+  /** That of the first write which had one. */
+  warning: string | undefined;
   readonly #statement: InsertSelect;
   readonly #table: TableMeta;
   readonly #session: Session;
@@ -158,6 +160,7 @@ class PendingWrites {
     if (this.#statement.reportsRepeats)
       for (const set of this.#sets)
         this.#times.addStreamed(set, this.#table.schema.columns[0]!.name);
+    this.warning ??= written.warning;
     this.#acceptedRows += written.rows;
     this.#discardedRows += written.discarded ?? 0;
     this.#rows = 0;

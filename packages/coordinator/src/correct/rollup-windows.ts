@@ -11,6 +11,7 @@ import {
   type HistoryFacts,
 } from '@tdnode/query';
 import { printExpression, printName, printTableName } from '@tdnode/sql';
+import { warnOrRefuse } from '../history/missing-history.ts';
 import { expiredRowsText } from '../history/missing-rows.ts';
 import { readRemovals } from '../history/removals.ts';
 import { hasStates, rollupsOfSchema } from '../history/stored-states.ts';
@@ -52,7 +53,10 @@ export async function requireWholeWindows(
   }
 }
 
-/** Warns if an `update`, or a `delete` by value, may concern rows that count only in a rollup's windows. */
+/**
+ * Warns if an `update`, or a `delete` by value, may concern rows that count only in a rollup's windows.
+ * Throws TaosError instead if the client wants that.
+ */
 export async function reportUnreachedWindows(correction: Correction): Promise<void> {
   const history = await readHistory(correction);
   if (history === undefined) return;
@@ -70,9 +74,8 @@ export async function reportUnreachedWindows(correction: Correction): Promise<vo
       tables: tables && printExpression(tables),
       zone: session.zone,
     });
-    correction.warnings.add(
-      `rows of ${table.db}.${table.name} ${expiredRowsText(rollups, facts)} have expired, so this statement does not change the windows that rollup ${rollup.name} has of them. A window can only be removed as a whole, by its time range. This removes all that the condition may concern: ${remedy}`,
-    );
+    const warning = `rows of ${table.db}.${table.name} ${expiredRowsText(rollups, facts)} have expired, so this statement does not change the windows that rollup ${rollup.name} has of them. A window can only be removed as a whole, by its time range. This removes all that the condition may concern: ${remedy}`;
+    correction.warnings.add(await warnOrRefuse(warning, session, correction.environment.mnode));
     return;
   }
 }

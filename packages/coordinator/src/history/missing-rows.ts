@@ -1,5 +1,5 @@
 import { MS_PER_DAY, timeArithmetic } from '@tdnode/common';
-import type { RollupMeta } from '@tdnode/contracts';
+import type { MnodeService, RollupMeta } from '@tdnode/contracts';
 import {
   cutoffOf,
   finerTimesOf,
@@ -8,17 +8,34 @@ import {
   type HistoryFacts,
   type TableHistoryRead,
 } from '@tdnode/query';
+import { warnOrRefuse, type HistoryClient } from './missing-history.ts';
 import { recentRemovals, type RemovalEnvironment } from './removals.ts';
 import { hasStates, type StateReader } from './stored-states.ts';
 
 /** The statement that reads. */
 export interface HistoryReader extends Pick<HistoryFacts, 'now' | 'precision'> {
-  readonly cluster: RemovalEnvironment;
+  readonly client: HistoryClient;
+  readonly cluster: RemovalEnvironment & { readonly mnode: MnodeService };
   readonly states: StateReader;
 }
 
-/** Returns the warning for a read that reaches into times whose rows it cannot get, if it does. */
+/**
+ * Returns the warning for reads that reach into times whose rows they cannot get, if any does. Throws
+ * it as a TaosError if the client wants that.
+ */
 export async function missingRowsWarning(
+  reads: readonly TableHistoryRead[],
+  reader: HistoryReader,
+): Promise<string | undefined> {
+  // One table is enough to make the point, and a statement may read hundreds.
+  for (const read of reads) {
+    const warning = await warningOf(read, reader);
+    if (warning !== undefined) return warnOrRefuse(warning, reader.client, reader.cluster.mnode);
+  }
+  return undefined;
+}
+
+async function warningOf(
   read: TableHistoryRead,
   { now, precision, cluster, states }: HistoryReader,
 ): Promise<string | undefined> {

@@ -15,7 +15,7 @@ import { killable } from '../sessions/killable.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
 import { runInSlices } from '../merge/planning.ts';
 import { describedSelect, type Describable } from './described-select.ts';
-import { readSupertables, type SupertableRead } from './read-supertables.ts';
+import { readSupertables, supertablesWarning, type SupertableRead } from './read-supertables.ts';
 import { requireRights } from '../access/rights.ts';
 import type { RunningWork, RunningQuery } from '../sessions/running-work.ts';
 import { executeExplain, executeSelect, resolveSelect, type SelectEnvironment } from './select.ts';
@@ -111,7 +111,10 @@ export class Queries {
     }
   }
 
-  async readSupertables(read: SupertableRead, context: RequestContext): Promise<void> {
+  async readSupertables(
+    read: SupertableRead,
+    context: RequestContext,
+  ): Promise<string | undefined> {
     const { user } = context;
     const observed = new ObservedStatement('select', user, Buffer.from(read.text), this.#options);
     let query: RunningQuery | undefined;
@@ -119,7 +122,9 @@ export class Queries {
       const rights = await this.#options.mnode.user(user);
       requireAccess(rights, [{ db: read.database.name, right: 'read' }]);
       query = this.begin(read.text, context, true);
+      const warning = await supertablesWarning(read, context, this.#environment, query.account);
       observed.report(0, await readSupertables(read, this.#environment, query.account));
+      return warning;
     } catch (error) {
       observed.report(codeOf(error), 0);
       throw error;

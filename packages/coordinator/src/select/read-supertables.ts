@@ -1,5 +1,5 @@
 import { malformed } from '@tdnode/codec';
-import { ByteReader, decodeBatch, vectorValue, type Account } from '@tdnode/common';
+import { ByteReader, decodeBatch, timeArithmetic, vectorValue, type Account } from '@tdnode/common';
 import {
   Level,
   tableRows,
@@ -9,18 +9,24 @@ import {
   type RowsFragment,
   type RunnableFragment,
   type SupertableGroup,
+  type TableMeta,
   type TableRows,
   type TimeRange,
 } from '@tdnode/contracts';
 import { sameRowsEnd, sliceBatch } from '@tdnode/query';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
 import { placedVnodes } from '../catalog/placed-vnodes.ts';
+import type { HistoryClient } from '../history/missing-history.ts';
+import { missingRowsWarning } from '../history/missing-rows.ts';
+import { rollupsOfSchema } from '../history/stored-states.ts';
 import type { SelectEnvironment } from './select.ts';
 
 /** A read of many supertables of one database. */
 export interface SupertableRead extends TimeRange {
   readonly database: DbMeta;
   readonly groups: readonly SupertableGroup[];
+  /** Those that the groups name by uid. */
+  readonly supertables: readonly TableMeta[];
   /** What `show queries` and the slow query log show. */
   readonly text: string;
   /** Receives each table's rows in time order. They are valid only during the call, which may delay the read. */
@@ -58,6 +64,26 @@ export async function readSupertables(
           splitByTable(frame, uid, group),
         );
   return count;
+}
+
+/** Like `missingRowsWarning`, for such a read. It uses no rollup. */
+export function supertablesWarning(
+  { database, supertables, from, to }: SupertableRead,
+  client: HistoryClient,
+  cluster: SelectEnvironment,
+  account: Account,
+): Promise<string | undefined> {
+  const { precision } = database.options;
+  const vgIds = database.vgroups.map(({ vgId }) => vgId);
+  const limit = { before: Infinity, reason: 'it needs single rows' };
+  const reads = supertables.flatMap((table) => {
+    const reaches = rollupsOfSchema(database, table.uid).map((rollup) => ({ rollup, limit }));
+    return reaches.length === 0 ? [] : [{ table, vgIds, from, to, reaches }];
+  });
+  const now = timeArithmetic(precision).fromMs(cluster.clock.now());
+  const { memoryBudgetBytes } = cluster;
+  const states = { vnodes: placedVnodes(cluster, [database]), memoryBudgetBytes, account };
+  return missingRowsWarning(reads, { now, precision, client, cluster, states });
 }
 
 /** Starts the fragment in all vgroups, and yields the frames of one after another. */

@@ -9,8 +9,7 @@ import {
 } from '@tdnode/query';
 import { skipsRollups, type SelectStatement } from '@tdnode/sql';
 import type { PlacedVnodes } from '../catalog/placed-vnodes.ts';
-import { missingRowsWarning } from '../history/missing-rows.ts';
-import type { RemovalEnvironment } from '../history/removals.ts';
+import { missingRowsWarning, type HistoryReader } from '../history/missing-rows.ts';
 
 type Environment = PlanEnvironment & {
   readonly vnodes: PlacedVnodes;
@@ -38,18 +37,13 @@ export function planRollups(
   return useRollups(plan, { ...environment, rollups });
 }
 
-/** Returns the warning about the history that these reads lack, if they lack any. */
-export async function historyWarning(
+/** Like `missingRowsWarning`, for the reads of a select. */
+export function historyWarning(
   reads: readonly TableHistoryRead[],
   { now, precision, vnodes, memoryBudgetBytes }: Environment,
-  cluster: RemovalEnvironment,
+  { client, cluster }: Pick<HistoryReader, 'client' | 'cluster'>,
   account: Account,
 ): Promise<string | undefined> {
-  const reader = { now, precision, cluster, states: { vnodes, memoryBudgetBytes, account } };
-  // One table is enough to make the point, and a statement may read hundreds.
-  for (const read of reads) {
-    const warning = await missingRowsWarning(read, reader);
-    if (warning !== undefined) return warning;
-  }
-  return undefined;
+  const states = { vnodes, memoryBudgetBytes, account };
+  return missingRowsWarning(reads, { now, precision, client, cluster, states });
 }

@@ -146,7 +146,8 @@ async function startWithRollups(raw: QueryPlan, run: SelectRun): Promise<SelectR
   const checked = reads.filter(
     ({ table }) => readsExpired !== true && table.uid !== change?.tableUid,
   );
-  run.warning ??= await historyWarning(checked, planEnvironment, environment, account);
+  const asker = { client: run.session, cluster: environment };
+  run.warning ??= await historyWarning(checked, planEnvironment, asker, account);
   if (run.warning !== undefined) change?.warnings.add(run.warning);
   const result = await startPlan(plan, run);
   return run.warning === undefined ? result : { ...result, warning: run.warning };

@@ -30,6 +30,7 @@ export class Sessions {
       timezone: context.timezone ?? zone.name,
       zone,
       dialect,
+      missingHistory: context.missingHistory,
     };
   }
 

@@ -4,12 +4,13 @@
  * the error says how many rows are stored.
  */
 import { levelNotReached } from '@tdnode/codec';
-import type { Clock, TaosError, TimeZone } from '@tdnode/common';
+import { REFUSE_EXPIRED_HINT, type Clock, type TaosError, type TimeZone } from '@tdnode/common';
 import { Level, type MnodeService, type Session, type VnodeService } from '@tdnode/contracts';
 import { InsertParser, type InsertContext } from '@tdnode/sql';
 import type { CatalogCache } from '../catalog/catalog-cache.ts';
 import { TableLoader } from '../catalog/table-loader.ts';
 import { ExpectedTags } from './expected-tags.ts';
+import { OldRows } from './old-rows.ts';
 import { runWrite, type Progress, type WriteSource } from './run-write.ts';
 import type { VgroupSubmit } from './submission.ts';
 import { isStale } from './write-errors.ts';
@@ -55,6 +56,7 @@ export class Inserter {
 }
 
 class InsertSource implements WriteSource<Inserted> {
+  readonly oldRows: OldRows;
   readonly #environment: InsertEnvironment;
   readonly #parser: InsertParser;
   readonly #sql: Uint8Array;
@@ -78,6 +80,7 @@ class InsertSource implements WriteSource<Inserted> {
     this.#session = session;
     this.#mayWrite = mayWrite;
     this.#nowMs = environment.clock.now();
+    this.oldRows = new OldRows(environment, session, () => hasRefuseExpiredHint(sql));
   }
 
   next({ storedTables, storedRows }: Progress): readonly VgroupSubmit[] | Promise<void> {
@@ -101,7 +104,7 @@ class InsertSource implements WriteSource<Inserted> {
   }
 
   result({ discardedRows }: Progress): Inserted {
-    return inserted(this.#rows, discardedRows);
+    return this.oldRows.addTo(inserted(this.#rows, discardedRows));
   }
 
   get #hasRules(): boolean {
@@ -124,4 +127,8 @@ class InsertSource implements WriteSource<Inserted> {
       findSeries: expected?.findSeries,
     };
   }
+}
+
+function hasRefuseExpiredHint(sql: Uint8Array): boolean {
+  return Buffer.from(sql.subarray(-REFUSE_EXPIRED_HINT.length)).toString() === REFUSE_EXPIRED_HINT;
 }

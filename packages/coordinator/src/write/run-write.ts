@@ -6,6 +6,7 @@
 import { pausedForSplit } from '@tdnode/client';
 import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/contracts';
+import type { OldRows } from './old-rows.ts';
 import { Submission, type VgroupSubmit } from './submission.ts';
 import { failureOf } from './write-errors.ts';
 
@@ -14,6 +15,8 @@ export type Progress = Pick<Submission, 'storedTables' | 'storedRows' | 'discard
 
 /** The rows of one write. */
 export interface WriteSource<Result> {
+  /** If set, it inspects the payloads before they are sent. */
+  readonly oldRows?: OldRows | undefined;
   /**
    * Returns one payload per vgroup, without the rows of `storedTables`. The payloads may be in
    * buffers that other writes reuse, so they are sent before anything else runs. If tables must
@@ -52,7 +55,10 @@ export async function runWrite<Result>(
       failure = await failureOf(step);
       if (failure === undefined) continue;
     } else {
-      failure = await submission.send(step);
+      const { oldRows } = source;
+      failure = await (oldRows?.concerns(step) === true
+        ? inspectAndSend(step, oldRows, submission)
+        : submission.send(step));
       if (failure === undefined) return source.result(submission);
     }
     if (await pausedForSplit(clock, failure, pauses++)) {
@@ -66,4 +72,14 @@ export async function runWrite<Result>(
   throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
     detail: 'the tables of this write keep changing; try again',
   });
+}
+
+async function inspectAndSend(
+  shared: readonly VgroupSubmit[],
+  oldRows: OldRows,
+  submission: Submission,
+): Promise<TaosError | undefined> {
+  // Other writes reuse the buffers during the inspection.
+  const parts = shared.map((part) => ({ ...part, payload: new Uint8Array(part.payload) }));
+  return (await failureOf(oldRows.inspect(parts))) ?? submission.send(parts);
 }

@@ -69,11 +69,14 @@ export class Writes {
     return await this.#points.write(db, read, session, context);
   }
 
-  async writeRows(write: RowWrite<TagInput>, { user, signal }: WriteContext): Promise<RowsWritten> {
+  async writeRows(
+    write: RowWrite<TagInput>,
+    { user, signal, missingHistory }: WriteContext,
+  ): Promise<RowsWritten> {
     const timezone = this.#options.zone().name;
     const observed = new ObservedStatement('insert', user, TYPED_WRITE, this.#options);
     try {
-      const session: Session = { user, db: undefined, timezone, dialect: 2 };
+      const session: Session = { user, db: undefined, timezone, dialect: 2, missingHistory };
       const written = await this.rows.write(write, session, signal);
       observed.report(0, written.rows);
       return written;

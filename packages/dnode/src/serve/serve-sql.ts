@@ -3,12 +3,15 @@ import { decode, encode } from '@tdnode/codec';
 import {
   DISCARDED_HEADER,
   ErrorCode,
+  MISSING_HISTORY_HEADER,
   TaosError,
   WARNING_HEADER,
   encodeBatch,
+  parseMissingHistory,
   warningHeaderOf,
   type Batch,
   type Intake,
+  type MissingHistory,
   type SqlDialect,
 } from '@tdnode/common';
 import {
@@ -56,6 +59,7 @@ export interface SqlBackend extends Intake {
       readonly pathDb: string | undefined;
       readonly timezone?: string;
       readonly dialect: SqlDialect | undefined;
+      readonly missingHistory: MissingHistory | undefined;
       readonly signal: AbortSignal | undefined;
     },
   ): Promise<SqlCallResult>;
@@ -126,11 +130,13 @@ async function serveSql({ request, response, service, logIn, withBody }: SqlCall
     service.authenticate(user, password, loginOf(request));
   const answer = await withBody({ user, maxBytes: MAX_SQL_REQUEST_BYTES }, (body) => {
     const { sql, db, timezone, connection, dialect } = decode(sqlRequest, body);
+    const chosen = request.headers[MISSING_HISTORY_HEADER];
     return service.execute(sql, {
       ...callerOf(request, user, connection),
       password,
       pathDb: db,
       dialect,
+      missingHistory: typeof chosen === 'string' ? parseMissingHistory(chosen) : undefined,
       ...(timezone === undefined ? {} : { timezone }),
       signal: gone.signal,
     });

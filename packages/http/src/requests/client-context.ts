@@ -1,8 +1,14 @@
 import type { ServerResponse } from 'node:http';
-import { StopController, type SqlDialect, type StopSignal, type TimeZone } from '@tdnode/common';
+import {
+  StopController,
+  type MissingHistory,
+  type SqlDialect,
+  type StopSignal,
+  type TimeZone,
+} from '@tdnode/common';
 import { hostOf, type Login } from '@tdnode/rpc';
 import type { RequestContext } from '@tdnode/coordinator';
-import { timeoutOf } from './sql-parameters.ts';
+import { missingHistoryOf, timeoutOf } from './sql-parameters.ts';
 
 /** Settings that affect how a request's statements are interpreted. */
 export interface StatementSettings<Dialect extends SqlDialect | undefined> {
@@ -24,6 +30,7 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
   readonly pathDb: string | undefined;
   readonly dialect: Dialect;
   readonly timezone: string | undefined;
+  readonly missingHistory: MissingHistory | undefined;
   readonly isStateless: boolean;
   readonly #response: ServerResponse;
   #stop: StopController | undefined;
@@ -38,6 +45,7 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
     this.pathDb = db;
     this.dialect = dialect;
     this.timezone = zone?.name;
+    this.missingHistory = missingHistoryOf(response.req.url);
     this.isStateless = response.req.headers['x-taos-stateless'] === '1';
     this.#response = response;
   }

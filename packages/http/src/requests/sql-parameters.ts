@@ -1,8 +1,10 @@
-/** The parameters of a URL that decide how its SQL is run: `dialect`, `tz` and `query_timeout`. */
+/** The parameters of a URL that decide how its SQL is run: `dialect`, `tz`, `query_timeout` and `missing_history`. */
 import {
   invalidOperation,
+  parseMissingHistory,
   parseSqlDialect,
   timeZone,
+  type MissingHistory,
   type SqlDialect,
   type TimeZone,
 } from '@tdnode/common';
@@ -12,9 +14,15 @@ export interface SqlParameters {
   readonly dialect: SqlDialect | undefined;
   readonly zone: TimeZone | undefined;
   readonly timeoutSeconds: number | undefined;
+  readonly missingHistory: MissingHistory | undefined;
 }
 
-const NONE: SqlParameters = { dialect: undefined, zone: undefined, timeoutSeconds: undefined };
+const NONE: SqlParameters = {
+  dialect: undefined,
+  zone: undefined,
+  timeoutSeconds: undefined,
+  missingHistory: undefined,
+};
 /** About the longest delay of a timer. */
 const MAX_TIMEOUT_SECONDS = 2_000_000;
 
@@ -29,6 +37,7 @@ export function sqlParametersOf(url = ''): SqlParameters {
     dialect: dialect === null ? undefined : parseSqlDialect(dialect),
     zone: zone === '' ? undefined : zoneOf(zone),
     timeoutSeconds: timeoutOf(url),
+    missingHistory: missingHistoryOf(url),
   };
 }
 
@@ -43,6 +52,14 @@ export function timeoutOf(url = ''): number | undefined {
     'invalid query_timeout',
     `query_timeout '${text}' must be a number of seconds up to ${MAX_TIMEOUT_SECONDS}, such as 30 or 0.5`,
   );
+}
+
+/** The value of `missing_history`, which also applies to every route that runs queries. Throws 512. */
+export function missingHistoryOf(url = ''): MissingHistory | undefined {
+  // Every statement asks, and few URLs have it.
+  if (!url.includes('missing_history')) return undefined;
+  const text = new URLSearchParams(url.slice(url.indexOf('?'))).get('missing_history');
+  return text === null ? undefined : parseMissingHistory(text);
 }
 
 /** The plus sign of `UTC+8` arrives as a space unless the client has encoded it. */

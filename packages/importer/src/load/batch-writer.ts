@@ -1,5 +1,5 @@
 /** Sends rows as INSERT statements, one at a time while the next is built, and isolates the rows that the server refuses. */
-import { ErrorCode } from '@tdnode/common';
+import { ErrorCode, REFUSE_EXPIRED_HINT } from '@tdnode/common';
 import { errorCodeOf, type Database } from '../plan/table-schema.ts';
 import { utf8Length } from '../values/column-profile.ts';
 import type { Destination, Row } from './row-converter.ts';
@@ -11,6 +11,8 @@ const PLAIN = 'insert into';
 /** Unlike a plain insert, it leaves discarded rows out of its count. */
 const IGNORE = 'insert or ignore into';
 const REPLACE = 'insert or replace into';
+/** A row that no query would return must count as refused. */
+const TAIL = ` ${REFUSE_EXPIRED_HINT}`;
 /** Errors that one row can cause. Any other ends the import. */
 const ROW_ERRORS: ReadonlySet<unknown> = new Set([
   ErrorCode.TSC_SQL_SYNTAX_ERROR,
@@ -49,7 +51,7 @@ export class BatchWriter {
     if (overwrite === true) this.#head = REPLACE;
     else this.#head = keepsFirst || overwrite === false ? IGNORE : PLAIN;
     this.#mayBePlain = keepsFirst && overwrite !== true;
-    this.#maxBytes = maxSqlBytes - this.#head.length;
+    this.#maxBytes = maxSqlBytes - this.#head.length - TAIL.length;
     this.#tally = tally;
   }
 
@@ -103,7 +105,7 @@ export class BatchWriter {
 
   async #insert(clauses: string): Promise<number> {
     try {
-      return await this.#database.execute(this.#head + clauses);
+      return await this.#database.execute(this.#head + clauses + TAIL);
     } catch (cause) {
       if (this.#head === PLAIN || !isOlderServer(cause)) throw cause;
       if (!this.#mayBePlain)

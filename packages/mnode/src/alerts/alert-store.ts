@@ -41,6 +41,8 @@ export interface AlertRun {
   readonly at: number;
   /** Empty if the last evaluation succeeded. */
   readonly error: string;
+  /** What the result of the last evaluation may lack. */
+  readonly warning?: string | undefined;
   readonly failures: number;
   /**
    * Values of the last successful evaluation, by labels. They are persisted only with a transition.

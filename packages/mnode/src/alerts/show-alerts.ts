@@ -77,9 +77,10 @@ function statusOf({ rule, run, firing, pending }: AlertSummary): string {
   return run === undefined ? 'waiting' : 'ok';
 }
 
-/** The error of the last evaluation, then those of the rule's targets. */
+/** The error or warning of the last evaluation, then the errors of the rule's targets. */
 function errorOf({ rule, run }: AlertSummary, store: AlertStore): string {
   const errors = run === undefined || run.error === '' ? [] : [run.error];
+  if (run?.warning !== undefined) errors.push(run.warning);
   for (const target of store.targetsOf(rule)) {
     const { error } = store.healthOf(target);
     if (error !== '') errors.push(`target ${target}: ${error}`);

@@ -8,7 +8,7 @@ const cache = new WeakMap<UserState, UserMeta>();
 export function userMetaOf(user: UserState): UserMeta {
   let meta = cache.get(user);
   if (meta === undefined) {
-    const { name, privilege, salt, grants, tokens, dialect } = user;
+    const { name, privilege, salt, grants, tokens, dialect, missingHistory } = user;
     // Each new password has a new salt, so the salt identifies the password without revealing it.
     const saltHex = Buffer.from(salt).toString('hex');
     const passwordId = tokens === undefined ? saltHex : `${saltHex}-${tokensId(tokens)}`;
@@ -18,6 +18,7 @@ export function userMetaOf(user: UserState): UserMeta {
       passwordId,
       ...(grants === undefined ? {} : { grants }),
       ...(dialect === undefined ? {} : { dialect }),
+      ...(missingHistory === undefined ? {} : { missingHistory }),
     };
     cache.set(user, meta);
   }

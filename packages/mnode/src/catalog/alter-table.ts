@@ -158,7 +158,12 @@ async function setOptions(
     ...(kept === undefined ? [] : [kept.record]),
     ...optionRecords(context, db, uid, options),
   ];
-  if (records.length > 0) await commit(context, records, kept?.commands);
+  try {
+    if (records.length > 0) await commit(context, records, kept?.commands);
+  } finally {
+    // Writers cache a supertable's `keep`.
+    if (kept !== undefined) context.notify({ db: db.name, table: name });
+  }
   return done;
 }
 

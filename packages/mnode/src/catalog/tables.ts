@@ -7,6 +7,7 @@ import {
   ErrorCode,
   TaosError,
   invalidOperation,
+  isStateTableName,
   refuseStateTable,
   type Column,
   type Schema,
@@ -21,7 +22,7 @@ import {
 } from '@tdnode/contracts';
 import type { CreateSupertable, CreateTable } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
-import { schemaOfTable, type DbState } from '../sdb/db-state.ts';
+import { schemaOfTable, type DbState, type SchemaState } from '../sdb/db-state.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
@@ -185,6 +186,7 @@ export function tableMeta(db: DbState, name: string): TableMeta | undefined {
       schemaUid: uid,
       stableName: undefined,
       schema,
+      ...shorterKeepOf(db, supertable),
     };
   }
   const ordinal = db.tables.findText(name);
@@ -199,7 +201,14 @@ export function tableMeta(db: DbState, name: string): TableMeta | undefined {
     schemaUid: entry.uid,
     stableName: entry.isStable ? entry.name : undefined,
     schema: entry.schema,
+    ...shorterKeepOf(db, entry),
   };
+}
+
+/** The states of a rollup may have any age, so its `keep` does not count. */
+function shorterKeepOf(db: DbState, { name, keep }: SchemaState): { keepDays: number } | undefined {
+  if (keep === undefined || keep >= db.options.keep[2] || isStateTableName(name)) return undefined;
+  return { keepDays: keep };
 }
 
 /** Like `tableMeta`, but throws if the table does not exist. */

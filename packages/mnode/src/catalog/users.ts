@@ -6,6 +6,7 @@ import {
   ROOT_USER,
   TaosError,
   invalidOperation,
+  type MissingHistory,
 } from '@tdnode/common';
 import {
   Level,
@@ -25,6 +26,7 @@ import { hashPassword, passwordProblem, readHash, type PasswordHash } from '../a
 import {
   commit,
   noRights,
+  requireLevel,
   requireSuperRight,
   requireUser,
   stateOf,
@@ -113,7 +115,7 @@ export async function alterUser(
   statement: AlterUser,
   session: Session,
 ): Promise<AdminResult> {
-  const { name, password, privilege, dialect } = statement;
+  const { name, password, privilege, dialect, missingHistory } = statement;
   if (password !== undefined) {
     // Only root may give a hash: the length of the password behind it cannot be checked.
     const known = session.user === ROOT_USER ? readHash(password.text) : undefined;
@@ -146,8 +148,23 @@ export async function alterUser(
     requireLoginRight(context, requireUser(context, name), session);
     const own = dialect === 'default' ? undefined : dialect;
     await commit(context, [{ kind: 'setUserDialect', user: name, dialect: own }]);
+  } else if (missingHistory !== undefined) {
+    await setMissingHistory(context, requireUser(context, name), missingHistory, session);
   }
   return done;
+}
+
+async function setMissingHistory(
+  context: Context,
+  before: UserState,
+  value: MissingHistory,
+  session: Session,
+): Promise<void> {
+  requireLoginRight(context, before, session);
+  requireLevel(context, Level.missingHistory, 'missing_history');
+  const { missingHistory: _old, ...user } = before;
+  const changed = value === 'error' ? { ...user, missingHistory: value } : user;
+  await commit(context, [{ kind: 'putUser', user: changed }]);
 }
 
 function privilegeOf(word: Word): UserState['privilege'] {
@@ -159,7 +176,7 @@ function privilegeOf(word: Word): UserState['privilege'] {
 }
 
 /**
- * Throws unless the session's user may change the password and dialect of `user`. All users may
+ * Throws unless the session's user may change the password and settings of `user`. All users may
  * change their own, and super users those of others, but only root may change root's. Those of
  * internal users cannot be changed.
  */

@@ -30,12 +30,16 @@ export function showCreateUser(
 type Printed = Exclude<Statement, { kind: 'insert' }>;
 
 function statementsOf(user: UserState): Printed[] {
-  const { name, privilege, grants, dialect } = user;
+  const { name, privilege, grants, dialect, missingHistory } = user;
   const word = (content: string, quoted: boolean) =>
     ({ kind: 'word', text: content, quoted, ...noSpan }) as const;
   const password = word(writeHash(user), true);
   const chosen = dialect === undefined ? {} : { dialect };
   const statements: Printed[] = [{ kind: 'createUser', name, password, ...chosen, ...noSpan }];
+  if (missingHistory !== undefined) {
+    const unchanged = { password: undefined, privilege: undefined };
+    statements.push({ kind: 'alterUser', name, ...unchanged, missingHistory, ...noSpan });
+  }
   if (grants === undefined) {
     const read = word('read', false);
     if (privilege === 'readable')

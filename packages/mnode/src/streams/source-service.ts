@@ -7,13 +7,16 @@ import {
   type sourceCalls,
 } from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
-import { commit, type Context } from '../context.ts';
+import { commit, stateOf, type Context } from '../context.ts';
+import { rollupOf } from '../sdb/rollups.ts';
 import { withLosses } from '../sdb/source-losses.ts';
+import { sourceReaders } from '../sdb/stream-sources.ts';
 
 /** The handlers of `sourceCalls`. */
 export function sourceService(context: Context): Service<typeof sourceCalls> {
   return {
     streamSource: async ({ db, uid }) => storedSource(context, db, uid),
+    usefulDays: async ({ db, schemaUid }) => usefulDays(context, db, schemaUid),
     updateSource: async ({ db, uid, heldFrom, recalculated, losses, refilled, stateCount }) => {
       const before = storedSource(context, db, uid);
       const { rollup } = dbByName(context, db).streams.get(uid)!;
@@ -34,6 +37,14 @@ export function sourceService(context: Context): Service<typeof sourceCalls> {
       return source;
     },
   };
+}
+
+function usefulDays(context: Context, dbName: string, schemaUid: number): number {
+  const db = dbByName(context, dbName);
+  const readers = sourceReaders(stateOf(context)).filter(({ schema }) => schema.uid === schemaUid);
+  const needed = readers.map(({ stream }) => rollupOf(db, stream.uid)?.keepDays ?? Infinity);
+  // A supertable that is gone has no `keep`, and the write will learn of the drop from its vnode.
+  return Math.max(db.schemaByUid.get(schemaUid)?.keep ?? Infinity, ...needed);
 }
 
 /** Throws if the query has ended, so that a last run does not take its source for complete. */

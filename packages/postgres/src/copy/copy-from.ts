@@ -16,6 +16,7 @@ import { RowBuilder, VALUE_BYTES, inputZoneOf } from '../insert/row-builder.ts';
 import { inSlices, reworded } from '../insert/steps.ts';
 import { Targets, columnsOf } from '../insert/target.ts';
 import { warnOfRepeat } from '../statements/repeat-warning.ts';
+import { SqlState } from '../wire/errors.ts';
 import type { CopyIn, StatementHost } from '../statements/statement.ts';
 import { decodeParameter } from '../types/parameters.ts';
 import { BinaryReader } from './binary-reader.ts';
@@ -63,6 +64,8 @@ class Loader {
   #firstLine = 0;
   #storedRows = 0;
   #isWriting = false;
+  /** That of the first batch which had one. */
+  #warning: string | undefined;
 
   constructor(
     target: WriteTarget,
@@ -109,6 +112,7 @@ class Loader {
       this.#reader.end();
       while (this.#fillBatch() || this.#batch.rows > 0) await this.#writeBatch();
       warnOfRepeat(this.#times.finish(), this.#host);
+      if (this.#warning !== undefined) this.#host.warn(SqlState.warning, this.#warning);
       return this.#storedRows;
     } catch (error) {
       throw reworded(error, (message) => `${message}; ${this.#progress()}`);
@@ -145,12 +149,16 @@ class Loader {
   }
 
   async #writeBatch(): Promise<void> {
-    const { service, account, user } = this.#host;
+    const { service, account } = this.#host;
     const signal = this.#signal;
     const set = await inSlices(this.#batch.finish(), account, signal);
     this.#times.addStreamed(set, this.#timeColumn);
     this.#isWriting = true;
-    const written = await service.writeRows({ sets: [set], isPartial: false }, { user, signal });
+    const written = await service.writeRows(
+      { sets: [set], isPartial: false },
+      this.#host.context(signal),
+    );
+    this.#warning ??= written.warning;
     this.#isWriting = false;
     this.#storedRows += written.rows;
     this.#batch = this.#newBatch();

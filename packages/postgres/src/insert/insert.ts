@@ -74,10 +74,15 @@ async function write(
     );
   const { returned } = resolved[0]!;
   const result = returned && resultOf(returned, bound[0]!.builder, memory);
-  const { rows, discarded = 0 } = await host.service.writeRows(
+  const {
+    rows,
+    discarded = 0,
+    warning,
+  } = await host.service.writeRows(
     { sets, isPartial: false, nullErases: true, rule },
-    { user: host.user, signal },
+    host.context(signal),
   );
+  if (warning !== undefined) host.warn(SqlState.warning, warning);
   // A statement with a rule has said what is to become of duplicates.
   if (rule === undefined) warnOfRepeat(repeated, host);
   const tag = `INSERT 0 ${rows - discarded}`;

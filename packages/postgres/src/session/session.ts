@@ -1,6 +1,7 @@
 import {
   POSTGRES_0_3_DIALECT,
   POSTGRES_DIALECT,
+  parseMissingHistory,
   ROOT_USER,
   type Account,
   type SqlDialect,
@@ -137,7 +138,19 @@ export class Session implements StatementHost, TransactionHost {
     const { user, password, clientAddress } = this.#login;
     const { database: pathDb, connection, dialect } = this;
     const timezone = this.current.get('timezone');
-    return { user, password, pathDb, timezone, dialect, signal, clientAddress, connection };
+    const chosen = this.current.get('missing_history');
+    const missingHistory = chosen === 'user' ? undefined : parseMissingHistory(chosen);
+    return {
+      user,
+      password,
+      pathDb,
+      timezone,
+      dialect,
+      missingHistory,
+      signal,
+      clientAddress,
+      connection,
+    };
   }
 
   settings(): ReadonlyMap<string, string> {

@@ -124,6 +124,8 @@ const others: readonly Row[] = [
   ['lc_ctype', 'C'],
   ['max_identifier_length', String(COLUMN_NAME_MAX)],
   ['max_index_keys', '32'],
+  // With `user`, the setting of the session's user applies.
+  ['missing_history', 'user', oneOf('user', 'warning', 'error')],
   ['search_path', '"$user", public', anyText],
   ['server_version_num', '150000'],
   ['statement_timeout', '0', duration],

@@ -2,6 +2,7 @@
  * Remote read: any Prometheus evaluates PromQL, rules and alerts over what is stored here
  * (docs/write/prometheus.md).
  */
+import { WARNING_HEADER, warningHeaderOf } from '@tdnode/common';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify';
 import { databaseOf } from '../database-name.ts';
 import { protocolErrorHandler, sendLine } from '../failure.ts';
@@ -42,6 +43,7 @@ async function read(
     results.length = 0; // compression takes their memory
     const { compress } = await snappy;
     const body = await compress(Buffer.from(buffer, byteOffset, length));
+    if (source.warning !== undefined) reply.header(WARNING_HEADER, warningHeaderOf(source.warning));
     reply.type('application/x-protobuf').header('Content-Encoding', 'snappy').send(body);
   } finally {
     account.close();

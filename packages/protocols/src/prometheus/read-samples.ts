@@ -40,6 +40,8 @@ interface Series extends SampleSeries {
 
 /** Reads the queries of one request, within one budget. */
 export class SampleSource {
+  /** The first warning about expired samples, if any query has had one. */
+  warning: string | undefined;
   readonly #data: DataService;
   readonly #db: string;
   readonly #context: GeneratedSqlContext;
@@ -76,10 +78,14 @@ export class SampleSource {
     if (groups.length === 0) return [];
     const { precision } = database.options;
     const found = new Map<string, Series>();
-    await this.#data.readSupertables(
+    const supertables = tables
+      .filter((table) => table !== undefined)
+      .filter(({ uid }) => metrics.has(uid));
+    const warning = await this.#data.readSupertables(
       {
         database,
         groups,
+        supertables,
         from: storedTime(query.from, precision),
         to: storedTime(query.to, precision),
         text: `remote read ${selectorText(query)} from ${printName(this.#db)}`,
@@ -91,6 +97,7 @@ export class SampleSource {
       },
       this.#context,
     );
+    this.warning ??= warning;
     return Array.from(found.values(), inTimeOrder);
   }
 

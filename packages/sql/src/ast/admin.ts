@@ -1,5 +1,5 @@
 /** Statements that administer databases, users, accounts, dnodes and running queries. */
-import type { DuplicateRule, Right, TdengineDialect } from '@tdnode/common';
+import type { DuplicateRule, MissingHistory, Right, TdengineDialect } from '@tdnode/common';
 import type { InflowClause } from './inflow.ts';
 import type { Literal, Option, TableName, Word } from './name.ts';
 import type { SelectStatement } from './query.ts';
@@ -163,7 +163,8 @@ export interface CreateUser extends Span {
 export type UserDialect = TdengineDialect | 'default';
 
 /**
- * `alter user u pass 'p'`, `… privilege read` or `… dialect 3`: exactly one of the three is set.
+ * `alter user u pass 'p'`, `… privilege read`, `… dialect 3` or `… missing_history error`: exactly
+ * one of them is set.
  */
 export interface AlterUser extends Span {
   readonly kind: 'alterUser';
@@ -171,6 +172,7 @@ export interface AlterUser extends Span {
   readonly password: Word | undefined;
   readonly privilege: Word | undefined;
   readonly dialect?: UserDialect;
+  readonly missingHistory?: MissingHistory;
 }
 
 /** `drop user name`. */

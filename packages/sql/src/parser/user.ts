@@ -1,5 +1,5 @@
 /** Productions for users and accounts. */
-import { parseSqlDialect } from '@tdnode/common';
+import { parseSqlDialect, type MissingHistory } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import type { Literal, Option } from '../ast/name.ts';
 import { Keyword, type KeywordName } from '../lexer/keyword.ts';
@@ -37,22 +37,30 @@ function parseDialect(cursor: Cursor): ast.UserDialect {
   return text === 'default' ? text : parseSqlDialect(text);
 }
 
-/** alterUser ::= name ('pass' word | 'privilege' word | dialect) */
+/** missingHistory ::= 'warning' | 'error' */
+function parseMissingHistory(cursor: Cursor): MissingHistory {
+  if (cursor.optionalWord('error')) return 'error';
+  return cursor.optionalWord('warning') ? 'warning' : cursor.fail('warning or error');
+}
+
+/** alterUser ::= name ('pass' word | 'privilege' word | dialect | 'missing_history' missingHistory) */
 export function parseAlterUser(cursor: Cursor, start: number): ast.AlterUser {
   const name = parseName(cursor, 'a user name');
   let password: ast.AlterUser['password'];
   let privilege: ast.AlterUser['privilege'];
-  let dialect: Pick<ast.AlterUser, 'dialect'> = {};
+  let setting: Pick<ast.AlterUser, 'dialect' | 'missingHistory'> = {};
   if (cursor.optionalKeyword('pass')) password = parseWord(cursor, 'a password');
   else if (cursor.optionalKeyword('privilege')) privilege = parseWord(cursor, 'a privilege');
-  else if (cursor.atWord('dialect')) dialect = { dialect: parseDialect(cursor) };
-  else cursor.fail('pass, privilege or dialect');
+  else if (cursor.atWord('dialect')) setting = { dialect: parseDialect(cursor) };
+  else if (cursor.optionalWord('missing_history'))
+    setting = { missingHistory: parseMissingHistory(cursor) };
+  else cursor.fail('pass, privilege, dialect or missing_history');
   return {
     kind: 'alterUser',
     name,
     password,
     privilege,
-    ...dialect,
+    ...setting,
     start,
     end: cursor.previousEnd,
   };

@@ -141,9 +141,10 @@ function printUserStatement(statement: UserStatement): string {
     case 'createUser':
       return `create user ${name}${printPassword(statement.password)}${printDialect(statement)}`;
     case 'alterUser': {
-      const { password, privilege } = statement;
+      const { password, privilege, missingHistory } = statement;
+      const history = missingHistory === undefined ? '' : ` missing_history ${missingHistory}`;
       const right = privilege === undefined ? '' : ` privilege ${printWord(privilege)}`;
-      return `alter user ${name}${printPassword(password)}${right}${printDialect(statement)}`;
+      return `alter user ${name}${printPassword(password)}${right}${printDialect(statement)}${history}`;
     }
     case 'dropUser':
       return `drop user ${name}`;

@@ -18,6 +18,8 @@ export class RowTally {
   refused = 0;
   /** The first refused rows, each with table, row and reason. */
   readonly refusals: string[] = [];
+  /** That of the first write which had one. */
+  warning: string | undefined;
 }
 
 /** The limits of one write; a single row always fits. */
@@ -156,12 +158,14 @@ export class RowSender {
         expired,
         refused,
         refusals,
+        warning,
       } = await this.#write({ sets, isPartial: true });
       const tally = this.#tally;
       tally.rows += rows - discarded;
       tally.discarded += discarded;
       tally.expired += expired;
       tally.refused += refused;
+      tally.warning ??= warning;
       for (const refusal of refusals.slice(0, REFUSALS_KEPT - tally.refusals.length))
         tally.refusals.push(describeRefusal(refusal, pieces));
       if (expired + refused > 0) for (const { file } of pieces) this.#incompleteFiles.add(file);

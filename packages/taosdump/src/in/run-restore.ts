@@ -36,9 +36,14 @@ export async function runRestore(
   const restore = { client, command, selection, output };
   const plans = await restoreSchema({ client, selection, script, schemaOnly }, output.print);
   await restoreChildren(plans, restore);
-  const { rows, discarded, expired, refused, refusals } = schemaOnly
-    ? new RowTally()
-    : await restoreRows(plans, restore);
+  const {
+    rows,
+    discarded,
+    expired,
+    refused,
+    refusals,
+    warning: oldRows,
+  } = schemaOnly ? new RowTally() : await restoreRows(plans, restore);
   for (const warning of dump.warnings) output.warn(warning);
   if (discarded > 0)
     output.warn(
@@ -48,6 +53,7 @@ export async function runRestore(
     output.warn(
       `skipped ${expired} row(s) older than keep; raise keep and restore again to get them`,
     );
+  if (oldRows !== undefined) output.warn(`in one of the writes, ${oldRows}`);
   const problems = refused > 0 ? [`${refused} row(s) were refused`, ...refusals] : [];
   for (const database of selection.databases)
     for (const option of ['comment', 'ttl'] as const)

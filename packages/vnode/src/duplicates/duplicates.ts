@@ -5,6 +5,7 @@ import {
   updateOf,
   type Clock,
   type DbOptions,
+  type SubmitRule,
 } from '@tdnode/common';
 import { duplicatePolicyOf, isIoError, type Store } from '@tdnode/tsdb';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
@@ -14,6 +15,12 @@ import { payloadOf, type CheckedSubmit } from '../vnode-write.ts';
 import { CountingBudget } from './counting-budget.ts';
 import { resolveDuplicates, type Outcome, type Resolution } from './resolve.ts';
 import { SentGroup } from './sent-group.ts';
+
+const OUTCOMES: Readonly<Record<SubmitRule, Outcome>> = {
+  ignore: 'first',
+  overwrite: 'named',
+  complete: 'completed',
+};
 
 /** The parts of a vnode that are read. */
 interface Host {
@@ -58,6 +65,11 @@ export class Duplicates {
       try {
         return this.#rewrite(submit, this.#compare(submit, wanted));
       } catch (error) {
+        // Points must not be refused for a damaged file. They are then stored by the store's policy.
+        if (wanted === 'completed' && isUnreadable(error)) {
+          this.#unchecked += lateRows;
+          return submit;
+        }
         submit.write.error = error;
         return undefined;
       }
@@ -73,7 +85,7 @@ export class Duplicates {
 
   #wantedOutcome({ mark }: CheckedSubmit): Outcome {
     const { options } = this.#vnode;
-    if (mark.rule !== undefined) return mark.rule === 'ignore' ? 'first' : 'named';
+    if (mark.rule !== undefined) return OUTCOMES[mark.rule];
     // A pipe sends its source's WAL, whose rows are meant for a store of the same policy.
     return duplicatePolicyOf(mark.copiedFrom === 0 ? updateOf(options) : options.update);
   }

@@ -22,8 +22,11 @@ import {
 } from '@tdnode/tsdb';
 import type { SentGroup } from './sent-group.ts';
 
-/** A store's policies, and `named`: the columns that a row names replace the stored ones. */
-export type Outcome = DuplicatePolicy | 'named';
+/**
+ * A store's policies, and two more. `named`: the columns that a row names replace the stored ones.
+ * `completed`: a row's values replace only the stored NULLs.
+ */
+export type Outcome = DuplicatePolicy | 'named' | 'completed';
 
 /** A submit, and the store that it is compared with. */
 export interface Comparison {
@@ -48,6 +51,7 @@ const NO_VALUES: WantedValues = { columns: [], charge: () => {} };
 /** Throws if the store cannot be read, or the result would be too large. */
 export function resolveDuplicates(comparison: Comparison): Resolution {
   if (comparison.wanted === 'first') return discard(comparison);
+  if (comparison.wanted === 'completed') return complete(comparison);
   // Replacing hides rows in files, which slows reads until a compaction.
   if (!comparison.groups.some((group) => mustReplace(group, comparison))) return { discarded: 0 };
   return { discarded: 0, rewritten: { payload: combine(comparison), mode: 'replace' } };
@@ -57,9 +61,40 @@ function discard({ groups, store, policy }: Comparison): Resolution {
   const parts = groups.map((group) => partition(group.findIn(store, NO_VALUES)));
   const discarded = parts.reduce((sum, { duplicates }) => sum + duplicates.length, 0);
   if (discarded === 0 || policy === 'first') return { discarded };
+  return { discarded, rewritten: onlyFresh(groups, parts) };
+}
+
+/** The submit without its duplicates. `parts` has the rows of each group that meet no stored row. */
+function onlyFresh(
+  groups: readonly SentGroup[],
+  parts: readonly { readonly fresh: readonly number[] }[],
+): NonNullable<Resolution['rewritten']> {
   const writer = new SubmitWriter();
   groups.forEach((group, i) => group.copy(writer, parts[i]!.fresh));
-  return { discarded, rewritten: { payload: writer.view(), mode: 'insert' } };
+  return { payload: writer.view(), mode: 'insert' };
+}
+
+/** A duplicate counts as discarded if it has no value that its stored row lacks. */
+function complete(comparison: Comparison): Resolution {
+  const { groups, store } = comparison;
+  let discarded = 0;
+  let completing = 0;
+  const parts = groups.map((group) => {
+    const columns = group.namedColumns;
+    const stored = group.findIn(store, { columns, charge: sizeLimit(0) });
+    const part = partition(stored);
+    const sent = part.duplicates.length === 0 ? [] : columns.map((one) => group.valuesOf(one)!);
+    for (const row of part.duplicates) {
+      const adds = sent.some((values, at) => stored[row]![at] === null && values[row] !== null);
+      if (adds) completing++;
+      else discarded++;
+    }
+    return part;
+  });
+  if (completing > 0)
+    return { discarded, rewritten: { payload: combine(comparison), mode: 'replace' } };
+  // Stored copies of a point that is sent again and again would slow each later search for it.
+  return discarded === 0 ? { discarded } : { discarded, rewritten: onlyFresh(groups, parts) };
 }
 
 /** Whether the store's policy might give some row of the group a value that is not wanted, or has too many copies. */
@@ -105,6 +140,7 @@ function combine({ groups, store, wanted, payloadBytes }: Comparison): Uint8Arra
 
 /** `sent` is undefined if the row omits the column. */
 function valueOf(outcome: Outcome, stored: Cell, sent: Cell | undefined): Cell {
+  if (outcome === 'completed') return stored ?? sent ?? null;
   if (outcome !== 'named') return resolveValue(outcome, stored, sent ?? null);
   return sent === undefined ? stored : sent;
 }

@@ -4,6 +4,7 @@ import {
   TaosError,
   invalidOperation,
   refuseStateTable,
+  type MissingHistory,
   type Precision,
   type SqlDialect,
 } from '@tdnode/common';
@@ -18,6 +19,7 @@ export interface InsertLogin {
   readonly user: string;
   readonly db: string | undefined;
   readonly dialect: SqlDialect;
+  readonly missingHistory?: MissingHistory | undefined;
 }
 
 /** Which of the statement's names are tags and which are columns; undefined: all, in their order. */
@@ -64,11 +66,11 @@ export class PreparedInserter {
   }
 
   /** Writes the bound values and returns the number of rows. Throws TaosError. */
-  async write(bound: readonly BoundTable[]): Promise<number> {
+  async write(bound: readonly BoundTable[]): Promise<{ affected: number; warning?: string }> {
     const names = (this.#names ??= await this.#boundNames());
     try {
       const sets = bound.map((table) => this.#rowSet(table, names));
-      const { user, dialect } = this.#login;
+      const { user, dialect, missingHistory } = this.#login;
       const { rule } = this.#insert;
       const write = {
         sets,
@@ -76,8 +78,9 @@ export class PreparedInserter {
         nullErases: dialect === 3,
         rule,
       };
-      const { rows, discarded = 0 } = await this.#data.writeRows(write, { user });
-      return rows - discarded;
+      const written = await this.#data.writeRows(write, { user, missingHistory });
+      const { rows, discarded = 0, warning } = written;
+      return { affected: rows - discarded, ...(warning !== undefined && { warning }) };
     } catch (error) {
       this.#names = undefined; // a column may have become a tag
       throw error;

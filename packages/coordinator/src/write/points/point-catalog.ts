@@ -144,6 +144,18 @@ export class PointCatalog {
     }
   }
 
+  /** The age in days up to which a supertable's rows are of use. */
+  async usefulDays(schemaUid: number): Promise<number> {
+    const { mnode, featureLevel } = this.#environment;
+    if (featureLevel() < Level.expiredWrites) return Infinity;
+    return mnode.feed.usefulDays({ db: this.#db, schemaUid });
+  }
+
+  /** Whether all vnodes know the rule `complete`. */
+  get canCompleteRows(): boolean {
+    return this.#environment.featureLevel() >= Level.completingPoints;
+  }
+
   /**
    * Runs DDL. A statement that the mnode refuses permanently is recorded in `failedStatements`;
    * other errors are thrown.

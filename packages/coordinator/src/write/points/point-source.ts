@@ -6,6 +6,7 @@
 import {
   ErrorCode,
   SHORT_STATEMENT_ITERATIONS,
+  updateOf,
   yieldToEventLoop,
   type Account,
   type TaosError,
@@ -17,6 +18,7 @@ import type { Payloads } from '../rows/payloads.ts';
 import type { Progress, WriteSource } from '../run-write.ts';
 import type { VgroupSubmit } from '../submission.ts';
 import { isStale } from '../write-errors.ts';
+import { ExpiredPoints } from './expired-points.ts';
 import type { KnownSeries } from './known-series.ts';
 import type { PointBatch, PointRows, Refusal } from './point-batch.ts';
 import type { PointCatalog } from './point-catalog.ts';
@@ -51,6 +53,7 @@ export class PointSource implements WriteSource<PointsWritten> {
   readonly #read: ReadPoints;
   readonly #account: Account;
   readonly #nowMs: number;
+  readonly #expired: ExpiredPoints;
   #batch: PointBatch | undefined;
   #hasMargin = false;
   #hasLookedUpAll = false;
@@ -71,6 +74,7 @@ export class PointSource implements WriteSource<PointsWritten> {
     this.#payloads = payloads;
     this.#read = read;
     this.#nowMs = nowMs;
+    this.#expired = new ExpiredPoints(nowMs);
   }
 
   next({ storedTables }: Progress): readonly VgroupSubmit[] | Promise<void> {
@@ -84,6 +88,9 @@ export class PointSource implements WriteSource<PointsWritten> {
     // schema up once more.
     if (batch.refusals.length > 0 && batch.used.length > 0 && !this.#hasLookedUpAll)
       return this.#lookUp(batch.used, batch);
+    const withExpired = this.#expired.unknown(batch.used);
+    if (withExpired !== undefined)
+      return this.#expired.lookUp(withExpired, (uid) => this.#catalog.usefulDays(uid));
     let growing: Map<PointRows, Growth> | undefined;
     for (const rows of batch.used) {
       this.#check(rows, batch, meta, storedTables);
@@ -155,6 +162,7 @@ export class PointSource implements WriteSource<PointsWritten> {
           stored?.has(series.uids[rows.series[row]!]!) === true ? 0 : RETRY_MARGIN_SECONDS
       : undefined;
     checkTimes(rows, options, this.#nowMs, marginOf);
+    this.#expired.refuse(rows);
     checkNumbers(rows, 'field');
   }
 
@@ -209,10 +217,13 @@ export class PointSource implements WriteSource<PointsWritten> {
     stored: Progress['storedTables'],
   ): readonly VgroupSubmit[] | Promise<void> {
     const tables = this.#catalog.tablesOf(this.#known);
+    const times = this.#completesRows(batch, options)
+      ? { ...options, rule: 'complete' as const }
+      : options;
     this.#payloads.begin();
     try {
       for (const rows of batch.used)
-        if (rows.refused.size < rows.rows) this.#payloads.add(rows, tables, options, stored);
+        if (rows.refused.size < rows.rows) this.#payloads.add(rows, tables, times, stored);
     } catch (error) {
       // Reject instead of throwing, so that outdated tables are found again.
       return Promise.reject(error);
@@ -220,6 +231,15 @@ export class PointSource implements WriteSource<PointsWritten> {
     this.#result = outcomeOf(batch);
     this.end();
     return this.#payloads.take();
+  }
+
+  /**
+   * Under `update 0`, a second point of a series and time adds the fields that the first lacks. That
+   * makes a vnode look up each late row, which a supertable of one field is spared.
+   */
+  #completesRows({ used }: PointBatch, options: DbMeta['options']): boolean {
+    if (updateOf(options) !== 0 || !this.#catalog.canCompleteRows) return false;
+    return used.some(({ stored }) => stored!.fields.size > 1);
   }
 }
 

@@ -47,7 +47,7 @@ export interface PointCounts {
 
 /**
  * How often the log warns that points are written to a database with `update 0`, which ignores a
- * second point of a series with the same timestamp.
+ * second value of a field with the same timestamp.
  */
 const WARNING_INTERVAL_MS = 3_600_000;
 
@@ -132,7 +132,7 @@ export class PointWriter {
     this.#warnedAt.set(database, now);
     logger.warn(
       'DND',
-      `points are written to database ${name}, which has update 0: a point is ignored if its series already has one with that timestamp. To merge their fields, run: alter database ${name} update 2`,
+      `points are written to database ${name}, which has update 0: a field is ignored if its series already has a value for it at that timestamp. To let the later value count, run: alter database ${name} update 2`,
     );
   }
 }

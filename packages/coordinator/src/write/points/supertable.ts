@@ -36,6 +36,7 @@ export function supertableOf(name: string, table: TableMeta | undefined): Supert
   return {
     schema,
     schemaUid,
+    keepDays: table?.kind === 'stable' ? table.keepDays : undefined,
     fields: bySentName(schema.columns.slice(1), 'field'),
     tags: bySentName(tags, 'tag'),
     obstacle: obstacleOf(name, table),

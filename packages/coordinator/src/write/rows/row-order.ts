@@ -4,10 +4,10 @@ import {
   updateOf,
   updateWithin,
   type DbOptions,
-  type DuplicateRule,
   type EarlierRows,
   type OmittedValues,
   type Precision,
+  type SubmitRule,
 } from '@tdnode/common';
 import { NO_TAG_HASH } from '@tdnode/contracts';
 import { tagsChanged } from '../write-errors.ts';
@@ -24,7 +24,7 @@ export interface SeriesTables {
 
 /** The options that decide how timestamps are stored and how duplicates are resolved. */
 export interface TimeOptions extends Pick<DbOptions, 'precision' | 'update' | 'alteredUpdate'> {
-  readonly rule?: DuplicateRule | undefined;
+  readonly rule?: SubmitRule | undefined;
   /** Only with the rule `overwrite`. */
   readonly omitted?: OmittedValues | undefined;
 }

@@ -5,6 +5,8 @@ import type { Column, Schema } from '@tdnode/common';
 export interface StoredFields {
   readonly schema: Schema;
   readonly schemaUid: number;
+  /** See `TableMeta.keepDays`. */
+  readonly keepDays?: number | undefined;
   /** The columns after the timestamp, by the names that rows use for them. */
   readonly fields: ReadonlyMap<string, Column>;
 }

@@ -28,6 +28,7 @@ import type { ChildTable, InsertNeeds, TableSchema } from '@tdnode/sql';
 import { storedName, type CatalogCache } from '../../catalog/catalog-cache.ts';
 import type { TableLoader } from '../../catalog/table-loader.ts';
 import { ExpectedTags } from '../expected-tags.ts';
+import type { OldRows } from '../old-rows.ts';
 import { EXPIRED, RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
 import { MeasurementRows } from '../rows/measurement-rows.ts';
 import type { Payloads } from '../rows/payloads.ts';
@@ -52,6 +53,8 @@ export interface RowSetEnvironment {
   readonly duplicates: DuplicateOptions;
   /** For times in tags that are given as text. */
   readonly zone: TimeZone;
+  /** Undefined for a copy, which has the rows of its original whatever their age. */
+  readonly oldRows: OldRows | undefined;
   /** Stops the write before its rows are sent. */
   readonly signal: StopSignal | undefined;
 }
@@ -79,6 +82,10 @@ export class RowSetSource implements WriteSource<RowsWritten> {
   constructor(write: RowWrite<TagInput>, environment: RowSetEnvironment) {
     this.#write = write;
     this.#environment = environment;
+  }
+
+  get oldRows(): OldRows | undefined {
+    return this.#environment.oldRows;
   }
 
   next({ storedTables }: Progress): readonly VgroupSubmit[] | Promise<void> {
@@ -112,7 +119,8 @@ export class RowSetSource implements WriteSource<RowsWritten> {
   result({ discardedRows }: Progress): RowsWritten {
     let discarded = discardedRows;
     for (const rows of this.#repeats.values()) discarded += rows;
-    return discarded === 0 ? this.#result : { ...this.#result, discarded };
+    const result = discarded === 0 ? this.#result : { ...this.#result, discarded };
+    return this.oldRows?.addTo(result) ?? result;
   }
 
   #findTables(finder: Pick<CatalogCache, 'findSeries'>): Targets | InsertNeeds {

@@ -15,6 +15,7 @@ import { Level, type RowWrite, type RowsWritten, type Session } from '@tdnode/co
 import type { InsertEnvironment } from '../insert.ts';
 import { requireWriteTo } from '../../access/rights.ts';
 import { TableLoader } from '../../catalog/table-loader.ts';
+import { OldRows } from '../old-rows.ts';
 import type { Payloads } from '../rows/payloads.ts';
 import { runWrite } from '../run-write.ts';
 import type { TagInput } from './bind-columns.ts';
@@ -49,7 +50,11 @@ export class RowWriter {
     cache.clearIfFull();
     const loader = new TableLoader(this.#options, cache, session);
     const account = new Account(pool, newOwner(session.user));
+    const { copiedFrom = 0, mode = 'insert' } = write;
+    // A partial write stores all rows that it can, so it is never refused for a few.
+    const client = write.isPartial ? { ...session, missingHistory: 'warning' as const } : session;
     const source = new RowSetSource(write, {
+      oldRows: copiedFrom === 0 ? new OldRows(this.#options, client) : undefined,
       cache,
       loader,
       featureLevel: this.#options.featureLevel,
@@ -60,7 +65,6 @@ export class RowWriter {
       zone: timeZone(session.timezone),
       signal,
     });
-    const { copiedFrom = 0, mode = 'insert' } = write;
     try {
       if (copiedFrom === 0 && mode === 'insert') return await runWrite(source, vnodes, clock);
       const marking: Pick<typeof vnodes, 'write'> = {

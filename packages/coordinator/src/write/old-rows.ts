@@ -1,0 +1,138 @@
+import {
+  Account,
+  ErrorCode,
+  MS_PER_DAY,
+  TaosError,
+  newOwner,
+  readSubmit,
+  someSubmitGroup,
+  timeArithmetic,
+  timeZone,
+  withWarnings,
+  type Precision,
+} from '@tdnode/common';
+import { Level, type MnodeService, type Session } from '@tdnode/contracts';
+import type { CatalogCache } from '../catalog/catalog-cache.ts';
+import { lateRowsWarning, type WrittenGroup } from '../history/late-rows.ts';
+import { warnOrRefuse } from '../history/missing-history.ts';
+import type { RemovalEnvironment } from '../history/removals.ts';
+import type { VgroupSubmit } from './submission.ts';
+
+/** The dependencies of `OldRows`. */
+export interface OldRowEnvironment extends RemovalEnvironment {
+  readonly mnode: MnodeService;
+  readonly cache: CatalogCache;
+}
+
+/** No `keep` is shorter, so newer rows need no look. */
+const YOUNG_DAYS = 1;
+
+/**
+ * Tells one write of the rows that no query will count: those older than their supertable's `keep`,
+ * and those in a window that a rollup can no longer change. They are stored all the same, as released
+ * programs expect, unless the client has asked for an error. That comes before any row is sent.
+ */
+export class OldRows {
+  readonly #environment: OldRowEnvironment;
+  readonly #session: Session;
+  readonly #refusesExpired: () => boolean;
+  #expiredWarning: string | undefined;
+  #lateWarning: string | undefined;
+
+  /** `refusesExpired` tells whether a supertable's `keep` is to fail the write as a database's does. */
+  constructor(
+    environment: OldRowEnvironment,
+    session: Session,
+    refusesExpired = (): boolean => false,
+  ) {
+    this.#environment = environment;
+    this.#session = session;
+    this.#refusesExpired = refusesExpired;
+  }
+
+  /** Whether these payloads need `inspect`. */
+  concerns(parts: readonly VgroupSubmit[]): boolean {
+    const { limitedSchemas } = this.#environment.cache;
+    if (limitedSchemas.size === 0) return false;
+    const isOld = (schemaUid: number, tsMin: number): boolean => {
+      const limited = limitedSchemas.get(schemaUid);
+      if (limited === undefined) return false;
+      const { options, rollups } = limited.database;
+      const days = rollups === undefined ? limited.table.keepDays! : YOUNG_DAYS;
+      return tsMin < this.#timeAgo(days, options.precision);
+    };
+    return parts.some(({ payload }) => someSubmitGroup(payload, isOld));
+  }
+
+  /** Finds the warnings for payloads that stay valid meanwhile. Throws TaosError. */
+  async inspect(parts: readonly VgroupSubmit[]): Promise<void> {
+    const { cache, mnode } = this.#environment;
+    const groups = parts.flatMap(({ vgId, payload }) =>
+      readSubmit(payload).flatMap((group): WrittenGroup[] => {
+        const limited = cache.limitedSchemas.get(group.schemaUid);
+        return limited === undefined ? [] : [{ ...limited, vgId, group }];
+      }),
+    );
+    const expired = await this.#findExpired(groups);
+    if (expired !== undefined && this.#refusesExpired())
+      throw new TaosError(ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE, undefined, { detail: expired });
+    const late = await this.#findLate(groups);
+    // A retry has only the rows that are not stored yet, so the first warning of a kind stays.
+    if (expired !== undefined)
+      this.#expiredWarning ??= await warnOrRefuse(expired, this.#session, mnode);
+    if (late !== undefined) this.#lateWarning ??= await warnOrRefuse(late, this.#session, mnode);
+  }
+
+  /** Returns the result of the write with the warnings. */
+  addTo<Result extends { readonly warning?: string }>(result: Result): Result {
+    if ((this.#expiredWarning ?? this.#lateWarning) === undefined) return result;
+    return withWarnings(result, [this.#expiredWarning, this.#lateWarning]);
+  }
+
+  /** Describes the expired rows of the first supertable that has some which nothing reads. */
+  async #findExpired(groups: readonly WrittenGroup[]): Promise<string | undefined> {
+    const { mnode, featureLevel } = this.#environment;
+    if (featureLevel() < Level.expiredWrites) return undefined;
+    const asked = new Set<number>();
+    for (const { database, table, group } of groups) {
+      const { db, name, stableName = name, schemaUid, keepDays } = table;
+      const { precision, keep } = database.options;
+      if (keepDays === undefined || asked.has(schemaUid)) continue;
+      if (group.tsMin >= this.#timeAgo(keepDays, precision)) continue;
+      asked.add(schemaUid);
+      const days = await mnode.feed.usefulDays({ db, schemaUid });
+      // The database's own `keep` refuses what is older.
+      if (days >= keep[2]) continue;
+      const own = groups.filter((one) => one.table.schemaUid === schemaUid);
+      const rows = countBefore(own, this.#timeAgo(days, precision));
+      if (rows > 0)
+        return `${rows} row(s) are older than the ${days} days that ${db}.${stableName} keeps, so no query returns them; raise its keep to get them`;
+    }
+    return undefined;
+  }
+
+  async #findLate(groups: readonly WrittenGroup[]): Promise<string | undefined> {
+    const { user, timezone } = this.#session;
+    const account = new Account(undefined, newOwner(user));
+    const writer = { cluster: this.#environment, zone: timeZone(timezone), account };
+    try {
+      for (const group of groups) {
+        const warning = await lateRowsWarning(group, writer);
+        if (warning !== undefined) return warning;
+      }
+      return undefined;
+    } finally {
+      account.close();
+    }
+  }
+
+  #timeAgo(days: number, precision: Precision): number {
+    return timeArithmetic(precision).fromMs(this.#environment.clock.now() - days * MS_PER_DAY);
+  }
+}
+
+function countBefore(groups: readonly WrittenGroup[], time: number): number {
+  let rows = 0;
+  for (const { group } of groups) for (const ts of group.ts) if (ts < time) rows++;
+  return rows;
+}
