@@ -1,5 +1,5 @@
 /** Which queries use a rollup, and what they say when they cannot. */
-import { MS_PER_DAY } from '@tdnode/common';
+import { MS_PER_DAY, POSTGRES_DIALECT } from '@tdnode/common';
 import { allFunctions } from '@tdnode/query';
 import { openWithTables, type DirectServer } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
@@ -122,6 +122,25 @@ describe('after the raw rows have expired', () => {
     ['select v from m order by ts desc limit 1', []],
   ])('%s has no warning', async (sql, rows) => {
     expect(await server.query(sql)).toEqual({ rows, warning: undefined });
+  });
+
+  const DAYS = `${FIRST},${FIRST + MS_PER_DAY}`;
+  const RANGE = `ts >= ${FIRST} and ts < ${FIRST + 2 * MS_PER_DAY}`;
+  const TOP_SERIES = 'select g as g__, max(v) as n from m group by g order by n desc, g limit 1';
+
+  test.each([
+    `select date_trunc('day', ts) as ts, avg(v) from (select * from m) as virtual_table where ${RANGE} group by date_trunc('day', ts) order by 2 desc limit 100`,
+    `select date_trunc('day', ts), avg(v), g from m join (${TOP_SERIES}) as top on g = g__ group by 1, g order by 1`,
+    `select time_bucket('1 day', ts), avg(v) from m join (${TOP_SERIES}) as top on g = g__ group by 1 order by 1`,
+    `select time_bucket_gapfill('1 day', ts), avg(v) from m where ${RANGE} group by 1 order by 1`,
+    `select floor(pg_extract('epoch', ts) / 86400) * 86400 * 1000 as "time", avg(reading) from w group by "time" order by 1`,
+    "select date_bin('1 day', ts, '2001-01-01'), avg(v) from a group by 1",
+    'select cast(ts as date), avg(v) from a group by 1',
+  ])("a chart in PostgreSQL's dialect has every day: %s", async (sql) => {
+    const { rows, warning } = await server.query(sql, 'UTC', POSTGRES_DIALECT);
+    expect(warning).toBeUndefined();
+    expect(rows.map(([day]) => day).join()).toBe(DAYS);
+    expect(rows.map(([, mean]) => mean)).toEqual([29.5, 29.5]);
   });
 
   test.each([

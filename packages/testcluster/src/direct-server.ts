@@ -1,5 +1,11 @@
 /** A single dnode under a manual clock, whose coordinator a test calls without HTTP. */
-import { replaceFile, vectorValue, type Batch, type FileSystem } from '@tdnode/common';
+import {
+  replaceFile,
+  vectorValue,
+  type Batch,
+  type FileSystem,
+  type SqlDialect,
+} from '@tdnode/common';
 import type { StreamProgress, VnodeService } from '@tdnode/contracts';
 import { Coordinator, type CoordinatorOptions, type SelectEnvironment } from '@tdnode/coordinator';
 import type { Settings } from '@tdnode/launch';
@@ -78,16 +84,17 @@ export class DirectServer {
     return result.kind === 'affected' ? [] : allRowsOf(result.batches);
   }
 
-  /** Runs a query in dialect 3. */
+  /** Runs a query, by default in dialect 3. */
   async query(
     text: string,
     timezone = 'UTC',
+    dialect: SqlDialect = 3,
   ): Promise<{ rows: unknown[][]; warning: string | undefined }> {
     const { batches, warning } = await this.coordinator.query(text, {
       user: 'root',
       password: '',
       pathDb: 'd',
-      dialect: 3,
+      dialect,
       timezone,
       signal: undefined,
       clientAddress: '127.0.0.1',

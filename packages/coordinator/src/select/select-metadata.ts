@@ -131,11 +131,9 @@ export async function readMetadata(
     if (found === undefined)
       for (const name of names) listings.set(tableKey(db, name), await readListing(db, name));
     else {
-      const own = found.database.options.precision;
       for (const [i, name] of names.entries()) {
         const table = found.tables[i];
-        const isCoarser = table !== undefined && own !== precision;
-        tables.set(tableKey(db, name), isCoarser ? { ...table, coarserPrecision: own } : table);
+        tables.set(tableKey(db, name), table && plannedTable(table, found.database, precision));
       }
     }
   }
@@ -148,6 +146,20 @@ export async function readMetadata(
     table: (db, name) => tables.get(tableKey(db ?? sessionDb ?? '', name)),
     listing: (db, name) => listings.get(tableKey(db ?? sessionDb ?? '', name)),
     vgroups: (db) => named ?? vgIdsOf(databases.find(({ name }) => name === db)),
+  };
+}
+
+/** The table with what a statement of this precision needs to know of its database. */
+function plannedTable(
+  table: PlanTable,
+  { options, rollups = [] }: DbMeta,
+  precision: Precision,
+): PlanTable {
+  const schemaUid = table.schemaUid ?? table.uid;
+  return {
+    ...table,
+    ...(options.precision !== precision && { coarserPrecision: options.precision }),
+    ...(rollups.some(({ sourceUid }) => sourceUid === schemaUid) && { hasRollups: true }),
   };
 }
 

@@ -46,11 +46,17 @@ export function* planJoins(
   if (scans.length > MAX_COUNTED_SCANS) return node;
   const sizes = yield* countRows(scans, exprs, planOf);
   const largeRows = Math.min(LARGE_ROWS, memoryBudgetBytes / BUDGET_PER_ROW);
-  if (sizes === undefined || ![...sizes.values()].some((rows) => rows >= largeRows)) return node;
+  if (sizes === undefined) return node;
+  if (![...sizes.values()].some((rows) => rows >= largeRows) && !readsRollups(node)) return node;
   return yield* new JoinPlanner(sizes, { largeRows, exprs, planOf, pushFilters }).plan(
     node,
     wanted,
   );
+}
+
+/** A rollup's history reaches a join only through an aggregate below it, however few the rows are. */
+function readsRollups(root: LogicalNode): boolean {
+  return nodesOf(root).some((node) => node.kind === 'scan' && node.table.hasRollups === true);
 }
 
 function* countRows(
@@ -115,7 +121,8 @@ class JoinPlanner {
     const node = mapInputs(original, (input) => this.#aggregatedEarly(input));
     const eager =
       node.kind === 'aggregate' ? aggregateBelowJoin(node, this.#rowsOf, exprs) : undefined;
-    if (eager === undefined || this.#rowsOf(eager.table) < largeRows) return node;
+    if (eager === undefined) return node;
+    if (this.#rowsOf(eager.table) < largeRows && !readsRollups(eager.table)) return node;
     // The groups cost as much as their rows, so the other inputs should still filter them.
     this.#sizes.set(eager.groups, this.#rowsOf(eager.table));
     return eager.plan;

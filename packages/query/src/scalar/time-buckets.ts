@@ -7,7 +7,7 @@ import {
   MS_PER_DAY,
   timeZone,
 } from '@tdnode/common';
-import type { TimeZone, Vector } from '@tdnode/common';
+import type { TagValue, TimeZone, Vector } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
 import { calendarGrid, fixedGrid } from '../types/buckets.ts';
 import { bucketWidth, NS_PER_DAY } from './bucket-width.ts';
@@ -302,6 +302,13 @@ const bucketShape: ShapeRule = (call) => {
   return bucketing && startOfBucket(time, bucketing, call);
 };
 
+/** Such buckets fail no sooner than `date_trunc`. A number counts ticks, which are nanoseconds at the least. */
+function isAtMostYear(literal: TagValue): boolean {
+  if (literal === null) return false;
+  const { months, nanoseconds } = bucketWidth(literal, 1n);
+  return months <= 12 && nanoseconds <= 366n * NS_PER_DAY;
+}
+
 const timeBucket: ScalarFunction = {
   name: 'time_bucket',
   doc: {
@@ -316,6 +323,7 @@ const timeBucket: ScalarFunction = {
   strictIn: 'all',
   trend: monotonicIn(1),
   overTime: bucketShape,
+  neverFails: ([width]) => isAtMostYear(width!.value ?? null),
   result([width, ...times]) {
     if (!(isTextType(width!.type) || isNumber(width!)) || !times.every(isTimeLike))
       return undefined;

@@ -28,6 +28,8 @@ export interface PlanTable {
   readonly schema: Schema;
   /** Its database's precision, if that is coarser than the statement's. */
   readonly coarserPrecision?: Precision;
+  /** Only the plan of a join depends on it, so a select from one table may omit it. */
+  readonly hasRollups?: true;
 }
 
 /** A column of a virtual table. */
