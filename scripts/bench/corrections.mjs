@@ -1,11 +1,14 @@
 // Deletes scattered rows by value, beside the select that finds them, and times scans beside those of an untouched copy.
-//   npm run bench -- corrections [--rows 50000000] [--tables 100]
+// Then it times other kinds of change, and their undo.
+//   npm run bench -- corrections [--rows 50000000] [--tables 100] [--root <another built checkout>]
 import assert from 'node:assert/strict';
+import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { readFlags } from './flags.mjs';
-import { DB, startServer } from './own-server.mjs';
+import { DB, programIn, startServer } from './own-server.mjs';
 
-const flags = readFlags({ rows: 50_000_000, tables: 100, port: 0 });
+const OWN_ROOT = path.join(import.meta.dirname, '../..');
+const flags = readFlags({ rows: 50_000_000, tables: 100, port: 0, root: OWN_ROOT });
 const ROWS = flags.rows;
 const TABLES = flags.tables;
 const ROWS_PER_TABLE = ROWS / TABLES;
@@ -16,6 +19,7 @@ const WRONG_ROWS = 1000;
 const WRONG_VALUE = 9000;
 /** Time for the flush and the compaction that follow a correction. */
 const SETTLE_MS = 15_000;
+const SMALL_DELETES = 300;
 const COPY = 'untouched';
 const START = Date.now() - ROWS_PER_TABLE * 1000;
 const SCANS = [
@@ -24,7 +28,11 @@ const SCANS = [
   'select avg(v), max(f) from m',
 ];
 
-const own = await startServer({ port: flags.port, settings: { maxSQLLength: 1_048_576 } });
+const own = await startServer({
+  port: flags.port,
+  program: programIn(flags.root),
+  settings: { maxSQLLength: 1_048_576 },
+});
 
 function valuesOf(table, row) {
   const spacing = ROWS / WRONG_ROWS / ROUNDS;
@@ -91,10 +99,34 @@ for (let round = 0; round < ROUNDS; round++) {
   );
   console.log(`  speed of the scans at once: ${atOnce}; settled: ${settled}`);
 }
+
+const timeOf = (share) => START + Math.floor(ROWS_PER_TABLE * share) * 1000;
 for (const sql of [
   'update m set f = f + 1 where g < 10',
   'delete from m where g < 4 and v % 2 = 0',
+  `delete from m where ts >= ${timeOf(0.5)} and ts < ${timeOf(0.501)}`,
+  `delete from m where ts < ${timeOf(0.02)}`,
 ]) {
   const { ms, rows } = await timed(sql);
   console.log(`${sql}: ${rows[0][0]} rows in ${ms.toFixed(0)} ms`);
+  // Another build may have no undo.
+  if (flags.root !== OWN_ROOT) continue;
+  const id = Math.max(...(await own.query('show dropped')).map((change) => Number(change.id)));
+  const undone = await timed(`undo ${id}`);
+  assert.deepEqual(undone.rows, rows);
+  console.log(`  undone in ${undone.ms.toFixed(0)} ms`);
 }
+
+/** What a program does that deletes all the time. Each delete takes one row. */
+async function timeSmallDeletes(name, conditionOf) {
+  const times = [];
+  for (let i = 0; i < SMALL_DELETES; i++) {
+    const { ms, rows } = await timed(`delete from ${COPY}.${name} where ${conditionOf(i)}`);
+    assert.deepEqual(rows, [[1]]);
+    times.push(ms);
+  }
+  const median = times.sort((a, b) => a - b)[SMALL_DELETES / 2];
+  console.log(`one row, where ${conditionOf(0)}: a median of ${median.toFixed(2)} ms`);
+}
+await timeSmallDeletes('t0', (i) => `ts <= ${START + i * 1000}`);
+await timeSmallDeletes('t1', (i) => `ts = ${START + i * 1000} and v >= 0`);

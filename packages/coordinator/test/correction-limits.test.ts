@@ -1,5 +1,5 @@
 /** `delete` and `update` take exactly the rows that they name. */
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, StopController, TaosError, asCancelRequest } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/contracts';
 import { openWithTables, type DirectServer } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
@@ -148,6 +148,24 @@ test('a step whose outcome is unknown is not computed again', async () => {
   });
   expect(await values('a')).toEqual([1, 2, 3]);
   expect(await countOf(server, 'update a set v = v + 1 where true')).toBe(3);
+});
+
+test.each([
+  ['leaves', new Error('closed'), true],
+  ['cancels it', asCancelRequest(new Error('cancelled')), false],
+])('an update has begun to write when its client %s', async (_, reason, isFinished) => {
+  const { server, interrupted } = await open();
+  // These rows take several steps.
+  const rows = Array.from({ length: 20_000 }, (_row, i) => `(${T + 10 + i}, 1)`);
+  await server.sql(`insert into a (ts, v) values ${rows.join('')}`);
+  const signal = new StopController();
+  const { coordinator } = interrupted(async () => signal.abort(reason));
+  const text = Buffer.from('update a set v = v + 100 where true');
+  const [outcome] = await Promise.allSettled([coordinator.execute(text, { ...CONTEXT, signal })]);
+  expect(outcome.status).toBe(isFinished ? 'fulfilled' : 'rejected');
+  expect(await server.sql('select v from a where v < 100 limit 1')).toHaveLength(
+    isFinished ? 0 : 1,
+  );
 });
 
 test('insert … select writes into no table of another supertable', async () => {

@@ -104,6 +104,39 @@ describe.concurrent('a pipe', () => {
     if (deletes !== '') await waitForLog(centre, new RegExp(`pipe ${db}: erase 3 rows of ${db}.m`));
   });
 
+  test.each([0, 1, 2])('follows an undo, with update %d', async (update) => {
+    const db = `undo${update}`;
+    const undoLast = async () => {
+      const ids = (await sql(plant, 'show dropped'))
+        .filter((row) => String(row).includes(db))
+        .map((row) => Number(row.at(-4)));
+      await run(plant, db, `undo ${Math.max(...ids)}`);
+    };
+    await databases(db, `update ${update}`);
+    await run(
+      plant,
+      db,
+      rows('a', [1, 2, 3]),
+      `create pipe ${db} from stable m to centre with deletes`,
+    );
+    const before = [1, 2, 3].map((v) => [v, null]);
+    for (const [change, after] of [
+      ['delete from m where v = 2', [before[0], before[2]]],
+      ['delete from m where ts < now', []],
+      ["update m set v = v + 10, note = 'x' where v > 2", [before[0], before[1], [13, 'x']]],
+    ]) {
+      await has(centre, `select v, note from ${db}.a`, before);
+      await run(plant, db, change);
+      await has(centre, `select v, note from ${db}.a`, after);
+      await undoLast();
+    }
+    await run(plant, db, 'alter table m drop column v');
+    await undoLast();
+    await run(plant, db, rows('a', [4]));
+    await has(centre, `select v, note from ${db}.a`, [...before, [4, null]]);
+    expect(await verdicts(db)).toEqual({ m: 'equal' });
+  });
+
   test.each([0, 1, 2])('follows rows, tags, schemas and splits with update %d', async (update) => {
     const db = `follow${update}`;
     await databases(db, `update ${update}`);

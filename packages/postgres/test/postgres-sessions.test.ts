@@ -97,6 +97,22 @@ test.each(['own', 'own-results', 'own-writes', 'own-parameters', 'catalog'])(
   },
 );
 
+test.each([
+  'current_timestamp - 30',
+  'now() - 30',
+  "now() - interval '6M'",
+  'to_timestamp(0) or ts < 1709424000000000',
+])('a delete before %s gets a notice that says how to undo it', async (bound) => {
+  const client = await open();
+  const ask = (sql: string) => runDialogue(`send texts\nQ ${sql}\n----\n`, client);
+  await ask('create database slips; use slips; create table t (ts timestamptz, v int)');
+  await ask("insert into t values ('2024-01-01', 7)");
+  const replies = await ask(`delete from t where ts < ${bound}`);
+  expect(replies).toMatch(/WARNING 01000 .* is read as .*undo \d+ \| C DELETE 1/u);
+  const undo = /undo \d+/u.exec(replies)![0];
+  expect(await ask(`${undo}; select v from t; drop database slips`)).toContain('| D 7 |');
+});
+
 test('startup parameters and options are the defaults of the session', async () => {
   const client = await open({
     TimeZone: 'GMT-08:00',

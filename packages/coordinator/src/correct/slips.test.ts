@@ -19,6 +19,7 @@ function slipsOf(text: string, precision: Precision = 'ms'): string[] {
 test.each([
   ['ts < now - 30', 'in now - 30, the number is read as 30 milliseconds'],
   ['ts < now() - 3600', '3600 milliseconds'],
+  ['ts < current_timestamp - 30', '30 milliseconds'],
   ['ts < today() - 7', '7 milliseconds'],
   ['ts < now - 30 * 86400', '2592000 milliseconds'],
   ['ts < now - 100 * 86400', '8640000 milliseconds'],

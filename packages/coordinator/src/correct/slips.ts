@@ -31,7 +31,8 @@ const UNITS = {
   ns: { name: 'nanoseconds', ticksPerMs: 1e6 },
 } as const;
 
-const TIME_COLUMNS: ReadonlySet<string> = new Set(['_c0', '_rowts']);
+/** Without parentheses, the clock's functions are parsed as columns too. */
+const TIME_COLUMNS = /^(?:_c0|_rowts|current_timestamp|localtimestamp)$/;
 const TIME_FUNCTIONS = /^(?:now|today|current_timestamp|localtimestamp|timetruncate|date_trunc)$/;
 const COMPARISONS = /^(?:[<>]=?|=|<>)$/;
 
@@ -119,7 +120,7 @@ function isTime(expression: Expression, context: SlipContext): boolean {
     case 'column': {
       const { columns, tags } = context.schema;
       const found = [...columns, ...tags].find(({ name }) => name === expression.name);
-      return found?.type === SqlType.TIMESTAMP || TIME_COLUMNS.has(expression.name);
+      return found?.type === SqlType.TIMESTAMP || TIME_COLUMNS.test(expression.name);
     }
     case 'call':
       return TIME_FUNCTIONS.test(expression.name);

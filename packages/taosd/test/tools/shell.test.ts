@@ -360,6 +360,25 @@ Query OK`,
     await terminal.enter('show mnodes;');
   });
 
+  test('a change with a likely slip runs only after a yes, and can be undone', async () => {
+    const terminal = user.open();
+    await terminal.readTo('taos> ');
+    await terminal.enter('create database slip;');
+    await terminal.enter('create table slip.t (ts timestamp, v int);');
+    await terminal.enter('insert into slip.t values (now - 1h, 1);', '1 of 1');
+    const answer = async (keys: string): Promise<string> => {
+      terminal.type('delete from slip.t where ts < now - 6M;\r');
+      expect(await terminal.readTo('Run it anyway? [y/N] ')).toContain('read as 6 minutes');
+      terminal.type(keys);
+      return terminal.readTo('taos> ');
+    };
+    for (const keys of ['n\r', '\r', 'y\x03'])
+      expect(await answer(keys)).toContain('Statement skipped');
+    const deleted = await answer('y\r');
+    expect(deleted).toContain('1 of 1');
+    await terminal.enter(`${/undo \d+/.exec(deleted)?.[0]};`, '1 of 1');
+  });
+
   test('a paste of several lines is one line until Enter', async () => {
     const terminal = user.open();
     await terminal.readTo('taos> ');
