@@ -53,8 +53,10 @@ export function importJob(
     signal,
     database: {
       query: (sql) => queryAllRows(session, sql, signal),
-      async execute(sql) {
-        const answer = await runSql(session, sql, { dialect: 2, signal });
+      async execute(sql, insert) {
+        const answer = await runSql(session, sql + (insert?.hint ?? ''), { dialect: 2, signal });
+        const { warning = '' } = answer;
+        if (warning !== '') insert?.onWarning(warning);
         return answer.kind === 'affected' ? answer.rows : 0;
       },
     },

@@ -12,7 +12,7 @@ const PLAIN = 'insert into';
 const IGNORE = 'insert or ignore into';
 const REPLACE = 'insert or replace into';
 /** A row that no query would return must count as refused. */
-const TAIL = ` ${REFUSE_EXPIRED_HINT}`;
+const HINT = ` ${REFUSE_EXPIRED_HINT}`;
 /** Errors that one row can cause. Any other ends the import. */
 const ROW_ERRORS: ReadonlySet<unknown> = new Set([
   ErrorCode.TSC_SQL_SYNTAX_ERROR,
@@ -51,7 +51,7 @@ export class BatchWriter {
     if (overwrite === true) this.#head = REPLACE;
     else this.#head = keepsFirst || overwrite === false ? IGNORE : PLAIN;
     this.#mayBePlain = keepsFirst && overwrite !== true;
-    this.#maxBytes = maxSqlBytes - this.#head.length - TAIL.length;
+    this.#maxBytes = maxSqlBytes - this.#head.length - HINT.length;
     this.#tally = tally;
   }
 
@@ -105,7 +105,10 @@ export class BatchWriter {
 
   async #insert(clauses: string): Promise<number> {
     try {
-      return await this.#database.execute(this.#head + clauses + TAIL);
+      return await this.#database.execute(this.#head + clauses, {
+        hint: HINT,
+        onWarning: (warning) => (this.#tally.warning ??= warning),
+      });
     } catch (cause) {
       if (this.#head === PLAIN || !isOlderServer(cause)) throw cause;
       if (!this.#mayBePlain)

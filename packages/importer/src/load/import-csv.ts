@@ -171,6 +171,7 @@ function summaryOf(
   }
   if (tally.isUncounted)
     notes.push('until the server is upgraded, rows that update 0 discards are counted as written');
+  if (tally.warning !== undefined) notes.push(tally.warning);
   const time = sequencer && timeSummaryOf(plan, sequencer, job.zone);
   return {
     read,

@@ -21,6 +21,8 @@ export class Tally {
   repeated = 0;
   refused = 0;
   firstRepeatedLine: number | undefined;
+  /** The server's first warning about rows that it has stored. */
+  warning: string | undefined;
   /** The first refused rows, by line. */
   readonly refusedRows: RefusedRow[] = [];
   readonly #maxRefused: number;

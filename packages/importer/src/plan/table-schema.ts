@@ -1,10 +1,17 @@
 /** The importer's interface to a server, and reading of table schemas. */
 import { ErrorCode, type DbOptions, type Precision } from '@tdnode/common';
 
+/** What the importer's inserts need besides their text. */
+export interface InsertOptions {
+  /** A comment that must follow the text. */
+  readonly hint: string;
+  readonly onWarning: (warning: string) => void;
+}
+
 /** A connection. Errors have TDengine's `code` and may have a `detail`. */
 export interface Database {
   /** Runs a statement that changes something; resolves with the affected rows. */
-  execute(sql: string): Promise<number>;
+  execute(sql: string, insert?: InsertOptions): Promise<number>;
   /** Runs a small query; resolves with its rows by column name. */
   query(sql: string): Promise<readonly Readonly<Record<string, unknown>>[]>;
 }

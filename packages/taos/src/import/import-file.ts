@@ -95,8 +95,9 @@ async function currentDatabase(server: Server, database: Database): Promise<stri
 
 function databaseOf(server: Server, signal: AbortSignal): Database {
   return {
-    async execute(sql) {
-      const result = await server.execute(sql, { dialect: 2, signal });
+    async execute(sql, insert) {
+      const result = await server.execute(sql + (insert?.hint ?? ''), { dialect: 2, signal });
+      if (result.warning !== undefined) insert?.onWarning(result.warning);
       return result.kind === 'affected' ? result.rows : 0;
     },
     async query(sql) {
