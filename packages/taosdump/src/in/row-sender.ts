@@ -165,7 +165,8 @@ export class RowSender {
       tally.discarded += discarded;
       tally.expired += expired;
       tally.refused += refused;
-      tally.warning ??= warning;
+      // A repeated restore finds its rows in place, so a rollup has them already.
+      if (discarded < rows) tally.warning ??= warning;
       for (const refusal of refusals.slice(0, REFUSALS_KEPT - tally.refusals.length))
         tally.refusals.push(describeRefusal(refusal, pieces));
       if (expired + refused > 0) for (const { file } of pieces) this.#incompleteFiles.add(file);
