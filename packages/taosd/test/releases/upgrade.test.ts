@@ -240,8 +240,13 @@ describe.each(releasesWith('features'))('release %s', (release) => {
     await install(fixture, cluster);
     const dnode = cluster.first;
     await startAt(dnode, fixture.time);
-    for (const [query, rows] of Object.entries(fixture.answers))
+    const { 'show dropped': dropped, ...answers } = fixture.answers;
+    for (const [query, rows] of Object.entries(answers))
       await until(async () => expect(await rowsOf(dnode, query), query).toBe(rows));
+    // A later release may add columns at the end.
+    const recorded: unknown[][] = JSON.parse(dropped);
+    const listed: unknown[][] = JSON.parse(await rowsOf(dnode, 'show dropped'));
+    expect(listed.map((row) => row.slice(0, recorded[0].length))).toEqual(recorded);
 
     for (const round of [0, 1]) {
       const [db, topic] = [`f${round}`, `rows${round}`];
