@@ -67,7 +67,7 @@ function catalog(): FakeServer {
 
 test.each([
   ['', 'desc', ['desc', 'describe']],
-  ['', 'un', ['undrop']],
+  ['', 'un', ['undo', 'undrop']],
   ['', 'ba', ['backup', 'balance']],
   ['', 'so', ['source']],
   ['', 'set m', ['max_binary_display_width']],
