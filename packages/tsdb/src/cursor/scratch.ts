@@ -55,7 +55,8 @@ export class ScratchPool {
 
   release(scratch: BlockScratch): void {
     lentBytes -= scratch.bytes;
-    if (this.#free.length >= MAX_POOLED || this.#freeBytes >= MAX_POOLED_BYTES)
+    // The next query pays for all of a scratch, so a huge one could get a small query refused.
+    if (this.#free.length >= MAX_POOLED || this.#freeBytes + scratch.bytes > MAX_POOLED_BYTES)
       return scratch.close();
     this.#free.push(scratch);
     this.#freeBytes += scratch.bytes;
