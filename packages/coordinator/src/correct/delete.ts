@@ -5,10 +5,11 @@
  * delete, and may miss rows that are written at the same moment. Any other condition is a correction.
  */
 import { retryAfterSplit } from '@tdnode/client';
-import { MS_PER_DAY, timeArithmetic, vectorValue, type Batch, type VgId } from '@tdnode/common';
+import { vectorValue, type Batch, type VgId } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
-import { deletedRange } from '@tdnode/query';
+import { cutoffOf, deletedRange } from '@tdnode/query';
 import type { Expression } from '@tdnode/sql';
+import { rollupsOfSchema } from '../history/stored-states.ts';
 import { readScalarNumber } from '../select/scalar-query.ts';
 import { executeSelect } from '../select/select.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
@@ -72,13 +73,11 @@ async function undoableAccess(
 ): Promise<TableAccess> {
   await undo.begin(rows, vgIds);
   if (undo.id === 0) return access;
-  const { databases, precision, now } = planEnvironment;
-  const times = timeArithmetic(precision);
-  const all = databases[0]?.rollups ?? [];
-  const own = all.filter(({ sourceUid }) => sourceUid === (table.schemaUid ?? table.uid));
+  const [database] = planEnvironment.databases;
+  const own = database === undefined ? [] : rollupsOfSchema(database, table.schemaUid ?? table.uid);
   // An undo cannot write expired rows, so it needs the states of their windows.
   const rollups = own.map(({ uid, sourceKeepDays, sourceFrom = -Infinity }) => {
-    const expiredBefore = times.fromMs(times.toMs(now) - sourceKeepDays * MS_PER_DAY);
+    const expiredBefore = cutoffOf(sourceKeepDays, planEnvironment);
     return { uid, before: Math.max(expiredBefore, sourceFrom) };
   });
   return access.keeping({ kind: 'keepDeleted', undoId: undo.id, rollups });

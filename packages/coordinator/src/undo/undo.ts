@@ -3,6 +3,7 @@ import { levelNotReached } from '@tdnode/codec';
 import { ErrorCode, TaosError, requireAccess, requireAccessTo, withWarnings } from '@tdnode/common';
 import { Level, type UndoEffect } from '@tdnode/contracts';
 import type { Undo } from '@tdnode/sql';
+import { rollupsOfSchema } from '../history/stored-states.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import type { SqlResult } from '../sql-service.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
@@ -99,8 +100,8 @@ async function undoRows(
   }
   const lostVgIds = effect.isInEachVgroup ? page.value : [];
   // A delete's count includes the rows that only a rollup had.
-  const hasRollup = database.rollups?.some(({ sourceUid }) => sourceUid === change.schemaUid);
-  if (lostVgIds.length === 0 && (hasRollup === true || counts.total >= effect.rows)) return [];
+  const hasRollup = rollupsOfSchema(database, change.schemaUid).length > 0;
+  if (lostVgIds.length === 0 && (hasRollup || counts.total >= effect.rows)) return [];
   const where = lostVgIds.length === 0 ? 'the vgroups' : `vgroup ${lostVgIds.join(', ')}`;
   return [
     `only ${counts.total} of ${effect.rows} rows were found: ${where} could not keep the others, because of a full or damaged disk, or a restore`,

@@ -34,7 +34,10 @@ export interface HistoryGap {
 const CUT_WINDOW = "its time range begins or ends within one of the rollup's windows";
 
 /** The stored time before which a `keep` of this many days hides rows. */
-export function cutoffOf(days: number, { now, precision }: HistoryFacts): number {
+export function cutoffOf(
+  days: number,
+  { now, precision }: Omit<HistoryFacts, 'removedBefore'>,
+): number {
   const times = timeArithmetic(precision);
   return times.fromMs(times.toMs(now) - days * MS_PER_DAY);
 }

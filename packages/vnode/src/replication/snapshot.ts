@@ -1,8 +1,8 @@
 /**
  * Pins a vnode's current files for another replica to copy: the manifest, its segments, the undo log
- * and the meta log (the table metadata in `meta/`). The meta log files are held open, so they stay readable if
- * they are replaced; later appends to them are not included. The segments, of which there may be
- * thousands, are reference-counted by the store instead.
+ * and the meta log (the table metadata in `meta/`). The meta log files are held open, so they stay
+ * readable if they are replaced; later appends to them are not included. The segments, of which
+ * there may be thousands, are reference-counted by the store instead.
  */
 import { crc32 } from 'node:zlib';
 import type { FileHandle, FileSystem } from '@tdnode/common';
