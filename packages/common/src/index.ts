@@ -195,14 +195,21 @@ export {
 } from './types/schema-limits.ts';
 export { hasFlag, parameterNames, parameters } from './config/parameters.ts';
 export type { Config, ParameterName } from './config/parameters.ts';
-export { defaultConfig, describeProblem, formatProblem, parseConfig } from './config/load.ts';
-export type { ConfigEntry, ConfigProblem } from './config/load.ts';
+export {
+  defaultConfig,
+  describeProblem,
+  formatProblem,
+  overriddenConfig,
+  parseConfig,
+} from './config/load.ts';
+export type { ConfigEntry, ConfigProblem, LoadedConfig } from './config/load.ts';
 export type { Finding } from './config/table/row.ts';
 export { splitEndPoint } from './names/end-point.ts';
 export { readAmount } from './config/units.ts';
 export {
   clusterSettingNames,
   configOfSettings,
+  isOverridable,
   readSetting,
   requireSettingName,
   settingValuesOf,
@@ -210,7 +217,7 @@ export {
 } from './config/cluster-settings.ts';
 export { DAYS, MONTHS, formatItems } from './time/time-format.ts';
 export type { FormatItem, NumberField } from './time/time-format.ts';
-export { SharedTimeZone } from './time/shared-time-zone.ts';
+export { SharedSettings, type RequestConfig } from './config/shared-settings.ts';
 export { explainConfig } from './config/explain.ts';
 export type { AlertTarget, MqttBroker, PipeTarget } from './config/remote-forms.ts';
 export { isRemoteParameter } from './config/remotes.ts';

@@ -173,6 +173,8 @@ export const Level = {
   mixedPrecisions: 38,
   /** Deletes, updates and dropped columns can be undone. */
   undo: 38,
+  /** The defaults for clients, such as `sqlDialect`, can be cluster settings. */
+  clientDefaults: 38,
 } as const;
 
 /** The highest level that this build supports. */

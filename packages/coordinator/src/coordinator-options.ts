@@ -27,9 +27,9 @@ export interface CoordinatorOptions {
   /** The server's time zone. A request may override it. */
   readonly zone: () => TimeZone;
   /** sqlDialect: the default when neither the request nor its user sets a dialect. */
-  readonly dialect: SqlDialect;
+  readonly dialect: () => SqlDialect;
   /** Whether table definitions in dialect 3 call the type BINARY by TDengine 3's name. */
-  readonly saysVarchar?: boolean;
+  readonly saysVarchar?: () => boolean;
   /** The result of `server_version()`. */
   readonly version: string;
   readonly maxSqlLength: number;

@@ -12,7 +12,7 @@ function coordinatorOf(mnode: Partial<MnodeService>, audit?: Audit): Coordinator
     vnodes: {} as VnodeService,
     clock: systemClock,
     zone: () => timeZone('UTC'),
-    dialect: 2,
+    dialect: () => 2,
     version: '2.1.2.0',
     maxSqlLength: 2 ** 20,
     keepColumnName: false,

@@ -6,6 +6,7 @@ import {
   type Config,
   type DiskHealth,
   type FileSystem,
+  type LoadedConfig,
   type Logger,
   type ReloadableRemotes,
   type MemoryLedger,
@@ -84,6 +85,8 @@ const GIB = 1024 ** 3;
 
 export interface DnodeOptions extends Pick<StartContext, 'isFqdnLocal' | 'isNewCluster'> {
   readonly config: Config;
+  /** The parameters that taos.cfg sets. */
+  readonly fileParameters: LoadedConfig['set'];
   /** If omitted, those of `config`. */
   readonly remotes?: ReloadableRemotes;
   /** Directories for vnodes in addition to `config.dataDir`. */
@@ -195,7 +198,12 @@ export class Dnode {
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
     const clusterState = new Int32Array(new SharedArrayBuffer(CLUSTER_STATE_BYTES));
-    const settings = new ClusterSettings(config, files, logger, options.remotes);
+    const settings = new ClusterSettings(
+      { config, set: options.fileParameters },
+      files,
+      logger,
+      options.remotes,
+    );
     settings.follow(({ backupWal, backupWalMaxSize, dropGrace, arbitrator }) => {
       Atomics.store(clusterState, ClusterStateCell.archiveMiB, backupWal * backupWalMaxSize);
       Atomics.store(clusterState, ClusterStateCell.dropGraceSeconds, dropGrace);

@@ -21,7 +21,7 @@ export interface AppOptions {
   readonly authenticator: Authenticator;
   readonly intake: Intake;
   readonly logger: Logger;
-  readonly responseFormat: ResponseFormatChoice;
+  readonly responseFormat: () => ResponseFormatChoice;
 }
 
 const NO_QUERY = Object.freeze({});

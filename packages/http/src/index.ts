@@ -16,3 +16,4 @@ export type { ReadyProbe } from './routes/health.ts';
 export type { MetricsSource } from './routes/metrics-route.ts';
 export type { ResponseFormatChoice } from './responses/response-format.ts';
 export { UnsupportedEncodingError } from './requests/request-body.ts';
+export type { ResultSettings } from './routes/rest-api.ts';

@@ -182,15 +182,10 @@ export class RestServer {
 }
 
 function createApp(authenticator: Authenticator, options: RestOptions): LazyApp {
-  const {
-    isReady = async () => {},
-    metrics,
-    logger,
-    routes = [],
-    responseFormat = 'auto',
-  } = options;
+  const { isReady = async () => {}, metrics, logger, routes = [] } = options;
   const api = new RestApi(options, authenticator);
   const plugins = [api.plugin, ...routes, healthRoutes(isReady, options.isHealthy)];
   if (metrics !== undefined) plugins.push(metricsRoute(metrics));
+  const { responseFormat } = api;
   return new LazyApp({ plugins, authenticator, intake: options.service, logger, responseFormat });
 }

@@ -114,3 +114,46 @@ test('archiving starts without a restart, and a restore brings the settings that
   expect(await settingOf(other, 'timezone')).toEqual(['UTC-8', '', 'restore cluster', '1', '']);
   expect(await sql(other, 'select ts from d.t where v = 4')).toEqual([['2024-06-01 12:00:00.000']]);
 });
+
+test('each dnode keeps its own defaults for clients, except while the cluster has one', async () => {
+  await second.stop();
+  second.change({ sqlDialect: 3 });
+  await second.startServing();
+  const counts = () =>
+    Promise.all([first, second].map((one) => sql(one, 'select count(*) from d.t where v < 0')));
+  expect(await counts()).toEqual([[], [[0]]]);
+  await until(async () =>
+    expect(await settingOf(first, 'sqlDialect')).toEqual(['2', '', 'default', '2', '']),
+  );
+  await sql(first, 'alter cluster sqlDialect 2');
+  expect(await counts()).toEqual([[], []]);
+  await second.stop();
+  await second.startServing();
+  expect(await counts()).toEqual([[], []]);
+
+  await sql(second, 'alter cluster reset sqlDialect');
+  expect(await counts()).toEqual([[], [[0]]]);
+});
+
+test('the settings that compatibleWith implies follow it, and a restore brings it', async () => {
+  await sql(first, 'alter cluster compatibleWith 3');
+  expect((await first.sql('show cluster settings')).data).toContainEqual([
+    'sqlDialect',
+    '3',
+    '',
+    'alter cluster',
+    '1',
+    '',
+  ]);
+  expect(await first.sql('select count(*) from d.t where v < 0')).toMatchObject({
+    code: 0,
+    data: [[0]],
+  });
+  await first.sql('backup cluster');
+  await first.sql('alter cluster reset compatibleWith');
+  expect(await sql(first, 'select count(*) from d.t where v < 0')).toEqual([]);
+
+  const other = await startDnode({ backupTarget }, cluster.clock);
+  await other.sql('restore cluster');
+  expect(await other.sql('select 1')).toMatchObject({ code: 0, data: [[1]] });
+});

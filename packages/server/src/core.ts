@@ -109,6 +109,7 @@ async function openBase(
     remotes,
     clock,
     logger,
+    fileParameters: platform.fileParameters,
     isNewCluster: platform.isNewCluster,
     isFqdnLocal: network.isFqdnLocal,
     route: network.route,
@@ -154,10 +155,9 @@ function withCoordinator(base: Base, merges: MergeThreads): Core {
   const audit = new Audit(logger, clock);
   const use = new CurrentDatabases(clock);
   const coordinatorOptions: CoordinatorOptions = {
-    ...coordinatorSettings(config, { httpThreads, clock, logger, remotes }),
+    ...coordinatorSettings(config, dnode.settings.shared, { httpThreads, clock, logger, remotes }),
     mnode: dnode.mnode,
     vnodes: dnode.vnodes,
-    zone: dnode.settings.timeZone.current,
     featureLevel: dnode.features.current,
     endPoints: () => dnode.endPoints,
     pool,

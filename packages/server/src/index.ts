@@ -12,6 +12,7 @@ export {
   REST_OFFSET,
   coordinatorSettings,
   restConnections,
+  restDefaults,
   restSettings,
   subscribeSettings,
 } from './settings/serving.ts';

@@ -4,6 +4,7 @@ import type {
   DiskHealth,
   FileLogger,
   FileSystem,
+  LoadedConfig,
   Logger,
   ReloadableRemotes,
   ResourcePool,
@@ -21,6 +22,8 @@ export interface Platform {
   readonly log: ServerLog;
   /** The brokers and targets of taos.cfg, which the platform may replace while the server runs. */
   readonly remotes: ReloadableRemotes;
+  /** The parameters that taos.cfg sets. The others have defaults, which may follow a cluster setting. */
+  readonly fileParameters: LoadedConfig['set'];
   /** `taosd --new-cluster`. */
   readonly isNewCluster: boolean;
   readonly network: Network;

@@ -4,7 +4,7 @@ import {
   describeProblem,
   parseConfig,
   type Clock,
-  type Config,
+  type LoadedConfig,
 } from '@tdnode/common';
 import { PortOffset, configText, type Settings } from '@tdnode/launch';
 import { openServer, startupMessage, type Core, type Server } from '@tdnode/server';
@@ -73,14 +73,14 @@ export class LocalDnode extends ServerClient {
 
   /** Takes the brokers and targets of the changed taos.cfg, as at SIGHUP. */
   reload(): void {
-    this.core.remotes.replace(this.#config());
+    this.core.remotes.replace(this.#file().config);
   }
 
   /** Resolves when the ports are open. The dnode may not have joined its cluster by then. */
   async start(): Promise<void> {
     assert(this.#run === undefined, 'the dnode is not running');
     await this.#ending;
-    const config = this.#config();
+    const { config, set } = this.#file();
     const clock = new DnodeClock(this.clock);
     const sockets = new ClientSockets(Object.values(PortOffset).map((one) => this.port + one));
     this.#network.setUnplugged(this.port, false);
@@ -89,6 +89,7 @@ export class LocalDnode extends ServerClient {
       clock,
       log: this.log,
       remotes: new ReloadableRemotes(config),
+      fileParameters: set,
       route: this.#network.routeFrom(this.port),
       walSegmentBytes: this.#walSegmentBytes,
     });
@@ -136,7 +137,7 @@ export class LocalDnode extends ServerClient {
   }
 
   /** Throws if taos.cfg has a line that a server would refuse or ignore. */
-  #config(): Config {
+  #file(): Pick<LoadedConfig, 'config' | 'set'> {
     const text = configText({
       fqdn: HOST.fqdn,
       firstEp: `${HOST.fqdn}:${this.port}`,
@@ -150,9 +151,9 @@ export class LocalDnode extends ServerClient {
       ...('postgresHost' in this.#settings && { postgresPort: this.postgresPort }),
       ...this.#settings,
     });
-    const { config, problems } = parseConfig(text, 'taos.cfg', HOST);
+    const { config, set, problems } = parseConfig(text, 'taos.cfg', HOST);
     if (problems.length > 0) throw new Error(problems.map(describeProblem).join('\n'));
-    return config;
+    return { config, set };
   }
 }
 

@@ -8,7 +8,7 @@ import { localMerges } from './local-merges.ts';
 const CORES = 2;
 const DISK_BYTES = 100 * 1024 ** 3;
 
-interface Parts extends Pick<Platform, 'clock' | 'log' | 'remotes'> {
+interface Parts extends Pick<Platform, 'clock' | 'log' | 'remotes' | 'fileParameters'> {
   readonly fs: FileSystem;
   readonly route: Route;
   readonly walSegmentBytes: number | undefined;
@@ -22,6 +22,7 @@ export function localPlatform(config: Config, parts: Parts): Platform {
     clock,
     log,
     remotes,
+    fileParameters: parts.fileParameters,
     isNewCluster: false,
     network: { isFqdnLocal: true, isOpenToNetwork: false, route },
     resources: {

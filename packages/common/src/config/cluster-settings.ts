@@ -13,9 +13,18 @@ export interface SettingValue {
 }
 
 /** In the order of the parameter table. */
-export const clusterSettingNames: readonly ParameterName[] = parameterNames.filter((name) =>
-  hasFlag(name, 'clusterWide'),
+export const clusterSettingNames: readonly ParameterName[] = parameterNames.filter(
+  (name) => hasFlag(name, 'clusterWide') || hasFlag(name, 'overridable'),
 );
+
+const overridableNames: ReadonlySet<string> = new Set(
+  parameterNames.filter((name) => hasFlag(name, 'overridable')),
+);
+
+/** Whether each dnode uses its own value of a setting, as long as no statement has set one. */
+export function isOverridable(name: string): boolean {
+  return overridableNames.has(name);
+}
 
 /** The cluster settings among some parameters, as text. */
 export function settingValuesOf(config: Partial<Config>): SettingValue[] {

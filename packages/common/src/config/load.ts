@@ -114,6 +114,20 @@ export function defaultConfig(overrides: Partial<Config> = {}, host?: HostDefaul
   );
 }
 
+/**
+ * Changes a configuration as further lines of its file would, so the defaults that depend on the
+ * new values follow them. `set` has the parameters that the file sets.
+ */
+export function overriddenConfig(
+  config: Config,
+  set: ReadonlySet<ParameterName>,
+  overrides: Partial<Config>,
+): Config {
+  const values = { ...config, ...overrides };
+  deriveFromOthers(values, new Set([...set, ...Object.keys(overrides)]));
+  return values;
+}
+
 /** Formats a problem for the log, which shows the level separately. */
 export function describeProblem(problem: ConfigProblem): string {
   const { file, line, name, value, text } = problem;
@@ -194,12 +208,7 @@ function tableDefaults(): Values {
  * `firstEp` and `secondEp` if they have none.
  */
 function withDerivedDefaults(values: Values, set: ReadonlySet<string>, host: HostDefaults): Config {
-  if (values.compatibleWith === 3) {
-    if (!set.has('sqlDialect')) values.sqlDialect = 3;
-    if (!set.has('restfulDialect')) values.restfulDialect = '3';
-  }
-  if (set.has('restfulRowLimit') && !set.has('restfulDriverRowLimit'))
-    values.restfulDriverRowLimit = values.restfulRowLimit;
+  deriveFromOthers(values, set);
   values.fqdn ||= host.fqdn;
   values.timezone ||= host.timezone;
   values.locale ||= host.locale;
@@ -208,6 +217,15 @@ function withDerivedDefaults(values: Values, set: ReadonlySet<string>, host: Hos
   values.firstEp = endPoint(String(values.firstEp), values.serverPort) || ownEndPoint;
   values.secondEp = endPoint(String(values.secondEp), values.serverPort) || ownEndPoint;
   return values as Config; // each value was validated against its parameter
+}
+
+function deriveFromOthers(values: Values, set: ReadonlySet<string>): void {
+  const isTdengine3 = values.compatibleWith === 3;
+  if (!set.has('sqlDialect')) values.sqlDialect = isTdengine3 ? 3 : parameters.sqlDialect.default;
+  if (!set.has('restfulDialect'))
+    values.restfulDialect = isTdengine3 ? '3' : parameters.restfulDialect.default;
+  if (set.has('restfulRowLimit') && !set.has('restfulDriverRowLimit'))
+    values.restfulDriverRowLimit = values.restfulRowLimit;
 }
 
 function charsetOf(locale: string): string {

@@ -7,6 +7,7 @@
  * - `server`, `client`: which programs read the parameter
  * - `show`: listed by `show variables`
  * - `clusterWide`: a cluster setting (cluster-settings.ts)
+ * - `overridable`: a cluster setting only while `alter cluster` has set it
  * - `alterable`: accepted by `alter dnode`
  * - `log`: concerns logging
  * - `hidden`: not dumped

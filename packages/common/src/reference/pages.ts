@@ -56,6 +56,7 @@ A setting that breaks only one feature, such as a malformed \`backupTarget\` or 
 | note | meaning |
 |---|---|
 | cluster | A [cluster setting](../operate/settings.md): the mnode stores one value for all dnodes, which \`alter cluster\` changes without a restart. |
+| override | Each dnode has its own value, unless \`alter cluster\` [sets one for all](../operate/settings.md#defaults-for-clients). |
 | strict | Deletes or places data, so the whole line must be understood. |
 | alter | Can be changed until the next start, for example with \`alter dnode 1 debugFlag 135\`. |
 | show | Listed by \`show variables\`. |
@@ -107,6 +108,7 @@ function configRow(name: ParameterName): string {
 function notesOf(name: ParameterName): string {
   const notes = [
     ['clusterWide', 'cluster'],
+    ['overridable', 'override'],
     ['strict', 'strict'],
     ['alterable', 'alter'],
     ['show', 'show'],

@@ -100,7 +100,7 @@ function cluster() {
     vnodes,
     clock,
     zone: () => timeZone('UTC'),
-    dialect: 2,
+    dialect: () => 2,
     points,
   });
   /** Writes `[tag, value, seconds]`, and counts how often they are read. */

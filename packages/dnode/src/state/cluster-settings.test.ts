@@ -1,6 +1,7 @@
 import {
-  SharedTimeZone,
+  SharedSettings,
   defaultConfig,
+  parseConfig,
   replaceFile,
   settingValuesOf,
   silentLogger,
@@ -14,10 +15,11 @@ const own = defaultConfig();
 const cluster = { ...own, timezone: 'Asia/Tokyo', dropGrace: 5 };
 const sent = { version: 7, values: settingValuesOf(cluster) };
 
-function start(fs: MemoryFileSystem) {
+function start(fs: MemoryFileSystem, lines = '') {
+  const file = parseConfig(lines, 'taos.cfg', own);
   const warnings: string[] = [];
   const logger = { ...silentLogger, warn: (_: string, text: string) => void warnings.push(text) };
-  return { settings: new ClusterSettings(own, new IdentityFiles(fs, '/data'), logger), warnings };
+  return { settings: new ClusterSettings(file, new IdentityFiles(fs, '/data'), logger), warnings };
 }
 
 function withFile(name: string, text: string): MemoryFileSystem {
@@ -31,11 +33,11 @@ test("the cluster's values apply in all threads and after a restart, with one wa
   const fs = new MemoryFileSystem();
   const { settings, warnings } = start(fs);
   const { mnodeConfig } = settings;
-  const elsewhere = new SharedTimeZone(settings.timeZone.buffer);
-  expect(elsewhere.current().name).toBe('UTC');
+  const elsewhere = new SharedSettings(settings.shared.buffer);
+  expect(elsewhere.zone().name).toBe('UTC');
   settings.adopt(sent);
   settings.adopt({ ...sent, version: 8 });
-  expect([elsewhere.current().name, mnodeConfig.dropGraceMs]).toEqual(['Asia/Tokyo', 5000]);
+  expect([elsewhere.zone().name, mnodeConfig.dropGraceMs]).toEqual(['Asia/Tokyo', 5000]);
   expect(warnings).toEqual([
     expect.stringContaining("timezone is 'Asia/Tokyo' in the cluster, which overrides 'UTC'"),
     expect.stringContaining('dropGrace'),
@@ -65,3 +67,22 @@ test.each(['{', '{"statusInterval": "x"}', '{"timezone": "Mars"}', '{"dataDir": 
     expect(start(fs).warnings).toEqual([]);
   },
 );
+
+test.each([
+  ['', 'compatibleWith 3', { sqlDialect: 3, restfulDialect: '3' }],
+  ['sqlDialect 2', 'compatibleWith 3', { sqlDialect: 2, restfulDialect: '3' }],
+  ['compatibleWith 3', 'compatibleWith 2', { sqlDialect: 2, restfulDialect: 'auto' }],
+  ['compatibleWith 3', 'sqlDialect 2', { sqlDialect: 2, restfulDialect: '3' }],
+  ['', 'restfulRowLimit 5', { restfulRowLimit: 5, restfulDriverRowLimit: 5 }],
+  ['restfulDriverRowLimit 0', 'restfulRowLimit 5', { restfulDriverRowLimit: 0 }],
+])("over the file '%s', %s acts as one more line until it is reset", (lines, line, expected) => {
+  const fs = new MemoryFileSystem();
+  const { settings } = start(fs, lines);
+  const before = settings.config;
+  const [name = '', value = ''] = line.split(' ');
+  settings.adopt({ version: 1, values: [{ name, value }] });
+  expect(new SharedSettings(settings.shared.buffer).current()).toMatchObject(expected);
+  expect(start(fs, lines).settings.config).toMatchObject(expected);
+  settings.adopt({ version: 2, values: [] });
+  expect(settings.config).toEqual(before);
+});

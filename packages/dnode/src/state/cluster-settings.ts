@@ -1,10 +1,13 @@
 import {
-  SharedTimeZone,
+  SharedSettings,
   clusterSettingNames,
   configOfSettings,
   errorMessageOf,
+  isOverridable,
+  overriddenConfig,
   settingValuesOf,
   type Config,
+  type LoadedConfig,
   type Logger,
   type ReloadableRemotes,
   type SettingValue,
@@ -25,10 +28,11 @@ type SettingsFile = Pick<IdentityFiles, 'readSettings' | 'writeSettings'>;
  */
 export class ClusterSettings implements SettingsHost {
   readonly file: readonly SettingValue[];
-  readonly timeZone = new SharedTimeZone();
+  readonly shared = new SharedSettings();
   /** Updated in place, so that the mnode reads the current values. */
   readonly mnodeConfig: MnodeConfig;
   readonly #own: Config;
+  readonly #setByFile: LoadedConfig['set'];
   readonly #remotes: ReloadableRemotes | undefined;
   readonly #saved: SettingsFile;
   readonly #logger: Logger;
@@ -38,9 +42,15 @@ export class ClusterSettings implements SettingsHost {
   /** What the mnode has sent since the start. */
   #received: SentSettings | undefined;
 
-  constructor(own: Config, saved: SettingsFile, logger: Logger, remotes?: ReloadableRemotes) {
+  constructor(
+    { config: own, set }: Pick<LoadedConfig, 'config' | 'set'>,
+    saved: SettingsFile,
+    logger: Logger,
+    remotes?: ReloadableRemotes,
+  ) {
     this.#remotes = remotes;
     this.#own = own;
+    this.#setByFile = set;
     this.#config = own;
     this.#saved = saved;
     this.#logger = logger;
@@ -56,7 +66,7 @@ export class ClusterSettings implements SettingsHost {
 
   /** The part of `config` that the cluster decides. */
   get values(): Partial<Config> {
-    return configOfSettings(settingValuesOf(this.#config));
+    return { ...configOfSettings(settingValuesOf(this.#config)), ...this.shared.current() };
   }
 
   /** A cluster that stores no settings yet is being upgraded, and all its dnodes must agree. */
@@ -90,8 +100,8 @@ export class ClusterSettings implements SettingsHost {
   }
 
   #apply({ version, values }: SentSettings): void {
-    this.#config = { ...this.#own, ...configOfSettings(values) };
-    this.timeZone.set(this.#config.timezone);
+    this.#config = overriddenConfig(this.#own, this.#setByFile, configOfSettings(values));
+    this.shared.set(this.#config);
     this.#isStored = version !== UNSTORED;
     if (this.#isStored) Object.assign(this.mnodeConfig, mnodeConfig(this.#config, this.#remotes));
     for (const listener of this.#listeners) listener(this.#config);
@@ -113,7 +123,9 @@ export class ClusterSettings implements SettingsHost {
     for (const name of clusterSettingNames) {
       if (this.#config[name] === before[name]) continue;
       const text = `${name} is '${this.#config[name]}' in the cluster`;
-      if (this.#config[name] === this.#own[name]) this.#logger.info('DND', text);
+      if (isOverridable(name))
+        this.#logger.info('DND', `${name} is '${this.#config[name]}' on this dnode`);
+      else if (this.#config[name] === this.#own[name]) this.#logger.info('DND', text);
       else
         this.#logger.warn(
           'DND',

@@ -19,7 +19,7 @@ const server = new RestServer({
   service,
   logger: silentLogger,
   zone: () => timeZone('UTC'),
-  rowLimit: 1,
+  results: () => ({ rowLimit: 1 }),
   maxSqlLength: 1000,
   port: 0,
   host: '127.0.0.1',

@@ -8,7 +8,10 @@ import { asTaosError, sendError, sendError3 } from './responses.ts';
 export type ErrorHandler = (error: unknown, request: FastifyRequest, reply: FastifyReply) => void;
 
 /** Returns a handler that logs bugs. Without `choice`, every client gets TDengine 2.1's format. */
-export function restErrorHandler(logger: Logger, choice?: ResponseFormatChoice): ErrorHandler {
+export function restErrorHandler(
+  logger: Logger,
+  choice?: () => ResponseFormatChoice,
+): ErrorHandler {
   return (thrown, request, reply) => {
     const error = asTaosError(thrown);
     // A disconnect ends a handler with errors of any kind.
@@ -17,7 +20,7 @@ export function restErrorHandler(logger: Logger, choice?: ResponseFormatChoice):
         'HTP',
         `a request failed unexpectedly: ${describeUnexpected(error.cause ?? error)}`,
       );
-    if (choice !== undefined && responseFormatOf(request, choice) === 3) sendError3(reply, error);
+    if (choice !== undefined && responseFormatOf(request, choice()) === 3) sendError3(reply, error);
     else sendError(reply, error);
   };
 }

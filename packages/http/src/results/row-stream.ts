@@ -107,7 +107,7 @@ export class RowStream {
       if (truncated && failsAtLimit)
         throw invalidOperation(
           `the result has more than ${rowLimit} rows`,
-          'add a limit, or set restfulDriverRowLimit in taos.cfg, which otherwise follows restfulRowLimit',
+          'add a limit, or set restfulDriverRowLimit, which otherwise follows restfulRowLimit',
         );
       this.#format.begin(batch);
       await this.#putRows(rows, Math.ceil(STEP_CELLS / batch.columns.length));

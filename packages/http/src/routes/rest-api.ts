@@ -46,12 +46,8 @@ import { RowStream } from '../results/row-stream.ts';
 import { sqlParametersOf } from '../requests/sql-parameters.ts';
 import { refuseSubscribe } from '../requests/refuse-subscribe.ts';
 
-/** The settings of the API. */
-export interface RestApiOptions {
-  readonly service: SqlService;
-  readonly logger: Logger;
-  /** The time zone of printed timestamps, unless a request names another. */
-  readonly zone: () => TimeZone;
+/** The size and format of responses. */
+export interface ResultSettings {
   /** restfulRowLimit. */
   readonly rowLimit: number;
   /** restfulDriverRowLimit. Default: none. */
@@ -60,6 +56,15 @@ export interface RestApiOptions {
   readonly assumesDrivers?: boolean;
   /** restfulDialect. Default: auto. */
   readonly responseFormat?: ResponseFormatChoice;
+}
+
+/** The settings of the API. */
+export interface RestApiOptions {
+  readonly service: SqlService;
+  readonly logger: Logger;
+  /** The time zone of printed timestamps, unless a request names another. */
+  readonly zone: () => TimeZone;
+  readonly results: () => ResultSettings;
   /** maxSQLLength, bytes. */
   readonly maxSqlLength: number;
   /** httpEnableRecordSql: statements go to the log. */
@@ -85,9 +90,11 @@ export class RestApi {
     this.#authenticator = authenticator;
   }
 
+  readonly responseFormat = (): ResponseFormatChoice =>
+    this.#options.results().responseFormat ?? 'auto';
+
   readonly plugin: FastifyPluginAsync = async (app) => {
-    const { logger, responseFormat = 'auto' } = this.#options;
-    app.setErrorHandler(restErrorHandler(logger, responseFormat));
+    app.setErrorHandler(restErrorHandler(this.#options.logger, this.responseFormat));
     const route = (path: string, auth: AuthScheme, handler: RouteHandler): void => {
       for (const url of withSubpaths(path))
         app.route({ method: METHODS, url, config: { auth }, handler });
@@ -105,7 +112,8 @@ export class RestApi {
   };
 
   async #runSql(request: FastifyRequest, reply: FastifyReply, form: TimeForm): Promise<void> {
-    const { service, responseFormat: choice, recordSql, assumesDrivers = false } = this.#options;
+    const { service, recordSql, results } = this.#options;
+    const { responseFormat: choice, assumesDrivers = false } = results();
     const { raw } = request;
     const db = raw.url === '/rest/sql' ? undefined : argumentsOf(request.path, 1)[0];
     const sql = await request.payload.read();
@@ -135,10 +143,10 @@ export class RestApi {
   }
 
   async #queryPanels(request: FastifyRequest, reply: FastifyReply): Promise<void> {
-    const { service, rowLimit } = this.#options;
+    const { service, results } = this.#options;
     const queries = readPanelQueries(await request.payload.read());
     const context = reply.sqlContext(sqlParametersOf(request.url));
-    sendJson(reply, await runPanelQueries(queries, service, context, rowLimit));
+    sendJson(reply, await runPanelQueries(queries, service, context, results().rowLimit));
   }
 
   /** Authenticates first, so that a client without credentials cannot probe for paths. */
@@ -161,7 +169,7 @@ export class RestApi {
     format: RowFormat,
     isDriver: boolean,
   ): Promise<void> | undefined {
-    const { rowLimit, driverRowLimit = Infinity } = this.#options;
+    const { rowLimit, driverRowLimit = Infinity } = this.#options.results();
     const jsonLimit = isDriver ? driverRowLimit : rowLimit;
     const { logger, stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options;
     const stream = new RowStream(response, this.#pool, format, {

@@ -101,7 +101,7 @@ export const options: RestOptions = {
   },
   recordSql: true,
   zone: () => timeZone('UTC'),
-  rowLimit: 100_000,
+  results: () => ({ rowLimit: 100_000 }),
   maxSqlLength: 1_048_576,
   port: 0,
   host: '127.0.0.1',

@@ -374,7 +374,7 @@ async function restore(
     const records = [...parts.flatMap((one) => one.records()), ...users];
     const settings = restoredSettings(
       work.settings ?? [],
-      stateOf(context).settings?.values,
+      context.cluster.settings.current(),
       remarks,
     );
     if (settings.length > 0) records.push(context.cluster.settings.recordOf(settings));

@@ -1,12 +1,13 @@
 import {
   invalidOperation,
+  isOverridable,
   readSetting,
   requireSettingName,
   type ParameterName,
 } from '@tdnode/common';
 import { Level, type AdminResult, type Session, type StoredSetting } from '@tdnode/contracts';
 import type { AlterCluster } from '@tdnode/sql';
-import { commit, requireLevel, requireSuperRight, stateOf, type Context } from '../context.ts';
+import { commit, requireLevel, requireSuperRight, type Context } from '../context.ts';
 import { notReady } from '../sdb/refusals.ts';
 import { showSettings } from './show-settings.ts';
 
@@ -33,8 +34,9 @@ export async function alterCluster(
   requireSuperRight(context, session);
   requireLevel(context, Level.clusterSettings, 'alter cluster');
   const name = requireSettingName(statement.name);
+  if (isOverridable(name)) requireLevel(context, Level.clientDefaults, `alter cluster ${name}`);
   requireUnit(name, statement.value);
-  const stored = stateOf(context).settings?.values.find((one) => one.name === name);
+  const stored = cluster.settings.current()?.find((one) => one.name === name);
   if (stored === undefined) throw notReady('the cluster settings are not stored yet');
   const changed: StoredSetting =
     statement.value === undefined

@@ -36,6 +36,7 @@ function clusterWith(name: string) {
       dnode: { id: leader, endPoint: '', cores: 1 },
       settingsHost: {
         file: [{ name, value: files[leader - 1]! }],
+        values: {},
         adopt: ({ values }) => void (adopted = values[0]!.value),
       },
     });
@@ -89,4 +90,10 @@ test('an upgraded cluster keeps the earlier results for PostgreSQL, whatever the
 test('an upgraded cluster starts without automatic splits', async () => {
   const { term } = clusterWith('autoSplit');
   expect(await term(1, '1', '1', '1')).toBe('0');
+});
+
+test('no file decides a default for clients', async () => {
+  const { state, term } = clusterWith('sqlDialect');
+  state.featureLevel = Level.clientDefaults;
+  expect([await term(1, '3', '3', '3'), state.settings]).toEqual([undefined, undefined]);
 });

@@ -1,4 +1,4 @@
-import { errorMessageOf } from '@tdnode/common';
+import { errorMessageOf, isOverridable, type ParameterName } from '@tdnode/common';
 import {
   Level,
   type SdbRecord,
@@ -21,6 +21,7 @@ const VALUES_AFTER_UPGRADE: ReadonlyMap<string, string> = new Map([
 /**
  * Keeps the cluster's settings on the mnode leader. A setting begins with the value of the leader's
  * taos.cfg. It changes by a statement, or when the files that decide it agree on a new value.
+ * An overridable setting is stored only from a statement until its reset.
  */
 export class SettingsKeeper {
   /** Set by the leader that founds the cluster. Any other that finds no settings was upgraded. */
@@ -60,6 +61,25 @@ export class SettingsKeeper {
     return file?.find((one) => one.name === name)?.value;
   }
 
+  /** The settings that a statement can change, stored or not. Undefined until some are stored. */
+  current(): StoredSetting[] | undefined {
+    const { sdb, dnode, settingsHost } = this.#context;
+    const stored = sdb.state.settings?.values;
+    if (stored === undefined) return undefined;
+    const canOverride = levelInForce(sdb.state) >= Level.clientDefaults;
+    const unstored = (canOverride ? (settingsHost?.file ?? []) : [])
+      .filter(({ name }) => isOverridable(name) && !stored.some((one) => one.name === name))
+      .map(({ name, value }): StoredSetting => {
+        return { name, value, origin: 'taos.cfg', fileValue: value, fileOwner: dnode.id };
+      });
+    return [...stored, ...unstored];
+  }
+
+  /** The value that this dnode uses, which may follow from another setting. */
+  localValue(name: ParameterName): string | undefined {
+    return this.#context.settingsHost?.values[name]?.toString();
+  }
+
   /** The dnodes that have joined. */
   members(): number[] {
     const { dnodes } = this.#context.sdb.state;
@@ -81,7 +101,10 @@ export class SettingsKeeper {
     const before = sdb.state.settings ?? { version: 0, values: [] };
     const byName = new Map([...before.values, ...changes].map((one) => [one.name, one]));
     const version = Math.max(before.version + 1, Math.floor(clock.now()));
-    return { kind: 'putSettings', settings: { version, values: [...byName.values()] } };
+    const values = [...byName.values()].filter(
+      ({ name, origin }) => !isOverridable(name) || origin !== 'taos.cfg',
+    );
+    return { kind: 'putSettings', settings: { version, values } };
   }
 
   /** Puts the stored settings into effect on this dnode, once they are committed. */
@@ -116,6 +139,7 @@ export class SettingsKeeper {
     const byName = new Map(sdb.state.settings?.values.map((one) => [one.name, one]));
     const edits: StoredSetting[] = [];
     for (const { name, value } of settingsHost?.file ?? []) {
+      if (isOverridable(name)) continue;
       // The files that released versions read: all for the parameters that had to match, and
       // otherwise those beside an mnode.
       const deciders = name in defaultParameters ? members : mnodes;

@@ -1,4 +1,4 @@
-import { clusterSettingNames, parameters, type ParameterName } from '@tdnode/common';
+import { clusterSettingNames, isOverridable, parameters, type ParameterName } from '@tdnode/common';
 import type { AdminResult } from '@tdnode/contracts';
 import { stateOf, type Context } from '../context.ts';
 import { rowsResult, text } from '../show/rows.ts';
@@ -23,8 +23,9 @@ export function showSettings(context: Context, only?: ParameterName): AdminResul
   const rows = (only === undefined ? clusterSettingNames : [only]).map((name) => {
     const setting = stored?.find((one) => one.name === name);
     const byDefault = String(parameters[name].default);
-    const value = setting?.value ?? keeper.fileValue(context.dnode.id, name) ?? byDefault;
-    const origin = setting?.origin ?? 'taos.cfg';
+    const own = keeper.fileValue(context.dnode.id, name) ?? byDefault;
+    const value = setting?.value ?? (isOverridable(name) ? keeper.localValue(name) : own) ?? own;
+    const origin = setting?.origin ?? (value === own ? 'taos.cfg' : 'alter cluster');
     const isDefault = origin === 'taos.cfg' && value === byDefault;
     const differing = members.filter((id) => (keeper.fileValue(id, name) ?? value) !== value);
     const { unit = '' } = parameters[name];

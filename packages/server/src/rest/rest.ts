@@ -7,7 +7,7 @@ import { webSocketRoutes } from '@tdnode/websocket';
 import type { Core } from '../core.ts';
 import type { Threads } from '../platform.ts';
 import type { Console } from '../services/console.ts';
-import { restSettings, subscribeSettings } from '../settings/serving.ts';
+import { restDefaults, restSettings, subscribeSettings } from '../settings/serving.ts';
 import { portError, reasonOf } from '../startup-error.ts';
 import { clientRoutes } from './client-routes.ts';
 import { metricsSource } from './metrics.ts';
@@ -63,7 +63,7 @@ export async function startRest(
   const rest = new RestServer({
     ...restSettings(config, httpThreads, certificates.tls),
     service: coordinator,
-    zone: dnode.settings.timeZone.current,
+    ...restDefaults(dnode.settings.shared),
     subscriptions: subscribeSettings(config, httpThreads, coordinator),
     logger,
     isReady,

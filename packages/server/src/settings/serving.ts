@@ -1,4 +1,4 @@
-/** Derives coordinator and REST settings from taos.cfg. They are the same in every HTTP thread. */
+/** Derives coordinator and REST settings from the parameters. They are the same in every HTTP thread. */
 import {
   SCHEMALESS_TIME,
   listenAddress,
@@ -6,8 +6,10 @@ import {
   type Logger,
   type Clock,
   type ReloadableRemotes,
+  type RequestConfig,
+  type SharedSettings,
 } from '@tdnode/common';
-import type { ResponseFormatChoice, RestOptions } from '@tdnode/http';
+import type { ResponseFormatChoice, RestOptions, ResultSettings } from '@tdnode/http';
 import { checkPipe } from '@tdnode/pipes';
 import { openFilesMax, socketsWithin, type TlsOptions } from '@tdnode/rpc';
 import type { CoordinatorOptions, DataService } from '@tdnode/coordinator';
@@ -31,16 +33,15 @@ interface HttpThread {
 /** The settings of the coordinator of one HTTP thread. */
 export function coordinatorSettings(
   config: Config,
+  { current, zone }: SharedSettings,
   { httpThreads, clock, logger, remotes }: HttpThread,
-): Omit<
-  CoordinatorOptions,
-  'mnode' | 'vnodes' | 'zone' | 'featureLevel' | 'audit' | 'work' | 'merges'
-> {
+): Omit<CoordinatorOptions, 'mnode' | 'vnodes' | 'featureLevel' | 'audit' | 'work' | 'merges'> {
   return {
     clock,
     logger,
-    dialect: config.sqlDialect === 3 ? 3 : 2,
-    saysVarchar: config.compatibleWith === 3,
+    zone,
+    dialect: () => (current().sqlDialect === 3 ? 3 : 2),
+    saysVarchar: () => current().compatibleWith === 3,
     version: config.version,
     maxSqlLength: config.maxSQLLength,
     keepColumnName: config.keepColumnName === 1,
@@ -51,7 +52,7 @@ export function coordinatorSettings(
       checkPipe(statement, { environment, targets: remotes.of('pipeTarget') }, account),
     points: {
       createsDatabases: config.smlAutoCreateDB === 1,
-      timeName: config.compatibleWith === 3 ? SCHEMALESS_TIME : 'ts',
+      timeName: () => (current().compatibleWith === 3 ? SCHEMALESS_TIME : 'ts'),
       maxSeries: config.smlMaxSeries,
       logger,
     },
@@ -74,18 +75,42 @@ export function restSettings(
   config: Config,
   httpThreads: number,
   tls: TlsOptions | undefined,
-): Omit<RestOptions, 'service' | 'zone' | 'logger'> {
+): Omit<RestOptions, 'service' | 'zone' | 'results' | 'logger'> {
+  responseFormatOf(config); // a bad value must stop the start, not fail each request
   return {
     ...listenAddress(config.listenHost, config.serverPort + REST_OFFSET),
-    rowLimit: config.restfulRowLimit,
-    driverRowLimit: config.restfulDriverRowLimit || Infinity,
-    assumesDrivers: config.compatibleWith === 3,
-    responseFormat: responseFormatOf(config),
     tls: restTls(config, tls),
     maxSqlLength: config.maxSQLLength,
     recordSql: config.httpEnableRecordSql === 1,
     takesDefaultPassword: config.restDefaultPassword === 1,
     maxConnections: Math.ceil(restConnections(config) / httpThreads),
+  };
+}
+
+/** The REST settings that follow `alter cluster`. */
+export function restDefaults({
+  current,
+  zone,
+}: SharedSettings): Pick<RestOptions, 'zone' | 'results'> {
+  let source: RequestConfig | undefined;
+  let results: ResultSettings;
+  return {
+    zone,
+    results: () => {
+      const config = current();
+      if (config !== source) results = resultSettings(config);
+      source = config;
+      return results;
+    },
+  };
+}
+
+function resultSettings(config: RequestConfig): ResultSettings {
+  return {
+    rowLimit: config.restfulRowLimit,
+    driverRowLimit: config.restfulDriverRowLimit || Infinity,
+    assumesDrivers: config.compatibleWith === 3,
+    responseFormat: responseFormatOf(config),
   };
 }
 
@@ -102,7 +127,7 @@ export function subscribeSettings(
   return { feed, maxStreams: Math.ceil(streams / threads) };
 }
 
-function responseFormatOf({ restfulDialect }: Config): ResponseFormatChoice {
+function responseFormatOf({ restfulDialect }: RequestConfig): ResponseFormatChoice {
   const choice = restfulDialect.toLowerCase();
   if (choice === 'auto' || choice === '2' || choice === '3') return choice;
   throw new StartupError(`restfulDialect ${restfulDialect} must be auto, 2 or 3`);

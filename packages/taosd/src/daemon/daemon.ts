@@ -89,6 +89,7 @@ export async function runDaemon(
     const platform = processPlatform(config, {
       log: logger,
       remotes,
+      fileParameters: new Set(file.entries.map(({ name }) => name)),
       secondaryDirs: disks.secondary,
       isNewCluster,
       isFqdnLocal: warning === undefined,

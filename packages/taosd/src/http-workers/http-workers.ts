@@ -43,8 +43,8 @@ export interface HttpWorkerData {
   readonly connections: Readonly<Record<ClientPort, SharedArrayBuffer>>;
   /** The feature level, read through `sharedLevel`. */
   readonly featureLevel: SharedArrayBuffer;
-  /** The buffer of the cluster's `SharedTimeZone`. */
-  readonly zone: SharedArrayBuffer;
+  /** The buffer of the cluster's `SharedSettings`. */
+  readonly settings: SharedArrayBuffer;
 }
 
 /** A message from the main thread to a worker. */
@@ -198,7 +198,7 @@ export class HttpWorkers implements HttpWorkerPool {
       pool: share,
       connections: { rest: rest.cells, postgres: postgres.cells },
       featureLevel: dnode.features.shared,
-      zone: dnode.settings.timeZone.buffer,
+      settings: dnode.settings.shared.buffer,
     };
     const worker = new Worker(threadEntry(new URL('./worker-thread.js', import.meta.url)), {
       workerData,

@@ -7,7 +7,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import {
   ReloadableRemotes,
   ResourcePool,
-  SharedTimeZone,
+  SharedSettings,
   assert,
   collectWhenIdle,
   collectWhenTight,
@@ -34,6 +34,7 @@ import {
   postgresSettings,
   spillFolderOf,
   coordinatorSettings,
+  restDefaults,
   restSettings,
   subscribeSettings,
   transferRoutes,
@@ -61,7 +62,7 @@ const {
   connections: cells,
 } = workerData as HttpWorkerData;
 const featureLevel = sharedLevel((workerData as HttpWorkerData).featureLevel);
-const zone = new SharedTimeZone((workerData as HttpWorkerData).zone).current;
+const settings = new SharedSettings((workerData as HttpWorkerData).settings);
 
 const channel = new ThreadCalls({
   post: (parcels, transfer) => port.postMessage(parcels, transfer as ArrayBuffer[]),
@@ -104,10 +105,9 @@ const merges = MergeThreads.over(pool, spillFolderOf(config), logger);
 const remotes = new ReloadableRemotes((workerData as HttpWorkerData).remotes);
 
 const sql = new Coordinator({
-  ...coordinatorSettings(config, { httpThreads, clock, logger, remotes }),
+  ...coordinatorSettings(config, settings, { httpThreads, clock, logger, remotes }),
   mnode,
   vnodes,
-  zone,
   featureLevel,
   pool,
   merges,
@@ -135,8 +135,8 @@ const tls = pem === undefined ? undefined : new ReloadableTls(pem);
 
 const rest = new RestServer({
   ...restSettings(config, httpThreads, tls),
+  ...restDefaults(settings),
   service: sql,
-  zone,
   subscriptions: subscribeSettings(config, httpThreads, sql),
   logger,
   isReady: () => main.ready(),

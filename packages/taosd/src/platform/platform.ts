@@ -18,7 +18,7 @@ import { HeapTrimmer } from './heap-trimmer.ts';
 import { waitUntilIdle } from './wait-until-idle.ts';
 
 /** What the daemon has opened and found out before the server starts. */
-interface Findings {
+interface Findings extends Pick<Platform, 'fileParameters'> {
   readonly log: FileLogger;
   readonly remotes: ReloadableRemotes;
   readonly secondaryDirs: readonly string[];
@@ -35,6 +35,7 @@ export function processPlatform(config: Config, findings: Findings): Platform {
     clock: systemClock,
     log,
     remotes,
+    fileParameters: findings.fileParameters,
     isNewCluster,
     network: { isFqdnLocal, isOpenToNetwork, route: directRoute },
     resources: {

@@ -65,3 +65,16 @@ test("every thread uses the cluster's time zone, which a statement changes", asy
   await sql(second, 'alter cluster timezone Europe/Berlin');
   await expectNoonAt(10);
 });
+
+test("every thread follows the cluster's defaults for clients", async () => {
+  const expectRows = async (text: string, count: number): Promise<void> => {
+    for (const rows of await onEveryThread(second, () => text)) expect(rows).toHaveLength(count);
+  };
+  await expectRows('select count(*) from e.a where v < 0', 0);
+  await sql(first, 'alter cluster sqlDialect 3');
+  await sql(first, 'alter cluster restfulRowLimit 1');
+  await expectRows('select count(*) from e.a where v < 0', 1);
+  await expectRows('select v from e.a limit 2', 1);
+  await sql(first, 'alter cluster reset restfulRowLimit');
+  await expectRows('select v from e.a limit 2', 2);
+});

@@ -45,7 +45,7 @@ export interface PointEnvironment extends SeriesEnvironment {
   readonly invalidator: CacheInvalidator;
   readonly logger: Logger;
   readonly maxSeries: number;
-  readonly timeName?: string;
+  readonly timeName?: () => string;
   /** Whether a write creates the database that it names. */
   readonly createsDatabases: boolean;
 }
@@ -92,7 +92,7 @@ export class PointCatalog {
   }
 
   get schemaRules(): SchemaRules {
-    const { timeName = 'ts' } = this.#environment;
+    const timeName = this.#environment.timeName?.() ?? 'ts';
     const isWide = this.#environment.featureLevel() >= Level.wideRows;
     return { timeName, rowBytesMax: isWide ? ROW_BYTES_MAX : NARROW_ROW_BYTES_MAX };
   }

@@ -22,7 +22,7 @@ export interface PointSettings {
   /** smlMaxSeries: child tables that a database may have before new series are refused. */
   readonly maxSeries: number;
   /** The time column of new supertables. Default: `ts`. */
-  readonly timeName?: string;
+  readonly timeName?: () => string;
   readonly logger: Logger;
 }
 
