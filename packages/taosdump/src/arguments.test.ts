@@ -66,6 +66,8 @@ test.each([
   ['-i x -W d=e,d=f', 'renamed twice'],
   ['-A -W d=e', 'need a dump folder'],
   ['-A --rest host:6041', 'expected a URL'],
+  ['-A -o x --move', 'needs a source'],
+  ['-A --rest http://h --move', 'needs a folder'],
   ['-i x --rest http://h', 'cannot go with -i'],
   ['', 'specify what to dump'],
   ['-i a -o b', '-i (restore) and -o (dump) cannot be combined'],

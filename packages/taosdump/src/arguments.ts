@@ -36,6 +36,7 @@ export interface DumpCommand extends Common {
   readonly format: 'parquet' | 'csv';
   /** The URL of a REST API to read instead of `connection`'s host and port. */
   readonly rest: string | undefined;
+  readonly restLogin: Pick<Connection, 'user' | 'password'>;
 }
 
 /** Another name for a database, or for one of its tables. */
@@ -75,11 +76,19 @@ export interface VerifyCommand extends Common, Choice {
   readonly folder: string;
 }
 
+/** Dumps a server over REST, and restores that dump into the cluster. */
+export interface MoveCommand {
+  readonly kind: 'move';
+  readonly dump: DumpCommand & { readonly rest: string };
+  readonly restore: RestoreCommand;
+}
+
 /** The action that the command line selects. */
 export type Command =
   | { readonly kind: 'help' }
   | { readonly kind: 'version' }
   | DumpCommand
+  | MoveCommand
   | RestoreCommand
   | VerifyCommand;
 
@@ -99,6 +108,7 @@ export function parseArguments(args: readonly string[]): Command {
   if (inpath !== undefined && given.has('outpath')) {
     throw new UsageError('-i (restore) and -o (dump) cannot be combined');
   }
+  if (given.has('move')) return moveCommand(given);
   if (inpath !== undefined) return restoreCommand(given, inpath);
   if (given.has('verify') || given.has('check')) {
     throw new UsageError('--verify and --check need a dump folder: -i <folder>');
@@ -133,6 +143,32 @@ function dumpCommand(given: Given): DumpCommand {
     tablesPerFile: given.get('tablesPerFile') ?? 0,
     format: given.has('csv') ? 'csv' : 'parquet',
     rest: restUrl(given.get('rest')),
+    restLogin: {
+      user: given.get('restUser') ?? given.get('user'),
+      password: given.get('restPassword') ?? given.get('password'),
+    },
+  };
+}
+
+function moveCommand(given: Given): MoveCommand {
+  const { rest, ...dump } = dumpCommand(given);
+  if (rest === undefined) throw new UsageError('--move needs a source: --rest <url>');
+  if (!given.has('outpath'))
+    throw new UsageError('--move needs a folder for its dump: -o <folder>');
+  if (given.has('csv') || given.has('verify') || given.has('check') || given.has('tables'))
+    throw new UsageError('--move cannot go with --csv, --verify, --check or --tables');
+  // The dump has only what was chosen, so all of it is restored.
+  const all = { databases: undefined, tables: undefined, mayNameTables: false };
+  const choice = {
+    ...commonOf(given),
+    ...all,
+    folder: dump.folder,
+    renames: renamesOf(given.all('rename')),
+  };
+  return {
+    kind: 'move',
+    dump: { ...dump, rest },
+    restore: { kind: 'in', ...choice, ...restoreOptions(given) },
   };
 }
 
@@ -159,9 +195,13 @@ function restoreCommand(given: Given, folder: string): RestoreCommand | VerifyCo
   };
   if (given.has('check')) return { kind: 'check', ...common };
   if (given.has('verify')) return { kind: 'verify', ...common };
+  return { kind: 'in', ...common, ...restoreOptions(given) };
+}
+
+function restoreOptions(
+  given: Given,
+): Omit<RestoreCommand, 'kind' | 'folder' | keyof Common | keyof Choice> {
   return {
-    kind: 'in',
-    ...common,
     schemaOnly: given.has('schemaOnly'),
     rowsPerStatement: given.get('rowsPerStatement'),
     maxSqlBytes: given.get('maxSqlBytes'),

@@ -7,12 +7,14 @@ import { TaosError, releaseName } from '@tdnode/common';
 import {
   parseArguments,
   type Command,
+  type MoveCommand,
   type RestoreCommand,
   type DumpCommand,
   type VerifyCommand,
 } from './arguments.ts';
 import { DumpError } from './dump-error.ts';
 import { runRestore } from './in/run-restore.ts';
+import { runMove } from './move.ts';
 import { openCluster } from './open-cluster.ts';
 import { program } from './options.ts';
 import { runDump } from './out/run-dump.ts';
@@ -27,7 +29,8 @@ const VERSION = `version: 2.1.2.0, ${releaseName}`;
 const DIFFERENT = 2;
 const DIFFERENCES_SHOWN = 20;
 
-type Work = DumpCommand | RestoreCommand | VerifyCommand;
+type Step = DumpCommand | RestoreCommand | VerifyCommand;
+type Work = Step | MoveCommand;
 
 /** Runs the program with its command-line arguments and resolves with the exit status. */
 export async function main(args: readonly string[]): Promise<number> {
@@ -53,31 +56,51 @@ async function run(command: Work): Promise<number> {
   const { totals, problems } = await work(command);
   for (const line of totalLines(totals)) print(line);
   const seconds = (performance.now() - started) / 1000;
-  const isPartial = problems.length > 0 && (command.kind === 'in' || command.kind === 'out');
+  const isPartial = problems.length > 0 && command.kind !== 'check' && command.kind !== 'verify';
   print(
     `${doneWord(command.kind)}${isPartial ? ' incompletely' : ''} in ${seconds.toFixed(2)} s, ${Math.round(totals.rows / seconds)} rows/s`,
   );
   const status = report(problems);
-  const title = titleOf(command.kind);
-  appendResult(command.resultFile, { title, settings: settingsOf(command), totals, begun });
+  const last = command.kind === 'move' ? command.restore : command;
+  appendResult(last.resultFile, {
+    title: titleOf(last.kind),
+    settings: settingsOf(last),
+    totals,
+    begun,
+  });
   return status;
 }
 
 async function work(command: Work): Promise<Outcome> {
-  const { connection } = command;
   const output = { print, warn };
+  if (command.kind === 'move') return move(command);
+  const { connection } = command;
   if (command.kind === 'check') return verify(command, undefined, output);
   if (command.kind === 'out') {
     const source =
       command.rest === undefined
         ? clusterSource(await openCluster(connection, warn))
-        : restSource(new RestClient(command.rest, connection));
+        : await restSource(new RestClient(command.rest, command.restLogin));
     return runDump(source, command, print).finally(() => source.close());
   }
   const client = await openCluster(connection, warn);
   const outcome =
     command.kind === 'in' ? runRestore(client, command, output) : verify(command, client, output);
   return outcome.finally(() => client.close());
+}
+
+async function move(command: MoveCommand): Promise<Outcome> {
+  const { connection, rest: url, restLogin } = command.dump;
+  const target = await openCluster(connection, warn);
+  try {
+    const rest = new RestClient(url, restLogin);
+    const source = await restSource(rest);
+    return await runMove({ rest, source, target }, command, { print, warn }).finally(() =>
+      source.close(),
+    );
+  } finally {
+    await target.close();
+  }
 }
 
 function report(differences: readonly string[]): number {
@@ -88,17 +111,18 @@ function report(differences: readonly string[]): number {
   return differences.length === 0 ? 0 : DIFFERENT;
 }
 
-function titleOf(kind: Work['kind']): 'DUMP OUT' | 'DUMP IN' | 'VERIFY' {
+function titleOf(kind: Step['kind']): 'DUMP OUT' | 'DUMP IN' | 'VERIFY' {
   if (kind === 'out') return 'DUMP OUT';
   return kind === 'in' ? 'DUMP IN' : 'VERIFY';
 }
 
 function doneWord(kind: Work['kind']): string {
   if (kind === 'out') return 'dumped';
+  if (kind === 'move') return 'moved';
   return kind === 'in' ? 'restored' : 'compared';
 }
 
-function settingsOf(command: Work): readonly (readonly [string, string])[] {
+function settingsOf(command: Step): readonly (readonly [string, string])[] {
   const { host, port, user } = command.connection;
   const rest = command.kind === 'out' ? command.rest : undefined;
   return [

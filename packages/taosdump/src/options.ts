@@ -15,9 +15,10 @@ export const program = {
     '[options] -i <folder>                         restore a dump',
     '[options] -i <folder> <database> [table ...]  restore a database, or some of its tables',
     '[options] -i <folder> --verify                compare the databases with a dump',
+    '[options] -o <folder> -A --rest <url> --move  copy databases from TDengine into the cluster',
     '-i <folder> --check                           check the files of a dump',
   ],
-  description: 'To resume an interrupted dump or restore, repeat the command.',
+  description: 'To resume an interrupted dump, restore or move, repeat the command.',
   takesOperands: true,
   options: {
     outpath: {
@@ -38,6 +39,10 @@ export const program = {
       help: 'with -i: compare the databases with the dump instead of restoring',
     },
     check: { flags: '--check', help: 'with -i: check the files without connecting to a server' },
+    move: {
+      flags: '--move',
+      help: 'with --rest and -o: also restore the dump, and compare the result',
+    },
 
     host: {
       section: 'Connection',
@@ -55,7 +60,12 @@ export const program = {
     },
     rest: {
       flags: '--rest <url>',
-      help: 'dump from the REST API of TDengine 2.x, such as http://host:6041; FLOAT keeps 5 decimals, DOUBLE 9',
+      help: 'dump from the REST API of TDengine 2 or 3, such as http://host:6041',
+    },
+    restUser: { flags: '--rest-user <user>', help: 'user name for --rest (default: that of -u)' },
+    restPassword: {
+      flags: '--rest-password <password>',
+      help: 'password for --rest (default: that of -p)',
     },
 
     schemaOnly: { section: 'Contents', flags: '-s, --schemaonly', help: 'schemas only, no rows' },

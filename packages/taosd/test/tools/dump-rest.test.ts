@@ -118,6 +118,14 @@ test('the selected tags that may be rounded are counted, also by a resumed dump'
   expect(out).toMatch(/^resuming .*possibly rounded values: +3\n/s);
 });
 
+test('--move dumps, restores and compares in one command', async () => {
+  const { out } = await dump(
+    `--move --rest ${await startProxy((statement) => statement)} -o moving -W old=moved old`,
+  );
+  expect(out).toMatch(/old: 72 rows in the source, 72 copied\n.*moved in /su);
+  await dump('-i exact -W old=moved --verify');
+});
+
 test('tables and times may be chosen', async () => {
   const { out } = await dump(
     `--rest ${taosd.rest}/rest/sql -o some -S ${T + 3} -E ${T + 50} old dev_7 dev_44`,

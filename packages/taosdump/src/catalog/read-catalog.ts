@@ -83,7 +83,7 @@ async function readDatabase(
 }
 
 /** Returns the supertables and normal tables to dump, in the order of `show`. */
-function wantedTables(
+export function wantedTables(
   db: string,
   { tables: requested }: DumpScope,
   {

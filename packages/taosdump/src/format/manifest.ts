@@ -66,6 +66,8 @@ export interface Manifest {
   readonly ended: string | undefined;
   readonly scope: DumpScope;
   readonly databases: readonly DatabaseDef[];
+  /** The tables and values of the source that the dump cannot hold, as messages. Absent if there are none. */
+  readonly omissions?: readonly string[];
   /** Absent until the dump is complete, and in dumps up to release 0.2.0. */
   readonly statements?: readonly StatementDef[];
   /** What those releases wrote instead. */

@@ -19,7 +19,7 @@ import {
 import type { Outcome } from '../report/output.ts';
 import { Progress } from '../report/progress.ts';
 import type { Totals } from '../report/result-file.ts';
-import type { DumpSource } from '../source/dump-source.ts';
+import type { DumpSource, Survey } from '../source/dump-source.ts';
 import { runWorkers } from '../workers.ts';
 import { dumpTags, dumpedChildren } from './dump-tags.ts';
 import { dumpUnit } from './dump-unit.ts';
@@ -27,18 +27,22 @@ import type { DumpRun } from './dump-run.ts';
 import { planUnits, type Unit } from './plan-units.ts';
 import { roundedCounts } from './rounded-values.ts';
 
+type Fit = (database: DatabaseDef) => DatabaseDef;
+
 /**
  * Dumps schemas, tags and rows, resuming an interrupted dump if there is one. Each data file is
- * written atomically by one worker.
+ * written atomically by one worker. `fit` may change each database's options before they are saved.
  */
 export async function runDump(
   source: DumpSource,
   command: DumpCommand,
   print: (line: string) => void,
+  fit: Fit = (database) => database,
 ): Promise<Outcome> {
   const folder = new DumpFolder(command.folder);
-  const manifest = await beginOrResume(source, command, { folder, print });
-  for (const note of source.notes) print(note);
+  const manifest = await beginOrResume(source, command, { folder, print, fit });
+  const { omissions = [] } = manifest;
+  for (const note of [...source.notes, ...omissions]) print(note);
   const done = new Set(folder.readProgress().map(({ file }) => file));
   const units: Unit[] = [];
   const lost = await source.findUnreachable(manifest.databases);
@@ -79,7 +83,7 @@ export async function runDump(
   }
   return {
     totals: { ...totalsOf(manifest.databases, records), rounded },
-    problems: lost.warnings,
+    problems: [...omissions, ...lost.warnings],
   };
 }
 
@@ -96,7 +100,7 @@ function reachable(units: readonly Unit[], lost: UnreachableTables): Unit[] {
 async function beginOrResume(
   source: DumpSource,
   command: DumpCommand,
-  { folder, print }: { readonly folder: DumpFolder; readonly print: (line: string) => void },
+  { folder, print, fit }: Pick<DumpRun, 'folder' | 'print'> & { readonly fit: Fit },
 ): Promise<Manifest> {
   const scope = scopeOf(command);
   const old = folder.readManifest();
@@ -104,19 +108,15 @@ async function beginOrResume(
     throw new DumpError(`${folder.path} already holds a complete dump; choose another folder`);
   }
   if (old !== undefined) {
-    if (JSON.stringify(old.scope) !== JSON.stringify(scope)) {
-      throw new DumpError(
-        `${folder.path} holds a dump that was started with other options; repeat them to resume, or choose another folder`,
-      );
-    }
+    requireSameScope(old, command);
     folder.repairProgress();
     print(`resuming the dump of ${old.begun}`);
     return old;
   }
-  const databases = await readSchemas(source, scope, command.withSystem);
-  const hidden = hiddenOptions(databases);
-  if (hidden.length > 0)
-    print(`only root can read these database options, so dbs.sql omits them: ${hidden.join(', ')}`);
+  const { notes, omissions, ...survey } = await (source.survey?.(scope, command.withSystem) ??
+    surveyCatalog(source, scope, command.withSystem));
+  for (const note of notes) print(note);
+  const databases = survey.databases.map(fit);
   const manifest: Manifest = {
     version: DUMP_VERSION,
     server: await serverVersion(source),
@@ -124,10 +124,30 @@ async function beginOrResume(
     ended: undefined,
     scope,
     databases,
+    ...(omissions.length > 0 && { omissions }),
   };
   fs.writeFileSync(folder.filePath('dbs.sql'), schemaSql(databases, command.withoutProperties));
   folder.writeManifest(manifest);
   return manifest;
+}
+
+/** Throws DumpError unless the command is the one that began this dump. */
+export function requireSameScope({ scope }: Manifest, command: DumpCommand): void {
+  if (JSON.stringify(scope) === JSON.stringify(scopeOf(command))) return;
+  throw new DumpError(
+    `${command.folder} holds a dump that was started with other options; repeat them to resume, or choose another folder`,
+  );
+}
+
+async function surveyCatalog(
+  source: DumpSource,
+  scope: DumpScope,
+  withSystem: boolean,
+): Promise<Survey> {
+  const databases = await readSchemas(source, scope, withSystem);
+  const hidden = hiddenOptions(databases).join(', ');
+  const note = `only root can read these database options, so dbs.sql omits them: ${hidden}`;
+  return { databases, notes: hidden === '' ? [] : [note], omissions: [] };
 }
 
 /** Rollups are restored only with their whole database, so only that has their states. */

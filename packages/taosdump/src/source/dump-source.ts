@@ -16,11 +16,21 @@ import type {
 import { childTables, type Children } from '../out/table-rows.ts';
 import { unitRows, type TableRows, type UnitQuery, type UnitReading } from '../out/unit-rows.ts';
 
+/** The schemas of a source, and what a dump of it will not have. */
+export interface Survey {
+  readonly databases: readonly DatabaseDef[];
+  readonly notes: readonly string[];
+  /** The tables and values that are left out, which make the dump incomplete. */
+  readonly omissions: readonly string[];
+}
+
 /** Everything that a dump reads. */
 export interface DumpSource {
   readonly catalog: CatalogReader;
   /** Caveats of this source, printed at the start of a dump. */
   readonly notes: readonly string[];
+  /** Replaces reading the schemas from `catalog`, for a source that has other lists. */
+  survey?(scope: DumpScope, withSystem: boolean): Promise<Survey>;
   findUnreachable(databases: readonly DatabaseDef[]): Promise<UnreachableTables>;
   childTables(db: string, schema: TableSchemaDef, lost: UnreachableTables): AsyncIterable<Children>;
   /** The rows of a file's tables, table after table and in time order. */

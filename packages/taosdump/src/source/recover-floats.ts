@@ -9,7 +9,8 @@ import { printName } from '@tdnode/sql';
 import type { RoundedRows } from '../out/rounded-values.ts';
 import { timeConditions } from '../out/table-rows.ts';
 import { agreesWith, isExact, nearestValue, nextScale, scaledSql } from './printed-float.ts';
-import { textOf, type RestClient, type RestResult } from './rest-client.ts';
+import type { RestClient, RestResult } from './rest-client.ts';
+import { textOf } from './rest-json.ts';
 
 /** A value needs two at most. The others are for rows that a truncated response left out. */
 const ROUNDS = 4;

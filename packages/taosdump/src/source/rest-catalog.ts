@@ -11,7 +11,8 @@ import {
   type TableListing,
 } from '../catalog/catalog-reader.ts';
 import { DumpError } from '../dump-error.ts';
-import { textOf, type RestClient, type RestResult } from './rest-client.ts';
+import type { RestClient, RestResult } from './rest-client.ts';
+import { textOf } from './rest-json.ts';
 
 /** The characters of TDengine's names, except `_`, which a pattern cannot spell. */
 const NAME_CHARACTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
@@ -112,10 +113,12 @@ export class RestCatalog implements CatalogReader {
   }
 }
 
-function rowsOf({ names, rows }: RestResult): CatalogRow[] {
+/** The rows of a result by their column names. */
+export function rowsOf({ names, rows }: Pick<RestResult, 'names' | 'rows'>): CatalogRow[] {
   const values = rows.map((row) =>
     row.map((value) => {
       if (typeof value === 'string') return Number(value);
+      if (typeof value === 'boolean') return Number(value);
       return value === null ? null : textOf(value);
     }),
   );

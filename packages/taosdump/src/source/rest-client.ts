@@ -1,14 +1,19 @@
-/** Runs queries on the `/rest/sqlt` endpoint of TDengine 2.x, which prints timestamps as ticks. */
+/**
+ * Runs queries on the `/rest/sqlt` endpoint of TDengine 2.x, which prints timestamps as ticks, or on
+ * `/rest/sql` of TDengine 3's taosAdapter.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { TaosError } from '@tdnode/common';
 import { Pool } from 'undici';
 import type { Connection } from '../arguments.ts';
 import { DumpError } from '../dump-error.ts';
-import { parseRestJson, type RestValue } from './rest-json.ts';
+import { parseRestJson, textOf, type RestValue } from './rest-json.ts';
+import { readTdengine3Response } from './tdengine3-response.ts';
 
 const ATTEMPTS = 3;
 const PAUSE_MS = 500;
 const SQL_SHOWN = 120;
+const NOT_FOUND = 404;
 
 /** The result of a query. TDengine silently truncates it at `restfulRowLimit`. */
 export interface RestResult {
@@ -22,14 +27,30 @@ export interface RestResult {
 export class RestClient {
   /** Whether the server has responded as TDnode does, with a `code` beside the status `succ`. */
   isTdnode = false;
-  readonly #url: URL;
+  /** Set by `detectVersion`. */
+  isTdengine3 = false;
+  readonly #base: string;
   readonly #pool: Pool;
   readonly #authorization: string;
 
   constructor(base: string, { user, password }: Pick<Connection, 'user' | 'password'>) {
-    this.#url = new URL(`${base}/rest/sqlt`);
-    this.#pool = new Pool(this.#url.origin);
+    this.#base = base;
+    this.#pool = new Pool(new URL(base).origin);
     this.#authorization = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
+  }
+
+  /** Whether the text of every FLOAT and DOUBLE identifies its value. */
+  get printsExactly(): boolean {
+    return this.isTdnode || this.isTdengine3;
+  }
+
+  /** Recognizes taosAdapter 3, which has `/rest/sql` but no `/rest/sqlt`. */
+  async detectVersion(): Promise<void> {
+    const probe = 'select server_version()';
+    if ((await this.#post(probe)).statusCode !== NOT_FOUND) return;
+    this.isTdengine3 = true;
+    const { bytes } = await this.#post(probe);
+    this.isTdengine3 = bytes.toString('latin1').startsWith('{"code":');
   }
 
   /** Throws TaosError if the server refuses the query, and DumpError if there is no valid response. */
@@ -38,7 +59,7 @@ export class RestClient {
     const shown = sql.length > SQL_SHOWN ? `${sql.slice(0, SQL_SHOWN)}…` : sql;
     const invalid = (why: string): DumpError =>
       new DumpError(
-        `${this.#url.href} did not answer "${shown}" as TDengine 2 does (HTTP ${statusCode}): ${why}`,
+        `${this.#url.href} did not answer "${shown}" as TDengine ${this.isTdengine3 ? 3 : 2} does (HTTP ${statusCode}): ${why}`,
       );
     let body: RestValue;
     try {
@@ -47,6 +68,11 @@ export class RestClient {
       throw invalid((error as Error).message);
     }
     if (!(body instanceof Map)) throw invalid('the response is no JSON object');
+    if (this.isTdengine3) {
+      const result = readTdengine3Response(body, `${this.#url.origin}: ${shown}`);
+      if (typeof result === 'string') throw invalid(result);
+      return { ...result, isTruncated: false };
+    }
     // A TDnode that answers in TDengine 3's format by default can be asked for the other.
     if (!this.isTdnode && body.has('code') && !body.has('status')) {
       this.isTdnode = true;
@@ -74,6 +100,10 @@ export class RestClient {
     return this.#pool.destroy();
   }
 
+  get #url(): URL {
+    return new URL(`${this.#base}/rest/${this.isTdengine3 ? 'sql' : 'sqlt'}`);
+  }
+
   async #post(sql: string): Promise<{ statusCode: number; bytes: Buffer }> {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -93,9 +123,4 @@ export class RestClient {
       }
     }
   }
-}
-
-/** A string or number as text; anything else is empty. */
-export function textOf(value: RestValue | undefined): string {
-  return typeof value === 'string' || value instanceof Buffer ? value.toString() : '';
 }

@@ -1,5 +1,5 @@
 /**
- * Reads the JSON of TDengine 2's REST API, which `JSON.parse` cannot: its strings hold raw control characters and bytes of any
+ * Reads the JSON of TDengine's REST API, which `JSON.parse` cannot: its strings hold raw control characters and bytes of any
  * encoding, and its integers have 64 bits. Pure.
  */
 
@@ -18,6 +18,11 @@ export function parseRestJson(bytes: Buffer): RestValue {
   const value = parser.value(0);
   if (parser.peek() !== undefined) throw parser.unexpected();
   return value;
+}
+
+/** A string or number as text; anything else is empty. */
+export function textOf(value: RestValue | undefined): string {
+  return typeof value === 'string' || value instanceof Buffer ? value.toString() : '';
 }
 
 /** Serializes a value as JSON. */
