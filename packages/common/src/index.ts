@@ -13,6 +13,7 @@ export {
   errorMessageOf,
   syntaxError,
   type TaosErrorOptions,
+  reasonOf,
 } from './errors/taos-error.ts';
 export { CorruptionError, REPAIR_ADVICE } from './errors/corruption-error.ts';
 export * from './types/sql-type.ts';
@@ -21,8 +22,11 @@ export type { LogicalType } from './types/logical-type.ts';
 export {
   POSTGRES_0_3_DIALECT,
   POSTGRES_DIALECT,
+  dialectName,
+  dialectNamed,
   isPostgresDialect,
   isSqlDialect,
+  isTdengineDialect,
   parseSqlDialect,
   type SqlDialect,
   type TdengineDialect,
@@ -134,7 +138,14 @@ export {
 } from './errors/missing-history.ts';
 export { WARNING_HEADER, joinWarnings, warningHeaderOf, withWarnings } from './errors/warning.ts';
 export type { TimeZone } from './time/time-zone.ts';
-export { clockShiftMs, findZone, localToLaterUtcMs, localToUtcMs, timeZone } from './time/zone.ts';
+export {
+  clockShiftMs,
+  findZone,
+  localToLaterUtcMs,
+  localToUtcMs,
+  startOfDayMs,
+  timeZone,
+} from './time/zone.ts';
 export {
   parseNanoseconds,
   parseNanosecondsBytes,
@@ -217,6 +228,13 @@ export {
 } from './config/cluster-settings.ts';
 export { DAYS, MONTHS, formatItems } from './time/time-format.ts';
 export type { FormatItem, NumberField } from './time/time-format.ts';
+export { ErrorCode3, withTdengine3Code, type Code3 } from './errors/codes-3.ts';
+export {
+  TDENGINE_2,
+  compatibilityOf,
+  traitsOf,
+  type Compatibility,
+} from './config/compatibility.ts';
 export { SharedSettings, type RequestConfig } from './config/shared-settings.ts';
 export { explainConfig } from './config/explain.ts';
 export type { AlertTarget, MqttBroker, PipeTarget } from './config/remote-forms.ts';
@@ -227,7 +245,7 @@ export type { RemoteChange, RemoteConfig } from './config/reloadable-remotes.ts'
 export { isEveryAddress, listenAddress, ownServerHost } from './config/listen-host.ts';
 export { readHostDefaults } from './config/host.ts';
 export type { HostDefaults } from './config/host.ts';
-export { dumpConfig, dumpLine, showVariables } from './config/dump.ts';
+export { dumpConfig, dumpLine, showVariables, timeZoneLabel } from './config/dump.ts';
 export { MAX_TIMESTAMP_BYTES, TimestampFormatter, formatTimestamp } from './time/format.ts';
 export { debugFlags } from './log/debug-flags.ts';
 export type { DebugFlags } from './log/debug-flags.ts';

@@ -56,6 +56,7 @@ export {
   tagValue,
   tagValues,
   uids as uidList,
+  sqlDialect,
 } from './values.ts';
 export type { StoredJob } from './records/jobs.ts';
 export type { FeedKeep, ResultColumn } from './values.ts';

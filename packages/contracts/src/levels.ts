@@ -175,6 +175,8 @@ export const Level = {
   undo: 38,
   /** The defaults for clients, such as `sqlDialect`, can be cluster settings. */
   clientDefaults: 38,
+  /** Users and stored statements in dialect 3.3. */
+  recordedDialect: 38,
 } as const;
 
 /** The highest level that this build supports. */

@@ -83,13 +83,16 @@ export const dialectByte = checkedByte<SqlDialect>('dialect', isSqlDialect);
 /** The number of a dialect, between dnodes or stored. */
 export const sqlDialect: Shape<SqlDialect> = {
   ...dialectByte,
-  levels: [Level.postgresDialect],
-  levelOf: (dialect) => (isPostgresDialect(dialect) ? Level.postgresDialect : 0),
+  levels: [Level.postgresDialect, Level.recordedDialect],
+  levelOf(dialect) {
+    if (isPostgresDialect(dialect)) return Level.postgresDialect;
+    return dialect === 33 ? Level.recordedDialect : 0;
+  },
 };
 
 /**
- * The dialect of a statement for the mnode. An older one gets 3 for those of PostgreSQL, which differ
- * only in the stored statements that the coordinator then rewrites or refuses.
+ * The dialect of a statement for the mnode. An older one gets 3 for those that it lacks, and the
+ * coordinator then rewrites or refuses stored statements.
  */
 export const sessionDialect: Shape<SqlDialect> = {
   ...sqlDialect,

@@ -32,7 +32,12 @@ export {
   writeSeriesKey,
   type SeriesKey,
 } from './write/points/series-key.ts';
-export { PLACEHOLDER_TAG, qualifiedName, sentName } from './write/points/stored-names.ts';
+export {
+  PLACEHOLDER_TAG,
+  qualifiedName,
+  sentName,
+  withoutDots,
+} from './write/points/stored-names.ts';
 export type { FieldColumn } from './write/rows/field-column.ts';
 export { kindOf, type FieldKind } from './write/rows/field-kind.ts';
 export type { MeasurementRows } from './write/rows/measurement-rows.ts';

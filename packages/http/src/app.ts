@@ -12,7 +12,7 @@ import { decorateRequests } from './decorators.ts';
 import { restErrorHandler } from './responses/error-handler.ts';
 import { noticeResponse } from './formats/json/envelope.ts';
 import { routingUrl } from './requests/request-url.ts';
-import type { ResponseFormatChoice } from './responses/response-format.ts';
+import type { FormatSettings } from './responses/response-format.ts';
 import { sendJson } from './responses/responses.ts';
 
 /** The plugins of an application, and what they share. */
@@ -21,7 +21,7 @@ export interface AppOptions {
   readonly authenticator: Authenticator;
   readonly intake: Intake;
   readonly logger: Logger;
-  readonly responseFormat: () => ResponseFormatChoice;
+  readonly results: () => FormatSettings;
 }
 
 const NO_QUERY = Object.freeze({});
@@ -62,9 +62,9 @@ function refuseSchemas(): never {
 /** Also answers CORS preflight requests, since no route has the method OPTIONS. */
 function notFoundHandler({
   logger,
-  responseFormat,
+  results,
 }: AppOptions): (request: FastifyRequest, reply: FastifyReply) => void {
-  const fail = restErrorHandler(logger, responseFormat);
+  const fail = restErrorHandler(logger, results);
   return (request, reply) => {
     if (request.method === 'OPTIONS')
       sendJson(reply, noticeResponse('process options request success'));

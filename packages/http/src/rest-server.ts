@@ -100,7 +100,12 @@ export class RestServer {
       ...options,
       routes: this.#subscribe === undefined ? routes : [this.#subscribe.plugin, ...routes],
     });
-    this.#sockets = new WebSockets(options.sockets ?? [], authenticator, options.service);
+    this.#sockets = new WebSockets(
+      options.sockets ?? [],
+      authenticator,
+      options.service,
+      options.results,
+    );
     this.#server.on('upgrade', (request, socket, head) =>
       this.#sockets.upgrade(request, socket, head),
     );
@@ -186,6 +191,6 @@ function createApp(authenticator: Authenticator, options: RestOptions): LazyApp 
   const api = new RestApi(options, authenticator);
   const plugins = [api.plugin, ...routes, healthRoutes(isReady, options.isHealthy)];
   if (metrics !== undefined) plugins.push(metricsRoute(metrics));
-  const { responseFormat } = api;
-  return new LazyApp({ plugins, authenticator, intake: options.service, logger, responseFormat });
+  const { results } = options;
+  return new LazyApp({ plugins, authenticator, intake: options.service, logger, results });
 }

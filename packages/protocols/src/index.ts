@@ -6,4 +6,4 @@ export { BadRequestError } from './failure.ts';
 export { LineParser } from './line-protocol/line-parser.ts';
 export { keyRewriteOf } from './line-protocol/key-rewrite.ts';
 export { timeUnitOf } from './line-protocol/time-unit.ts';
-export { pointOfJson, pointsOfLines } from './opentsdb/put.ts';
+export { pointOfJson, pointsOfLines, readMetrics } from './opentsdb/put.ts';

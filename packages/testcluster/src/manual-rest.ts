@@ -24,6 +24,11 @@ export class ManualRest {
     return this.#server.dnode.sql(text, url);
   }
 
+  /** The base URL of its REST port. */
+  get url(): string {
+    return this.#server.dnode.rest;
+  }
+
   /** Advances the clock and runs everything that is due. */
   advance(ms: number): Promise<void> {
     return this.#server.advance(ms);

@@ -7,7 +7,7 @@ import {
   parseJson,
   pointOfJson,
   pointsOfLines,
-  readPoints,
+  readMetrics,
   timeUnitOf,
 } from '@tdnode/protocols';
 import type { ReadPoints } from '@tdnode/coordinator';
@@ -23,9 +23,9 @@ export function pointsOfInsert(args: Members, nowMs: number): ReadPoints {
   const data = Buffer.from(text);
   const protocol = Number(args['protocol']);
   try {
-    if (protocol === 2) return readPoints(pointsOfLines(data));
+    if (protocol === 2) return readMetrics(pointsOfLines(data));
     if (protocol !== 1)
-      return readPoints([parseJson(data)].flat().map((value) => pointOfJson(value)));
+      return readMetrics([parseJson(data)].flat().map((value) => pointOfJson(value)));
     const unit = timeUnitOf(textOf(args['precision']));
     const rewrite = keyRewriteOf('', textOf(args['table_name_key']));
     return (batch) => parser.parse(data, unit, nowMs, batch, rewrite);

@@ -1,5 +1,12 @@
 import { unescape } from 'node:querystring';
-import { DEFAULT_PASSWORD, ROOT_USER, findZone, loginAs, tokenOwner } from '@tdnode/common';
+import {
+  DEFAULT_PASSWORD,
+  ROOT_USER,
+  findZone,
+  parseSqlDialect,
+  loginAs,
+  tokenOwner,
+} from '@tdnode/common';
 import type { ClientTls, TlsAdvice } from '@tdnode/rpc';
 import type { SqlClientOptions } from '../sql/sql-client.ts';
 import { checkOptions, durationOf, invalidCall, shown } from './errors.ts';
@@ -46,15 +53,15 @@ export function clientOptionsOf(
   if (first === undefined) throw invalidCall('the list of URLs is empty');
   if (urls.some(({ protocol }) => protocol !== first.protocol))
     throw invalidCall('the URLs mix http: and https:');
-  if (dialect !== undefined && dialect !== 2 && dialect !== 3)
-    throw invalidCall(`dialect is 2 or 3, not ${shown(dialect)}`);
+  if (dialect !== undefined && dialect !== 2 && dialect !== 3 && dialect !== 3.3)
+    throw invalidCall(`dialect is 2, 3 or 3.3, not ${shown(dialect)}`);
   if (timezone !== undefined && findZone(timezone) === undefined)
     throw invalidCall(`there is no time zone ${shown(timezone)}`);
   return {
     endPoint: urls.map(endPointOf),
     ...loginOf(first, options),
     db: options.database ?? decoded(first.pathname.replaceAll('/', '')),
-    dialect,
+    dialect: dialect && parseSqlDialect(String(dialect)),
     timezone,
     program: 'node',
     tls: tlsOf(first, options),

@@ -16,7 +16,7 @@ export interface ConnectOptions {
   /** The zone of calendar windows, and of times without one. Default: the server's. */
   readonly timezone?: string | undefined;
   /** The SQL dialect. Default: the user's, or else the server's. */
-  readonly dialect?: 2 | 3 | undefined;
+  readonly dialect?: 2 | 3 | 3.3 | undefined;
   /** For `https:`, the certificates to trust, as PEM. Default: those that Node.js trusts. */
   readonly ca?: string | Uint8Array | undefined;
   /** Returns BIGINT, such as a count, as a number. A value beyond ±2⁵³ is then an error. */

@@ -12,6 +12,7 @@
  * also returned as a list, and remotes (remotes.ts), whose lines accumulate.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
+import { compatibilityOf } from './compatibility.ts';
 import type { HostDefaults } from './host.ts';
 import { splitLine, splitPlainLine, type ConfigLine } from './line.ts';
 import { nearestName } from './nearest-name.ts';
@@ -220,10 +221,9 @@ function withDerivedDefaults(values: Values, set: ReadonlySet<string>, host: Hos
 }
 
 function deriveFromOthers(values: Values, set: ReadonlySet<string>): void {
-  const isTdengine3 = values.compatibleWith === 3;
-  if (!set.has('sqlDialect')) values.sqlDialect = isTdengine3 ? 3 : parameters.sqlDialect.default;
-  if (!set.has('restfulDialect'))
-    values.restfulDialect = isTdengine3 ? '3' : parameters.restfulDialect.default;
+  const { sqlDialect, restfulDialect } = compatibilityOf(values.compatibleWith);
+  if (!set.has('sqlDialect')) values.sqlDialect = sqlDialect;
+  if (!set.has('restfulDialect')) values.restfulDialect = restfulDialect;
   if (set.has('restfulRowLimit') && !set.has('restfulDriverRowLimit'))
     values.restfulDriverRowLimit = values.restfulRowLimit;
 }

@@ -82,11 +82,13 @@ function readText(name: ParameterName, row: TextParameter, { words, isCut }: Con
 
 function readNumber(name: ParameterName, row: NumberParameter, words: readonly string[]): Reading {
   const [first = '', ...rest] = words;
-  const { unit } = row;
-  const isInteger = row.type !== 'float';
-  const range = `${row.min} to ${row.max}${unit === undefined ? '' : ` ${unit}`}`;
+  const { unit, choices } = row;
+  const isInteger = row.type !== 'float' && choices === undefined;
+  const range =
+    choices?.join(' or ') ?? `${row.min} to ${row.max}${unit === undefined ? '' : ` ${unit}`}`;
   const units = unit === undefined ? '' : `, or a number with one unit (${unitsLike(unit)})`;
-  const expected = `expected ${isInteger ? 'an integer' : 'a number'} from ${range}${units}`;
+  const kind = choices === undefined ? `${isInteger ? 'an integer' : 'a number'} from ` : '';
+  const expected = `expected ${kind}${range}${units}`;
   const digits = leadingNumber(first);
   if (digits === undefined) return error(expected);
   // `taosd -C` prints a unit in parentheses.
@@ -103,6 +105,7 @@ function readNumber(name: ParameterName, row: NumberParameter, words: readonly s
     if (isInteger && !Number.isInteger(value))
       return error(`is ${value} ${unit}, but must be a whole number of them`);
   }
+  if (choices?.includes(value) === false && !Number.isInteger(value)) return error(expected);
   if (value >= row.min && value <= row.max)
     return rest.length === 0 ? { value } : withSurplus(name, value, rest, expected);
   // TDengine ignores a plain number that is out of range.

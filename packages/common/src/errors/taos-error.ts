@@ -33,6 +33,7 @@ export class TaosError extends BoundedError {
   readonly code: number;
   readonly detail: string | undefined;
   readonly position: number | undefined;
+  #code3: readonly [code: number, text: string] | undefined;
 
   /** `text` is the REST `desc`, and defaults to the code's standard text. */
   constructor(code: number, text?: string, options: TaosErrorOptions = {}) {
@@ -43,6 +44,20 @@ export class TaosError extends BoundedError {
     this.code = code;
     this.detail = options.detail && cutText(options.detail);
     this.position = options.position;
+  }
+
+  /**
+   * TDengine 3's code, if `code` has several causes that TDengine 3 tells apart. It is not sent to
+   * other threads or dnodes.
+   */
+  get code3(): readonly [code: number, text: string] | undefined {
+    return this.#code3;
+  }
+
+  /** Sets `code3` to a member of `ErrorCode3`. */
+  withCode3(code3: readonly [code: number, text: string] | undefined): this {
+    this.#code3 = code3;
+    return this;
   }
 }
 
@@ -66,12 +81,21 @@ export function syntaxError(detail: string, position?: number): TaosError {
   });
 }
 
+const INVALID_OPERATION = 'invalid SQL: invalid operation: ';
+
+/** The `reason` of an error that `invalidOperation` made, here or on another dnode. */
+export function reasonOf({ code, message }: TaosError): string | undefined {
+  const hasReason =
+    code === ErrorCode.TSC_INVALID_OPERATION && message.startsWith(INVALID_OPERATION);
+  return hasReason ? message.slice(INVALID_OPERATION.length) : undefined;
+}
+
 /**
  * Creates a `TSC_INVALID_OPERATION` with the text `invalid SQL: invalid operation: <reason>`, for a
  * statement that parses but is semantically invalid.
  */
 export function invalidOperation(reason: string, detail?: string, position?: number): TaosError {
-  const text = `invalid SQL: invalid operation: ${reason}`;
+  const text = INVALID_OPERATION + reason;
   return new TaosError(ErrorCode.TSC_INVALID_OPERATION, text, {
     ...(detail !== undefined && { detail }),
     ...(position !== undefined && { position }),

@@ -89,9 +89,9 @@ function unusedRow(name: ParameterName): string {
 function configRow(name: ParameterName): string {
   const row: Parameter = parameters[name];
   const isNumber = row.kind === 'number';
-  const allowed = isNumber
-    ? `${row.min} … ${row.max}`
-    : (row.choices?.join(', ') ?? `at most ${row.maxLength} bytes`);
+  const allowed =
+    row.choices?.join(', ') ??
+    (isNumber ? `${row.min} … ${row.max}` : `at most ${row.maxLength} bytes`);
   const defaultValue = !isNumber && row.default === '' ? '' : `\`${row.default}\``;
   const cells = [
     `\`${name}\``,

@@ -43,12 +43,12 @@ export function isCalendarUnit(unit: string): boolean {
 }
 
 /**
- * Converts a fixed-length duration to ticks, truncating. Returns NaN for calendar and unknown
- * units.
+ * Converts a fixed-length duration to ticks, truncating. Without a unit, it is in ticks already.
+ * Returns NaN for calendar and unknown units.
  */
 export function durationTicks(amount: number, unit: string, precision: Precision): number {
   const length = nanoseconds[unit];
-  if (length === undefined) return NaN;
+  if (length === undefined) return unit === '' ? amount : NaN;
   const tick = 1e9 / ticksPerSecond(precision);
   return length >= tick ? amount * (length / tick) : Math.trunc(amount / (tick / length));
 }

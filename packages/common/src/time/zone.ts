@@ -189,3 +189,9 @@ class IntlZone implements TimeZone {
     return (match[1] === '-' ? -seconds : seconds) * 1000;
   }
 }
+
+/** The instant at which the zone's day that contains `epochMs` begins. */
+export function startOfDayMs(zone: TimeZone, epochMs: number): number {
+  const local = epochMs + zone.offsetMs(epochMs);
+  return localToUtcMs(zone, Math.floor(local / MS_PER_DAY) * MS_PER_DAY);
+}

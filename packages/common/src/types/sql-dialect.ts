@@ -6,8 +6,19 @@ export const POSTGRES_DIALECT = 15;
 /** The results that release 0.3.0 gave to PostgreSQL's clients: nearly those of dialect 3. */
 export const POSTGRES_0_3_DIALECT = 4;
 
-/** The dialects of TDengine 2 and 3. Only these can be the default of a user or a server. */
-export type TdengineDialect = 2 | 3;
+/**
+ * The dialects of TDengine. Only these can be the default of a user or a server. 33 is dialect 3.3:
+ * the results that were recorded from TDengine 3.3.6, where dialect 3 keeps closer to standard SQL.
+ */
+export type TdengineDialect = 2 | 3 | 33;
+
+/** Users write a dialect's name. Listings with a column of integers have its number. */
+const DIALECTS_BY_NAME: ReadonlyMap<string, TdengineDialect> = new Map([
+  ['2', 2],
+  ['3', 3],
+  ['3.3', 33],
+  ['33', 33],
+]);
 
 /**
  * The meaning of SQL where TDengine 2, TDengine 3 and PostgreSQL differ. All dialects have the same
@@ -20,14 +31,29 @@ export function isPostgresDialect(dialect: number): boolean {
   return dialect === POSTGRES_DIALECT || dialect === POSTGRES_0_3_DIALECT;
 }
 
-/** Whether a dialect has this number. */
-export function isSqlDialect(number: number): number is SqlDialect {
-  return number === 2 || number === 3 || isPostgresDialect(number);
+/** Whether one of TDengine's dialects has this number. */
+export function isTdengineDialect(number: number): number is TdengineDialect {
+  return number === 2 || number === 3 || number === 33;
 }
 
-/** Parses a request's dialect parameter. Throws `TSC_INVALID_OPERATION` unless it is 2 or 3. */
+/** Whether a dialect has this number. */
+export function isSqlDialect(number: number): number is SqlDialect {
+  return isTdengineDialect(number) || isPostgresDialect(number);
+}
+
+/** The dialect that a user means by this name, or undefined. */
+export function dialectNamed(text: string): TdengineDialect | undefined {
+  return DIALECTS_BY_NAME.get(text);
+}
+
+/** The name by which users choose a dialect. */
+export function dialectName(dialect: SqlDialect): string {
+  return dialect === 33 ? '3.3' : String(dialect);
+}
+
+/** Parses a request's dialect parameter. Throws `TSC_INVALID_OPERATION` if it names none. */
 export function parseSqlDialect(text: string): TdengineDialect {
-  if (text === '2') return 2;
-  if (text === '3') return 3;
-  throw invalidOperation('invalid dialect', `'${text}' is not an SQL dialect: use 2 or 3`);
+  const dialect = dialectNamed(text);
+  if (dialect !== undefined) return dialect;
+  throw invalidOperation('invalid dialect', `'${text}' is not an SQL dialect: use 2, 3 or 3.3`);
 }

@@ -234,7 +234,7 @@ export const en = {
     },
     dialect: 'SQL dialect',
     defaultDialect: 'Default dialect',
-    dialectNumber: (dialect: number) => `Dialect ${dialect}`,
+    dialectNumber: (dialect: string) => `Dialect ${dialect}`,
     refresh: 'Refresh',
     noRefresh: 'No refresh',
     every: (seconds: number) => (seconds === 60 ? 'Every minute' : `Every ${seconds} s`),

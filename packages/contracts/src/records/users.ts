@@ -14,11 +14,12 @@ import {
   transient,
   u8,
   variant,
+  type Shape,
   type TypeOf,
 } from '@tdnode/codec';
-import type { Grant, TdengineDialect } from '@tdnode/common';
+import { isTdengineDialect, type Grant, type TdengineDialect } from '@tdnode/common';
 import { Level } from '../levels.ts';
-import { privilege } from '../values.ts';
+import { privilege, sqlDialect } from '../values.ts';
 import { inflowScope } from './inflows.ts';
 
 const token = struct({
@@ -71,12 +72,16 @@ const grant = mapped(
   }),
 );
 
-const dialectOrDefault = mapped(
-  'dialect or 0',
-  u8,
-  (dialect: TdengineDialect | undefined) => dialect ?? 0,
-  (value) => (value === 2 || value === 3 ? value : undefined),
-);
+const dialectOrDefault: Shape<TdengineDialect | undefined> = {
+  ...mapped(
+    'dialect or 0',
+    u8,
+    (dialect: TdengineDialect | undefined) => dialect ?? 0,
+    (value) => (isTdengineDialect(value) ? value : undefined),
+  ),
+  levels: [Level.recordedDialect],
+  levelOf: (dialect) => sqlDialect.levelOf(dialect ?? 2),
+};
 
 /** The user variants of `sdbRecord`. */
 export const userRecords = {

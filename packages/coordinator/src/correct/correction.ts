@@ -1,5 +1,5 @@
 /** What `update` and `delete` share: their table, one value of `now`, and the selects that they run. */
-import { POSTGRES_0_3_DIALECT, clockAsOf, type Account } from '@tdnode/common';
+import { POSTGRES_0_3_DIALECT, clockAsOf, traitsOf, type Account } from '@tdnode/common';
 import { storedTable, type PlanTable } from '@tdnode/query';
 import {
   printExpression,
@@ -49,9 +49,11 @@ export interface Correction {
 /** Looks up the statement's table. Throws TaosError if it is missing, or is no stored table. */
 export async function openCorrection(
   statement: Delete | Update,
-  session: ZonedSession,
+  clientSession: ZonedSession,
   { select: shared, text: sql, query }: CorrectionRun,
 ): Promise<Correction> {
+  const { ofChanges = clientSession.dialect } = traitsOf(clientSession.dialect);
+  const session = { ...clientSession, dialect: ofChanges };
   const { account } = query;
   const { table: name, where } = statement;
   const nowMs = shared.clock.now();

@@ -4,6 +4,9 @@
  */
 import {
   Account,
+  ErrorCode,
+  ErrorCode3,
+  TaosError,
   SHORT_STATEMENT_ITERATIONS,
   batchBytes,
   isTooComplex,
@@ -46,7 +49,7 @@ import {
   type SelectMetadata,
 } from './select-metadata.ts';
 import type { RightsCheck, SqlResult } from '../sql-service.ts';
-import { readListing } from '../system/system-databases.ts';
+import { isSystemDatabase, readListing } from '../system/system-databases.ts';
 import type { ListedView } from '../system/system-table.ts';
 
 /** The dependencies and settings of a SELECT. */
@@ -106,11 +109,25 @@ export function executeSelect(
   };
   const metadata = peekMetadata(written, session.db, environment.mnode);
   return metadata === undefined
-    ? resolveSelect(written, session, environment, account).then(start)
+    ? resolveSelect(written, session, environment, account).then((resolved) =>
+        start(resolved).catch((error: unknown) => rethrowWithMissingDb(error, resolved)),
+      )
     : start({
         statement: written,
         planEnvironment: environmentOver(metadata, session, environment),
       });
+}
+
+/** For a table of a database that does not exist, TDengine 3 reports the database. */
+function rethrowWithMissingDb(
+  error: unknown,
+  { statement, planEnvironment }: ResolvedSelect,
+): never {
+  if (!(error instanceof TaosError) || error.code !== ErrorCode.MND_INVALID_TABLE_NAME) throw error;
+  const { databases, db: sessionDb = '' } = planEnvironment;
+  const isMissing = ({ db = sessionDb }: { readonly db?: string | undefined }): boolean =>
+    !isSystemDatabase(db) && !databases.some(({ name }) => name === db);
+  throw tablesOf(statement).some(isMissing) ? error.withCode3(ErrorCode3.MND_DB_NOT_EXIST) : error;
 }
 
 /** A SELECT with subqueries in place of its views, and what it is planned with. */

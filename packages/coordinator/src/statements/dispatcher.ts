@@ -5,6 +5,7 @@ import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
 import { PartialFailure } from './partial-failure.ts';
 import { createStream } from './create-stream.ts';
+import { rethrowWithCode3 } from './mnode-codes.ts';
 import { rethrowWithUpgradeHint, textForOlderDnodes } from './stored-dialect.ts';
 import { planSource } from '../feed/feed-source.ts';
 import { executeLongStatement, type LongStatement } from './long-statements.ts';
@@ -195,7 +196,9 @@ export class Dispatcher {
     const { mnode, clock } = this.#options;
     requirePassword(statement, context.password);
     this.#parts.work.recordActivity(clientOf(context));
-    const result = await mnode.execute(text, session, statement);
+    const result = await mnode
+      .execute(text, session, statement)
+      .catch((error: unknown) => rethrowWithCode3(error, statement));
     const splitsVgroups = statement.kind === 'alterDatabase' && statement.vgroups !== undefined;
     const waitsForJob = 'isAsync' in statement ? !statement.isAsync : splitsVgroups;
     if (!waitsForJob) return adminResult(result);

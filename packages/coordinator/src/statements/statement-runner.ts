@@ -6,6 +6,7 @@ import {
   yieldToEventLoop,
   syntaxError,
   threadWatch,
+  traitsOf,
 } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import {
@@ -151,7 +152,8 @@ export class StatementRunner {
         ? queries.execute(statement, text, session, context)
         : this.#dispatcher.execute(statement, text, session, context));
       audit?.recordStatement(statement, text, context);
-      const saysVarchar = dialect === 3 && this.#options.saysVarchar?.() === true;
+      const saysVarchar =
+        dialect === 3 ? this.#options.saysVarchar?.() === true : traitsOf(dialect).saysVarchar;
       const named = withTdengine3Names(statement, executed);
       const result = saysVarchar ? withVarchar(statement, named) : named;
       const hasDialect = result.kind !== 'rows' || (result.dialect ?? 2) === dialect;

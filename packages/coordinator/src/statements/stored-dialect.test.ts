@@ -49,3 +49,8 @@ test('only an error that dialect 3 may have caused mentions the upgrade', () => 
   const denied = new TaosError(ErrorCode.MND_NO_RIGHTS);
   expect(() => rethrowWithUpgradeHint(denied)).toThrow(errorWith(undefined));
 });
+
+test('dialect 3.3 waits for the end of an upgrade too', () => {
+  expect(() => textOf('n * 2', 33, Level.postgresDialect)).toThrow(errorWith(/feature level 38/));
+  expect(textOf('n * 2', 33, Level.recordedDialect)).toBeUndefined();
+});

@@ -3,31 +3,33 @@ import {
   POSTGRES_0_3_DIALECT,
   TaosError,
   errorMessageOf,
-  isPostgresDialect,
   timeZone,
   type SqlDialect,
 } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
+import { Level, sqlDialect } from '@tdnode/contracts';
 import { inDialect3 } from '@tdnode/query';
 import { printStatement, type CreateStored } from '@tdnode/sql';
 
-const FINISH_UPGRADE = `finish the upgrade first (feature level ${Level.postgresDialect} needs all dnodes upgraded and online, and no lower maxFeatureLevel)`;
+function finishUpgrade(level: number): string {
+  return `finish the upgrade first (feature level ${level} needs all dnodes upgraded and online, and no lower maxFeatureLevel)`;
+}
 
 /**
  * During an upgrade, older dnodes must be able to run a stored statement, so that of a PostgreSQL
  * client is stored in dialect 3. Returns that text, or undefined if the statement needs none.
- * Throws TaosError if its meaning would change.
+ * Throws TaosError if its meaning would change, as that of dialect 3.3 would.
  */
 export function textForOlderDnodes(
   statement: CreateStored,
   { dialect, timezone }: { readonly dialect: SqlDialect; readonly timezone: string },
   level: number,
 ): string | undefined {
-  if (!isPostgresDialect(dialect) || level >= Level.postgresDialect) return undefined;
+  const needed = sqlDialect.levelOf(dialect);
+  if (level >= needed) return undefined;
   if (dialect === POSTGRES_0_3_DIALECT)
     return printStatement(inDialect3(statement, timeZone(timezone)));
   throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
-    detail: `older dnodes would give this statement another meaning: ${FINISH_UPGRADE}`,
+    detail: `older dnodes would give this statement another meaning: ${finishUpgrade(needed)}`,
   });
 }
 
@@ -35,7 +37,7 @@ export function textForOlderDnodes(
 export function rethrowWithUpgradeHint(error: unknown): never {
   if (!(error instanceof TaosError) || error.code !== ErrorCode.TSC_INVALID_OPERATION) throw error;
   throw new TaosError(error.code, error.message, {
-    detail: `${errorMessageOf(error)}; if the query works on its own, ${FINISH_UPGRADE}`,
+    detail: `${errorMessageOf(error)}; if the query works on its own, ${finishUpgrade(Level.postgresDialect)}`,
     cause: error,
   });
 }

@@ -41,6 +41,29 @@ export function sqlParametersOf(url = ''): SqlParameters {
   };
 }
 
+/** The parameters that only taosAdapter 3 has. */
+export interface AdapterParameters {
+  /** `conn_tz` */
+  readonly sessionZone: TimeZone | undefined;
+  /** `row_with_meta` */
+  readonly hasObjects: boolean;
+}
+
+const NO_ADAPTER_PARAMETERS: AdapterParameters = { sessionZone: undefined, hasObjects: false };
+
+/** Reads them from a request's URL. Throws 512 for an invalid value. */
+export function adapterParametersOf(url = ''): AdapterParameters {
+  // Drivers send `req_id` with every request, and these rarely.
+  if (!url.includes('conn_tz') && !url.includes('row_with_meta')) return NO_ADAPTER_PARAMETERS;
+  const query = new URLSearchParams(url.slice(url.indexOf('?')));
+  const zone = query.get('conn_tz') ?? '';
+  const objects = query.get('row_with_meta') ?? '';
+  const hasObjects = /^(?:1|t|true)$/iu.test(objects);
+  if (!hasObjects && !/^(?:0|f|false|)$/iu.test(objects))
+    throw invalidOperation('invalid row_with_meta', `'${objects}' is neither true nor false`);
+  return { sessionZone: zone === '' ? undefined : zoneOf(zone), hasObjects };
+}
+
 /** The seconds of `query_timeout`, which applies to every route that runs queries. Throws 512. */
 export function timeoutOf(url = ''): number | undefined {
   const start = url.indexOf('?');

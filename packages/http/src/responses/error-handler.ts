@@ -1,17 +1,14 @@
 /** How the REST API reports a failure. Other protocols pass on to it what they do not know. */
 import { ErrorCode, describeUnexpected, type Logger } from '@tdnode/common';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { responseFormatOf, type ResponseFormatChoice } from './response-format.ts';
+import { responseFormatOf, type FormatSettings } from './response-format.ts';
 import { asTaosError, sendError, sendError3 } from './responses.ts';
 
 /** An argument of fastify's `setErrorHandler`. */
 export type ErrorHandler = (error: unknown, request: FastifyRequest, reply: FastifyReply) => void;
 
-/** Returns a handler that logs bugs. Without `choice`, every client gets TDengine 2.1's format. */
-export function restErrorHandler(
-  logger: Logger,
-  choice?: () => ResponseFormatChoice,
-): ErrorHandler {
+/** Returns a handler that logs bugs. Without `settings`, every client gets TDengine 2.1's format. */
+export function restErrorHandler(logger: Logger, settings?: () => FormatSettings): ErrorHandler {
   return (thrown, request, reply) => {
     const error = asTaosError(thrown);
     // A disconnect ends a handler with errors of any kind.
@@ -20,7 +17,9 @@ export function restErrorHandler(
         'HTP',
         `a request failed unexpectedly: ${describeUnexpected(error.cause ?? error)}`,
       );
-    if (choice !== undefined && responseFormatOf(request, choice()) === 3) sendError3(reply, error);
-    else sendError(reply, error);
+    const chosen = settings?.();
+    if (chosen === undefined || responseFormatOf(request, chosen.responseFormat) === 2)
+      sendError(reply, error);
+    else sendError3(reply, error, chosen);
   };
 }

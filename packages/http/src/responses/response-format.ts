@@ -1,11 +1,25 @@
 /** Selects the JSON response format of a REST request. */
 import type { IncomingMessage } from 'node:http';
+import { withTdengine3Code, type Compatibility, type TaosError } from '@tdnode/common';
 
 /** The response format of TDengine 2.1.2 or of TDengine 3. */
 export type ResponseFormat = 2 | 3;
 
 /** The value of `restfulDialect`. */
 export type ResponseFormatChoice = 'auto' | '2' | '3';
+
+/** The settings that choose the format of responses. */
+export interface FormatSettings {
+  /** restfulDialect. Default: auto. */
+  readonly responseFormat?: ResponseFormatChoice;
+  /** compatibleWith. Default: 2. */
+  readonly compatibility?: Compatibility;
+}
+
+/** An error with the code that clients of TDengine 3's formats expect. */
+export function asExpected(error: TaosError, { compatibility }: FormatSettings): TaosError {
+  return compatibility?.hasTdengine3Codes === true ? withTdengine3Code(error) : error;
+}
 
 /**
  * Returns the response format for a request. Its `response_format` overrides `choice`. With

@@ -4,6 +4,7 @@ import type { FastifyReply } from 'fastify';
 import { isFromBrowser } from '../auth/browser.ts';
 import { JSON_TYPE, errorResponse, errorResponse3 } from '../formats/json/envelope.ts';
 import { UnsupportedEncodingError } from '../requests/request-body.ts';
+import { asExpected, type FormatSettings } from './response-format.ts';
 
 /** Maximum characters of a detail in `X-Taos-Detail`, before escaping. */
 const MAX_DETAIL = 512;
@@ -51,11 +52,11 @@ function statusOf(error: TaosError): number {
  * Sends an error in the TDengine 3 format: status 401 for authentication failures, 500 for internal
  * errors, and otherwise 200.
  */
-export function sendError3(reply: FastifyReply, error: TaosError): void {
+export function sendError3(reply: FastifyReply, error: TaosError, settings: FormatSettings): void {
   const isUnauthenticated =
     error.code === ErrorCode.RPC_AUTH_FAILURE || isAuthHeaderError(error.code);
   const status = error.code === ErrorCode.RPC_APP_ERROR ? 500 : isUnauthenticated ? 401 : 200;
-  sendJson(reply.code(status), errorResponse3(error));
+  sendJson(reply.code(status), errorResponse3(asExpected(error, settings)));
 }
 
 /** Whether the code means a missing or malformed `Authorization` header. */

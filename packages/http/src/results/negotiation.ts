@@ -13,6 +13,8 @@ import { TextRows } from './text-rows.ts';
 export interface FormatPreferences {
   readonly accept: string | undefined;
   readonly responseFormat: ResponseFormat;
+  /** In format 3, a row is an object with the names of its columns. */
+  readonly hasObjects?: boolean;
 }
 
 /** The inputs that decide how timestamps are printed. */
@@ -30,19 +32,20 @@ const UTC = timeZone('UTC');
 export function rowFormatOf(
   result: RowsResult,
   timePreferences: TimePreferences,
-  { accept, responseFormat }: FormatPreferences,
+  { accept, responseFormat, hasObjects = false }: FormatPreferences,
 ): RowFormat {
   if (acceptsType(accept, 'application/vnd.apache.arrow.stream')) return new ArrowRows(result);
   const times = timesOf(result, timePreferences);
   if (acceptsType(accept, 'text/csv')) return TextRows.of(result, times, 'csv');
   if (responseFormat === 2) return TextRows.of(result, times, 'json2');
-  return TextRows.of(result, { form: 'rfc3339', zone: timePreferences.zone ?? UTC }, 'json3');
+  const zone = timePreferences.zone ?? UTC;
+  return TextRows.of(result, { form: 'rfc3339', zone }, hasObjects ? 'objects' : 'json3');
 }
 
-/** In SQL dialect 3, a time that is printed as text always carries its zone. */
+/** Except in SQL dialect 2, a time that is printed as text always carries its zone. */
 export function timesOf(
-  { dialect }: Pick<RowsResult, 'dialect'>,
+  { dialect = 2 }: Pick<RowsResult, 'dialect'>,
   { form, zone, serverZone }: TimePreferences,
 ): TimeOptions {
-  return { form: dialect === 3 && form !== 'epoch' ? 'rfc3339' : form, zone: zone ?? serverZone };
+  return { form: dialect !== 2 && form !== 'epoch' ? 'rfc3339' : form, zone: zone ?? serverZone };
 }

@@ -41,7 +41,7 @@ export class TextRows implements RowFormat {
     this.#columns = columns;
     this.contentType = syntax === 'csv' ? 'text/csv;charset=utf-8' : JSON_TYPE;
     if (syntax === 'csv') this.prefix = csvHeader(columns.map(({ name }) => name));
-    else this.prefix = syntax === 'json3' ? resultPrefix3(columns) : resultPrefix(columns);
+    else this.prefix = syntax === 'json2' ? resultPrefix(columns) : resultPrefix3(columns);
   }
 
   begin(batch: Batch): void {

@@ -3,6 +3,7 @@
  * further segments of a path are ignored.
  */
 import {
+  TDENGINE_2,
   DISCARDED_HEADER,
   WARNING_HEADER,
   warningHeaderOf,
@@ -29,7 +30,7 @@ import { BufferPool } from '../results/buffer-pool.ts';
 import {
   isTdengine3Driver,
   responseFormatOf,
-  type ResponseFormatChoice,
+  type FormatSettings,
 } from '../responses/response-format.ts';
 import { HEARTBEAT, runPanelQueries, readPanelQueries } from '../grafana/panel-queries.ts';
 import {
@@ -43,19 +44,15 @@ import { argumentsOf, withSubpaths } from '../requests/request-url.ts';
 import { restErrorHandler } from '../responses/error-handler.ts';
 import type { RowFormat, RowsResult, TimeForm } from '../formats/row-format.ts';
 import { RowStream } from '../results/row-stream.ts';
-import { sqlParametersOf } from '../requests/sql-parameters.ts';
+import { adapterParametersOf, sqlParametersOf } from '../requests/sql-parameters.ts';
 import { refuseSubscribe } from '../requests/refuse-subscribe.ts';
 
 /** The size and format of responses. */
-export interface ResultSettings {
+export interface ResultSettings extends FormatSettings {
   /** restfulRowLimit. */
   readonly rowLimit: number;
   /** restfulDriverRowLimit. Default: none. */
   readonly driverRowLimit?: number;
-  /** Every client of format 3 counts as a TDengine 3 driver, even if it is not recognized. */
-  readonly assumesDrivers?: boolean;
-  /** restfulDialect. Default: auto. */
-  readonly responseFormat?: ResponseFormatChoice;
 }
 
 /** The settings of the API. */
@@ -90,11 +87,8 @@ export class RestApi {
     this.#authenticator = authenticator;
   }
 
-  readonly responseFormat = (): ResponseFormatChoice =>
-    this.#options.results().responseFormat ?? 'auto';
-
   readonly plugin: FastifyPluginAsync = async (app) => {
-    app.setErrorHandler(restErrorHandler(this.#options.logger, this.responseFormat));
+    app.setErrorHandler(restErrorHandler(this.#options.logger, this.#options.results));
     const route = (path: string, auth: AuthScheme, handler: RouteHandler): void => {
       for (const url of withSubpaths(path))
         app.route({ method: METHODS, url, config: { auth }, handler });
@@ -113,27 +107,35 @@ export class RestApi {
 
   async #runSql(request: FastifyRequest, reply: FastifyReply, form: TimeForm): Promise<void> {
     const { service, recordSql, results } = this.#options;
-    const { responseFormat: choice, assumesDrivers = false } = results();
+    const { responseFormat: choice, compatibility = TDENGINE_2 } = results();
     const { raw } = request;
     const db = raw.url === '/rest/sql' ? undefined : argumentsOf(request.path, 1)[0];
     const sql = await request.payload.read();
     this.#checkLength(sql);
     if (recordSql === true) this.#record(request.user, sql);
     refuseSubscribe(sql);
-    const { dialect, zone } = sqlParametersOf(raw.url);
-    const context = reply.sqlContext({ db, dialect, zone });
     const responseFormat = responseFormatOf(raw, choice);
+    const { dialect, zone } = sqlParametersOf(raw.url);
+    const isAdapter = responseFormat === 3 && compatibility.hasAdapterParameters;
+    const { sessionZone, hasObjects } = isAdapter
+      ? adapterParametersOf(raw.url)
+      : { sessionZone: zone, hasObjects: false };
+    const context = reply.sqlContext({ db, dialect, zone: sessionZone });
     const executed = await service.execute(sql, context);
     const result = responseFormat === 3 ? applyTdengine3Names(executed) : executed;
-    if (result.kind === 'affected') sendAffected(reply.raw, result, responseFormat);
+    if (result.kind === 'affected') sendAffected(reply.raw, result, responseFormat, hasObjects);
     else {
-      const times = { form, zone, serverZone: this.#options.zone() };
-      const format = rowFormatOf(result, times, { accept: raw.headers.accept, responseFormat });
+      const times = { form, zone: sessionZone ?? zone, serverZone: this.#options.zone() };
+      const format = rowFormatOf(result, times, {
+        accept: raw.headers.accept,
+        responseFormat,
+        hasObjects,
+      });
       const sending = this.#sendRows(
         reply,
         result,
         format,
-        responseFormat === 3 && (assumesDrivers || isTdengine3Driver(raw)),
+        responseFormat === 3 && (compatibility.assumesDrivers || isTdengine3Driver(raw)),
       );
       if (sending !== undefined) await sending;
     }
@@ -218,9 +220,12 @@ function sendAffected(
   response: FastifyReply['raw'],
   { rows, columns, discarded, warning }: Extract<SqlResult, { kind: 'affected' }>,
   format: 2 | 3,
+  hasObjects: boolean,
 ): void {
   const json =
-    format === 3 ? affectedResponse3(rows, warning) : affectedResponse(rows, columns, warning);
+    format === 3
+      ? affectedResponse3(rows, warning, hasObjects)
+      : affectedResponse(rows, columns, warning);
   const headers = commonHeaders.slice();
   headers.push('Content-Length', String(Buffer.byteLength(json)));
   if (discarded !== undefined) headers.push(DISCARDED_HEADER, String(discarded));

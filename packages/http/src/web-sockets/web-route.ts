@@ -21,6 +21,8 @@ export interface WebSocketPeer {
   close(code: number, reason: string): void;
   /** The `dialect` and `tz` of the URL; throws TaosError if one is invalid. */
   sqlParameters(): SqlParameters;
+  /** An error with the code that `compatibleWith` promises to TDengine 3's connectors. */
+  asExpected(error: unknown): unknown;
   /** Checks a password, and then admits large messages; throws TaosError. */
   login(user: string, password: string): Promise<void>;
 }

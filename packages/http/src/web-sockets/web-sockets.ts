@@ -1,12 +1,13 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { Intake } from '@tdnode/common';
+import { TaosError, type Intake } from '@tdnode/common';
 import { hostOf } from '@tdnode/rpc';
 import { WebSocketServer, type WebSocket } from 'ws';
 import type { Authenticator } from '../auth/authentication.ts';
 import { LoginBudget } from './login-budget.ts';
 import { MessageGate } from './message-gate.ts';
 import { sqlParametersOf } from '../requests/sql-parameters.ts';
+import { asExpected, type FormatSettings } from '../responses/response-format.ts';
 import type { WebSocketPeer, WebSocketRoute } from './web-route.ts';
 
 /** The close code at shutdown; the client may reconnect. */
@@ -24,10 +25,17 @@ export class WebSockets {
   readonly #routes: readonly WebSocketRoute[];
   readonly #authenticator: Authenticator;
   readonly #intake: Intake;
+  readonly #settings: () => FormatSettings;
   readonly #beforeLogin = new LoginBudget();
   readonly #server = new WebSocketServer({ noServer: true });
 
-  constructor(routes: readonly WebSocketRoute[], authenticator: Authenticator, intake: Intake) {
+  constructor(
+    routes: readonly WebSocketRoute[],
+    authenticator: Authenticator,
+    intake: Intake,
+    settings: () => FormatSettings,
+  ) {
+    this.#settings = settings;
     this.#routes = routes;
     this.#authenticator = authenticator;
     this.#intake = intake;
@@ -80,6 +88,8 @@ export class WebSockets {
         }),
       close: (code, reason) => client.close(code, reason),
       sqlParameters: () => sqlParametersOf(request.url),
+      asExpected: (error) =>
+        error instanceof TaosError ? asExpected(error, this.#settings()) : error,
       login: async (user, password) => {
         await this.#authenticator.admit(request, { user, password });
         clearTimeout(loginDeadline);

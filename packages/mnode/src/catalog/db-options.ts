@@ -12,6 +12,7 @@ import {
   findDbOption,
   invalidOperation,
   syntaxError,
+  traitsOf,
   updateOf,
   type DbOption,
   type DbOptions,
@@ -49,6 +50,7 @@ export function newOptions(
   const { configured, dialect } = defaults;
   const changes = readOptions(written, false);
   if (dialect !== 2) changes.update ??= MERGE_UPDATES;
+  if (traitsOf(dialect).acceptsAnyFuture) changes.future ??= findDbOption('future')!.range![1];
   changes.quorum ??= impliedQuorum(changes.replica ?? configured.replica, configured, defaults);
   // A partition cannot be longer than the retention.
   changes.days ??= Math.min(configured.days, (changes.keep ?? configured.keep)[0]);

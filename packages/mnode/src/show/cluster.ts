@@ -1,4 +1,5 @@
 /** `show` statements for hosts, users, settings, connections and queries. */
+import { dialectName } from '@tdnode/common';
 import { isHidden } from '../sdb/db-state.ts';
 import type { AdminResult, DnodeState, Session } from '@tdnode/contracts';
 import { scoreOf } from '../balance/score.ts';
@@ -153,7 +154,7 @@ export function showUsers(context: Context, isFull: boolean): AdminResult {
     user.grants === undefined ? user.privilege : 'granted',
     user.created,
     'root',
-    ...(isFull ? [String(user.dialect ?? 'default')] : []),
+    ...(isFull ? [user.dialect === undefined ? 'default' : dialectName(user.dialect)] : []),
   ]);
   return rowsResult(isFull ? [...userColumns, text('dialect', 7)] : userColumns, rows);
 }

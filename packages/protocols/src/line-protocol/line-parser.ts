@@ -215,10 +215,11 @@ export class LineParser {
     this.#reached = at;
     if (at >= bytes.length || bytes[at] === NEWLINE) return this.#refuse('missing fields');
     const key = rewrite && Buffer.concat([rewrite.prefix, bytes.subarray(start, at)]);
+    const { replacesDots } = batch.naming;
     const series =
       key === undefined
-        ? batch.seriesOf(bytes, start, at, readSeriesKey)
-        : batch.seriesOf(key, 0, key.length, rewrite!.readKey);
+        ? batch.seriesOf(bytes, start, at, readSeriesKey, replacesDots)
+        : batch.seriesOf(key, 0, key.length, rewrite!.readKey, replacesDots);
     if (typeof series === 'string') return this.#refuse(series);
     this.#series = series;
     return at;

@@ -9,7 +9,7 @@ import { databaseOf } from '../database-name.ts';
 import { protocolErrorHandler, sendLine } from '../failure.ts';
 import { sendJson } from '../json-reply.ts';
 import type { ProtocolServices } from '../services.ts';
-import { pointOfJson, pointsOfLines } from './put.ts';
+import { pointOfJson, pointsOfLines, readMetrics } from './put.ts';
 
 const JSON_PATH = '/opentsdb/v1/put/json/';
 const LINES_PATH = '/opentsdb/v1/put/telnet/';
@@ -22,11 +22,12 @@ export function putRoutes({ data }: ProtocolServices): FastifyPluginAsync {
     request: FastifyRequest,
     prefix: string,
     parse: Parse,
+    read = readMetrics,
   ): Promise<PointsWritten> => {
     const db = databaseOf(request, prefix);
     const points = parse(await utf8Body(request));
     if (points.length === 0) return { rows: 0, refusals: [] };
-    return data.writePoints(db, readPoints(points), { user: request.user });
+    return data.writePoints(db, read(points), { user: request.user });
   };
   return async (app) => {
     const options = { config: { auth: 'protocol' } } as const;
@@ -39,7 +40,7 @@ export function putRoutes({ data }: ProtocolServices): FastifyPluginAsync {
       sendOutcome(reply, await write(request, LINES_PATH, pointsOfLines));
     });
     app.post('/collectd/v1/write', options, async (request, reply) => {
-      const { refusals } = await write(request, JSON_PATH, eachOf(pointOfValueList));
+      const { refusals } = await write(request, JSON_PATH, eachOf(pointOfValueList), readPoints);
       if (refusals.length === 0) reply.send();
       else sendRefusals(reply, refusals);
     });

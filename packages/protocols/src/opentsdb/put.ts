@@ -1,9 +1,10 @@
 /** OpenTSDB's points: the JSON of `/api/put`, and the lines of its telnet protocol. Pure. */
 import { isUtf8 } from 'node:buffer';
-import type { Point } from '../add-point.ts';
+import { withoutDots, type ReadPoints } from '@tdnode/coordinator';
+import { readPoints, type Point } from '../add-point.ts';
 import { numberIn } from '../body-text.ts';
 
-/** The column of all values. */
+/** The column of all values, unless `readMetrics` renames it. */
 const VALUE = 'value';
 /** As in OpenTSDB, a smaller timestamp is in seconds, and a larger one in milliseconds. */
 const SECONDS_END = 2 ** 32;
@@ -67,6 +68,20 @@ export function pointsOfLines(body: Buffer): (Point | string | undefined)[] {
     if (line.trim() === '') return undefined;
     return pointOfLine(/^\s*put\s+[^\s\d]/u.test(line) ? line : `put ${line}`);
   });
+}
+
+/** Like `readPoints`, with the names of supertable and column that `compatibleWith` asks for. */
+export function readMetrics(points: readonly (Point | string | undefined)[]): ReadPoints {
+  return (batch) => {
+    const { replacesDots, valueName } = batch.naming;
+    if (!replacesDots && valueName === VALUE) return readPoints(points)(batch);
+    const named = (sent: Point): Point => ({
+      ...sent,
+      measurement: replacesDots ? withoutDots(sent.measurement) : sent.measurement,
+      fields: sent.fields.map(([, value]) => [valueName, value]),
+    });
+    return readPoints(points.map((one) => (typeof one === 'object' ? named(one) : one)))(batch);
+  };
 }
 
 /** The reason for refusing a line for which `linesOf` returns undefined. */

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { InputClaim, cutText, errorMessageOf } from '@tdnode/common';
 import { socketsWithin } from '@tdnode/rpc';
-import { readPoints, type Point } from '../add-point.ts';
+import type { Point } from '../add-point.ts';
 import type { ListenerOptions } from '../services.ts';
-import { INVALID_LINE, linesOf, pointOfLine } from './put.ts';
+import { INVALID_LINE, linesOf, pointOfLine, readMetrics } from './put.ts';
 
 /** Maximum bytes of a line. */
 const LINE_MAX = 16_384;
@@ -107,7 +107,7 @@ export class TelnetListener {
   /** Writes points and returns an error reply for each refused one. */
   async #store(points: readonly Point[]): Promise<readonly string[]> {
     const { data, db, user } = this.#options;
-    const { refusals } = await data.writePoints(db, readPoints(points), { user });
+    const { refusals } = await data.writePoints(db, readMetrics(points), { user });
     return refusals.map(({ reason }) => `put: ${reason}`);
   }
 }

@@ -175,7 +175,13 @@ function bindArgument(
   const quoted = scope.quotedName(argument);
   if (quoted !== undefined)
     throw invalidOperation(isCount ? 'illegal column name' : 'invalid parameters', quoted);
-  const input = bindExpression(argument, site);
+  const { dialect, exprs } = site.context;
+  const written = bindExpression(argument, site);
+  const wide = dialect.widensDifferences ? definition.widened?.(written.type) : undefined;
+  const input =
+    wide === undefined || wide === written.type
+      ? written
+      : exprs.call('cast', [written], { type: wide, bytes: 8 });
   if (isCount && input.kind === 'constant' && input.value !== null) return undefined;
   const isTime = scope.times.some(({ expr }) => expr === input);
   if (!(intervalForm(definition, input) ?? definition).accepts(input.type, isTime))

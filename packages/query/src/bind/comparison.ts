@@ -57,7 +57,8 @@ export function literalBeside(
   return context.exprs.constant(ticks, TIMESTAMP);
 }
 
-function spellingOf(literal: Expression): string | undefined {
+/** The text of a number or a BOOL as it was written; undefined for any other expression. */
+export function spellingOf(literal: Expression): string | undefined {
   if (literal.kind === 'number') return literal.text;
   if (literal.kind === 'bool') return String(literal.value);
   if (literal.kind !== 'unary' || literal.operand.kind !== 'number') return undefined;
@@ -113,7 +114,8 @@ export function constantBeside(
   if (constant.type === SqlType.TIMESTAMP) return constant;
   if (family === 'bool' && text !== undefined && /^(t|true|f|false)$/i.test(text.trim()))
     return exprs.constant(/t/i.test(text) ? 1 : 0, BOOL);
-  const number = value instanceof Uint8Array ? numberOf(text!) : value;
+  const digits = text !== undefined && context.dialect.isLenient ? leadingNumber(text) : text;
+  const number = value instanceof Uint8Array ? numberOf(digits!) : value;
   // A literal is compared as the value that it would be stored as: `f > 0.3` does not find a FLOAT's 0.3.
   if (type === SqlType.FLOAT) return exprs.constant(Math.fround(Number(number)), DOUBLE);
   if (family === 'float') return exprs.constant(Number(number), DOUBLE);
@@ -158,6 +160,11 @@ export function varbinaryConstant({ type, value }: Constant, { exprs }: BindCont
 export function typeOfNumber(value: number | bigint): ValueType {
   if (typeof value === 'number') return Number.isSafeInteger(value) ? BIGINT : DOUBLE;
   return value >= 2n ** 63n ? { type: SqlType.UBIGINT, bytes: 8 } : BIGINT;
+}
+
+/** The number that a string starts with, or `0`. */
+export function leadingNumber(text: string): string {
+  return /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/iu.exec(text)?.[0] ?? '0';
 }
 
 function numberOf(written: string): number | bigint {

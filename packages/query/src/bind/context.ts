@@ -96,6 +96,19 @@ export interface Dialect {
   readonly hasTailNewestFirst: boolean;
   /** Over a window join, functions such as `csum` start again for each left row. */
   readonly hasSeriesPerLeftRow: boolean;
+  /**
+   * Converts what other dialects refuse: a number to a condition, a time to a factor, a fraction to
+   * bits, any string to the number that it starts with, and a number to the string of a fill.
+   */
+  readonly isLenient: boolean;
+  /** `diff` gives BIGINT or DOUBLE, whatever the width of its input. */
+  readonly widensDifferences: boolean;
+  /** `fill` also fills the columns that are selected beside a selector. */
+  readonly fillsCompanions: boolean;
+  /** A time that is cast to a string is its number of ticks. */
+  readonly castsTimesAsTicks: boolean;
+  /** `_qduration` counts the ticks from `_qstart` to `_qend`, both included. */
+  readonly countsLastTick: boolean;
 }
 
 /** A query as a logical plan. */

@@ -1,5 +1,5 @@
 /** The conversions that dialects make without a cast. In dialect 2 each of these returns its input. */
-import { isTextType, SqlType } from '@tdnode/common';
+import { isFloatType, isTextType, SqlType } from '@tdnode/common';
 import { isNumeric } from '../functions/types.ts';
 import type { Expr } from '../logical/expr.ts';
 import { textType } from '../scalar/cast.ts';
@@ -59,7 +59,21 @@ export function asResults(
 
 /** An operand of a bit operator. */
 export function asInteger(value: Expr, context: BindContext): Expr {
+  if (context.dialect.isLenient && isFloatType(value.type))
+    return context.exprs.call('cast', [value], BIGINT);
   return asNumber(value, context, BIGINT);
+}
+
+/** A condition of a clause, or an operand of `and` or `or` in it. A lenient dialect tests a number for 0. */
+export function asTruth(value: Expr, context: BindContext): Expr {
+  const { dialect, exprs } = context;
+  if (!dialect.isLenient) return value;
+  if (isNumeric(value.type)) return exprs.call('<>', [value, exprs.constant(0, BIGINT)]);
+  if (value.kind !== 'call' || (value.name !== 'and' && value.name !== 'or')) return value;
+  const operands = value.args.map((operand) => asTruth(operand, context));
+  return operands.every((one, i) => one === value.args[i])
+    ? value
+    : exprs.call(value.name, operands);
 }
 
 /** The operands of a comparison that a clause makes, such as `using` or `in (select …)`. */
@@ -74,5 +88,6 @@ export function comparable(
 
 /** The values that a clause puts into one column. */
 export function unified(values: readonly Expr[], context: BindContext): readonly Expr[] {
-  return context.dialect.typing?.unified(values, context) ?? values;
+  const { typing, isLenient } = context.dialect;
+  return typing?.unified(values, context) ?? (isLenient ? asResults(values, context) : values);
 }

@@ -29,6 +29,10 @@ export interface ExplicitSelect extends SelectBranch {
   readonly groupOrder: readonly OrderItem[];
   readonly groupLimit: LimitClause | undefined;
   readonly dropsEmptyRows: boolean;
+  /** See `AggregateNode.needsInput`. */
+  readonly needsInput: boolean;
+  /** Tables without matching rows have groups too; see `empty-groups.ts`. */
+  readonly hasEmptyGroups: boolean;
   /** The select is a subquery in an expression, which TDengine 2.1 does not support. */
   readonly isValue: boolean;
 }

@@ -4,9 +4,8 @@ import {
   invalidOperation,
   isCalendarUnit,
   isTextType,
-  localToUtcMs,
-  MS_PER_DAY,
   SqlType,
+  startOfDayMs,
   ticksPerSecond,
   timeArithmetic,
   withEscape,
@@ -43,7 +42,14 @@ import {
 } from './comparison.ts';
 import { foldNumber } from './constant.ts';
 import type { BindContext, Site } from './context.ts';
-import { asCondition, asInteger, asNumber, asResults, comparedWith } from './conversions.ts';
+import {
+  asCondition,
+  asInteger,
+  asNumber,
+  asResults,
+  asTruth,
+  comparedWith,
+} from './conversions.ts';
 import { explainUnknownFunction } from './unknown-function.ts';
 import { ARITHMETIC_REASON, bareInvalid } from './refuse.ts';
 import { isOpenParameter, lacksValue, parameterAs } from './open-parameters.ts';
@@ -125,7 +131,10 @@ export function bindConjuncts(
 ): Expr[] {
   if (condition === undefined) return [];
   const { exprs, subqueryValues } = site.context;
-  const written = parameterAs(bindExpression(condition, site), BOOL, site.context);
+  const written = asTruth(
+    parameterAs(bindExpression(condition, site), BOOL, site.context),
+    site.context,
+  );
   const bound = subqueryValues?.inline(written, exprs) ?? written;
   const isCondition = (expr: Expr): boolean =>
     expr.type === SqlType.BOOL &&
@@ -175,9 +184,7 @@ function bindColumn(reference: ColumnReference, { context, scope, reason }: Site
 
 function today({ environment, exprs }: BindContext): Expr {
   const { timeZone, now, precision } = environment;
-  const ms = timeArithmetic(precision).toMs(now);
-  const local = ms + timeZone.offsetMs(ms);
-  const midnight = localToUtcMs(timeZone, Math.floor(local / MS_PER_DAY) * MS_PER_DAY);
+  const midnight = startOfDayMs(timeZone, timeArithmetic(precision).toMs(now));
   const perMs = ticksPerSecond(precision) / 1000;
   return exprs.constant(
     precision === 'ns' ? BigInt(midnight) * BigInt(perMs) : midnight * perMs,
@@ -251,6 +258,8 @@ function bindArithmetic(expression: Binary, site: Site): Expr {
   const isOfTime = isMoved || operands.some(({ type }) => type === SqlType.TIMESTAMP);
   const args = [left, right].map((written, i) => {
     const operand = operands[i]!;
+    if (operand.type === SqlType.TIMESTAMP && context.dialect.isLenient && op !== '+' && op !== '-')
+      return context.exprs.call('cast', [operand], BIGINT);
     const stays = isTextType(operand.type) && (isOfTime || scope.quotedName(written) !== undefined);
     return stays ? operand : asNumber(operand, context);
   });
@@ -396,6 +405,9 @@ function bindCast({ operand, type, length, isTry }: Cast, site: Site): Expr {
   const isToNumber = isNumeric(wanted.type) || wanted.type === SqlType.BOOL;
   if (isToNumber && isTextType(value.type) && site.context.dialect.convertsOperands && !isTry)
     return asNumber(value, site.context, wanted);
+  const isTimeAsText = value.type === SqlType.TIMESTAMP && isTextType(wanted.type);
+  if (isTimeAsText && site.context.dialect.castsTimesAsTicks)
+    return exprs.call('cast', [exprs.call('cast', [value], BIGINT)], wanted);
   const isSpelled =
     wanted.type === SqlType.VARBINARY && operand.kind === 'string' && value.kind === 'constant';
   return exprs.call('cast', [isSpelled ? varbinaryConstant(value, site.context) : value], wanted);

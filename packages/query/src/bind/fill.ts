@@ -1,7 +1,9 @@
 /** The fill clause: how it fills, over which times, and with which values. */
 import {
   invalidOperation,
+  isNumberType,
   isStringType,
+  isTextType,
   sqlTypes,
   ticksPerSecond,
   timeArithmetic,
@@ -25,8 +27,9 @@ import { narrowed } from '../logical/ranges.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { FillMethod, FillRange } from '../types/metadata.ts';
 import { varbinaryLiteral } from '../scalar/cast.ts';
+import { leadingNumber, spellingOf } from './comparison.ts';
 import { foldNumber } from './constant.ts';
-import type { BindContext } from './context.ts';
+import type { BindContext, Dialect } from './context.ts';
 import { isTemporal } from '../scalar/value-types.ts';
 
 /** The most windows that a query may fill, as in TDengine. */
@@ -107,6 +110,7 @@ export class Filling {
   /** Like `lift`, but a condition is never filled itself: it tests the filled items and calls. */
   readonly liftCondition: (condition: Expr) => Expr;
   readonly #method: FillMethod;
+  readonly #dialect: Dialect;
   readonly #aggregate: AggregateNode;
   readonly #options: FillOptions;
   readonly #fields: ReadonlySet<Field>;
@@ -119,6 +123,7 @@ export class Filling {
     const { keys, window } = aggregate;
     const { mode } = options;
     this.#method = mode === 'linear' && !dialect.interpolatesNulls ? 'linear between rows' : mode;
+    this.#dialect = dialect;
     this.#aggregate = aggregate;
     this.#options = options;
     this.#fields = new Set(fieldsOf(aggregate));
@@ -174,15 +179,16 @@ export class Filling {
 
   #add(expr: Expr, written: Expression | undefined): Field {
     const field = newField(fieldsIn([expr])[0]!.name, expr);
-    // Companions of a selector are filled with NULL.
+    const dialect = this.#dialect;
     const isCompanion = this.#aggregate.companions.some((companion) => companion.field === expr);
-    const mode = isCompanion ? 'null' : this.#method;
+    const mode = isCompanion && !dialect.fillsCompanions ? 'null' : this.#method;
     if (mode === 'value' && written !== undefined && written.kind !== 'null' && isTemporal(expr))
       throw invalidOperation(
         'invalid parameters',
         `fill has no value of type ${expr.logical}: fill with null, and use coalesce in an outer query`,
       );
-    const value = mode === 'value' && written !== undefined ? fillValue(written, expr.type) : null;
+    const value =
+      mode === 'value' && written !== undefined ? fillValue(written, expr.type, dialect) : null;
     this.#outputs.push({ field, expr });
     this.#filled.set(field, { mode, value });
     if (!this.#byExpr.has(expr)) this.#byExpr.set(expr, field);
@@ -193,10 +199,15 @@ export class Filling {
 /**
  * Converts a value of the fill clause to a column's type, in the result's representation. Throws if
  * the type cannot represent it. String columns are filled only by strings; a number leaves them
- * NULL, since one number often serves columns of both kinds.
+ * NULL, since one number often serves columns of both kinds. A lenient dialect converts between them.
  */
-export function fillValue(expression: Expression, type: SqlType): FilledValue | null {
-  if (expression.kind === 'null') return null;
+export function fillValue(
+  written: Expression,
+  type: SqlType,
+  { isLenient }: Dialect,
+): FilledValue | null {
+  if (written.kind === 'null') return null;
+  const expression = isLenient ? inKindOf(type, written) : written;
   switch (sqlTypes[type].family) {
     case 'bytes':
       return expression.kind === 'string'
@@ -216,6 +227,15 @@ export function fillValue(expression: Expression, type: SqlType): FilledValue | 
     case 'timestamp':
       return narrowed(integerOf(expression));
   }
+}
+
+/** A number or a BOOL as a string, or a string as a number, if the type is of that kind. */
+function inKindOf(type: SqlType, value: Expression): Expression {
+  const { start, end } = value;
+  if (isNumberType(type) && value.kind === 'string')
+    return { ...value, value: leadingNumber(value.value) };
+  const spelling = isTextType(type) ? spellingOf(value) : undefined;
+  return spelling === undefined ? value : { kind: 'string', value: spelling, start, end };
 }
 
 /** A fraction is truncated, as in 2.1.2. */

@@ -140,7 +140,9 @@ export function finishAggregation(
     ? bindInterpCalls(built.calls, fill, exprs)
     : { calls: built.calls, conditions: [] };
   const node = { ...built, calls: fill.carries ? carrying(calls) : calls };
-  const interp = isInterp ? bindInterp(node, bindPoints(select, context), where, fill) : undefined;
+  const interp = isInterp
+    ? bindInterp(node, bindPoints(select, context), where, fill, context.dialect)
+    : undefined;
   const now = context.reuse.rebound(() => environment.now);
   const lookBack = bindLookBack(node, where, now, tags);
   if (lookBack !== undefined || interp?.extends === false) {
@@ -172,6 +174,7 @@ export function finishAggregation(
         ? filtered(input, [exprs.isNotNull(time)], exprs)
         : input,
     dropsEmptyRows: (select.dropsEmptyRows && !isPerLeftRow) || isInterp,
+    needsInput: select.needsInput,
     order: isNewestFirst ? { ...order, entries: [{ by: 'time', descending: true }] } : order,
     followsTables:
       interp === undefined

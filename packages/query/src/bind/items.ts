@@ -40,6 +40,8 @@ export function expandedSelect(
     groupOrder: [],
     groupLimit: undefined,
     dropsEmptyRows: false,
+    needsInput: false,
+    hasEmptyGroups: false,
     isValue,
     ...branch,
     items,

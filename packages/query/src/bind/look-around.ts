@@ -22,7 +22,7 @@ import { isIntervalWindow } from '../operators/window.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
 import { constantBeside, literalBeside } from './comparison.ts';
-import { plainSite, type BindContext } from './context.ts';
+import { plainSite, type BindContext, type Dialect } from './context.ts';
 import { bindExpression, ticksOfDuration } from './expression.ts';
 import { WINDOWS_MAX, fillValue, type FillOptions } from './fill.ts';
 import { lacksValue } from './open-parameters.ts';
@@ -147,6 +147,7 @@ export function bindInterp(
   points: Points | undefined,
   range: TimeRange,
   fill: FillOptions,
+  dialect: Dialect,
 ): Interpolation {
   const { mode } = fill;
   if (fill.carries)
@@ -157,7 +158,7 @@ export function bindInterp(
   const values = calls.map(({ input, parameters }, i) => {
     if (mode !== 'value' || input === undefined || parameters.length > 0) return null;
     const position = calls.slice(0, i).filter((call) => call.parameters.length === 0).length;
-    return fillValue(fill.values[Math.min(position, fill.values.length - 1)]!, input.type);
+    return fillValue(fill.values[Math.min(position, fill.values.length - 1)]!, input.type, dialect);
   });
   if (points !== undefined) {
     const { clock, ...grid } = points;

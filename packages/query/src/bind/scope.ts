@@ -1,5 +1,5 @@
 /** What the names in a select mean. A scope has one member for each item of the `from` clause. */
-import { SCHEMALESS_TIME, invalidOperation } from '@tdnode/common';
+import { ErrorCode3, SCHEMALESS_TIME, invalidOperation } from '@tdnode/common';
 import {
   printName,
   someExpression,
@@ -126,7 +126,7 @@ export class Scope {
         reason,
         `several tables have a column ${name}: write table.${name}`,
         reference.start,
-      );
+      ).withCode3(ErrorCode3.PAR_AMBIGUOUS_COLUMN);
     if (!this.hasDatabaseOf(reference))
       throw invalidOperation(reason, `${reference.db}.${table} is not in the from clause`);
     if (table !== undefined && this.star(table) === undefined)
@@ -138,7 +138,9 @@ export class Scope {
       );
     const owner =
       table ?? this.table?.name ?? (this.members.length > 1 ? 'the join' : 'the subquery');
-    throw invalidOperation(reason, `${owner} has no column ${name}`, reference.start);
+    throw invalidOperation(reason, `${owner} has no column ${name}`, reference.start).withCode3(
+      ErrorCode3.PAR_INVALID_COLUMN,
+    );
   }
 
   /** `_ts` stands for a time column `ts`, unless the select list defines an alias `_ts` in other terms. */

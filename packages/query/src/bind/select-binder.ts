@@ -5,7 +5,7 @@ import type { Expr } from '../logical/expr.ts';
 import type { SortKey } from '../logical/nodes.ts';
 import { ALL_TIME, timeConstant } from '../logical/ranges.ts';
 import { MAX_TIME } from '../types/all-time.ts';
-import { BOOL, TIMESTAMP } from '../scalar/value-types.ts';
+import { BIGINT, BOOL, TIMESTAMP } from '../scalar/value-types.ts';
 import { bindAggregateCall } from './aggregate-call.ts';
 import type { Aggregation } from './aggregation.ts';
 import { bindCols } from './cols.ts';
@@ -194,15 +194,18 @@ export class SelectBinder {
   }
 
   #pseudoColumn(reference: ColumnReference): Expr | undefined {
-    const { exprs } = this.#context;
+    const { exprs, dialect } = this.#context;
     const { aggregation } = this;
     const name = bareName(reference);
     const bound = (time: number): Expr =>
       Math.abs(time) === MAX_TIME ? exprs.constant(null, TIMESTAMP) : timeConstant(time, exprs);
     if (name === '_qstart') return bound(this.range.from);
     if (name === '_qend') return bound(this.range.to);
-    if (name === '_qduration')
-      return exprs.call('-', [bound(this.range.to), bound(this.range.from)]);
+    if (name === '_qduration') {
+      const between = exprs.call('-', [bound(this.range.to), bound(this.range.from)]);
+      if (!dialect.countsLastTick) return between;
+      return exprs.call('integer +', [between, exprs.constant(1, BIGINT)]);
+    }
     if (name === '_isfilled' && aggregation !== undefined && this.#select.range !== undefined)
       return aggregation.call({
         definition: findFunction('interp')!,

@@ -14,6 +14,7 @@ import { isIntervalWindow } from '../operators/window.ts';
 import type { BindContext, BoundQuery, ResultField } from './context.ts';
 import { demandOf, type Demand } from './demand.ts';
 import { unsupportedCorrelation } from './dependent-join.ts';
+import { withEmptyGroups } from './empty-groups.ts';
 import { rowLimitOf } from './explicit-select.ts';
 import type { ExplicitItem, ExplicitSelect } from './explicit-select.ts';
 import { Filling, fillOptionsOf, fillRangeOf } from './fill.ts';
@@ -114,7 +115,7 @@ export function bindSelect(
     };
   const filled =
     fillGaps(parts, aggregate, results, where) ??
-    bindFill(parts, aggregate, { ...results, having }, correlation.keys);
+    bindFill(parts, aggregate, { ...results, having }, correlation.keys, where);
   const groups = filtered(binder.resultSubqueries.pending()(filled.node), filled.having, exprs);
   return finish(parts, filled.windows(groups), filled.results, correlation);
 }
@@ -261,10 +262,11 @@ function fillGaps(
 }
 
 function bindFill(
-  { select, binder, context }: SelectParts,
+  { select, from, binder, context }: SelectParts,
   aggregate: AggregateNode,
   { having, ...results }: Results & { readonly having: readonly Expr[] },
   outerKeys: readonly Expr[],
+  where: BoundWhere,
 ): Filled {
   const options = fillOptionsOf(select.fill);
   const { window, interp } = aggregate;
@@ -275,7 +277,9 @@ function bindFill(
     !isIntervalWindow(window.shape)
   )
     return {
-      node: aggregate,
+      node: select.hasEmptyGroups
+        ? withEmptyGroups(aggregate, from, where.conditions, context.exprs)
+        : aggregate,
       having,
       results,
       windows: binder.windows.finish((expr) => expr, outerKeys),

@@ -17,7 +17,7 @@ import {
   type Precision,
 } from '@tdnode/common';
 import type { IntervalWindow, TimeRange } from '@tdnode/contracts';
-import type { DurationLiteral, Expression, SelectBranch, WindowClause } from '@tdnode/sql';
+import type { WindowDuration, Expression, SelectBranch, WindowClause } from '@tdnode/sql';
 import type { Expr } from '../logical/expr.ts';
 import type { WindowShape } from '../logical/nodes.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
@@ -28,7 +28,7 @@ import { bindConjuncts, bindExpression } from './expression.ts';
 /** The most windows that one row may belong to. */
 const MAX_OVERLAP = 100;
 
-type Duration = Pick<DurationLiteral, 'amount' | 'unit'>;
+type Duration = Pick<WindowDuration, 'amount' | 'unit'>;
 type IntervalClause = Extract<WindowClause, { kind: 'interval' }>;
 
 /** The windows of a select; undefined if it has no window clause. */
@@ -100,7 +100,7 @@ export function bindWindowShape(
 
 function bindInterval(
   window: IntervalClause,
-  sliding: DurationLiteral | undefined,
+  sliding: WindowDuration | undefined,
   context: BindContext,
 ): IntervalWindow {
   const { environment, dialect } = context;
@@ -178,7 +178,7 @@ const OFFSET_TOO_LONG = 'interval offset should be shorter than interval';
 
 function bindCalendar(
   window: IntervalClause,
-  sliding: DurationLiteral | undefined,
+  sliding: WindowDuration | undefined,
   environment: PlanEnvironment,
 ): IntervalWindow {
   if (sliding !== undefined) {
@@ -211,7 +211,7 @@ export function monthsOf(duration: Duration): number {
 }
 
 function bindSliding(
-  sliding: DurationLiteral,
+  sliding: WindowDuration,
   width: number,
   { environment, dialect }: BindContext,
 ): number {
@@ -223,6 +223,6 @@ function bindSliding(
   return step;
 }
 
-function ticksOf(duration: DurationLiteral, environment: PlanEnvironment): number {
+function ticksOf(duration: WindowDuration, environment: PlanEnvironment): number {
   return durationTicks(duration.amount, duration.unit, environment.precision);
 }

@@ -39,6 +39,11 @@ export const dialect2: Dialect = {
   keepsNullRows: false,
   hasTailNewestFirst: false,
   hasSeriesPerLeftRow: false,
+  isLenient: false,
+  widensDifferences: false,
+  fillsCompanions: false,
+  castsTimesAsTicks: false,
+  countsLastTick: false,
 };
 
 /**

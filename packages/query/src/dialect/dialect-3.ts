@@ -1,4 +1,4 @@
-/** Dialect 3: standard SQL semantics, as in TDengine 3. */
+/** Dialect 3: TDengine 3's clauses, with the semantics of standard SQL. */
 import type { Dialect } from '../bind/context.ts';
 import type { ExplicitSelect } from '../bind/explicit-select.ts';
 import type { Scope } from '../bind/scope.ts';
@@ -26,6 +26,11 @@ export const dialect3: Dialect = {
   keepsNullRows: true,
   hasTailNewestFirst: true,
   hasSeriesPerLeftRow: true,
+  isLenient: false,
+  widensDifferences: false,
+  fillsCompanions: false,
+  castsTimesAsTicks: false,
+  countsLastTick: false,
 };
 
 /** `select distinct` of tags lists those of all tables, also of empty ones, unless it has a condition on the rows. */

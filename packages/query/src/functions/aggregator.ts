@@ -190,6 +190,8 @@ export interface FunctionDefinition {
   readonly optional?: number;
   /** Replaces `parameters`: converts all constant arguments to numbers. Throws TaosError. */
   readonly parse?: (texts: readonly (string | number)[]) => readonly number[];
+  /** The type to which a dialect that `widensDifferences` converts the input, or undefined to leave it. */
+  readonly widened?: (type: SqlType) => SqlType | undefined;
   /** It uses the timestamps of its rows, which a subquery may lack. */
   readonly needsTime?: boolean;
   readonly order: RowOrder;

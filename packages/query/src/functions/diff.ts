@@ -19,12 +19,17 @@ export const diff = seriesFunction({
   doc: {
     usage: 'diff(column), diff(column, option)',
     description:
-      'Difference between consecutive signed integer or floating-point values. With option 1 or 3, negative results are NULL. The first row is omitted, and so are other rows without a result in dialect 2, or with option 2 or 3. TINYINT and SMALLINT give INT; integer overflow is an error.',
+      'Difference between consecutive signed integer or floating-point values. With option 1 or 3, negative results are NULL. The first row is omitted, and so are other rows without a result in dialect 2, or with option 2 or 3. TINYINT and SMALLINT give INT; integer overflow is an error. Dialect 3.3 gives BIGINT or DOUBLE, and also takes times, BOOL and unsigned integers of up to 32 bits.',
     example: 'select diff(a) from t1',
   },
   accepts: (type) => isNumeric(type) && !isUnsignedType(type),
   refusal: (type) =>
     isUnsignedType(type) ? 'diff can no be applied to unsigned numeric type' : undefined,
+  widened(type) {
+    if (isFloatType(type)) return SqlType.DOUBLE;
+    const isInteger = isNumeric(type) || type === SqlType.BOOL || type === SqlType.TIMESTAMP;
+    return isInteger && type !== SqlType.UBIGINT ? SqlType.BIGINT : undefined;
+  },
   result: (type, bytes) => (isSmall(type) ? { type: SqlType.INT, bytes: 4 } : { type, bytes }),
   start({ type, parameters }) {
     const subtract = subtraction(type);

@@ -8,7 +8,7 @@ import type { FunctionDefinition, FunctionDoc, ParameterKind, Series } from './a
 import { isNumeric } from './types.ts';
 
 /** The parts of a definition that differ between series functions. */
-export interface SeriesParts extends Pick<FunctionDefinition, 'parse' | 'keepsFrom'> {
+export interface SeriesParts extends Pick<FunctionDefinition, 'parse' | 'keepsFrom' | 'widened'> {
   readonly name: string;
   readonly parameters?: readonly ParameterKind[];
   readonly optional?: number;
@@ -22,7 +22,7 @@ export interface SeriesParts extends Pick<FunctionDefinition, 'parse' | 'keepsFr
 /** Defines a series function. */
 export function seriesFunction(parts: SeriesParts): FunctionDefinition {
   const { name, doc, parameters = [], optional = 0, accepts = isNumeric, refusal } = parts;
-  const { parse, keepsFrom } = parts;
+  const { parse, keepsFrom, widened } = parts;
   return {
     name,
     isSelector: false,
@@ -43,6 +43,7 @@ export function seriesFunction(parts: SeriesParts): FunctionDefinition {
     ...(refusal === undefined ? {} : { refusal }),
     ...(parse === undefined ? {} : { parse }),
     ...(keepsFrom === undefined ? {} : { keepsFrom }),
+    ...(widened === undefined ? {} : { widened }),
     result: parts.result,
     start: parts.start,
     create: () => {

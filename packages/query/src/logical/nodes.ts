@@ -100,6 +100,8 @@ export interface AggregateNode {
   readonly time: Expr | undefined;
   /** A row in which no call has a result is left out; a count of 0 is no result. */
   readonly dropsEmptyRows: boolean;
+  /** Without keys and windows, there is still no group if the input has no rows. */
+  readonly needsInput: boolean;
   readonly order: AggregateOrder;
   readonly windowLimit: WindowLimit | undefined;
   /**
@@ -302,6 +304,7 @@ export function aggregated(
     companions: [],
     time: undefined,
     dropsEmptyRows: false,
+    needsInput: false,
     order: { groups: 'appearance', windowsDescending: false, entries: [] },
     windowLimit: undefined,
     followsTables: false,

@@ -55,7 +55,7 @@ export function aggregateMergeOf(
   groupBy: readonly GroupKey[],
   isWhole: boolean,
 ): AggregateMerge {
-  const { keys, window, time, order, dropsEmptyRows } = node;
+  const { keys, window, time, order, dropsEmptyRows, needsInput } = node;
   const needed = neededCalls(node, fields);
   // A group exists only if it has some state, so count its rows.
   const calls: readonly Call[] =
@@ -88,7 +88,7 @@ export function aggregateMergeOf(
     companions: companions.map(({ expr }) => columns.groupKey(expr)),
     companionOf,
   };
-  return { kind: 'aggregate', shape, outputs, order, dropsEmptyRows };
+  return { kind: 'aggregate', shape, outputs, order, dropsEmptyRows, needsInput };
 }
 
 /** `tracksRow`: the time or other values of the selected row are needed. */

@@ -80,6 +80,7 @@ export interface AggregateMerge {
   readonly outputs: readonly AggregateOutput[];
   readonly order: AggregateOrder;
   readonly dropsEmptyRows: boolean;
+  readonly needsInput: boolean;
 }
 
 /** What the fragments of an aggregate have in common. */

@@ -1,7 +1,8 @@
 /** Derives coordinator and REST settings from the parameters. They are the same in every HTTP thread. */
 import {
-  SCHEMALESS_TIME,
+  compatibilityOf,
   listenAddress,
+  parseSqlDialect,
   type Config,
   type Logger,
   type Clock,
@@ -40,8 +41,8 @@ export function coordinatorSettings(
     clock,
     logger,
     zone,
-    dialect: () => (current().sqlDialect === 3 ? 3 : 2),
-    saysVarchar: () => current().compatibleWith === 3,
+    dialect: () => parseSqlDialect(String(current().sqlDialect)),
+    saysVarchar: () => compatibilityOf(current().compatibleWith).saysVarchar,
     version: config.version,
     maxSqlLength: config.maxSQLLength,
     keepColumnName: config.keepColumnName === 1,
@@ -52,7 +53,7 @@ export function coordinatorSettings(
       checkPipe(statement, { environment, targets: remotes.of('pipeTarget') }, account),
     points: {
       createsDatabases: config.smlAutoCreateDB === 1,
-      timeName: () => (current().compatibleWith === 3 ? SCHEMALESS_TIME : 'ts'),
+      naming: () => compatibilityOf(current().compatibleWith),
       maxSeries: config.smlMaxSeries,
       logger,
     },
@@ -109,7 +110,7 @@ function resultSettings(config: RequestConfig): ResultSettings {
   return {
     rowLimit: config.restfulRowLimit,
     driverRowLimit: config.restfulDriverRowLimit || Infinity,
-    assumesDrivers: config.compatibleWith === 3,
+    compatibility: compatibilityOf(config.compatibleWith),
     responseFormat: responseFormatOf(config),
   };
 }

@@ -54,7 +54,7 @@ export interface SelectBranch extends Span {
   readonly from: readonly FromItem[];
   readonly where: Expression | undefined;
   readonly window: WindowClause | undefined;
-  readonly sliding: DurationLiteral | undefined;
+  readonly sliding: WindowDuration | undefined;
   readonly fill: FillClause | undefined;
   readonly groupBy: readonly Expression[];
   /** Groups whose keys are not added to the result; not in 2.1.2. */
@@ -141,8 +141,8 @@ export type WindowClause = IntervalWindow | SessionWindow | StateWindow | EventW
 /** `interval(width, offset)` with its `sliding`. */
 export interface IntervalWindow extends Span {
   readonly kind: 'interval';
-  readonly width: DurationLiteral;
-  readonly offset: DurationLiteral | undefined;
+  readonly width: WindowDuration;
+  readonly offset: WindowDuration | undefined;
   /** `interval(6h, local)`: the windows follow the local clock, as days do. */
   readonly isLocal?: true;
   /** `auto` in place of the offset: a window starts at the query's lower time bound. */
@@ -153,7 +153,7 @@ export interface IntervalWindow extends Span {
 export interface SessionWindow extends Span {
   readonly kind: 'session';
   readonly column: ColumnReference;
-  readonly gap: DurationLiteral;
+  readonly gap: WindowDuration;
 }
 
 /** `state_window(expression)`. */
@@ -265,6 +265,11 @@ export interface DurationLiteral extends Span {
 }
 /** Units of a duration, smallest first; `n` months and `y` years have no fixed length. */
 export type DurationUnit = 'b' | 'u' | 'a' | 's' | 'm' | 'h' | 'd' | 'w' | 'n' | 'y';
+
+/** A duration in the clause of a time window. Without a unit, it counts the database's ticks. */
+export interface WindowDuration extends Omit<DurationLiteral, 'unit'> {
+  readonly unit: DurationUnit | '';
+}
 
 /** `now`: the time at which the statement began. */
 export interface NowLiteral extends Span {

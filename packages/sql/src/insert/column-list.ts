@@ -1,4 +1,4 @@
-import { syntaxError, type Column } from '@tdnode/common';
+import { ErrorCode3, syntaxError, type Column } from '@tdnode/common';
 import { CLOSE, COMMA } from '../lexer/ascii.ts';
 import { operationAt } from './skip.ts';
 import { NameToken, decodeName } from './name-token.ts';
@@ -22,7 +22,10 @@ export function readColumnList(
     if (next < 0) throw syntaxError('expected the name of a column', at);
     const name = decodeName(token);
     const index = columns.findIndex((column) => column.name === name);
-    if (index < 0) throw operationAt(sql, at, 'invalid column/tag name');
+    if (index < 0)
+      throw operationAt(sql, at, 'invalid column/tag name').withCode3(
+        ErrorCode3.PAR_INVALID_COLUMN,
+      );
     if (found.includes(index)) throw operationAt(sql, at, 'duplicated column name');
     found.push(index);
     at = skipBlanks(sql, next, end);

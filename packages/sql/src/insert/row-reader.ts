@@ -1,4 +1,11 @@
-import { cutText, SqlType, syntaxError, type Precision, type TaosError } from '@tdnode/common';
+import {
+  ErrorCode3,
+  cutText,
+  SqlType,
+  syntaxError,
+  type Precision,
+  type TaosError,
+} from '@tdnode/common';
 import {
   BACKSLASH,
   CLOSE,
@@ -118,8 +125,9 @@ export class RowReader {
     let converted = convert(token, column.column, context);
     if (
       converted.reason === undefined &&
+      converted.value !== null &&
       column.type === SqlType.TIMESTAMP &&
-      takesDuration(kind)
+      takesDuration(kind, token.dialect)
     ) {
       const moved = readDuration(sql, pos, end);
       if (moved !== undefined) {
@@ -132,7 +140,8 @@ export class RowReader {
   }
 
   #store(group: RowGroup, column: ColumnBuffer, converted: Converted, pos: number): void {
-    if (converted.reason !== undefined) throw this.#error(group, column, converted.reason, pos);
+    if (converted.reason !== undefined)
+      throw this.#error(group, column, converted.reason, pos).withCode3(converted.code3);
     if (converted.value === null && column.isTime)
       throw this.#error(group, column, 'a row without a time', pos);
     column.set(group.rows, converted.value);
@@ -147,13 +156,9 @@ export class RowReader {
     const byte = at < end ? sql[at]! : 0;
     if (index < group.targets.length - 1) {
       if (byte === COMMA) return at + 1;
-      const missing = group.targets[index + 1]!.column.name;
-      throw this.#error(
-        group,
-        column,
-        byte === CLOSE ? `no value for '${missing}'` : 'expected a comma',
-        at,
-      );
+      if (byte !== CLOSE) throw this.#error(group, column, 'expected a comma', at);
+      const missing = `no value for '${group.targets[index + 1]!.column.name}'`;
+      throw this.#error(group, column, missing, at).withCode3(ErrorCode3.PAR_INVALID_COLUMNS_NUM);
     }
     const close = byte === COMMA ? skipBlanks(sql, at + 1, end) : at;
     if (close < end && sql[close] === CLOSE) return close + 1;
@@ -162,7 +167,7 @@ export class RowReader {
       column,
       'expected a closing parenthesis: more values than columns?',
       at,
-    );
+    ).withCode3(byte === COMMA ? ErrorCode3.PAR_INVALID_COLUMNS_NUM : undefined);
   }
 
   #error(group: RowGroup, column: ColumnBuffer, reason: string, pos: number): TaosError {

@@ -1,9 +1,9 @@
-import { SqlType, syntaxError, type TagValue } from '@tdnode/common';
+import { ErrorCode3, SqlType, syntaxError, type TagValue } from '@tdnode/common';
 import { CLOSE, COMMA } from '../lexer/ascii.ts';
 import type { TableSchema } from './catalog.ts';
 import { readColumnList } from './column-list.ts';
 import { operationAt } from './skip.ts';
-import { isDigit, isNameByte, skipBlanks, TokenKind, type TokenReader } from './token.ts';
+import { isClock, isDigit, isNameByte, skipBlanks, TokenKind, type TokenReader } from './token.ts';
 import { convertTag, convertTimeTag, type Converted, type ValueContext } from './value.ts';
 
 /**
@@ -40,7 +40,9 @@ export class TagReader {
     let pos = skipBlanks(sql, at.values + 1, end);
     for (const index of order) {
       if (sql[pos] === CLOSE)
-        throw syntaxError(`no value for tag '${schema.tags[index]!.name}'`, pos);
+        throw syntaxError(`no value for tag '${schema.tags[index]!.name}'`, pos).withCode3(
+          ErrorCode3.PAR_TAGS_NOT_MATCHED,
+        );
       const start = pos;
       pos = this.#token.readSigned(sql, pos, end);
       const tag = schema.tags[index]!;
@@ -62,7 +64,7 @@ export class TagReader {
           sql,
           this.#token.kind === TokenKind.STRING ? start + 1 : start,
           converted.reason,
-        );
+        ).withCode3(converted.code3);
       const { value } = converted;
       values[index] = value instanceof Uint8Array ? value.slice() : value;
       // As in TDengine, the comma after a value is optional, and allowed after the last one.
@@ -82,7 +84,7 @@ export class TagReader {
     const token = this.#token;
     const isWord = next > start && isNameByte(sql[start]!) && !isDigit(sql[start]!);
     const isCall = sql[next - 1] === CLOSE;
-    const isText = token.kind === TokenKind.ILLEGAL || token.kind === TokenKind.NOW;
+    const isText = token.kind === TokenKind.ILLEGAL || isClock(token.kind);
     if (isText) token.kind = isWord && !isCall ? TokenKind.STRING : TokenKind.ILLEGAL;
     return token.kind;
   }

@@ -7,7 +7,8 @@
  *   string  := '…' or "…", unescaped as in `textOf`
  *   words   := null | true | false | now [()], in any case
  *
- * In a row, a sign belongs to a number only if no space separates them. `5.` is not a number.
+ * In a row, a sign belongs to a number only if no space separates them. Except in dialect 2, `5.` is a
+ * number and `today [()]` a word.
  */
 
 import type { SqlDialect } from '@tdnode/common';
@@ -45,6 +46,7 @@ export const TokenKind = {
   TRUE: 6,
   FALSE: 7,
   NOW: 8,
+  TODAY: 9,
 } as const;
 /** A value of `TokenKind`. */
 export type TokenKind = (typeof TokenKind)[keyof typeof TokenKind];
@@ -61,7 +63,7 @@ export class TokenReader {
   bytes: Uint8Array = new Uint8Array(0);
   from = 0;
   to = 0;
-  /** Decides the escapes in strings. */
+  /** Decides the escapes in strings, and whether the forms of TDengine 3 are read. */
   dialect: SqlDialect = 2;
   #scratch = new Uint8Array(1024);
 
@@ -113,14 +115,13 @@ export class TokenReader {
     if (isWord(sql, pos, next, 'null')) this.kind = TokenKind.NULL;
     else if (isWord(sql, pos, next, 'true')) this.kind = TokenKind.TRUE;
     else if (isWord(sql, pos, next, 'false')) this.kind = TokenKind.FALSE;
-    else if (isWord(sql, pos, next, 'now')) {
-      this.kind = TokenKind.NOW;
-      const open = skipBlanks(sql, next, end);
-      if (open >= end || sql[open] !== OPEN) return next;
-      const close = skipBlanks(sql, open + 1, end);
-      return close < end && sql[close] === CLOSE ? close + 1 : next;
-    }
-    return next;
+    else if (isWord(sql, pos, next, 'now')) this.kind = TokenKind.NOW;
+    else if (this.dialect !== 2 && isWord(sql, pos, next, 'today')) this.kind = TokenKind.TODAY;
+    if (!isClock(this.kind)) return next;
+    const open = skipBlanks(sql, next, end);
+    if (open >= end || sql[open] !== OPEN) return next;
+    const close = skipBlanks(sql, open + 1, end);
+    return close < end && sql[close] === CLOSE ? close + 1 : next;
   }
 
   #number(sql: Uint8Array, start: number, end: number): number {
@@ -137,7 +138,7 @@ export class TokenReader {
     } else {
       this.kind = TokenKind.INTEGER;
       pos = endOfDigits(sql, pos, end);
-      if (pos + 1 < end && sql[pos] === POINT && isDigit(sql[pos + 1]!)) {
+      if (pos + 1 < end && sql[pos] === POINT && (isDigit(sql[pos + 1]!) || this.dialect !== 2)) {
         pos = endOfDigits(sql, pos + 1, end);
         this.kind = TokenKind.FLOAT;
       }
@@ -193,6 +194,11 @@ export class TokenReader {
     }
     return end;
   }
+}
+
+/** Whether a token is `now` or `today`. */
+export function isClock(kind: TokenKind): boolean {
+  return kind === TokenKind.NOW || kind === TokenKind.TODAY;
 }
 
 /** Whether a byte is 0 to 9. */

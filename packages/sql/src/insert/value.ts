@@ -3,11 +3,12 @@
  * The row loop reads plain forms itself; this is the general path, and the only one that rejects
  * values.
  *
- * Quoted numbers must be integers for integer types, while unquoted fractions are rounded half away
+ * In dialect 2, quoted numbers must be integers for integer types, while unquoted fractions are rounded half away
  * from zero. A quoted 'null' is NULL except for strings and timestamps. The value that a type
  * reserves for NULL is out of range.
  */
 import {
+  ErrorCode3,
   SqlType,
   durationTicks,
   isFloatType,
@@ -16,20 +17,23 @@ import {
   parseTimestampBytes,
   ticksPerSecond,
   sqlTypes,
+  startOfDayMs,
   typeName,
   INVALID_HEX,
   jsonTagOf,
   varbinaryOf,
   wasLocalIso,
+  type Code3,
   type Column,
   type Precision,
+  type SqlDialect,
   type TagValue,
   type TimeZone,
 } from '@tdnode/common';
 import type { Literal } from '../ast/name.ts';
 import { readDuration } from './duration-reader.ts';
 import { LiteralBytes } from './literal-bytes.ts';
-import { TokenKind, TokenReader } from './token.ts';
+import { isClock, skipBlanks, TokenKind, TokenReader } from './token.ts';
 
 /** What a value's meaning depends on besides its text. */
 export interface ValueContext {
@@ -45,9 +49,13 @@ export type ValueType = Pick<Column, 'type' | 'bytes'>;
 /** A value, or the reason why it is invalid. Strings are views, valid until the next token. */
 export type Converted =
   | { readonly value: TagValue; readonly reason?: undefined }
-  | { readonly reason: string };
+  | { readonly reason: string; readonly code3?: Code3 };
 
 const NULL_VALUE: Converted = { value: null };
+const TOO_LONG: Converted = {
+  reason: 'string data overflow',
+  code3: ErrorCode3.PAR_VALUE_TOO_LONG,
+};
 
 /** The least and greatest value of an integer type; undefined for the others. */
 function integerRange(type: SqlType): readonly [bigint, bigint] | undefined {
@@ -62,6 +70,33 @@ function wordOf(type: SqlType): string {
 
 /** Converts the token for a column. A `+ duration` after a TIMESTAMP is left to the caller. */
 export function convert(token: TokenReader, column: Column, context: ValueContext): Converted {
+  const converted = convertAsWritten(token, column, context);
+  if (converted.reason === undefined || token.dialect === 2) return converted;
+  return convertUnquoted(token, column, context) ?? converted;
+}
+
+const unquotedToken = new TokenReader();
+
+/** TDengine 3 also reads a quoted value as the same one without its quotes: `'12.5'`, `'1'`, `'now'`. */
+function convertUnquoted(
+  { kind, bytes, from, to, dialect }: TokenReader,
+  column: Column,
+  context: ValueContext,
+): Converted | undefined {
+  if (kind !== TokenKind.STRING || isStringType(column.type)) return undefined;
+  unquotedToken.dialect = dialect;
+  const end = unquotedToken.read(bytes, skipBlanks(bytes, from, to), to);
+  if (skipBlanks(bytes, end, to) < to || unquotedToken.kind === TokenKind.STRING) return undefined;
+  // Few digits are more likely a date, as in '20240304', than a time in 1970.
+  const isShort = unquotedToken.kind === TokenKind.INTEGER && to - from < MIN_QUOTED_TICKS_DIGITS;
+  if (isShort && column.type === SqlType.TIMESTAMP) return undefined;
+  const converted = convertAsWritten(unquotedToken, column, context);
+  return converted.reason === undefined ? converted : undefined;
+}
+
+const MIN_QUOTED_TICKS_DIGITS = 9;
+
+function convertAsWritten(token: TokenReader, column: Column, context: ValueContext): Converted {
   const isTime = column.type === SqlType.TIMESTAMP && token.kind > TokenKind.ILLEGAL;
   if (isTime && token.kind !== TokenKind.NULL) return toTimestamp(token, context);
   const converted = convertTimeless(token, column);
@@ -95,7 +130,7 @@ export function convertTimeTag(
     token.kind = TokenKind.NOW;
   const converted = toTimestamp(token, context);
   if (converted.reason !== undefined) return { converted, next: pos };
-  const offset = takesDuration(kind) ? readDuration(sql, pos, end) : undefined;
+  const offset = takesDuration(kind, token.dialect) ? readDuration(sql, pos, end) : undefined;
   return offset === undefined
     ? { converted, next: pos }
     : { converted: addDuration(converted.value, offset, context), next: offset.next };
@@ -223,29 +258,29 @@ function convertTimeless(token: TokenReader, column: ValueType): Converted {
 }
 
 function toBinary(token: TokenReader, limit: number): Converted {
-  if (token.to - token.from > limit) return { reason: 'string data overflow' };
+  if (token.to - token.from > limit) return TOO_LONG;
   return { value: token.bytes.subarray(token.from, token.to) };
 }
 
 function toVarbinary(token: TokenReader, limit: number): Converted {
   if (token.kind !== TokenKind.STRING)
     return { reason: "invalid varbinary data (expected a string, such as '\\x7f82')" };
-  if (token.to - token.from > 2 * limit + 2) return { reason: 'string data overflow' };
+  if (token.to - token.from > 2 * limit + 2) return TOO_LONG;
   const value = varbinaryOf(token.bytes.subarray(token.from, token.to));
   if (value === undefined) return { reason: INVALID_HEX };
-  return value.length > limit ? { reason: 'string data overflow' } : { value };
+  return value.length > limit ? TOO_LONG : { value };
 }
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 function toNchar(token: TokenReader, limit: number): Converted {
   const bytes = token.bytes.subarray(token.from, token.to);
-  if (bytes.length > limit * 4) return { reason: 'string data overflow' };
+  if (bytes.length > limit * 4) return TOO_LONG;
   let characters = 0;
   for (const byte of bytes) {
     if ((byte & 0xc0) !== 0x80) characters++;
   }
-  if (characters > limit) return { reason: 'string data overflow' };
+  if (characters > limit) return TOO_LONG;
   try {
     utf8.decode(bytes);
   } catch {
@@ -256,10 +291,10 @@ function toNchar(token: TokenReader, limit: number): Converted {
 
 function toTimestamp(token: TokenReader, context: ValueContext): Converted {
   const { kind } = token;
-  if (kind === TokenKind.NOW) {
-    if (context.precision === 'ns')
-      return { value: BigInt(Math.floor(context.nowMs)) * NANOSECONDS_PER_MS };
-    return { value: Math.floor((context.nowMs * ticksPerSecond(context.precision)) / 1000) };
+  if (isClock(kind)) {
+    const ms = kind === TokenKind.NOW ? context.nowMs : startOfDayMs(context.zone, context.nowMs);
+    if (context.precision === 'ns') return { value: BigInt(Math.floor(ms)) * NANOSECONDS_PER_MS };
+    return { value: Math.floor((ms * ticksPerSecond(context.precision)) / 1000) };
   }
   if (kind === TokenKind.INTEGER) {
     const exact = BigInt.asIntN(64, decimal(token.text()));
@@ -287,8 +322,10 @@ function writtenTime(value: TagValue, token: TokenReader): Converted {
 const NANOSECONDS_PER_MS = 1_000_000n;
 
 /** Whether `+ duration` may follow a time of this kind. */
-export function takesDuration(kind: TokenKind): boolean {
-  return kind === TokenKind.NOW || kind === TokenKind.INTEGER;
+export function takesDuration(kind: TokenKind, dialect: SqlDialect): boolean {
+  return (
+    isClock(kind) || kind === TokenKind.INTEGER || (kind === TokenKind.STRING && dialect !== 2)
+  );
 }
 
 /** Adds a signed duration to a time. */

@@ -154,6 +154,7 @@ const contextual = [
   'subscriptions',
   'substring',
   'symmetric',
+  'sysinfo',
   'target',
   'then',
   'time',

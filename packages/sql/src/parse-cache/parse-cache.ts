@@ -21,14 +21,13 @@ export class ParseCache {
 
   /**
    * Like `parseStatement`, except that on a cache hit the spans refer to the text of the cached
-   * select. Both dialects share the cache, since only escapes are parsed differently and a text
-   * with escapes is never cached.
+   * select. A text has another slot in each dialect.
    */
   parse(text: string, options?: Pick<ParseOptions, 'dialect'>): Statement {
     const literals = this.#literals;
     if (text.length > MAX_CACHED_LENGTH || !mayBeSelect(text) || !literals.find(text))
       return parseStatement(text, options);
-    const { hash } = literals;
+    const hash = literals.hash ^ (options?.dialect ?? 2);
     const slot = hash & (SLOTS - 1);
     const tree = this.#templates[slot]?.instantiate(text, literals);
     if (tree !== undefined) return tree;

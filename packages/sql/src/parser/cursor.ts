@@ -1,12 +1,15 @@
 import {
+  ErrorCode3,
   cutText,
   ErrorCode,
   TaosError,
   syntaxError,
   withEscapedWildcards,
+  traitsOf,
   type SqlDialect,
 } from '@tdnode/common';
 import type { SelectStatement } from '../ast/query.ts';
+import { AnyLettersLexer } from '../lexer/any-letters.ts';
 import { Keyword, POSTGRES_RESERVED, fallsBackToName, isKeyword } from '../lexer/keyword.ts';
 import type { KeywordName } from '../lexer/keyword.ts';
 import { Lexer } from '../lexer/lexer.ts';
@@ -117,8 +120,8 @@ export class Cursor {
       });
     }
     this.postgres = options.postgres;
-    this.lexer = this.newLexer(sql);
     this.dialect = options.dialect ?? 2;
+    this.lexer = this.newLexer(sql);
     this.maxDepth = options.maxDepth ?? 100;
     this.maxHeight = options.maxHeight ?? 512;
     this.tokensLeft = options.maxTokens ?? 1_048_576;
@@ -126,7 +129,8 @@ export class Cursor {
   }
 
   private newLexer(sql: string): Lexer {
-    return this.postgres ? new PostgresLexer(sql) : new Lexer(sql);
+    if (this.postgres) return new PostgresLexer(sql);
+    return traitsOf(this.dialect).hasLenientSyntax ? new AnyLettersLexer(sql) : new Lexer(sql);
   }
 
   /** Moves to the next token. */
@@ -282,13 +286,18 @@ export class Cursor {
     throw syntaxError(
       `expected ${expected}, found ${found} at character ${this.start + 1}${hint}`,
       this.start,
+    ).withCode3(
+      this.kind === TokenKind.END ? ErrorCode3.PAR_INCOMPLETE_SQL : ErrorCode3.PAR_SYNTAX_ERROR,
     );
   }
 
   /** Throws 534: the text consumed since `start` is not what is expected. */
   failAt(start: number, expected: string): never {
     const found = shorten(this.slice(start, this.previousEnd));
-    throw syntaxError(`expected ${expected}, found "${found}" at character ${start + 1}`, start);
+    throw syntaxError(
+      `expected ${expected}, found "${found}" at character ${start + 1}`,
+      start,
+    ).withCode3(ErrorCode3.PAR_SYNTAX_ERROR);
   }
 }
 

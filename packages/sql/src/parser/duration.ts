@@ -1,5 +1,6 @@
 /** Productions for durations: `10s`, `'10s'` and `interval '1 day'`. */
-import type { DurationLiteral, DurationUnit, Expression } from '../ast/query.ts';
+import { traitsOf } from '@tdnode/common';
+import type { DurationLiteral, DurationUnit, Expression, WindowDuration } from '../ast/query.ts';
 import {
   durationOfInterval,
   durationOfText,
@@ -37,6 +38,16 @@ export function parseDuration(cursor: Cursor): DurationLiteral {
   }
   const amount = integerOf(text.slice(0, -1));
   return { kind: 'duration', amount, unit, ...capitalOf(text, unit), start, end };
+}
+
+/** windowDuration ::= duration | INTEGER — in dialect 3.3, an integer counts the database's ticks */
+export function parseWindowDuration(cursor: Cursor): WindowDuration {
+  if (cursor.kind !== TokenKind.INTEGER || !traitsOf(cursor.dialect).hasLenientSyntax)
+    return parseDuration(cursor);
+  const { start, end } = cursor;
+  const amount = integerOf(cursor.text());
+  cursor.next();
+  return { kind: 'duration', amount, unit: '', start, end };
 }
 
 /** intervalLiteral ::= 'interval' (STRING | (STRING | INTEGER) unit) — PostgreSQL's other forms are casts */

@@ -2,13 +2,14 @@
  * Productions for queries and their clauses. Grouping and window clauses may come in any order, and
  * so may `order by` and `having`: TDengine 2 and 3 differ in this, and tools generate both.
  */
-import { invalidOperation } from '@tdnode/common';
+import { invalidOperation, traitsOf } from '@tdnode/common';
 import { NO_CLAUSES, allFrom, selectOfRows, type Clauses } from '../ast/branch.ts';
 import type * as ast from '../ast/query.ts';
 import { dequote, lowerOutsideQuotes } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { parseOver } from './call-clauses.ts';
 import type { Cursor } from './cursor.ts';
+import { parseDuration, parseWindowDuration } from './duration.ts';
 import { parseExpression } from './expression.ts';
 import { atSetOperator, parseFrom } from './from.ts';
 import { parseBy, parseOrderItem } from './keys.ts';
@@ -124,6 +125,7 @@ function parseBranch(cursor: Cursor): ast.SelectBranch {
   cursor.expectKeyword('select');
   let modifiers: Pick<ast.SelectBranch, 'distinctOn' | 'tagsOnly' | 'skipsRollups'> | undefined;
   if (isAfterSkipHint(cursor)) modifiers = { skipsRollups: true };
+  skipAll(cursor);
   let distinct = cursor.optionalKeyword('distinct');
   if (distinct && cursor.atClause('on')) {
     cursor.next();
@@ -145,6 +147,12 @@ function parseBranch(cursor: Cursor): ast.SelectBranch {
       ? parseTail(cursor, [])
       : { ...NO_CLAUSES, ...parseOrderAndLimit(cursor) };
   return { distinct, items, start, end: cursor.previousEnd, ...tail, ...modifiers };
+}
+
+/** `select all` is `select`. A column of that name is followed by `from`, `as` or punctuation. */
+function skipAll(cursor: Cursor): void {
+  if (!traitsOf(cursor.dialect).hasLenientSyntax || !cursor.atKeyword('all')) return;
+  if (/^(?!from$|as$)[\w`*]/u.test(cursor.peek().word)) cursor.next();
 }
 
 /** A hint is a comment that begins with a plus sign. As in TDengine 3, unknown ones are ignored. */
@@ -194,7 +202,7 @@ function parseCuts(cursor: Cursor): Cuts {
       window = parseWindow(cursor);
     } else if (fill === undefined && cursor.atKeyword('fill')) fill = parseFill(cursor);
     else if (sliding === undefined && cursor.atKeyword('sliding'))
-      sliding = parseDurationClause(cursor);
+      sliding = parseDurationClause(cursor, parseWindowDuration);
     else if (groupBy.length === 0 && cursor.optionalKeyword('group'))
       groupBy = parseBy(cursor, parseKey);
     else if (partitionBy.length === 0 && cursor.atWord('partition')) {
@@ -204,7 +212,7 @@ function parseCuts(cursor: Cursor): Cuts {
       cursor.next();
       points = { ...points, range: cursor.listInParens(parseExpression) };
     } else if (points?.every === undefined && cursor.atClause('every'))
-      points = { ...points, every: parseDurationClause(cursor) };
+      points = { ...points, every: parseDurationClause(cursor, parseDuration) };
     else return { window, fill, sliding, groupBy, partitionBy, ...points };
   }
 }

@@ -53,6 +53,10 @@ const ignoredOptions: ReadonlySet<string> = new Set([
   'keep_time_offset',
   'pages',
   'pagesize',
+  's3_chunkpages',
+  's3_chunksize',
+  's3_compact',
+  's3_keeplocal',
   'single_stable',
   'strict',
   'stt_trigger',
@@ -74,6 +78,13 @@ export function parseTdengine3Option(
   if (ignoredOptions.has(word)) {
     cursor.next();
     cursor.list(skipValue);
+    return 'ignored';
+  }
+  if (word === 'encrypt_algorithm') {
+    cursor.next();
+    if (optionText(cursor).toLowerCase() !== 'none')
+      cursor.fail("'none' (files are not encrypted)");
+    cursor.next();
     return 'ignored';
   }
   if (!Object.hasOwn(convertedOptions, word)) return undefined;

@@ -1,5 +1,5 @@
 /** Productions for users and accounts. */
-import { parseSqlDialect, type MissingHistory } from '@tdnode/common';
+import { dialectNamed, type MissingHistory } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import type { Literal, Option } from '../ast/name.ts';
 import { Keyword, type KeywordName } from '../lexer/keyword.ts';
@@ -19,22 +19,28 @@ const ACCOUNT_OPTIONS: readonly KeywordName[] = [
   'state',
 ];
 
-/** createUser ::= name 'pass' word dialect? */
+/** createUser ::= name 'pass' word ('sysinfo' '1')? dialect? */
 export function parseCreateUser(cursor: Cursor, start: number): ast.CreateUser {
   const name = parseName(cursor, 'a user name');
   cursor.expectKeyword('pass');
   const password = parseWord(cursor, 'a password');
+  // TDengine 3's default, which its scripts often spell out.
+  if (cursor.optionalWord('sysinfo')) {
+    if (cursor.text() !== '1') cursor.fail('1 (every user may list the cluster)');
+    cursor.next();
+  }
   const dialect = cursor.atWord('dialect') ? { dialect: parseDialect(cursor) } : {};
   return { kind: 'createUser', name, password, ...dialect, start, end: cursor.previousEnd };
 }
 
-/** dialect ::= 'dialect' ('2' | '3' | 'default') */
+/** dialect ::= 'dialect' ('2' | '3' | '3.3' | 'default') */
 function parseDialect(cursor: Cursor): ast.UserDialect {
   cursor.expectWord('dialect');
   const text = cursor.text().toLowerCase();
-  if (text !== '2' && text !== '3' && text !== 'default') cursor.fail('dialect 2, 3 or default');
+  const dialect = text === 'default' ? text : dialectNamed(text);
+  if (dialect === undefined) cursor.fail('dialect 2, 3, 3.3 or default');
   cursor.next();
-  return text === 'default' ? text : parseSqlDialect(text);
+  return dialect;
 }
 
 /** missingHistory ::= 'warning' | 'error' */

@@ -3,7 +3,7 @@ import type * as ast from '../ast/query.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { asNumberIfOpen } from '../postgres/bound-value.ts';
 import type { Cursor } from './cursor.ts';
-import { parseDuration } from './duration.ts';
+import { parseDuration, parseWindowDuration } from './duration.ts';
 import { parseExpression } from './expression.ts';
 import { parseAfterDot, parseName, parseSigned } from './name.ts';
 
@@ -26,7 +26,11 @@ export function parseWindow(cursor: Cursor): ast.WindowClause {
   if (cursor.atWord('count_window')) return parseCount(cursor);
   const window = cursor.atWord('event_window') ? parseEvent(cursor) : parseState(cursor);
   if (!cursor.atClause('true_for')) return window;
-  return { ...window, trueFor: parseDurationClause(cursor), end: cursor.previousEnd };
+  return {
+    ...window,
+    trueFor: parseDurationClause(cursor, parseDuration),
+    end: cursor.previousEnd,
+  };
 }
 
 /** interval ::= 'interval' '(' DURATION (',' (DURATION | 'auto'))? (',' 'local')? ')' */
@@ -34,12 +38,12 @@ function parseInterval(cursor: Cursor): ast.IntervalWindow {
   const start = cursor.start;
   cursor.expectKeyword('interval');
   cursor.expect(TokenKind.LEFT_PAREN, '(');
-  const width = parseDuration(cursor);
+  const width = parseWindowDuration(cursor);
   const hasMore = cursor.optional(TokenKind.COMMA);
   const hasOffset = hasMore && !cursor.atKeyword('local');
   const isAuto = hasOffset && cursor.atWord('auto');
   if (isAuto) cursor.next();
-  const offset = hasOffset && !isAuto ? parseDuration(cursor) : undefined;
+  const offset = hasOffset && !isAuto ? parseWindowDuration(cursor) : undefined;
   const isLocal = hasOffset ? cursor.optional(TokenKind.COMMA) : hasMore;
   if (isLocal) cursor.expectKeyword('local');
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
@@ -54,7 +58,7 @@ function parseSession(cursor: Cursor): ast.SessionWindow {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   const column = parseReference(cursor);
   cursor.expect(TokenKind.COMMA, ',');
-  const gap = parseDuration(cursor);
+  const gap = parseWindowDuration(cursor);
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
   return { kind: 'session', column, gap, start, end: cursor.previousEnd };
 }
@@ -116,10 +120,10 @@ function parseFillValue(cursor: Cursor): ast.Expression {
 }
 
 /** ('sliding' | 'every' | 'true_for') '(' duration ')' */
-export function parseDurationClause(cursor: Cursor): ast.DurationLiteral {
+export function parseDurationClause<T>(cursor: Cursor, parse: (cursor: Cursor) => T): T {
   cursor.next();
   cursor.expect(TokenKind.LEFT_PAREN, '(');
-  const duration = parseDuration(cursor);
+  const duration = parse(cursor);
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
   return duration;
 }

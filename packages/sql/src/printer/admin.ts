@@ -1,5 +1,5 @@
 /** Prints statements on databases, users, accounts, dnodes and running queries. */
-import { ALL_DATABASES } from '@tdnode/common';
+import { ALL_DATABASES, dialectName } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import type { AdminStatement, DatabaseStatement } from '../ast/statement.ts';
 import type { Word } from '../ast/name.ts';
@@ -105,7 +105,8 @@ function printShow({ what, db, like, table, argument }: ast.Show): string {
 }
 
 function printDialect({ dialect }: ast.CreateUser | ast.AlterUser): string {
-  return dialect === undefined ? '' : ` dialect ${dialect}`;
+  if (dialect === undefined) return '';
+  return ` dialect ${dialect === 'default' ? dialect : dialectName(dialect)}`;
 }
 
 function printAlterCluster({ name, value }: ast.AlterCluster): string {

@@ -3,7 +3,7 @@
  * that builds an item must keep `text` and `expression` consistent.
  */
 import type * as ast from '../ast/query.ts';
-import type { ColumnReference, DurationLiteral, Expression } from '../ast/query.ts';
+import type { ColumnReference, DurationLiteral, Expression, WindowDuration } from '../ast/query.ts';
 import { isValidQuotedName } from '../insert/name-token.ts';
 import { isIdentifier } from '../lexer/identifier.ts';
 import { quote, quoteEscaped } from '../lexer/quoted.ts';
@@ -125,7 +125,7 @@ function printTrueFor(duration: DurationLiteral | undefined): string {
   return duration === undefined ? '' : ` true_for(${printDuration(duration)})`;
 }
 
-function printDuration({ amount, unit }: DurationLiteral): string {
+function printDuration({ amount, unit }: WindowDuration): string {
   return `${amount}${unit}`;
 }
 

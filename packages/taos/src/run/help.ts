@@ -9,7 +9,7 @@ export const helpText = `Statements end with ; and may span several lines.
   source <file>                  run the statements in a file
   set max_binary_display_width <n | default>
                                  cut your tables' strings at n (default: 30, or more if the terminal has room)
-  set dialect <2 | 3 | default>  SQL dialect (default: the user's, or else the server's)
+  set dialect <n | default>      SQL dialect (default: the user's, or else the server's)
   clear, help, quit (q, exit)
 
 Keys: Tab completes keywords, databases, tables and columns. Up and Down browse the history entries that start

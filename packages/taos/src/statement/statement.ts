@@ -2,7 +2,7 @@
  * Parses the shell's own syntax: its commands (`quit`, `clear`, `set`, `source`, `insert … file`)
  * and the output suffixes of SQL statements (`\G`, `>> file`). Pure.
  */
-import { parseSqlDialect, type SqlDialect } from '@tdnode/common';
+import { dialectNamed, type SqlDialect } from '@tdnode/common';
 import { MASKED_CHAR, isInsertSelect, masked, outlineOf, type Masked } from '@tdnode/sql';
 
 /** How and where a result is printed. */
@@ -86,9 +86,10 @@ export function readStatement(text: string): Statement {
 
 function setDialect(value: string): Statement {
   if (value.toLowerCase() === 'default') return { kind: 'setDialect', dialect: undefined };
-  return value === '2' || value === '3'
-    ? { kind: 'setDialect', dialect: parseSqlDialect(value) }
-    : { kind: 'invalid', reason: `'${value}' is not an SQL dialect: use 2, 3 or default` };
+  const dialect = dialectNamed(value);
+  return dialect === undefined
+    ? { kind: 'invalid', reason: `'${value}' is not an SQL dialect: use 2, 3, 3.3 or default` }
+    : { kind: 'setDialect', dialect };
 }
 
 /** Whether the text is complete without a semicolon. */

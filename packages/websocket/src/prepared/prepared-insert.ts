@@ -75,7 +75,7 @@ export class PreparedInserter {
       const write = {
         sets,
         isPartial: false,
-        nullErases: dialect === 3,
+        nullErases: dialect !== 2,
         rule,
       };
       const written = await this.#data.writeRows(write, { user, missingHistory });

@@ -85,7 +85,7 @@ export class TmqSession implements WebSocketListener {
         ? result
         : textResponse(action, requestId, header().elapsedMs, result);
     } catch (error) {
-      const failure = textFailureOf(request, error);
+      const failure = textFailureOf(request, this.#peer.asExpected(error));
       // The Node connector ignores the code of a binary response, and would fetch again forever.
       if (action === 'fetch_raw_data' && this.#client?.options.isNodeConnector !== true)
         return fetchRawDataFailure(header(), failure);

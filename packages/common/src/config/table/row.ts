@@ -17,8 +17,8 @@ export interface Finding {
 /** Validates the value of a string parameter. */
 type Check = (value: string) => Finding | undefined;
 
-/** The integer widths of TDengine 2.1.2, or a float. */
-export type NumberType = 'int8' | 'int16' | 'uint16' | 'int32' | 'float';
+/** The integer widths of TDengine 2.1.2, a float, or a version such as 3 or 3.3. */
+export type NumberType = 'int8' | 'int16' | 'uint16' | 'int32' | 'float' | 'version';
 
 /** A numeric parameter. `min` and `max` are inclusive. */
 export interface NumberParameter {
@@ -27,6 +27,8 @@ export interface NumberParameter {
   readonly default: number;
   readonly min: number;
   readonly max: number;
+  /** If present, the allowed values. */
+  readonly choices?: readonly number[];
   /** Declaring it lets taos.cfg give the value in any unit of the same kind. */
   readonly unit: Unit | undefined;
   readonly flags: string;
@@ -82,6 +84,16 @@ export const uint16 = numberRow('uint16');
 export const int32 = numberRow('int32');
 /** Like `int8`, for a floating-point number. */
 export const float = numberRow('float');
+
+/** Declares a parameter whose value is one of the ascending `choices`. The first is the default. */
+export function version(
+  choices: readonly [number, ...number[]],
+  flags: string,
+  meaning: string,
+): NumberParameter {
+  const [first] = choices;
+  return { ...numberRow('version')(first, first, Math.max(...choices), flags, meaning), choices };
+}
 
 /** Declares a string parameter from its default, maximum length, flags and description. */
 export function text(

@@ -1,6 +1,6 @@
 /** The parameters of queries, connections and services. */
 import { checkListenHost, checkTimeZone } from './checks.ts';
-import { checked, float, choice, int32, int8, text, uint16 } from './row.ts';
+import { checked, float, choice, int32, int8, text, uint16, version } from './row.ts';
 
 /**
  * Rows of the parameter table, in the order in which `taosd -C` prints them. row.ts explains the
@@ -278,12 +278,10 @@ export const serviceParameters = {
     'server overridable',
     'Replaces restfulRowLimit for TDengine 3 drivers, which would not notice a truncated result: a longer one fails. 0: no limit. Default: restfulRowLimit if that is set.',
   ),
-  compatibleWith: int32(
-    2,
-    2,
-    3,
+  compatibleWith: version(
+    [2, 3, 3.3],
     'server overridable',
-    'The version of TDengine that applications expect. With 3, sqlDialect and restfulDialect default to 3, every client of that format counts as a TDengine 3 driver, dialect 3 calls BINARY columns VARCHAR, and new schemaless tables name their time `_ts`.',
+    'The version of TDengine that applications expect. It sets the defaults of sqlDialect and restfulDialect, and [more](../query/dialects.md#applications-for-tdengine-3). 3.3 follows results that were recorded from TDengine 3.3.6.',
   ),
   restfulDialect: text(
     'auto',
@@ -291,11 +289,9 @@ export const serviceParameters = {
     'server',
     'Format of REST responses. 2: TDengine 2. 3: TDengine 3. auto: 3 for TDengine 3 drivers, otherwise 2.',
   ),
-  sqlDialect: int32(
-    2,
-    2,
-    3,
+  sqlDialect: version(
+    [2, 3, 3.3],
     'server overridable',
-    'SQL dialect of requests that name none and whose user has none. 2: the results of TDengine 2. 3: those of TDengine 3.',
+    '[SQL dialect](../query/dialects.md) of requests that name none and whose user has none.',
   ),
 } as const;

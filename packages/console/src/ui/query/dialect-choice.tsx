@@ -1,5 +1,5 @@
 /** The SQL dialect of the editor's statements, which the browser remembers. */
-import type { SqlDialect } from '@tdnode/common';
+import { dialectName, dialectNamed, type SqlDialect } from '@tdnode/common';
 import { useState } from 'preact/hooks';
 import { useWords } from '../../words/choose.ts';
 
@@ -11,15 +11,13 @@ export interface DialectState {
 }
 
 const KEY = 'tdnode-dialect';
-const DIALECTS = [2, 3] as const;
-
-function dialectNamed(text: string | null): SqlDialect | undefined {
-  return DIALECTS.find((dialect) => String(dialect) === text);
-}
+const DIALECTS = [2, 3, 33] as const;
 
 /** The choice is shared by all tabs. */
 export function useDialect(): DialectState {
-  const [chosen, setChosen] = useState(() => dialectNamed(localStorage.getItem(KEY)));
+  const [chosen, setChosen] = useState<SqlDialect | undefined>(() =>
+    dialectNamed(localStorage.getItem(KEY) ?? ''),
+  );
   const choose = (dialect: SqlDialect | undefined): void => {
     localStorage.setItem(KEY, String(dialect ?? ''));
     setChosen(dialect);
@@ -39,7 +37,7 @@ export function DialectChoice({ state: { chosen, choose } }: { readonly state: D
       <option value="">{query.defaultDialect}</option>
       {DIALECTS.map((dialect) => (
         <option key={dialect} value={dialect}>
-          {query.dialectNumber(dialect)}
+          {query.dialectNumber(dialectName(dialect))}
         </option>
       ))}
     </select>

@@ -2,12 +2,14 @@
  * The points of one request as columns: what a protocol's parser fills and the coordinator stores.
  * It is reused for later requests.
  */
+import { TDENGINE_2 } from '@tdnode/common';
 import { MeasurementRows } from '../rows/measurement-rows.ts';
 import { WriteMemory } from '../rows/write-memory.ts';
 import { KnownSeries } from './known-series.ts';
 import type { SeriesCache } from './series-cache.ts';
 import type { SeriesKey } from './series-key.ts';
 import type { Supertable } from './supertable.ts';
+import { withoutDots, type PointNaming } from './stored-names.ts';
 
 /** The rows of one measurement (the name that points are sent under, stored as a supertable). */
 export type PointRows = MeasurementRows<Supertable>;
@@ -35,6 +37,8 @@ const REFUSAL_BYTES = 64;
 /** Parsers call `seriesOf`, then `rowsOf(series).add`, or `refuse`. */
 export class PointBatch {
   readonly known: KnownSeries;
+  /** For the protocols that TDengine 3 has too. */
+  readonly naming: PointNaming;
   readonly series: SeriesCache;
   readonly memory: WriteMemory;
   /** Measurements that have rows in this request. */
@@ -45,7 +49,8 @@ export class PointBatch {
   /** By measurement number; undefined if no request has used it. */
   readonly #measurements: (PointRows | undefined)[] = [];
 
-  constructor(known = new KnownSeries()) {
+  constructor(known = new KnownSeries(), naming: PointNaming = TDENGINE_2) {
+    this.naming = naming;
     this.known = known;
     this.series = known.series;
     this.memory = new WriteMemory();
@@ -90,14 +95,21 @@ export class PointBatch {
    * its own key syntax and all share one cache, so no two protocols may use the same bytes for
    * different series.
    */
-  seriesOf(bytes: Uint8Array, from: number, to: number, readKey: ReadKey): number | string {
+  seriesOf(
+    bytes: Uint8Array,
+    from: number,
+    to: number,
+    readKey: ReadKey,
+    replacesDots = false,
+  ): number | string {
     if (to - from > SERIES_KEY_MAX) return `a series key is limited to ${SERIES_KEY_MAX} bytes`;
     let series = this.series.find(bytes, from, to);
     if (series >= 0 && (this.series.uids[series] !== 0 || this.newSeries.has(series)))
       return series;
     this.memory.take(SERIES_BYTES + 2 * (to - from));
-    const key = readKey(bytes, from, to);
-    if (typeof key === 'string') return key;
+    const sent = readKey(bytes, from, to);
+    if (typeof sent === 'string') return sent;
+    const key = replacesDots ? keyWithoutDots(sent) : sent;
     if (series < 0) series = this.series.add(bytes, from, to, this.known.numberOf(key.measurement));
     this.newSeries.set(series, key);
     return series;
@@ -125,4 +137,10 @@ export class PointBatch {
     while (measurements.length <= number) measurements.push(undefined); // avoids holes in the array
     return (measurements[number] = new MeasurementRows(this.known.names[number]!, this.memory));
   }
+}
+
+function keyWithoutDots(key: SeriesKey): SeriesKey {
+  const { measurement, tags, table } = key;
+  if (!measurement.includes('.')) return key;
+  return { measurement: withoutDots(measurement), tags, ...(table !== undefined && { table }) };
 }

@@ -1,5 +1,6 @@
 /** The lookups and DDL for a write of points: its database, supertables and child tables. */
 import {
+  TDENGINE_2,
   ErrorCode,
   NARROW_ROW_BYTES_MAX,
   ROW_BYTES_MAX,
@@ -30,6 +31,7 @@ import type { NewSeries } from './schema-growth.ts';
 import { childTableName } from './series-key.ts';
 import { isTableName, supertableOf, type Supertable } from './supertable.ts';
 import type { SchemaRules } from './schema-draft.ts';
+import type { PointNaming } from './stored-names.ts';
 
 /**
  * The options, other than `keep`, of a database that a protocol creates. As senders of these
@@ -45,7 +47,7 @@ export interface PointEnvironment extends SeriesEnvironment {
   readonly invalidator: CacheInvalidator;
   readonly logger: Logger;
   readonly maxSeries: number;
-  readonly timeName?: () => string;
+  readonly naming?: () => PointNaming;
   /** Whether a write creates the database that it names. */
   readonly createsDatabases: boolean;
 }
@@ -92,7 +94,7 @@ export class PointCatalog {
   }
 
   get schemaRules(): SchemaRules {
-    const timeName = this.#environment.timeName?.() ?? 'ts';
+    const { timeName } = this.#environment.naming?.() ?? TDENGINE_2;
     const isWide = this.#environment.featureLevel() >= Level.wideRows;
     return { timeName, rowBytesMax: isWide ? ROW_BYTES_MAX : NARROW_ROW_BYTES_MAX };
   }

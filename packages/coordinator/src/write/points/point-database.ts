@@ -3,6 +3,7 @@ import type { Account } from '@tdnode/common';
 import type { DbMeta } from '@tdnode/contracts';
 import { KnownSeries } from './known-series.ts';
 import { PointBatch } from './point-batch.ts';
+import type { PointNaming } from './stored-names.ts';
 
 /**
  * The maximum number of free batches kept for later requests. It is about the number of requests
@@ -21,18 +22,20 @@ export class PointDatabase {
   /** Undefined until it has been looked up. */
   meta: DbMeta | undefined;
   known = new KnownSeries();
+  readonly naming: PointNaming;
   #free: PointBatch[] = [];
   readonly #databases: { readonly size: number };
 
   /** `databases` is the collection of all databases that this coordinator writes points to. */
-  constructor(databases: { readonly size: number }) {
+  constructor(databases: { readonly size: number }, naming: PointNaming) {
+    this.naming = naming;
     this.#databases = databases;
   }
 
   /** Returns an empty batch whose rows the account pays for. The caller must `release` it. */
   acquire(known: KnownSeries, account: Account): PointBatch {
     const free = known === this.known ? this.#free.pop() : undefined;
-    const batch = free ?? new PointBatch(known);
+    const batch = free ?? new PointBatch(known, this.naming);
     batch.memory.account = account;
     return batch;
   }

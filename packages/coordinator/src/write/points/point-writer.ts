@@ -1,6 +1,7 @@
 /** Schemaless writes: points whose database, supertables, columns and child tables are created as they are needed. */
 import {
   Account,
+  TDENGINE_2,
   newOwner,
   updateOf,
   type Clock,
@@ -14,6 +15,7 @@ import { runWrite } from '../run-write.ts';
 import { PointCatalog, type PointEnvironment, type PointOptions } from './point-catalog.ts';
 import { PointDatabase } from './point-database.ts';
 import { PointSource, type PointsWritten, type ReadPoints } from './point-source.ts';
+import type { PointNaming } from './stored-names.ts';
 
 /** The settings of schemaless writes. */
 export interface PointSettings {
@@ -21,8 +23,8 @@ export interface PointSettings {
   readonly createsDatabases: boolean;
   /** smlMaxSeries: child tables that a database may have before new series are refused. */
   readonly maxSeries: number;
-  /** The time column of new supertables. Default: `ts`. */
-  readonly timeName?: () => string;
+  /** Returns the same object until it changes. Default: that of `compatibleWith 2`. */
+  readonly naming?: () => PointNaming;
   readonly logger: Logger;
 }
 
@@ -87,8 +89,10 @@ export class PointWriter {
   ): Promise<PointsWritten> {
     const { vnodes, clock, payloads, pool } = this.#options;
     let database = this.#databases.get(db);
-    if (database === undefined)
-      this.#databases.set(db, (database = new PointDatabase(this.#databases)));
+    const naming = this.#options.naming?.() ?? TDENGINE_2;
+    // The cached series belong to the supertables of one naming.
+    if (database?.naming !== naming)
+      this.#databases.set(db, (database = new PointDatabase(this.#databases, naming)));
     const catalog = new PointCatalog(this.#environment, db, session, options);
     const account = new Account(pool, newOwner(session.user));
     const source = new PointSource(database, catalog, payloads, read, clock.now(), account);

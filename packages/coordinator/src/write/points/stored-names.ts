@@ -4,6 +4,11 @@
  * `name::tag` or `name::field`, as InfluxQL would select it.
  */
 
+import type { Compatibility } from '@tdnode/common';
+
+/** The names that `compatibleWith` chooses. */
+export type PointNaming = Pick<Compatibility, 'timeName' | 'valueName' | 'replacesDots'>;
+
 /** Whether a name in a point is a field or a tag. */
 export type Role = 'field' | 'tag';
 
@@ -19,4 +24,9 @@ export function qualifiedName(name: string, role: Role): string {
 export function sentName(stored: string, role: Role): string {
   const suffix = qualifiedName('', role);
   return stored.endsWith(suffix) ? stored.slice(0, -suffix.length) : stored;
+}
+
+/** The name of a measurement's supertable under a naming that `replacesDots`. */
+export function withoutDots(measurement: string): string {
+  return measurement.replaceAll('.', '_');
 }

@@ -62,8 +62,10 @@ export function resultPrefix3(columns: readonly ResultColumn[]): string {
 }
 
 /** The TDengine 3 response to a statement that returns a row count. */
-export function affectedResponse3(rows: number, warning?: string): string {
-  return `{"code":0,"column_meta":[["affected_rows","INT",4]],"data":[[${rows}${affectedSuffix(warning)}`;
+export function affectedResponse3(rows: number, warning?: string, isObject = false): string {
+  const prefix = '{"code":0,"column_meta":[["affected_rows","INT",4]],"data":[';
+  if (isObject) return `${prefix}{"affected_rows":${rows}}${resultSuffix(1, false, warning)}`;
+  return `${prefix}[${rows}${affectedSuffix(warning)}`;
 }
 
 /** A TDengine 3 error response. Its clients show only `desc`, so that includes the detail. */

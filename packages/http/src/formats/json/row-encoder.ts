@@ -26,12 +26,14 @@ import {
 import { findRepeatedStrings, type RepeatedStrings } from './repeated-strings.ts';
 import { MAX_ESCAPED_BYTES, putString } from './string-format.ts';
 
-/** `json2`: BOOL is 0 or 1; `json3`: it is true or false, as in `csv`. */
-export type RowSyntax = 'json2' | 'json3' | 'csv';
+/** `json2`: BOOL is 0 or 1; `json3`: it is true or false, as in `csv`. `objects`: `json3` with named values. */
+export type RowSyntax = 'json2' | 'json3' | 'objects' | 'csv';
 
 const COMMA = 44;
 const OPEN = 91;
 const CLOSE = 93;
+const OPEN_OBJECT = 123;
+const CLOSE_OBJECT = 125;
 const QUOTE = 34;
 const RETURN = 13;
 const NEWLINE = 10;
@@ -88,6 +90,8 @@ export class RowEncoder {
   readonly #integersTo: Uint16Array;
   readonly #syntax: RowSyntax;
   readonly #isCsv: boolean;
+  /** For `objects`: `"name":` of each column. Such rows are written value by value, not in runs. */
+  readonly #keys: readonly Buffer[] | undefined;
   #numbers: Float64Array[] = [];
   #batch: Batch = NO_ROWS;
   #strings: StrVector[] = [];
@@ -121,7 +125,12 @@ export class RowEncoder {
     const columnBytes = columns.map((column) =>
       column.type === SqlType.TIMESTAMP ? MAX_TIMESTAMP_BYTES + 3 : MAX_NUMBER_BYTES + 3,
     );
-    this.#fixedRowBytes = columnBytes.reduce((sum, bytes) => sum + bytes, 4);
+    this.#keys =
+      syntax === 'objects'
+        ? columns.map(({ name }) => Buffer.from(`${JSON.stringify(name)}:`))
+        : undefined;
+    const keyBytes = this.#keys?.map(({ length }) => length) ?? [];
+    this.#fixedRowBytes = [...columnBytes, ...keyBytes].reduce((sum, bytes) => sum + bytes, 4);
   }
 
   /** Sets the batch for the following `encode` calls. */
@@ -136,6 +145,7 @@ export class RowEncoder {
       this.#numbers.push(vector.kind === 'f64' ? vector.data : noNumbers);
       this.#forms[c] = this.#formOf(c, vector);
     }
+    if (this.#keys !== undefined) return;
     for (let c = this.#forms.length - 1, end = 0; c > 0; c--) {
       if (this.#forms[c] !== Form.INTEGER) end = 0;
       else if (end === 0) end = c + 1;
@@ -210,7 +220,8 @@ export class RowEncoder {
     const { view } = output;
     const integersTo = this.#integersTo;
     const textFrom = this.#repeated?.from;
-    if (!isCsv) out[p++] = OPEN;
+    const keys = this.#keys;
+    if (!isCsv) out[p++] = keys === undefined ? OPEN : OPEN_OBJECT;
     for (let c = 0; c < forms.length; c++) {
       const end = integersTo[c]!;
       if (end > c) {
@@ -227,6 +238,7 @@ export class RowEncoder {
       }
       const form = forms[c]!;
       if (c > 0) out[p++] = COMMA;
+      if (keys !== undefined) p += keys[c]!.copy(out, p);
       if (c === textFrom) {
         p = this.#putStringRun(out, p, row);
         c = this.#repeated!.to - 1;
@@ -253,7 +265,7 @@ export class RowEncoder {
     if (isCsv) {
       out[p++] = RETURN;
       out[p++] = NEWLINE;
-    } else out[p++] = CLOSE;
+    } else out[p++] = keys === undefined ? CLOSE : CLOSE_OBJECT;
     return p;
   }
 

@@ -205,8 +205,9 @@ export class AggregateMerger implements SlotStates {
   /** Yields the result's batches, and undefined at yield points. */
   *finish(columns: readonly PlanColumn[]): Generator<Batch | undefined> {
     const { groupBy, window } = this.#shape;
+    const { outputs, order, dropsEmptyRows, needsInput } = this.#merge;
     // Without keys and windows there is one group, even if it has no rows.
-    if (groupBy.length === 0 && window === undefined && !this.#merge.dropsEmptyRows)
+    if (groupBy.length === 0 && window === undefined && !dropsEmptyRows && !needsInput)
       this.#slot(this.groups.group([]), 0);
     const slots = this.groups.slots;
     if (slots === 0) return;
@@ -224,7 +225,6 @@ export class AggregateMerger implements SlotStates {
       bounds: this.#bounds,
     });
     if (isLong) yield undefined;
-    const { outputs, order, dropsEmptyRows } = this.#merge;
     const size = this.#batchRows(columns);
     const take = (rows: readonly number[]): Batch => {
       const numbers = new Uint32Array(rows);

@@ -1,0 +1,106 @@
+/**
+ * What each value of `compatibleWith` means, and what sets dialect 3.3 apart outside of selects.
+ * The package `query` has the rules of selects, in `dialect/`.
+ */
+import { SCHEMALESS_TIME } from '../types/schema-limits.ts';
+import type { SqlDialect } from '../types/sql-dialect.ts';
+
+/** The behaviour that applications expect of a server, whatever their dialect. */
+export interface Compatibility {
+  /** The defaults of the parameters with these names. */
+  readonly sqlDialect: number;
+  readonly restfulDialect: string;
+  /** Every client of TDengine 3's response format counts as one of its drivers. */
+  readonly assumesDrivers: boolean;
+  /** Table definitions in dialect 3 call the type BINARY VARCHAR. */
+  readonly saysVarchar: boolean;
+  /** Errors in TDengine 3's formats have its codes, where they would have those of 2.1. */
+  readonly hasTdengine3Codes: boolean;
+  /**
+   * In TDengine 3's REST format, URL parameters are taosAdapter's: `tz` only prints times,
+   * `conn_tz` also reads them, and `row_with_meta` makes rows objects.
+   */
+  readonly hasAdapterParameters: boolean;
+  /** A dot in a measurement of line protocol, or in a metric of OpenTSDB, becomes `_`. */
+  readonly replacesDots: boolean;
+  /** The column of OpenTSDB's values. */
+  readonly valueName: string;
+  /** The time column of new schemaless supertables. */
+  readonly timeName: string;
+}
+
+/** The default. */
+export const TDENGINE_2: Compatibility = {
+  sqlDialect: 2,
+  restfulDialect: 'auto',
+  assumesDrivers: false,
+  saysVarchar: false,
+  hasTdengine3Codes: false,
+  hasAdapterParameters: false,
+  replacesDots: false,
+  valueName: 'value',
+  timeName: 'ts',
+};
+
+const TDENGINE_3: Compatibility = {
+  ...TDENGINE_2,
+  sqlDialect: 3,
+  restfulDialect: '3',
+  assumesDrivers: true,
+  saysVarchar: true,
+  timeName: SCHEMALESS_TIME,
+};
+
+const TDENGINE_3_3: Compatibility = {
+  ...TDENGINE_3,
+  sqlDialect: 3.3,
+  hasTdengine3Codes: true,
+  hasAdapterParameters: true,
+  replacesDots: true,
+  valueName: '_value',
+};
+
+const BY_VERSION: ReadonlyMap<unknown, Compatibility> = new Map([
+  [2, TDENGINE_2],
+  [3, TDENGINE_3],
+  [3.3, TDENGINE_3_3],
+]);
+
+/** The meaning of a value of `compatibleWith`. */
+export function compatibilityOf(compatibleWith: unknown): Compatibility {
+  return BY_VERSION.get(compatibleWith) ?? TDENGINE_2;
+}
+
+/** How a dialect reads statements other than selects. */
+export interface DialectTraits {
+  /** Names may have any letters without quotes, and a window's duration may be a number of ticks. */
+  readonly hasLenientSyntax: boolean;
+  /** `create database` allows times far in the future, unless it sets `future`. */
+  readonly acceptsAnyFuture: boolean;
+  /** Table definitions call the type BINARY VARCHAR. */
+  readonly saysVarchar: boolean;
+  /**
+   * The dialect of the expressions in `update` and `delete`, if it is another one. A change must
+   * not round a BIGINT, or take `id = 'abc'` for `id = 0`.
+   */
+  readonly ofChanges: SqlDialect | undefined;
+}
+
+const STANDARD_TRAITS: DialectTraits = {
+  hasLenientSyntax: false,
+  acceptsAnyFuture: false,
+  saysVarchar: false,
+  ofChanges: undefined,
+};
+
+const RECORDED_TRAITS: DialectTraits = {
+  hasLenientSyntax: true,
+  acceptsAnyFuture: true,
+  saysVarchar: true,
+  ofChanges: 3,
+};
+
+/** The traits of a dialect. */
+export function traitsOf(dialect: SqlDialect): DialectTraits {
+  return dialect === 33 ? RECORDED_TRAITS : STANDARD_TRAITS;
+}

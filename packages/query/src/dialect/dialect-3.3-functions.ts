@@ -1,0 +1,108 @@
+/** The functions that dialect 3.3 adds, or whose results it prints otherwise. */
+import {
+  invalidOperation,
+  isTextType,
+  SqlType,
+  timeArithmetic,
+  timeZoneLabel,
+} from '@tdnode/common';
+import { mapParts, someExpression } from '@tdnode/sql';
+import type { Call, Expression, SelectBranch } from '@tdnode/sql';
+import { textConstant } from '../bind/comparison.ts';
+import type { Site } from '../bind/context.ts';
+import { bindCommonExpression, bindExpression } from '../bind/expression.ts';
+import type { Expr } from '../logical/expr.ts';
+
+/** The release whose results were recorded. */
+const RECORDED_VERSION = '3.3.6.0';
+
+/** A call whose arguments are percentiles. No name in SQL text has a space. */
+const PERCENTILE_LIST = 'percentile list';
+/** Six decimals, after up to 30 digits. */
+const LISTED_NUMBER = `FM${'9'.repeat(29)}0.000000`;
+const LISTED_BYTES = 40;
+const MD5_BYTES = 32;
+
+/** `irate` of no values is 0, and `percentile` of several ranks is a list of them. */
+export function withRecordedAggregates(select: SelectBranch): SelectBranch {
+  if (!select.items.some(({ expression }) => someExpression(expression, isRestated))) return select;
+  const items = select.items.map((item) => ({ ...item, expression: restated(item.expression) }));
+  return { ...select, items };
+}
+
+function isRestated(part: Expression): boolean {
+  if (part.kind !== 'call' || part.over !== undefined) return false;
+  return part.name === 'irate' || (part.name === 'percentile' && part.args.length > 2);
+}
+
+function restated(part: Expression): Expression {
+  if (part.kind !== 'call' || !isRestated(part)) return mapParts(part, restated);
+  const { start, end } = part;
+  if (part.name === 'irate') {
+    const zero: Expression = { kind: 'number', form: 'integer', text: '0', start, end };
+    return { kind: 'call', name: 'coalesce', args: [part, zero], start, end };
+  }
+  const [value, ...ranks] = part.args;
+  const args = ranks.map((rank) => ({ ...part, args: [value!, rank] }));
+  return { kind: 'call', name: PERCENTILE_LIST, args, start, end };
+}
+
+/** Undefined for any expression that means what it does in dialect 3. */
+export function bindRecordedCall(call: Expression, site: Site): Expr | undefined {
+  if (call.kind !== 'call' || call.over !== undefined) return undefined;
+  const { context } = site;
+  const { timeZone, now, precision } = context.environment;
+  switch (call.name) {
+    case 'server_version':
+    case 'client_version':
+      return call.args.length === 0 ? textConstant(RECORDED_VERSION, context) : undefined;
+    case 'timezone':
+      if (call.args.length > 0) return undefined;
+      return textConstant(
+        timeZoneLabel(timeZone.name, timeArithmetic(precision).toMs(now)),
+        context,
+      );
+    case 'md5':
+      return bindMd5(call, site);
+    case 'to_iso8601':
+      return bindIso8601(call, site);
+    case PERCENTILE_LIST:
+      return bindNumberList(call, site);
+    default:
+      return undefined;
+  }
+}
+
+function bindMd5({ args }: Call, site: Site): Expr {
+  const text = args.length === 1 ? bindExpression(args[0]!, site) : undefined;
+  if (text === undefined || !isTextType(text.type))
+    throw invalidOperation('invalid parameters', 'usage: md5(text)');
+  return site.context.exprs.call('pg md5', [text], { type: SqlType.BINARY, bytes: MD5_BYTES });
+}
+
+/** The function prints an offset as `+0800`, and TDengine as it was written. */
+function bindIso8601(call: Call, site: Site): Expr | undefined {
+  const zone = call.args[1];
+  if (zone?.kind !== 'string') return undefined;
+  const offset = /^([+-]\d\d):?(\d\d)?$/u.exec(/^z$/iu.test(zone.value) ? '+00' : zone.value);
+  if (offset === null) return undefined;
+  const { context } = site;
+  const printed = bindCommonExpression(call, site);
+  const offsets = [offset[1]! + (offset[2] ?? '00'), zone.value];
+  const args = [printed, ...offsets.map((text) => textConstant(text, context))];
+  return context.exprs.call('replace', args, printed);
+}
+
+/** `[1.900000, 2.800000]` */
+function bindNumberList({ args }: Call, site: Site): Expr {
+  const { context } = site;
+  const { exprs } = context;
+  const format = [textConstant(LISTED_NUMBER, context), exprs.boolean(false)];
+  const type = { type: SqlType.BINARY, bytes: LISTED_BYTES };
+  const parts = args.flatMap((arg, i) => [
+    textConstant(i === 0 ? '[' : ', ', context),
+    exprs.call('pg number to_char', [bindExpression(arg, site), ...format], type),
+  ]);
+  const list = { type: SqlType.BINARY, bytes: args.length * (LISTED_BYTES + 2) };
+  return exprs.call('concat', [...parts, textConstant(']', context)], list);
+}

@@ -1,0 +1,84 @@
+/** Dialect 3.3: dialect 3, except where TDengine 3.3.6 was recorded to answer otherwise. */
+import { someExpression, type Expression } from '@tdnode/sql';
+import type { Dialect } from '../bind/context.ts';
+import type { ExplicitItem, ExplicitSelect } from '../bind/explicit-select.ts';
+import type { Scope } from '../bind/scope.ts';
+import { callsOf, hasAggregate, isAggregated, windowPartOf } from '../bind/syntax.ts';
+import { bindRecordedCall, withRecordedAggregates } from './dialect-3.3-functions.ts';
+import { dialect3 } from './dialect-3.ts';
+import { usesOnlyTags, withLimits, withSeriesPartitions } from './shared.ts';
+
+export const dialect33: Dialect = {
+  ...dialect3,
+  explicit(written, scope) {
+    const items = written.items.map((item) => withRecordedName(item, scope));
+    const select = withGroupLimits(withSeriesPartitions({ ...written, items }), scope);
+    if (listsTables(select, scope)) return { ...select, tagsOnly: true };
+    return isAggregated(select) && !select.isValue ? withEmptyRules(select, scope) : select;
+  },
+  written: withRecordedAggregates,
+  expression: bindRecordedCall,
+  hasExactIntegers: false,
+  interpolatesNulls: false,
+  isLenient: true,
+  widensDifferences: true,
+  fillsCompanions: true,
+  castsTimesAsTicks: true,
+  countsLastTick: true,
+};
+
+/** A pseudo column has its own name without a qualifier, and a string keeps its quotes. */
+function withRecordedName(item: ExplicitItem, scope: Scope): ExplicitItem {
+  const { expression, alias } = item;
+  if (alias !== undefined) return item;
+  if (expression.kind === 'string') return { ...item, name: `'${item.name}'` };
+  if (expression.kind === 'unary' && expression.op === '+')
+    return { ...item, name: scope.find(expression.operand)?.name ?? item.name };
+  const isPseudo = expression.kind === 'column' && /^(?:_c0|_rowts|tbname)$/u.test(expression.name);
+  return isPseudo ? { ...item, name: expression.name } : item;
+}
+
+/** Without `order by`, `limit` also counts the rows of each group of a `group by` of tags. */
+function withGroupLimits(select: ExplicitSelect, scope: Scope): ExplicitSelect {
+  const { partitionBy, groupBy, range, slimit } = select;
+  // With `interp`, `limit` counts the points of all partitions, unless `slimit` counts these.
+  if (range !== undefined && slimit === undefined) return select;
+  if (partitionBy.length > 0) return withLimits(select, partitionBy, scope);
+  if (!scope.isSupertable || !groupBy.every((key) => usesOnlyTags(key, scope)))
+    return withLimits(select, groupBy, scope);
+  return { ...withLimits({ ...select, partitionBy: groupBy }, groupBy, scope), partitionBy };
+}
+
+/** `distinct` or `group by` of `tbname` and tags lists all tables, unless it needs their rows. */
+function listsTables(select: ExplicitSelect, scope: Scope): boolean {
+  const { distinct, items, groupBy, partitionBy, where, having, qualify, window } = select;
+  if (!scope.isSupertable || window !== undefined || callsOf(select).length > 0) return false;
+  const listed = items.map(({ expression }) => expression);
+  const keys = groupBy.length === 0 && distinct ? listed : groupBy;
+  const isName = (part: Expression): boolean => scope.find(part)?.role === 'tbname';
+  return (
+    keys.some((key) => someExpression(key, isName)) &&
+    [...listed, ...groupBy, ...partitionBy, where, having, qualify].every((one) =>
+      usesOnlyTags(one, scope),
+    )
+  );
+}
+
+/**
+ * With a count, every table has a group. Otherwise an empty input has no row, and neither has a
+ * group in which `first` or `last` finds nothing, unless the result names that group or window.
+ */
+function withEmptyRules(select: ExplicitSelect, scope: Scope): ExplicitSelect {
+  const { groupBy, partitionBy, window, range, items, tagsOnly } = select;
+  const definitions = callsOf(select).map(({ definition }) => definition);
+  if (definitions.some(({ ofNoRows }) => ofNoRows === 0)) {
+    const isByKeys = groupBy.length + partitionBy.length > 0 && (window ?? range) === undefined;
+    return { ...select, hasEmptyGroups: isByKeys && !tagsOnly && scope.table !== undefined };
+  }
+  const namesRow = ({ expression }: ExplicitItem): boolean =>
+    someExpression(expression, (part) => windowPartOf(part) !== undefined) ||
+    (partitionBy.length > 0 && !hasAggregate(expression));
+  const takesEdge = definitions.some(({ order }) => order === 'oldest' || order === 'newest');
+  const dropsEmptyRows = takesEdge && groupBy.length === 0 && !items.some(namesRow);
+  return { ...select, needsInput: true, dropsEmptyRows };
+}
