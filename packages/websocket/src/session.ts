@@ -33,6 +33,7 @@ import {
   textResponse,
   textOf,
   type BinaryMessage,
+  type Failure,
   type Members,
   type TextMessage,
 } from './messages.ts';
@@ -72,6 +73,8 @@ export class TaosSession implements WebSocketListener {
   #login: Login | undefined;
   /** Pays for open results and prepared statements. It belongs to the first user to log in. */
   #account: Account | undefined;
+
+  readonly #failureOf = (error: unknown): Failure => failureOf(this.#peer.asExpected(error));
 
   constructor(peer: WebSocketPeer, services: SocketServices) {
     this.#peer = peer;
@@ -118,7 +121,7 @@ export class TaosSession implements WebSocketListener {
       const more = await this.#handleText(message, begun);
       if (more !== undefined) await this.#peer.send(encodeResponse(more));
     } catch (error) {
-      await this.#peer.send(encodeResponse(textFailureOf(message, error)));
+      await this.#peer.send(encodeResponse(textFailureOf(message, this.#peer.asExpected(error))));
     }
   }
 
@@ -232,7 +235,7 @@ export class TaosSession implements WebSocketListener {
       more = await this.#handleBinary(message);
     } catch (error) {
       const isBind = PreparedStatements.binds(message.action);
-      more = { ...failureOf(error), ...(isBind ? { stmt_id: message.resultId } : {}) };
+      more = { ...this.#failureOf(error), ...(isBind ? { stmt_id: message.resultId } : {}) };
     }
     const elapsed = clock.monotonic() - begun;
     const name = binaryActionNames[message.action] ?? 'unknown';
@@ -279,7 +282,7 @@ export class TaosSession implements WebSocketListener {
   async #fetch(message: BinaryMessage, begun: number): Promise<void> {
     const outcome = await this.#stillLoggedIn()
       .then(() => this.#results.take(message.resultId))
-      .then((block) => (block === undefined ? {} : { block }), failureOf);
+      .then((block) => (block === undefined ? {} : { block }), this.#failureOf);
     await this.#peer.send(
       fetchResponse(message, this.#services.clock.monotonic() - begun, outcome),
     );

@@ -164,6 +164,7 @@ export function typeOfNumber(value: number | bigint): ValueType {
 
 /** The number that a string starts with, or `0`. */
 export function leadingNumber(text: string): string {
+  if (text.trim() !== '' && !Number.isNaN(Number(text))) return text;
   return /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/iu.exec(text)?.[0] ?? '0';
 }
 

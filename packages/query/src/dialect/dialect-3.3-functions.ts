@@ -11,6 +11,7 @@ import type { Call, Expression, SelectBranch } from '@tdnode/sql';
 import { textConstant } from '../bind/comparison.ts';
 import type { Site } from '../bind/context.ts';
 import { bindCommonExpression, bindExpression } from '../bind/expression.ts';
+import { definitionOf } from '../bind/syntax.ts';
 import type { Expr } from '../logical/expr.ts';
 
 /** The release whose results were recorded. */
@@ -23,11 +24,21 @@ const LISTED_NUMBER = `FM${'9'.repeat(29)}0.000000`;
 const LISTED_BYTES = 40;
 const MD5_BYTES = 32;
 
-/** `irate` of no values is 0, and `percentile` of several ranks is a list of them. */
+/** `irate` of no values is 0, `percentile` of several ranks is a list, and `last(*)` ignores an alias. */
 export function withRecordedAggregates(select: SelectBranch): SelectBranch {
-  if (!select.items.some(({ expression }) => someExpression(expression, isRestated))) return select;
-  const items = select.items.map((item) => ({ ...item, expression: restated(item.expression) }));
+  const items = select.items.map((item) => {
+    const { expression, alias } = item;
+    if (alias !== undefined && takesAllColumns(expression)) return { ...item, alias: undefined };
+    return someExpression(expression, isRestated)
+      ? { ...item, expression: restated(expression) }
+      : item;
+  });
   return { ...select, items };
+}
+
+function takesAllColumns(call: Expression): boolean {
+  const hasStar = call.kind === 'call' && call.args.some(({ kind }) => kind === 'star');
+  return hasStar && definitionOf(call)?.isExpandable === true;
 }
 
 function isRestated(part: Expression): boolean {
