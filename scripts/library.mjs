@@ -6,6 +6,7 @@ import { build } from 'esbuild';
 /** The modules whose exports are public, below ./packages. */
 const PUBLIC_MODULES = [
   'client/dist/api/connect',
+  'client/dist/api/quote-name',
   'client/dist/api/tdnode-error',
   'client/dist/api/types',
   'launch/dist/start',
@@ -48,9 +49,11 @@ export function buildLibrary({ outdir, ...options }) {
     },
     outfile: path.join(outdir, 'index.js'),
     format: 'esm',
-    // undici is CommonJS.
+    inject: [path.join(import.meta.dirname, 'real-timers.mjs')],
+    // undici is CommonJS, and requires only built-in modules. Any path will do for those, and a
+    // program that is bundled as CommonJS has no `import.meta`.
     banner: {
-      js: "import { createRequire as newRequire } from 'node:module';\nconst require = newRequire(import.meta.url);",
+      js: "import { createRequire as newRequire } from 'node:module';\nconst require = newRequire(process.execPath);",
     },
     plugins: [onlyWhatIsUsed],
   });

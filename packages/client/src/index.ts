@@ -1,4 +1,5 @@
 export { connect } from './api/connect.ts';
+export { quoteName } from './api/quote-name.ts';
 export { TdnodeError } from './api/tdnode-error.ts';
 export type * from './api/types.ts';
 export {

@@ -20,7 +20,7 @@ import type {
   UserMeta,
 } from '@tdnode/contracts';
 import { PlanCache, QueryMemory } from '@tdnode/query';
-import type { ParameterTypes, Statement } from '@tdnode/sql';
+import type { BoundValue, NameCatalog, ParameterTypes, Statement } from '@tdnode/sql';
 import type { AlertRows } from './alerts/plan-alert.ts';
 import { Catalog } from './catalog/catalog.ts';
 import type { DataService, QueryResult, ResultShape, WriteContext } from './data-service.ts';
@@ -49,6 +49,7 @@ import { queryAlert, type AlertQuery } from './alerts/query-alert.ts';
 import { Queries } from './select/queries.ts';
 import { Sessions, clientOf } from './sessions/sessions.ts';
 import type { StatementParts } from './statements/dispatcher.ts';
+import { StatementBinder } from './statements/statement-binder.ts';
 import { StatementRunner } from './statements/statement-runner.ts';
 import { Writes } from './write/writes.ts';
 
@@ -63,6 +64,7 @@ export class Coordinator implements DataService {
   readonly #parts: StatementParts;
   readonly #logins: Logins;
   readonly #statements: StatementRunner;
+  readonly #binder: StatementBinder;
 
   constructor(options: CoordinatorOptions) {
     const work = options.work ?? new RunningWork(options.clock, undefined, options.pool);
@@ -89,6 +91,7 @@ export class Coordinator implements DataService {
     };
     this.#logins = new Logins(options);
     this.#statements = new StatementRunner(options, this.#parts);
+    this.#binder = new StatementBinder(options, this.#parts.sessions, this.#parts.writes.cache);
   }
 
   isKnown(user: string, password: string): boolean {
@@ -142,8 +145,19 @@ export class Coordinator implements DataService {
     return TableAccess.open(db, caller, this.#parts.environment, this.#options.audit);
   }
 
-  execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
-    return this.#statements.execute(sql, context);
+  execute(
+    sql: Uint8Array,
+    context: RequestContext,
+    values?: readonly BoundValue[],
+  ): Promise<SqlResult> {
+    if (values === undefined) return this.#statements.execute(sql, context);
+    return this.#binder
+      .bind(sql, values, context)
+      .then((bound) => this.#statements.execute(bound, context));
+  }
+
+  get names(): NameCatalog {
+    return this.#binder;
   }
 
   executeParsed(statement: Statement, text: string, context: RequestContext): Promise<SqlResult> {

@@ -12,7 +12,7 @@ import type {
   UserMeta,
 } from '@tdnode/contracts';
 import type { QueryMemory } from '@tdnode/query';
-import type { ParameterTypes, Statement } from '@tdnode/sql';
+import type { NameCatalog, ParameterTypes, Statement } from '@tdnode/sql';
 import type { Catalog } from './catalog/catalog.ts';
 import type {
   Consumer,
@@ -61,6 +61,8 @@ export interface DataService extends SqlService {
   ): Promise<PointsWritten>;
   /** Writes typed rows to named tables. */
   writeRows(write: RowWrite<TagInput>, context: WriteContext): Promise<RowsWritten>;
+  /** For finding the table that a bound name means. It checks no rights. */
+  readonly names: NameCatalog;
   /** Opens a database for changes other than new rows: schemas, child tables, tags, deletes and drops. */
   openTables(db: string, caller: TableCaller): Promise<TableAccess>;
   /** Runs a statement that returns rows. */

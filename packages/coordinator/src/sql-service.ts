@@ -13,6 +13,7 @@ import type {
   StopSignal,
 } from '@tdnode/common';
 import type { LoginClient, ResultColumn, SqlConnection, UserMeta } from '@tdnode/contracts';
+import type { BoundValue } from '@tdnode/sql';
 
 /**
  * The client and settings of one request. The service must not retain it after the result has
@@ -123,8 +124,13 @@ export type SqlResult =
 export interface SqlService extends Intake {
   /**
    * Runs the statement in `sql`, which must stay valid until the promise settles. Throws TaosError.
+   * `values` are those of its `?` placeholders.
    */
-  execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult>;
+  execute(
+    sql: Uint8Array,
+    context: RequestContext,
+    values?: readonly BoundValue[],
+  ): Promise<SqlResult>;
   /**
    * Verifies a client's password. Throws RPC_AUTH_FAILURE if it is wrong, or RPC_TOO_SLOW if too
    * many checks are pending.

@@ -65,6 +65,8 @@ class Cluster {
     const firstPort = this.#blocks[0]!.port;
     await this.#listen();
     await this.#assemble(Math.max(1, folders.filter(({ isMember }) => isMember).length));
+    // Data that is about to be removed needs no flush.
+    const stop = (): Promise<void> => this.stop(dir === tempDir ? 'SIGKILL' : 'SIGTERM');
     return {
       url: dnodes[0]!.url,
       urls: dnodes.map(({ url }) => url),
@@ -72,8 +74,8 @@ class Cluster {
       dir,
       dnodes: [...dnodes],
       growTo: (count) => this.#growInto(openFolders(dir, count)),
-      // Data that is about to be removed needs no flush.
-      stop: () => this.stop(dir === tempDir ? 'SIGKILL' : 'SIGTERM'),
+      stop,
+      [Symbol.asyncDispose]: stop,
     };
   }
 

@@ -20,6 +20,9 @@ export class PortTakenError extends Error {
 
 /** Finds `bin/taosd` in the checkout or package that holds this module, bundled or not. */
 export function ownProgram(): string {
+  // A CommonJS bundle has no URL.
+  if (typeof import.meta.url !== 'string')
+    throw new Error(`start() cannot find ${PROGRAM}; a bundler must leave tdnode external`);
   const module = fileURLToPath(import.meta.url);
   for (let at = module; at !== path.dirname(at); at = path.dirname(at)) {
     const program = path.join(path.dirname(at), PROGRAM);

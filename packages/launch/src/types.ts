@@ -1,5 +1,12 @@
 /** The types of `start`. They are shipped as they are, so they use nothing of Node.js. */
 
+declare global {
+  // Declared as by TypeScript's `esnext.disposable`, which a program need not have.
+  interface SymbolConstructor {
+    readonly asyncDispose: unique symbol;
+  }
+}
+
 /** Parameters of taos.cfg by name, with values as they are written there. An array gives several lines. */
 export type Settings = Readonly<Record<string, string | number | readonly string[]>>;
 
@@ -26,6 +33,8 @@ export interface LocalServer {
   readonly dnodes: readonly LocalDnode[];
   /** Stops all dnodes, and removes the folder if it is temporary. It may be called again. */
   readonly stop: () => Promise<void>;
+  /** `stop`, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 /** One server process of a `LocalServer`. */

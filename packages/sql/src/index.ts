@@ -71,12 +71,18 @@ export type { InsertName } from './insert/name-token.ts';
 export type { ChildTable, InsertCatalog, InsertNeeds, TableSchema } from './insert/catalog.ts';
 export { isPreparedInsert, parsePreparedInsert } from './prepared/prepared-insert.ts';
 export type { PreparedInsert } from './prepared/prepared-insert.ts';
+export { boundNumberText } from './ast/bound.ts';
+export { withoutMarks } from './lexer/bound-mark.ts';
 export {
   boundTableName,
-  fillPlaceholders,
-  placeholdersOf,
-  type BoundLiteral,
-} from './prepared/placeholders.ts';
+  findExactTables,
+  isShortName,
+  type NameCatalog,
+} from './prepared/bound-names.ts';
+export { BoundStatement, type BindScope } from './prepared/bound-statement.ts';
+export type { BoundLiteral, BoundValue } from './prepared/bound-text.ts';
+export { mistakenUnitOf } from './prepared/mistaken-unit.ts';
+export { placeholdersOf } from './prepared/placeholders.ts';
 export { printOrigin } from './printer/origin.ts';
 export { printCreateRollup, printRollupFunction } from './printer/rollup.ts';
 export { printStoredView } from './printer/view.ts';

@@ -15,10 +15,10 @@ import {
   type SqlDialect,
 } from '@tdnode/common';
 import {
-  fillPlaceholders,
   isPreparedInsert,
   parsePreparedInsert,
   placeholdersOf,
+  type BoundValue,
 } from '@tdnode/sql';
 import type { DataService } from '@tdnode/coordinator';
 import type { BindFields } from './prepared/bind-fields.ts';
@@ -39,7 +39,7 @@ export interface StatementHost {
   /** The dialect of the connection's statements. */
   readonly dialect: () => Promise<SqlDialect>;
   /** Runs a statement and returns the members of its response, including the result's `id`. */
-  readonly query: (sql: string) => Promise<Members>;
+  readonly query: (sql: string, values: readonly BoundValue[]) => Promise<Members>;
   /** Frees an open result. */
   readonly free: (id: number) => void;
 }
@@ -243,7 +243,7 @@ export class PreparedStatements {
     const [parameters] = bound;
     clearBound(statement);
     const values = parameters?.columns.map((column) => literalAt(column, 0)) ?? [];
-    const response = await this.#host.query(fillPlaceholders(sql, values));
+    const response = await this.#host.query(sql, values);
     const { warning } = response;
     const warned = warning === undefined ? {} : { warning };
     if (response['is_update'] === true) return { affected: response['affected_rows'], ...warned };

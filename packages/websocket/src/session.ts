@@ -18,6 +18,7 @@ import type { SqlConnection } from '@tdnode/contracts';
 import { refuseSubscribe, type WebSocketListener, type WebSocketPeer } from '@tdnode/http';
 import { printName } from '@tdnode/sql';
 import { applyTdengine3Names, type DataService } from '@tdnode/coordinator';
+import type { BoundValue } from '@tdnode/sql';
 import { logIn, recheckLogin, type Credentials } from './login.ts';
 import {
   BinaryAction,
@@ -84,7 +85,7 @@ export class TaosSession implements WebSocketListener {
       account: () => this.#requireAccount(),
       login: () => this.#requireLogin(),
       dialect: () => services.data.dialectOf(this.#requireLogin()),
-      query: (sql) => this.#query(Buffer.from(sql)),
+      query: (sql, values) => this.#query(Buffer.from(sql), values),
       free: (id) => this.#results.free(id),
     });
     this.#connection = { token: randomBytes(8).toString('hex'), program: 'websocket', pid: 0 };
@@ -251,22 +252,26 @@ export class TaosSession implements WebSocketListener {
     });
   }
 
-  async #query(sql: Uint8Array): Promise<Members> {
+  async #query(sql: Uint8Array, values?: readonly BoundValue[]): Promise<Members> {
     const login = this.#requireLogin();
     const { timezone } = login;
     refuseSubscribe(sql); // connectors fetch a result to its end
-    const executed = await this.#services.data.execute(sql, {
-      user: login.user,
-      password: login.password,
-      pathDb: login.db,
-      dialect: login.dialect,
-      timeoutSeconds: login.timeoutSeconds,
-      missingHistory: login.missingHistory,
-      ...(timezone === undefined ? {} : { timezone }),
-      signal: this.#abort,
-      clientAddress: this.#peer.clientAddress,
-      connection: this.#connection,
-    });
+    const executed = await this.#services.data.execute(
+      sql,
+      {
+        user: login.user,
+        password: login.password,
+        pathDb: login.db,
+        dialect: login.dialect,
+        timeoutSeconds: login.timeoutSeconds,
+        missingHistory: login.missingHistory,
+        ...(timezone === undefined ? {} : { timezone }),
+        signal: this.#abort,
+        clientAddress: this.#peer.clientAddress,
+        connection: this.#connection,
+      },
+      values,
+    );
     const result = applyTdengine3Names(executed);
     const warned = result.warning === undefined ? undefined : { warning: result.warning };
     if (result.kind === 'affected') {

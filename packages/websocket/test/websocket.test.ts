@@ -195,6 +195,22 @@ test('a query with bound values', async () => {
   expect([block.readInt32LE(8), block.readInt32LE(28 + 9 + 1)]).toEqual([1, 7]);
 });
 
+test('a bound name is the exact table if there is one, and a bound number is no other text', async () => {
+  await rows('create table ws3.`T` (ts timestamp, s binary(8))');
+  const insert = await prepare('insert into ? values (?, ?)');
+  const row = [[9, 8, [1_700_000_000_000]] as const, [8, 0, ['north']] as const];
+  await client.send(9, insert.id, bindMessage([{ name: 'T', tags: [], columns: row }]));
+  expect(await execute(insert.id)).toMatchObject({ code: 0, affected: 1 });
+
+  await rows('alter user root dialect 3');
+  const copy = await prepare('insert into `T` select ts + 1a, s from ? where s <> ?');
+  const columns = [[8, 0, ['T']] as const, [4, 4, [0]] as const];
+  await client.send(9, copy.id, bindMessage([{ name: 'x', tags: [], columns }]));
+  expect(await execute(copy.id)).toMatchObject({ code: 0, affected: 1 });
+  await rows('alter user root dialect default');
+  await rows('drop table ws3.`T`');
+});
+
 test('the older statement API binds values as raw blocks', async () => {
   const { stmt_id: id } = await client.request('init', {});
   const sql = 'insert into ? values (?, ?, ?)';

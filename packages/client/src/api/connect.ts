@@ -1,11 +1,12 @@
-import { timeZone } from '@tdnode/common';
+import { findZone, timeZone } from '@tdnode/common';
 import type { SqlCallResult } from '@tdnode/contracts';
 import { outlineOf } from '@tdnode/sql';
 import { SqlClient, type SqlSettings } from '../sql/sql-client.ts';
 import { cancelled } from '../sql/transport.ts';
+import { bindHere } from './bind-here.ts';
 import { clientOptionsOf } from './client-options.ts';
-import { checkOptions, invalidCall, publicError } from './errors.ts';
-import { bind } from './parameters.ts';
+import { checkOptions, invalidCall, publicError, shown } from './errors.ts';
+import { boundValuesOf } from './parameters.ts';
 import { columnsOf, rowsOf } from './rows.ts';
 import { RowSubscription } from './subscription.ts';
 import { describeTarget } from './target.ts';
@@ -32,7 +33,8 @@ export async function connect(
   url: string | readonly string[],
   options: ConnectOptions = {},
 ): Promise<Connection> {
-  const client = new SqlClient(clientOptionsOf(url, options));
+  // Writers read times here, and statements on the server, so both must keep one zone.
+  const client = new SqlClient({ ...clientOptionsOf(url, options), keepsZone: true });
   try {
     const welcome = await client.connect();
     return new ClientConnection(client, options, options.timezone ?? welcome.timezone);
@@ -125,9 +127,15 @@ class ClientConnection implements Connection {
   subscribe<T>(source: string | SubscribeOptions): Promise<Subscription<T>> {
     return this.#call(async () => {
       const options = typeof source === 'string' ? { sql: source } : source;
+      checkOptions(options, ['sql', 'parameters', 'topic', 'from', 'resume']);
+      const { sql: written = '', parameters, ...start } = options;
+      const values = boundValuesOf(written, parameters);
+      const sql = values
+        ? await bindHere(this.#client, written, values, { hasMarks: true })
+        : written;
       const format = { bigintAsNumber: this.#bigintAsNumber };
       const onClose = (): void => void this.#subscriptions.delete(subscription);
-      const subscription = new RowSubscription<T>(this.#client, options, format, onClose);
+      const subscription = new RowSubscription<T>(this.#client, { sql, ...start }, format, onClose);
       this.#subscriptions.add(subscription);
       await subscription.start();
       return subscription;
@@ -137,6 +145,10 @@ class ClientConnection implements Connection {
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   async #close(): Promise<void> {
@@ -155,10 +167,14 @@ class ClientConnection implements Connection {
     read: (result: SqlCallResult) => Promise<T>,
   ): Promise<T> {
     return this.#call(() => {
-      const bound = bind(sql, parameters);
+      const values = boundValuesOf(sql, parameters);
+      const bound = values && {
+        values,
+        asText: () => bindHere(this.#client, sql, values, { hasMarks: false }),
+      };
       if (outlineOf(sql).verb === 'subscribe')
         throw invalidCall('the result of this statement never ends: use subscribe()');
-      return this.#client.consume(bound, settingsOf(options), (result) => {
+      return this.#client.consume(sql, { ...settingsOf(options), bound }, (result) => {
         if (result.warning !== undefined) this.#warn(result.warning);
         return read(result);
       });
@@ -185,9 +201,11 @@ class ClientConnection implements Connection {
 }
 
 function settingsOf(options: QueryOptions): SqlSettings {
-  checkOptions(options, ['signal', 'repeatable', 'rowMode']);
-  const { signal, repeatable } = options;
+  checkOptions(options, ['signal', 'repeatable', 'rowMode', 'timezone']);
+  const { signal, repeatable, timezone } = options;
+  if (timezone !== undefined && findZone(timezone) === undefined)
+    throw invalidCall(`there is no time zone ${shown(timezone)}`);
   if (signal !== undefined && typeof signal.aborted !== 'boolean')
     throw invalidCall('signal is an AbortSignal, such as AbortSignal.timeout(5000)');
-  return { signal: signal as AbortSignal | undefined, isRepeatable: repeatable === true };
+  return { signal: signal as AbortSignal | undefined, isRepeatable: repeatable === true, timezone };
 }

@@ -16,6 +16,7 @@ import {
   type Vector,
 } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
+import { mistakenUnitOf } from '@tdnode/sql';
 import { invalidCall, shown } from './errors.ts';
 import { isJsonObject, printJson } from './json.ts';
 
@@ -32,7 +33,8 @@ export class Field {
   readonly type: SqlType;
   /** The vector in which its values are sent. */
   readonly kind: Vector['kind'];
-  readonly #length: number;
+  readonly bytes: number;
+  readonly #precision: Precision;
   readonly #range: IntegerRange | undefined;
   readonly #ticksOfNanoseconds: TickScaler;
   readonly #zone: TimeZone;
@@ -44,7 +46,8 @@ export class Field {
     else if (type === SqlType.TIMESTAMP && precision === 'ms') this.kind = 'f64';
     else this.kind = isWideType(type) ? 'i64' : 'f64';
 
-    this.#length = bytes;
+    this.bytes = bytes;
+    this.#precision = precision;
     this.#range = integerRangeOf(type);
     this.#ticksOfNanoseconds = tickScaler('ns', precision);
     this.#zone = zone;
@@ -65,6 +68,9 @@ export class Field {
   /** For the kind `i64`. */
   toBigInt(value: unknown): bigint {
     const integer = this.#integerOf(value);
+    const isTimeAsNumber = this.type === SqlType.TIMESTAMP && typeof value === 'number';
+    const mistake = isTimeAsNumber ? mistakenUnitOf(value, this.#precision) : undefined;
+    if (mistake !== undefined) throw this.#misfit(value, mistake);
     if (this.#range!.includesBigInt(integer)) return integer;
     throw this.#misfit(value);
   }
@@ -73,10 +79,10 @@ export class Field {
   toText(value: unknown): string | Buffer {
     if (typeof value !== 'string' && !isUint8Array(value)) throw this.#misfit(value);
     const text = typeof value === 'string' ? value : Buffer.from(value);
-    if (text.length * MAX_BYTES_PER_UNIT <= this.#length) return text;
+    if (text.length * MAX_BYTES_PER_UNIT <= this.bytes) return text;
     const length =
       this.type === SqlType.NCHAR ? [...text.toString()].length : Buffer.byteLength(text);
-    if (length <= this.#length) return text;
+    if (length <= this.bytes) return text;
     throw this.#misfit(value, `its length is ${length}`);
   }
 
@@ -118,7 +124,7 @@ export class Field {
   }
 
   #misfit(value: unknown, reason?: string): Error {
-    const type = declaredType({ type: this.type, bytes: this.#length });
+    const type = declaredType({ type: this.type, bytes: this.bytes });
     const detail = `"${this.name}" is ${type} and cannot hold ${shown(value)}`;
     return invalidCall(reason === undefined ? detail : `${detail}: ${reason}`);
   }

@@ -12,7 +12,9 @@ import {
 import { MAX_ROW_SET_TABLES, type RowSet } from '@tdnode/contracts';
 import { invalidCall, shown } from './errors.ts';
 import type { Field } from './field.ts';
+import { rowsOf } from './rows.ts';
 import type { Target } from './target.ts';
+import type { Row, Value } from './types.ts';
 
 const CELL_BYTES = 8;
 const TABLE_NAME = /^\P{Cc}+$/u;
@@ -23,6 +25,8 @@ type InputRow = Readonly<Record<string, unknown>>;
 interface Table {
   readonly name: string;
   readonly tags: readonly TagValue[];
+  /** `tbname` and the tags, as its first row has them. */
+  readonly identity: Row;
   /** Where each of its rows starts among the cells. */
   readonly starts: number[];
 }
@@ -100,6 +104,25 @@ export class RowBatch {
     };
   }
 
+  /**
+   * The rows at these positions of `toRowSet`, which count from 1. They are read from the cells, since
+   * the program may have reused its objects.
+   */
+  rowsAt(positions: readonly number[]): Row[] {
+    const { columns, precision } = this.#target;
+    const all = [...this.#tables.values()].flatMap(({ identity, starts }) =>
+      starts.map((start) => ({ identity, start })),
+    );
+    const chosen = positions.map((position) => all[position - 1]!);
+    const starts = Uint32Array.from(chosen, ({ start }) => start);
+    const batch = {
+      rows: starts.length,
+      columns: columns.map((_, i) => this.#vectorOf(i, starts)),
+    };
+    const rows = rowsOf(batch, { columns, precision }, {}) as Row[];
+    return rows.map((row, i) => ({ ...chosen[i]!.identity, ...row }));
+  }
+
   /** Sets the cells after the last row to NULL, and returns where they start. */
   #blankRow(): number {
     const { columns } = this.#target;
@@ -158,6 +181,7 @@ export class RowBatch {
       );
 
     const tags: TagValue[] = target.tags.map(() => null);
+    const identity: Row = tbname === undefined ? {} : { tbname: name };
     let keyIndex = 0;
     for (const key in row) {
       const index = this.#positionOf(key, keyIndex++) - target.columns.length;
@@ -168,9 +192,10 @@ export class RowBatch {
       if (index === tags.length) continue; // tbname itself
       const tag = target.tags[index]!.toTag(value);
       tags[index] = tag;
+      identity[target.tags[index]!.name] = value as Value;
       this.#bytes += tag instanceof Uint8Array ? tag.length : CELL_BYTES;
     }
-    const table = { name, tags, starts: [] };
+    const table = { name, tags, identity, starts: [] };
     this.#tables.set(tbname, table);
     this.#bytes += name.length;
     return table;

@@ -1,10 +1,13 @@
 import { ErrorCode, TaosError, decodeBatch } from '@tdnode/common';
 import type { FeedMessage, FeedRows } from '../sql/read-feed.ts';
 import type { SqlClient } from '../sql/sql-client.ts';
-import { checkOptions, invalidCall, publicError } from './errors.ts';
-import { bind } from './parameters.ts';
+import { invalidCall, publicError } from './errors.ts';
 import { rowsOf, type RowFormat } from './rows.ts';
 import type { Message, SubscribeOptions, Subscription } from './types.ts';
+
+type BoundSource = Omit<SubscribeOptions, 'sql' | 'parameters'> & {
+  readonly sql: string | Uint8Array;
+};
 
 /** A program's view of `SqlClient.subscribe`. */
 export class RowSubscription<T> implements Subscription<T> {
@@ -15,17 +18,15 @@ export class RowSubscription<T> implements Subscription<T> {
 
   constructor(
     client: SqlClient,
-    options: SubscribeOptions,
+    { sql, topic, from, resume }: BoundSource,
     format: RowFormat,
     onClose: () => void,
   ) {
-    checkOptions(options, ['sql', 'parameters', 'topic', 'from', 'resume']);
-    const { sql = '', parameters, topic, from, resume } = options;
     const { signal } = this.#closing;
     signal.addEventListener('abort', onClose);
     this.#format = format;
     this.#messages = client.subscribe({
-      sql: bind(sql, parameters),
+      sql,
       parameters: { topic, from, resume, values: 'batch' },
       signal,
     });
@@ -60,6 +61,10 @@ export class RowSubscription<T> implements Subscription<T> {
 
   close(): void {
     this.#closing.abort();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close();
   }
 
   #decode({ batch, column_meta, precision, source, token }: FeedRows): Message<T> {

@@ -1,8 +1,9 @@
 /** The table that a writer writes to. */
 import { SqlType, typeName, type Precision, type TimeZone } from '@tdnode/common';
-import { boundTableName, printTableName } from '@tdnode/sql';
+import { boundTableName, findExactTables, printTableName } from '@tdnode/sql';
 import { collectRows } from '../sql/collect-rows.ts';
 import type { SqlClient } from '../sql/sql-client.ts';
+import { catalogOf } from './bind-here.ts';
 import { invalidCall, shown } from './errors.ts';
 import { Field } from './field.ts';
 
@@ -23,7 +24,8 @@ export async function describeTarget(
 ): Promise<Target> {
   if (typeof table !== 'string')
     throw invalidCall(`a table's name is a string, not ${shown(table)}`);
-  const { db: givenDb = client.db, name } = boundTableName(table);
+  const [exact] = await findExactTables([{ text: table, db: client.db }], catalogOf(client));
+  const { db: givenDb = client.db, name } = exact ?? boundTableName(table);
   if (givenDb === undefined)
     throw invalidCall(`no database is selected: name the table as <database>.${table}`);
 

@@ -3,6 +3,18 @@
  * DOM's.
  */
 
+declare global {
+  // Declared as by TypeScript's `esnext.disposable`, which a program need not have.
+  interface SymbolConstructor {
+    readonly asyncDispose: unique symbol;
+  }
+}
+
+/** What `await using` closes at the end of its block. */
+export interface Closable {
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
 /** The login and the settings of a connection. They override those in its URL. */
 export interface ConnectOptions {
   /** Default: `root`. */
@@ -13,7 +25,7 @@ export interface ConnectOptions {
   readonly token?: string | undefined;
   /** The database of unqualified names. It need not exist yet. */
   readonly database?: string | undefined;
-  /** The zone of calendar windows, and of times without one. Default: the server's. */
+  /** The zone of calendar windows, and of times without one. Default: the server's when it connects. */
   readonly timezone?: string | undefined;
   /** The SQL dialect. Default: the user's, or else the server's. */
   readonly dialect?: 2 | 3 | 3.3 | undefined;
@@ -66,6 +78,8 @@ export interface StatementOptions {
   readonly signal?: Signal | undefined;
   /** Allows sending a change again if its outcome is unknown. Reads are always repeatable. */
   readonly repeatable?: boolean | undefined;
+  /** Replaces the connection's zone. */
+  readonly timezone?: string | undefined;
 }
 
 /** The settings of a statement that returns rows. */
@@ -82,7 +96,7 @@ export interface Outcome {
 }
 
 /** A connection to a server or a cluster. Its calls may overlap, and reject with `TdnodeError`. */
-export interface Connection {
+export interface Connection extends Closable {
   /** Runs a statement and returns all its rows. */
   query<T = Row>(
     sql: string,
@@ -113,12 +127,12 @@ export interface Connection {
 export interface WriterOptions {
   /** How long a row waits for others to share its request. Default: 100. */
   readonly flushIntervalMs?: number | undefined;
-  /** Told of rows that the server refuses, such as expired ones. Without it, they fail the writer. */
-  readonly onRefused?: ((error: Error) => void) | undefined;
+  /** Gets the rows that the server refuses, such as expired ones. Without it, they fail the writer. */
+  readonly onRefused?: ((error: Error, rows: Row[]) => void) | undefined;
 }
 
 /** Sends rows in batches, in their order. After a batch has failed, all calls reject. */
-export interface Writer {
+export interface Writer extends Closable {
   /** The rows that the server has acknowledged, including duplicates that it has discarded. */
   readonly writtenRows: number;
   /**
@@ -154,7 +168,7 @@ export interface Message<T = Row> {
 }
 
 /** Delivers each new row at least once. Leaving its loop closes it. */
-export interface Subscription<T = Row> extends AsyncIterable<Message<T>> {
+export interface Subscription<T = Row> extends AsyncIterable<Message<T>>, Closable {
   /** Resumes after the messages for which the loop's body has finished. */
   readonly token: string;
   /** Ends the loop without an error. */

@@ -1,4 +1,3 @@
-import { setImmediate as nextIteration } from 'node:timers/promises';
 import { ErrorCode } from '@tdnode/common';
 import type { RowsWritten } from '@tdnode/contracts';
 import type { SqlClient } from '../sql/sql-client.ts';
@@ -91,6 +90,10 @@ export class BatchWriter implements Writer {
     this.#host.onEnd();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   #addAll(rows: readonly Row[]): void {
     let index = 0;
     try {
@@ -130,8 +133,14 @@ export class BatchWriter implements Writer {
     if (this.#open === batch) this.#open = undefined;
     try {
       if (this.#failure !== undefined) return;
-      const write = { sets: [batch.toRowSet()], isPartial: true, isChildrenOnly: true };
-      this.#acknowledge(await this.#host.client.writeRows(write, { isRepeatable: true }));
+      const listsRefused = this.#onRefused !== undefined;
+      const write = {
+        sets: [batch.toRowSet()],
+        isPartial: true,
+        isChildrenOnly: true,
+        listsRefused,
+      };
+      this.#acknowledge(await this.#host.client.writeRows(write, { isRepeatable: true }), batch);
     } catch (error) {
       this.#fail(error);
     } finally {
@@ -139,7 +148,7 @@ export class BatchWriter implements Writer {
     }
   }
 
-  #acknowledge(written: RowsWritten): void {
+  #acknowledge(written: RowsWritten, batch: RowBatch): void {
     this.writtenRows += written.rows;
     if (written.discarded !== undefined && !this.#hasWarnedOfDuplicates) {
       this.#hasWarnedOfDuplicates = true;
@@ -154,7 +163,9 @@ export class BatchWriter implements Writer {
     }
     if (written.refused + written.expired === 0) return;
     if (this.#onRefused === undefined) throw refusalOf(written);
-    this.#onRefused(refusalOf(written));
+    // Release 0.4.0 names only the first invalid rows, and no expired ones.
+    const positions = written.refusedRows ?? written.refusals.map(({ row }) => row);
+    this.#onRefused(refusalOf(written), batch.rowsAt(positions));
   }
 
   #fail(error: unknown): void {
@@ -171,6 +182,11 @@ export class BatchWriter implements Writer {
     this.#host.onEnd();
     throw publicError(this.#failure.error);
   }
+}
+
+/** Uses the global timer, which the library's build protects from fakes. */
+function nextIteration(): Promise<void> {
+  return new Promise((resolve) => void setImmediate(resolve));
 }
 
 function refusalOf({ rows, expired, refused, refusals: [first] }: RowsWritten): TdnodeError {

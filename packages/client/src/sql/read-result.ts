@@ -1,7 +1,14 @@
 /** Decodes the responses to statements and typed writes. */
 import { decode, malformed } from '@tdnode/codec';
 import { DISCARDED_HEADER, WARNING_HEADER, decodeBatch, type Batch } from '@tdnode/common';
-import { rowsWritten, sqlHead, type RowsWritten, type SqlCallResult } from '@tdnode/contracts';
+import {
+  REFUSED_ROWS_HEADER,
+  rowsWritten,
+  rowsWrittenWithList,
+  sqlHead,
+  type RowsWritten,
+  type SqlCallResult,
+} from '@tdnode/contracts';
 import { FrameKind, framesOf, type Frame } from '@tdnode/rpc';
 import { bytesOf, cancelled, type Reply } from './transport.ts';
 
@@ -21,7 +28,11 @@ export async function readResult(reply: Reply, signal?: AbortSignal): Promise<Sq
 
 /** Reads the counts of a typed write. */
 export async function readWritten(reply: Reply): Promise<RowsWritten> {
-  return { ...decode(rowsWritten, await bytesOf(reply)), ...remarksOf(reply) };
+  const body = await bytesOf(reply);
+  if (reply.headers[REFUSED_ROWS_HEADER] === undefined)
+    return { ...decode(rowsWritten, body), ...remarksOf(reply) };
+  const { written, refusedRows } = decode(rowsWrittenWithList, body);
+  return { ...written, refusedRows, ...remarksOf(reply) };
 }
 
 /** The frames before `end`. Throws if that is missing. */

@@ -12,14 +12,19 @@ import {
 import {
   CHILDREN_ONLY_HEADER,
   MAX_SQL_BYTES,
+  MAX_SQL_REQUEST_BYTES,
+  REFUSED_ROWS_HEADER,
   ROW_OVERWRITE_PATH,
   ROW_WRITE_PATH,
+  SQL_BOUND_PATH,
   SQL_HELLO_PATH,
   SQL_PATH,
+  boundSqlRequest,
   rowWrite,
   sqlHello,
   sqlRequest,
   sqlWelcome,
+  type BoundValues,
   type RowWrite,
   type RowsWritten,
   type SqlCallResult,
@@ -37,7 +42,13 @@ import {
 } from './failover.ts';
 import { readFeed, type FeedMessage } from './read-feed.ts';
 import { readResult, readWritten } from './read-result.ts';
-import { Transport, bytesOf, type TransportOptions } from './transport.ts';
+import {
+  Transport,
+  bytesOf,
+  isUnknownPath,
+  type Reply,
+  type TransportOptions,
+} from './transport.ts';
 
 /** The dnodes, credentials and defaults of a `SqlClient`. */
 export interface SqlClientOptions
@@ -55,6 +66,8 @@ export interface SqlClientOptions
    * must name one.
    */
   readonly dialect: SqlDialect | undefined;
+  /** Without `timezone`, keeps the zone that the server has at `connect`, whatever it has later. */
+  readonly keepsZone?: boolean;
   readonly onUnreachable?: UnreachableListener;
   /** Default: the user's. */
   readonly missingHistory?: MissingHistory;
@@ -63,8 +76,16 @@ export interface SqlClientOptions
 /** The settings of one statement, which override the client's. */
 export interface SqlSettings extends RetrySettings {
   readonly db?: string;
-  readonly timezone?: string;
+  readonly timezone?: string | undefined;
   readonly dialect?: SqlDialect | undefined;
+  readonly bound?: BoundSettings | undefined;
+}
+
+/** The values of a statement's placeholders. */
+export interface BoundSettings {
+  readonly values: BoundValues;
+  /** The statement with the values in it, for a dnode that does not take them apart. */
+  readonly asText: () => Promise<Uint8Array>;
 }
 
 /** A subscription. Its `retryTimeoutMs` and `dnodeIndex` apply only until it has started. */
@@ -117,7 +138,10 @@ export class SqlClient {
   readonly #transport: Transport;
   readonly #failover: Failover;
   readonly #connection: SqlConnection;
+  /** The dnodes of release 0.4.0. The heartbeat empties it, so that their upgrade is noticed. */
+  readonly #takingOnlyText = new Set<string>();
   #db: string | undefined;
+  #timezone: string | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
 
   constructor(options: SqlClientOptions) {
@@ -127,6 +151,7 @@ export class SqlClient {
     this.#failover = new Failover([endPoint].flat(), onUnreachable);
     this.#connection = { token: randomBytes(12).toString('hex'), program, pid: process.pid };
     this.#db = db;
+    this.#timezone = options.timezone;
   }
 
   /** The current database, as last set by `use`. */
@@ -145,7 +170,9 @@ export class SqlClient {
    */
   async connect(): Promise<SqlWelcome> {
     const welcome = await this.#greet();
+    if (this.#options.keepsZone === true) this.#timezone ??= welcome.timezone;
     this.#heartbeat ??= setInterval(() => {
+      this.#takingOnlyText.clear();
       this.#greet().catch(() => undefined); // the next statement reports the failure
     }, HELLO_MS).unref();
     return welcome;
@@ -186,27 +213,13 @@ export class SqlClient {
     settings: SqlSettings,
     read: (result: SqlCallResult) => T | Promise<T>,
   ): Promise<T> {
-    const { db = this.#db, timezone = this.#options.timezone, signal } = settings;
-    const dialect = settings.dialect ?? this.#options.dialect;
     const bytes = typeof sql === 'string' ? Buffer.from(sql) : sql;
-    if (bytes.length > MAX_SQL_BYTES) {
-      const detail = `the statement has ${bytes.length} bytes`;
-      throw new TaosError(ErrorCode.TSC_EXCEED_SQL_LIMIT, undefined, { detail });
-    }
-    const body = encode(sqlRequest, {
-      sql: bytes,
-      db,
-      timezone,
-      connection: this.#connection,
-      ...(dialect === undefined ? {} : { dialect }),
-    });
-    const { missingHistory } = this.#options;
-    const headers =
-      missingHistory === undefined ? {} : { [MISSING_HISTORY_HEADER]: missingHistory };
+    const { signal } = settings;
+    const post = this.#poster(bytes, settings);
     const { verb } = outlineOf(decoder.decode(bytes.subarray(0, VERB_BYTES)));
     const isRepeatable = READ_VERBS.has(verb) || settings.isRepeatable;
     return this.#retry({ ...settings, isRepeatable }, async (endPoint) => {
-      const reply = await this.#transport.post(endPoint, { path: SQL_PATH, headers, body, signal });
+      const reply = await post(endPoint);
       const result = await readResult(reply, signal);
       if (result.kind === 'affected' && result.db !== undefined) this.#db = result.db;
       return read(result);
@@ -216,7 +229,10 @@ export class SqlClient {
   /** Writes typed rows, at most `MAX_ROW_WRITE_BYTES` when encoded. */
   async writeRows(write: RowWrite, settings: RetrySettings = {}): Promise<RowsWritten> {
     const path = write.rule === 'overwrite' ? ROW_OVERWRITE_PATH : ROW_WRITE_PATH;
-    const headers = write.isChildrenOnly === true ? { [CHILDREN_ONLY_HEADER]: '1' } : {};
+    const headers = {
+      ...(write.isChildrenOnly === true && { [CHILDREN_ONLY_HEADER]: '1' }),
+      ...(write.listsRefused === true && { [REFUSED_ROWS_HEADER]: '1' }),
+    };
     const request = { path, headers, body: encode(rowWrite, write), signal: settings.signal };
     return this.#retry(settings, async (endPoint) =>
       readWritten(await this.#transport.post(endPoint, request)),
@@ -229,8 +245,8 @@ export class SqlClient {
    */
   async *subscribe(request: FeedRequest): AsyncGenerator<FeedMessage, void> {
     const { sql, signal, parse } = request;
-    const { dialect, timezone } = this.#options;
-    const parameters = { ...request.parameters, dialect: dialect?.toString(), tz: timezone };
+    const { dialect } = this.#options;
+    const parameters = { ...request.parameters, dialect: dialect?.toString(), tz: this.#timezone };
     const query = new URLSearchParams();
     for (const [name, value] of Object.entries(parameters))
       if (value !== undefined) query.set(name, value);
@@ -275,6 +291,48 @@ export class SqlClient {
     await this.#transport.close();
   }
 
+  /** Returns a function that sends the statement to a dnode. */
+  #poster(sql: Uint8Array, settings: SqlSettings): (endPoint: string) => Promise<Reply> {
+    const { db = this.#db, timezone = this.#timezone, signal, bound } = settings;
+    const dialect = settings.dialect ?? this.#options.dialect;
+    const { missingHistory } = this.#options;
+    const headers =
+      missingHistory === undefined ? {} : { [MISSING_HISTORY_HEADER]: missingHistory };
+    const requestOf = (text: Uint8Array) => {
+      requireLength(text, MAX_SQL_BYTES);
+      return {
+        sql: text,
+        db,
+        timezone,
+        connection: this.#connection,
+        ...(dialect === undefined ? {} : { dialect }),
+      };
+    };
+    const post = (endPoint: string, path: string, body: Uint8Array): Promise<Reply> =>
+      this.#transport.post(endPoint, { path, headers, body, signal });
+    if (bound === undefined) {
+      const body = encode(sqlRequest, requestOf(sql));
+      return (endPoint) => post(endPoint, SQL_PATH, body);
+    }
+    const body = encode(boundSqlRequest, { values: bound.values, request: requestOf(sql) });
+    requireLength(body, MAX_SQL_REQUEST_BYTES);
+    return async (endPoint) => {
+      if (!this.#takingOnlyText.has(endPoint))
+        try {
+          return await post(endPoint, SQL_BOUND_PATH, body);
+        } catch (error) {
+          if (!isUnknownPath(error)) throw error;
+        }
+      const reply = await post(
+        endPoint,
+        SQL_PATH,
+        encode(sqlRequest, requestOf(await bound.asText())),
+      );
+      this.#takingOnlyText.add(endPoint);
+      return reply;
+    };
+  }
+
   #retry<T>(settings: RetrySettings, send: (endPoint: string) => Promise<T>): Promise<T> {
     const isRepeatable = settings.isRepeatable ?? this.#options.isRepeatable;
     const retryTimeoutMs = settings.retryTimeoutMs ?? this.#options.retryTimeoutMs;
@@ -301,4 +359,10 @@ export class SqlClient {
     });
     return decode(sqlWelcome, await bytesOf(reply));
   }
+}
+
+function requireLength({ length }: Uint8Array, maxBytes: number): void {
+  if (length <= maxBytes) return;
+  const detail = `the statement has ${length} bytes`;
+  throw new TaosError(ErrorCode.TSC_EXCEED_SQL_LIMIT, undefined, { detail });
 }

@@ -35,6 +35,17 @@ export interface Reply {
   readonly chunks: AsyncGenerator<Buffer, void>;
 }
 
+/** Something other than a dnode of this release has refused a request, as for its path. */
+class RefusedRequest extends NetworkError {}
+
+/** Whether a request failed because its path is not served there. */
+export function isUnknownPath(error: unknown): boolean {
+  return (
+    error instanceof RefusedRequest ||
+    (error instanceof TaosError && error.code === ErrorCode.RPC_INVALID_MSG_TYPE)
+  );
+}
+
 const BINARY_TYPE = 'application/octet-stream';
 const FEED_TYPE = 'application/x-ndjson';
 
@@ -159,5 +170,9 @@ async function refusalOf(reply: Reply, status: number, endPoint: string): Promis
     ? ''
     : ', not as a dnode: check the port (serverPort 6030, or REST 6041 from release 0.4.0)';
   const detail = `${endPoint} answers with HTTP status ${status}${hint}`;
-  return new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, wasSent, detail);
+  return new (wasSent ? NetworkError : RefusedRequest)(
+    ErrorCode.RPC_NETWORK_UNAVAIL,
+    wasSent,
+    detail,
+  );
 }

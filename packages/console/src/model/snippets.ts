@@ -28,7 +28,7 @@ Connection connection = DriverManager.getConnection(
     "jdbc:TAOS-RS://${host.host}/demo?user=${user}&password=…");`,
     'Node.js': `import { connect } from 'tdnode';
 
-const db = await connect('${origin}', { user: '${user}', password: '…' });
+const db = await connect('${origin}', { user: '${user}', password: '…', dialect: 3 });
 console.log(await db.query('show databases'));
 await db.close();`,
   };

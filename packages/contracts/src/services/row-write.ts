@@ -33,6 +33,12 @@ export const ROW_OVERWRITE_PATH = '/rpc/sql/overwrite';
 /** The request header for `RowWrite.isChildrenOnly`. Releases before 0.4.0 ignore it. */
 export const CHILDREN_ONLY_HEADER = 'x-taos-children-only';
 
+/**
+ * In a request, it asks for `RowWrite.listsRefused`. In a response, it says that the body is
+ * `rowsWrittenWithList`. Releases before 0.5.0 ignore it.
+ */
+export const REFUSED_ROWS_HEADER = 'x-taos-refused-rows';
+
 /** Maximum number of rejected rows that a result lists. */
 export const MAX_ROW_REFUSALS = 100;
 const MAX_SETS = 10_000;
@@ -108,6 +114,8 @@ export interface RowWrite<Tag = TagValue>
   readonly sets: readonly RowSet<Tag>[];
   /** Whether an existing table must belong to the `supertable` of its set. */
   readonly isChildrenOnly?: boolean;
+  /** Whether the result has `refusedRows`. */
+  readonly listsRefused?: boolean;
   /** For a pipe, the id of the database that the rows come from. The write ends once they are final. */
   readonly copiedFrom?: number;
   /** Default: `insert`. For any other, the caller must have checked `Level.corrections`. */
@@ -137,5 +145,13 @@ export const rowsWritten = struct({
   discarded: transient<number>(),
   /** Of rows that are stored, but that queries will not count. Sent as `WARNING_HEADER`. */
   warning: transient<string>(),
+  /** If asked for, the positions of all expired and rejected rows, ascending and from 1. */
+  refusedRows: transient<readonly number[]>(),
 });
 export type RowsWritten = TypeOf<typeof rowsWritten>;
+
+/** The result of a write with its `refusedRows`. */
+export const rowsWrittenWithList = struct({
+  written: rowsWritten,
+  refusedRows: list(count, MAX_ROW_WRITE_BYTES),
+});

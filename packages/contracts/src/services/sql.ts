@@ -7,8 +7,11 @@ import {
   bool,
   count,
   list,
+  mapped,
   maybe,
+  oneOf,
   optional,
+  string,
   struct,
   text,
   trailing,
@@ -23,6 +26,8 @@ import { endPoint, name, precision, resultColumns, dialectByte } from '../values
 
 /** HTTP path that takes `sqlRequest`, and streams `sqlHead` and batches. */
 export const SQL_PATH = '/rpc/sql';
+/** The same for `boundSqlRequest`. Releases before 0.5.0 do not serve it. */
+export const SQL_BOUND_PATH = '/rpc/sql/bound';
 /** HTTP path that takes `sqlHello`, and returns `sqlWelcome`. */
 export const SQL_HELLO_PATH = '/rpc/sql/hello';
 /** Maximum size of a `sqlRequest`: the statement plus the other fields. */
@@ -54,6 +59,42 @@ export const sqlRequest = struct({
   /** If omitted, the user's dialect, or else the server's. */
   dialect: trailing(dialectByte),
 });
+
+/** No more fit into a statement. */
+const MAX_BOUND_LITERALS = 2 ** 19;
+
+const boundForm = oneOf('null', 'bool', 'integer', 'number', 'float', 'string', 'bytes');
+const boundItem = struct({ place: oneOf('alone', 'first', 'next'), form: boundForm, text: string });
+type BoundItem = TypeOf<typeof boundItem>;
+type BoundLiteral = Omit<BoundItem, 'place'>;
+
+/** The value of each `?`: a literal, or a list that is not empty. */
+export type BoundValues = readonly (BoundLiteral | readonly BoundLiteral[])[];
+
+/** The lists are sent flat, so that one limit covers all their items. */
+const boundValues = mapped<BoundValues, readonly BoundItem[]>(
+  'values',
+  list(boundItem, MAX_BOUND_LITERALS),
+  (values) =>
+    values.flatMap((value): BoundItem | BoundItem[] =>
+      'form' in value
+        ? { place: 'alone', ...value }
+        : value.map((item, i) => ({ place: i === 0 ? 'first' : 'next', ...item })),
+    ),
+  (items, reader) => {
+    const values: (BoundLiteral | BoundLiteral[])[] = [];
+    for (const item of items) {
+      const last = values.at(-1);
+      if (item.place !== 'next') values.push(item.place === 'alone' ? item : [item]);
+      else if (Array.isArray(last)) last.push(item);
+      else reader.fail('an item without a list');
+    }
+    return values;
+  },
+);
+
+/** A request to execute a statement that has placeholders. */
+export const boundSqlRequest = struct({ values: boundValues, request: sqlRequest });
 
 /** Opens a connection, keeps it listed, or ends it. */
 export const sqlHello = struct({ connection, isLeaving: bool });

@@ -7,6 +7,7 @@ import {
   partsOf,
   printExpression,
   someExpression,
+  withoutMarks,
   type Expression,
 } from '@tdnode/sql';
 
@@ -74,11 +75,16 @@ function withoutNumbersForStrings(condition: Expression, table: PlanTable): Expr
     return mapParts(condition, (part) => withoutNumbersForStrings(part, table));
   if (condition.kind !== 'in' && (condition.kind !== 'binary' || condition.op !== '='))
     throw refused(
-      `${printExpression(condition)} compares a string with a number; quote the number or cast the string`,
+      `${withoutMarks(printExpression(condition))} compares a string with a number; quote the number or cast the string`,
     );
   return mapParts(condition, (part) =>
     isNumber(part)
-      ? { kind: 'string', value: printExpression(part), start: part.start, end: part.end }
+      ? {
+          kind: 'string',
+          value: withoutMarks(printExpression(part)),
+          start: part.start,
+          end: part.end,
+        }
       : part,
   );
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
-import { decode, encode } from '@tdnode/codec';
+import { decode, encode, type TypeOf } from '@tdnode/codec';
 import {
   DISCARDED_HEADER,
   ErrorCode,
@@ -18,18 +18,23 @@ import {
   CHILDREN_ONLY_HEADER,
   MAX_ROW_WRITE_BYTES,
   MAX_SQL_REQUEST_BYTES,
+  REFUSED_ROWS_HEADER,
   ROW_OVERWRITE_PATH,
   ROW_WRITE_PATH,
+  SQL_BOUND_PATH,
   SQL_HELLO_PATH,
   SQL_PATH,
+  boundSqlRequest,
   failureOf,
   failureShape,
   rowWrite,
   rowsWritten,
+  rowsWrittenWithList,
   sqlHead,
   sqlHello,
   sqlRequest,
   sqlWelcome,
+  type BoundValues,
   type LoginClient,
   type RowWrite,
   type RowsWritten,
@@ -62,6 +67,7 @@ export interface SqlBackend extends Intake {
       readonly missingHistory: MissingHistory | undefined;
       readonly signal: AbortSignal | undefined;
     },
+    values?: BoundValues,
   ): Promise<SqlCallResult>;
   writeRows(
     write: RowWrite,
@@ -95,7 +101,8 @@ type SqlHandler = (call: SqlCall) => Promise<void>;
 
 /** The handlers of `SqlClient`'s requests, by path. They send their failures, and never reject. */
 export const SQL_CALLS: ReadonlyMap<string, SqlHandler> = new Map([
-  [SQL_PATH, guarded(serveSql)],
+  [SQL_PATH, guarded((call) => serveSql(call, (body) => ({ request: decode(sqlRequest, body) })))],
+  [SQL_BOUND_PATH, guarded((call) => serveSql(call, (body) => decode(boundSqlRequest, body)))],
   [ROW_WRITE_PATH, guarded((call) => serveWrite(call, undefined))],
   [ROW_OVERWRITE_PATH, guarded((call) => serveWrite(call, 'overwrite'))],
   [SQL_HELLO_PATH, guarded(serveHello)],
@@ -123,23 +130,31 @@ export function serveSqlClients(server: RpcServer, service: SqlBackend): void {
     );
 }
 
-async function serveSql({ request, response, service, logIn, withBody }: SqlCall): Promise<void> {
+async function serveSql(
+  { request, response, service, logIn, withBody }: SqlCall,
+  read: (body: Uint8Array) => { request: TypeOf<typeof sqlRequest>; values?: BoundValues },
+): Promise<void> {
   const gone = abortOnClose(response);
   const { user, password } = await logIn();
   const authenticate = (): Promise<unknown> =>
     service.authenticate(user, password, loginOf(request));
   const answer = await withBody({ user, maxBytes: MAX_SQL_REQUEST_BYTES }, (body) => {
-    const { sql, db, timezone, connection, dialect } = decode(sqlRequest, body);
+    const { request: statement, values } = read(body);
+    const { sql, db, timezone, connection, dialect } = statement;
     const chosen = request.headers[MISSING_HISTORY_HEADER];
-    return service.execute(sql, {
-      ...callerOf(request, user, connection),
-      password,
-      pathDb: db,
-      dialect,
-      missingHistory: typeof chosen === 'string' ? parseMissingHistory(chosen) : undefined,
-      ...(timezone === undefined ? {} : { timezone }),
-      signal: gone.signal,
-    });
+    return service.execute(
+      sql,
+      {
+        ...callerOf(request, user, connection),
+        password,
+        pathDb: db,
+        dialect,
+        missingHistory: typeof chosen === 'string' ? parseMissingHistory(chosen) : undefined,
+        ...(timezone === undefined ? {} : { timezone }),
+        signal: gone.signal,
+      },
+      values,
+    );
   });
   if (response.destroyed) return;
   response.writeHead(200, headersOf(answer));
@@ -188,13 +203,19 @@ async function serveWrite(
   const gone = abortOnClose(response);
   const { user } = await logIn();
   const isChildrenOnly = request.headers[CHILDREN_ONLY_HEADER] === '1';
+  const listsRefused = request.headers[REFUSED_ROWS_HEADER] === '1';
   const written = await withBody({ user, maxBytes: MAX_ROW_WRITE_BYTES }, (body) =>
     service.writeRows(
-      { ...decode(rowWrite, body), rule, isChildrenOnly, countsDiscarded: true },
+      { ...decode(rowWrite, body), rule, isChildrenOnly, listsRefused, countsDiscarded: true },
       { user, signal: gone.signal },
     ),
   );
-  const body = encode(rowsWritten, written);
+  const { refusedRows } = written;
+  if (refusedRows !== undefined) response.setHeader(REFUSED_ROWS_HEADER, '1');
+  const body =
+    refusedRows === undefined
+      ? encode(rowsWritten, written)
+      : encode(rowsWrittenWithList, { written, refusedRows });
   response.writeHead(200, { ...headersOf(written), 'content-length': body.length });
   response.end(body);
 }

@@ -32,6 +32,7 @@ import { literalText } from '../scalar/literals.ts';
 import { findScalar } from '../scalar/table.ts';
 import { BIGINT, BOOL, DOUBLE, isNumber, NULL, TIMESTAMP } from '../scalar/value-types.ts';
 import { bindArguments } from './arguments.ts';
+import { besideBound, type Operand } from './bound-numbers.ts';
 import {
   asAlternatives,
   constantBeside,
@@ -95,12 +96,13 @@ export function bindCommonExpression(expression: Expression, site: Site): Expr {
     case 'between': {
       refuseQuotedName(expression.operand, [expression.low, expression.high], site);
       const value = bindExpression(expression.operand, site);
+      const operand = { value, written: expression.operand };
       const [low, high] = [expression.low, expression.high].map((one) =>
-        bindBeside(one, value, site),
+        operandBeside(one, value, site),
       );
       return exprs.call('and', [
-        compared('>=', value, low!, context),
-        compared('<=', value, high!, context),
+        compared('>=', operand, low!, context),
+        compared('<=', operand, high!, context),
       ]);
     }
     case 'in':
@@ -226,11 +228,22 @@ function bindBinary(expression: Binary, site: Site): Expr {
   if (ORDERED.has(op) && left.kind === 'binary' && MIRRORED.has(left.op))
     throw invalidOperation('invalid expression', 'a < b < c is written a < b and b < c');
   const [first, second] = bindCompared(left, right, site);
-  return compared(op, first, second, site.context);
+  return compared(
+    op,
+    { value: first, written: left },
+    { value: second, written: right },
+    site.context,
+  );
 }
 
-function compared(op: string, a: Expr, b: Expr, context: BindContext): Expr {
+function compared(op: string, left: Operand, right: Operand, context: BindContext): Expr {
+  const a = besideBound(op, left, right, context);
+  const b = besideBound(op, right, left, context);
   return context.exprs.call(op, [comparedWith(a, b, context), comparedWith(b, a, context)]);
+}
+
+function operandBeside(written: Expression, other: Expr, site: Site): Operand {
+  return { value: bindBeside(written, other, site), written };
 }
 
 /** A column's name in quotes is a string. It is taken for a mistake if only literals are tested against it. */
@@ -371,17 +384,19 @@ function bindIn({ operand, items }: InList, site: Site): Expr {
   refuseQuotedName(operand, items, site);
   const value = bindExpression(operand, site);
   if (items.length === 0) return exprs.boolean(false);
-  const list = items.map((item) => bindBeside(item, value, site));
+  const tested = { value, written: operand };
+  const list = items.map((item) => operandBeside(item, value, site));
   const constants = new Map<Expr, Expr[]>();
-  for (const item of list) {
-    if (item.kind !== 'constant') continue;
+  for (const listed of list) {
+    if (listed.value.kind !== 'constant') continue;
+    const item = besideBound('=', listed, tested, context);
     const subject = comparedWith(value, item, context);
     if (constants.get(subject)?.push(item) === undefined) constants.set(subject, [item]);
   }
   const tests = [
     ...[...constants].map(([subject, some]) => exprs.call('in', [subject, ...some])),
     ...list.flatMap((item) =>
-      item.kind === 'constant' ? [] : compared('=', value, item, context),
+      item.value.kind === 'constant' ? [] : compared('=', tested, item, context),
     ),
   ];
   return exprs.or(tests);
@@ -429,7 +444,7 @@ function bindCase({ subject, branches, otherwise }: Case, site: Site): Expr {
     conditions.push(
       value === undefined
         ? asCondition(bindExpression(when, site), context)
-        : compared('=', value, bindBeside(when, value, site), context),
+        : compared('=', { value, written: subject! }, operandBeside(when, value, site), context),
     );
     return bindExpression(result, site);
   });

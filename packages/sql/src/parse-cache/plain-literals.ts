@@ -8,6 +8,7 @@ import {
   SLASH,
   STAR,
 } from '../lexer/ascii.ts';
+import { BOUND_MARK } from '../lexer/bound-mark.ts';
 import { isDigit, isWordCharacter } from '../lexer/characters.ts';
 
 /** A statement with more literals is never cached. */
@@ -52,6 +53,9 @@ export class PlainLiterals {
         for (; at < hashedEnd; at++) this.#addToHash(text.charCodeAt(at));
         if (isPlain) this.#addToHash(0);
         at = end;
+      } else if (code === SLASH && text.startsWith(BOUND_MARK, at)) {
+        this.#addToHash(1);
+        at += BOUND_MARK.length;
       } else {
         if (isSpecial(code, text.charCodeAt(at + 1))) return false;
         this.#addToHash(code);

@@ -1,11 +1,15 @@
+import { asBound } from '../ast/bound.ts';
 import { mapParameters } from '../ast/map-parts.ts';
 import type {
   Expression,
   FromTable,
+  NumberLiteral,
   ParameterReference,
   SelectBranch,
   SelectStatement,
+  StringLiteral,
 } from '../ast/query.ts';
+import { isMarkedAt } from '../lexer/bound-mark.ts';
 import { isDigit } from '../lexer/characters.ts';
 import type { PlainLiterals } from './plain-literals.ts';
 import { namesItsTable, withParameters, type PlainSelect } from './shapes.ts';
@@ -99,7 +103,8 @@ function literalAt(
 ): Expression {
   const from = starts[index]!;
   const to = ends[index]!;
-  return isDigit(text.charCodeAt(from))
+  const literal: NumberLiteral | StringLiteral = isDigit(text.charCodeAt(from))
     ? { kind: 'number', form: 'integer', text: text.slice(from, to), start, end }
     : { kind: 'string', value: text.slice(from + 1, to - 1), start, end };
+  return isMarkedAt(text, from) ? asBound(literal) : literal;
 }

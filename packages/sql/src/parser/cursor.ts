@@ -8,7 +8,9 @@ import {
   traitsOf,
   type SqlDialect,
 } from '@tdnode/common';
+import type { TableName } from '../ast/name.ts';
 import type { SelectStatement } from '../ast/query.ts';
+import { isMarkedAt } from '../lexer/bound-mark.ts';
 import { AnyLettersLexer } from '../lexer/any-letters.ts';
 import { Keyword, POSTGRES_RESERVED, fallsBackToName, isKeyword } from '../lexer/keyword.ts';
 import type { KeywordName } from '../lexer/keyword.ts';
@@ -41,6 +43,8 @@ export interface ParseOptions {
     /** Gets the types of the parameters that are counts or durations of clauses. */
     readonly types?: ParameterTypes;
   };
+  /** Gets every name of a table, supertable or view. */
+  readonly tableNames?: TableName[];
   /** In characters; a longer statement fails with 537. Default 1048576. */
   readonly maxSqlLength?: number;
   /** A statement with more tokens fails with 534. Default 1048576. */
@@ -102,6 +106,7 @@ export class Cursor {
   /** The items of the array parameters consumed so far. */
   arrayItems = 0;
   readonly postgres: ParseOptions['postgres'];
+  readonly tableNames: TableName[] | undefined;
 
   private readonly lexer: Lexer;
   private readonly maxDepth: number;
@@ -120,6 +125,7 @@ export class Cursor {
       });
     }
     this.postgres = options.postgres;
+    this.tableNames = options.tableNames;
     this.dialect = options.dialect ?? 2;
     this.lexer = this.newLexer(sql);
     this.maxDepth = options.maxDepth ?? 100;
@@ -179,6 +185,11 @@ export class Cursor {
   /** The current token's text. */
   text(): string {
     return this.lexer.text.slice(this.start, this.end);
+  }
+
+  /** Whether the current token is marked as a bound value. */
+  isBound(): boolean {
+    return isMarkedAt(this.lexer.text, this.start);
   }
 
   /** The value of the current token, which is a string. */

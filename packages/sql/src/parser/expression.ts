@@ -6,6 +6,7 @@
  * Operators are left-associative, except that chains of `and` and `or` become balanced trees.
  */
 import { invalidOperation } from '@tdnode/common';
+import { asBound } from '../ast/bound.ts';
 import type { BinaryOperator, Comparison, Expression, Subquery } from '../ast/query.ts';
 import { Keyword, fallsBackToName } from '../lexer/keyword.ts';
 import { lowerOutsideQuotes, patternOf } from '../lexer/quoted.ts';
@@ -473,9 +474,10 @@ function parseCommonPrimary(cursor: Cursor): Expression {
     case TokenKind.DURATION:
       return parseNumber(cursor);
     case TokenKind.STRING: {
-      const value = cursor.stringValue();
+      const string = { kind: 'string', value: cursor.stringValue(), start, end } as const;
+      const isBound = cursor.isBound();
       cursor.next();
-      return { kind: 'string', value, start, end };
+      return isBound ? asBound(string) : string;
     }
     case TokenKind.BOOL: {
       const value = end - start === 4;
@@ -536,9 +538,11 @@ function parseNumber(cursor: Cursor): Expression {
   if (cursor.kind === TokenKind.DURATION) return parseDuration(cursor);
   const { kind, start, end } = cursor;
   if (kind !== TokenKind.INTEGER && kind !== TokenKind.FLOAT) cursor.fail('a number');
-  const text = cursor.text();
+  const form = kind === TokenKind.FLOAT ? 'float' : 'integer';
+  const number = { kind: 'number', form, text: cursor.text(), start, end } as const;
+  const isBound = cursor.isBound();
   cursor.next();
-  return { kind: 'number', form: kind === TokenKind.FLOAT ? 'float' : 'integer', text, start, end };
+  return isBound ? asBound(number) : number;
 }
 
 /** reference ::= (ID | QUOTED_NAME) ('.' (name | '*'))?    call ::= ID '(' '*' ')' | ID arguments */

@@ -85,6 +85,12 @@ export function parseTableName(cursor: Cursor): TableName {
 
 /** tableName of a table that is only read, and so may be a rollup's state table. */
 export function parseReadTableName(cursor: Cursor): TableName {
+  const table = parseQualifiedName(cursor);
+  cursor.tableNames?.push(table);
+  return table;
+}
+
+function parseQualifiedName(cursor: Cursor): TableName {
   const { start, kind } = cursor;
   const first = parseName(cursor, 'a table name');
   if (cursor.kind !== TokenKind.DOT) {

@@ -6,6 +6,7 @@ import { invalidOperation, traitsOf } from '@tdnode/common';
 import { NO_CLAUSES, allFrom, selectOfRows, type Clauses } from '../ast/branch.ts';
 import type * as ast from '../ast/query.ts';
 import { dequote, lowerOutsideQuotes } from '../lexer/quoted.ts';
+import { withoutMarks } from '../lexer/bound-mark.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { parseOver } from './call-clauses.ts';
 import type { Cursor } from './cursor.ts';
@@ -245,7 +246,7 @@ function parseItem(cursor: Cursor): ast.SelectItem {
  */
 function defaultColumnName(cursor: Cursor, expression: ast.Expression): string {
   if (expression.kind === 'string') return expression.value;
-  return lowerOutsideQuotes(cursor.slice(expression.start, expression.end));
+  return lowerOutsideQuotes(withoutMarks(cursor.slice(expression.start, expression.end)));
 }
 
 /** alias ::= name — a quoted one keeps its case */

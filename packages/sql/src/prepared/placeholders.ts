@@ -1,111 +1,134 @@
-/** Statements with parameters: each `?` is replaced by its bound value as a literal. */
-import { invalidOperation } from '@tdnode/common';
-import type { Literal, TableName } from '../ast/name.ts';
-import { isIdentifier } from '../lexer/identifier.ts';
+/** Finds the `?` placeholders of a statement, and what the tokens around each one say about it. */
 import { Keyword, isKeyword } from '../lexer/keyword.ts';
-import { dequoteName, quoteEscaped } from '../lexer/quoted.ts';
 import { Lexer } from '../lexer/lexer.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 
-/** The value of a placeholder. An `expression` is for a value that has no literal. */
-export interface BoundLiteral {
-  readonly form: Literal['form'] | 'expression';
-  readonly text: string;
-}
-
-interface Placeholder {
+/** One `?`. */
+export interface Placeholder {
   readonly position: number;
-  /** `pattern` follows an operator such as `match`, and `list` follows `in (`. */
-  readonly role: 'value' | 'pattern' | 'list';
+  /**
+   * `pattern` follows an operator such as `match`, and `list` follows `in (`. `database` can only be
+   * the name of one.
+   */
+  readonly role: 'value' | 'pattern' | 'list' | 'database';
   readonly followsKeyword: boolean;
+  /** The number of parentheses around it. */
+  readonly depth: number;
+  /** What a condition compares it with. Undefined if it is no operand of a comparison. */
+  readonly comparedWith: Subject | undefined;
 }
 
-const REGEX_OPERATOR = /^(?:match|nmatch|regexp)$/iu;
+type Subject = 'tbname' | 'column' | 'other';
 
-function findPlaceholders(sql: string): Placeholder[] {
-  const lexer = new Lexer(sql);
-  const found: Placeholder[] = [];
-  let role: Placeholder['role'] = 'value';
-  let previous: number = TokenKind.END;
-  for (lexer.advance(); lexer.kind !== TokenKind.END; lexer.advance()) {
-    const { kind, start, end } = lexer;
-    if (kind === TokenKind.ILLEGAL && sql[start] === '?')
-      found.push({ position: start, role, followsKeyword: isKeyword(previous) });
-    const isWord = kind === TokenKind.ID || kind === Keyword.match;
-    if (isWord && REGEX_OPERATOR.test(sql.slice(start, end))) role = 'pattern';
-    else if (kind === TokenKind.LEFT_PAREN && previous === Keyword.in) role = 'list';
-    else role = 'value';
-    previous = kind;
-  }
-  return found;
+/** The tokens of a statement. `words` are in lower case, and empty for literals and quoted names. */
+interface Tokens {
+  readonly kinds: number[];
+  readonly words: string[];
 }
+
+const REGEX_OPERATORS = new Set(['match', 'nmatch', 'regexp']);
+const COMPARISONS = ['=', '==', '<>', '!=', '<', '<=', '>', '>='];
+const BEFORE_OPERAND = new Set([...COMPARISONS, 'between', 'and', 'case', 'when']);
+const AFTER_OPERAND = new Set([
+  ...COMPARISONS,
+  'between',
+  'in',
+  'is',
+  'not',
+  'like',
+  'ilike',
+  'match',
+]);
+/** Before the first of these, an `=` outside parentheses is an assignment. */
+const BEFORE_CONDITION = new Set(['select', 'where', 'with', 'case']);
+const BEFORE_NAME = new Set(['from', 'join', '.']);
+const SIGNS_AND_OPENING = new Set(['(', '-', '+']);
+const CLOSING = new Set([')']);
+const BEFORE_OPERATOR = new Set([')', 'not']);
+const IF_EXISTS = new Set(['if', 'not', 'exists']);
 
 /** The positions of a statement's `?` placeholders, excluding those in quotes and comments. */
 export function placeholdersOf(sql: string): number[] {
   return findPlaceholders(sql).map(({ position }) => position);
 }
 
-/**
- * Replaces each `?` by a literal, or that of `in (?)` by several. Throws TaosError 512 if the
- * values do not fit the placeholders.
- */
-export function fillPlaceholders(
-  sql: string,
-  values: readonly (BoundLiteral | BoundLiteral[])[],
-): string {
-  const placeholders = findPlaceholders(sql);
-  if (placeholders.length !== values.length)
-    throw misfit(
-      `the statement has ${placeholders.length} placeholders, but ${values.length} values are bound`,
-    );
-  let filled = '';
-  let from = 0;
-  placeholders.forEach(({ position, role, followsKeyword }, i) => {
-    // A literal must not join its neighbour: two minus signs begin a comment, and two quotes are an escape.
-    const joining = followsKeyword ? /\w/u : /[-'?]/u;
-    const before = joining.test(sql.charAt(position - 1)) ? ' ' : '';
-    const after = sql[position + 1] === "'" ? ' ' : '';
-    filled += sql.slice(from, position) + before + printBound(values[i]!, role, i + 1) + after;
-    from = position + 1;
-  });
-  return filled + sql.slice(from);
-}
-
-function printBound(
-  value: BoundLiteral | BoundLiteral[],
-  role: Placeholder['role'],
-  number: number,
-): string {
-  if (Array.isArray(value)) {
-    if (role !== 'list') throw misfit(`parameter ${number} is a list, which only "in (?)" takes`);
-    if (value.length === 0) throw misfit(`parameter ${number} is an empty list`);
-    return value.map((item) => printBound(item, 'value', number)).join(', ');
+/** Accepts any text. */
+export function findPlaceholders(sql: string): Placeholder[] {
+  const tokens: Tokens = { kinds: [], words: [] };
+  const { kinds, words } = tokens;
+  /** The index of each open parenthesis. */
+  const open: number[] = [];
+  const found: { position: number; at: number; depth: number; opening: number }[] = [];
+  let conditionsFrom = Infinity;
+  const lexer = new Lexer(sql);
+  for (lexer.advance(); lexer.kind !== TokenKind.END; lexer.advance()) {
+    const { kind, start, end } = lexer;
+    const isQuoted = kind === TokenKind.STRING || kind === TokenKind.QUOTED_NAME;
+    const word = isQuoted ? '' : sql.slice(start, end).toLowerCase();
+    const at = words.push(word) - 1;
+    kinds.push(kind);
+    if (word === '?')
+      found.push({ position: start, at, depth: open.length, opening: open.at(-1) ?? 0 });
+    else if (word === '(') open.push(at);
+    else if (word === ')') open.pop();
+    else if (at < conditionsFrom && BEFORE_CONDITION.has(word)) conditionsFrom = at;
   }
-  if (value.form !== 'string') return value.text;
-  if (role !== 'pattern') return quoteEscaped(value.text);
-  // The backslashes of a regular expression are read as they are; see `patternOf`.
-  const pattern = value.text.replaceAll(/\\.?|'/gsu, (part) => {
-    if (part === '\\') throw misfit(`parameter ${number} is a pattern that ends in a backslash`);
-    return part === "'" ? "''" : part;
-  });
-  return `'${pattern}'`;
+  return found.map(({ position, at, depth, opening }) => ({
+    position,
+    role: roleOf(tokens, at),
+    followsKeyword: isKeyword(kinds[at - 1] ?? TokenKind.END),
+    depth,
+    comparedWith: depth > 0 || at > conditionsFrom ? subjectOf(tokens, at, opening) : undefined,
+  }));
 }
 
-function misfit(detail: string): Error {
-  return invalidOperation('invalid parameters', detail);
+function roleOf({ kinds, words }: Tokens, at: number): Placeholder['role'] {
+  const previous = words[at - 1] ?? '';
+  if (REGEX_OPERATORS.has(previous)) return 'pattern';
+  if (previous === '(' && kinds[at - 2] === Keyword.in) return 'list';
+  const isDatabase =
+    kinds[at + 1] === TokenKind.DOT ||
+    words[skipping(words, at, -1, IF_EXISTS)] === 'database' ||
+    (at === 1 && previous === 'use') ||
+    (previous === 'from' &&
+      ['tables', 'stables', 'vgroups'].includes(words[at - 2]!) &&
+      words[0] === 'show');
+  return isDatabase ? 'database' : 'value';
 }
 
-/**
- * Parses a table name that a client binds: `t` or `db.t`, with either part optionally in
- * backquotes. Identifiers are lower-cased as in a statement; anything else is taken literally.
- */
-export function boundTableName(text: string): Pick<TableName, 'db' | 'name'> {
-  const [, db, name] = /^(?:((?:`[^`]*`)+|\w+)\.)?((?:`[^`]*`)+|\w+)$/u.exec(text) ?? [];
-  if (name === undefined || name === '``' || db === '``') return { db: undefined, name: text };
-  return { db: db === undefined ? undefined : normalizeName(db), name: normalizeName(name) };
+/** `opening` is the index of the innermost parenthesis around the placeholder. */
+function subjectOf(tokens: Tokens, at: number, opening: number): Subject | undefined {
+  const { words } = tokens;
+  const before = skipping(words, at, -1, SIGNS_AND_OPENING);
+  const previous = words[before] ?? '';
+  if (previous === 'from' && words[before - 1] === 'distinct') return 'other';
+  // The end of a subquery that is compared, as in `(select v from ?) > 0`.
+  if (BEFORE_NAME.has(previous)) return undefined;
+  const isListed =
+    words[opening - 1] === 'in' &&
+    (previous === 'in' || previous === ',') &&
+    !['select', 'with'].includes(words[opening + 1]!);
+  if (isListed) return subjectAt(tokens, skipping(words, opening - 1, -1, BEFORE_OPERATOR));
+  const after = skipping(words, at, 1, CLOSING);
+  if (BEFORE_OPERAND.has(previous) && !AFTER_OPERAND.has(words[at + 1] ?? ''))
+    return subjectAt(tokens, skipping(words, before, -1, BEFORE_OPERATOR));
+  if (!AFTER_OPERAND.has(words[after] ?? '')) return undefined;
+  return words[after + 1] === 'tbname' ? 'tbname' : 'other';
 }
 
-function normalizeName(name: string): string {
-  if (name.startsWith('`')) return dequoteName(name);
-  return isIdentifier(name) ? name.toLowerCase() : name;
+function subjectAt({ kinds, words }: Tokens, at: number): Subject {
+  if (words[at] === 'tbname') return 'tbname';
+  return kinds[at] === TokenKind.ID || kinds[at] === TokenKind.QUOTED_NAME ? 'column' : 'other';
+}
+
+/** The index of the next token in a direction that is not one of `skipped`. */
+function skipping(
+  words: readonly string[],
+  from: number,
+  step: 1 | -1,
+  skipped: ReadonlySet<string>,
+): number {
+  let at = from + step;
+  while (skipped.has(words[at] ?? '')) at += step;
+  return at;
 }

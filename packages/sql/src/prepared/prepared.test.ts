@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { boundTableName, fillPlaceholders, placeholdersOf } from './placeholders.ts';
+import { boundTableName } from './bound-names.ts';
 import { isPreparedInsert, parsePreparedInsert } from './prepared-insert.ts';
 
 describe('a prepared insert', () => {
@@ -31,28 +31,6 @@ describe('a prepared insert', () => {
       false,
     ]);
   });
-});
-
-test('a negative value after a minus begins no comment', () => {
-  const filled = fillPlaceholders('delete from t where v < 5-? and w = 1', [
-    { form: 'integer', text: '-1' },
-  ]);
-  expect(filled).toBe('delete from t where v < 5- -1 and w = 1');
-});
-
-test('values replace ?, except in strings, names and comments', () => {
-  const sql = "select '?', `?` from t -- ?\n where a = ? and s = ?";
-  expect(placeholdersOf(sql)).toHaveLength(2);
-  const filled = fillPlaceholders(sql, [
-    { form: 'integer', text: '-1' },
-    { form: 'string', text: String.raw`it's a \ ?` },
-  ]);
-  expect(filled).toBe(
-    String.raw`select '?', ${'`?`'} from t -- ?${'\n'} where a = -1 and s = 'it''s a \\ ?'`,
-  );
-  expect(() => fillPlaceholders(sql, [])).toThrow(
-    expect.objectContaining({ detail: 'the statement has 2 placeholders, but 0 values are bound' }),
-  );
 });
 
 test('a bound table name is parsed as in a statement, or else taken literally', () => {

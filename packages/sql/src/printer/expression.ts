@@ -12,6 +12,7 @@ import type {
   OrderItem,
   Over,
 } from '../ast/query.ts';
+import { BOUND_MARK } from '../lexer/bound-mark.ts';
 import { quote, quoteEscaped } from '../lexer/quoted.ts';
 import { printName } from './name.ts';
 
@@ -67,7 +68,8 @@ const NUMBER_CASTS: ReadonlyMap<NumberLiteral['sentAs'], string> = new Map([
   ['numeric', 'numeric'],
 ]);
 
-function printNumber({ text, sentAs }: NumberLiteral): string {
+function printNumber({ text, sentAs, isBound }: NumberLiteral): string {
+  if (isBound && sentAs === undefined) return BOUND_MARK + text;
   const type = NUMBER_CASTS.get(sentAs);
   const isPlain = type === undefined || (sentAs === 'int8' && Number(text) > 2 ** 31);
   return isPlain ? text : `cast(${text} as ${type})`;
@@ -79,7 +81,10 @@ export function printExpression(expression: Expression): string {
     case 'number':
       return printNumber(expression);
     case 'string':
-      return quoteEscaped(expression.value);
+      return (
+        (expression.isValue && expression.isExactName ? BOUND_MARK : '') +
+        quoteEscaped(expression.value)
+      );
     case 'bool':
       return String(expression.value);
     case 'null':

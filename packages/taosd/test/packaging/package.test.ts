@@ -156,7 +156,7 @@ test.each(isFull ? ['from-tarball', 'from-git'] : ['from-tarball'])(
       '-p',
       "Object.keys(require('tdnode')).join()",
     );
-    expect(required).toBe('TdnodeError,connect,start\n');
+    expect(required).toBe('TdnodeError,connect,quoteName,start\n');
   },
 );
 

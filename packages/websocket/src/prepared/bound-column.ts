@@ -12,7 +12,7 @@ import {
   unsupportedType,
   type Vector,
 } from '@tdnode/common';
-import type { Literal } from '@tdnode/sql';
+import type { BoundLiteral } from '@tdnode/sql';
 
 /** TDengine 3's mark of an omitted value. Unlike NULL, it does not erase a stored one. */
 export const NONE = 2;
@@ -140,7 +140,7 @@ export function tagValueOf(column: BoundColumn): ReturnType<typeof vectorValue> 
 /**
  * Returns one value as an SQL literal. Throws TaosError 512 for NaN and infinity, which have none.
  */
-export function literalAt(column: BoundColumn, row: number): Pick<Literal, 'form' | 'text'> {
+export function literalAt(column: BoundColumn, row: number): BoundLiteral {
   const { type, nulls, data, ends } = column;
   if (nulls[row] !== 0) return { form: 'null', text: 'null' };
   if (isStringType(type)) {

@@ -9,7 +9,7 @@ import {
   type SqlDialect,
 } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
-import { boundTableName, type PreparedInsert } from '@tdnode/sql';
+import { boundTableName, findExactTables, type PreparedInsert, type TableName } from '@tdnode/sql';
 import type { DataService, TagInput } from '@tdnode/coordinator';
 import { TABLE_NAME, bindFieldsOf, type BindFields } from './bind-fields.ts';
 import { NONE, tagValueOf, vectorOf, type BoundTable } from './bound-column.ts';
@@ -27,6 +27,8 @@ interface BoundNames {
   readonly tags: readonly string[] | undefined;
   readonly columns: readonly string[] | undefined;
 }
+
+type Name = Pick<TableName, 'db' | 'name'>;
 
 /** One prepared INSERT of one connection. It holds names only, so it follows changes of the schema. */
 export class PreparedInserter {
@@ -69,7 +71,8 @@ export class PreparedInserter {
   async write(bound: readonly BoundTable[]): Promise<{ affected: number; warning?: string }> {
     const names = (this.#names ??= await this.#boundNames());
     try {
-      const sets = bound.map((table) => this.#rowSet(table, names));
+      const exact = await this.#exactTables(bound);
+      const sets = bound.map((table, i) => this.#rowSet(table, names, exact[i]));
       const { user, dialect, missingHistory } = this.#login;
       const { rule } = this.#insert;
       const write = {
@@ -102,9 +105,22 @@ export class PreparedInserter {
     };
   }
 
-  #rowSet({ name: boundName, tags, columns }: BoundTable, names: BoundNames): RowSet<TagInput> {
+  #exactTables(bound: readonly BoundTable[]): Promise<(Name | undefined)[]> {
+    const { table, using } = this.#insert;
+    const db = using?.supertable.db ?? table?.db ?? this.#login.db;
+    return findExactTables(
+      bound.map(({ name = '' }) => ({ text: name, db })),
+      this.#data.names,
+    );
+  }
+
+  #rowSet(
+    { name: boundName, tags, columns }: BoundTable,
+    names: BoundNames,
+    exact: Name | undefined,
+  ): RowSet<TagInput> {
     const { table, using, values } = this.#insert;
-    const target = boundName === undefined ? table : boundTableName(boundName);
+    const target = boundName === undefined ? table : (exact ?? boundTableName(boundName));
     if (target === undefined) throw invalidOperation('invalid table name', 'no table is bound');
     refuseStateTable(target.name);
     const db = target.db ?? using?.supertable.db ?? table?.db ?? this.#defaultDb();

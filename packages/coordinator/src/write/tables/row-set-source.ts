@@ -249,6 +249,8 @@ export class RowSetSource implements WriteSource<RowsWritten> {
         requireNoRefusal(rows, targets, ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE);
     }
     this.#result = tally(groups.values(), targets);
+    if (this.#write.listsRefused === true && this.#result.expired + this.#result.refused > 0)
+      this.#result = { ...this.#result, refusedRows: refusedRowsOf(groups.values()) };
     // Without a NULL, merging has the same result, and the vnode need not look for stored rows.
     const nullErases = duplicates.nullErases === true && [...groups.values()].some(hasNull);
     payloads.begin();
@@ -316,4 +318,11 @@ function tally(groups: Iterable<MeasurementRows>, { names }: Targets): RowsWritt
     }
   }
   return { ...counts, refusals: refusals.sort((a, b) => a.row - b.row) };
+}
+
+function refusedRowsOf(groups: Iterable<MeasurementRows>): number[] {
+  const positions: number[] = [];
+  for (const { refused, lines } of groups)
+    for (const row of refused.keys()) positions.push(lines[row]!);
+  return positions.sort((a, b) => a - b);
 }
