@@ -97,6 +97,29 @@ describe.each([2, 3, 3.3] as const)('in dialect %s', (dialect) => {
   });
 });
 
+test('other stored statements take bound values', async () => {
+  const own = await open({ dialect: 3 });
+  await own.execute(
+    'create table sums as select sum(v) from m where customer = ? interval(?s)',
+    [12, 10],
+  );
+  await own.execute(
+    'create alert mine every 1m as select v from m where customer = ? and ts > now - 1m',
+    [12],
+  );
+  await own.execute('create topic mine as stable m where customer = ?', [12]);
+  const feed = await own.subscribe({ topic: 'mine' });
+  await own.execute('insert into sn1 values (?, 5) `SN2` values (?, 6)', [T0 + 9, T0 + 9]);
+  expect((await feed[Symbol.asyncIterator]().next()).value.rows).toMatchObject([{ v: 6 }]);
+  feed.close();
+  const stored = (await own.query('show statements')).map(({ sql }) => sql);
+  expect(stored).toEqual(
+    Array.from({ length: 3 }, () => expect.stringContaining('customer = /*?*/12')),
+  );
+  await own.execute('drop topic mine');
+  await own.execute('drop alert mine');
+});
+
 test("a literal keeps dialect 3's comparison after a bound number was cached", async () => {
   const own = await open({ dialect: 3 });
   for (let run = 0; run < 4; run++) {
@@ -160,6 +183,13 @@ test.each(['us', 'ns'])('Date.now() is not stored as a time in %s', async (preci
   ])
     await expect(own.execute(insert, values)).rejects.toThrow('a time in 1970');
   await own.execute(insert, [5, now, BigInt(now), date]);
+  for (const change of [
+    'update t set n = 1, at = ? where true',
+    'alter table t set tag since = ?',
+    'create table if not exists u using m tags (?)',
+  ])
+    await expect(own.execute(change, [now]), change).rejects.toThrow('a time in 1970');
+  await own.execute('update t set n = ? where n = ?', [now, now]);
   expect(await own.query('select n, at from t')).toEqual([{ n: BigInt(now), at: BigInt(now) }]);
 });
 

@@ -1,5 +1,6 @@
 /** What `compatibleWith 3.3` changes outside of selects, beside what `compatibleWith 3` keeps. */
 import { ManualRest } from '@tdnode/testcluster';
+import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 
 async function start(compatibleWith: number) {
@@ -114,7 +115,7 @@ test('schemaless names follow the setting, also for series that are already know
   };
   await write();
   await ask('alter cluster compatibleWith 3.3');
-  await expect.poll(async () => (await ask('select * from absent')).code).toBe(0x2603);
+  await until(async () => expect((await ask('select * from absent')).code).toBe(0x2603));
   await write();
   expect((await ask('select `f.y`, `t.x` from a_b')).data).toEqual([[2, '1']]);
   expect((await ask('select _value from sys_cpu')).data).toEqual([[4]]);

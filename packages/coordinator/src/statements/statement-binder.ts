@@ -80,7 +80,7 @@ export class StatementBinder implements NameCatalog {
     return found;
   }
 
-  /** Refuses an insert that would store `Date.now()` as microseconds or nanoseconds. */
+  /** Refuses a statement that would store `Date.now()` as microseconds or nanoseconds. */
   async #refuseMistakenUnits(
     statement: BoundStatement,
     defaultDb: string | undefined,
@@ -92,7 +92,7 @@ export class StatementBinder implements NameCatalog {
       const target =
         cachedTarget(cache, db, name) ??
         (await loadTargets(this.#options.mnode, cache, db, [name]))?.[0];
-      // The insert itself reports a missing table.
+      // The statement itself reports a missing table.
       if (target === undefined) return;
       const reason = mistakenUnitOf(Number(value.text), target.options.precision);
       if (reason === undefined) continue;

@@ -1,10 +1,8 @@
 import type { SqlDialect } from '@tdnode/common';
 import type { TableName } from '../ast/name.ts';
 import { isInsertSelect } from '../insert/insert-select.ts';
-import { Keyword } from '../lexer/keyword.ts';
 import { Lexer } from '../lexer/lexer.ts';
 import { quoteName } from '../lexer/quoted.ts';
-import { outlineOf } from '../parser/outline.ts';
 import { parseStatement } from '../parser/statement.ts';
 import {
   boundTableName,
@@ -26,7 +24,7 @@ import {
   type BoundValue,
   type FilledText,
 } from './bound-text.ts';
-import { insertOutlineOf, type InsertedField } from './insert-outline.ts';
+import { assignedFieldsOf, insertOutlineOf, type InsertedField } from './insert-outline.ts';
 import { findPlaceholders, type Placeholder } from './placeholders.ts';
 
 /** Where a statement is bound. */
@@ -51,6 +49,8 @@ export class BoundStatement {
   readonly #sql: string;
   readonly #values: readonly BoundValue[];
   readonly #placeholders: readonly Placeholder[];
+  /** The first token, in lower case. */
+  readonly #verb: string;
   readonly #isInsert: boolean;
   /** By placeholder, the quoted name that replaces its string. */
   readonly #names = new Map<number, string>();
@@ -73,7 +73,9 @@ export class BoundStatement {
         throw misfit(`parameter ${i + 1} is a list, which only "in (?)" takes`);
       if (value.length === 0) throw misfit(`parameter ${i + 1} is an empty list`);
     }
-    this.#isInsert = isInsertOfValues(sql, this.#placeholders);
+    this.#verb = verbOf(sql);
+    this.#isInsert =
+      this.#verb === 'import' || (this.#verb === 'insert' && hasValues(sql, this.#placeholders));
   }
 
   /** Makes each string that stands for a name mean the database or table of exactly that name, if there is one. */
@@ -110,15 +112,18 @@ export class BoundStatement {
     }
   }
 
-  /** For an insert of values, the fields that get the values which pass a test. */
+  /** The fields in which the statement stores those of its values that pass a test. */
   fieldsOf(
     test: (value: BoundLiteral) => boolean,
   ): { value: BoundLiteral; field: InsertedField }[] {
     const isWanted = (value: BoundValue): value is BoundLiteral => !isList(value) && test(value);
-    if (!this.#isInsert || !this.#values.some(isWanted)) return [];
+    if (!this.#values.some(isWanted)) return [];
+    const verb = this.#verb;
+    const assigns = verb === 'update' || verb === 'alter';
+    if (!this.#isInsert && !assigns && verb !== 'create') return [];
     const { text, starts } = this.#outline();
     const wanted = new Set(starts.filter((_, i) => isWanted(this.#values[i]!)));
-    const { fields } = insertOutlineOf(text, wanted);
+    const fields = assigns ? assignedFieldsOf(text, wanted) : insertOutlineOf(text, wanted).fields;
     return this.#values.flatMap((value, i) => {
       const field = fields.get(starts[i]!);
       return field === undefined || isList(value) ? [] : [{ value, field }];
@@ -131,7 +136,7 @@ export class BoundStatement {
       isList(value) ? value.some(needsCast) : needsCast(value),
     );
     if (needsCasts && this.#isInsert) return this.#toRawBytes();
-    if (needsCasts && STORING_VERBS.has(outlineOf(this.#sql).verb))
+    if (needsCasts && STORING_VERBS.has(this.#verb))
       throw misfit(
         'only "insert … values" and writers store bytes that are not text; for VARBINARY, pass a string of \\x and hex digits',
       );
@@ -217,10 +222,13 @@ export class BoundStatement {
   }
 }
 
-function isInsertOfValues(sql: string, placeholders: readonly Placeholder[]): boolean {
+function verbOf(sql: string): string {
   const lexer = new Lexer(sql);
   lexer.advance();
-  if (lexer.kind !== Keyword.insert) return lexer.kind === Keyword.import;
+  return sql.slice(lexer.start, lexer.end).toLowerCase();
+}
+
+function hasValues(sql: string, placeholders: readonly Placeholder[]): boolean {
   // The table's name may be bound, in up to two parts.
   const names = placeholders.slice(0, 2);
   return !isInsertSelect(fill(sql, names, ['t', 't']).text);

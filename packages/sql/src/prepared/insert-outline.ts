@@ -1,14 +1,26 @@
-/** Reads which tables an insert of values names, and which field each value is for. It accepts any text. */
+/**
+ * Reads which tables an insert of values names, and which field each value of a change is for. It
+ * accepts any text.
+ */
 import type { TableName } from '../ast/name.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { Lexer } from '../lexer/lexer.ts';
 import { dequote, dequoteName } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 
+const BETWEEN_TABLES: readonly number[] = [
+  TokenKind.COMMA,
+  TokenKind.SEMICOLON,
+  Keyword.if,
+  Keyword.not,
+  Keyword.exists,
+];
+
 /** The column or tag that a value is stored in. */
 export interface InsertedField {
   /** The table whose schema has it: the supertable, if the insert names one. */
   readonly table: TableName;
+  /** Whether a position counts the tags. */
   readonly isTag: boolean;
   /** Its name if the insert lists the fields, and otherwise its position. */
   readonly field: string | number;
@@ -21,7 +33,10 @@ export interface InsertOutline {
   readonly fields: ReadonlyMap<number, InsertedField>;
 }
 
-/** `wanted` has the positions of the values whose fields are of interest. */
+/**
+ * Also reads `create table … using`, which has the same clauses. `wanted` has the positions of the
+ * values whose fields are of interest.
+ */
 export function insertOutlineOf(
   sql: string,
   wanted: ReadonlySet<number> = new Set(),
@@ -30,7 +45,8 @@ export function insertOutlineOf(
   const fields = new Map<number, InsertedField>();
   const lexer = new Lexer(sql);
   const isAt = (kind: number): boolean => lexer.kind === kind;
-  while ((lexer.advance(), !isAt(Keyword.into) && !isAt(TokenKind.END)));
+  do lexer.advance();
+  while (!isAt(Keyword.into) && !isAt(Keyword.table) && !isAt(TokenKind.END));
   lexer.advance();
 
   let clause: 'names' | 'tags' | 'rows' = 'names';
@@ -60,7 +76,7 @@ export function insertOutlineOf(
     } else if (isAt(Keyword.tags)) {
       clause = 'tags';
       lexer.advance();
-    } else if (isAt(TokenKind.COMMA) || isAt(TokenKind.SEMICOLON)) lexer.advance();
+    } else if (BETWEEN_TABLES.includes(lexer.kind)) lexer.advance();
     else {
       if (!isAfterUsing) columns = undefined;
       [clause, lastList, isAfterUsing] = ['names', undefined, false];
@@ -68,6 +84,28 @@ export function insertOutlineOf(
     }
   }
   return { tables, fields };
+}
+
+/** The fields of `name = value` in an `update` or `alter table … set tag`, by the position of the value. */
+export function assignedFieldsOf(
+  sql: string,
+  wanted: ReadonlySet<number>,
+): ReadonlyMap<number, InsertedField> {
+  const fields = new Map<number, InsertedField>();
+  const lexer = new Lexer(sql);
+  lexer.advance();
+  if (lexer.kind === Keyword.alter) lexer.advance();
+  lexer.advance();
+  const table = readTableName(lexer);
+  let field = '';
+  let isAssigned = false;
+  for (; lexer.kind !== Keyword.where && lexer.kind !== TokenKind.END; lexer.advance()) {
+    if (isAssigned && wanted.has(lexer.start))
+      fields.set(lexer.start, { table, isTag: false, field });
+    isAssigned = lexer.kind === TokenKind.EQUAL;
+    if (!isAssigned) field = nameAt(lexer);
+  }
+  return fields;
 }
 
 function readTableName(lexer: Lexer): TableName {
