@@ -107,13 +107,28 @@ export {
   ALL_DATABASES,
   GRANTS_MAX,
   PASSWORD_BYTES_MAX,
+  allows,
+  databaseGrantsOf,
+  grantedRights,
   mayAccess,
+  outsideGrants,
+  ownGroupPrefix,
+  remedyFor,
   requireAccess,
   requireAccessTo,
+  rightsOf,
+  withRights,
   withoutRights,
 } from './rights/rights.ts';
-export type { Access, Grant, Right, UserRights } from './rights/rights.ts';
-export { loginAs, tokenOwner, tokenText } from './rights/token-text.ts';
+export type { Access, Grant, NeededRight, Right, UserRights } from './rights/rights.ts';
+export {
+  isLimitedLogin,
+  limitedLogin,
+  loginAs,
+  tokenOwner,
+  tokenText,
+  userOfLogin,
+} from './rights/token-text.ts';
 export { shortestFloat } from './types/float-text.ts';
 export {
   TextEncodingError,

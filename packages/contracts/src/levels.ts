@@ -173,6 +173,8 @@ export const Level = {
   mixedPrecisions: 38,
   /** Deletes, updates and dropped columns can be undone. */
   undo: 38,
+  /** Grants on tables and by tags, the right `insert`, and tokens with rights of their own. */
+  tableGrants: 38,
   /** The defaults for clients, such as `sqlDialect`, can be cluster settings. */
   clientDefaults: 38,
   /** Users and stored statements in dialect 3.3. */

@@ -214,7 +214,7 @@ export class Coordinator implements DataService {
   }
 
   catalog(user: string): Catalog {
-    return new Catalog(this.#options.mnode, this.#parts.writes.cache, user);
+    return new Catalog(this.#options.mnode, this.#parts.writes, user);
   }
 
   openAccount(user: string, signal?: StopSignal): Account {

@@ -75,3 +75,26 @@ test("a user who may write everywhere starts and kills no job, and sees no other
   expect(await server.sql(`show jobs ${id}`, 'ann')).toEqual([]);
   expect(await run('show jobs')).toHaveLength(1);
 });
+
+test.each([
+  ['drop stable m', 'restore stable d.m'],
+  ['drop database d', 'restore database d'],
+  ['drop user bob', 'restore users'],
+  ['drop user bob; drop database d', 'restore cluster'],
+])('a grant by tag and a limited token hold after %s, and %s', async (drops, restore) => {
+  const { server, run } = await open();
+  await run("create user bob pass 'x' privilege none", 'grant read on d.m with g = 2 to bob');
+  await run('create token gate from user bob for read on d.m with h = 2');
+  const before = await run('show privileges for bob');
+  await run('backup cluster', ...drops.split('; '), restore);
+  expect(await run('show privileges for bob')).toEqual(before);
+  for (const login of ['bob', 'bob/gate'])
+    expect(await server.sql('select v from m', login)).toEqual([[2]]);
+});
+
+test('a copy under another name is not granted', async () => {
+  const { run, refusal } = await open();
+  await run("create user bob pass 'x' privilege none", 'grant read on d.m to bob');
+  await run('backup cluster', 'restore database d as e');
+  expect(await refusal('select v from e.m', 'bob')).toContain('may not read');
+});

@@ -14,6 +14,8 @@ export interface MnodeConfig {
   readonly adjustMaster: boolean;
   /** taos.cfg `autoSplit`: whether large or busy databases are split by themselves. */
   readonly autoSplit: boolean;
+  /** taos.cfg `newUserPrivilege`: what `create user` gives unless it names a privilege. */
+  readonly newUserPrivilege: 'write' | 'read' | 'none';
   /** taos.cfg `repairDelay`: how long a dnode is offline before it is replaced; 0 means never. */
   readonly repairDelayMs: number;
   /** taos.cfg `dropGrace`: how long a drop can be undone; 0 makes drops irreversible. */
@@ -57,6 +59,7 @@ export const defaultMnodeConfig: MnodeConfig = {
   cluster: defaultParameters,
   adjustMaster: true,
   autoSplit: true,
+  newUserPrivilege: 'write',
   repairDelayMs: 600_000,
   dropGraceMs: 0,
   splitGraceMs: 600_000,

@@ -16,6 +16,7 @@ import type { Cluster } from './cluster/cluster.ts';
 import type { LocalRuns } from './cluster/assigned-work.ts';
 import type { ChangeSender } from './delivery/change-sender.ts';
 import type { VgroupCommand } from './delivery/vnode-commands.ts';
+import { findLogin, noSuchUser } from './rights/logins.ts';
 import type { DbState } from './sdb/db-state.ts';
 import { levelInForce, type SdbState } from './sdb/state.ts';
 
@@ -119,12 +120,10 @@ export function noSuchTable(name: string): TaosError {
   });
 }
 
+/** A user or a limited token. Throws MND_INVALID_USER. */
 export function requireUser(context: Context, name: string): UserState {
-  const user = stateOf(context).users.get(name);
-  if (user === undefined)
-    throw new TaosError(ErrorCode.MND_INVALID_USER, undefined, {
-      detail: `there is no user ${name}`,
-    });
+  const user = findLogin(stateOf(context), name);
+  if (user === undefined) throw noSuchUser(name);
   return user;
 }
 

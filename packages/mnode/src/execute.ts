@@ -1,7 +1,7 @@
 /** Dispatches each statement to its handler. */
-import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
+import { ErrorCode, TaosError } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
-import { accessesOf, type JobStatement, type Kill, type Statement } from '@tdnode/sql';
+import { type JobStatement, type Kill, type Statement } from '@tdnode/sql';
 import { alterAlert, createAlert, dropAlert } from './alerts/alert-rules.ts';
 import { alterTable } from './catalog/alter-table.ts';
 import { createChildTables } from './catalog/child-tables.ts';
@@ -10,7 +10,7 @@ import { dropTable } from './catalog/drop-table.ts';
 import { dropVgroup } from './catalog/drop-vgroup.ts';
 import { grantRights, revokeRights } from './catalog/grants.ts';
 import { createSupertable, createTable } from './catalog/tables.ts';
-import { requireUser, type Context } from './context.ts';
+import { type Context } from './context.ts';
 import { purgeChange, purgeObjects } from './dropped/purge.ts';
 import { undropObject } from './dropped/undrop.ts';
 import { createTopic, dropConsumerGroup, dropTopic } from './feed/topics.ts';
@@ -34,6 +34,7 @@ import * as streams from './catalog/streams.ts';
 import { alterInflow, dropInflow } from './inflows/inflow-statements.ts';
 import * as tokens from './catalog/tokens.ts';
 import * as users from './catalog/users.ts';
+import { checkDatabases, checkTables } from './rights/check-statement.ts';
 import { alterSource } from './transfers/alter-source.ts';
 import { alterTransfer, createTransfer, dropTransfer } from './transfers/transfers.ts';
 import { undoColumnDrop } from './undo/undo-column.ts';
@@ -65,8 +66,9 @@ export async function executeStatement(
   session: Session,
   services: HandlerServices,
 ): Promise<AdminResult> {
-  requireAccess(requireUser(context, session.user), accessesOf(statement, session.db));
-  return handlerOf(statement.kind)(context, statement, session, services);
+  const isPerTable = checkDatabases(context, statement, session);
+  const checked = isPerTable ? await checkTables(context, statement, session) : statement;
+  return handlerOf(checked.kind)(context, checked, session, services);
 }
 
 function handlerOf<K extends keyof ByKind>(kind: K): Handler<ByKind[K]> {
@@ -120,7 +122,8 @@ const kill: Handler<Kill> = (context, statement, session, { leadership }) => {
   }
 };
 
-const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
+/** The handler of each kind of statement. */
+export const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   createDatabase: databases.createDatabase,
   alterDatabase: async (context, statement, session, { leadership }) => {
     const result =

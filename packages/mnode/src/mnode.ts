@@ -45,10 +45,10 @@ import {
   type StatusResponse,
   type StreamDefinition,
   type TableMeta,
+  type TableUser,
   type TaggedSupertable,
   type TransferDefinition,
   type UserMeta,
-  type UserState,
   type VgroupMeta,
   type VnodeReport,
 } from '@tdnode/contracts';
@@ -81,6 +81,9 @@ import { clusterHealth, type ClusterHealth } from './cluster/health.ts';
 import type { BackupAge, OpenJobs } from './job-service.ts';
 import { Leadership } from './leadership.ts';
 import type { Mnode, MnodeOptions } from './mnode-api.ts';
+import { findLogin } from './rights/logins.ts';
+import { ensurePermittedSeries } from './rights/new-tables.ts';
+import { lookedUpFor } from './rights/permitted-tables.ts';
 import { loneCluster, type LoneCluster } from './sdb/lone-cluster.ts';
 import { UndecidedError, notReady } from './sdb/refusals.ts';
 import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
@@ -397,8 +400,8 @@ class LocalMnode implements Mnode {
   async authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta> {
     this.requireLeader();
     const { users } = this.#context.sdb.state;
+    if (tokenOwner(password) !== undefined) return this.#checkToken(user, password);
     const known = users.get(user);
-    if (tokenOwner(password) !== undefined) return this.#checkToken(known, user, password);
     // An unknown user costs a hash too, so that neither the response nor its timing reveals which
     // names exist.
     const { salt, hash } = known ?? requireUser(this.#context, ROOT_USER);
@@ -426,7 +429,9 @@ class LocalMnode implements Mnode {
     return { users: this.#context.sdb.state.users, root, logins: this.#logins };
   }
 
-  #checkToken(user: UserState | undefined, name: string, token: string): UserMeta {
+  #checkToken(name: string, token: string): UserMeta {
+    // Under the name of its user, a limited token would escape its limits.
+    const user = tokenOwner(token) === name ? findLogin(this.#context.sdb.state, name) : undefined;
     const found = validToken(user, token, this.#context.clock.now());
     if (user === undefined || found === undefined) throw wrongLogin(name, 'token');
     // Every login and every cache of logins depends on this check.
@@ -445,7 +450,7 @@ class LocalMnode implements Mnode {
   }
 
   peekUser(name: string, password?: string): UserMeta | undefined {
-    const state = this.isLeader ? this.#context.sdb.state.users.get(name) : undefined;
+    const state = this.isLeader ? findLogin(this.#context.sdb.state, name) : undefined;
     if (state === undefined || !this.#context.cluster.cacheLeases.hasOwn()) return undefined;
     const user = userMetaOf(state);
     const isKnown = password === undefined || this.#verified.has(name, password, user.passwordId);
@@ -488,7 +493,16 @@ class LocalMnode implements Mnode {
     return names.map((name) => tableMeta(state, name));
   }
 
-  async lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
+  async lookUp(
+    db: string,
+    names: readonly string[],
+    user?: TableUser,
+  ): Promise<LookedUp | undefined> {
+    const found = await this.#lookUpAll(db, names);
+    return user === undefined ? found : lookedUpFor(this.#context, db, user, found);
+  }
+
+  async #lookUpAll(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
     const { sdb } = this.#context;
     // Read first, so that `database` waits until they are committed.
     const all = sdb.state.dbs.get(db)?.views;
@@ -529,7 +543,10 @@ class LocalMnode implements Mnode {
 
   async ensureSeries(request: SeriesRequest, rowsFollow = false): Promise<readonly SeriesTable[]> {
     try {
-      return await this.#series.ensure(request, rowsFollow);
+      // The vnodes must have the new tables of a limited writer before they can test them.
+      return await ensurePermittedSeries(this.#context, request, (some, isLimited) =>
+        this.#series.ensure(some, rowsFollow && !isLimited),
+      );
     } catch (error) {
       throw this.#mayBeDueToMissingReports(error) ? notReady(AWAITING_REPORTS) : error;
     }

@@ -1,4 +1,11 @@
-import { BoundedCache, ErrorCode, TaosError, waitAtMost, type Clock } from '@tdnode/common';
+import {
+  BoundedCache,
+  ErrorCode,
+  TaosError,
+  userOfLogin,
+  waitAtMost,
+  type Clock,
+} from '@tdnode/common';
 import {
   NetworkError,
   type LoginClient,
@@ -41,7 +48,9 @@ export class StatusLogins {
   constructor(options: StatusLoginOptions) {
     this.#options = options;
     options.mnode.onChange(({ user }) => {
-      if (user !== undefined) this.#users.delete(user);
+      if (user === undefined) return;
+      for (const login of this.#users.keys())
+        if (login === user || userOfLogin(login) === user) this.#users.delete(login);
     });
   }
 

@@ -147,8 +147,7 @@ export class PostgresSessions implements SessionThread {
         SqlState.invalidAuthorizationSpecification,
         'this port requires TLS (postgresTls require): connect with sslmode=verify-full',
       );
-    const { user } = startup;
-    const { password, recheck } = await authenticate(channel, user, service);
+    const { user, password, recheck } = await authenticate(channel, startup.user, service);
     channel.send('ok');
     const database = await firstDatabase(service, user, startup.database);
     const isGone = (): boolean => socket.destroyed || channel.socket.destroyed;

@@ -36,6 +36,8 @@ export { runFragment, type RunFragment } from './exec/fragment/run-fragment.ts';
 export { canMergeSynchronously, mergeSynchronously } from './exec/merge/merge-synchronously.ts';
 export { runPlan } from './exec/run-plan.ts';
 export type { PlanHost } from './exec/host/plan-host.ts';
+export { planGrantCondition } from './plan/plan-grant.ts';
+export { filterOfTable, withinPermitted } from './operators/tag-filter.ts';
 export { planIdentity, type ColumnIdentity } from './plan/plan-identity.ts';
 export { planStream } from './plan/plan-stream.ts';
 export type { StreamPlan } from './plan/plan-stream.ts';

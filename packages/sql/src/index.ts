@@ -24,8 +24,8 @@ export {
 } from './ast/map-parts.ts';
 export { MAX_CACHED_LENGTH, TreeShapes } from './parse-cache/shapes.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
-export { accessesOf, accessesOfStream } from './access/accesses-of.ts';
-export { SYSTEM_DATABASES, skipsRollups, tablesOf } from './access/tables-of.ts';
+export { accessesOf, accessesOfStream, rightToInsert } from './access/accesses-of.ts';
+export { SYSTEM_DATABASES, skipsRollups, tableUseKey, tablesOf } from './access/tables-of.ts';
 export { filterText, sourcePaths, templateParts } from './parser/source.ts';
 export { printCreateSource } from './printer/source.ts';
 export { isCreateStored, parseStatement } from './parser/statement.ts';
@@ -51,7 +51,7 @@ export { printLiteral, printName, printTableName } from './printer/name.ts';
 export * from './schema-growth.ts';
 export { InsertParser } from './insert/insert-parser.ts';
 export type { InsertContext } from './insert/insert-parser.ts';
-export { isInsertSelect } from './insert/insert-select.ts';
+export { isInsertSelect, ruleOfInsert } from './insert/insert-select.ts';
 export {
   awaitsSelect,
   hasEnclosedJoin,

@@ -114,6 +114,8 @@ export class BoundQuery {
     const environment: SelectEnvironment = {
       ...host.environment,
       readsExpired: true,
+      // `requireStreamRights` decides. The owner's selects also read the result table.
+      skipsRights: true,
       usableRollups,
     };
     const { mnode } = environment;

@@ -38,7 +38,10 @@ export async function startTool() {
     /** Returns the dump's folder. */
     dump: async (...args: string[]): Promise<string> => {
       const folder = mkdtempSync(path.join(root, 'dump-'));
-      await runDump(clusterSource(client), parse('-o', folder, ...args) as DumpCommand, print);
+      const command = parse('-o', folder, ...args) as DumpCommand;
+      // The options may name another user.
+      const own = await openCluster(command.connection, print);
+      await runDump(clusterSource(own), command, print).finally(() => own.close());
       return folder;
     },
     /** Restores, or verifies or checks if the options say so. */

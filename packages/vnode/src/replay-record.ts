@@ -10,6 +10,7 @@ import { deleteRows } from './delete-rows.ts';
 import type { RecentChanges } from './feed/recent-changes.ts';
 import type { MetaStore } from './meta/meta-store.ts';
 import type { Meta } from './meta/meta.ts';
+import type { TagHistory } from './permitted-tables.ts';
 import { RecordType, unknownRecord } from './record-type.ts';
 import { tidsOfGroup } from './submit-check.ts';
 import type { UndoLog } from './undo/undo-log.ts';
@@ -21,6 +22,7 @@ export interface ReplayTarget {
   readonly store: Store;
   /** Omitted while no query can read the vnode. */
   readonly recentChanges?: RecentChanges;
+  readonly tagHistory?: TagHistory;
   /** Omitted in a copy, because the earlier rows stay in the vgroup that changed them. */
   readonly undo?: UndoLog;
   dropTables(version: number, tids: Iterable<number>): void;
@@ -54,6 +56,7 @@ export function applyChanges(
   payload: Uint8Array,
   changes = decodeChanges(payload),
 ): void {
+  target.tagHistory?.note(changes);
   const gone = target.metaStore.apply(version, payload, changes);
   if (gone.length > 0) target.dropTables(version, gone);
   target.undo?.applyChanges(version, changes);

@@ -29,6 +29,7 @@ import { closeVnodeFiles, openVnodeFiles, type VnodeFiles } from './heal/open-fi
 import { VnodeHealer } from './heal/vnode-healer.ts';
 import { ImagePins } from './image/pins.ts';
 import type { MetaStore } from './meta/meta-store.ts';
+import { TagHistory } from './permitted-tables.ts';
 import { RecordType } from './record-type.ts';
 import { replayWrite } from './replay-record.ts';
 import { finishInstall, stagingFolder } from './replication/install.ts';
@@ -121,6 +122,7 @@ export class Vnode {
   /** Caches the time ranges of WAL records that continuous queries have read recently. */
   readonly writtenTimes = new WrittenTimesCache();
   readonly recentChanges: RecentChanges = new RecentChanges(this);
+  readonly tagHistory: TagHistory;
   /** Issues and checks the proofs of the feed's positions. */
   readonly proofs: RecordProofs = new RecordProofs(this);
   readonly duplicates: Duplicates = new Duplicates(this);
@@ -154,6 +156,7 @@ export class Vnode {
   private constructor(opening: Opening) {
     const { services, folder, config } = opening;
     this.clock = services.clock;
+    this.tagHistory = new TagHistory(this);
     this.readViews = new ReadViews(services.clock);
     this.pins = new ImagePins(services.clock);
     this.log = new RetainedLog(services, folder, this);
@@ -376,6 +379,7 @@ export class Vnode {
     this.remover.reset();
     this.lastWriteVersion = 0;
     this.recentChanges.clear();
+    this.tagHistory.clear();
     this.readViews.clear();
     this.pins.clear();
     this.healer.stop();

@@ -20,6 +20,7 @@ import {
   type SeriesTable,
   type Session,
   type TableMeta,
+  type TableUser,
   type TaggedSupertable,
   type UserMeta,
 } from '@tdnode/contracts';
@@ -134,8 +135,8 @@ export class MnodeClient implements MnodeService {
     return [...(await this.#finder.call(catalogCalls.tables, { db, names }))];
   }
 
-  lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
-    return this.#finder.call(catalogCalls.lookUp, { db, names });
+  lookUp(db: string, names: readonly string[], user?: TableUser): Promise<LookedUp | undefined> {
+    return this.#finder.call(catalogCalls.lookUp, { db, names, ...(user && { user }) });
   }
 
   async ensureChildTables(

@@ -1,4 +1,4 @@
-import { BoundedCache, type Clock } from '@tdnode/common';
+import { BoundedCache, userOfLogin, type Clock } from '@tdnode/common';
 import type { UserMeta } from '@tdnode/contracts';
 import { VerifiedCredentials } from '@tdnode/rpc';
 
@@ -79,12 +79,13 @@ export class UserCache {
   }
 
   /**
-   * Evicts one user, or all if `name` is undefined. Verified passwords are kept, and stay valid
+   * Evicts one user with its limited tokens, or all if `name` is undefined. Verified passwords are kept, and stay valid
    * while their `passwordId` is unchanged.
    */
   forget(name: string | undefined): void {
     this.#generation++;
-    if (name === undefined) this.#users.clear();
-    else this.#users.delete(name);
+    if (name === undefined) return this.#users.clear();
+    for (const login of this.#users.keys())
+      if (login === name || userOfLogin(login) === name) this.#users.delete(login);
   }
 }

@@ -1,10 +1,19 @@
 /** What `show user privileges` allows a user. Pure. */
+import { quoteName } from './quote.ts';
 import type { Row } from './table.ts';
 
 /** The server's own users, which cannot log in or be altered. */
 export const INTERNAL_USERS: ReadonlySet<unknown> = new Set(['monitor', '_root']);
 
-/** Whether `user` may write to `db`; without one, to all databases, which statements about a whole database require. */
+const WRITING: ReadonlySet<unknown> = new Set(['super', 'all', 'write']);
+
+/** The object of a grant as SQL. `db` is `*` for all, and a condition is SQL already. */
+export function grantObject(db: string, table: string, condition: string): string {
+  const names = [db === '*' ? db : quoteName(db), table === '' ? '*' : quoteName(table)];
+  return names.join('.') + (condition.trim() === '' ? '' : ` with ${condition.trim()}`);
+}
+
+/** Whether `user` may write to all of `db`; without one, to all databases, which statements about a whole database require. */
 export function mayWrite(
   privileges: readonly Row[],
   user: string,
@@ -13,7 +22,8 @@ export function mayWrite(
   return privileges.some(
     (row) =>
       row['user_name'] === user &&
-      row['privilege'] !== 'read' &&
+      WRITING.has(row['privilege']) &&
+      !row['table_name'] &&
       (row['db_name'] === 'all' || row['db_name'] === db),
   );
 }

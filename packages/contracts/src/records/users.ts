@@ -8,16 +8,24 @@ import {
   mapped,
   maybe,
   oneOf,
+  optional,
   since,
   string,
   struct,
+  structOf,
   transient,
   u8,
   variant,
   type Shape,
   type TypeOf,
 } from '@tdnode/codec';
-import { isTdengineDialect, type Grant, type TdengineDialect } from '@tdnode/common';
+import {
+  grantedRights,
+  isTdengineDialect,
+  rightsOf,
+  type Grant,
+  type TdengineDialect,
+} from '@tdnode/common';
 import { Level } from '../levels.ts';
 import { privilege, sqlDialect } from '../values.ts';
 import { inflowScope } from './inflows.ts';
@@ -37,6 +45,50 @@ const token = struct({
 });
 export type TokenState = TypeOf<typeof token>;
 
+const Right = { read: 1, write: 2, insert: 4 } as const;
+
+function bitsOf(grant: Grant): number {
+  return rightsOf(grant).reduce((bits, right) => bits | Right[right], 0);
+}
+
+function rightsIn(bits: number): Omit<Grant, 'db'> {
+  const all = ['read', 'write', 'insert'] as const;
+  return grantedRights(all.filter((right) => (bits & Right[right]) !== 0));
+}
+
+const grant = mapped(
+  'grant',
+  struct({ db: string, rights: u8 }),
+  (value: Grant) => ({ db: value.db, rights: bitsOf(value) }),
+  ({ db, rights }) => ({ db, ...rightsIn(rights) }),
+);
+
+/**
+ * Rights on a supertable, table or view. The grant is in force while the database has an object of
+ * this name and creation time. So it returns with an undrop or a restore, which keep that time, and
+ * does not pass to a new table of the same name.
+ */
+export interface TableGrant extends Grant {
+  readonly table: string;
+  /** Whole ms since 1970. */
+  readonly created: number;
+  /** The SQL of a condition on tags, or empty. */
+  readonly condition: string;
+  /** The time zone of the condition's times. */
+  readonly timezone: string;
+}
+
+const tableGrant = structOf<TableGrant>({
+  db: string,
+  table: string,
+  created: f64,
+  condition: string,
+  timezone: string,
+  read: bool,
+  write: bool,
+  insert: optional(bool),
+});
+
 const user = struct({
   name: string,
   privilege,
@@ -50,27 +102,13 @@ const user = struct({
   missingHistory: since(Level.missingHistory, oneOf('error')),
   /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: transient<readonly Grant[]>(),
+  /** Omitted if there are none. A user who has some also has `grants`. */
+  tableGrants: transient<readonly TableGrant[]>(),
   tokens: transient<readonly TokenState[]>(),
   /** The default dialect of the user's requests. If omitted, the server's. */
   dialect: transient<TdengineDialect>(),
 });
 export type UserState = TypeOf<typeof user>;
-
-const Right = { read: 1, write: 2 } as const;
-
-const grant = mapped(
-  'grant',
-  struct({ db: string, rights: u8 }),
-  ({ db, read, write }: Grant) => ({
-    db,
-    rights: (read ? Right.read : 0) | (write ? Right.write : 0),
-  }),
-  ({ db, rights }) => ({
-    db,
-    read: (rights & Right.read) !== 0,
-    write: (rights & Right.write) !== 0,
-  }),
-);
 
 const dialectOrDefault: Shape<TdengineDialect | undefined> = {
   ...mapped(
@@ -91,6 +129,12 @@ export const userRecords = {
   setGrants: variant(28, { user: string, grants: maybe(list(grant)) }),
   /** Removes `revoked` from the grants that dropped databases keep for `undrop`. Its `db` may be all. */
   revokeDropped: variant(57, { user: string, revoked: grant }, { since: Level.revokeDropped }),
+  /** Replaces all grants of a user on tables. */
+  setTableGrants: variant(
+    132,
+    { user: string, grants: list(tableGrant) },
+    { since: Level.tableGrants },
+  ),
   /** Replaces all tokens of a user. */
   setTokens: variant(29, { user: string, tokens: list(token) }),
   /** Undefined resets it to the server's dialect. */

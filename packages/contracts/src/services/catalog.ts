@@ -6,8 +6,8 @@
 import {
   advisory,
   bool,
-  count,
   copiedBytes,
+  count,
   f64,
   fixedBytes,
   list,
@@ -15,6 +15,7 @@ import {
   nothing,
   oneOf,
   optional,
+  since,
   struct,
   structOf,
   text,
@@ -27,6 +28,7 @@ import {
 } from '@tdnode/codec';
 import { GRANTS_MAX, type Grant, type MissingHistory } from '@tdnode/common';
 import { call, service } from '../call.ts';
+import { condition } from '../fragment/condition.ts';
 import { Level } from '../levels.ts';
 import {
   CHANGE_WAIT_MS,
@@ -67,6 +69,8 @@ const session = struct({
   timezone: text(256),
   /** The dialect that the statement was written for. */
   dialect: sessionDialect,
+  /** The statement extends a schema for a schemaless write, for which the right `insert` suffices. */
+  isSchemaless: since(Level.tableGrants, bool),
 });
 export type Session = TypeOf<typeof session> & {
   /** It runs or restores a stored statement. Only the planner needs this, so it is not sent. */
@@ -133,8 +137,17 @@ export const tableMetaShape = struct({
   schema,
   /** The `keep` of the supertable, if that is shorter than the database's. */
   keepDays: advisory(Level.expiredWrites, count),
+  /** In a lookup for a `TableUser` who may use only some child tables: the condition on their tags. */
+  permitted: since(Level.tableGrants, condition),
 });
 export type TableMeta = TypeOf<typeof tableMetaShape>;
+
+/** Those for whom names are looked up. A table is found only if each login has each right on it. */
+const tableUser = struct({
+  logins: list(name, MAX_VIEWS),
+  rights: list(oneOf('read', 'write', 'insert', 'any', 'tags'), 8),
+});
+export type TableUser = TypeOf<typeof tableUser>;
 
 /** A database, and one entry per table name. */
 const lookedUp = struct({
@@ -142,8 +155,20 @@ const lookedUp = struct({
   tables: list(maybe(tableMetaShape), MAX_NAMES),
   /** The views among the names. Omitted if there are none. */
   views: optional(list(viewDefinition, MAX_VIEWS)),
+  /** In a lookup for a `TableUser`: for each view, the logins with whose rights its tables are read. */
+  viewReaders: since(Level.tableGrants, list(list(name, MAX_VIEWS), MAX_VIEWS)),
 });
 export type LookedUp = TypeOf<typeof lookedUp>;
+
+const grants = list(
+  structOf<Grant>({
+    db: name,
+    read: bool,
+    write: bool,
+    insert: advisory(Level.tableGrants, bool),
+  }),
+  GRANTS_MAX,
+);
 
 const userMeta = struct({
   name,
@@ -154,8 +179,12 @@ const userMeta = struct({
   dialect: optional(sqlDialect),
   /** Omitted for the default, a warning. */
   missingHistory: advisory(Level.missingHistory, oneOf('error')),
+  /** The databases in which the user has rights on single tables. Omitted if there are none. */
+  tableGrants: advisory(Level.tableGrants, grants),
+  /** With `tableGrants`, a digest that changes with any of the user's rights. */
+  rightsId: advisory(Level.tableGrants, text(64)),
   /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
-  grants: trailing(list(structOf<Grant>({ db: name, read: bool, write: bool }), GRANTS_MAX)),
+  grants: trailing(grants),
 });
 export type UserMeta = TypeOf<typeof userMeta>;
 
@@ -227,6 +256,8 @@ const seriesTable = union({
   /** The name of a series without a tag hash belongs to a view, or to a table of another schema. */
   view: variant(2, {}),
   otherTable: variant(3, {}),
+  /** The user's grants do not cover it. */
+  forbidden: variant(4, {}, { since: Level.tableGrants }),
 });
 export type SeriesTable = TypeOf<typeof seriesTable>;
 
@@ -285,7 +316,11 @@ export const catalogCalls = service('mnode', {
   /** `database` and then `tables` with views, in one round trip. */
   lookUp: call({
     since: Level.lookUp,
-    request: struct({ db: name, names: list(name, MAX_NAMES) }),
+    request: struct({
+      db: name,
+      names: list(name, MAX_NAMES),
+      user: since(Level.tableGrants, tableUser),
+    }),
     response: maybe(lookedUp),
     isIdempotent: true,
     maxBytes: MAX_LIST_BYTES,

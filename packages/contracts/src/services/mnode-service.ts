@@ -12,6 +12,7 @@ import type {
   SeriesTable,
   Session,
   TableMeta,
+  TableUser,
   TaggedSupertable,
   UserMeta,
 } from './catalog.ts';
@@ -59,8 +60,13 @@ export interface MnodeService {
   database(name: string): Promise<DbMeta | undefined>;
   /** One entry per name, undefined if there is no such table. Throws if there is no such database. */
   tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]>;
-  /** `database` and then `tables` with views, in one round trip. Needs feature level `lookUp`. */
-  lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined>;
+  /**
+   * `database` and then `tables` with views, in one round trip. Needs feature level `lookUp`.
+   *
+   * For a `user`, what no grant covers does not exist, and a supertable says which child tables are
+   * `permitted`. Throws MND_NO_RIGHTS for what the user has only other rights on.
+   */
+  lookUp(db: string, names: readonly string[], user?: TableUser): Promise<LookedUp | undefined>;
   /** Like `peekTable`, for a database. */
   readonly peekDatabase?: (name: string) => DbMeta | undefined;
   /**

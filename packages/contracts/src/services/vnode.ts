@@ -20,6 +20,7 @@ import {
 } from '@tdnode/codec';
 import type { VgId } from '@tdnode/common';
 import { call, service, stream } from '../call.ts';
+import { condition } from '../fragment/condition.ts';
 import { runnableFragment } from '../fragment/fragment.ts';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
@@ -251,6 +252,32 @@ export const vnodeCalls = service('vnode', {
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES * 4,
   }),
+  /**
+   * For each child table, the hash of its tags if they meet the condition, and otherwise
+   * `NO_TAG_HASH`. The condition is tested as if the table had its `newTags`.
+   */
+  matchTables: call({
+    since: Level.tableGrants,
+    request: struct({
+      vgId,
+      condition,
+      tables: list(struct({ uid: f64, newTags: list(struct({ colId: f64, value: tagValue })) })),
+    }),
+    response: u32Array,
+    isIdempotent: true,
+    maxBytes: MAX_LARGE_BYTES,
+  }),
+  /**
+   * Whether a new tag has taken a child table out of the condition after `afterMs`, which counts
+   * from 1970. Also true if the vnode does not remember that far back.
+   */
+  hasLeftCondition: call({
+    since: Level.tableGrants,
+    request: struct({ vgId, schemaUid: f64, condition, afterMs: f64 }),
+    response: bool,
+    isIdempotent: true,
+    maxBytes: MAX_LARGE_BYTES,
+  }),
   /** An entry for each owner that has rows. `lastSplit` is as for `query`. */
   diskUsage: call({
     since: Level.diskUsage,
@@ -276,6 +303,8 @@ export type QueryRequest = RequestOf<typeof vnodeCalls.query>;
 export type FeedRequest = RequestOf<typeof vnodeCalls.feed>;
 export type DigestRequest = RequestOf<typeof vnodeCalls.digest>;
 export type SeriesSearch = RequestOf<typeof vnodeCalls.findSeries>;
+export type TableMatch = RequestOf<typeof vnodeCalls.matchTables>;
+export type LeavingQuery = RequestOf<typeof vnodeCalls.hasLeftCondition>;
 export type FlushRequest = RequestOf<typeof vnodeCalls.flush>;
 
 const writeKind = oneOf('submit', 'change', 'digest');

@@ -10,7 +10,6 @@ import {
   requireRights,
   requireStillReadable,
   requireStreamRights,
-  requireWriteTo,
   writeCheckOf,
 } from './rights.ts';
 
@@ -106,13 +105,13 @@ test.each([
   expect(await codeOf(() => requireStreamRights(stream, select, mnodeWith()))).toBe(code);
 });
 
-test('a typed write needs the right to write in each of its databases', async () => {
-  const codeFor = (...dbs: string[]) => codeOf(() => requireWriteTo(dbs, SESSION, mnodeWith()));
-  expect([await codeFor('b'), await codeFor('b', 'a')]).toEqual([ALLOWED, REFUSED]);
+test('a write needs its right in each of its databases', async () => {
+  const codeFor = (db: string) => codeOf(() => writeCheckOf(USER, { right: 'insert' })(db));
+  expect([await codeFor('b'), await codeFor('a')]).toEqual([ALLOWED, REFUSED]);
 });
 
 test('a user with the privilege read inserts nowhere', async () => {
-  const insert = () => writeCheckOf({ name: 'r', privilege: 'readable' })?.('a');
+  const insert = () => writeCheckOf({ name: 'r', privilege: 'readable' }, { right: 'insert' });
   expect(await codeOf(insert)).toBe(REFUSED);
 });
 

@@ -1,7 +1,8 @@
 /**
  * Authorization for the statements and writes that the coordinator executes itself. The mnode
  * checks the statements that it executes by the same rule (`accessesOf` and `mayAccess`), and every
- * protocol reaches data through the coordinator or the mnode. The restriction on login tokens in
+ * protocol reaches data through the coordinator or the mnode. For the tables of a database, see
+ * user-tables.ts. The restriction on login tokens in
  * `requirePassword` is enforced only here, because the mnode's session does not say how the user
  * logged in.
  */
@@ -21,13 +22,7 @@ import {
   type Session,
   type StreamDefinition,
 } from '@tdnode/contracts';
-import {
-  accessesOf,
-  accessesOfStream,
-  type InsertContext,
-  type SelectStatement,
-  type Statement,
-} from '@tdnode/sql';
+import { accessesOf, accessesOfStream, type SelectStatement, type Statement } from '@tdnode/sql';
 import { isSystemDatabase } from '../system/system-databases.ts';
 
 /**
@@ -137,19 +132,6 @@ function noOwner(detail: string): TaosError {
 }
 
 /**
- * Throws MND_NO_RIGHTS unless the session's user may write to every one of these databases. Used
- * for writes without SQL: schemaless points and typed rows.
- */
-export async function requireWriteTo(
-  databases: Iterable<string>,
-  { user: name }: Session,
-  mnode: MnodeService,
-): Promise<void> {
-  const user = mnode.peekUser?.(name) ?? (await mnode.user(name));
-  for (const db of databases) requireAccess(user, [{ db, right: 'write' }]);
-}
-
-/**
  * Throws MND_NO_RIGHTS if the user may no longer read one of an open result's databases, or
  * MND_INVALID_DB if the grant has gone with the database.
  */
@@ -175,13 +157,16 @@ export async function requireStillReadable(
 /** Write access to all databases. It is a constant because every insert checks it. */
 const WRITE_ALL: Access = { db: ALL_DATABASES, right: 'write' };
 
+/** Whether the user may write to all databases, so that a write needs no further check. */
+export function mayWriteAll(user: UserRights): boolean {
+  return mayAccess(user, WRITE_ALL);
+}
+
 /**
- * Returns the check that the INSERT parser must call for each database that it writes to; the check
- * throws MND_NO_RIGHTS. Returns undefined if the user may write to all databases. Throws
- * MND_NO_RIGHTS at once for a read-only user without explicit grants.
+ * Returns the check that a write must pass for each of its databases, which throws MND_NO_RIGHTS.
+ * Throws that at once for a read-only user without explicit grants.
  */
-export function writeCheckOf(user: UserRights): InsertContext['mayWrite'] {
-  if (mayAccess(user, WRITE_ALL)) return undefined;
+export function writeCheckOf(user: UserRights, need: Omit<Access, 'db'>): (db: string) => void {
   if (user.grants === undefined) requireAccess(user, [WRITE_ALL]);
-  return (db) => requireAccess(user, [{ db, right: 'write' }]);
+  return (db) => requireAccess(user, [{ db, ...need }]);
 }

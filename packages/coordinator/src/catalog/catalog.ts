@@ -1,17 +1,26 @@
 /** The catalog as one user may see it. */
 import { ErrorCode, TABLE_NAME_MAX, TaosError, requireAccess } from '@tdnode/common';
-import type { DbMeta, MnodeService, TableMeta } from '@tdnode/contracts';
+import type { DbMeta, MnodeService, TableMeta, UserMeta } from '@tdnode/contracts';
+import { mnodeFor } from '../access/user-tables.ts';
 import type { CatalogCache } from './catalog-cache.ts';
 import { cachedTarget, loadTargets, type WriteTarget } from './write-targets.ts';
+
+/** The cache that a user's writes use, with the view of the mnode that fills it. */
+interface CachedCatalogs {
+  writersFor(
+    user: UserMeta,
+    right: 'insert',
+  ): { readonly mnode: MnodeService; readonly cache: CatalogCache };
+}
 
 /** Looks up databases and tables. Rights are checked first, so a refusal does not reveal what exists. */
 export class Catalog {
   readonly #mnode: MnodeService;
-  readonly #cache: CatalogCache;
+  readonly #writes: CachedCatalogs;
   readonly #user: string;
 
-  constructor(mnode: MnodeService, cache: CatalogCache, user: string) {
-    this.#cache = cache;
+  constructor(mnode: MnodeService, writes: CachedCatalogs, user: string) {
+    this.#writes = writes;
     this.#mnode = mnode;
     this.#user = user;
   }
@@ -21,8 +30,8 @@ export class Catalog {
    * to it.
    */
   async database(name: string): Promise<DbMeta | undefined> {
-    await this.#requireAccess(name);
-    return isWithinNameLimit(name) ? this.#mnode.database(name) : undefined;
+    const mnode = this.#mnodeOf(await this.#requireAccess(name));
+    return isWithinNameLimit(name) ? mnode.database(name) : undefined;
   }
 
   /** Like `database`, but throws MND_DB_NOT_SELECTED if there is no such database. */
@@ -34,14 +43,16 @@ export class Catalog {
 
   /** Whether `database` would find it, according to the cache of writes. */
   async hasDatabase(name: string): Promise<boolean> {
-    await this.#requireAccess(name);
-    if (this.#cache.missingDatabase === name) return false;
-    if (this.#cache.databaseOrdinal(name) >= 0) return true;
-    return (await loadTargets(this.#mnode, this.#cache, name, [])) !== undefined;
+    const user = await this.#requireAccess(name);
+    if (user.tableGrants !== undefined) return (await this.database(name)) !== undefined;
+    const { mnode, cache } = this.#writes.writersFor(user, 'insert');
+    if (cache.missingDatabase === name) return false;
+    if (cache.databaseOrdinal(name) >= 0) return true;
+    return (await loadTargets(mnode, cache, name, [])) !== undefined;
   }
 
   /**
-   * Like `tables`, for a user who must have the right to write. Throws MND_DB_NOT_SELECTED if there
+   * Like `tables`, for a user who must have the right to insert. Throws MND_DB_NOT_SELECTED if there
    * is no such database. From the `cache`, the mnode is asked only if a table is not known.
    */
   async writeTargets(
@@ -49,13 +60,14 @@ export class Catalog {
     names: readonly string[],
     source: 'cache' | 'mnode',
   ): Promise<WriteTarget[]> {
-    await this.requireWrite(db);
+    const user = await this.#requireAccess(db, 'insert');
+    const { mnode, cache } = this.#writes.writersFor(user, 'insert');
     if (source === 'cache') {
-      const cached = names.map((name) => cachedTarget(this.#cache, db, name));
+      const cached = names.map((name) => cachedTarget(cache, db, name));
       if (cached.every((target) => target !== undefined)) return cached;
     }
     if (!isWithinNameLimit(db)) throw noDatabase(db);
-    const loaded = await loadTargets(this.#mnode, this.#cache, db, names.filter(isWithinNameLimit));
+    const loaded = await loadTargets(mnode, cache, db, names.filter(isWithinNameLimit));
     if (loaded === undefined) throw noDatabase(db);
     return loaded;
   }
@@ -65,20 +77,20 @@ export class Catalog {
    * has no right to the database.
    */
   async tables(db: string, names: readonly string[]): Promise<TableMeta[]> {
-    await this.#requireAccess(db);
+    const mnode = this.#mnodeOf(await this.#requireAccess(db));
     const valid = names.filter(isWithinNameLimit);
-    const tables = valid.length === 0 ? [] : await this.#mnode.tables(db, valid);
+    const tables = valid.length === 0 ? [] : await mnode.tables(db, valid);
     return tables.filter((table) => table !== undefined);
   }
 
-  /** Throws MND_NO_RIGHTS unless the user may write to the database. */
-  requireWrite(db: string): Promise<void> {
-    return this.#requireAccess(db, 'write');
+  async #requireAccess(db: string, right: 'any' | 'insert' = 'any'): Promise<UserMeta> {
+    const user = this.#mnode.peekUser?.(this.#user) ?? (await this.#mnode.user(this.#user));
+    requireAccess(user, [{ db, right, isPerTable: true }]);
+    return user;
   }
 
-  async #requireAccess(db: string, right: 'any' | 'write' = 'any'): Promise<void> {
-    const user = this.#mnode.peekUser?.(this.#user) ?? (await this.#mnode.user(this.#user));
-    requireAccess(user, [{ db, right }]);
+  #mnodeOf({ name, tableGrants }: UserMeta): MnodeService {
+    return tableGrants === undefined ? this.#mnode : mnodeFor(this.#mnode, name, 'any');
   }
 }
 

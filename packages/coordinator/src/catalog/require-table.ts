@@ -1,9 +1,10 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { MnodeService, Session, TableMeta } from '@tdnode/contracts';
 import { printTableName, type TableName } from '@tdnode/sql';
+import { mnodeFor } from '../access/user-tables.ts';
 import { failureOf } from '../write/write-errors.ts';
 
-/** Looks up a table that a statement names. Throws TaosError if there is none, or no database is selected. */
+/** Looks up a table that a statement names, for its user. Throws TaosError if there is none, or no database is selected. */
 export async function requireTable(
   { db: named, name }: Pick<TableName, 'db' | 'name'>,
   session: Session,
@@ -14,7 +15,7 @@ export async function requireTable(
     throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
       detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,
     });
-  const [meta] = await mnode.tables(db, [name]);
+  const [meta] = await mnodeFor(mnode, session.user, 'any').tables(db, [name]);
   if (meta !== undefined) return meta;
   await refuseView({ db, name }, session, mnode);
   throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {

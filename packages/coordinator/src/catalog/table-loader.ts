@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError, invalidOperation, tableKey } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, outsideGrants, tableKey } from '@tdnode/common';
 import {
   tagHashOf,
   taggedSupertable,
@@ -94,6 +94,7 @@ export class TableLoader {
     const tables = await ensureSeries(this.#environment, request);
     for (const [i, table] of tables.entries()) {
       const { name, tags } = series[i]!;
+      if (table.kind === 'forbidden') throw outsideGrants({ db, name }, 'created');
       if (table.kind !== 'table')
         throw invalidOperation(
           'invalid table name',

@@ -23,13 +23,14 @@ import {
 } from '@tdnode/common';
 import type { MnodeService, RowSet, Session, TableMeta } from '@tdnode/contracts';
 import { QueryMemory, sliceBatch } from '@tdnode/query';
-import { type InsertSelect } from '@tdnode/sql';
+import { rightToInsert, type InsertSelect } from '@tdnode/sql';
+import { mnodeFor } from '../access/user-tables.ts';
 import { killable } from '../sessions/killable.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { refuseView } from '../catalog/require-table.ts';
 import { targetOf } from '../catalog/write-targets.ts';
 import { findExactNames } from '../catalog/exact-names.ts';
-import { lookUpSelect, type LookedUpSelect } from '../select/select-metadata.ts';
+import { lookUpSelect, type LookedUpSelect } from '../select/look-up-select.ts';
 import { executeSelect, type SelectEnvironment } from '../select/select.ts';
 import type { RowWriter } from '../write/tables/row-writer.ts';
 import { RepeatedTimes } from './repeated-times.ts';
@@ -225,7 +226,7 @@ async function bufferAll(
 }
 
 async function findTarget(
-  { table: { db: named, name } }: InsertSelect,
+  { table: { db: named, name }, rule }: InsertSelect,
   session: Session,
   mnode: MnodeService,
 ): Promise<{ table: TableMeta; options: DbOptions }> {
@@ -236,7 +237,7 @@ async function findTarget(
     throw new TaosError(ErrorCode.MND_DB_NOT_SELECTED, undefined, {
       detail: `there is no database '${db}'`,
     });
-  const [table] = await mnode.tables(db, [name]);
+  const [table] = await mnodeFor(mnode, session.user, rightToInsert(rule)).tables(db, [name]);
   if (table !== undefined) return { table, options: meta.options };
   await refuseView({ db, name }, session, mnode);
   throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
@@ -249,7 +250,7 @@ async function findTarget(
  * table of a target supertable.
  */
 function readsTarget({ byDatabase }: LookedUpSelect, target: TableMeta): boolean {
-  const sources = byDatabase.find(({ db }) => db === target.db)?.found?.tables ?? [];
+  const sources = byDatabase.flatMap(({ db, found }) => (db === target.db && found?.tables) || []);
   return sources.some(
     (source) =>
       source?.schemaUid === target.schemaUid &&

@@ -59,10 +59,11 @@ export async function openCorrection(
   const nowMs = shared.clock.now();
   const clock = clockAsOf(nowMs, shared.clock);
   const all = parseSelect(`select * from ${printTableName(name)}`);
-  const planEnvironment = await planEnvironmentOf(all, session, { ...shared, clock });
+  const changed = { ...name, rights: ['write'] } as const;
+  const planEnvironment = await planEnvironmentOf(all, session, { ...shared, clock, changed });
   const table = storedTable(name, planEnvironment);
   const warnings = new Set<string>();
-  const environment = { ...shared, clock, change: { tableUid: table.uid, warnings } };
+  const environment = { ...shared, clock, changed, change: { tableUid: table.uid, warnings } };
   const comparesStringsAsNumbers =
     session.dialect === 3 || session.dialect === POSTGRES_0_3_DIALECT;
   return {
@@ -73,7 +74,7 @@ export async function openCorrection(
     environment,
     planEnvironment,
     account,
-    access: await TableAccess.open(table.db, { user: session.user, account }, environment),
+    access: await TableAccess.openFor(table, { user: session.user, account }, environment),
     query,
     undo: new UndoEntry({ verb: statement.kind, table, user: session.user, sql }, environment),
     warnings,
@@ -86,6 +87,11 @@ function readsOf(statement: Delete | Update, all: SelectStatement): SelectStatem
   const assignments = statement.kind === 'update' ? statement.assignments : [];
   const items = assignments.map(({ expression }) => ({ ...branch.items[0]!, expression }));
   return { ...all, branches: [{ ...branch, items, where: statement.where }] };
+}
+
+/** The environment of a select that reveals values, and so finds only tables that the user may also read. */
+export function readingEnvironment({ environment, table }: Correction): SelectEnvironment {
+  return { ...environment, changed: { ...table, rights: ['read', 'write'] } };
 }
 
 /** A select on the statement's table. `rest` follows the condition. */

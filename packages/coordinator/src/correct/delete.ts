@@ -22,6 +22,8 @@ import { requireWholeWindows } from './rollup-windows.ts';
 
 const ALL_TIMES: TimeRange = { from: Number.MIN_SAFE_INTEGER, to: Number.MAX_SAFE_INTEGER };
 
+const ALL_TABLES: Expression = { kind: 'bool', value: true, start: 0, end: 0 };
+
 /** A child table and the number of its rows in the range. */
 interface Target {
   readonly table: TableRef;
@@ -36,9 +38,10 @@ export async function executeDelete(deletion: Correction): Promise<number> {
   const range = takesAll ? ALL_TIMES : deletedRange(table, rows, planEnvironment);
   if (range === undefined) return correctRows(deletion, columnsRead(where, table));
   await requireWholeWindows(range, deletion);
-  if (tables === undefined) return deleteRange(range, deletion);
+  const hasHiddenTables = table.kind === 'stable' && table.permitted !== undefined;
+  if (tables === undefined && !hasHiddenTables) return deleteRange(range, deletion);
   const targets = await retryAfterSplit(deletion.environment.clock, () =>
-    findTargets(tables, deletion),
+    findTargets(tables ?? ALL_TABLES, deletion),
   );
   return range.from > range.to ? 0 : deleteFromTables(targets, range, deletion);
 }

@@ -6,7 +6,13 @@ import { executeExplain } from '../select/select.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import type { SqlResult } from '../sql-service.ts';
 import { PartialFailure } from '../statements/partial-failure.ts';
-import { openCorrection, selectFrom, type Correction, type CorrectionRun } from './correction.ts';
+import {
+  openCorrection,
+  readingEnvironment,
+  selectFrom,
+  type Correction,
+  type CorrectionRun,
+} from './correction.ts';
 import { executeDelete } from './delete.ts';
 import { findSlips } from './slips.ts';
 import { executeUpdate } from './update.ts';
@@ -47,7 +53,7 @@ export async function explainCorrection(
   const select = selectFrom(correction, '*');
   await requireRights(select, session, environment.mnode);
   const explain = { kind: 'explain', analyze: false, select, start: 0, end: 0 } as const;
-  const plan = await executeExplain(explain, session, environment, account);
+  const plan = await executeExplain(explain, session, readingEnvironment(correction), account);
   return withWarnings(plan, [slipsOf(statement, correction)]);
 }
 

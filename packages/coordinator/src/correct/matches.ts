@@ -25,7 +25,7 @@ import { executeSelect } from '../select/select.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { tableGone, type TableRef } from '../tables/send-changes.ts';
 import { assignedVector } from './assigned-vector.ts';
-import type { Correction } from './correction.ts';
+import { readingEnvironment, type Correction } from './correction.ts';
 
 /** More matches than this move to a temporary file. */
 const MEMORY_BYTES = 16 * 1024 * 1024;
@@ -37,6 +37,8 @@ export const MatchColumn = { uid: 0, vgId: 1, name: 2, values: 3 } as const;
 export interface MatchQuery {
   readonly select: SelectStatement;
   readonly assigned: readonly Column[];
+  /** Throws to refuse some matches, before anything is changed. */
+  readonly check?: (matches: Batch) => Promise<void>;
 }
 
 /** Changes the rows or tables of one batch, and reports each number that it has changed. */
@@ -94,6 +96,7 @@ async function storeMatches(
   let total = 0;
   try {
     for await (const matches of readMatches(correction, query)) {
+      await query.check?.(matches);
       addVgroups(vgIds, matches);
       store.add(matches);
       total += matches.rows;
@@ -117,7 +120,7 @@ export async function* readMatches(
 ): AsyncGenerator<Batch> {
   const { session, environment, account } = correction;
   const { precision } = correction.planEnvironment;
-  const result = await executeSelect(select, session, environment, account);
+  const result = await executeSelect(select, session, readingEnvironment(correction), account);
   const context = { zone: session.zone, precision, nowMs: environment.clock.now() };
   const firstAssigned = result.columns.length - assigned.length;
   for await (const batch of joined(result.batches, result.columns)) {

@@ -5,12 +5,14 @@ import {
   SqlType,
   invalidOperation,
   isTextType,
+  outsideGrants,
   sqlTypes,
   vectorValue,
   type Batch,
   type Column,
   type TagValue,
 } from '@tdnode/common';
+import { NO_TAG_HASH } from '@tdnode/contracts';
 import {
   conjunctsOf,
   printExpression,
@@ -20,6 +22,7 @@ import {
   type Update,
 } from '@tdnode/sql';
 import { planOnly } from '../select/select.ts';
+import type { TableTags } from '../tables/table-access.ts';
 import { convertTag } from '../write/rows/conversion.ts';
 import { failureOf } from '../write/write-errors.ts';
 import { isTagName, namesIn } from './conditions.ts';
@@ -144,7 +147,7 @@ function updateTags(values: NewValues, correction: Correction): Promise<number> 
   const select = selectFrom(correction, `tags tbname, ${items}`);
   return applyToMatches(
     correction,
-    { select, assigned },
+    { select, assigned, check: (matches) => requireStillWritable(correction, assigned, matches) },
     {
       done: 'tables were updated',
       begin: async () => query.outliveClient(),
@@ -153,21 +156,52 @@ function updateTags(values: NewValues, correction: Correction): Promise<number> 
   );
 }
 
+/** The tags to set in one table, with their values `before` and `after`, in the order of the assignments. */
+interface TagEdit extends TableTags {
+  readonly before: readonly TagValue[];
+  readonly after: readonly TagValue[];
+}
+
 /** The matches have the tags' current values, and then their new ones. */
-function setTags(
-  correction: Correction,
-  assigned: readonly Column[],
-  matches: Batch,
-  onChanged: (tables: number) => void,
-): Promise<void> {
+function editsOf(correction: Correction, assigned: readonly Column[], matches: Batch): TagEdit[] {
   const vectors = matches.columns.slice(MatchColumn.values);
-  const edits = Array.from({ length: matches.rows }, (_, row) => {
+  return Array.from({ length: matches.rows }, (_, row) => {
     const valuesFrom = (first: number): TagValue[] =>
       assigned.map((_, i) => copyOf(vectorValue(vectors[first + i]!, row)));
     const after = valuesFrom(assigned.length).map((value, i) => storedTag(value, assigned[i]!));
     const tags = new Map(assigned.map(({ colId }, i) => [colId, after[i]!]));
     return { table: matchedTable(correction, matches, row), tags, before: valuesFrom(0), after };
   });
+}
+
+/** Throws MND_NO_RIGHTS if the new tags would take a table out of what the user may write to. */
+async function requireStillWritable(
+  correction: Correction,
+  assigned: readonly Column[],
+  matches: Batch,
+): Promise<void> {
+  const { db, permitted: condition } = correction.table;
+  if (condition === undefined) return;
+  const edits = editsOf(correction, assigned, matches);
+  for (const vgId of new Set(edits.map(({ table }) => table.vgId))) {
+    const own = edits.filter(({ table }) => table.vgId === vgId);
+    const tables = own.map(({ table: { uid }, tags }) => ({
+      uid,
+      newTags: Array.from(tags, ([colId, value]) => ({ colId, value })),
+    }));
+    const hashes = await correction.environment.vnodes.matchTables({ vgId, condition, tables });
+    const outside = own[hashes.indexOf(NO_TAG_HASH)];
+    if (outside !== undefined) throw outsideGrants({ db, name: outside.table.name }, 'changed');
+  }
+}
+
+function setTags(
+  correction: Correction,
+  assigned: readonly Column[],
+  matches: Batch,
+  onChanged: (tables: number) => void,
+): Promise<void> {
+  const edits = editsOf(correction, assigned, matches);
   return correction.access.setTags(edits, (applied) => {
     for (const { table, before, after } of applied) {
       const { uid, name, vgId } = table;

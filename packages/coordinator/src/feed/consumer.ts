@@ -5,20 +5,22 @@
 import { randomBytes } from 'node:crypto';
 import {
   Account,
-  newOwner,
   ErrorCode,
   TaosError,
-  invalidOperation,
   errorMessageOf,
+  invalidOperation,
+  mayAccess,
+  newOwner,
+  ownGroupPrefix,
   type Logger,
 } from '@tdnode/common';
-import type { ConsumerReport } from '@tdnode/contracts';
+import type { ConsumerReport, TopicDefinition, UserMeta } from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select/select.ts';
 import type { RequestContext } from '../sql-service.ts';
 import { isTransient } from './feed-requests.ts';
 import type { Consumer, ConsumerOptions, FeedMessage, VgroupAssignment } from './feed-types.ts';
 import { GroupTopic, invalidOffset, type GroupMember, type Positions } from './group-topic.ts';
-import { Polling, requireRead } from './polling.ts';
+import { Polling, recheckRead, requireReadTopic } from './polling.ts';
 
 const HEARTBEAT_MS = 500;
 /**
@@ -43,14 +45,30 @@ export async function joinGroup(
   logger: Logger,
 ): Promise<Consumer> {
   checkOptions(options);
-  const consumer = new GroupConsumer(options, client, environment, logger);
+  const topics: TopicDefinition[] = [];
+  for (const name of new Set(options.topics)) {
+    const topic = await environment.mnode.feed.topic({ name });
+    await requireReadTopic(environment, client.user, topic);
+    topics.push(topic);
+  }
+  const group = groupFor(await environment.mnode.user(client.user), topics, options.group);
+  const consumer = new GroupConsumer({ ...options, group }, client, environment, logger);
   try {
-    await consumer.join();
+    await consumer.join(topics);
     return consumer;
   } catch (error) {
     await consumer.close(false);
     throw error;
   }
+}
+
+/**
+ * A user who reads only some tables has groups of its own. In a shared one, it would take vgroups
+ * from the others, and commit offsets beyond their rows.
+ */
+function groupFor(user: UserMeta, topics: readonly TopicDefinition[], group: string): string {
+  const readsAll = topics.every(({ db }) => mayAccess(user, { db, right: 'read' }));
+  return readsAll ? group : ownGroupPrefix(user.name) + group;
 }
 
 function checkOptions({ group, clientId, topics, sessionMs }: ConsumerOptions): void {
@@ -112,12 +130,14 @@ class GroupConsumer implements Consumer, GroupMember {
     return [...this.#topics.keys()];
   }
 
-  async join(): Promise<void> {
-    for (const name of new Set(this.options.topics)) {
-      const definition = await this.environment.mnode.feed.topic({ name });
-      await requireRead(this.environment, this.#client.user, definition.db, name);
+  get user(): string {
+    return this.#client.user;
+  }
+
+  async join(definitions: readonly TopicDefinition[]): Promise<void> {
+    for (const definition of definitions) {
       const topic = await GroupTopic.open(definition, this);
-      this.#topics.set(name, topic);
+      this.#topics.set(definition.name, topic);
       this.#polling.topics.push(topic.reader);
     }
     await this.#heartbeat();
@@ -267,7 +287,7 @@ class GroupConsumer implements Consumer, GroupMember {
 
   async #requireRights(): Promise<void> {
     for (const { reader } of this.#topics.values())
-      await requireRead(this.environment, this.#client.user, reader.source.db);
+      await recheckRead(this.environment, this.user, reader);
   }
 
   #topic(name: string): GroupTopic {

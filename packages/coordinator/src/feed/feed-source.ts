@@ -8,10 +8,11 @@ import {
   ErrorCode,
   TaosError,
   assert,
+  clockAsOf,
   decodeOwnBatch,
   invalidOperation,
+  mayAccess,
   timeZone,
-  clockAsOf,
   type Batch,
   type Precision,
   type StrVector,
@@ -43,6 +44,7 @@ import {
   type SelectStatement,
   type TopicSource,
 } from '@tdnode/sql';
+import { mnodeFor } from '../access/user-tables.ts';
 import { refuseView } from '../catalog/require-table.ts';
 import { planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
 import type { FeedRows, Subscription } from './feed-types.ts';
@@ -58,6 +60,8 @@ export interface SourceText {
    * has that name now.
    */
   readonly uid?: number;
+  /** The login whose grants limit it. Default: the session's. */
+  readonly subscriber?: string;
 }
 
 /** One plan of a source. */
@@ -73,13 +77,19 @@ export interface FeedSource {
   rowsOf(frames: AsyncIterable<Uint8Array>, header: FeedHead): AsyncGenerator<FeedRows>;
 }
 
-/** The source of a stored topic. */
-export function textOfTopic(topic: TopicDefinition): SourceText {
+/** The source of a stored topic, for one who subscribes to it. */
+export function textOfTopic(topic: TopicDefinition, subscriber: string): SourceText {
   const stored = { ...topic, sessionDb: topic.db };
   const statement = parseStored(stored);
   assert(statement.kind === 'createTopic', 'a topic keeps the statement that created it');
   const session = sessionOfStored(stored);
-  return { source: statement.source, session, now: topic.created, uid: topic.sourceUid };
+  return {
+    source: statement.source,
+    session,
+    now: topic.created,
+    uid: topic.sourceUid,
+    subscriber,
+  };
 }
 
 /** Throws TaosError if the source does not exist, or cannot be subscribed to. */
@@ -98,7 +108,11 @@ export async function planSource(
     source.what === 'select' ? source.select : supertableSelect(source, table, session);
   const clock = clockAsOf(now, environment.clock);
   const zoned = { ...session, zone: timeZone(session.timezone) };
-  const planEnvironment = await planEnvironmentOf(select, zoned, { ...environment, clock });
+  const planEnvironment = await planEnvironmentOf(select, zoned, {
+    ...environment,
+    clock,
+    skipsRights: true,
+  });
   const { plan, fragment } = planSubscription(select, { ...planEnvironment, table: () => table });
   const { uid, schemaUid, schema, db, name } = table;
   const hasTables = source.what === 'stable';
@@ -127,8 +141,9 @@ function resultOf(plan: QueryPlan, frames: AsyncIterable<Uint8Array>): AsyncGene
   return runPlan(plan, { open: () => frames, account, pause: account.pause, isDue: account.isDue });
 }
 
-async function tableOf(
-  { session, uid }: SourceText,
+/** The table of a source, with what its subscriber is permitted now. Throws TaosError. */
+export async function tableOf(
+  { session, uid, subscriber = session.user }: SourceText,
   { db = session.db, name }: { readonly db?: string | undefined; readonly name: string },
   { mnode }: SelectEnvironment,
 ): Promise<TableMeta> {
@@ -136,8 +151,13 @@ async function tableOf(
     throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
       detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,
     });
-  const [table] = await mnode.tables(db, [name]);
+  const [table] = await mnodeFor(mnode, subscriber, 'read').tables(db, [name]);
   if (table !== undefined && table.uid === (uid ?? table.uid)) return table;
+  // A topic must not reveal the name of its table.
+  if (uid !== undefined && !mayAccess(await mnode.user(subscriber), { db, right: 'read' }))
+    throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
+      detail: `user ${subscriber} may not read the subscribed table: see show privileges`,
+    });
   if (uid === undefined) await refuseView({ db, name }, session, mnode);
   const detail =
     uid === undefined

@@ -21,6 +21,7 @@ export type Positions = readonly (readonly [vgId: number, position: FeedPosition
 /** The parts of a consumer that its topics use. */
 export interface GroupMember {
   readonly id: string;
+  readonly user: string;
   readonly options: ConsumerOptions;
   readonly environment: SelectEnvironment;
   readonly account: Account;
@@ -44,7 +45,7 @@ export class GroupTopic {
     const { environment, account, options, onChange } = member;
     const { mnode, vnodes } = environment;
     const { name, db, uid } = definition;
-    const text = textOfTopic(definition);
+    const text = textOfTopic(definition, member.user);
     const source = await planSource(text, environment);
     const key = { topic: name, group: options.group };
     if ((await mnode.feed.committed(key)) === undefined) {

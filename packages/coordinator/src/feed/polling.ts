@@ -2,7 +2,15 @@
  * Logic shared by subscriptions and consumers: waiting for a message, rechecking read rights, and
  * periodic background work.
  */
-import { ErrorCode, TaosError, requireAccess, requireAccessTo, type Account } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  requireAccess,
+  requireAccessTo,
+  type Access,
+  type Account,
+} from '@tdnode/common';
+import type { TopicDefinition } from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select/select.ts';
 import { isTransient } from './feed-requests.ts';
 import type { FeedMessage } from './feed-types.ts';
@@ -14,17 +22,39 @@ const RIGHTS_MS = 1000;
 
 /**
  * Throws MND_NO_RIGHTS unless the user may read the database now, or RPC_AUTH_FAILURE if the user
- * has been dropped. `topic` is given if the client has not named the database itself.
+ * has been dropped. For a source with one table, a grant on any table will do, since its plan
+ * decides. `topic` is given if the client has not named the database itself.
  */
 export async function requireRead(
   { mnode }: SelectEnvironment,
   name: string,
-  db: string,
+  { db, hasOneTable }: { readonly db: string; readonly hasOneTable: boolean },
   topic = '',
 ): Promise<void> {
   const user = mnode.peekUser?.(name) ?? (await mnode.user(name).catch(asFailedLogin));
-  if (topic === '') requireAccess(user, [{ db, right: 'read' }]);
-  else requireAccessTo(`topic ${topic}`, user, { db, right: 'read' });
+  const access: Access = { db, right: 'read', isPerTable: hasOneTable };
+  if (topic === '') requireAccess(user, [access]);
+  else requireAccessTo(`topic ${topic}`, user, access);
+}
+
+/** Like `requireRead`, for a topic that a client has named. */
+export function requireReadTopic(
+  environment: SelectEnvironment,
+  user: string,
+  { db, name, sourceUid }: TopicDefinition,
+): Promise<void> {
+  return requireRead(environment, user, { db, hasOneTable: sourceUid !== 0 }, name);
+}
+
+/** Like `requireRead`, for a reader that is open. It also follows changed grants and tags. */
+export async function recheckRead(
+  environment: SelectEnvironment,
+  user: string,
+  reader: TopicReader,
+): Promise<void> {
+  const { db, table } = reader.source;
+  await requireRead(environment, user, { db, hasOneTable: table !== undefined });
+  await reader.followRights();
 }
 
 /** Reports a dropped user as a failed login, as for a changed password. */
@@ -114,8 +144,7 @@ export class Polling {
   /** Checks the user's read rights. Returns false while the mnode is unavailable. */
   async #mayRead(): Promise<boolean> {
     try {
-      for (const { source } of this.topics)
-        await requireRead(this.#environment, this.#user, source.db);
+      for (const topic of this.topics) await recheckRead(this.#environment, this.#user, topic);
       return true;
     } catch (error) {
       if (isTransient(error)) return false;

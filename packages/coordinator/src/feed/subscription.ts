@@ -12,7 +12,7 @@ import type { SelectEnvironment } from '../select/select.ts';
 import { startOffsets } from './feed-requests.ts';
 import { planSource, textOfTopic, type SourceText } from './feed-source.ts';
 import type { FeedStart, Subscription } from './feed-types.ts';
-import { Polling, requireRead } from './polling.ts';
+import { Polling, requireRead, requireReadTopic } from './polling.ts';
 import { decodeToken, encodeToken } from './resume-token.ts';
 import { SHARED_MS, sharedLookup } from './shared-lookups.ts';
 import { TopicReader } from './topic-reader.ts';
@@ -35,12 +35,14 @@ export async function openSubscription(
 ): Promise<Subscription> {
   const { mnode, vnodes, clock } = environment;
   const topic = 'topic' in what ? await mnode.feed.topic({ name: what.topic }) : undefined;
-  const named = 'select' in what ? (subscribedTable(what.select).db ?? session.db) : topic?.db;
-  if (named !== undefined) await requireRead(environment, session.user, named, topic?.name);
+  if (topic !== undefined) await requireReadTopic(environment, session.user, topic);
+  const named = 'select' in what ? (subscribedTable(what.select).db ?? session.db) : undefined;
+  if (named !== undefined)
+    await requireRead(environment, session.user, { db: named, hasOneTable: true });
   const text: SourceText =
     'select' in what
       ? { source: { what: 'select', select: what.select }, session, now: clock.now() }
-      : textOfTopic(topic!);
+      : textOfTopic(topic!, session.user);
   const source = await planSource(text, environment);
   const { db } = source;
   const layout = await mnode.feed.layout({ db });

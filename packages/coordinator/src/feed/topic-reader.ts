@@ -2,7 +2,8 @@
  * Reads some vgroups of one topic or select, and returns their rows round-robin. The rows of a
  * table that a split has moved stay in order.
  */
-import type { Account } from '@tdnode/common';
+import { isDeepStrictEqual } from 'node:util';
+import { mayAccess, type Account } from '@tdnode/common';
 import {
   OLDEST_OFFSET,
   offsetsOf,
@@ -13,9 +14,10 @@ import {
   type FeedSplit,
   type FeedVgroup,
 } from '@tdnode/contracts';
+import { hasLostChildTable } from '../access/still-permitted.ts';
 import type { SelectEnvironment } from '../select/select.ts';
 import { rowsLost, splitsOf } from './feed-requests.ts';
-import { planSource, type FeedSource, type SourceText } from './feed-source.ts';
+import { planSource, tableOf, type FeedSource, type SourceText } from './feed-source.ts';
 import type { FeedMessage } from './feed-types.ts';
 import { sharedLookup } from './shared-lookups.ts';
 import { VgroupReader, type VgroupHost } from './vgroup-reader.ts';
@@ -50,6 +52,8 @@ export class TopicReader implements VgroupHost {
   #layout: FeedLayout = { created: 0, vgroups: [], closed: [] };
   #vgroups = new Map<number, FeedVgroup>();
   #replanning: Promise<void> | undefined;
+  /** No queued row was read before this time. */
+  #readSinceMs: number;
 
   constructor({ name, text, source, environment, account, onChange }: TopicParts) {
     this.account = account;
@@ -58,6 +62,7 @@ export class TopicReader implements VgroupHost {
     this.source = source;
     this.environment = environment;
     this.onChange = onChange;
+    this.#readSinceMs = environment.clock.now();
   }
 
   /** The readers of its vgroups. */
@@ -145,10 +150,15 @@ export class TopicReader implements VgroupHost {
    * table is gone, or lacks a selected column.
    */
   replan(): Promise<void> {
-    this.#replanning ??= planSource(this.#text, this.environment)
-      .then((source) => void (this.source = source))
-      .finally(() => (this.#replanning = undefined));
+    this.#replanning ??= this.#replan().finally(() => (this.#replanning = undefined));
     return this.#replanning;
+  }
+
+  async #replan(): Promise<void> {
+    const source = await planSource(this.#text, this.environment);
+    const isSame = isDeepStrictEqual(source.table?.permitted, this.source.table?.permitted);
+    this.source = source;
+    if (!isSame) this.#reread();
   }
 
   /**
@@ -165,6 +175,36 @@ export class TopicReader implements VgroupHost {
     );
     if (current?.uid !== table.uid || current.schema.version !== table.schema.version)
       await this.replan();
+  }
+
+  /**
+   * Plans again if the subscriber's grants have changed, and reads the queued rows again if a new tag
+   * may have taken one of their tables away. Throws TaosError if the table may no longer be read.
+   */
+  async followRights(): Promise<void> {
+    const { mnode, vnodes } = this.environment;
+    const { table } = this.source;
+    if (table === undefined) return;
+    const { db, permitted } = table;
+    const login = this.#text.subscriber ?? this.#text.session.user;
+    const user = mnode.peekUser?.(login) ?? (await mnode.user(login));
+    if (permitted === undefined && mayAccess(user, { db, right: 'read' })) return;
+    const current = await tableOf(this.#text, table, this.environment);
+    if (!isDeepStrictEqual(current.permitted, permitted)) {
+      await this.replan();
+      // An attempt that was under way may have had the old grants.
+      return this.followRights();
+    }
+    if (permitted === undefined || ![...this.#readers.values()].some(({ hasRows }) => hasRows))
+      return;
+    const database = await mnode.database(db);
+    if (database && (await hasLostChildTable(table, database, this.#readSinceMs, vnodes)))
+      this.#reread();
+  }
+
+  #reread(): void {
+    this.#readSinceMs = this.environment.clock.now();
+    for (const reader of this.#readers.values()) reader.reread();
   }
 
   close(): void {

@@ -35,6 +35,8 @@ export interface VgroupHost {
   splitsOf(vgId: number): readonly FeedSplit[];
   /** Plans the source again; throws TaosError. */
   replan(): Promise<void>;
+  /** Makes its readers `reread` if the permitted tables have changed; throws TaosError. */
+  followRights(): Promise<void>;
   /** Called when rows or an error are ready, or the position has advanced. */
   onChange(): void;
 }
@@ -119,7 +121,11 @@ export class VgroupReader {
 
   /** If memory is short, drops the rows that were read ahead. They are read again on demand. */
   giveBack(): void {
-    if (this.#queue[0]?.isSpare !== true || this.#host.account.hasSpareMemory) return;
+    if (this.#queue[0]?.isSpare === true && !this.#host.account.hasSpareMemory) this.reread();
+  }
+
+  /** Drops the rows that have not been taken, and reads them again. */
+  reread(): void {
     this.#next = this.position;
     this.#discard();
   }
@@ -183,6 +189,9 @@ export class VgroupReader {
     const stream = (this.#stream = host.environment.vnodes.feed(request));
     const { head, rest } = await openResponse(stream);
     if (head.status === 'ok') {
+      // The request may be older than a grant, and would pass over the rows that this has opened.
+      if (head.next > request.from) await host.followRights();
+      if (this.#stream !== stream) return 0;
       const reserve = host.account.claim();
       try {
         if (head.next > request.from) await reserve.wait(RESPONSE_BYTES);

@@ -15,7 +15,7 @@ import {
   type QueryPlan,
   type ResultRows,
 } from '@tdnode/query';
-import { tablesOf, type SelectStatement } from '@tdnode/sql';
+import { tableUseKey, tablesOf, type SelectStatement } from '@tdnode/sql';
 
 /** Planning yields to the event loop after this much counted work. */
 const SLICE_UNITS = 250_000;
@@ -67,8 +67,9 @@ export interface PlanRequest {
   readonly statement: SelectStatement;
   readonly settings: Omit<PlanEnvironment, 'table' | 'listing' | 'vgroups' | 'timeZone'>;
   readonly zone: string;
-  /** By `tableKey`. */
+  /** By `tableUseKey`. */
   readonly tables: ReadonlyMap<string, PlanTable | undefined>;
+  /** By `tableKey`. */
   readonly listings: ReadonlyMap<string, Listing | undefined>;
   /** By database. */
   readonly vgroups: ReadonlyMap<string, readonly number[]>;
@@ -84,8 +85,8 @@ export function planRequestOf(
   const tables = new Map<string, PlanTable | undefined>();
   const listings = new Map<string, Listing | undefined>();
   const vgroups = new Map<string, readonly number[]>();
-  for (const { db: named = db ?? '', name } of tablesOf(statement)) {
-    tables.set(tableKey(named, name), environment.table(named, name));
+  for (const { db: named = db ?? '', name, readers } of tablesOf(statement)) {
+    tables.set(tableUseKey(named, name, readers), environment.table(named, name, readers));
     listings.set(tableKey(named, name), environment.listing?.(named, name));
     vgroups.set(named, environment.vgroups(named));
   }
@@ -111,7 +112,7 @@ export function environmentOf(request: PlanRequest): PlanEnvironment {
   return {
     ...settings,
     timeZone: timeZone(zone),
-    table: (db, name) => tables.get(tableKey(db ?? settings.db ?? '', name)),
+    table: (db, name, readers) => tables.get(tableUseKey(db ?? settings.db ?? '', name, readers)),
     listing: (db, name) => listings.get(tableKey(db ?? settings.db ?? '', name)),
     vgroups: (db) => vgroups.get(db) ?? [],
   };

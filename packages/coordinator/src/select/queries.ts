@@ -1,4 +1,4 @@
-import { Account, newOwner, newQueryOwner, requireAccess } from '@tdnode/common';
+import { Account, newOwner, newQueryOwner } from '@tdnode/common';
 import { describeInSteps } from '@tdnode/query';
 import {
   tablesOf,
@@ -15,7 +15,12 @@ import { killable } from '../sessions/killable.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
 import { runInSlices } from '../merge/planning.ts';
 import { describedSelect, type Describable } from './described-select.ts';
-import { readSupertables, supertablesWarning, type SupertableRead } from './read-supertables.ts';
+import {
+  permittedRead,
+  readSupertables,
+  supertablesWarning,
+  type SupertableRead,
+} from './read-supertables.ts';
 import { requireRights } from '../access/rights.ts';
 import type { RunningWork, RunningQuery } from '../sessions/running-work.ts';
 import { executeExplain, executeSelect, resolveSelect, type SelectEnvironment } from './select.ts';
@@ -90,18 +95,19 @@ export class Queries {
   ): Promise<ResultShape> {
     const select = describedSelect(written);
     // The write right suffices for the types of the changed table. Subqueries need the read right.
-    await requireRights(
-      tablesOf(select).length === 1 ? written : select,
-      session,
-      this.#options.mnode,
-    );
+    const isOneTable = tablesOf(select).length === 1;
+    await requireRights(isOneTable ? written : select, session, this.#options.mnode);
+    const changed =
+      isOneTable && written.kind !== 'select'
+        ? { changed: { ...written.table, rights: ['write'] as const } }
+        : {};
     const query = this.begin(text, context, true);
     try {
       const { account } = query;
       const { statement, planEnvironment } = await resolveSelect(
         select,
         session,
-        { ...this.#environment, needsOnlyColumns: true },
+        { ...this.#environment, ...changed, needsOnlyColumns: true },
         account,
       );
       account.resume();
@@ -112,15 +118,14 @@ export class Queries {
   }
 
   async readSupertables(
-    read: SupertableRead,
+    wanted: SupertableRead,
     context: RequestContext,
   ): Promise<string | undefined> {
     const { user } = context;
-    const observed = new ObservedStatement('select', user, Buffer.from(read.text), this.#options);
+    const observed = new ObservedStatement('select', user, Buffer.from(wanted.text), this.#options);
     let query: RunningQuery | undefined;
     try {
-      const rights = await this.#options.mnode.user(user);
-      requireAccess(rights, [{ db: read.database.name, right: 'read' }]);
+      const read = await permittedRead(wanted, user, this.#options.mnode);
       query = this.begin(read.text, context, true);
       const warning = await supertablesWarning(read, context, this.#environment, query.account);
       observed.report(0, await readSupertables(read, this.#environment, query.account));

@@ -4,6 +4,7 @@ import {
   Level,
   tableRows,
   type DbMeta,
+  type MnodeService,
   type QueryRequest,
   type ResponseStream,
   type RowsFragment,
@@ -13,7 +14,8 @@ import {
   type TableRows,
   type TimeRange,
 } from '@tdnode/contracts';
-import { sameRowsEnd, sliceBatch } from '@tdnode/query';
+import { sameRowsEnd, sliceBatch, withinPermitted } from '@tdnode/query';
+import { hasWholeDatabase, mnodeFor } from '../access/user-tables.ts';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
 import { placedVnodes } from '../catalog/placed-vnodes.ts';
 import type { HistoryClient } from '../history/missing-history.ts';
@@ -31,6 +33,29 @@ export interface SupertableRead extends TimeRange {
   readonly text: string;
   /** Receives each table's rows in time order. They are valid only during the call, which may delay the read. */
   readonly visit: (rows: TableRows) => Promise<void> | undefined;
+}
+
+/** Limits a read to the tables that a user may read. Throws MND_NO_RIGHTS if there are none. */
+export async function permittedRead(
+  read: SupertableRead,
+  user: string,
+  mnode: MnodeService,
+): Promise<SupertableRead> {
+  const db = read.database.name;
+  if (hasWholeDatabase(await mnode.user(user), db, ['read'])) return read;
+  const names = read.supertables.map(({ name }) => name);
+  const found = await mnodeFor(mnode, user, 'read').tables(db, names);
+  const supertables = found.filter((table) => table !== undefined);
+  const byUid = new Map(supertables.map((table) => [table.uid, table]));
+  const groups = read.groups.flatMap((group) =>
+    group.uids.flatMap((uid): SupertableGroup[] => {
+      if (!byUid.has(uid)) return [];
+      const { permitted } = byUid.get(uid)!;
+      const filter = permitted ? withinPermitted(group.filter, permitted) : group.filter;
+      return [{ ...group, uids: [uid], filter }];
+    }),
+  );
+  return { ...read, supertables, groups };
 }
 
 /**

@@ -1,25 +1,19 @@
 /** Reads the metadata that a SELECT is planned with. Nothing is cached here, so none is stale. */
 import {
-  ErrorCode,
-  TaosError,
+  SqlType,
   invalidOperation,
-  yieldToEventLoop,
+  mayAccess,
   tableKey,
   ticksPerSecond,
   type Precision,
+  type TaosError,
 } from '@tdnode/common';
-import {
-  Level,
-  type DbMeta,
-  type LookedUp,
-  type MnodeService,
-  type Session,
-  type ViewDefinition,
-} from '@tdnode/contracts';
+import { Level, type DbMeta, type MnodeService, type Session } from '@tdnode/contracts';
 import type { Listing, PlanEnvironment, PlanTable } from '@tdnode/query';
-import { expandViews, tablesOf, type SelectStatement } from '@tdnode/sql';
+import { tableUseKey, type SelectStatement } from '@tdnode/sql';
+import { mnodeFor } from '../access/user-tables.ts';
 import { namedTables } from '../catalog/named-tables.ts';
-import { requireRights } from '../access/rights.ts';
+import type { LookedUpSelect, MetadataSource } from './look-up-select.ts';
 
 /** The databases and tables that one SELECT names. */
 export interface SelectMetadata {
@@ -30,13 +24,6 @@ export interface SelectMetadata {
   readonly vgroups: PlanEnvironment['vgroups'];
 }
 
-/** Where metadata comes from. */
-export interface MetadataSource {
-  readonly mnode: MnodeService;
-  /** A view that is planned only for its columns. It hides what is stored under its name. */
-  readonly described?: PlacedView;
-}
-
 /** What decides whether a select may read databases of different precision. */
 interface PrecisionRules {
   readonly featureLevel: () => number;
@@ -44,39 +31,25 @@ interface PrecisionRules {
   readonly change?: object;
 }
 
-/** A view and its database. */
-export interface PlacedView extends Omit<ViewDefinition, 'user' | 'created'> {
-  readonly db: string;
-  /** It is checked before it is stored. */
-  readonly isNew?: boolean;
-}
-
-/** A select whose names have been looked up. */
-export interface LookedUpSelect {
-  /** With subqueries in place of views. */
-  readonly statement: SelectStatement;
-  readonly views: readonly PlacedView[];
-  /** `found` is undefined for a database that the mnode does not have. */
-  readonly byDatabase: readonly {
-    readonly db: string;
-    readonly names: readonly string[];
-    readonly found: LookedUp | undefined;
-  }[];
-}
-
 const noListing = (): undefined => undefined;
 
-/** The metadata of a select from one table, if the mnode is on this thread and need not wait. */
+/**
+ * The metadata of a select from one table, if the mnode is on this thread and need not wait, and the
+ * user may read the whole database.
+ */
 export function peekMetadata(
   statement: SelectStatement,
-  sessionDb: string | undefined,
+  session: Session,
   mnode: MnodeService,
 ): SelectMetadata | undefined {
   const from = statement.shape && statement.branches[0]!.from[0]!;
   if (from?.kind !== 'table') return undefined;
-  const database = mnode.peekDatabase?.(from.db ?? sessionDb ?? '');
+  const database = mnode.peekDatabase?.(from.db ?? session.db ?? '');
   const table = database && mnode.peekTable?.(database.name, from.name);
   if (database === undefined || table === undefined) return undefined;
+  const user = mnode.peekUser?.(session.user);
+  if (user === undefined || !mayAccess(user, { db: database.name, right: 'read' }))
+    return undefined;
   if (database.vgroups.length > 1 && namedTables(statement) !== undefined) return undefined;
   return {
     databases: [database],
@@ -87,64 +60,40 @@ export function peekMetadata(
   };
 }
 
-/**
- * Looks up the names in a select, and expands its views, one level in each round. The caller checks
- * the rights for the select as it is written, and this function those for what its views read.
- */
-export async function lookUpSelect(
-  written: SelectStatement,
-  session: Session,
-  source: MetadataSource,
-): Promise<LookedUpSelect> {
-  const views = source.described === undefined ? [] : [source.described];
-  for (let statement = written; ;) {
-    const known = views.length;
-    if (known > 0) {
-      if (statement !== written) await yieldToEventLoop();
-      const byName = new Map(views.map((view) => [tableKey(view.db, view.name), view]));
-      statement = expandViews(written, session.db, (db, name) => byName.get(tableKey(db, name)));
-      await requireRights(statement, session, source.mnode);
-    }
-    const byDatabase: LookedUpSelect['byDatabase'][number][] = [];
-    for (const [db, names] of namesByDatabase(statement, session.db)) {
-      const found = await source.mnode.lookUp(db, names);
-      byDatabase.push({ db, names, found });
-      for (const view of found?.views ?? []) views.push({ ...view, db });
-    }
-    if (views.length === known) return { statement, views, byDatabase };
-  }
-}
-
 /** The metadata of any select. `readListing` returns the rows of a system table. */
 export async function readMetadata(
-  { statement, byDatabase }: LookedUpSelect,
-  sessionDb: string | undefined,
+  { statement, byDatabase, isLimited }: LookedUpSelect,
+  session: Session,
   source: MetadataSource & PrecisionRules,
   readListing: (db: string, name: string) => Promise<Listing | undefined>,
 ): Promise<SelectMetadata> {
-  const databases = byDatabase.flatMap(({ found }) => found?.database ?? []);
+  const byName = new Map(byDatabase.map(({ db, found }) => [db, found?.database]));
+  const databases = [...byName.values()].filter((database) => database !== undefined);
   const precision =
     databases.length === 0 ? (statement.precision ?? 'ms') : finestPrecision(databases, source);
   const tables = new Map<string, PlanTable | undefined>();
   const listings = new Map<string, Listing | undefined>();
-  for (const { db, names, found } of byDatabase) {
+  for (const { db, names, readers, found } of byDatabase) {
     if (found === undefined)
       for (const name of names) listings.set(tableKey(db, name), await readListing(db, name));
     else {
       for (const [i, name] of names.entries()) {
         const table = found.tables[i];
-        tables.set(tableKey(db, name), table && plannedTable(table, found.database, precision));
+        const planned = table && plannedTable(table, found.database, precision);
+        tables.set(tableUseKey(db, name, readers), planned);
       }
     }
   }
   const [first] = databases;
   const children = first && first.vgroups.length > 1 ? namedTables(statement) : undefined;
-  const named = children && vgroupsOf(await source.mnode.tables(first!.name, children), first!);
+  // The vgroups in a plan must not reveal that a hidden table exists.
+  const mnode = isLimited ? mnodeFor(source.mnode, session.user, 'any') : source.mnode;
+  const named = children && vgroupsOf(await mnode.tables(first!.name, children), first!);
   return {
     databases,
     precision,
-    table: (db, name) => tables.get(tableKey(db ?? sessionDb ?? '', name)),
-    listing: (db, name) => listings.get(tableKey(db ?? sessionDb ?? '', name)),
+    table: (db, name, readers) => tables.get(tableUseKey(db ?? session.db ?? '', name, readers)),
+    listing: (db, name) => listings.get(tableKey(db ?? session.db ?? '', name)),
     vgroups: (db) => named ?? vgIdsOf(databases.find(({ name }) => name === db)),
   };
 }
@@ -156,26 +105,19 @@ function plannedTable(
   precision: Precision,
 ): PlanTable {
   const schemaUid = table.schemaUid ?? table.uid;
+  // Its vnodes would convert those tags, and then compare them with the grant's times as they are.
+  const hasTimeTags = (): boolean =>
+    table.schema.tags.some(({ type }) => type === SqlType.TIMESTAMP);
+  if (table.permitted !== undefined && options.precision !== precision && hasTimeTags())
+    throw invalidOperation(
+      'tables of different precision',
+      `${table.name} has TIMESTAMP tags and is granted with a condition: query it separately`,
+    );
   return {
     ...table,
     ...(options.precision !== precision && { coarserPrecision: options.precision }),
     ...(rollups.some(({ sourceUid }) => sourceUid === schemaUid) && { hasRollups: true }),
   };
-}
-
-function namesByDatabase(
-  statement: SelectStatement,
-  sessionDb: string | undefined,
-): ReadonlyMap<string, readonly string[]> {
-  const byDb = new Map<string, string[]>();
-  for (const { db = sessionDb, name } of tablesOf(statement)) {
-    if (db === undefined)
-      throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
-        detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,
-      });
-    if (byDb.get(db)?.push(name) === undefined) byDb.set(db, [name]);
-  }
-  return byDb;
 }
 
 function vgIdsOf(database: DbMeta | undefined): readonly number[] {

@@ -6,11 +6,12 @@ import {
   Account,
   ErrorCode,
   ErrorCode3,
-  TaosError,
   SHORT_STATEMENT_ITERATIONS,
+  TaosError,
   batchBytes,
   isTooComplex,
   timeArithmetic,
+  userOfLogin,
   type Batch,
   type Clock,
   type ResourcePool,
@@ -40,17 +41,12 @@ import { placedVnodes, type PlacedVnodes } from '../catalog/placed-vnodes.ts';
 import { readForPlanner } from './planner-rows.ts';
 import { QueryFragments } from './query-fragments.ts';
 import { hasRollups, planRollups, historyWarning } from './select-rollups.ts';
-import {
-  lookUpSelect,
-  peekMetadata,
-  readMetadata,
-  type LookedUpSelect,
-  type MetadataSource,
-  type SelectMetadata,
-} from './select-metadata.ts';
+import { peekMetadata, readMetadata, type SelectMetadata } from './select-metadata.ts';
 import type { RightsCheck, SqlResult } from '../sql-service.ts';
 import { isSystemDatabase, readListing } from '../system/system-databases.ts';
 import type { ListedView } from '../system/system-table.ts';
+import { lookUpSelect, type MetadataSource } from './look-up-select.ts';
+import { recheckSelect, type OpenSelect } from './recheck-select.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {
@@ -107,14 +103,16 @@ export function executeSelect(
     const plan = cachedPlan(run);
     return plan ? startQuery(plan, run) : makePlan(run).then((made) => startQuery(made, run));
   };
-  const metadata = peekMetadata(written, session.db, environment.mnode);
+  const metadata = peekMetadata(written, session, environment.mnode);
   return metadata === undefined
     ? resolveSelect(written, session, environment, account).then((resolved) =>
         start(resolved).catch((error: unknown) => rethrowWithMissingDb(error, resolved)),
       )
     : start({
         statement: written,
-        planEnvironment: environmentOver(metadata, session, environment),
+        planEnvironment: environmentOver(metadata, session, environment, () =>
+          requireStillReadable([metadata.databases[0]!.name], session, environment.mnode),
+        ),
       });
 }
 
@@ -245,6 +243,11 @@ export async function executeExplain(
   account: Account,
 ): Promise<SelectResult> {
   const { statement, planEnvironment } = await resolveSelect(select, session, environment, account);
+  // Its counters would tell of the rows that the view leaves out.
+  if (analyze && tablesOf(statement).some(({ readers }) => readers !== undefined))
+    throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
+      detail: "explain analyze needs the right to read a view's tables, not only the view",
+    });
   const raw = await makePlan({ statement, session, planEnvironment, environment, account });
   const { plan } = planRollups(raw, statement, planEnvironment, environment.usableRollups);
   const batches = analyze
@@ -304,9 +307,9 @@ export async function resolveSelect(
   environment: SelectEnvironment,
   account = new Account(),
 ): Promise<ResolvedSelect> {
-  const found = await lookUpSelect(written, session, environment);
-  const planEnvironment = await readEnvironment(found, session, environment, account);
-  return { statement: found.statement, planEnvironment };
+  const open = await openSelect(written, session, environment);
+  const planEnvironment = await readEnvironment(open, session, environment, account);
+  return { statement: open.lookedUp.statement, planEnvironment };
 }
 
 /** Like `resolveSelect`, for statements that work on stored tables. Throws TaosError for a view. */
@@ -316,19 +319,29 @@ export async function planEnvironmentOf(
   environment: SelectEnvironment,
   account = new Account(),
 ): Promise<ResolvedSelect['planEnvironment']> {
-  const found = await lookUpSelect(statement, session, environment);
-  const [view] = found.views;
+  const open = await openSelect(statement, session, environment);
+  const [view] = open.lookedUp.views;
   if (view !== undefined) throw notATableError(view.db, view.name);
-  return readEnvironment(found, session, environment, account);
+  return readEnvironment(open, session, environment, account);
+}
+
+async function openSelect(
+  written: SelectStatement,
+  session: Session,
+  environment: SelectEnvironment,
+): Promise<OpenSelect> {
+  const startedMs = environment.clock.now();
+  return { written, startedMs, lookedUp: await lookUpSelect(written, session, environment) };
 }
 
 async function readEnvironment(
-  found: LookedUpSelect,
+  open: OpenSelect,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
   account: Account,
 ): Promise<ResolvedSelect['planEnvironment']> {
-  const { statement } = found;
+  const { lookedUp } = open;
+  const { statement } = lookedUp;
   // Several system tables of one select may list the same views.
   const listed = new Map<string, readonly ListedView[]>();
   const views = async (db: string): Promise<readonly ListedView[]> => {
@@ -336,15 +349,16 @@ async function readEnvironment(
       listed.set(db, (await environment.listViews?.(db, session, environment, account)) ?? []);
     return listed.get(db)!;
   };
-  const metadata = await readMetadata(found, session.db, environment, (db, name) =>
+  const metadata = await readMetadata(lookedUp, session, environment, (db, name) =>
     readListing({ db, name }, statement, session, { ...environment, views }, account),
   );
-  return environmentOver(
-    metadata,
-    session,
-    environment,
-    found.views.map(({ db }) => db),
-  );
+  const checkRights: RightsCheck = () => {
+    if (lookedUp.isLimited) return recheckSelect(open, session, environment);
+    const names = metadata.databases.map(({ name }) => name);
+    const ofViews = lookedUp.views.map(({ db }) => db);
+    return requireStillReadable([...names, ...ofViews], session, environment.mnode);
+  };
+  return environmentOver(metadata, session, environment, checkRights);
 }
 
 /** The longest `keep` of the databases and their rollups. */
@@ -361,7 +375,7 @@ function environmentOver(
   { databases, precision, table, listing, vgroups }: SelectMetadata,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
-  viewDatabases: readonly string[] = [],
+  checkRights: RightsCheck,
 ): SelectRun['planEnvironment'] {
   const nowMs = environment.clock.now();
   return {
@@ -370,14 +384,9 @@ function environmentOver(
     listing,
     vgroups,
     databases,
-    checkRights: () =>
-      requireStillReadable(
-        [...databases.map(({ name }) => name), ...viewDatabases],
-        session,
-        environment.mnode,
-      ),
+    checkRights,
     db: session.db,
-    user: session.user,
+    user: userOfLogin(session.user),
     dialect: session.dialect,
     isStored: session.isStored,
     version: environment.version,

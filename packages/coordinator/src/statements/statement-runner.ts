@@ -20,7 +20,7 @@ import type { Subscription, SubscriptionSource } from '../feed/feed-types.ts';
 import { openSubscription, type SubscriptionStart } from '../feed/subscription.ts';
 import { withTdengine3Names, withVarchar } from './tdengine3-names.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
-import { mayRead, writeCheckOf } from '../access/rights.ts';
+import { mayRead } from '../access/rights.ts';
 import type { RequestContext, SqlResult } from '../sql-service.ts';
 import { statementKind } from './statement-kind.ts';
 import type { CoordinatorOptions } from '../coordinator-options.ts';
@@ -116,7 +116,7 @@ export class StatementRunner {
       const { mnode } = this.#options;
       const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
       const session = sessions.open(context, context.dialect ?? sessions.dialectOfUser(user));
-      const result = await writes.inserter.execute(sql, session, writeCheckOf(user));
+      const result = await writes.insert(sql, session, user);
       return observed.reportResult(result);
     } catch (error) {
       observed.report(codeOf(error), 0);

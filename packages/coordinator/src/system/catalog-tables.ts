@@ -5,6 +5,7 @@ import {
   TABLE_COMMENT_MAX,
   TaosError,
   declaredType,
+  mayAccess,
   shortestFloat,
   stringText,
   type Column,
@@ -182,7 +183,7 @@ async function* columnPages(scan: Scan): AsyncGenerator<Iterable<Row>> {
 }
 
 async function* tagPages(scan: Scan): AsyncGenerator<Iterable<Row>> {
-  for await (const tables of wantedTables(scan, 'tables')) {
+  for await (const tables of wantedTables(scan, 'tables', 'tags')) {
     const children = tables.filter(({ kind }) => kind === 'child');
     for (let at = 0; at < children.length; at += CONCURRENT_TAG_READS) {
       const some = children.slice(at, at + CONCURRENT_TAG_READS);
@@ -211,20 +212,24 @@ async function tagRows(table: TableMeta, { vnodes, needs }: Scan): Promise<Row[]
 
 /**
  * The metadata of the tables that `show` lists and the query's condition allows, without those that
- * have been dropped since the `show`.
+ * have been dropped since the `show`, and those on which the user lacks the right.
  */
 export async function* wantedTables(
   scan: Scan,
   what: 'stables' | 'tables',
+  right: 'any' | 'tags' = 'any',
 ): AsyncGenerator<TableMeta[]> {
-  const { mnode, narrowing } = scan;
+  const { user, narrowing } = scan;
+  const mnode = scan.mnodeWith(right);
   for await (const rows of shownPerDatabase(scan, what + narrowing.tablesLike)) {
     const names = rows
       .filter((row) => what === 'stables' || narrowing.allows('stable_name', row['stable_name']))
       .map((row) => String(row['table_name'] ?? row['name']))
       .filter((name) => narrowing.allows('table_name', name));
     if (names.length === 0) continue;
-    const tables = await mnode.tables(String(rows[0]!['db_name']), names);
+    const db = String(rows[0]!['db_name']);
+    if (!mayAccess(user, { db, right, isPerTable: true })) continue;
+    const tables = await mnode.tables(db, names);
     yield tables.filter((table) => table !== undefined);
   }
 }

@@ -104,7 +104,7 @@ export const clusterTables: Readonly<Record<string, SystemTable>> = {
       text('privilege', 10),
       text('db_name', DB_NAME_BYTES),
       text('table_name', TABLE_NAME_BYTES),
-      text('condition', 16),
+      text('condition', 16_384),
       text('notes', 64),
     ],
     pages: (scan) => shown(scan, 'show user privileges'),

@@ -1,4 +1,4 @@
-import { errorMessageOf } from '@tdnode/common';
+import { errorMessageOf, mayAccess } from '@tdnode/common';
 import { UsageOwner, type DbMeta, type DiskUsage, type VgroupMeta } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import {
@@ -41,6 +41,8 @@ export const diskUsageTable: SystemTable = {
   ],
   async *pages(scan) {
     for (const name of await databasesOf(scan)) {
+      // Usage is not known by child table.
+      if (!mayAccess(scan.user, { db: name, right: 'any' })) continue;
       const database = await scan.mnode.database(name);
       // It may have been dropped since it was listed.
       if (database !== undefined) yield await usageRows(database, scan);

@@ -27,7 +27,8 @@ async function read(rest: string, memoryBudgetBytes = 64 << 20) {
       Array.from({ length: TABLES }, (_, i) => `t${i}`),
     );
   };
-  const environment = { mnode: { execute }, featureLevel: () => Level.base, memoryBudgetBytes };
+  const mnode = { execute, user: async () => ({ name: 'root' }) };
+  const environment = { mnode, featureLevel: () => Level.base, memoryBudgetBytes };
   const listing = await readListing(
     { db: 'information_schema', name: 'ins_tables' },
     parseSelect(`select * from ${rest.replaceAll('$', 'information_schema.ins_tables')}`),

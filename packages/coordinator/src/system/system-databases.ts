@@ -6,6 +6,7 @@ import type { Account } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import { QueryMemory, type Listing } from '@tdnode/query';
 import { namesIn, printStatement, soleCondition, type SelectStatement } from '@tdnode/sql';
+import { mnodeFor } from '../access/user-tables.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { catalogTables } from './catalog-tables.ts';
 import { clusterTables, performanceTables } from './cluster-tables.ts';
@@ -51,11 +52,12 @@ export async function readListing(
   { db, name }: { readonly db: string; readonly name: string },
   statement: SelectStatement,
   session: Session,
-  { mnode, vnodes, views, featureLevel, memoryBudgetBytes, needsOnlyColumns }: ListingEnvironment,
+  environment: ListingEnvironment,
   account: Account,
 ): Promise<Listing | undefined> {
   const table = DATABASES.get(db)?.get(name);
   if (table === undefined) return undefined;
+  const { vnodes, views, featureLevel, memoryBudgetBytes, needsOnlyColumns } = environment;
   const sql = printStatement(statement);
   const used = namesIn(sql);
   const needs = (column: string): boolean => used.has(column) || used.has('*');
@@ -67,7 +69,13 @@ export async function readListing(
   const listed = columns.map(({ from: _from, fallback: _fallback, ...column }) => column);
   if (needsOnlyColumns) return { columns: listed, rows };
   const narrowing = new Narrowing(soleCondition(sql));
-  const scan = { mnode, vnodes, views, featureLevel, session, statement, narrowing, needs };
+  const user = await environment.mnode.user(session.user);
+  const mnodeWith: Scan['mnodeWith'] = (right) =>
+    user.tableGrants === undefined
+      ? environment.mnode
+      : mnodeFor(environment.mnode, user.name, right);
+  const services = { mnode: mnodeWith('any'), mnodeWith, vnodes, views, featureLevel };
+  const scan = { ...services, user, session, statement, narrowing, needs };
   for await (const page of table.pages(scan)) {
     let bytes = 0;
     for (const row of page) {

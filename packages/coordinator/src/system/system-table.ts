@@ -2,8 +2,14 @@
  * Defines the tables of `information_schema` and `performance_schema`, with helpers that read the
  * results of `show`.
  */
-import { SqlType, yieldToEventLoop, vectorValue, type Vector } from '@tdnode/common';
-import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
+import {
+  SqlType,
+  vectorValue,
+  yieldToEventLoop,
+  type NeededRight,
+  type Vector,
+} from '@tdnode/common';
+import type { MnodeService, Session, UserMeta, VnodeService } from '@tdnode/contracts';
 import type { ListedColumn, PlanColumn } from '@tdnode/query';
 import { printName, type SelectStatement } from '@tdnode/sql';
 import type { Narrowing } from './narrowing.ts';
@@ -30,7 +36,11 @@ export interface ListedView {
 
 /** One read of a table. */
 export interface Scan {
+  /** Its lookups find the tables on which the user has any right. */
   readonly mnode: MnodeService;
+  /** The same for another right. */
+  readonly mnodeWith: (right: NeededRight) => MnodeService;
+  readonly user: UserMeta;
   readonly vnodes: Pick<VnodeService, 'tags' | 'diskUsage'>;
   readonly featureLevel: () => number;
   readonly session: Session;

@@ -136,6 +136,8 @@ export function refusalOf(
       return `too many series: database "${db}" may have ${maxTables} tables (smlMaxSeries)`;
     case 'view':
       return `"${name}" is a view`;
+    case 'forbidden':
+      return `no grant of the user covers these tags of "${supertable}": see show privileges`;
     case 'otherTable':
       return `table "${name}" exists, and is not a child table of "${supertable}"`;
   }

@@ -1,4 +1,10 @@
-import { Account, requireAccess, type TagValue, type UserRights } from '@tdnode/common';
+import {
+  Account,
+  requireAccess,
+  type Access,
+  type TagValue,
+  type UserRights,
+} from '@tdnode/common';
 import {
   taggedSupertable,
   type Change,
@@ -53,14 +59,36 @@ export class TableAccess {
   readonly #rights: UserRights;
 
   /** Throws MND_NO_RIGHTS. The rights are not checked again. */
-  static async open(
+  static open(
     db: string,
+    caller: TableCaller,
+    environment: SelectEnvironment,
+    auditLog?: Audit,
+  ): Promise<TableAccess> {
+    return TableAccess.#open({ db, right: 'write' }, caller, environment, auditLog);
+  }
+
+  /**
+   * For a statement that has looked its table up with the user's right to write. It must change only
+   * the child tables that its selects return.
+   */
+  static openFor(
+    { db }: Pick<TableMeta, 'db'>,
+    caller: TableCaller,
+    environment: SelectEnvironment,
+  ): Promise<TableAccess> {
+    return TableAccess.#open({ db, right: 'write', isPerTable: true }, caller, environment);
+  }
+
+  static async #open(
+    access: Access,
     { user, account = new Account(), clientAddress }: TableCaller,
     environment: SelectEnvironment,
     auditLog?: Audit,
   ): Promise<TableAccess> {
+    const { db } = access;
     const rights = await environment.mnode.user(user);
-    requireAccess(rights, [{ db, right: 'write' }]);
+    requireAccess(rights, [access]);
     // Dialect 2 refuses TIMESTAMP tags.
     const session = { user, db, timezone: 'UTC', dialect: 3 } as const;
     const audit =

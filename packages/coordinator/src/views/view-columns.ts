@@ -5,7 +5,7 @@ import { printTableName, type SelectStatement } from '@tdnode/sql';
 import { planInSlices } from '../merge/planning.ts';
 import { codeOf } from '../sessions/observe.ts';
 import { parseSelect } from '../select/parse-select.ts';
-import type { PlacedView } from '../select/select-metadata.ts';
+import type { PlacedView } from '../select/look-up-select.ts';
 import { planOnly, resolveSelect, type SelectEnvironment } from '../select/select.ts';
 
 /**

@@ -12,7 +12,7 @@ import {
 import { codeOf } from '../sessions/observe.ts';
 import { parseSelect } from '../select/parse-select.ts';
 import { requireRights } from '../access/rights.ts';
-import { lookUpSelect } from '../select/select-metadata.ts';
+import { lookUpSelect } from '../select/look-up-select.ts';
 import type { SelectEnvironment } from '../select/select.ts';
 import type { SqlResult } from '../sql-service.ts';
 import { tabulate, type TabulatedColumn } from '../select/tabulate.ts';

@@ -1,59 +1,104 @@
-import { requireAccess, silentLogger } from '@tdnode/common';
-import type { RowWrite, RowsWritten, Session } from '@tdnode/contracts';
-import { CatalogCache } from '../catalog/catalog-cache.ts';
+import { allows, mayAccess, type Right, type StopSignal } from '@tdnode/common';
+import type { RowWrite, RowsWritten, Session, UserMeta } from '@tdnode/contracts';
+import { rightToInsert, ruleOfInsert } from '@tdnode/sql';
+import { mayWriteAll, writeCheckOf } from '../access/rights.ts';
+import type { CoordinatorOptions } from '../coordinator-options.ts';
 import type { WriteContext } from '../data-service.ts';
-import { Inserter } from './insert.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
+import type { InsertSession } from './insert.ts';
+import type { Inserted } from './inserted.ts';
 import type { PointOptions } from './points/point-catalog.ts';
 import type { PointsWritten, ReadPoints } from './points/point-source.ts';
-import { PointWriter, type PointCounts, type PointSettings } from './points/point-writer.ts';
+import type { PointCounts } from './points/point-writer.ts';
 import { Payloads } from './rows/payloads.ts';
 import type { TagInput } from './tables/bind-columns.ts';
-import { RowWriter } from './tables/row-writer.ts';
-import type { CoordinatorOptions } from '../coordinator-options.ts';
+import type { RowWriter } from './tables/row-writer.ts';
+import { WriteGuard } from './write-guard.ts';
+import { Writers } from './writers.ts';
 
 /** What the slow query log shows for a write without SQL. */
 const TYPED_WRITE = Buffer.from('insert (typed rows)');
 
-const DEFAULT_POINTS: PointSettings = {
-  createsDatabases: false,
-  maxSeries: 1_000_000_000,
-  logger: silentLogger,
-};
+/** The users with writers of their own. Those of the least recent one give way. */
+const OWN_WRITERS_MAX = 2048;
+/** Their share of the caches' memory. Such users seldom have tables in common, so few use it all. */
+const OWN_CACHE_SHARE = 1 / 4;
 
-/** The three kinds of write, over one catalog cache: INSERT, typed rows and schemaless points. */
+type WriteRight = Exclude<Right, 'read'>;
+
+/**
+ * Checks the rights for each write, and hands it to the right writers. Users who write by grants on
+ * tables have their own, whose caches have only those tables. All others share one set.
+ */
 export class Writes {
-  readonly cache: CatalogCache;
-  readonly inserter: Inserter;
-  readonly rows: RowWriter;
-  readonly #points: PointWriter;
   readonly #options: CoordinatorOptions;
+  readonly #common = {
+    payloads: new Payloads(),
+    counts: { points: 0, refusedPoints: 0, refusedSeries: 0 },
+  };
+  readonly #shared: Writers;
+  /** By right and login, the least recently used first. */
+  readonly #own = new Map<string, { readonly rightsId: string; readonly writers: Writers }>();
 
   constructor(options: CoordinatorOptions) {
+    const { mnode, vnodes, catalogBytes: cacheBytes = Infinity } = options;
     this.#options = options;
-    const { mnode, vnodes, clock } = options;
-    this.cache = new CatalogCache(mnode, options.catalogBytes);
-    const writing = {
-      mnode,
-      vnodes,
-      clock,
-      featureLevel: options.featureLevel,
-      cache: this.cache,
-      payloads: new Payloads(),
-      pool: options.pool,
-    };
-    this.inserter = new Inserter(writing);
-    this.rows = new RowWriter(writing);
-    this.#points = new PointWriter({
-      ...writing,
-      cacheBytes: options.catalogBytes ?? Infinity,
-      ...(options.points ?? DEFAULT_POINTS),
-    });
+    const parts = { ...this.#common, mnode, vnodes, cacheBytes, isOfOneUser: false };
+    this.#shared = new Writers(options, parts);
+  }
+
+  /** The cache of the shared writers. */
+  get cache(): Writers['cache'] {
+    return this.#shared.cache;
   }
 
   /** The points written and refused since startup. */
   get pointCounts(): PointCounts {
-    return this.#points.counts;
+    return { ...this.#common.counts };
+  }
+
+  /** The writers for a user's current rights. */
+  writersFor(user: UserMeta, right: WriteRight): Writers {
+    const { name, tableGrants, rightsId = '' } = user;
+    if (tableGrants?.some((grant) => allows(grant, right)) !== true) return this.#shared;
+    const key = `${right} ${name}`;
+    let own = this.#own.get(key);
+    this.#own.delete(key);
+    if (own?.rightsId !== rightsId) {
+      own?.writers.close();
+      own = { rightsId, writers: this.#newWriters(name, right) };
+    }
+    this.#own.set(key, own);
+    if (this.#own.size > OWN_WRITERS_MAX) {
+      const [oldest, { writers }] = this.#own.entries().next().value!;
+      this.#own.delete(oldest);
+      writers.close();
+    }
+    return own.writers;
+  }
+
+  #newWriters(login: string, right: WriteRight): Writers {
+    const { mnode, vnodes } = new WriteGuard(this.#options, login, right);
+    const cacheBytes = (this.#options.catalogBytes ?? Infinity) * OWN_CACHE_SHARE;
+    const parts = { ...this.#common, mnode, vnodes, cacheBytes, isOfOneUser: true };
+    return new Writers(this.#options, parts);
+  }
+
+  /** Throws MND_NO_RIGHTS unless the user has the right in each database. */
+  #checkedWriters(user: UserMeta, right: WriteRight, databases: Iterable<string>): Writers {
+    if (mayWriteAll(user)) return this.#shared;
+    const writers = this.writersFor(user, right);
+    const mayWrite = writeCheckOf(user, { right, isPerTable: writers.isOfOneUser });
+    for (const db of databases) mayWrite(db);
+    return writers;
+  }
+
+  /** Runs an INSERT with values. Throws TaosError. */
+  insert(sql: Uint8Array, session: InsertSession, user: UserMeta): Promise<Inserted> {
+    if (mayWriteAll(user)) return this.#shared.inserter.execute(sql, session);
+    const right = rightToInsert(ruleOfInsert(sql));
+    const { inserter, isOfOneUser } = this.writersFor(user, right);
+    return inserter.execute(sql, session, writeCheckOf(user, { right, isPerTable: isOfOneUser }));
   }
 
   async writePoints(
@@ -65,9 +110,18 @@ export class Writes {
     const timezone = this.#options.zone().name;
     const session: Session = { user: context.user, db: undefined, timezone, dialect: 2 };
     const user = mnode.peekUser?.(session.user) ?? (await mnode.user(session.user));
-    requireAccess(user, [{ db, right: 'write' }]);
-    return await this.#points.write(db, read, session, context);
+    const { points } = this.#checkedWriters(user, 'insert', [db]);
+    // An mnode of an older release knows no such mark, and no user who would need it.
+    const marked = mayAccess(user, { db, right: 'write' })
+      ? session
+      : { ...session, isSchemaless: true };
+    return await points.write(db, read, marked, context);
   }
+
+  /** Writes typed rows for a statement, which is observed itself. */
+  readonly rows: Pick<RowWriter, 'write'> = {
+    write: (write, session, signal) => this.#writeRows(write, session, signal),
+  };
 
   async writeRows(
     write: RowWrite<TagInput>,
@@ -77,12 +131,25 @@ export class Writes {
     const observed = new ObservedStatement('insert', user, TYPED_WRITE, this.#options);
     try {
       const session: Session = { user, db: undefined, timezone, dialect: 2, missingHistory };
-      const written = await this.rows.write(write, session, signal);
+      const written = await this.#writeRows(write, session, signal);
       observed.report(0, written.rows);
       return written;
     } catch (error) {
       observed.report(codeOf(error), 0);
       throw error;
     }
+  }
+
+  async #writeRows(
+    write: RowWrite<TagInput>,
+    session: Session,
+    signal: StopSignal | undefined,
+  ): Promise<RowsWritten> {
+    const { mnode } = this.#options;
+    const user = mnode.peekUser?.(session.user) ?? (await mnode.user(session.user));
+    const { sets, rule, mode = 'insert' } = write;
+    const right = mode === 'insert' ? rightToInsert(rule) : 'write';
+    const { rows } = this.#checkedWriters(user, right, new Set(sets.map(({ db }) => db)));
+    return rows.write(write, session, signal);
   }
 }

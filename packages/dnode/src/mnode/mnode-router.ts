@@ -19,6 +19,7 @@ import {
   type SeriesTable,
   type Session,
   type TableMeta,
+  type TableUser,
   type TaggedSupertable,
   type UserMeta,
 } from '@tdnode/contracts';
@@ -158,9 +159,14 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
     return this.#withPlacements(db, await this.#callLeader((service) => service.tables(db, names)));
   }
 
-  async lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
-    if (this.#options.featureLevel() < Level.lookUp) return lookUpInTwoCalls(this, db, names);
-    const found = await this.#callLeader((service) => service.lookUp(db, names));
+  async lookUp(
+    db: string,
+    names: readonly string[],
+    user?: TableUser,
+  ): Promise<LookedUp | undefined> {
+    if (user === undefined && this.#options.featureLevel() < Level.lookUp)
+      return lookUpInTwoCalls(this, db, names);
+    const found = await this.#callLeader((service) => service.lookUp(db, names, user));
     if (this.#local !== undefined) return found;
     this.#recordPlacements(db, found?.database);
     await this.#withPlacements(db, found?.tables ?? []);

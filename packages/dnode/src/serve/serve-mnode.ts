@@ -90,7 +90,7 @@ export function serveMnode(server: CallServer, source: MnodeSource): () => void 
     user: ({ name }) => current().user(name),
     database: ({ name }) => current().database(name),
     tables: ({ db, names }) => current().tables(db, names),
-    lookUp: ({ db, names }) => current().lookUp(db, names),
+    lookUp: ({ db, names, user }) => current().lookUp(db, names, user),
     changes: async (place, { signal }) => {
       current();
       const arrivedAt = systemClock.monotonic();

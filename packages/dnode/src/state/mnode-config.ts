@@ -32,6 +32,7 @@ export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(conf
     },
     adjustMaster: config.adjustMaster === 1,
     autoSplit: config.autoSplit === 1,
+    newUserPrivilege: config.newUserPrivilege as MnodeConfig['newUserPrivilege'],
     repairDelayMs: config.repairDelay * 1000,
     dropGraceMs: config.dropGrace * 1000,
     splitGraceMs: config.splitGrace * 1000,

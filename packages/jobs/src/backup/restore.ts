@@ -12,7 +12,9 @@ import {
   SqlType,
   TaosError,
   invalidOperation,
+  isLimitedLogin,
   timeZone,
+  userOfLogin,
   type Grant,
 } from '@tdnode/common';
 import { Level, type SdbRecord, type Session } from '@tdnode/contracts';
@@ -22,6 +24,7 @@ import {
   decodeBatch,
   encodeBatch,
   findVgroup,
+  levelInForce,
   nameTaken,
   requireFreeDbName,
   requireLevel,
@@ -295,19 +298,38 @@ async function findUsers(restoring: Restoring): Promise<RestoreWork> {
 }
 
 async function usersOf(
-  { repository, manifests }: Restoring,
+  { context, repository, manifests, remarks }: Restoring,
   backup: ClusterBackup,
   nameThen: (db: string) => string | undefined,
 ): Promise<SdbRecord[]> {
   manifests.push(backup);
   // Grants follow a rename. A drop takes them away, also for a later database of its name.
-  const follow = (grant: Grant): Grant[] => {
+  const follow = <G extends Grant>(grant: G): G[] => {
     const db = nameThen(grant.db);
     return db === undefined ? [] : [{ ...grant, db }];
   };
-  return decodeBatch(await repository.readAll(backup.users)).map((record) =>
-    record.kind === 'setGrants' ? { ...record, grants: record.grants?.flatMap(follow) } : record,
+  const records = decodeBatch(await repository.readAll(backup.users)).map((record) => {
+    if (record.kind === 'setTableGrants')
+      return { ...record, grants: record.grants.flatMap(follow) };
+    return record.kind === 'setGrants'
+      ? { ...record, grants: record.grants?.flatMap(follow) }
+      : record;
+  });
+  if (levelInForce(stateOf(context)) >= Level.tableGrants) return records;
+  const storable = records.filter(
+    (record) => record.kind !== 'setTableGrants' && !isLimitedLogin(loginOf(record) ?? ''),
   );
+  if (storable.length < records.length)
+    remarks.push(
+      `grants on tables and limited tokens are left out, because they need feature level ${Level.tableGrants}`,
+    );
+  return storable;
+}
+
+/** The user or limited token that a record is about. */
+function loginOf(record: SdbRecord): string | undefined {
+  if (record.kind === 'putUser') return record.user.name;
+  return 'user' in record ? record.user : undefined;
 }
 
 /**
@@ -413,7 +435,7 @@ function resultOf(parts: readonly RestorePart[], remarks: readonly string[]): st
 function newUsers(context: Context, records: readonly SdbRecord[]): SdbRecord[] {
   const { users } = stateOf(context);
   return records.filter((record) => {
-    if (record.kind === 'putUser') return !users.has(record.user.name);
-    return 'user' in record && !users.has(record.user);
+    const login = loginOf(record);
+    return login !== undefined && !users.has(userOfLogin(login));
   });
 }

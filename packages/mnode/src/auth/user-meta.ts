@@ -1,4 +1,6 @@
 /** Cached per immutable `UserState`, because every request needs it. */
+import { createHash } from 'node:crypto';
+import { grantedRights, rightsOf, type Grant, type Right } from '@tdnode/common';
 import type { UserMeta, UserState } from '@tdnode/contracts';
 import { tokensId } from './tokens.ts';
 
@@ -8,7 +10,7 @@ const cache = new WeakMap<UserState, UserMeta>();
 export function userMetaOf(user: UserState): UserMeta {
   let meta = cache.get(user);
   if (meta === undefined) {
-    const { name, privilege, salt, grants, tokens, dialect, missingHistory } = user;
+    const { name, privilege, salt, grants, tableGrants, tokens, dialect, missingHistory } = user;
     // Each new password has a new salt, so the salt identifies the password without revealing it.
     const saltHex = Buffer.from(salt).toString('hex');
     const passwordId = tokens === undefined ? saltHex : `${saltHex}-${tokensId(tokens)}`;
@@ -17,10 +19,25 @@ export function userMetaOf(user: UserState): UserMeta {
       privilege,
       passwordId,
       ...(grants === undefined ? {} : { grants }),
+      ...(tableGrants && { tableGrants: byDatabase(tableGrants), rightsId: rightsIdOf(user) }),
       ...(dialect === undefined ? {} : { dialect }),
       ...(missingHistory === undefined ? {} : { missingHistory }),
     };
     cache.set(user, meta);
   }
   return meta;
+}
+
+/** One grant per database, with the rights that any of its tables has. */
+function byDatabase(grants: readonly Grant[]): Grant[] {
+  const rights = new Map<string, Right[]>();
+  for (const grant of grants)
+    rights.set(grant.db, [...new Set([...(rights.get(grant.db) ?? []), ...rightsOf(grant)])]);
+  return Array.from(rights, ([db, all]) => ({ db, ...grantedRights(all) }));
+}
+
+function rightsIdOf({ created, grants, tableGrants }: UserState): string {
+  return createHash('sha256')
+    .update(JSON.stringify([created, grants, tableGrants]))
+    .digest('hex');
 }

@@ -34,7 +34,8 @@ import type {
   TagAssignment,
 } from '@tdnode/sql';
 import { unavailabilityOf } from '../cluster/view.ts';
-import { commit, requireDb, type Context } from '../context.ts';
+import { commit, requireDb, stateOf, type Context } from '../context.ts';
+import { followAlteredTag, requireStillWritable } from '../rights/altered-tags.ts';
 import { widenStates } from '../rollups/follow-source.ts';
 import { vgroupOf, type DbState, type SchemaState } from '../sdb/db-state.ts';
 import { rollupsOf } from '../sdb/rollups.ts';
@@ -112,11 +113,12 @@ async function alter(
     // The schema may have changed meanwhile.
     return alter(context, statement, session, { sql, checkedUid: table.uid });
   }
+  const after = followAlteredTag(stateOf(context), entry, action);
   const isDrop = action.kind === 'dropColumn' || action.kind === 'dropTag';
   const { records: before, refusal } = isDrop
     ? columnDropRecords(context, db, { table, name: action.name, user: session.user, sql })
     : { records: [] };
-  await replaceSchema(context, db, entry, change, { before });
+  await replaceSchema(context, db, entry, change, { before, after });
   const columns = change.resultColumns.map(({ name, type, bytes }) => ({ name, type, bytes }));
   const warning = refusal && `this cannot be undone, because ${refusal}`;
   return withWarnings({ kind: 'affected', rows: 0, columns } as const, [warning]);
@@ -407,6 +409,7 @@ async function setTag(
   const convert = tagConverter(context, session, 'invalid tag value');
   const changes = action.values.map((assignment) => tagChange(db, table, assignment, convert));
   const payload = encodeChanges(changes);
+  await requireStillWritable(context, db, { ...table, newTags: changes }, session);
   const { cluster, vnodes } = context;
   const vgroup = vgroupOf(db, table.vgId);
   const [
@@ -423,7 +426,7 @@ function tagChange(
   table: TableMeta,
   { name, value }: TagAssignment,
   convert: TagConverter,
-): Change {
+): Extract<Change, { kind: 'setTag' }> {
   const { tags, columns } = table.schema;
   const tag = tags.find((candidate) => candidate.name === name);
   if (tag === undefined) {

@@ -1,14 +1,15 @@
 import {
   ErrorCode,
   TaosError,
-  requireAccess,
   isStateTableName,
   stateTableName,
   invalidOperation,
   type TagValue,
 } from '@tdnode/common';
 import type { Session, TableMeta, TaggedSupertable } from '@tdnode/contracts';
-import { noSuchTable, requireDb, requireUser, type Context } from '../context.ts';
+import { noSuchTable, requireDb, type Context } from '../context.ts';
+import { insertLimitsOf, requireCreatable, requireOwnTables } from '../rights/new-tables.ts';
+import type { TableRights } from '../rights/table-rights.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { addChildren, missingOf, namesOf, type NewChild } from './child-tables.ts';
 import { checkTableName, nameTaken, requireTable, awaitDelivery } from './tables.ts';
@@ -89,27 +90,30 @@ export class ChildTableBatcher {
 
   async #ensureOne(wanted: ChildTableRequest): Promise<TableMeta[]> {
     const context = this.#context;
-    const { db, children } = this.#childrenOf(wanted);
+    const { db, children, limits } = this.#childrenOf(wanted);
     const missing = missingOf(db, children);
     const [reason] =
       missing.length === 0
         ? await awaitDelivery(context, db, namesOf(children))
-        : await addChildren(context, db, missing, wanted.rowsFollow);
+        : await addChildren(context, db, missing, wanted.rowsFollow && limits === undefined);
     // A vgroup that has not received its new table cannot take the rows that follow.
     if (reason !== undefined) throw reason;
     if (missing.length > 0) context.sdb.requireLeader(); // Throws if leadership was lost: the change may then not have been sent, and the new leader delivers it.
     // A table that existed has expired, or was dropped or renamed, during the wait.
     if (children.some(({ name }) => !nameTaken(db, name))) return this.#ensureOne(wanted);
-    return wanted.tables.map(({ name }) => requireTable(db, name));
+    const tables = wanted.tables.map(({ name }) => requireTable(db, name));
+    if (limits !== undefined) await requireOwnTables(context, limits, tables);
+    return tables;
   }
 
   #childrenOf({ db: dbName, supertable: known, tables, session }: ChildTableRequest): {
     readonly db: DbState;
     readonly children: NewChild[];
+    readonly limits: TableRights | undefined;
   } {
     const context = this.#context;
     context.sdb.requireLeader();
-    requireAccess(requireUser(context, session.user), [{ db: dbName, right: 'write' }]);
+    const limits = insertLimitsOf(context, dbName, session);
     const db = requireDb(context, dbName, session);
     const supertable = db.supertables.get(known.name);
     if (supertable === undefined) throw noSuchTable(known.name);
@@ -128,7 +132,8 @@ export class ChildTableBatcher {
     const children = tables.map(({ name, tags }) => {
       return { name, supertable, schema, tags: places.map((at) => tags[at] ?? null) };
     });
-    return { db, children };
+    if (limits !== undefined) requireCreatable(limits, missingOf(db, children));
+    return { db, children, limits };
   }
 }
 

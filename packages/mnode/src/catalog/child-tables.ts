@@ -21,6 +21,7 @@ import {
 } from '@tdnode/contracts';
 import type { ChildTableEntry, CreateChildTables, Literal } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
+import { insertLimitsOf, requireCreatable } from '../rights/new-tables.ts';
 import { placeStateTables } from '../rollups/state-tables.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
@@ -82,6 +83,10 @@ export async function createChildTables(
       schema: supertable.schema,
       tags: tagsOf(entry, supertable, sql, (literal, tag) => convert(literal, tag, db)),
     });
+  }
+  for (const [db, children] of byDb) {
+    const limits = insertLimitsOf(context, db.name, session);
+    if (limits !== undefined) requireCreatable(limits, children);
   }
   for (const [db, children] of byDb) {
     const gone = children.find(

@@ -6,59 +6,131 @@
 import {
   ALL_DATABASES,
   GRANTS_MAX,
+  databaseGrantsOf,
+  grantedRights,
   invalidOperation,
   mayAccess,
+  rightsOf,
+  withRights,
+  withWarnings,
   withoutRights,
   type Grant,
+  type Right,
 } from '@tdnode/common';
-import type { AdminResult, SdbRecord, Session, UserState } from '@tdnode/contracts';
-import type { GrantRights, RevokeRights } from '@tdnode/sql';
-import { commit, noRights, requireSuperRight, requireUser, type Context } from '../context.ts';
+import {
+  Level,
+  type AdminResult,
+  type SdbRecord,
+  type Session,
+  type TableGrant,
+  type UserState,
+} from '@tdnode/contracts';
+import type { GrantRights, RevokeRights, RightsClause } from '@tdnode/sql';
+import {
+  commit,
+  noRights,
+  requireLevel,
+  requireSuperRight,
+  requireUser,
+  type Context,
+} from '../context.ts';
 import { dbByName, done } from './databases.ts';
 import { revokeInDropped } from './revoke-dropped.ts';
+import { widerGrantWarning, withTableGrant, withoutTableGrant } from './table-grants.ts';
 import { isInternal } from './users.ts';
 
+/** All grants of one user. */
+interface Grants {
+  readonly grants: readonly Grant[];
+  readonly tableGrants: readonly TableGrant[];
+}
+
+/** Runs `grant`. */
 export async function grantRights(
   context: Context,
   statement: GrantRights,
   session: Session,
 ): Promise<AdminResult> {
-  const { db, rights } = statement;
   const user = userToChange(context, statement, session);
-  if (db !== ALL_DATABASES) dbByName(context, db);
-  const before = user.grants ?? [];
-  const had = before.find((grant) => grant.db === db) ?? noneIn(db);
-  const grant = {
-    db,
-    read: had.read || rights.includes('read'),
-    write: had.write || rights.includes('write'),
-  };
-  return setGrants(context, user, [...before.filter((other) => other.db !== db), grant]);
+  const after = withGrant(context, user, statement, session);
+  const warning = widerGrantWarning(context, { ...user, ...after }, statement);
+  await commit(context, grantRecords(user, after));
+  return withWarnings(done, [warning]);
 }
 
+/** The grants of a user or a limited token after one more. Throws TaosError if that is invalid. */
+export function withGrant(
+  context: Context,
+  user: UserState,
+  clause: RightsClause,
+  session: Session,
+): Grants {
+  const { db, rights, table } = clause;
+  const { grants = [], tableGrants = [] } = user;
+  // An older dnode would not enforce these.
+  if (table !== undefined || rights.includes('insert'))
+    requireLevel(context, Level.tableGrants, table === undefined ? 'insert' : 'a grant on a table');
+  if (db !== ALL_DATABASES) dbByName(context, db);
+  if (table !== undefined)
+    return { grants, tableGrants: withTableGrant(context, user, { ...clause, table }, session) };
+  const had = grants.find((grant) => grant.db === db) ?? { db, read: false, write: false };
+  const grant = withRights(had, [...rightsOf(had), ...rights]);
+  return { grants: [...grants.filter((other) => other !== had), grant], tableGrants };
+}
+
+/** Runs `revoke`. One on a database also takes those rights on its tables. */
 export async function revokeRights(
   context: Context,
   statement: RevokeRights,
   session: Session,
 ): Promise<AdminResult> {
-  const { db, rights } = statement;
+  const { db, table } = statement;
   const user = userToChange(context, statement, session);
-  const before = user.grants ?? [
-    { db: ALL_DATABASES, read: true, write: user.privilege === 'writable' },
-  ];
-  const revoked = { db, read: rights.includes('read'), write: rights.includes('write') };
-  const kept = withoutRights(before, revoked);
-  const left = rights.find((right) => mayAccess({ ...user, grants: kept }, { db, right }));
-  if (left !== undefined)
-    throw invalidOperation(
-      'the privilege applies to all databases',
-      `${user.name} may ${left} *.*: revoke ${left} on *.* from ${user.name}, then grant access per database`,
-    );
-  return setGrants(context, user, kept, revokeInDropped(context, user.name, revoked));
+  const rights = revokedRights(statement);
+  const revoked = { db, ...grantedRights(rights) };
+  const before = databaseGrantsOf(user);
+  const grants = table === undefined ? withoutRights(before, revoked) : before;
+  for (const right of statement.rights) requireGone({ ...user, grants }, statement, right);
+  const tableGrants =
+    table === undefined
+      ? withoutRights(user.tableGrants ?? [], revoked)
+      : withoutTableGrant(context, user, { ...statement, rights, table });
+  const after = { grants, tableGrants };
+  const dropped = table === undefined ? revokeInDropped(context, user.name, revoked) : [];
+  await commit(context, [...grantRecords(user, after), ...dropped]);
+  return withWarnings(done, [insertWarning({ ...user, ...after }, statement)]);
 }
 
-function noneIn(db: string): Grant {
-  return { db, read: false, write: false };
+/** `revoke all` is `read` and `write`, and leaves no other right either. */
+function revokedRights({ rights }: RevokeRights): readonly Right[] {
+  return rights.includes('read') && rights.includes('write') ? ['read', 'write', 'insert'] : rights;
+}
+
+/** A revoke that would seem to succeed, but change nothing, is refused. */
+function requireGone(user: UserState, { db, table }: RevokeRights, right: Right): void {
+  if (!mayAccess(user, { db, right })) return;
+  const { name } = user;
+  const held = right === 'insert' && mayAccess(user, { db, right: 'write' }) ? 'write' : right;
+  const isEverywhere = mayAccess(user, { db: ALL_DATABASES, right: held });
+  const object = isEverywhere ? '*.*' : `${db}.*`;
+  const remedy = `${name} may ${held} ${object}: revoke ${held} on ${object} from ${name}`;
+  if (held !== right) throw invalidOperation('write includes insert', remedy);
+  throw invalidOperation(
+    `the privilege applies to ${isEverywhere ? 'all databases' : 'the whole database'}`,
+    `${remedy}, then grant access per ${table === undefined ? 'database' : 'table'}`,
+  );
+}
+
+function insertWarning(user: UserState, { db, table, rights }: RevokeRights): string | undefined {
+  const isLeft = (grant: Grant | TableGrant): boolean =>
+    grant.insert === true &&
+    (db === ALL_DATABASES || grant.db === db) &&
+    (table === undefined || !('table' in grant) || grant.table === table);
+  if (!rights.includes('write')) return undefined;
+  const isKept = [...databaseGrantsOf(user), ...(user.tableGrants ?? [])].some(isLeft);
+  return isKept
+    ? `${user.name} may still insert there: see show privileges for ${user.name}`
+    : undefined;
 }
 
 function userToChange(
@@ -72,14 +144,19 @@ function userToChange(
   return user;
 }
 
-async function setGrants(
-  context: Context,
-  { name: user }: UserState,
-  grants: readonly Grant[],
-  more: readonly SdbRecord[] = [],
-): Promise<AdminResult> {
+/** The records that give a user these grants. Throws if they are too many. */
+export function grantRecords(before: UserState, { grants, tableGrants }: Grants): SdbRecord[] {
+  const { name: user } = before;
   if (grants.length > GRANTS_MAX)
     throw invalidOperation('too many grants', `${user} has ${GRANTS_MAX}: grant *.* instead`);
-  await commit(context, [{ kind: 'setGrants', user, grants }, ...more]);
-  return done;
+  if (tableGrants.length > GRANTS_MAX)
+    throw invalidOperation(
+      'too many grants',
+      `${user} has ${GRANTS_MAX} on tables: grant a supertable with a condition on its tags instead`,
+    );
+  const records: SdbRecord[] = [{ kind: 'setGrants', user, grants }];
+  // Without any, the record is not needed, and a cluster that is being upgraded could not log it.
+  if (tableGrants.length > 0 || before.tableGrants !== undefined)
+    records.push({ kind: 'setTableGrants', user, grants: tableGrants });
+  return records;
 }

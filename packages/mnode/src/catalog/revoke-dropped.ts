@@ -4,7 +4,7 @@ import { stateOf, type Context } from '../context.ts';
 import { databasesAffectedBy } from '../sdb/dropped-grants.ts';
 import { levelInForce } from '../sdb/state.ts';
 
-const EVERYTHING: Grant = { db: ALL_DATABASES, read: true, write: true };
+const EVERYTHING: Grant = { db: ALL_DATABASES, read: true, write: true, insert: true };
 
 /**
  * Returns the records that extend a revoke to dropped databases. A cluster that is still being

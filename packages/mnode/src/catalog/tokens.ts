@@ -3,13 +3,27 @@
  * the result of `create token`.
  */
 import { randomBytes } from 'node:crypto';
-import { ErrorCode, TaosError, invalidOperation, tokenText } from '@tdnode/common';
-import type { AdminResult, Session, TokenState, UserState } from '@tdnode/contracts';
-import { isIdentifier, type AlterToken, type CreateToken, type DropToken } from '@tdnode/sql';
+import { ErrorCode, TaosError, invalidOperation, limitedLogin, tokenText } from '@tdnode/common';
+import {
+  Level,
+  type AdminResult,
+  type SdbRecord,
+  type Session,
+  type TokenState,
+  type UserState,
+} from '@tdnode/contracts';
+import {
+  isIdentifier,
+  type AlterToken,
+  type CreateToken,
+  type DropToken,
+  type RightsClause,
+} from '@tdnode/sql';
 import { hashToken } from '../auth/tokens.ts';
 import {
   commit,
   noRights,
+  requireLevel,
   requireSuperRight,
   requireUser,
   stateOf,
@@ -18,6 +32,7 @@ import {
 import { scopeForToken } from '../inflows/inflow-tokens.ts';
 import { rowsResult, text } from '../show/rows.ts';
 import { done } from './databases.ts';
+import { grantRecords, withGrant } from './grants.ts';
 import { isInternal } from './users.ts';
 
 const NAME_BYTES_MAX = 31;
@@ -48,7 +63,9 @@ export async function createToken(
   if (tokens.length >= TOKENS_MAX)
     throw invalidOperation('too many tokens', `${owner} has ${TOKENS_MAX}: drop some`);
   const created = context.clock.now();
-  const secret = tokenText(owner, randomBytes(24));
+  const { limit } = statement;
+  const login = limit === undefined ? owner : limitedLogin(owner, name);
+  const secret = tokenText(login, randomBytes(24));
   const token: TokenState = {
     name,
     hash: hashToken(secret),
@@ -57,8 +74,31 @@ export async function createToken(
     expires: expiryOf(ttl, created),
     ...(statement.inflow && { inflow: scopeForToken(context, statement.inflow) }),
   };
-  await commit(context, [{ kind: 'setTokens', user: owner, tokens: [...tokens, token] }]);
-  return rowsResult([text('token', 64)], [[secret]]);
+  await commit(context, [
+    ...(limit === undefined ? [] : limitRecords(context, { name: login, created }, limit, session)),
+    { kind: 'setTokens', user: owner, tokens: [...tokens, token] },
+  ]);
+  return rowsResult([text('token', Math.max(64, secret.length))], [[secret]]);
+}
+
+/** Stores the rights of a limited token; see rights/logins.ts. */
+function limitRecords(
+  context: Context,
+  login: Pick<UserState, 'name' | 'created'>,
+  limit: RightsClause,
+  session: Session,
+): SdbRecord[] {
+  requireLevel(context, Level.tableGrants, 'a limited token');
+  // A token that could write could own stored statements, which would outlive it.
+  if (limit.rights.includes('write'))
+    throw invalidOperation(
+      'invalid token',
+      'a token can be limited to read and insert; for write, create a user with that grant',
+    );
+  const noPassword = { salt: new Uint8Array(0), hash: new Uint8Array(0) };
+  const entry: UserState = { ...login, privilege: 'readable', ...noPassword };
+  const grants = withGrant(context, entry, limit, session);
+  return [{ kind: 'putUser', user: entry }, ...grantRecords(entry, grants)];
 }
 
 export async function alterToken(
@@ -87,7 +127,10 @@ export async function dropToken(
   if (ifExists && findToken(context, name) === undefined) return done;
   const { user, token } = requireToken(context, name);
   const tokens = user.tokens!.filter((one) => one !== token);
-  await commit(context, [{ kind: 'setTokens', user: user.name, tokens }]);
+  const records: SdbRecord[] = [{ kind: 'setTokens', user: user.name, tokens }];
+  const login = limitedLogin(user.name, name);
+  if (stateOf(context).users.has(login)) records.push({ kind: 'dropUser', name: login });
+  await commit(context, records);
   return done;
 }
 

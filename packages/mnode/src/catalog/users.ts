@@ -6,6 +6,8 @@ import {
   ROOT_USER,
   TaosError,
   invalidOperation,
+  isLimitedLogin,
+  withWarnings,
   type MissingHistory,
 } from '@tdnode/common';
 import {
@@ -23,6 +25,7 @@ import {
   type Word,
 } from '@tdnode/sql';
 import { hashPassword, passwordProblem, readHash, type PasswordHash } from '../auth/password.ts';
+import type { MnodeConfig } from '../config.ts';
 import {
   commit,
   noRights,
@@ -32,10 +35,13 @@ import {
   stateOf,
   type Context,
 } from '../context.ts';
+import { limitedTokensOf } from '../rights/logins.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { handOverStreams } from '../sdb/stream-owners.ts';
 import { done } from './databases.ts';
 import { revokeInDropped } from './revoke-dropped.ts';
+
+type Privilege = MnodeConfig['newUserPrivilege'];
 
 const NAME_BYTES_MAX = 23;
 
@@ -70,16 +76,36 @@ export async function createUser(
   if (!isIdentifier(name)) throw invalidOperation('invalid user name', name);
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('name too long', name);
   requireSuperRight(context, session);
+  const named = statement.privilege && privilegeOf(statement.privilege);
+  if (named === 'super') throw noRights(session);
+  const privilege = named ?? context.config.newUserPrivilege;
   requireNew(context, name);
   const hash = known ?? (await hashPassword(password));
   requireNew(context, name);
   const created = context.clock.now();
   const user = withPassword(context, { name, privilege: 'writable', created }, hash);
-  const records: SdbRecord[] = [{ kind: 'putUser', user }];
+  const records = privilegeRecords(context, user, privilege);
   const { dialect = 'default' } = statement;
   if (dialect !== 'default') records.push({ kind: 'setUserDialect', user: name, dialect });
   await commit(context, records);
-  return done;
+  return named === undefined ? withWarnings(done, [defaultWarning(name, privilege)]) : done;
+}
+
+function defaultWarning(name: string, privilege: Privilege): string | undefined {
+  if (privilege === 'none') return undefined;
+  const may = privilege === 'read' ? 'read' : 'read, change and drop';
+  return `${name} may ${may} all databases until the first grant; to start without rights, add: privilege none`;
+}
+
+/** Stores a user with a privilege in place of all grants. `none` is an empty list of grants. */
+function privilegeRecords(context: Context, user: UserState, privilege: Privilege): SdbRecord[] {
+  const { name, grants, tableGrants } = user;
+  const stored = privilege === 'write' ? 'writable' : 'readable';
+  const records: SdbRecord[] = [{ kind: 'putUser', user: { ...user, privilege: stored } }];
+  if (grants !== undefined || privilege === 'none')
+    records.push({ kind: 'setGrants', user: name, grants: privilege === 'none' ? [] : undefined });
+  if (tableGrants !== undefined) records.push({ kind: 'setTableGrants', user: name, grants: [] });
+  return grants === undefined ? records : [...records, ...revokeInDropped(context, name)];
 }
 
 /** Replaces a user's hash and verifier together. The verifier is left out below its level. */
@@ -137,13 +163,7 @@ export async function alterUser(
       isOwn
     )
       throw noRights(session);
-    const records: SdbRecord[] = [{ kind: 'putUser', user: { ...user, privilege: right } }];
-    if (user.grants !== undefined)
-      records.push(
-        { kind: 'setGrants', user: name, grants: undefined },
-        ...revokeInDropped(context, name),
-      );
-    await commit(context, records);
+    await commit(context, privilegeRecords(context, user, right));
   } else if (dialect !== undefined) {
     requireLoginRight(context, requireUser(context, name), session);
     const own = dialect === 'default' ? undefined : dialect;
@@ -167,12 +187,13 @@ async function setMissingHistory(
   await commit(context, [{ kind: 'putUser', user: changed }]);
 }
 
-function privilegeOf(word: Word): UserState['privilege'] {
+function privilegeOf(word: Word): Privilege | 'super' {
   const text = word.quoted ? '' : word.text.toLowerCase();
-  if (text === 'read') return 'readable';
-  if (text === 'write') return 'writable';
-  if (text === 'super') return 'super';
-  throw invalidOperation('invalid user rights', `${word.text}: read or write, without quotes`);
+  if (text === 'read' || text === 'write' || text === 'none' || text === 'super') return text;
+  throw invalidOperation(
+    'invalid user rights',
+    `${word.text}: read, write or none, without quotes`,
+  );
 }
 
 /**
@@ -187,9 +208,9 @@ function requireLoginRight(context: Context, user: UserState, session: Session):
   if (operator.privilege !== 'super' || user.name === ROOT_USER) throw noRights(session);
 }
 
-/** Returns whether a user is one of the server's internal users. */
+/** Returns whether a name is one of the server's internal users, or the login of a limited token. */
 export function isInternal(name: string): boolean {
-  return internalUsers.includes(name);
+  return internalUsers.includes(name) || isLimitedLogin(name);
 }
 
 export async function dropUser(
@@ -202,6 +223,10 @@ export async function dropUser(
   await commit(context, [
     ...handOverStreams(stateOf(context), user),
     ...revokeInDropped(context, name),
+    ...limitedTokensOf(stateOf(context), name).map((token): SdbRecord => ({
+      kind: 'dropUser',
+      name: token.name,
+    })),
     { kind: 'dropUser', name },
   ]);
   return done;

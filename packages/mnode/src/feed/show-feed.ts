@@ -1,8 +1,9 @@
 /** `show topics`, `show consumers` and `show subscriptions`, for the databases that the user may read. */
-import { mayAccess } from '@tdnode/common';
+import { ownGroupPrefix } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import { leaderOf } from '../cluster/view.ts';
-import { requireUser, stateOf, type Context } from '../context.ts';
+import { stateOf, type Context } from '../context.ts';
+import { TableRights } from '../rights/table-rights.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { TopicState } from '../sdb/feed-state.ts';
 import { bigint, int, rowsResult, text, time, type Cell } from '../show/rows.ts';
@@ -41,22 +42,25 @@ const SUBSCRIPTION_COLUMNS = [
   bigint('lag'),
 ];
 
-/** One row per topic. */
+/** One row per topic whose table or database the user may read. */
 export function showTopics(context: Context, session: Session): AdminResult {
-  const rows = readableTopics(context, session).map(({ db, topic }) => {
+  const rows = readableTopics(context, session).map(({ db, topic, isWhole }) => {
     const { name, created, sql, user } = topic.definition;
-    return [name, db.name, created, sql, user];
+    // Its condition may name the tags of tables that the user may not read.
+    return [name, db.name, created, isWhole ? sql : '', user];
   });
   return rowsResult(TOPIC_COLUMNS, rows);
 }
 
 /** One row per consumer and topic. */
 export function showConsumers(context: Context, session: Session, members: Members): AdminResult {
-  const names = new Set(readableTopics(context, session).map(({ topic }) => topic.definition.name));
+  const topics = new Map(
+    readableTopics(context, session).map((one) => [one.topic.definition.name, one]),
+  );
   const rows = [...members.all()].flatMap(({ report, vgIds }) => {
     const { id, group, clientId, user, address, subscribedAt, polledAt } = report;
     return [...vgIds]
-      .filter(([topic]) => names.has(topic))
+      .filter(([topic]) => topics.get(topic)?.listsGroup(group) === true)
       .map(([topic, own]) => {
         const status = own.length > 0 ? 'ready' : 'idle';
         return [id, group, clientId, user, address, status, topic, subscribedAt, polledAt || NaN];
@@ -75,9 +79,10 @@ export function showSubscriptions(
   members: Members,
 ): AdminResult {
   const rows: Cell[][] = [];
-  for (const { db, topic } of readableTopics(context, session)) {
+  for (const { db, topic, listsGroup } of readableTopics(context, session)) {
     const { name } = topic.definition;
     for (const [group, { positions }] of topic.groups) {
+      if (!listsGroup(group)) continue;
       const readers = members.of({ topic: name, group });
       for (const vgroup of db.vgroups) {
         const { vgId } = vgroup;
@@ -93,9 +98,25 @@ export function showSubscriptions(
   return rowsResult(SUBSCRIPTION_COLUMNS, rows);
 }
 
-function readableTopics(context: Context, session: Session): { db: DbState; topic: TopicState }[] {
-  const user = requireUser(context, session.user);
-  return [...stateOf(context).dbs.values()]
-    .filter(({ name }) => mayAccess(user, { db: name, right: 'read' }))
-    .flatMap((db) => Array.from(db.feed.topics.values(), (topic) => ({ db, topic })));
+interface ReadableTopic {
+  readonly db: DbState;
+  readonly topic: TopicState;
+  /** Whether the user may read all tables of its source. */
+  readonly isWhole: boolean;
+  readonly listsGroup: (group: string) => boolean;
+}
+
+function readableTopics(context: Context, { user }: Session): ReadableTopic[] {
+  const state = stateOf(context);
+  return [...state.dbs.values()].flatMap((db) => {
+    const rights = new TableRights(state, db, [user]);
+    const readsAll = rights.hasAll('read');
+    const listsGroup = (group: string): boolean =>
+      readsAll || group.startsWith(ownGroupPrefix(user));
+    return [...db.feed.topics.values()].flatMap((topic) => {
+      const source = db.schemaByUid.get(topic.definition.sourceUid);
+      const scope = source === undefined ? readsAll : rights.scopeOf(source, 'read');
+      return scope === false ? [] : { db, topic, isWhole: scope === true, listsGroup };
+    });
+  });
 }

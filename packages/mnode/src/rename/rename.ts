@@ -133,8 +133,8 @@ function planDatabaseRename(
   requireFreeDbName(context, newName);
   protectDatabaseName(context, name, session);
   const names = [name, newName];
-  const granted = [...state.users.values()].filter(({ grants = [] }) =>
-    grants.some((grant) => names.includes(grant.db)),
+  const granted = [...state.users.values()].filter(({ grants = [], tableGrants = [] }) =>
+    [...grants, ...tableGrants].some((grant) => names.includes(grant.db)),
   );
   return {
     records: [{ kind: 'renameDb', name, newName }, ...views.records(state)],

@@ -235,8 +235,13 @@ function findRollup(db: DbState, name: string): Rollup | undefined {
 /** Throws MND_INVALID_TABLE_NAME if the database has no rollup of this name. */
 export function requireRollup(db: DbState, name: string): Rollup {
   const rollup = findRollup(db, name);
-  if (rollup !== undefined) return rollup;
-  throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, 'Rollup does not exist', {
+  if (rollup === undefined) throw noSuchRollup(db, name);
+  return rollup;
+}
+
+/** The error of `requireRollup`. */
+export function noSuchRollup(db: DbState, name: string): TaosError {
+  return new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, 'Rollup does not exist', {
     detail: `there is no rollup ${printTableName({ db: db.name, name })}; see show tsmas`,
   });
 }

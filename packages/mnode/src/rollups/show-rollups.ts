@@ -2,9 +2,10 @@
 import { STORED_SQL_BYTES, type AdminResult, type Session } from '@tdnode/contracts';
 import { printRollupFunction, type Show, type ShowCreateRollup } from '@tdnode/sql';
 import { requireDb, requireShownDb, type Context } from '../context.ts';
+import { ListedTables } from '../rights/listed-tables.ts';
 import { createSqlOf, namedCalls, rollupOf, rollupsOf } from '../sdb/rollups.ts';
 import { bigint, int, rowsResult, text, time } from '../show/rows.ts';
-import { requireRollup } from './rollup-statements.ts';
+import { noSuchRollup, requireRollup } from './rollup-statements.ts';
 
 /** Those up to `func_list` are TDengine 3's. */
 const COLUMNS = [
@@ -27,7 +28,9 @@ const COLUMNS = [
 /** One row per rollup of a database, each after its base. */
 export function showRollups(context: Context, statement: Show, session: Session): AdminResult {
   const db = requireShownDb(context, statement.db, session);
-  const rows = rollupsOf(db).map((rollup) => {
+  const listed = ListedTables.of(context, db, session);
+  const shown = rollupsOf(db).filter(({ source }) => listed?.hasSchema(source) !== false);
+  const rows = shown.map((rollup) => {
     const { name, source, table, stream, definition } = rollup;
     return [
       name,
@@ -56,7 +59,10 @@ export function showCreateRollup(
   session: Session,
 ): AdminResult {
   const db = requireDb(context, rollup.db, session);
-  const sql = createSqlOf(db, requireRollup(db, rollup.name));
+  const found = requireRollup(db, rollup.name);
+  if (ListedTables.of(context, db, session)?.hasSchema(found.source) === false)
+    throw noSuchRollup(db, rollup.name);
+  const sql = createSqlOf(db, found);
   return rowsResult(
     [text('Tsma', 192), text('Create Tsma', Buffer.byteLength(sql))],
     [[rollup.name, sql]],

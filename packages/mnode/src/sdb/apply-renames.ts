@@ -5,6 +5,7 @@ import { moveGrants } from './apply-users.ts';
 import { append } from './change-queue.ts';
 import { schemaOfTable, vgroupOf, type DbState } from './db-state.ts';
 import type { SdbState } from './state.ts';
+import { followRenamed } from './table-grants.ts';
 
 /** Applies `renameDb`. */
 export function applyRenameDb(state: SdbState, { name, newName }: RecordOf<'renameDb'>): void {
@@ -12,8 +13,18 @@ export function applyRenameDb(state: SdbState, { name, newName }: RecordOf<'rena
   moveGrants(state, name, newName);
 }
 
-/** Applies `renameTable`, and queues the change for the vgroups that have the name. */
-export function applyRenameTable(db: DbState, { name, newName }: RecordOf<'renameTable'>): void {
+/** Applies `renameTable`. */
+export function applyRenameTable(
+  db: DbState,
+  { name, newName }: RecordOf<'renameTable'>,
+  state: SdbState,
+): void {
+  renameTable(db, name, newName);
+  followRenamed(state, db.name, (table) => (table === name ? { table: newName } : {}));
+}
+
+/** Also queues the change for the vgroups that have the name. */
+function renameTable(db: DbState, name: string, newName: string): void {
   const supertable = db.supertables.get(name);
   if (supertable !== undefined) {
     renameEntry(db.supertables, name, newName);

@@ -4,18 +4,27 @@
  */
 import type { SdbRecord, UserState } from '@tdnode/contracts';
 import type { SdbState } from './state.ts';
+import { changeTableGrants } from './table-grants.ts';
 
 /** Records about one user. */
 export type UserRecord = Extract<
   SdbRecord,
-  { readonly kind: 'putUser' | 'dropUser' | 'setGrants' | 'setTokens' | 'setUserDialect' }
+  {
+    readonly kind:
+      | 'putUser'
+      | 'dropUser'
+      | 'setGrants'
+      | 'setTableGrants'
+      | 'setTokens'
+      | 'setUserDialect';
+  }
 >;
 
 /** Applies one user record. A change to a user that has been dropped is ignored. */
 export function applyToUsers(state: SdbState, record: UserRecord): void {
   if (record.kind === 'putUser') {
-    const { grants, tokens, dialect } = state.users.get(record.user.name) ?? {};
-    put(state, { ...record.user, grants, tokens, dialect });
+    const { grants, tableGrants, tokens, dialect } = state.users.get(record.user.name) ?? {};
+    put(state, { ...record.user, grants, tableGrants, tokens, dialect });
     return;
   }
   if (record.kind === 'dropUser') {
@@ -25,13 +34,15 @@ export function applyToUsers(state: SdbState, record: UserRecord): void {
   const user = state.users.get(record.user);
   if (user === undefined) return;
   if (record.kind === 'setGrants') put(state, { ...user, grants: record.grants });
+  else if (record.kind === 'setTableGrants')
+    put(state, { ...user, tableGrants: record.grants.length === 0 ? undefined : record.grants });
   else if (record.kind === 'setUserDialect') put(state, { ...user, dialect: record.dialect });
   else put(state, { ...user, tokens: record.tokens.length === 0 ? undefined : record.tokens });
 }
 
 /**
  * Removes all grants on a dropped database, so that they do not apply to a new one with the same
- * name.
+ * name. Those on its tables stay, since they fit only those tables.
  */
 export function removeGrants(state: SdbState, name: string): void {
   for (const user of state.users.values()) {
@@ -43,6 +54,7 @@ export function removeGrants(state: SdbState, name: string): void {
 /** Moves the grants on a renamed database. Any that its new name had were not meant for it. */
 export function moveGrants(state: SdbState, name: string, newName: string): void {
   removeGrants(state, newName);
+  changeTableGrants(state, (grant) => (grant.db === name ? { ...grant, db: newName } : grant));
   for (const user of state.users.values()) {
     if (user.grants?.some(({ db }) => db === name) !== true) continue;
     const grants = user.grants.map((one) => (one.db === name ? { ...one, db: newName } : one));
@@ -50,13 +62,14 @@ export function moveGrants(state: SdbState, name: string, newName: string): void
   }
 }
 
-type Parts = 'grants' | 'tokens' | 'dialect';
+type Parts = 'grants' | 'tableGrants' | 'tokens' | 'dialect';
 
 /** Stores a user, omitting the undefined parts. */
 function put(
   state: SdbState,
   {
     grants,
+    tableGrants,
     tokens,
     dialect,
     ...user
@@ -65,6 +78,7 @@ function put(
   state.users.set(user.name, {
     ...user,
     ...(grants === undefined ? {} : { grants }),
+    ...(tableGrants === undefined ? {} : { tableGrants }),
     ...(tokens === undefined ? {} : { tokens }),
     ...(dialect === undefined ? {} : { dialect }),
   });

@@ -92,6 +92,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   putUser: applyToUsers,
   dropUser: applyToUsers,
   setGrants: applyToUsers,
+  setTableGrants: applyToUsers,
   setTokens: applyToUsers,
   setUserDialect: applyToUsers,
 

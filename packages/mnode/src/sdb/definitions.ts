@@ -6,9 +6,11 @@ import { encodeTableRows, entryOf } from './table-rows.ts';
 
 /** Returns the records that recreate a user with grants, tokens and dialect. */
 export function userRecords(user: UserState): SdbRecord[] {
-  const { name, grants, tokens, dialect } = user;
+  const { name, grants, tableGrants, tokens, dialect } = user;
   const records: SdbRecord[] = [{ kind: 'putUser', user }];
   if (grants !== undefined) records.push({ kind: 'setGrants', user: name, grants });
+  if (tableGrants !== undefined)
+    records.push({ kind: 'setTableGrants', user: name, grants: tableGrants });
   if (tokens !== undefined) records.push({ kind: 'setTokens', user: name, tokens });
   if (dialect !== undefined) records.push({ kind: 'setUserDialect', user: name, dialect });
   return records;

@@ -31,6 +31,7 @@ import {
 } from './definitions.ts';
 import { userTableCount } from './rollups.ts';
 import { findAlert, findTopic, findTransfer, type SdbState } from './state.ts';
+import { followRenamed } from './table-grants.ts';
 import { encodeTableRows, entryOf, visitTableRows, type TableEntry } from './table-rows.ts';
 
 /** The type of `applyRecord`, which is passed in as an argument. */
@@ -203,7 +204,10 @@ export function undrop(
     for (let at = 0; at < changes.length; at += CHANGES_PER_PAYLOAD)
       append([vgroup], changes.slice(at, at + CHANGES_PER_PAYLOAD));
   }
-  return undefined;
+  return followRenamed(state, db.name, (table) => {
+    if (table === entry.name) return { table: name };
+    return entry.what === 'stable' ? { table: childName(table, entry.name, name) } : {};
+  });
 }
 
 /**
@@ -245,6 +249,7 @@ function undropDatabase(state: SdbState, entry: Dropped, name: string, apply: Ap
     const own = record.grants!.map((grant) => ({ ...grant, db: name }));
     apply(state, { ...record, grants: [...others, ...own] });
   }
+  followRenamed(state, entry.name, () => ({ db: name }));
 }
 
 /** Decodes a dropped object's records and sets their database name to `db`. */

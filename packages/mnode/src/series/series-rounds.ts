@@ -1,8 +1,8 @@
-import { ErrorCode, TaosError, requireAccess, refuseStateTable } from '@tdnode/common';
+import { ErrorCode, TaosError, refuseStateTable } from '@tdnode/common';
 import { NO_TAG_HASH, keepsTags, type SeriesRequest, type SeriesTable } from '@tdnode/contracts';
 import { addChildren } from '../catalog/child-tables.ts';
 import { awaitDelivery } from '../catalog/tables.ts';
-import { noSuchTable, requireDb, requireUser, stateOf, type Context } from '../context.ts';
+import { noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { NewTables } from './new-tables.ts';
 import { searchVgroups, type Sought } from './search.ts';
@@ -34,7 +34,7 @@ export class SeriesRounds {
     this.#context = context;
   }
 
-  /** See `MnodeService.ensureSeries`. */
+  /** See `MnodeService.ensureSeries`. The caller checks the rights, with `ensurePermittedSeries`. */
   ensure(request: SeriesRequest, rowsFollow: boolean): Promise<SeriesTable[]> {
     return new Promise((resolve, reject) => {
       const call = { request, rowsFollow, resolve, reject, series: [], names: [] };
@@ -103,8 +103,7 @@ export class SeriesRounds {
     return requireDb(this.#context, db, session);
   }
 
-  #soughtOf(db: DbState, { groups, session }: SeriesRequest): Sought[] {
-    requireAccess(requireUser(this.#context, session.user), [{ db: db.name, right: 'write' }]);
+  #soughtOf(db: DbState, { groups }: SeriesRequest): Sought[] {
     const sought: Sought[] = [];
     for (const group of groups) {
       const supertable = supertableOf(db, group);

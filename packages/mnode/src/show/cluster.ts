@@ -1,14 +1,15 @@
 /** `show` statements for hosts, users, settings, connections and queries. */
-import { dialectName } from '@tdnode/common';
+import { ROOT_USER, allows, databaseGrantsOf, dialectName, userOfLogin } from '@tdnode/common';
 import { isHidden } from '../sdb/db-state.ts';
-import type { AdminResult, DnodeState, Session } from '@tdnode/contracts';
+import type { AdminResult, DnodeState, Session, UserState } from '@tdnode/contracts';
 import { scoreOf } from '../balance/score.ts';
 import { noSuchDnode } from '../catalog/dnodes.ts';
 import { clusterHealth, faultOf, statusOf } from '../cluster/health.ts';
 import { leftOn, obstacleTo, shortReason } from '../cluster/obstacles.ts';
 import { balanceDnodes, dataOn, lostOn, mnodeRoleOf, type VgroupPlace } from '../cluster/view.ts';
-import { requireSuperRight, stateOf, type Context } from '../context.ts';
+import { requireSuperRight, requireUser, stateOf, type Context } from '../context.ts';
 import { shownRoleOf } from '../feed/log-filler.ts';
+import { realUsers } from '../rights/logins.ts';
 import { marksOf } from '../sdb/dnode-marks.ts';
 import { bigint, float, int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
@@ -147,15 +148,27 @@ const userColumns = [
   text('account', 24),
 ];
 
+/** Users who share a database by table or tag are different customers, who must not learn of each other. */
+function seesAllUsers(user: UserState): boolean {
+  return (
+    user.tableGrants === undefined && databaseGrantsOf(user).some((grant) => allows(grant, 'tags'))
+  );
+}
+
 /** `isFull` adds the column `dialect`. */
-export function showUsers(context: Context, isFull: boolean): AdminResult {
-  const rows = [...stateOf(context).users.values()].map((user) => [
-    user.name,
-    user.grants === undefined ? user.privilege : 'granted',
-    user.created,
-    'root',
-    ...(isFull ? [user.dialect === undefined ? 'default' : dialectName(user.dialect)] : []),
-  ]);
+export function showUsers(context: Context, session: Session, isFull: boolean): AdminResult {
+  const caller = requireUser(context, session.user);
+  const isListed = ({ name }: UserState): boolean =>
+    seesAllUsers(caller) || name === userOfLogin(caller.name) || name === ROOT_USER;
+  const rows = realUsers(stateOf(context))
+    .filter(isListed)
+    .map((user) => [
+      user.name,
+      user.grants === undefined ? user.privilege : 'granted',
+      user.created,
+      'root',
+      ...(isFull ? [user.dialect === undefined ? 'default' : dialectName(user.dialect)] : []),
+    ]);
   return rowsResult(isFull ? [...userColumns, text('dialect', 7)] : userColumns, rows);
 }
 

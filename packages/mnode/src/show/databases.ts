@@ -15,6 +15,8 @@ import {
 import type { AdminResult, ResultColumn, Session } from '@tdnode/contracts';
 import { printName, type ShowCreateDatabase } from '@tdnode/sql';
 import { requireUser, stateOf, type Context } from '../context.ts';
+import { ListedTables } from '../rights/listed-tables.ts';
+import { withGrantsInForce } from '../rights/logins.ts';
 import { shownVgroups, type DbState } from '../sdb/db-state.ts';
 import { int, rowsResult, text, time, type Cell } from './rows.ts';
 
@@ -22,13 +24,14 @@ interface DbColumn {
   readonly column: ResultColumn;
   /** Whether only root sees the column. */
   readonly rootOnly: boolean;
-  readonly cell: (db: DbState) => Cell;
+  /** `tables` is the number of those that the user may know of. */
+  readonly cell: (db: DbState, tables: number) => Cell;
 }
 
 const columns: readonly DbColumn[] = [
   { column: text('name', 32), rootOnly: false, cell: (db) => db.name },
   { column: time('created_time'), rootOnly: false, cell: (db) => db.created },
-  { column: int('ntables'), rootOnly: false, cell: userTableCount },
+  { column: int('ntables'), rootOnly: false, cell: (_db, tables) => tables },
   { column: int('vgroups'), rootOnly: true, cell: (db) => shownVgroups(db).length },
   ...DB_OPTIONS.flatMap(columnOf),
   { column: text('status', 10), rootOnly: false, cell: () => 'ready' },
@@ -54,13 +57,19 @@ function valueOf(db: DbState, { name, field }: DbOption): Cell {
   return field === 'update' ? updateOf(db.options) : (db.options[field] ?? 0);
 }
 
-export function showDatabases(context: Context, session: Session): AdminResult {
+/** One row per database in which the user has any right. */
+export async function showDatabases(context: Context, session: Session): Promise<AdminResult> {
   const shown = session.user === ROOT_USER ? columns : columns.filter((column) => !column.rootOnly);
-  const user = requireUser(context, session.user);
+  const user = withGrantsInForce(stateOf(context), requireUser(context, session.user));
   const seen = shownDatabases(stateOf(context)).filter(({ name }) =>
-    mayAccess(user, { db: name, right: 'any' }),
+    mayAccess(user, { db: name, right: 'any', isPerTable: true }),
   );
-  const rows = seen.map((db) => shown.map((column) => column.cell(db)));
+  const rows: Cell[][] = [];
+  for (const db of seen) {
+    const listed = ListedTables.of(context, db, session);
+    const tables = listed === undefined ? userTableCount(db) : await listed.count();
+    rows.push(shown.map((column) => column.cell(db, tables)));
+  }
   return rowsResult(
     shown.map((column) => column.column),
     rows,

@@ -15,7 +15,10 @@ import {
 import type { AdminResult, Session, TableMeta } from '@tdnode/contracts';
 import { printLiteral, printName, type Describe, type ShowCreateTable } from '@tdnode/sql';
 import { requireTable } from '../catalog/tables.ts';
-import { requireDb, type Context } from '../context.ts';
+import { requireDb, stateOf, type Context } from '../context.ts';
+import { permittedTables } from '../rights/permitted-tables.ts';
+import { TableRights } from '../rights/table-rights.ts';
+import type { DbState } from '../sdb/db-state.ts';
 import { int, rowsResult, text } from './rows.ts';
 
 const describeColumns = [text('Field', 64), text('Type', 20), int('Length'), text('Note', 8)];
@@ -41,6 +44,7 @@ export async function showCreateTable(
       detail: `${table.name} is not a supertable`,
     });
   }
+  if (table.kind === 'child') await requireTagValues(context, db, table, session);
   const comment = db.comments.get(table.uid);
   const ttl = db.ttls.get(table.uid);
   const keep = db.schemaByUid.get(table.uid)?.keep;
@@ -53,6 +57,18 @@ export async function showCreateTable(
     [text('Table', 64), text('Create Table', Buffer.byteLength(sql))],
     [[table.name, sql]],
   );
+}
+
+/** The right `insert` reads nothing, not even tags. */
+async function requireTagValues(
+  context: Context,
+  db: DbState,
+  table: TableMeta,
+  { user }: Session,
+): Promise<void> {
+  const rights = new TableRights(stateOf(context), db, [user]);
+  const [permitted] = await permittedTables(context, rights, ['tags'], [table]);
+  if (permitted === undefined) throw rights.refusal(table.name, 'tags');
 }
 
 function tableSql({ name, schema }: TableMeta): string {

@@ -1,7 +1,13 @@
 /** `show user privileges`, with the columns of TDengine 3. Only super users see other users. */
-import { ALL_DATABASES } from '@tdnode/common';
-import type { AdminResult, Session, UserState } from '@tdnode/contracts';
+import { ALL_DATABASES, databaseGrantsOf, rightsOf, type Grant } from '@tdnode/common';
+import {
+  STORED_SQL_BYTES,
+  type AdminResult,
+  type Session,
+  type UserState,
+} from '@tdnode/contracts';
 import { requireUser, stateOf, type Context } from '../context.ts';
+import { realUsers, withGrantsInForce } from '../rights/logins.ts';
 import { rowsResult, text, type Cell } from './rows.ts';
 
 const columns = [
@@ -9,34 +15,30 @@ const columns = [
   text('privilege', 10),
   text('db_name', 65),
   text('table_name', 193),
-  text('condition', 16),
+  text('condition', STORED_SQL_BYTES),
   text('notes', 64),
 ];
 
+/** One row per grant in force. `super` allows everything; `all` means read and write. */
 export function showPrivileges(context: Context, session: Session): AdminResult {
+  const state = stateOf(context);
   const caller = requireUser(context, session.user);
-  const users = caller.privilege === 'super' ? [...stateOf(context).users.values()] : [caller];
-  return rowsResult(
-    columns,
-    users.flatMap((user) =>
-      rightsOf(user).map(([privilege, db]) => [
-        user.name,
-        privilege,
-        db === ALL_DATABASES ? 'all' : db,
-        '',
-        '',
-        '',
-      ]),
-    ),
-  );
+  const users = caller.privilege === 'super' ? realUsers(state) : [caller];
+  const rows = users.flatMap((user) => rowsOf(withGrantsInForce(state, user)));
+  return rowsResult(columns, rows);
 }
 
-/** `super` allows everything; `all` means read and write. */
-function rightsOf({ privilege, grants }: UserState): [privilege: Cell, db: string][] {
-  if (privilege === 'super') return [['super', ALL_DATABASES]];
-  if (grants === undefined) return [[privilege === 'writable' ? 'all' : 'read', ALL_DATABASES]];
-  return grants.map(({ db, read, write }) => {
-    if (read && write) return ['all', db];
-    return [read ? 'read' : 'write', db];
+function rowsOf(user: UserState): Cell[][] {
+  const { name, privilege, tableGrants = [] } = user;
+  if (privilege === 'super') return [[name, 'super', 'all', '', '', '']];
+  const grants = databaseGrantsOf(user).map((grant) => ({ ...grant, table: '', condition: '' }));
+  return [...grants, ...tableGrants].flatMap((grant) => {
+    const db = grant.db === ALL_DATABASES ? 'all' : grant.db;
+    return namesOf(grant).map((right) => [name, right, db, grant.table, grant.condition, '']);
   });
+}
+
+function namesOf(grant: Grant): string[] {
+  const rights = rightsOf(grant);
+  return grant.read && grant.write ? ['all', ...rights.slice(2)] : rights;
 }

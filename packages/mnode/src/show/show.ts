@@ -23,6 +23,7 @@ import { showComments, showSupertables, showTtls, showVgroups } from './tables.t
 import { showInflows } from '../inflows/inflow-statements.ts';
 import { showTokens } from './tokens.ts';
 import * as cluster from './cluster.ts';
+import { explainPrivileges } from './explain-privileges.ts';
 
 type ShowHandler = (
   context: Context,
@@ -44,7 +45,8 @@ const unsupported: ShowHandler = (_context, { what }) => {
   throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, { detail: `show ${what}` });
 };
 
-const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
+/** The handler of each list. */
+export const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   databases: forUser(showDatabases),
   tables: showTables,
   'normal tables': showTables,
@@ -69,8 +71,9 @@ const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   'cluster zones': forUser(showClusterZones),
   dnodes: cluster.showDnodes,
   mnodes: cluster.showMnodes,
-  users: (context) => cluster.showUsers(context, false),
-  'users full': (context) => cluster.showUsers(context, true),
+  users: (context, _statement, session) => cluster.showUsers(context, session, false),
+  'users full': (context, _statement, session) => cluster.showUsers(context, session, true),
+  privileges: explainPrivileges,
   'user privileges': forUser(showPrivileges),
   tokens: forUser(showTokens),
   modules: cluster.showModules,

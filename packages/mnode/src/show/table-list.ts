@@ -18,6 +18,7 @@ import type { AdminResult, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
 import { unavailabilityOf, findVgroup } from '../cluster/view.ts';
 import { requireShownDb, stateOf, type Context } from '../context.ts';
+import { ListedTables } from '../rights/listed-tables.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { nameFilter } from './like.ts';
 import { bigint, int, smallint, stringVector, text, time } from './rows.ts';
@@ -52,7 +53,9 @@ export async function showTables(
   session: Session,
 ): Promise<AdminResult> {
   const db = requireShownDb(context, statement.db, session);
-  const pages = await listTables(db, statement.what, nameFilter(statement.like));
+  const { what, like } = statement;
+  const isListed = await ListedTables.of(context, db, session)?.test(what === 'normal tables');
+  const pages = await listTables(db, what, nameFilter(like), isListed);
   await context.sender.catchUp(db.vgroups);
   const batches: Batch[] = [];
   for (const page of pages) {
@@ -74,6 +77,7 @@ async function listTables(
   db: DbState,
   what: Show['what'],
   accepts: ((name: string) => boolean) | undefined,
+  isListed: ((name: string, schema: number) => boolean) | undefined,
 ): Promise<TablePage[]> {
   const list = db.tables.list();
   const schemas = db.schemas.map((schema): SchemaCells | undefined =>
@@ -94,6 +98,7 @@ async function listTables(
     const { uid, vgId, schema, created } = list.row(position);
     const cells = schemas[schema];
     if (cells === undefined) continue; // a kind of table that is not listed
+    if (isListed?.(exactText(name), schema) === false) continue;
     let page = pages.at(-1);
     if (page === undefined || page.names.length === MAX_BATCH_ROWS) pages.push((page = newPage()));
     const { supertable, width } = cells;

@@ -6,6 +6,7 @@ import { tableMeta } from '../catalog/tables.ts';
 import { replicasInSync } from '../cluster/health.ts';
 import { noSuchTable, requireShownDb, type Context } from '../context.ts';
 import { shownRoleOf } from '../feed/log-filler.ts';
+import { ListedTables } from '../rights/listed-tables.ts';
 import { shownVgroups, userSupertables, type DbState } from '../sdb/db-state.ts';
 import { nameFilter } from './like.ts';
 import { int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
@@ -18,57 +19,94 @@ const supertableColumns = [
   int('tables'),
 ];
 
-export function showSupertables(context: Context, statement: Show, session: Session): AdminResult {
+/** One row per supertable. */
+export async function showSupertables(
+  context: Context,
+  statement: Show,
+  session: Session,
+): Promise<AdminResult> {
   const db = requireShownDb(context, statement.db, session);
+  const listed = ListedTables.of(context, db, session);
   const accepts = nameFilter(statement.like);
   const rows: Cell[][] = [];
-  for (const { name, created, schema, tables } of userSupertables(db)) {
-    if (accepts !== undefined && !accepts(name)) continue;
+  for (const supertable of userSupertables(db)) {
+    const { name, created, schema } = supertable;
+    if (accepts?.(name) === false || listed?.hasSchema(supertable) === false) continue;
+    const tables = listed === undefined ? supertable.tables : await listed.count(supertable);
     rows.push([name, created, schema.columns.length, schema.tags.length, tables]);
   }
   return rowsResult(supertableColumns, rows);
 }
 
 /** One row per supertable or table that has a comment. */
-export function showComments(context: Context, statement: Show, session: Session): AdminResult {
-  const { comments, supertables, tables } = requireShownDb(context, statement.db, session);
+export async function showComments(
+  context: Context,
+  statement: Show,
+  session: Session,
+): Promise<AdminResult> {
+  const db = requireShownDb(context, statement.db, session);
+  const { comments, supertables } = db;
+  const listed = ListedTables.of(context, db, session);
   const rows: Cell[][] = [];
-  for (const { uid, name } of supertables.values())
-    if (comments.has(uid)) rows.push([name, comments.get(uid)!]);
+  for (const supertable of supertables.values())
+    if (comments.has(supertable.uid) && listed?.hasSchema(supertable) !== false)
+      rows.push([supertable.name, comments.get(supertable.uid)!]);
   if (rows.length < comments.size)
-    tables.forEach((name, ordinal) => {
-      const comment = comments.get(tables.uid(ordinal));
-      if (comment !== undefined) rows.push([exactText(name), comment]);
-    });
+    for (const row of await tablesWith(comments, db, listed)) rows.push(row);
   return rowsResult([text('table_name', 193), text('comment', TABLE_COMMENT_MAX)], rows);
 }
 
 /** One row per table that has a `ttl`. */
-export function showTtls(context: Context, statement: Show, session: Session): AdminResult {
-  const { ttls, tables } = requireShownDb(context, statement.db, session);
-  const rows: Cell[][] = [];
-  if (ttls.size > 0)
-    tables.forEach((name, ordinal) => {
-      const ttl = ttls.get(tables.uid(ordinal));
-      if (ttl !== undefined) rows.push([exactText(name), ttl.days, Math.floor(ttl.setAt)]);
-    });
+export async function showTtls(
+  context: Context,
+  statement: Show,
+  session: Session,
+): Promise<AdminResult> {
+  const db = requireShownDb(context, statement.db, session);
+  const listed = ListedTables.of(context, db, session);
+  const tables = db.ttls.size === 0 ? [] : await tablesWith(db.ttls, db, listed);
+  const rows = tables.map(([name, { days, setAt }]) => [name, days, Math.floor(setAt)]);
   return rowsResult([text('table_name', 193), int('ttl'), time('set_time')], rows);
+}
+
+/** The names of the listed tables whose uids have a value, each with that value. */
+async function tablesWith<Value>(
+  values: ReadonlyMap<number, Value>,
+  { tables }: DbState,
+  listed: ListedTables | undefined,
+): Promise<[name: string, value: Value][]> {
+  const isListed = await listed?.test();
+  const found: [string, Value][] = [];
+  tables.forEach((bytes, ordinal) => {
+    const value = values.get(tables.uid(ordinal));
+    if (value === undefined) return;
+    const name = exactText(bytes);
+    if (isListed?.(name, tables.schema(ordinal)) !== false) found.push([name, value]);
+  });
+  return found;
 }
 
 /**
  * One row per vgroup. As in TDengine 2.1.2, `onlines` counts in-sync replicas, so a rolling restart
  * can proceed once all are counted.
  */
-export function showVgroups(context: Context, statement: Show, session: Session): AdminResult {
+export async function showVgroups(
+  context: Context,
+  statement: Show,
+  session: Session,
+): Promise<AdminResult> {
   const db = requireShownDb(context, statement.db, session);
   const only = statement.table === undefined ? undefined : vgIdOf(db, statement.table);
+  const listed = ListedTables.of(context, db, session);
+  const counts = await listed?.countByVgroup();
   const { replica } = db.options;
   const width = Math.max(replica, ...shownVgroups(db).map(({ replicas }) => replicas.length));
   const columns = [int('vgId'), int('tables'), text('status', 8), int('onlines')];
   for (let i = 1; i <= width; i++) columns.push(smallint(`v${i}_dnode`), text(`v${i}_status`, 9));
   const rows: Cell[][] = [];
   for (const vgroup of shownVgroups(db)) {
-    const { vgId, tables, replicas } = vgroup;
+    const { vgId, replicas } = vgroup;
+    const tables = listed === undefined ? vgroup.tables : (counts?.get(vgId) ?? NaN);
     if (only !== undefined && vgId !== only) continue;
     const roles = replicas.map((id) => shownRoleOf(context, { db, vgroup }, id));
     const onlines = replicasInSync(context, { db, vgroup });

@@ -92,6 +92,14 @@ export class FakeVnodes implements VnodeService {
     throw new Error('fake vnodes have no index of tags');
   }
 
+  async matchTables(): Promise<Uint32Array> {
+    throw new Error('fake vnodes test no conditions');
+  }
+
+  async hasLeftCondition(): Promise<boolean> {
+    throw new Error('fake vnodes test no conditions');
+  }
+
   async tags({
     vgId,
     uid,

@@ -1,8 +1,8 @@
 /** `show views` and `show create view`. */
-import { mayAccess } from '@tdnode/common';
 import { STORED_SQL_BYTES, type AdminResult, type Session } from '@tdnode/contracts';
 import type { Show, ShowCreateView } from '@tdnode/sql';
-import { requireDb, requireUser, stateOf, type Context } from '../context.ts';
+import { requireDb, stateOf, type Context } from '../context.ts';
+import { TableRights } from '../rights/table-rights.ts';
 import { nameFilter } from '../show/like.ts';
 import { int, rowsResult, text, time, type Cell } from '../show/rows.ts';
 import { requireView } from './views.ts';
@@ -20,15 +20,18 @@ const COLUMNS = [
 
 /** The views that the user may read: in the named or current database, or else in all. */
 export function showViews(context: Context, statement: Show, session: Session): AdminResult {
-  const reader = requireUser(context, session.user);
+  const state = stateOf(context);
   const wanted = statement.db ?? session.db;
   const accepts = nameFilter(statement.like);
   const rows: Cell[][] = [];
-  for (const { name: db, views } of stateOf(context).dbs.values()) {
-    if (db !== (wanted ?? db) || !mayAccess(reader, { db, right: 'read' })) continue;
-    for (const { name, user, created, sessionDb, timezone, dialect, sql } of views.values())
-      if (accepts?.(name) !== false)
-        rows.push([name, db, user, created, sessionDb, timezone, dialect, sql]);
+  for (const db of state.dbs.values()) {
+    if (db.name !== (wanted ?? db.name) || db.views.size === 0) continue;
+    const rights = new TableRights(state, db, [session.user]);
+    for (const view of db.views.values()) {
+      const { name, user, created, sessionDb, timezone, dialect, sql } = view;
+      if (accepts?.(name) !== false && rights.hasView(view, 'read'))
+        rows.push([name, db.name, user, created, sessionDb, timezone, dialect, sql]);
+    }
   }
   return rowsResult(COLUMNS, rows);
 }

@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError } from '@tdnode/common';
+import { ErrorCode, TaosError, tokenOwner, userOfLogin } from '@tdnode/common';
 import type { ScramChallenge } from '@tdnode/contracts';
 import { isLocalPeer, loginOf } from '@tdnode/rpc';
 import type { DataService } from '@tdnode/coordinator';
@@ -8,6 +8,8 @@ import { askForProof, sendSignature } from './scram.ts';
 
 /** An accepted login. */
 export interface Login {
+  /** The user's name, or the login of the user's limited token. */
+  readonly user: string;
   /** The password or token. Empty after SCRAM, which only a password can pass. */
   readonly password: string;
   /**
@@ -50,18 +52,21 @@ export async function authenticate(
 
 async function withClearText(
   channel: LoginChannel,
-  user: string,
+  named: string,
   service: DataService,
 ): Promise<Login> {
   const client = loginOf(channel);
   const body = await channel.ask('password');
   const password = body.string();
   body.end();
+  const owner = tokenOwner(password);
+  const user = owner !== undefined && userOfLogin(owner) === named ? owner : named;
   const check = async (): Promise<void> => {
     await service.authenticate(user, password, client);
   };
   await check();
-  return { password, recheck: () => (service.isKnown?.(user, password) ? undefined : check()) };
+  const recheck: Login['recheck'] = () => (service.isKnown?.(user, password) ? undefined : check());
+  return { user, password, recheck };
 }
 
 async function withScram(
@@ -77,5 +82,6 @@ async function withScram(
   const check = async (): Promise<void> => {
     accepted = await service.authenticateScram(proof, client);
   };
-  return { password: '', recheck: () => (service.isCurrent(accepted.user) ? undefined : check()) };
+  const recheck: Login['recheck'] = () => (service.isCurrent(accepted.user) ? undefined : check());
+  return { user, password: '', recheck };
 }

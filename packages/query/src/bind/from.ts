@@ -51,11 +51,11 @@ export function withPresence({ node, scope }: Relation, exprs: Exprs): Relation 
 
 /** The scan of a stored table. Throws TaosError 866 if the table does not exist. */
 export function bindTable(
-  from: Pick<FromTable, 'db' | 'name' | 'alias' | 'start'>,
+  from: Pick<FromTable, 'db' | 'name' | 'alias' | 'start' | 'readers'>,
   environment: PlanEnvironment,
   demand?: Demand,
 ): Relation<ScanNode> {
-  const table = environment.table(from.db, from.name);
+  const table = environment.table(from.db, from.name, from.readers);
   if (table === undefined)
     throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
       detail: `there is no table ${from.db === undefined ? '' : `${from.db}.`}${from.name}`,

@@ -58,7 +58,7 @@ export class SourceQueries implements Sources {
 
   #layoutOf(item: FromItem): number {
     if (item.kind === 'table') {
-      const table = this.#environment.table(item.db, item.name);
+      const table = this.#environment.table(item.db, item.name, item.readers);
       if (table === undefined) return this.#numberOf(item);
       if (!this.#layouts.has(table)) this.#layouts.set(table, this.#numberOf(columnsOf(table)));
       return this.#layouts.get(table)!;

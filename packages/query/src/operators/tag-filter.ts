@@ -35,6 +35,15 @@ export function filterOfTable(
   }
 }
 
+/**
+ * Limits a filter to the permitted tables. Their condition comes first, so that no other part is
+ * evaluated for another table, whose tags an error message could quote.
+ */
+export function withinPermitted(filter: Condition | undefined, permitted: Condition): Condition {
+  if (filter === undefined) return permitted;
+  return { kind: 'and', parts: [permitted, ...(filter.kind === 'and' ? filter.parts : [filter])] };
+}
+
 /** Whether `filterOfTable` leaves the condition as it is, whatever the table. */
 export function readsOnlyColumns(condition: Condition): boolean {
   if (condition.kind === 'and' || condition.kind === 'or')

@@ -4,6 +4,7 @@ import type { Fragment, Program, TableSelector } from '@tdnode/contracts';
 import { fieldsIn, type Expr, type Exprs } from '../logical/expr.ts';
 import type { LogicalNode, ScanNode, SortKey } from '../logical/nodes.ts';
 import { orderOf } from '../logical/properties.ts';
+import { withinPermitted } from '../operators/tag-filter.ts';
 import type { PlanColumn, PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import type { Gather, Partitioning, PhysicalNode, PlanTarget, SortColumn } from './nodes.ts';
 
@@ -112,14 +113,22 @@ export function selectorOf({ kind, uid }: PlanTable): TableSelector {
   return kind === 'stable' ? { kind: 'children', stableUid: uid } : { kind: 'one', uid };
 }
 
-/** The same fragment for every vgroup that holds rows of the table. */
+/**
+ * The same fragment for every vgroup that holds rows of the table. All fragments of all plans pass
+ * through here, also those of cached plans, so this is where a user's grants limit them.
+ */
 export function targetsOf(
   table: PlanTable,
   environment: PlanEnvironment,
   fragment: Fragment,
 ): PlanTarget[] {
   const vgIds = table.kind === 'stable' ? environment.vgroups(table.db) : [table.vgId];
-  const own = inPrecision(fragment, table, environment.precision);
+  const { permitted } = table;
+  const limited =
+    permitted === undefined
+      ? fragment
+      : { ...fragment, filter: withinPermitted(fragment.filter, permitted) };
+  const own = inPrecision(limited, table, environment.precision);
   return vgIds.map((vgId) => ({ vgId, fragment: own }));
 }
 

@@ -12,7 +12,7 @@ import type {
   TimeZone,
 } from '@tdnode/common';
 import type { ParameterTypes } from '@tdnode/sql';
-import type { FillMode, TimeRange } from '@tdnode/contracts';
+import type { Condition, FillMode, TimeRange } from '@tdnode/contracts';
 
 /** A table or supertable as the mnode describes it. */
 export interface PlanTable {
@@ -30,6 +30,8 @@ export interface PlanTable {
   readonly coarserPrecision?: Precision;
   /** Only the plan of a join depends on it, so a select from one table may omit it. */
   readonly hasRollups?: true;
+  /** The condition on the tags of the child tables that the user may read. Default: all. */
+  readonly permitted?: Condition;
 }
 
 /** A column of a virtual table. */
@@ -51,9 +53,9 @@ export interface PlanEnvironment {
   readonly parameterTypes?: ParameterTypes;
   /**
    * Looks up a table; undefined if it does not exist. An undefined `db` means the session's
-   * database.
+   * database. `readers` are those of its `FromTable`.
    */
-  table(db: string | undefined, name: string): PlanTable | undefined;
+  table(db: string | undefined, name: string, readers?: readonly string[]): PlanTable | undefined;
   /** The rows of an `information_schema` table; undefined for any other table. */
   listing?(db: string | undefined, name: string): Listing | undefined;
   /** The vgroups of a database. */

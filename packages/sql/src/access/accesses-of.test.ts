@@ -14,7 +14,7 @@ test.each([
   ['delete from a.t where ts < now', 'write a'],
   ['create table a.t (ts timestamp, v int)', 'write a'],
   ['create stable t (ts timestamp, v int) tags (g int)', 'write own'],
-  ['create table a.c using b.s tags (1) c2 using s tags (2)', 'write a, write b, write own'],
+  ['create table a.c using b.s tags (1) c2 using s tags (2)', 'insert a, insert b, insert own'],
   ['create table a.x as select count(*) from b.t interval(1m)', 'write a, read b'],
   ['alter table a.t add column b int', 'write a'],
   ['drop stable a.s', 'write a'],

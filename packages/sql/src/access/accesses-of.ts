@@ -1,4 +1,4 @@
-import { ALL_DATABASES, type Access } from '@tdnode/common';
+import { ALL_DATABASES, type Access, type DuplicateRule } from '@tdnode/common';
 import type { ShowWhat } from '../ast/admin.ts';
 import type { TopicSource } from '../ast/feed.ts';
 import type { TableName } from '../ast/name.ts';
@@ -37,6 +37,16 @@ function tablesOfTopic(source: TopicSource): readonly Named[] {
   return [source.what === 'stable' ? source.table : source];
 }
 
+/** The right that rows with this rule need. To replace stored values is more than to add some. */
+export function rightToInsert(rule: DuplicateRule | undefined): 'insert' | 'write' {
+  return rule === 'overwrite' ? 'write' : 'insert';
+}
+
+/** The same accesses, for what needs its rights on whole databases. */
+function toWholeDatabases(accesses: readonly Access[]): Access[] {
+  return accesses.map(({ db, right }) => ({ db, right }));
+}
+
 /* oxlint-disable max-lines-per-function -- one case for each statement */
 /**
  * The database rights that a statement needs, which the caller checks before running it. `db` is
@@ -44,7 +54,8 @@ function tablesOfTopic(source: TopicSource): readonly Named[] {
  *
  * The switch is exhaustive, so a new kind of statement does not compile until its rights are
  * decided. An insert names its databases among its rows, and is checked through
- * `InsertContext.mayWrite`.
+ * `InsertContext.mayWrite`. An access may be `isPerTable` only if the statement looks its tables
+ * up for its user, or if the mnode's `checkTables` has a rule for it.
  */
 export function accessesOf(statement: Statement, db: string | undefined): readonly Access[] {
   const to = (right: Access['right'], ...tables: readonly Named[]): Access[] =>
@@ -52,40 +63,50 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
       const name = table.db ?? db;
       return name === undefined ? [] : [{ db: name, right }];
     });
-  const reads = (select: SelectStatement): Access[] => to('read', ...tablesOf(select));
+  const toEach: typeof to = (...need) =>
+    to(...need).map((access) => ({ db: access.db, right: access.right, isPerTable: true }));
+  // The rights of a table's `readers` are checked when it is looked up.
+  const reads = (select: SelectStatement): Access[] =>
+    toEach('read', ...tablesOf(select).filter(({ readers }) => readers === undefined));
   switch (statement.kind) {
     case 'select':
       return reads(statement);
     case 'explain':
       return reads(statement.select);
     case 'explainDrop':
-      return accessesOf(statement.drop, db);
+      return toWholeDatabases(accessesOf(statement.drop, db));
     case 'explainChange':
       return accessesOf(statement.change, db);
     case 'delete':
     case 'update':
+    case 'alterTable':
+      return toEach('write', statement.table);
     case 'createStable':
     case 'createTable':
-    case 'alterTable':
     case 'renameTable':
     case 'dropView':
       return to('write', statement.table);
     case 'dropTable':
-      return to(
+      return toEach(
         'write',
         ...Array.from(new Set(statement.entries.map(({ table }) => table.db)), (one) => ({
           db: one,
         })),
       );
     case 'showTags':
-      return to(statement.items === undefined ? 'any' : 'read', statement.table);
+      return toEach(statement.items === undefined ? 'tags' : 'read', statement.table);
     case 'createChildTables':
-      return to('write', ...databasesOf(statement.entries));
+      return toEach('insert', ...databasesOf(statement.entries));
     case 'flushDatabase':
     case 'compactDatabase':
       return to('write', { db: statement.name });
     case 'insertSelect':
+      return [
+        ...toEach(rightToInsert(statement.rule), statement.table),
+        ...reads(statement.select),
+      ];
     case 'createStream':
+      return [...to('write', statement.table), ...toWholeDatabases(reads(statement.select))];
     case 'createView':
       return [...to('write', statement.table), ...reads(statement.select)];
     case 'createRollup':
@@ -96,7 +117,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'dropRollup':
       return to('write', statement.rollup);
     case 'showCreateRollup':
-      return to('any', statement.rollup);
+      return toEach('any', statement.rollup);
     case 'createTopic': {
       const tables = tablesOfTopic(statement.source);
       return [...to('read', ...tables), ...to('write', ...tables)];
@@ -104,15 +125,15 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'subscribe': // a topic's database is checked at lookup
       return 'select' in statement.source ? reads(statement.source.select) : [];
     case 'showCreateView':
-      return to('read', statement.table);
+      return toEach('read', statement.table);
     case 'describe':
     case 'showCreateTable':
-      return to('any', statement.table);
+      return toEach('any', statement.table);
     case 'use':
     case 'showCreateDatabase':
-      return to('any', { db: statement.name });
+      return toEach('any', { db: statement.name });
     case 'show':
-      return LISTS_OF_DATABASE.has(statement.what) ? to('any', statement) : [];
+      return LISTS_OF_DATABASE.has(statement.what) ? toEach('any', statement) : [];
     case 'createDatabase':
     case 'alterDatabase':
     case 'renameDatabase':
@@ -184,5 +205,5 @@ export function accessesOfStream(
   resultDb: string,
   sessionDb: string | undefined,
 ): Access[] {
-  return [{ db: resultDb, right: 'write' }, ...accessesOf(select, sessionDb)];
+  return [{ db: resultDb, right: 'write' }, ...toWholeDatabases(accessesOf(select, sessionDb))];
 }

@@ -1,7 +1,6 @@
 import { tableKey } from '@tdnode/common';
 import { expressionsOf, someExpression } from '../ast/map-parts.ts';
-import type { TableName } from '../ast/name.ts';
-import type { Expression, SelectBranch, SelectStatement } from '../ast/query.ts';
+import type { Expression, FromTable, SelectBranch, SelectStatement } from '../ast/query.ts';
 
 /** Their tables are the coordinator's, and are not in the catalog. */
 export const SYSTEM_DATABASES: readonly string[] = [
@@ -11,7 +10,12 @@ export const SYSTEM_DATABASES: readonly string[] = [
 ];
 
 /** An undefined `db` means the session's database. */
-type NamedTable = Pick<TableName, 'db' | 'name'>;
+type NamedTable = Pick<FromTable, 'db' | 'name' | 'readers'>;
+
+/** Tells apart the uses of a table that may see different child tables. */
+export function tableUseKey(db: string, name: string, readers?: readonly string[]): string {
+  return readers === undefined ? tableKey(db, name) : JSON.stringify([db, name, readers]);
+}
 
 /**
  * The distinct tables that a SELECT names, including those of subqueries in any clause. Used to
@@ -21,7 +25,9 @@ export function tablesOf(select: SelectStatement): NamedTable[] {
   const only = select.shape && select.branches[0]!.from[0]!;
   if (only?.kind === 'table') return [{ db: only.db, name: only.name }];
   const found = new Map<string, NamedTable>();
-  walk(select, ({ db, name }) => found.set(tableKey(db ?? '', name), { db, name }));
+  walk(select, ({ db, name, readers }) =>
+    found.set(tableUseKey(db ?? '', name, readers), { db, name, ...(readers && { readers }) }),
+  );
   return [...found.values()];
 }
 

@@ -2,7 +2,7 @@
 import type { DuplicateRule, MissingHistory, Right, TdengineDialect } from '@tdnode/common';
 import type { InflowClause } from './inflow.ts';
 import type { Literal, Option, TableName, Word } from './name.ts';
-import type { SelectStatement } from './query.ts';
+import type { Expression, SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 
 /** `create database [if not exists] d options`, `create topic …`: options in written order, repeats kept. */
@@ -99,6 +99,7 @@ export type ShowWhat =
   | 'normal tables'
   | 'inflows'
   | 'pipes'
+  | 'privileges'
   | 'queries'
   | 'scores'
   | 'sources'
@@ -120,7 +121,7 @@ export type ShowWhat =
 
 /**
  * `show what`. `db` is that of `show d.tables`; `like` applies to tables and supertables, `table`
- * to vgroups, and `argument` to vnodes, jobs and cluster maintenance.
+ * to vgroups, and `argument` to vnodes, jobs, privileges and cluster maintenance.
  */
 export interface Show extends Span {
   readonly kind: 'show';
@@ -156,6 +157,8 @@ export interface CreateUser extends Span {
   readonly kind: 'createUser';
   readonly name: string;
   readonly password: Word;
+  /** If omitted, the cluster's `newUserPrivilege` applies. */
+  readonly privilege?: Word;
   readonly dialect?: UserDialect;
 }
 
@@ -181,21 +184,26 @@ export interface DropUser extends Span {
   readonly name: string;
 }
 
-/** `grant read, write on d.* to u`; not in 2.1.2. */
-export interface GrantRights extends Span {
-  readonly kind: 'grant';
+/** Rights and what they apply to: `read, insert on d.m with site = 'north'`. */
+export interface RightsClause {
   /** Without duplicates. */
   readonly rights: readonly Right[];
   /** `ALL_DATABASES` for `*.*`. */
   readonly db: string;
+  /** Omitted for all tables of the database. */
+  readonly table?: string;
+  readonly condition?: Expression;
+}
+
+/** `grant read, write on d.* to u`; not in 2.1.2. */
+export interface GrantRights extends Span, RightsClause {
+  readonly kind: 'grant';
   readonly user: string;
 }
 
 /** `revoke all on *.* from u`; not in 2.1.2. */
-export interface RevokeRights extends Span {
+export interface RevokeRights extends Span, RightsClause {
   readonly kind: 'revoke';
-  readonly rights: readonly Right[];
-  readonly db: string;
   readonly user: string;
 }
 
@@ -205,8 +213,9 @@ export interface CreateToken extends Span {
   readonly ifNotExists: boolean;
   readonly name: string;
   readonly user: string;
-  /** Undefined for a token with all rights of its user. */
+  /** A token with neither this nor `limit` has all rights of its user. */
   readonly inflow: InflowClause | undefined;
+  readonly limit?: RightsClause;
   /** Undefined means enabled. */
   readonly enable: boolean | undefined;
   /** In days; undefined or 0 means no expiry. */

@@ -107,6 +107,11 @@ export interface FromTable extends Span {
   readonly name: string;
   readonly alias: string | undefined;
   readonly join?: JoinClause;
+  /**
+   * Set within a view that a grant has opened: the logins whose rights on the table count, in place
+   * of the session's.
+   */
+  readonly readers?: readonly string[];
 }
 
 /** A nested select, with its alias. */

@@ -38,6 +38,13 @@ export function isInsertSelect(sql: Uint8Array | string): boolean {
   return insertSelectForm(typeof sql === 'string' ? encoder.encode(sql) : sql) !== undefined;
 }
 
+/** The rule for duplicates that an `insert` or `import` names. */
+export function ruleOfInsert(sql: Uint8Array): DuplicateRule | undefined {
+  const start = skipComments(sql, 0, sql.length);
+  const afterVerb = Math.max(afterWord(sql, start, 'insert'), afterWord(sql, start, 'import'));
+  return afterVerb < 0 ? undefined : readRule(sql, afterVerb)?.rule;
+}
+
 /** Reads `or ignore` or `or replace`, if that is at `at`. `next` is the start of the next token. */
 export function readRule(
   sql: Uint8Array,

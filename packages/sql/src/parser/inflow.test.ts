@@ -17,7 +17,7 @@ test.each([
 
 test.each([
   ['create token t from user u for inflow north', 'into'],
-  ['create token t from user u ttl 5 for inflow into d', 'for inflow before'],
+  ['create token t from user u ttl 5 for inflow into d', 'the clause with for before'],
   ["create token t from user u for inflow into d prefix 'p' tag a 'b'", 'the end of the statement'],
 ])('%s is refused', (sql, expected) => {
   expect(() => parseStatement(sql)).toThrow(

@@ -21,9 +21,8 @@ export function parseDropInflow(cursor: Cursor, start: number): ast.DropInflow {
   return { kind: 'dropInflow', ifExists, name, start, end: cursor.previousEnd };
 }
 
-/** inflowClause ::= 'for' 'inflow' 'into' name pipeNaming */
-export function optionalInflowClause(cursor: Cursor): ast.InflowClause | undefined {
-  if (!cursor.optionalKeyword('for')) return undefined;
+/** inflowClause ::= 'inflow' 'into' name pipeNaming */
+export function parseInflowClause(cursor: Cursor): ast.InflowClause {
   cursor.expectWord('inflow');
   cursor.expectKeyword('into');
   const db = parseName(cursor, 'a database name');

@@ -3,49 +3,69 @@ import { ALL_DATABASES, invalidOperation, type Right } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
+import { parseExpression } from './expression.ts';
 import { parseName } from './name.ts';
 
-/** grant ::= 'grant' rights 'on' databases 'to' name */
+/** grant ::= 'grant' rights 'on' object 'to' name */
 export function parseGrant(cursor: Cursor): ast.GrantRights {
-  return { kind: 'grant', ...parseRights(cursor, 'to') };
+  return { kind: 'grant', ...parseChange(cursor, 'to') };
 }
 
-/** revoke ::= 'revoke' rights 'on' databases 'from' name */
+/** revoke ::= 'revoke' rights 'on' object 'from' name */
 export function parseRevoke(cursor: Cursor): ast.RevokeRights {
-  return { kind: 'revoke', ...parseRights(cursor, 'from') };
+  return { kind: 'revoke', ...parseChange(cursor, 'from') };
 }
 
-function parseRights(cursor: Cursor, preposition: 'to' | 'from'): Omit<ast.GrantRights, 'kind'> {
+/** tokenLimit ::= rights ('on' object)? */
+export function parseTokenLimit(cursor: Cursor): ast.RightsClause {
+  const rights = parseRights(cursor);
+  return { rights, ...(cursor.optionalWord('on') ? parseObject(cursor) : { db: ALL_DATABASES }) };
+}
+
+function parseChange(cursor: Cursor, preposition: 'to' | 'from'): Omit<ast.GrantRights, 'kind'> {
   const start = cursor.start;
   cursor.next();
-  const rights = [...new Set(cursor.list(parseRight).flat())];
+  const rights = parseRights(cursor);
   cursor.expectWord('on');
-  const db = parseDatabases(cursor);
+  const object = parseObject(cursor);
   if (preposition === 'from') cursor.expectKeyword('from');
   else cursor.expectWord('to');
   const user = parseName(cursor, 'a user name');
-  return { rights, db, user, start, end: cursor.previousEnd };
+  return { rights, ...object, user, start, end: cursor.previousEnd };
 }
 
-/** right ::= 'read' | 'write' | 'all' */
+/** rights ::= right (',' right)* */
+function parseRights(cursor: Cursor): Right[] {
+  return [...new Set(cursor.list(parseRight).flat())];
+}
+
+/** right ::= 'read' | 'write' | 'insert' | 'all' */
 function parseRight(cursor: Cursor): readonly Right[] {
   if (cursor.optionalKeyword('all')) return ['read', 'write'];
+  if (cursor.optionalKeyword('insert')) return ['insert'];
   const right = (['read', 'write'] as const).find((word) => cursor.atWord(word));
-  if (right === undefined) return cursor.fail('read, write or all');
+  if (right === undefined) return cursor.fail('read, write, insert or all');
   cursor.next();
   return [right];
 }
 
-/** databases ::= ('*' | name) '.' '*' */
-function parseDatabases(cursor: Cursor): string {
+/** object ::= ('*' | name) '.' '*' | name '.' name ('with' expression)? */
+function parseObject(cursor: Cursor): Omit<ast.RightsClause, 'rights'> {
   const isAll = cursor.optional(TokenKind.STAR);
   const db = isAll ? ALL_DATABASES : parseName(cursor, 'a database, as in power.*, or *.*');
   cursor.expect(TokenKind.DOT, '.');
-  if (cursor.atName())
-    throw invalidOperation(
-      'privileges are granted per database',
-      `${db}.${cursor.text()}: write ${db}.*, table-level privileges are not supported`,
-    );
-  cursor.expect(TokenKind.STAR, '*');
-  return db;
+  if (isAll || cursor.kind === TokenKind.STAR) {
+    cursor.expect(TokenKind.STAR, '*');
+    if (cursor.atWord('with'))
+      throw invalidOperation(
+        'a condition needs a supertable',
+        `tags belong to one supertable: write ${isAll ? '<database>' : db}.<supertable> with …`,
+      );
+    return { db };
+  }
+  const table = parseName(cursor, 'a table name or *');
+  if (cursor.atKeyword('where')) cursor.fail('with');
+  return cursor.optionalWord('with')
+    ? { db, table, condition: parseExpression(cursor) }
+    : { db, table };
 }

@@ -63,7 +63,7 @@ type ShowStatement =
 /**
  * show ::= 'show' (create | user | tags | (name '.')? ('comments' | 'tsmas' | 'ttls') | 'cluster'
  * ('alive' | 'balance' | 'disks' | 'dnodes' | 'maintenance' word? | 'moves' | 'streams' | 'vnodes' | 'zones')? | 'alerts'
- * | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | 'sources'
+ * | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | privileges | 'sources'
  * | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')?
  * ofDatabase)
  */
@@ -82,6 +82,7 @@ export function parseShow(cursor: Cursor): ShowStatement {
     if (db === 'cluster' && cursor.kind !== TokenKind.DOT) return parseShowCluster(cursor, start);
     if ((db === 'normal' || db === 'child') && cursor.kind !== TokenKind.DOT)
       return parseTablesOfKind(cursor, start, `${db} tables`);
+    if (db === 'privileges' && cursor.kind !== TokenKind.DOT) return parsePrivileges(cursor, start);
     if (db === 'alert' && cursor.kind !== TokenKind.DOT) {
       cursor.expectWord('states');
       return plainShow(cursor, start, 'alert states');
@@ -190,6 +191,12 @@ function parseShowUser(cursor: Cursor, start: number): ast.Show {
   if (cursor.optionalKeyword('databases')) return plainShow(cursor, start, 'databases');
   cursor.expectWord('privileges');
   return plainShow(cursor, start, 'user privileges');
+}
+
+/** privileges ::= 'privileges' ('for' name)? */
+function parsePrivileges(cursor: Cursor, start: number): ast.Show {
+  const argument = cursor.optionalKeyword('for') ? parseWord(cursor, 'a user name') : undefined;
+  return { ...plainShow(cursor, start, 'privileges'), argument };
 }
 
 /** A `show` without database, pattern or argument. */

@@ -185,5 +185,5 @@ test('statements that 2.1.2 does not have', () => {
   });
   for (const text of ['grant on d.* to u', 'grant read on * to u', 'revoke read on d.* to u'])
     expect(refusal(text).code, text).toBe(534);
-  expect(refusal('grant read on d.t1 to u').code).toBe(512);
+  expect(refusal('grant read on d.* with g = 1 to u').code).toBe(512);
 });

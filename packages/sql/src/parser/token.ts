@@ -2,25 +2,29 @@
 import type * as ast from '../ast/admin.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
-import { optionalInflowClause } from './inflow.ts';
+import { parseInflowClause } from './inflow.ts';
 import { parseIfExists, parseIfNotExists, parseName, parseSigned } from './name.ts';
+import { parseTokenLimit } from './rights.ts';
 
-/** createToken ::= ifNotExists name 'from' 'user' name inflowClause? option* */
+/** createToken ::= ifNotExists name 'from' 'user' name ('for' (inflowClause | tokenLimit))? option* */
 export function parseCreateToken(cursor: Cursor, start: number): ast.CreateToken {
   const ifNotExists = parseIfNotExists(cursor);
   const name = parseName(cursor, 'a token name');
   cursor.expectKeyword('from');
   cursor.expectKeyword('user');
   const user = parseName(cursor, 'a user name');
-  const inflow = optionalInflowClause(cursor);
+  const isLimited = cursor.optionalKeyword('for');
+  const inflow = isLimited && cursor.atWord('inflow') ? parseInflowClause(cursor) : undefined;
+  const limit = isLimited && inflow === undefined ? { limit: parseTokenLimit(cursor) } : {};
   const options = parseTokenOptions(cursor);
-  if (cursor.atKeyword('for')) cursor.fail('for inflow before enable and ttl');
+  if (cursor.atKeyword('for')) cursor.fail('the clause with for before enable and ttl');
   return {
     kind: 'createToken',
     ifNotExists,
     name,
     user,
     inflow,
+    ...limit,
     ...options,
     start,
     end: cursor.previousEnd,

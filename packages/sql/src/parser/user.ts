@@ -1,7 +1,7 @@
 /** Productions for users and accounts. */
 import { dialectNamed, type MissingHistory } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
-import type { Literal, Option } from '../ast/name.ts';
+import type { Literal, Option, Word } from '../ast/name.ts';
 import { Keyword, type KeywordName } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
@@ -19,7 +19,7 @@ const ACCOUNT_OPTIONS: readonly KeywordName[] = [
   'state',
 ];
 
-/** createUser ::= name 'pass' word ('sysinfo' '1')? dialect? */
+/** createUser ::= name 'pass' word ('sysinfo' '1')? privilege? dialect? privilege? */
 export function parseCreateUser(cursor: Cursor, start: number): ast.CreateUser {
   const name = parseName(cursor, 'a user name');
   cursor.expectKeyword('pass');
@@ -29,8 +29,23 @@ export function parseCreateUser(cursor: Cursor, start: number): ast.CreateUser {
     if (cursor.text() !== '1') cursor.fail('1 (every user may list the cluster)');
     cursor.next();
   }
+  const before = optionalPrivilege(cursor);
   const dialect = cursor.atWord('dialect') ? { dialect: parseDialect(cursor) } : {};
-  return { kind: 'createUser', name, password, ...dialect, start, end: cursor.previousEnd };
+  const options = { ...dialect, ...(before ?? optionalPrivilege(cursor)) };
+  return { kind: 'createUser', name, password, ...options, start, end: cursor.previousEnd };
+}
+
+/** privilege ::= 'privilege' word */
+function optionalPrivilege(cursor: Cursor): { readonly privilege: Word } | undefined {
+  return cursor.optionalKeyword('privilege') ? { privilege: parsePrivilege(cursor) } : undefined;
+}
+
+/** `none` is a keyword. */
+function parsePrivilege(cursor: Cursor): Word {
+  const { start, end } = cursor;
+  return cursor.optionalKeyword('none')
+    ? { kind: 'word', text: 'none', quoted: false, start, end }
+    : parseWord(cursor, 'a privilege');
 }
 
 /** dialect ::= 'dialect' ('2' | '3' | '3.3' | 'default') */
@@ -56,7 +71,7 @@ export function parseAlterUser(cursor: Cursor, start: number): ast.AlterUser {
   let privilege: ast.AlterUser['privilege'];
   let setting: Pick<ast.AlterUser, 'dialect' | 'missingHistory'> = {};
   if (cursor.optionalKeyword('pass')) password = parseWord(cursor, 'a password');
-  else if (cursor.optionalKeyword('privilege')) privilege = parseWord(cursor, 'a privilege');
+  else if (cursor.optionalKeyword('privilege')) privilege = parsePrivilege(cursor);
   else if (cursor.atWord('dialect')) setting = { dialect: parseDialect(cursor) };
   else if (cursor.optionalWord('missing_history'))
     setting = { missingHistory: parseMissingHistory(cursor) };

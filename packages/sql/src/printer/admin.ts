@@ -3,6 +3,7 @@ import { ALL_DATABASES, dialectName } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import type { AdminStatement, DatabaseStatement } from '../ast/statement.ts';
 import type { Word } from '../ast/name.ts';
+import { printExpression } from './expression.ts';
 import { printInflowClause } from './inflow.ts';
 import {
   printDefined,
@@ -92,7 +93,8 @@ export function printAdminStatement(statement: AdminStatement): string {
   }
 }
 
-function printTokenLimit({ inflow }: ast.CreateToken): string {
+function printTokenLimit({ inflow, limit }: ast.CreateToken): string {
+  if (limit !== undefined) return ` for ${printRightsClause(limit)}`;
   return inflow === undefined ? '' : ` for inflow ${printInflowClause(inflow)}`;
 }
 
@@ -101,7 +103,8 @@ function printShow({ what, db, like, table, argument }: ast.Show): string {
   const pattern = like === undefined ? '' : ` like ${printWord(like)}`;
   const of = table === undefined ? '' : ` ${printName(table)}`;
   const list = what.endsWith(' tables') ? what.replace(' ', () => ` ${prefix}`) : prefix + what;
-  return `show ${list}${pattern}${of}${argument === undefined ? '' : ` ${printWord(argument)}`}`;
+  const before = what === 'privileges' ? ' for ' : ' ';
+  return `show ${list}${pattern}${of}${argument === undefined ? '' : before + printWord(argument)}`;
 }
 
 function printDialect({ dialect }: ast.CreateUser | ast.AlterUser): string {
@@ -131,21 +134,36 @@ function printTokenOptions({ enable, ttl }: Pick<ast.AlterToken, 'enable' | 'ttl
   return ttl === undefined ? state : `${state} ttl ${ttl}`;
 }
 
-function printRights({ rights, db, user, kind }: ast.GrantRights | ast.RevokeRights): string {
-  const where = db === ALL_DATABASES ? '*' : printName(db);
-  return `${kind} ${rights.join(', ')} on ${where}.* ${kind === 'grant' ? 'to' : 'from'} ${printName(user)}`;
+function printRights(statement: ast.GrantRights | ast.RevokeRights): string {
+  const { kind, user } = statement;
+  const preposition = kind === 'grant' ? 'to' : 'from';
+  return `${kind} ${printRightsClause(statement)} ${preposition} ${printName(user)}`;
+}
+
+function printRightsClause({ rights, db, table, condition }: ast.RightsClause): string {
+  const object = [
+    db === ALL_DATABASES ? '*' : printName(db),
+    table === undefined ? '*' : printName(table),
+  ].join('.');
+  const limit = condition === undefined ? '' : ` with ${printExpression(condition)}`;
+  return `${rights.join(', ')} on ${object}${limit}`;
+}
+
+function printPrivilege({ privilege }: ast.CreateUser | ast.AlterUser): string {
+  if (privilege === undefined) return '';
+  const isNone = privilege.text === 'none' && !privilege.quoted;
+  return ` privilege ${isNone ? 'none' : printWord(privilege)}`;
 }
 
 function printUserStatement(statement: UserStatement): string {
   const name = printName(statement.name);
   switch (statement.kind) {
     case 'createUser':
-      return `create user ${name}${printPassword(statement.password)}${printDialect(statement)}`;
+      return `create user ${name}${printPassword(statement.password)}${printPrivilege(statement)}${printDialect(statement)}`;
     case 'alterUser': {
-      const { password, privilege, missingHistory } = statement;
+      const { password, missingHistory } = statement;
       const history = missingHistory === undefined ? '' : ` missing_history ${missingHistory}`;
-      const right = privilege === undefined ? '' : ` privilege ${printWord(privilege)}`;
-      return `alter user ${name}${printPassword(password)}${right}${printDialect(statement)}${history}`;
+      return `alter user ${name}${printPassword(password)}${printPrivilege(statement)}${printDialect(statement)}${history}`;
     }
     case 'dropUser':
       return `drop user ${name}`;

@@ -10,10 +10,16 @@ export interface ViewText extends StoredText {
   readonly timezone: string;
   /** It is checked before it is stored. */
   readonly isNew?: boolean;
+  /** The `readers` of its tables. */
+  readonly readers?: readonly string[] | undefined;
 }
 
 /** Undefined if the name is not that of a view. */
-export type FindView = (db: string, name: string) => ViewText | undefined;
+export type FindView = (
+  db: string,
+  name: string,
+  readers: readonly string[] | undefined,
+) => ViewText | undefined;
 
 /** The most views that can be nested. */
 export const MAX_VIEW_DEPTH = 16;
@@ -30,6 +36,7 @@ const CHARACTERS_PER_NODE = 8;
 interface ViewUse {
   readonly settings: ViewSettings;
   readonly db: string | undefined;
+  readonly readers: readonly string[] | undefined;
   /** The names of the views that lead to it, and its own. */
   readonly path: readonly string[];
   /** Where the reader's statement names the outermost view. Errors point there. */
@@ -124,8 +131,10 @@ class Expander {
     const copyOfTable = (table: FromTable, depth: number): object => {
       const { name, alias = name, join } = table;
       const db = use === undefined ? (table.db ?? this.#sessionDb) : databaseOf(table, use);
-      const view = this.#find(db, name);
-      if (view === undefined) return shallowCopy(use ? { ...table, db } : table, depth);
+      const readers = use?.readers ?? table.readers;
+      const view = this.#find(db, name, readers);
+      if (view === undefined)
+        return shallowCopy(use ? { ...table, db, ...(readers && { readers }) } : table, depth);
       const next = useOf(view, { ...table, db }, use);
       const { select: inner, columns } = this.#parse(view);
       return {
@@ -200,7 +209,7 @@ function databaseOf({ db, name }: FromTable, use: ViewUse): string {
 }
 
 function useOf(
-  { sessionDb, dialect, timezone, isNew = false }: ViewText,
+  { sessionDb, dialect, timezone, isNew = false, readers }: ViewText,
   table: FromTable,
   outer: ViewUse | undefined,
 ): ViewUse {
@@ -209,5 +218,6 @@ function useOf(
   if (outer?.path.includes(name) === true)
     throw invalidOperation('view reads itself', path.join(' reads '));
   const span = outer?.span ?? { start: table.start, end: table.end };
-  return { settings: { name, dialect, timezone, isStored: !isNew }, db: sessionDb, path, span };
+  const settings = { name, dialect, timezone, isStored: !isNew };
+  return { settings, db: sessionDb, readers, path, span };
 }

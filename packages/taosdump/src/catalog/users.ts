@@ -7,7 +7,7 @@ import * as fs from 'node:fs';
 import path from 'node:path';
 import { collectRows, type SqlClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { parseStatement, printName } from '@tdnode/sql';
+import { parseStatement, printName, type Statement } from '@tdnode/sql';
 import type { DumpFolder, DumpScope } from '../format/manifest.ts';
 
 const FILE = 'users.sql';
@@ -40,34 +40,92 @@ export async function dumpUsers(
   return undefined;
 }
 
-/**
- * Recreates the users, leaving existing ones unchanged. Returns a warning for each statement that
- * failed.
- */
-export async function restoreUsers(
-  client: SqlClient,
-  folder: DumpFolder,
-): Promise<readonly string[]> {
-  const file = path.join(folder.path, FILE);
-  if (!fs.existsSync(file)) return [];
+/** The outcome of `restoreUsers`. */
+export interface RestoredUsers {
+  /** One for each statement that failed. */
+  readonly warnings: readonly string[];
+  /** Runs the grants on tables and views, which must exist by then, and returns their warnings. */
+  readonly grantTables: () => Promise<readonly string[]>;
+}
+
+/** One line of the file. */
+interface UserStatement {
+  readonly sql: string;
+  readonly statement: Statement;
+  readonly user: string;
+}
+
+/** Recreates the users, leaving existing ones unchanged. */
+export async function restoreUsers(client: SqlClient, folder: DumpFolder): Promise<RestoredUsers> {
+  const all = readStatements(path.join(folder.path, FILE));
   const warnings: string[] = [];
-  const present = new Set<string>();
-  for (const line of fs.readFileSync(file, 'utf8').split(/\r?\n/)) {
-    const sql = line.trim().replace(/;$/, '');
-    if (sql === '' || /^(#|--)/.test(sql)) continue;
-    const statement = parseStatement(sql);
-    const user =
-      ('user' in statement ? statement.user : 'name' in statement ? statement.name : '') ?? '';
-    if (present.has(user)) continue;
-    try {
-      await client.execute(sql);
-    } catch (error) {
-      if (!(error instanceof TaosError)) throw error;
-      if (statement.kind === 'createUser') present.add(user);
-      if (error.code === ErrorCode.MND_USER_ALREADY_EXIST) continue;
-      const what = statement.kind === 'createUser' ? `user ${user}` : sql;
-      warnings.push(`${what} is not restored: ${error.detail ?? error.message}`);
+  const onTables: string[] = [];
+  const skipped = new Set<string>();
+  for (const { sql, statement, user } of all) {
+    if (skipped.has(user)) continue;
+    if (statement.kind === 'grant' && statement.table !== undefined) {
+      onTables.push(sql);
+      continue;
+    }
+    const refusal = await refusalOf(client, sql);
+    if (statement.kind !== 'createUser') warnings.push(...warningOf(sql, refusal));
+    else if (refusal === undefined) {
+      const own = all.filter((one) => one.user === user);
+      warnings.push(...(await runAll(client, startingRights(own))));
+    } else {
+      skipped.add(user);
+      if (refusal.code !== ErrorCode.MND_USER_ALREADY_EXIST)
+        warnings.push(...warningOf(`user ${user}`, refusal));
     }
   }
+  return { warnings, grantTables: () => runAll(client, onTables) };
+}
+
+function readStatements(file: string): UserStatement[] {
+  if (!fs.existsSync(file)) return [];
+  return fs
+    .readFileSync(file, 'utf8')
+    .split(/\r?\n/)
+    .map((line) => line.trim().replace(/;$/, ''))
+    .filter((sql) => sql !== '' && !/^(#|--)/.test(sql))
+    .map((sql) => {
+      const statement = parseStatement(sql);
+      const user = 'user' in statement ? statement.user : 'name' in statement ? statement.name : '';
+      return { sql, statement, user: user ?? '' };
+    });
+}
+
+/**
+ * What must follow `create user`, whose privilege depends on the target's `newUserPrivilege`. It
+ * also keeps a user whose grants all fail from being left with rights on everything.
+ */
+function startingRights(own: readonly UserStatement[]): string[] {
+  const name = printName(own[0]!.user);
+  if (own.some(({ statement }) => statement.kind === 'grant'))
+    return [`revoke all on *.* from ${name}`];
+  const isStated = own.some(
+    ({ statement }) =>
+      statement.kind === 'revoke' || ('privilege' in statement && statement.privilege),
+  );
+  return isStated ? [] : [`alter user ${name} privilege write`];
+}
+
+async function runAll(client: SqlClient, statements: readonly string[]): Promise<string[]> {
+  const warnings: string[] = [];
+  for (const sql of statements) warnings.push(...warningOf(sql, await refusalOf(client, sql)));
   return warnings;
+}
+
+async function refusalOf(client: SqlClient, sql: string): Promise<TaosError | undefined> {
+  try {
+    await client.execute(sql);
+    return undefined;
+  } catch (error) {
+    if (error instanceof TaosError) return error;
+    throw error;
+  }
+}
+
+function warningOf(what: string, refusal: TaosError | undefined): string[] {
+  return refusal ? [`${what} is not restored: ${refusal.detail ?? refusal.message}`] : [];
 }

@@ -58,9 +58,12 @@ export async function runRestore(
   for (const database of selection.databases)
     for (const option of ['comment', 'ttl'] as const)
       problems.push(...(await restoreTableOption(client, database, option)));
-  if (command.databases === undefined && !selection.hasTableList && command.renames.length === 0)
-    problems.push(...(await restoreUsers(client, dump.folder)));
-  problems.push(...(await restoreStatements(restore)));
+  const isWhole =
+    command.databases === undefined && !selection.hasTableList && command.renames.length === 0;
+  // Stored statements need their owners, and grants on views need those views.
+  const users = isWhole ? await restoreUsers(client, dump.folder) : undefined;
+  problems.push(...(users?.warnings ?? []), ...(await restoreStatements(restore)));
+  problems.push(...((await users?.grantTables()) ?? []));
   return { totals: { ...selectedTotals(selection), rows, expired, refused }, problems };
 }
 

@@ -28,6 +28,7 @@ import { measureDiskUsage } from '../disk-usage.ts';
 import { findSeries } from '../find-series.ts';
 import { advanceFlush } from '../flush-request.ts';
 import { shareScrubBytes } from '../heal/scrub.ts';
+import { matchTables } from '../permitted-tables.ts';
 import { expiredTables } from '../retention/expired-tables.ts';
 import { runWrites } from '../run-writes.ts';
 import { rowRanges } from '../row-ranges.ts';
@@ -246,6 +247,9 @@ export class Engine {
         this.#withLease(vgId, ({ meta }) => Uint32Array.from(uids, (uid) => meta.tables.find(uid))),
       tags: ({ vgId, uid }) => this.#withLease(vgId, (vnode) => this.#readTags(vnode, uid)),
       findSeries: (search) => this.#withLease(search.vgId, () => this.#findSeries(search)),
+      matchTables: (match) => this.#withLease(match.vgId, ({ meta }) => matchTables(meta, match)),
+      hasLeftCondition: (query) =>
+        this.#withLease(query.vgId, ({ tagHistory }) => tagHistory.hasLeft(query)),
       diskUsage: ({ vgId, lastSplit }) =>
         this.#withLease(vgId, () => measureDiskUsage(() => this.#leaderVnode(vgId), lastSplit)),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),

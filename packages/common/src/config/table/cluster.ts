@@ -4,7 +4,7 @@
  */
 import { dbOptionBounds } from '../../types/db-option-table.ts';
 import { checkEndPoint, checkHostName } from './checks.ts';
-import { checked, float, int16, int32, int8, text, uint16 } from './row.ts';
+import { checked, choice, float, int16, int32, int8, text, uint16 } from './row.ts';
 
 /**
  * Rows of the parameter table, in the order in which `taosd -C` prints them. row.ts explains the
@@ -151,6 +151,11 @@ export const clusterParameters = {
     1,
     'server clusterWide strict',
     '1: with balance 1, a large or busy database without the option vgroups is split, so that more dnodes and cores work on it. A cluster that was upgraded from 0.4.0 or earlier starts with 0.',
+  ),
+  newUserPrivilege: choice(
+    ['write', 'read', 'none'],
+    'server clusterWide strict',
+    'The privilege that `create user` gives unless it names one. With none, a new user may do nothing until its first grant.',
   ),
   repairDelay: int32(
     600,

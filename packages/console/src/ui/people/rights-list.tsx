@@ -1,5 +1,5 @@
 import { quoteName } from '../../model/quote.ts';
-import { INTERNAL_USERS } from '../../model/rights.ts';
+import { INTERNAL_USERS, grantObject } from '../../model/rights.ts';
 import type { Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
@@ -17,10 +17,11 @@ interface Props {
 
 const EVERY_MS = 15_000;
 const ALL = '*';
-const RIGHTS = ['read', 'write', 'all'] as const;
+const RIGHTS = ['read', 'insert', 'write', 'all'] as const;
 
-function databasesOf(row: Row): string {
-  return row['db_name'] === 'all' ? ALL : quoteName(String(row['db_name']));
+function objectOf({ db_name: db, table_name: table, condition }: Row): string {
+  const isAll = db === 'all' && !table;
+  return grantObject(isAll ? ALL : String(db), String(table ?? ''), String(condition ?? ''));
 }
 
 /** Translates the privilege in a row of `show users` or `show user privileges`. */
@@ -29,7 +30,7 @@ export function privilegeText(people: Words['people'], { privilege }: Row): stri
   return names[String(privilege)] ?? String(privilege);
 }
 
-/** Lists per-database privileges, with grant and revoke actions for superusers. */
+/** Lists the grants on databases and tables, with grant and revoke actions for superusers. */
 export function RightsList({ session, isRoot, users, dbs }: Props) {
   const { people } = useWords();
   const act = useOpenAction();
@@ -51,9 +52,16 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
           value: 'read',
         },
         { name: 'db', label: people.database, choices: [...dbs, ALL], value: dbs[0] ?? ALL },
+        { name: 'table', label: people.table, placeholder: people.allTables, isOptional: true },
+        {
+          name: 'condition',
+          label: people.condition,
+          placeholder: "site = 'north'",
+          isOptional: true,
+        },
       ],
-      sql: ({ user = '', right = '', db = ALL }) => [
-        `grant ${right} on ${db === ALL ? ALL : quoteName(db)}.* to ${quoteName(user)}`,
+      sql: ({ user = '', right = '', db = ALL, table = '', condition = '' }) => [
+        `grant ${right} on ${grantObject(db, table.trim(), condition)} to ${quoteName(user)}`,
       ],
       onDone: listing.reload,
     });
@@ -61,14 +69,14 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
     act({
       title: people.revoke,
       sql: () => [
-        `revoke ${row['privilege']} on ${databasesOf(row)}.* from ${quoteName(String(row['user_name']))}`,
+        `revoke ${row['privilege']} on ${objectOf(row)} from ${quoteName(String(row['user_name']))}`,
       ],
       onDone: listing.reload,
     });
   const columns: ListColumn<Row>[] = [
     { header: people.user, cell: (row) => row['user_name'] },
     { header: people.right, cell: (row) => privilegeText(people, row) },
-    { header: people.database, cell: (row) => databasesOf(row) },
+    { header: people.object, cell: objectOf },
     {
       header: '',
       cell: (row) =>

@@ -17,7 +17,7 @@ interface Props {
 }
 
 const EVERY_MS = 15_000;
-const PRIVILEGES = ['read', 'write'] as const;
+const PRIVILEGES = ['none', 'read', 'write'] as const;
 
 function addUser({ people }: Words, onDone: () => void): Action {
   return {
@@ -30,12 +30,11 @@ function addUser({ people }: Words, onDone: () => void): Action {
         label: people.right,
         choices: PRIVILEGES,
         labels: { ...people.privileges, write: people.privileges.writable },
-        value: 'read',
+        value: 'none',
       },
     ],
-    sql: ({ name = '', password = '', right = 'read' }) => [
-      `create user ${quoteName(name)} pass ${quoteText(password)}`,
-      `alter user ${quoteName(name)} privilege ${right}`,
+    sql: ({ name = '', password = '', right = 'none' }) => [
+      `create user ${quoteName(name)} pass ${quoteText(password)} privilege ${right}`,
     ],
     onDone,
   };

@@ -22,7 +22,7 @@ export async function* relationSpellings(
     return { oid, schemaOid: oidOf('schema', db), db, name, definition: undefined, rows };
   });
   yield catalogRelations.filter(isWanted).flatMap(({ rows }) => rows);
-  const rightsOn = await rightsOf(scan);
+  const rightsOn = rightsOf(scan);
   yield* perRelation((relation) => {
     if (!isWanted(relation)) return [];
     const { oid, db, name } = relation;
@@ -35,7 +35,7 @@ export async function* relationSpellings(
 
 /** The rows of `_regnamespace`. */
 export async function* schemaSpellings(scan: Scan): AsyncGenerator<Row[]> {
-  const rightsOn = await rightsOf(scan);
+  const rightsOn = rightsOf(scan);
   for await (const rows of schemaPages(scan))
     yield rows.flatMap(({ oid, nspname: name }) =>
       spelled({ oid, name, ...rightsOn(String(name)) }, [name]),
@@ -55,13 +55,11 @@ export function typeSpellings(): Row[][] {
   );
 }
 
-/** Returns a function that gives the user's rights on a database, if the query reads them. */
-async function rightsOf({ mnode, session, needs }: Scan): Promise<(db: string) => Row> {
-  if (!needs('may_read') && !needs('may_write')) return () => ({});
-  const user = await mnode.user(session.user);
+/** Returns a function that gives the user's rights in a database: on all of its tables, or on some. */
+function rightsOf({ user }: Scan): (db: string) => Row {
   return (db) => ({
-    may_read: Number(mayAccess(user, { db, right: 'read' })),
-    may_write: Number(mayAccess(user, { db, right: 'write' })),
+    may_read: Number(mayAccess(user, { db, right: 'read', isPerTable: true })),
+    may_write: Number(mayAccess(user, { db, right: 'write', isPerTable: true })),
   });
 }
 

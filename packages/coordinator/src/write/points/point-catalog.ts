@@ -1,10 +1,11 @@
 /** The lookups and DDL for a write of points: its database, supertables and child tables. */
 import {
-  TDENGINE_2,
   ErrorCode,
   NARROW_ROW_BYTES_MAX,
   ROW_BYTES_MAX,
+  TDENGINE_2,
   TaosError,
+  errorMessageOf,
   type Logger,
 } from '@tdnode/common';
 import {
@@ -166,7 +167,9 @@ export class PointCatalog {
     // Dialect 2 has no wide rows.
     const session: Session = { ...this.#session, dialect: 3 };
     for (const statement of statements) {
-      const refusal = await tryDdl(statement, session, this.#environment.mnode);
+      const refusal = await tryDdl(statement, session, this.#environment.mnode).catch(
+        (error: unknown) => reasonOfLimit(error, session),
+      );
       if (refusal !== undefined) this.failedStatements.set(statement, `${statement}: ${refusal}`);
     }
   }
@@ -221,4 +224,11 @@ function groupOf({ name, stored: { schema, schemaUid }, series }: UnresolvedSeri
       tagHash: key.table === undefined ? tagHashOf(schema.tags, tags) : NO_TAG_HASH,
     })),
   };
+}
+
+/** A change that a user's limited rights do not cover refuses only the points that need it. */
+function reasonOfLimit(error: unknown, { isSchemaless }: Session): string {
+  const isRefused = error instanceof TaosError && error.code === ErrorCode.MND_NO_RIGHTS;
+  if (isSchemaless !== true || !isRefused) throw error;
+  return errorMessageOf(error);
 }

@@ -25,9 +25,11 @@ export class PointDatabase {
   readonly naming: PointNaming;
   #free: PointBatch[] = [];
   readonly #databases: { readonly size: number };
+  readonly #maxFree: number;
 
   /** `databases` is the collection of all databases that this coordinator writes points to. */
-  constructor(databases: { readonly size: number }, naming: PointNaming) {
+  constructor(databases: { readonly size: number }, naming: PointNaming, keepsBatches = true) {
+    this.#maxFree = keepsBatches ? MAX_FREE : 0;
     this.naming = naming;
     this.#databases = databases;
   }
@@ -49,7 +51,7 @@ export class PointDatabase {
     const limit = (free.length === 0 ? FIRST_FREE_BYTES : FREE_BYTES) / this.#databases.size;
     if (
       batch.known === this.known &&
-      free.length < MAX_FREE &&
+      free.length < this.#maxFree &&
       batch.memory.allocatedBytes <= limit
     )
       free.push(batch);

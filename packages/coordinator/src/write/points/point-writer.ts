@@ -36,6 +36,9 @@ export interface PointWriterOptions extends PointSettings {
   readonly featureLevel: () => number;
   /** The memory for the series of all databases. */
   readonly cacheBytes: number;
+  /** Whether the buffers of a request are kept for the next. */
+  readonly keepsBatches: boolean;
+  readonly counts: PointCounter;
   readonly payloads: Payloads;
   readonly pool: ResourcePool | undefined;
 }
@@ -46,6 +49,9 @@ export interface PointCounts {
   readonly refusedPoints: number;
   readonly refusedSeries: number;
 }
+
+/** The totals, as writers add to them. */
+export type PointCounter = { -readonly [Name in keyof PointCounts]: number };
 
 /**
  * How often the log warns that points are written to a database with `update 0`, which ignores a
@@ -62,7 +68,6 @@ export class PointWriter {
   readonly #environment: PointEnvironment;
   readonly #databases = new Map<string, PointDatabase>();
   readonly #warnedAt = new WeakMap<PointDatabase, number>();
-  readonly #counts = { points: 0, refusedPoints: 0, refusedSeries: 0 };
 
   constructor(options: PointWriterOptions) {
     this.#options = options;
@@ -76,8 +81,9 @@ export class PointWriter {
     this.#environment = { ...options, invalidator };
   }
 
-  get counts(): PointCounts {
-    return { ...this.#counts };
+  /** Stops listening to the mnode. */
+  close(): void {
+    this.#environment.invalidator.close();
   }
 
   /** Stores the valid points and reports the others. Throws TaosError if the request as a whole fails. */
@@ -87,12 +93,15 @@ export class PointWriter {
     session: Session,
     options: PointOptions = {},
   ): Promise<PointsWritten> {
-    const { vnodes, clock, payloads, pool } = this.#options;
+    const { vnodes, clock, payloads, pool, counts, keepsBatches } = this.#options;
     let database = this.#databases.get(db);
     const naming = this.#options.naming?.() ?? TDENGINE_2;
     // The cached series belong to the supertables of one naming.
     if (database?.naming !== naming)
-      this.#databases.set(db, (database = new PointDatabase(this.#databases, naming)));
+      this.#databases.set(
+        db,
+        (database = new PointDatabase(this.#databases, naming, keepsBatches)),
+      );
     const catalog = new PointCatalog(this.#environment, db, session, options);
     const account = new Account(pool, newOwner(session.user));
     const source = new PointSource(database, catalog, payloads, read, clock.now(), account);
@@ -100,9 +109,9 @@ export class PointWriter {
     try {
       const written = await runWrite(source, vnodes, clock);
       if (catalog.isDryRun) return written;
-      this.#counts.points += written.rows;
-      this.#counts.refusedPoints += written.refusals.length;
-      this.#counts.refusedSeries += catalog.seriesOverLimit;
+      counts.points += written.rows;
+      counts.refusedPoints += written.refusals.length;
+      counts.refusedSeries += catalog.seriesOverLimit;
       if (written.rows > 0 && database.meta !== undefined && updateOf(database.meta.options) === 0)
         this.#warn(database, database.meta);
       return written;

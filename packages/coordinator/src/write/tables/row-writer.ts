@@ -13,7 +13,6 @@ import {
 } from '@tdnode/common';
 import { Level, type RowWrite, type RowsWritten, type Session } from '@tdnode/contracts';
 import type { InsertEnvironment } from '../insert.ts';
-import { requireWriteTo } from '../../access/rights.ts';
 import { TableLoader } from '../../catalog/table-loader.ts';
 import { OldRows } from '../old-rows.ts';
 import type { Payloads } from '../rows/payloads.ts';
@@ -28,7 +27,7 @@ export interface RowWriterOptions extends InsertEnvironment {
   readonly pool: ResourcePool | undefined;
 }
 
-/** Checks a write's rights and form, and runs it. */
+/** Checks a write's form, and runs it. `Writes` checks the rights. */
 export class RowWriter {
   readonly #options: RowWriterOptions;
 
@@ -42,8 +41,7 @@ export class RowWriter {
     session: Session,
     signal?: StopSignal,
   ): Promise<RowsWritten> {
-    const { mnode, vnodes, cache, clock, payloads, pool } = this.#options;
-    await requireWriteTo(new Set(write.sets.map(({ db }) => db)), session, mnode);
+    const { vnodes, cache, clock, payloads, pool } = this.#options;
     for (const set of write.sets) checkRowSet(set);
     const hasRules = this.#options.featureLevel() >= Level.duplicateRules;
     if (write.rule !== undefined && !hasRules) throw levelNotReached(Level.duplicateRules);

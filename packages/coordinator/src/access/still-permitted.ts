@@ -1,0 +1,32 @@
+/** Whether rows that were read under grants on tables may still be delivered. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Condition, DbMeta, TableMeta, VnodeService } from '@tdnode/contracts';
+
+/** Whether a table, as it is looked up now, still has all the child tables that it had `before`. */
+export function permitsAsMuch(before: TableMeta, now: TableMeta | undefined): boolean {
+  if (now?.uid !== before.uid) return false;
+  if (now.permitted === undefined) return true;
+  if (before.permitted === undefined) return false;
+  const alternatives = alternativesOf(now.permitted);
+  return alternativesOf(before.permitted).every((one) =>
+    alternatives.some((other) => isDeepStrictEqual(one, other)),
+  );
+}
+
+function alternativesOf(condition: Condition): readonly Condition[] {
+  return condition.kind === 'or' ? condition.parts.flatMap(alternativesOf) : [condition];
+}
+
+/** Whether a new tag may have taken one of a supertable's permitted child tables away after `afterMs`. */
+export async function hasLostChildTable(
+  { kind, uid: schemaUid, permitted: condition }: TableMeta,
+  { vgroups }: DbMeta,
+  afterMs: number,
+  vnodes: Pick<VnodeService, 'hasLeftCondition'>,
+): Promise<boolean> {
+  if (kind !== 'stable' || condition === undefined) return false;
+  const asked = vgroups.map(({ vgId }) =>
+    vnodes.hasLeftCondition({ vgId, schemaUid, condition, afterMs }),
+  );
+  return (await Promise.all(asked)).includes(true);
+}

@@ -1,0 +1,119 @@
+/** Keeps the writes of one user within the user's grants on tables, while tags change. */
+import { isDeepStrictEqual } from 'node:util';
+import {
+  BoundedCache,
+  TaosError,
+  readSubmit,
+  trailerOf,
+  withTagHashes,
+  type NeededRight,
+  type SubmitGroup,
+  type VgId,
+} from '@tdnode/common';
+import {
+  NO_TAG_HASH,
+  type Condition,
+  type LookedUp,
+  type MnodeService,
+  type VnodeService,
+  type WriteResult,
+} from '@tdnode/contracts';
+import { mnodeFor } from '../access/user-tables.ts';
+import { isStale, tagsChanged } from './write-errors.ts';
+
+/** Beyond this many for one supertable, tables are tested again. */
+const TESTED_MAX = 250_000;
+
+/** What the last lookup has said of a supertable or normal table. */
+interface PermittedSchema {
+  readonly condition: Condition | undefined;
+  /** By uid, the hash of the tags with which a table has met the condition. */
+  readonly hashes: Map<number, number>;
+}
+
+/**
+ * The services through which such a user writes. The mnode finds only the permitted tables, but
+ * writers cache them, and a change of tags notifies no cache. So each submit carries the hash of the
+ * tags that were tested, and a vnode that has other ones refuses it. The writer then looks the
+ * tables up again, as after any outdated submit.
+ */
+export class WriteGuard {
+  readonly mnode: MnodeService;
+  readonly vnodes: VnodeService;
+  readonly #vnodes: VnodeService;
+  /** By schema uid. */
+  readonly #schemas = new Map<number, PermittedSchema>();
+
+  constructor(
+    { mnode, vnodes }: { readonly mnode: MnodeService; readonly vnodes: VnodeService },
+    login: string,
+    right: NeededRight,
+  ) {
+    this.#vnodes = vnodes;
+    this.mnode = mnodeFor(mnode, login, right, (found) => this.#learn(found));
+    this.vnodes = { ...vnodes, write: (vgId, _kind, payload) => this.#submit(vgId, payload) };
+  }
+
+  #learn({ tables }: LookedUp): void {
+    let last: number | undefined;
+    for (const table of tables) {
+      if (table === undefined || table.schemaUid === last) continue;
+      const { schemaUid, permitted: condition } = table;
+      const known = this.#schemas.get(schemaUid);
+      if (known === undefined || !isDeepStrictEqual(known.condition, condition))
+        this.#schemas.set(schemaUid, { condition, hashes: new BoundedCache(TESTED_MAX) });
+      last = schemaUid;
+    }
+  }
+
+  async #submit(vgId: VgId, shared: Uint8Array): Promise<WriteResult> {
+    // Other writes reuse the caller's buffer during a test.
+    const payload = new Uint8Array(shared);
+    const { payloadBytes = payload.length, tagHashes: expected } = trailerOf(payload) ?? {};
+    const rows = payload.subarray(0, payloadBytes);
+    const groups = readSubmit(rows);
+    try {
+      const hashes: number[] = [];
+      for (const group of groups)
+        for (const hash of await this.#hashesOf(vgId, group)) hashes.push(hash);
+      return await this.#vnodes.write(
+        vgId,
+        'submit',
+        withTagHashes(rows, combined(hashes, expected)),
+      );
+    } catch (error) {
+      if (error instanceof TaosError && isStale(error)) this.#forget(groups);
+      throw error;
+    }
+  }
+
+  /** The tag hash for each table of a group. Throws if one is not permitted. */
+  async #hashesOf(vgId: VgId, { schemaUid, uids }: SubmitGroup): Promise<number[]> {
+    const schema = this.#schemas.get(schemaUid);
+    if (schema === undefined) throw tagsChanged();
+    const { condition, hashes } = schema;
+    const known = Array.from(uids, (uid) => hashes.get(uid) ?? NO_TAG_HASH);
+    if (condition === undefined || !known.includes(NO_TAG_HASH)) return known;
+    const tables = Array.from(uids, (uid) => ({ uid, newTags: [] }));
+    const tested = await this.#vnodes.matchTables({ vgId, condition, tables });
+    if (tested.includes(NO_TAG_HASH)) throw tagsChanged();
+    tested.forEach((hash, at) => hashes.set(uids[at]!, hash));
+    return [...tested];
+  }
+
+  #forget(groups: readonly SubmitGroup[]): void {
+    for (const { schemaUid, uids } of groups)
+      for (const uid of uids) this.#schemas.get(schemaUid)?.hashes.delete(uid);
+  }
+}
+
+/** Adds the hashes by which the writer has found its tables. If both are known, they must agree. */
+function combined(tested: readonly number[], expected: Int32Array | undefined): readonly number[] {
+  if (expected === undefined) return tested;
+  return tested.map((hash, at) => {
+    const own = expected[at]!;
+    if (hash === NO_TAG_HASH || own === NO_TAG_HASH) return Math.max(hash, own);
+    if (hash !== own) throw tagsChanged();
+    return hash;
+  });
+}

@@ -1,0 +1,62 @@
+/** The conditions of grants. Only their text is stored, and it is bound against the current tags. */
+import { TaosError, timeZone, userOfLogin, type Schema } from '@tdnode/common';
+import type { Condition, TableGrant } from '@tdnode/contracts';
+import { planGrantCondition } from '@tdnode/query';
+import {
+  mapParts,
+  parseStatement,
+  printExpression,
+  someExpression,
+  type Expression,
+  type SelectStatement,
+} from '@tdnode/sql';
+import type { DbState, SchemaState } from '../sdb/db-state.ts';
+
+const bound = new WeakMap<TableGrant, { schema: Schema; result: Condition | TaosError }>();
+
+/**
+ * The filter of a grant that has a condition, or the reason why that does not fit the supertable. A
+ * restore can bring back a supertable from before one of its tags.
+ */
+export function conditionOfGrant(
+  grant: TableGrant,
+  holder: string,
+  db: DbState,
+  { uid, name, schema }: SchemaState,
+): Condition | TaosError {
+  const known = bound.get(grant);
+  if (known?.schema === schema) return known.result;
+  const table = { uid, db: db.name, name, kind: 'stable', vgId: 0, schema } as const;
+  const { precision } = db.options;
+  let result: Condition | TaosError;
+  try {
+    const settings = { user: userOfLogin(holder), precision, timeZone: timeZone(grant.timezone) };
+    result = planGrantCondition(parseCondition(grant), table, settings);
+  } catch (error) {
+    if (!(error instanceof TaosError)) throw error;
+    result = error;
+  }
+  bound.set(grant, { schema, result });
+  return result;
+}
+
+/** The syntax tree of a grant's condition, which must not be empty. */
+export function parseCondition({ condition }: Pick<TableGrant, 'condition'>): Expression {
+  const select = parseStatement(`select * from t where ${condition}`) as SelectStatement;
+  return select.branches[0]!.where!;
+}
+
+/** Whether a grant's condition names a tag. */
+export function usesTag(grant: TableGrant, tag: string): boolean {
+  const isTag = (part: Expression): boolean => part.kind === 'column' && part.name === tag;
+  return grant.condition !== '' && someExpression(parseCondition(grant), isTag);
+}
+
+/** The grant with a new name for a tag in its condition. */
+export function withTagRenamed(grant: TableGrant, name: string, newName: string): TableGrant {
+  const rename = (part: Expression): Expression =>
+    part.kind === 'column' && part.name === name
+      ? { ...part, name: newName }
+      : mapParts(part, rename);
+  return { ...grant, condition: printExpression(rename(parseCondition(grant))) };
+}

@@ -1,0 +1,97 @@
+/**
+ * The rights of a login. A limited token is stored as a user without a password, under the name of
+ * its login, so that its grants follow renames, drops and restores like any others. It may do only
+ * what both that entry and its user may.
+ */
+import {
+  ALL_DATABASES,
+  ErrorCode,
+  TaosError,
+  allows,
+  databaseGrantsOf,
+  isLimitedLogin,
+  mayAccess,
+  userOfLogin,
+  withRights,
+  type Grant,
+  type Right,
+} from '@tdnode/common';
+import type { UserState } from '@tdnode/contracts';
+import type { SdbState } from '../sdb/state.ts';
+import { objectOfGrant } from '../sdb/table-grants.ts';
+
+const RIGHTS: readonly Right[] = ['read', 'write', 'insert'];
+
+/** By the token's entry. */
+const combined = new WeakMap<UserState, { readonly user: UserState; readonly login: UserState }>();
+
+/** A user, or a limited token with the settings of its user. Undefined if there is no such login. */
+export function findLogin({ users }: SdbState, name: string): UserState | undefined {
+  const entry = users.get(name);
+  if (entry === undefined || !isLimitedLogin(name)) return entry;
+  const user = users.get(userOfLogin(name));
+  if (user === undefined) return undefined;
+  if (combined.get(entry)?.user !== user)
+    combined.set(entry, { user, login: combine(user, entry) });
+  return combined.get(entry)!.login;
+}
+
+/** The stored entries that must all allow what a login does, its user first. Throws TaosError. */
+export function holdersOf({ users }: SdbState, login: string): UserState[] {
+  return Array.from(new Set([userOfLogin(login), login]), (name) => {
+    const holder = users.get(name);
+    if (holder === undefined) throw noSuchUser(login);
+    return holder;
+  });
+}
+
+/** The error for a login that does not exist. */
+export function noSuchUser(name: string): TaosError {
+  return new TaosError(ErrorCode.MND_INVALID_USER, undefined, {
+    detail: `there is no user ${name}`,
+  });
+}
+
+/** The users, without the entries of limited tokens. */
+export function realUsers({ users }: SdbState): UserState[] {
+  return [...users.values()].filter(({ name }) => !isLimitedLogin(name));
+}
+
+/** The entries of a user's limited tokens. */
+export function limitedTokensOf({ users }: SdbState, user: string): UserState[] {
+  return [...users.values()].filter(({ name }) => name !== user && userOfLogin(name) === user);
+}
+
+/** The login without its grants on dropped tables, which must not even show it their database. */
+export function withGrantsInForce(state: SdbState, login: UserState): UserState {
+  const tableGrants = login.tableGrants?.filter((grant) => objectOfGrant(state, grant));
+  return tableGrants === undefined ? login : { ...login, tableGrants };
+}
+
+/** Its `tableGrants` only say where to look. `TableRights` asks both holders about each table. */
+function combine(user: UserState, token: UserState): UserState {
+  const { tableGrants: _own, ...settings } = user;
+  const grants = databaseGrantsOf(token).flatMap((limit) =>
+    databaseGrantsOf(user).flatMap((held) => overlapOf(limit, held)),
+  );
+  const tableGrants = [...sharedWith(user, token), ...sharedWith(token, user)];
+  const login = { ...settings, name: token.name, privilege: 'writable', grants } as const;
+  return tableGrants.length === 0 ? login : { ...login, tableGrants };
+}
+
+function overlapOf(a: Grant, b: Grant): Grant[] {
+  const db = a.db === ALL_DATABASES ? b.db : a.db;
+  const rights = RIGHTS.filter((right) => allows(a, right) && allows(b, right));
+  const isShared = rights.length > 0 && (b.db === db || b.db === ALL_DATABASES);
+  return isShared ? [withRights({ ...a, db }, rights)] : [];
+}
+
+/** The holder's grants on tables, with only the rights that the other has somewhere in their databases. */
+function sharedWith(holder: UserState, other: UserState): NonNullable<UserState['tableGrants']> {
+  return (holder.tableGrants ?? []).flatMap((grant) => {
+    const isShared = (right: Right): boolean =>
+      allows(grant, right) && mayAccess(other, { db: grant.db, right, isPerTable: true });
+    const rights = RIGHTS.filter(isShared);
+    return rights.length === 0 ? [] : [withRights(grant, rights)];
+  });
+}

@@ -1,0 +1,105 @@
+/** Keeps a writer from creating child tables, or finding those of series, outside its grants. */
+import { mayAccess, outsideGrants, type Schema, type TagValue } from '@tdnode/common';
+import type {
+  SeriesGroup,
+  SeriesRequest,
+  SeriesTable,
+  Session,
+  TableMeta,
+} from '@tdnode/contracts';
+import { requireDb, requireUser, stateOf, type Context } from '../context.ts';
+import type { SchemaState } from '../sdb/db-state.ts';
+import { hasNewTable, permittedTables, tablesInScope } from './permitted-tables.ts';
+import { TableRights, requireSomeTable, type Scope } from './table-rights.ts';
+
+/** A child table with one value for each tag of `schema`. */
+interface WantedChild {
+  readonly name: string;
+  readonly supertable: SchemaState;
+  readonly schema: Schema;
+  readonly tags: readonly TagValue[];
+}
+
+/** Finds or creates the tables of some series of one supertable. */
+type EnsureSome = (
+  series: SeriesGroup['series'],
+  limit?: { readonly maxTables: number },
+) => Promise<readonly SeriesTable[]>;
+
+/** The user's rights on single tables, or undefined if the user may insert into all. Throws if into none. */
+export function insertLimitsOf(
+  context: Context,
+  db: string,
+  session: Session,
+): TableRights | undefined {
+  const { user } = session;
+  if (mayAccess(requireUser(context, user), { db, right: 'insert' })) return undefined;
+  requireSomeTable(context, user, db, ['insert']);
+  return new TableRights(stateOf(context), requireDb(context, db, session), [user]);
+}
+
+/** Throws MND_NO_RIGHTS unless the rights will cover each table once it is created. */
+export function requireCreatable(rights: TableRights, children: readonly WantedChild[]): void {
+  const scopes = new Map<SchemaState, Scope>();
+  for (const child of children) {
+    const { supertable, name } = child;
+    if (!scopes.has(supertable)) scopes.set(supertable, rights.scopeOf(supertable, 'insert'));
+    if (!hasNewTable(scopes.get(supertable)!, child.schema.tags, child))
+      throw outsideGrants({ db: rights.db.name, name }, 'created');
+  }
+}
+
+/** Throws MND_NO_RIGHTS if a writer has asked for a new table by the name of somebody else's. */
+export async function requireOwnTables(
+  context: Context,
+  rights: TableRights,
+  tables: readonly TableMeta[],
+): Promise<void> {
+  const permitted = await permittedTables(context, rights, ['insert'], tables);
+  const foreign = tables[permitted.indexOf(undefined)];
+  if (foreign !== undefined) throw rights.refusal(foreign.name, 'insert');
+}
+
+/** Runs `ensure`, which checks no single table, so that each series outside the grants is `forbidden`. */
+export async function ensurePermittedSeries(
+  context: Context,
+  request: SeriesRequest,
+  ensure: (request: SeriesRequest, isLimited: boolean) => Promise<readonly SeriesTable[]>,
+): Promise<readonly SeriesTable[]> {
+  context.sdb.requireLeader();
+  const rights = insertLimitsOf(context, request.db, request.session);
+  if (rights === undefined) return ensure(request, false);
+  const tables: SeriesTable[] = [];
+  for (const group of request.groups) {
+    const run: EnsureSome = (series, limit) =>
+      series.length === 0
+        ? Promise.resolve([])
+        : ensure({ ...request, ...limit, groups: [{ ...group, series }] }, true);
+    for (const table of await ensureGroup(context, rights, group, run)) tables.push(table);
+  }
+  return tables;
+}
+
+async function ensureGroup(
+  context: Context,
+  rights: TableRights,
+  { uid, tags, series }: SeriesGroup,
+  run: EnsureSome,
+): Promise<SeriesTable[]> {
+  const { db } = rights;
+  const supertable = db.schemaByUid.get(uid);
+  const scope = supertable !== undefined && rights.scopeOf(supertable, 'insert');
+  const isCreatable = series.map((one) => hasNewTable(scope, tags, one));
+  const created = await run(series.filter((_, at) => isCreatable[at]!));
+  // The others may have a table already, which a grant covers by its name.
+  const others = series.filter((_, at) => !isCreatable[at]!);
+  const found = await run(others, { maxTables: 0 });
+  const existing = [...created, ...found].filter((table) => table.kind === 'table');
+  const uids = await tablesInScope(context, db, scope, existing);
+  const next = { created: created.values(), found: found.values() };
+  return isCreatable.map((isOwn): SeriesTable => {
+    const table = next[isOwn ? 'created' : 'found'].next().value!;
+    const isPermitted = table.kind === 'table' ? uids.has(table.uid) : isOwn;
+    return isPermitted ? table : { kind: 'forbidden' };
+  });
+}

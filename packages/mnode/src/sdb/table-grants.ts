@@ -1,0 +1,63 @@
+/** What grants on tables refer to, and how they follow a new name. */
+import type { TableGrant } from '@tdnode/contracts';
+import { schemaOfTable, type DbState, type SchemaState } from './db-state.ts';
+import type { SdbState } from './state.ts';
+
+/** A supertable, table or view. `created` is in whole ms. */
+export type GrantedObject =
+  | { readonly kind: 'view'; readonly created: number }
+  | {
+      /** `schema` is a supertable or a normal table. */
+      readonly kind: 'schema' | 'child';
+      readonly created: number;
+      readonly schema: SchemaState;
+    };
+
+/** The object that has this name now. */
+export function objectNamed(db: DbState, name: string): GrantedObject | undefined {
+  const supertable = db.supertables.get(name);
+  if (supertable !== undefined)
+    return { kind: 'schema', created: Math.floor(supertable.created), schema: supertable };
+  const view = db.views.get(name);
+  if (view !== undefined) return { kind: 'view', created: Math.floor(view.created) };
+  const ordinal = db.tables.findText(name);
+  if (ordinal < 0) return undefined;
+  const schema = schemaOfTable(db, ordinal);
+  const created = Math.floor(db.tables.created(ordinal));
+  return { kind: schema.isStable ? 'child' : 'schema', created, schema };
+}
+
+/** The object of a grant. Undefined while it is dropped, even if another has taken its name. */
+export function objectOfGrant({ dbs }: SdbState, grant: TableGrant): GrantedObject | undefined {
+  const db = dbs.get(grant.db);
+  const object = db && objectNamed(db, grant.table);
+  return object?.created === grant.created ? object : undefined;
+}
+
+/** Replaces each grant of each user with what `change` returns for it. */
+export function changeTableGrants(
+  { users }: SdbState,
+  change: (grant: TableGrant) => TableGrant,
+): void {
+  for (const user of users.values()) {
+    const tableGrants = user.tableGrants?.map(change);
+    if (tableGrants?.some((grant, at) => grant !== user.tableGrants![at]) === true)
+      users.set(user.name, { ...user, tableGrants });
+  }
+}
+
+/**
+ * To be called after objects of a database have got new names. A grant that has lost its object
+ * moves to the place that `renamed` gives, if it finds the object there.
+ */
+export function followRenamed(
+  state: SdbState,
+  db: string,
+  renamed: (table: string) => Partial<Pick<TableGrant, 'db' | 'table'>>,
+): void {
+  changeTableGrants(state, (grant) => {
+    if (grant.db !== db || objectOfGrant(state, grant) !== undefined) return grant;
+    const moved = { ...grant, ...renamed(grant.table) };
+    return objectOfGrant(state, moved) === undefined ? grant : moved;
+  });
+}
