@@ -19,6 +19,7 @@ import { promisify } from 'node:util';
 import { isFull, skipUnless } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { newTaosd } from '../harness.ts';
+import { outputOf, programOf } from '../library/examples.ts';
 import { waitForLog } from '../logs.ts';
 import { taosd as shared } from '../shared-server.ts';
 
@@ -44,12 +45,6 @@ async function run(cwd: string, program: string, ...words: string[]): Promise<st
 function tsc(project: string, words: string): Promise<string> {
   const program = path.join(root, 'node_modules/.bin/tsc');
   return run(project, program, ...`--strict --module nodenext ${words}`.split(' '));
-}
-
-/** The TypeScript examples of a page, as one program. */
-function programOf(page: string): string {
-  const blocks = readFileSync(path.join(root, page), 'utf8').matchAll(/^```ts\n([^]*?)^```/gmu);
-  return Array.from(blocks, ([, code]) => code).join('');
 }
 
 async function installInto(project: string, source: string) {
@@ -165,8 +160,7 @@ test("the manual's Node.js examples pass strict tsc, and print what their commen
   const program = programOf('docs/connect/node.md').replace('http://localhost:6041', shared.rest);
   writeFileSync(path.join(project, 'manual.mts'), program);
   await tsc(project, '--target es2022 manual.mts');
-  const printed = program.match(/(?<=^\/\/ ).*\n/gmu)!.join('');
-  expect(await run(project, process.execPath, 'manual.mjs')).toBe(printed);
+  expect(await run(project, process.execPath, 'manual.mjs')).toBe(outputOf(program));
 });
 
 test('install.sh installs the files of the package, from the package itself', async () => {
