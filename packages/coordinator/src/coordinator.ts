@@ -91,7 +91,7 @@ export class Coordinator implements DataService {
     };
     this.#logins = new Logins(options);
     this.#statements = new StatementRunner(options, this.#parts);
-    this.#binder = new StatementBinder(options, this.#parts.sessions, this.#parts.writes.cache);
+    this.#binder = new StatementBinder(options, this.#parts.sessions, this.#parts.writes);
   }
 
   isKnown(user: string, password: string): boolean {
@@ -156,8 +156,8 @@ export class Coordinator implements DataService {
       .then((bound) => this.#statements.execute(bound, context));
   }
 
-  get names(): NameCatalog {
-    return this.#binder;
+  namesFor(user: string): Promise<NameCatalog> {
+    return this.#binder.catalogFor(user);
   }
 
   executeParsed(statement: Statement, text: string, context: RequestContext): Promise<SqlResult> {

@@ -61,8 +61,8 @@ export interface DataService extends SqlService {
   ): Promise<PointsWritten>;
   /** Writes typed rows to named tables. */
   writeRows(write: RowWrite<TagInput>, context: WriteContext): Promise<RowsWritten>;
-  /** For finding the table that a bound name means. It checks no rights. */
-  readonly names: NameCatalog;
+  /** For finding the table that a bound name means. It has only what the user may know of. */
+  namesFor(user: string): Promise<NameCatalog>;
   /** Opens a database for changes other than new rows: schemas, child tables, tags, deletes and drops. */
   openTables(db: string, caller: TableCaller): Promise<TableAccess>;
   /** Runs a statement that returns rows. */

@@ -392,7 +392,10 @@ const READS: readonly (readonly [RegExp, () => Promise<unknown>])[] = [
     () => user.remoteRead('d', ['__name__', '=~', '.+']),
   ],
   [/^\/(ws|rest\/ws|rest\/stmt)$/u, () => overSocket(user, '/ws', 'd', 'query', { sql: ALL_ROWS })],
-  [/^\/rpc\/sql$/u, async () => (await withLibrary(user, 'd')).query(ALL_ROWS)],
+  [
+    /^\/rpc\/sql(\/bound)?$/u,
+    async () => (await withLibrary(user, 'd')).query(`${ALL_ROWS} where 1 = ?`, [1]),
+  ],
   [
     /^\/rest(ful)?\/subscribe(\/\*)?$/u,
     async () => {

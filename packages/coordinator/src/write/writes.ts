@@ -47,11 +47,6 @@ export class Writes {
     this.#shared = new Writers(options, parts);
   }
 
-  /** The cache of the shared writers. */
-  get cache(): Writers['cache'] {
-    return this.#shared.cache;
-  }
-
   /** The points written and refused since startup. */
   get pointCounts(): PointCounts {
     return { ...this.#common.counts };

@@ -105,12 +105,12 @@ export class PreparedInserter {
     };
   }
 
-  #exactTables(bound: readonly BoundTable[]): Promise<(Name | undefined)[]> {
+  async #exactTables(bound: readonly BoundTable[]): Promise<(Name | undefined)[]> {
     const { table, using } = this.#insert;
     const db = using?.supertable.db ?? table?.db ?? this.#login.db;
     return findExactTables(
       bound.map(({ name = '' }) => ({ text: name, db })),
-      this.#data.names,
+      await this.#data.namesFor(this.#login.user),
     );
   }
 
