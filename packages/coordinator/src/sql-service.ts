@@ -54,6 +54,8 @@ export interface RequestContext {
   readonly socket?: object | undefined;
   /** No earlier `use` applies, and none is remembered: a proxy shares the socket among its clients. */
   readonly isStateless?: boolean;
+  /** The client reads TDengine 2's response format, and so expects its `show` and `describe` in any dialect. */
+  readonly readsFormat2?: boolean;
 }
 
 /**

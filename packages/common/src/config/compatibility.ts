@@ -79,6 +79,8 @@ export interface DialectTraits {
   readonly acceptsAnyFuture: boolean;
   /** Table definitions call the type BINARY VARCHAR. */
   readonly saysVarchar: boolean;
+  /** `show`, `describe` and the system tables have the columns of TDengine 3.3.6. */
+  readonly hasRecordedCatalog: boolean;
   /**
    * The dialect of the expressions in `update` and `delete`, if it is another one. A change must
    * not round a BIGINT, or take `id = 'abc'` for `id = 0`.
@@ -90,6 +92,7 @@ const STANDARD_TRAITS: DialectTraits = {
   hasLenientSyntax: false,
   acceptsAnyFuture: false,
   saysVarchar: false,
+  hasRecordedCatalog: false,
   ofChanges: undefined,
 };
 
@@ -97,6 +100,7 @@ const RECORDED_TRAITS: DialectTraits = {
   hasLenientSyntax: true,
   acceptsAnyFuture: true,
   saysVarchar: true,
+  hasRecordedCatalog: true,
   ofChanges: 3,
 };
 

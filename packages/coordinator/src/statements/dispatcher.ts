@@ -1,6 +1,12 @@
-import { syntaxError } from '@tdnode/common';
+import { syntaxError, traitsOf } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
-import { isCreateStored, parseStatement, type Statement } from '@tdnode/sql';
+import {
+  isCreateStored,
+  parseStatement,
+  type Statement,
+  type Describe,
+  type Show,
+} from '@tdnode/sql';
 import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
 import { PartialFailure } from './partial-failure.ts';
@@ -13,6 +19,7 @@ import { requirePassword, requireRights } from '../access/rights.ts';
 import type { RunningWork } from '../sessions/running-work.ts';
 import type { SelectEnvironment } from '../select/select.ts';
 import type { RequestContext, SqlResult } from '../sql-service.ts';
+import { selectOfShow, withRecordedColumns } from '../system/recorded-lists.ts';
 import { tagsSelect } from '../system/show-tags.ts';
 import { isSystemDatabase } from '../system/system-databases.ts';
 import { checkNewView, describeView } from '../views/view-statements.ts';
@@ -67,6 +74,8 @@ export class Dispatcher {
       case 'subscribe':
         await requireRights(statement, session, mnode);
         return queries.execute(statement, text, session, context);
+      case 'show':
+        return this.#show(statement, text, session, context);
       case 'showTags': {
         await requireRights(statement, session, mnode);
         const select = await tagsSelect(statement, session, mnode);
@@ -106,9 +115,7 @@ export class Dispatcher {
         await checkNewView(statement, text, session, environment);
         return this.#executeOnMnode(statement, text, session, context);
       case 'describe':
-        return this.#executeOnMnode(statement, text, session, context).catch((error: unknown) =>
-          describeView(statement, error, session, environment),
-        );
+        return this.#describe(statement, text, session, context);
       case 'use': {
         const result = await this.#useDatabase(statement.name, text, session);
         if (context.connection !== undefined && result.kind === 'affected')
@@ -173,7 +180,6 @@ export class Dispatcher {
       case 'resetQueryCache':
       case 'restore':
       case 'revoke':
-      case 'show':
       case 'showCreateDatabase':
       case 'showCreateRollup':
       case 'showCreateTable':
@@ -198,7 +204,7 @@ export class Dispatcher {
     this.#parts.work.recordActivity(clientOf(context));
     const result = await mnode
       .execute(text, session, statement)
-      .catch((error: unknown) => rethrowWithCode3(error, statement));
+      .catch((error: unknown) => rethrowWithCode3(error, statement, session));
     const splitsVgroups = statement.kind === 'alterDatabase' && statement.vgroups !== undefined;
     const waitsForJob = 'isAsync' in statement ? !statement.isAsync : splitsVgroups;
     if (!waitsForJob) return adminResult(result);
@@ -206,6 +212,34 @@ export class Dispatcher {
     if (!splitsVgroups) return adminResult(finished);
     const { warning } = result;
     return { kind: 'affected', rows: 0, ...(warning !== undefined && { warning }) };
+  }
+
+  async #describe(
+    statement: Describe,
+    text: string,
+    session: ZonedSession,
+    context: RequestContext,
+  ): Promise<SqlResult> {
+    const result = await this.#executeOnMnode(statement, text, session, context).catch(
+      (error: unknown) => describeView(statement, error, session, this.#parts.environment),
+    );
+    return expectsRecordedLists(session, context) ? withRecordedColumns(statement, result) : result;
+  }
+
+  async #show(
+    statement: Show,
+    text: string,
+    session: ZonedSession,
+    context: RequestContext,
+  ): Promise<SqlResult> {
+    if (!expectsRecordedLists(session, context))
+      return this.#executeOnMnode(statement, text, session, context);
+    const select = await selectOfShow(statement, session, this.#options.mnode);
+    if (select !== undefined) return this.#parts.queries.execute(select, text, session, context);
+    return withRecordedColumns(
+      statement,
+      await this.#executeOnMnode(statement, text, session, context),
+    );
   }
 
   /** Runs `use`. It also accepts a system database, which the mnode does not have. */
@@ -253,4 +287,8 @@ export class Dispatcher {
 
 function adminResult(result: Awaited<ReturnType<MnodeService['execute']>>): SqlResult {
   return result.kind === 'affected' ? result : { precision: 'ms', ...result };
+}
+
+function expectsRecordedLists({ dialect }: Session, { readsFormat2 }: RequestContext): boolean {
+  return traitsOf(dialect).hasRecordedCatalog && readsFormat2 !== true;
 }

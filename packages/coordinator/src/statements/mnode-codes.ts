@@ -3,6 +3,7 @@
  * and text of 2.1, so its cause follows from that text's reason and from the statement.
  */
 import { ErrorCode, ErrorCode3, TaosError, reasonOf, type Code3 } from '@tdnode/common';
+import type { Session } from '@tdnode/contracts';
 import type { Statement } from '@tdnode/sql';
 
 const BY_REASON: ReadonlyMap<string | undefined, Code3> = new Map<string, Code3>([
@@ -21,11 +22,14 @@ const BY_ACTION: ReadonlyMap<string, Code3> = new Map<string, Code3>([
 ]);
 
 /** Rethrows the error with which the mnode has refused a statement. */
-export function rethrowWithCode3(error: unknown, statement: Statement): never {
-  throw error instanceof TaosError ? error.withCode3(code3Of(error, statement)) : error;
+export function rethrowWithCode3(error: unknown, statement: Statement, session: Session): never {
+  throw error instanceof TaosError ? error.withCode3(code3Of(error, statement, session)) : error;
 }
 
-function code3Of(error: TaosError, statement: Statement): Code3 | undefined {
+function code3Of(error: TaosError, statement: Statement, { db }: Session): Code3 | undefined {
+  const lacksDb = statement.kind === 'show' && (statement.db ?? db) === undefined;
+  if (lacksDb && error.code === ErrorCode.MND_DB_NOT_SELECTED)
+    return ErrorCode3.PAR_DB_NOT_SPECIFIED;
   if (statement.kind === 'createStable' && error.code === ErrorCode.MND_TABLE_ALREADY_EXIST)
     return ErrorCode3.MND_STB_ALREADY_EXIST;
   const reason = reasonOf(error);

@@ -35,6 +35,13 @@ const dbName = text('db_name', DB_NAME_BYTES);
 const comment = text('table_comment', TABLE_COMMENT_MAX);
 const createTime = time('create_time', 'created_time');
 
+const COMMENTS: TableOption = {
+  column: 'table_comment',
+  list: 'comments',
+  from: 'comment',
+  level: Level.tableComments,
+};
+
 /** The maximum number of concurrent requests for tag values. */
 const CONCURRENT_TAG_READS = 128;
 
@@ -62,7 +69,7 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
       int('tags'),
       comment,
     ],
-    pages: (scan) => withComments(shownPerDatabase(scan, 'stables'), scan),
+    pages: (scan) => withTableOption(shownPerDatabase(scan, 'stables'), scan, COMMENTS),
   },
   ins_stable_disk_usage: diskUsageTable,
   ins_tables: {
@@ -78,7 +85,7 @@ export const catalogTables: Readonly<Record<string, SystemTable>> = {
       comment,
     ],
     pages: (scan) =>
-      extended(withComments(shownTables(scan), scan), (row) => ({
+      extended(withTableOption(shownTables(scan), scan, COMMENTS), (row) => ({
         type: row['stable_name'] === '' ? KINDS.normal : KINDS.child,
       })),
   },
@@ -148,22 +155,33 @@ function shownTables(scan: Scan): AsyncIterable<Row[]> {
   return shownPerDatabase(scan, `tables${narrowing.tablesLike}`, verb);
 }
 
-/** Adds `table_comment` to the pages of `shownPerDatabase`. An older mnode has no comments, and cannot list them. */
-async function* withComments(pages: AsyncIterable<Row[]>, scan: Scan): AsyncGenerator<Row[]> {
-  if (!scan.needs('table_comment') || scan.featureLevel() < Level.tableComments)
-    return yield* pages;
-  const comments = new Map<unknown, Row['comment']>();
+/** An option of tables: its column, the `show` that lists it, its column there, and its feature level. */
+export interface TableOption {
+  readonly column: string;
+  readonly list: string;
+  readonly from: string;
+  readonly level: number;
+}
+
+/** Adds an option to the pages of `shownPerDatabase`. An older mnode lacks it, and cannot list it. */
+export async function* withTableOption(
+  pages: AsyncIterable<Row[]>,
+  scan: Scan,
+  { column, list, from, level }: TableOption,
+): AsyncGenerator<Row[]> {
+  if (!scan.needs(column) || scan.featureLevel() < level) return yield* pages;
+  const values = new Map<unknown, Row[string]>();
   let loaded: Row['db_name'];
   for await (const rows of pages) {
     const db = rows[0]?.['db_name'] ?? loaded;
     if (db !== loaded) {
       loaded = db;
-      comments.clear();
-      for await (const page of shown(scan, `show ${printName(String(db))}.comments`))
-        for (const row of page) comments.set(row['table_name'], row['comment']);
+      values.clear();
+      for await (const page of shown(scan, `show ${printName(String(db))}.${list}`))
+        for (const row of page) values.set(row['table_name'], row[from]);
     }
     yield rows.map((row) =>
-      Object.assign(row, { table_comment: comments.get(row['table_name'] ?? row['name']) }),
+      Object.assign(row, { [column]: values.get(row['table_name'] ?? row['name']) }),
     );
   }
 }

@@ -2,7 +2,7 @@
  * `information_schema`, `performance_schema` and `pg_catalog`. A query's rows are built from
  * what `show` returns to its user. A real database of the same name hides the system database.
  */
-import type { Account } from '@tdnode/common';
+import { traitsOf, type Account } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import { QueryMemory, type Listing } from '@tdnode/query';
 import { namesIn, printStatement, soleCondition, type SelectStatement } from '@tdnode/sql';
@@ -12,6 +12,7 @@ import { catalogTables } from './catalog-tables.ts';
 import { clusterTables, performanceTables } from './cluster-tables.ts';
 import { Narrowing } from './narrowing.ts';
 import { pgCatalog } from './postgres/pg-catalog.ts';
+import { recordedPerformanceTables, recordedTables } from './recorded-tables.ts';
 import { standardTables } from './standard-tables.ts';
 import type { Cell, Scan, SystemTable } from './system-table.ts';
 
@@ -24,6 +25,12 @@ const DATABASES: ReadonlyMap<string, Tables> = new Map<string, Tables>([
     new Map(Object.entries({ ...catalogTables, ...clusterTables, ...standardTables })),
   ],
   ['performance_schema', new Map(Object.entries(performanceTables))],
+]);
+
+/** The tables that replace those in dialect 3.3. */
+const RECORDED: ReadonlyMap<string, Tables> = new Map([
+  ['information_schema', new Map(Object.entries(recordedTables))],
+  ['performance_schema', new Map(Object.entries(recordedPerformanceTables))],
 ]);
 
 /** The heap overhead of a row and of each cell, excluding string contents. */
@@ -55,7 +62,8 @@ export async function readListing(
   environment: ListingEnvironment,
   account: Account,
 ): Promise<Listing | undefined> {
-  const table = DATABASES.get(db)?.get(name);
+  const recorded = traitsOf(session.dialect).hasRecordedCatalog ? RECORDED.get(db) : undefined;
+  const table = recorded?.get(name) ?? DATABASES.get(db)?.get(name);
   if (table === undefined) return undefined;
   const { vnodes, views, featureLevel, memoryBudgetBytes, needsOnlyColumns } = environment;
   const sql = printStatement(statement);

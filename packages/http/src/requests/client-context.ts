@@ -18,6 +18,8 @@ export interface StatementSettings<Dialect extends SqlDialect | undefined> {
   readonly dialect: Dialect;
   /** Default: the server's time zone. */
   readonly zone?: TimeZone | undefined;
+  /** See `RequestContext.readsFormat2`. */
+  readonly readsFormat2?: boolean;
 }
 
 /**
@@ -32,12 +34,13 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
   readonly timezone: string | undefined;
   readonly missingHistory: MissingHistory | undefined;
   readonly isStateless: boolean;
+  readonly readsFormat2: boolean;
   readonly #response: ServerResponse;
   #stop: StopController | undefined;
 
   constructor(
     credentials: Login,
-    { db, dialect, zone }: StatementSettings<Dialect>,
+    { db, dialect, zone, readsFormat2 = false }: StatementSettings<Dialect>,
     response: ServerResponse,
   ) {
     this.user = credentials.user;
@@ -47,6 +50,7 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
     this.timezone = zone?.name;
     this.missingHistory = missingHistoryOf(response.req.url);
     this.isStateless = response.req.headers['x-taos-stateless'] === '1';
+    this.readsFormat2 = readsFormat2;
     this.#response = response;
   }
 

@@ -120,7 +120,8 @@ export class RestApi {
     const { sessionZone, hasObjects } = isAdapter
       ? adapterParametersOf(raw.url)
       : { sessionZone: zone, hasObjects: false };
-    const context = reply.sqlContext({ db, dialect, zone: sessionZone });
+    const readsFormat2 = responseFormat === 2;
+    const context = reply.sqlContext({ db, dialect, zone: sessionZone, readsFormat2 });
     const executed = await service.execute(sql, context);
     const result = responseFormat === 3 ? applyTdengine3Names(executed) : executed;
     if (result.kind === 'affected') sendAffected(reply.raw, result, responseFormat, hasObjects);

@@ -130,6 +130,8 @@ export interface Show extends Span {
   readonly like: Word | undefined;
   readonly table: string | undefined;
   readonly argument: Word | undefined;
+  /** `show user databases`, in a dialect whose `show databases` has the system databases. */
+  readonly omitsSystem?: true;
 }
 
 /** `show create database d`. */

@@ -1,4 +1,5 @@
 /** Productions for SHOW. */
+import { traitsOf } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import type { ShowCreateRollup } from '../ast/rollup.ts';
 import type { ShowTags } from '../ast/table.ts';
@@ -71,6 +72,11 @@ export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
   if (cursor.optionalKeyword('create')) return parseShowCreate(cursor, start);
+  if (cursor.atKeyword('local') && cursor.peek().kind === Keyword.variables) {
+    cursor.next();
+    if (!optionalRecordedVariables(cursor)) cursor.failAt(start, 'show variables');
+    return plainShow(cursor, start, 'variables');
+  }
   if (cursor.optionalKeyword('user')) return parseShowUser(cursor, start);
   if (cursor.atKeyword('tags') || cursor.atKeyword('table')) return parseShowTags(cursor, start);
   let db: string | undefined;
@@ -173,6 +179,7 @@ function parseShowCluster(cursor: Cursor, start: number): ast.Show {
     const argument = cursor.atName() ? parseWord(cursor) : undefined;
     return { ...plainShow(cursor, start, 'cluster maintenance'), argument };
   }
+  if (optionalRecordedVariables(cursor)) return plainShow(cursor, start, 'variables');
   if (cursor.atWord('settings') || cursor.kind === Keyword.variables) {
     cursor.next();
     return plainShow(cursor, start, 'cluster settings');
@@ -184,11 +191,14 @@ function parseShowCluster(cursor: Cursor, start: number): ast.Show {
 }
 
 /**
- * user ::= 'user' ('privileges' | 'databases') — no system database is ever listed, so the latter
- * is `show databases`
+ * user ::= 'user' ('privileges' | 'databases') — only dialect 3.3 lists system databases, so in
+ * others the latter is `show databases`
  */
 function parseShowUser(cursor: Cursor, start: number): ast.Show {
-  if (cursor.optionalKeyword('databases')) return plainShow(cursor, start, 'databases');
+  if (cursor.optionalKeyword('databases')) {
+    const show = plainShow(cursor, start, 'databases');
+    return traitsOf(cursor.dialect).hasRecordedCatalog ? { ...show, omitsSystem: true } : show;
+  }
   cursor.expectWord('privileges');
   return plainShow(cursor, start, 'user privileges');
 }
@@ -197,6 +207,11 @@ function parseShowUser(cursor: Cursor, start: number): ast.Show {
 function parsePrivileges(cursor: Cursor, start: number): ast.Show {
   const argument = cursor.optionalKeyword('for') ? parseWord(cursor, 'a user name') : undefined;
   return { ...plainShow(cursor, start, 'privileges'), argument };
+}
+
+/** In dialect 3.3, `show local variables` and `show cluster variables` are `show variables`. */
+function optionalRecordedVariables(cursor: Cursor): boolean {
+  return traitsOf(cursor.dialect).hasRecordedCatalog && cursor.optionalKeyword('variables');
 }
 
 /** A `show` without database, pattern or argument. */
