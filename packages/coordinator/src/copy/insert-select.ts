@@ -65,7 +65,8 @@ export async function executeInsertSelect(
     type,
     precision: own ?? result.precision,
   }));
-  const context = { zone: session.zone, precision, nowMs: select.clock.now() };
+  const { zone, dialect } = session;
+  const context = { zone, dialect, precision, nowMs: select.clock.now() };
   const mapping = new ResultMapping(targetOf(table, options), statement.columns, sources, context);
   const writes = new PendingWrites(statement, table, session, environment);
   const memory = new QueryMemory(select.memoryBudgetBytes, account);

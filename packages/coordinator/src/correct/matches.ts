@@ -121,7 +121,8 @@ export async function* readMatches(
   const { session, environment, account } = correction;
   const { precision } = correction.planEnvironment;
   const result = await executeSelect(select, session, readingEnvironment(correction), account);
-  const context = { zone: session.zone, precision, nowMs: environment.clock.now() };
+  const { zone, dialect } = session;
+  const context = { zone, dialect, precision, nowMs: environment.clock.now() };
   const firstAssigned = result.columns.length - assigned.length;
   for await (const batch of joined(result.batches, result.columns)) {
     const { rows } = batch;

@@ -13,6 +13,7 @@ import {
   durationTicks,
   isFloatType,
   isStringType,
+  isTdengineDialect,
   parseNanosecondsBytes,
   parseTimestampBytes,
   ticksPerSecond,
@@ -41,6 +42,8 @@ export interface ValueContext {
   readonly precision: Precision;
   /** The value of `now`. */
   readonly nowMs: number;
+  /** For `convertInserted`: the dialect whose quoted forms are accepted. Default: 2. */
+  readonly dialect?: SqlDialect;
 }
 
 /** The type and width of a column or tag. */
@@ -205,11 +208,16 @@ export function convertInserted(
   column: Column,
   context: ValueContext,
 ): Converted {
-  return convert(tokenOf(literal), column, context);
+  const { dialect = 2 } = context;
+  return convert(tokenOf(literal, isTdengineDialect(dialect) ? dialect : 2), column, context);
 }
 
 /** The literal as a token, valid until the next call. */
-function tokenOf({ form, text }: Pick<Literal, 'form' | 'text'>): TokenReader {
+function tokenOf(
+  { form, text }: Pick<Literal, 'form' | 'text'>,
+  dialect: SqlDialect = 2,
+): TokenReader {
+  literalToken.dialect = dialect;
   literalBytes.put(text);
   literalToken.kind = form === 'bool' ? truthOf(text) : kindOfForm[form];
   literalToken.bytes = literalBytes.bytes;
