@@ -128,7 +128,7 @@ const ownModules = {
 
 const consoleInputs = await buildConsole(root);
 const optional = await Promise.all(
-  ['postgres', 'mqtt', 'pipes'].map((name) =>
+  ['postgres', 'mqtt', 'pipes', 'influxql'].map((name) =>
     optionalPackage(
       { name, entry: compiled(`${name}/dist/index.js`) },
       { ...mappedScript, plugins: [separateLibraries] },

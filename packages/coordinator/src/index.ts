@@ -34,6 +34,8 @@ export {
 } from './write/points/series-key.ts';
 export {
   PLACEHOLDER_TAG,
+  POLICY_TAG,
+  isDefaultPolicy,
   qualifiedName,
   sentName,
   withoutDots,

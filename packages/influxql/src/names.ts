@@ -5,12 +5,12 @@
 import type { Schema } from '@tdnode/common';
 import {
   PLACEHOLDER_TAG,
+  POLICY_TAG,
   kindOf,
   qualifiedName,
   sentName,
   type FieldKind,
 } from '@tdnode/coordinator';
-import { POLICY_TAG } from './policy.ts';
 import type { Expression, Select } from './syntax.ts';
 
 /** The fields and tags of a source, by their stored names. */

@@ -3,20 +3,12 @@
  * are kept apart from the others by a tag, which InfluxQL does not show.
  */
 import { KEEP_MAX, type Schema } from '@tdnode/common';
-import { POINT_DATABASE_KEEP } from '@tdnode/coordinator';
+import { POINT_DATABASE_KEEP, POLICY_TAG, isDefaultPolicy } from '@tdnode/coordinator';
 import { InfluxQueryError } from './query-error.ts';
 import type { Expression } from './syntax.ts';
 
-/** The tag that holds a series' policy, unless that is the default one. */
-export const POLICY_TAG = '_rp';
-
 const NANOSECONDS_PER_HOUR = 3_600_000_000_000n;
 const NANOSECONDS_PER_DAY = 24n * NANOSECONDS_PER_HOUR;
-
-/** Whether a name stands for the default policy. InfluxDB called it `default` before version 1.0. */
-export function isDefaultPolicy(name: string): boolean {
-  return name === '' || name === 'autogen' || name === 'default';
-}
 
 /**
  * `where`, narrowed to the points of a policy. Without a policy, or if the measurement has only

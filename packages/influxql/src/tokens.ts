@@ -27,6 +27,11 @@ export class InfluxSyntaxError extends BoundedError {
   }
 }
 
+/** Whether an error of `parseInfluxQl` is the fault of its text. */
+export function isSyntaxError(error: unknown): error is InfluxSyntaxError {
+  return error instanceof InfluxSyntaxError;
+}
+
 /** The error for an unexpected token. */
 export function unexpected(found: string, expected: string, at: number): InfluxSyntaxError {
   return new InfluxSyntaxError(`found ${found}, expected ${expected} at line 1, char ${at + 1}`);

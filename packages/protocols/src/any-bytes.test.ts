@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { PbfWriter } from 'pbf';
 import { Account, TaosError } from '@tdnode/common';
-import { InfluxSyntaxError, parseInfluxQl } from '@tdnode/influxql';
+import { isSyntaxError, parseInfluxQl } from '@tdnode/influxql';
 import { PointBatch } from '@tdnode/coordinator';
 import { expect, test } from 'vitest';
 import { addPoint, type Point } from './add-point.ts';
@@ -118,7 +118,7 @@ const parsers: Readonly<
   'remote read': [readRequest(), readReadRequest],
 };
 
-const expected = [BadRequestError, TaosError, InfluxSyntaxError];
+const expected = [BadRequestError, TaosError];
 
 test.each(Object.entries(parsers))('%s', (_name, [valid, read]) => {
   const bytes = Buffer.from(valid);
@@ -136,7 +136,7 @@ test.each(Object.entries(parsers))('%s', (_name, [valid, read]) => {
       try {
         read(text);
       } catch (error) {
-        if (!expected.some((kind) => error instanceof kind)) throw error;
+        if (!isSyntaxError(error) && !expected.some((kind) => error instanceof kind)) throw error;
       }
     }),
     { numRuns: 20_000, seed: 1 },

@@ -9,7 +9,6 @@ import {
   isFromBrowser,
   type ErrorHandler,
 } from '@tdnode/http';
-import { InfluxSyntaxError } from '@tdnode/influxql';
 import { isPermanent } from '@tdnode/coordinator';
 import type { FastifyReply } from 'fastify';
 
@@ -27,13 +26,9 @@ const statuses: ReadonlyMap<number, number> = new Map([
   [ErrorCode.HTTP_REQUSET_TOO_BIG, 413],
 ]);
 
-function isMalformed(error: unknown): error is BadRequestError | InfluxSyntaxError {
-  return error instanceof BadRequestError || error instanceof InfluxSyntaxError;
-}
-
 /** The status of an error; undefined for a bug. */
 export function failureStatus(error: unknown): number | undefined {
-  if (isMalformed(error)) return 400;
+  if (error instanceof BadRequestError) return 400;
   if (error instanceof UnsupportedEncodingError) return 415;
   if (!(error instanceof TaosError)) return undefined;
   return statuses.get(error.code) ?? (isPermanent(error) ? 400 : 503);
@@ -50,7 +45,7 @@ export function protocolErrorHandler(
     // collectd and others send their password only after a challenge. A browser never gets one.
     if (status === 401 && !isFromBrowser(request.headers))
       reply.header('WWW-Authenticate', 'Basic realm="TDnode"');
-    const message = isMalformed(error) ? error.message : errorMessageOf(error);
+    const message = error instanceof BadRequestError ? error.message : errorMessageOf(error);
     send(reply.code(status), message, error);
   };
 }

@@ -5,6 +5,7 @@
 import { Readable, finished } from 'node:stream';
 import { yieldToEventLoop, reportIfBug } from '@tdnode/common';
 import {
+  isSyntaxError,
   parseInfluxQl,
   resultsJson,
   runStatement,
@@ -65,7 +66,7 @@ async function query(
     form.get(name) ?? searchParams.get(name) ?? undefined;
   const text = parameter('q');
   if (text === undefined) throw new BadRequestError('missing required parameter "q"');
-  const statements = parseInfluxQl(text, parameter('params'));
+  const statements = parse(text, parameter('params'));
   if (request.method === 'GET' && statements.some(isDestructive))
     return sendInfluxError(
       reply.code(405).header('Allow', 'POST'),
@@ -116,5 +117,13 @@ async function* piecesOf(first: string, parts: AsyncIterator<string>): AsyncGene
   for (let piece = first; piece !== ''; piece = await nextPiece(parts)) {
     yield piece;
     await yieldToEventLoop();
+  }
+}
+
+function parse(text: string, parameters: string | undefined): readonly InfluxStatement[] {
+  try {
+    return parseInfluxQl(text, parameters);
+  } catch (error) {
+    throw isSyntaxError(error) ? new BadRequestError(error.message) : error;
   }
 }

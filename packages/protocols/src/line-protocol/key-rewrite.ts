@@ -1,6 +1,5 @@
 /** The parameters of a request that change which series its lines belong to. */
-import { POLICY_TAG, isDefaultPolicy } from '@tdnode/influxql';
-import { seriesKey, type ReadKey } from '@tdnode/coordinator';
+import { POLICY_TAG, isDefaultPolicy, seriesKey, type ReadKey } from '@tdnode/coordinator';
 import { BadRequestError } from '../failure.ts';
 import { readSeriesKey } from './key-reader.ts';
 

@@ -15,6 +15,14 @@ export type Role = 'field' | 'tag';
 /** The tag of a supertable whose series have none: a supertable needs at least one. */
 export const PLACEHOLDER_TAG = '_tag_null';
 
+/** The tag that holds a series' retention policy, unless that is the default one. */
+export const POLICY_TAG = '_rp';
+
+/** Whether a name stands for the default policy. InfluxDB called it `default` before version 1.0. */
+export function isDefaultPolicy(name: string): boolean {
+  return name === '' || name === 'autogen' || name === 'default';
+}
+
 /** The name to store a field or tag under when its own is taken. */
 export function qualifiedName(name: string, role: Role): string {
   return `${name}::${role}`;
