@@ -137,8 +137,13 @@ export function refusalOf(
     case 'view':
       return `"${name}" is a view`;
     case 'forbidden':
-      return `no grant of the user covers these tags of "${supertable}": see show privileges`;
+      return forbiddenSeries(supertable);
     case 'otherTable':
       return `table "${name}" exists, and is not a child table of "${supertable}"`;
   }
+}
+
+/** Why a series outside the user's grants is refused. */
+export function forbiddenSeries(supertable: string): string {
+  return `no grant of the user covers these tags of "${supertable}": see show privileges`;
 }

@@ -3,11 +3,12 @@
  * which points cannot be stored. Pure.
  */
 import { SqlType, isStringType, typeWidth, hasLength, type TagValue } from '@tdnode/common';
+import { forbiddenSeries } from '../../tables/series-tables.ts';
 import type { FieldColumn } from '../rows/field-column.ts';
 import type { PointRows } from './point-batch.ts';
 import { SchemaDraft, type Need, type SchemaRules } from './schema-draft.ts';
 import type { SeriesKey } from './series-key.ts';
-import { tagValuesOf } from './supertable.ts';
+import { isPermitted, tagValuesOf } from './supertable.ts';
 
 /** A series whose child table is to be found or created. */
 export interface NewSeries {
@@ -78,7 +79,10 @@ export function planGrowth(
     draft ??= new SchemaDraft(rows.name, stored, rules);
     const needs = fieldNeeds(growing, row, draft);
     if (typeof key === 'object' && tags === undefined) addTagNeeds(needs, key, draft);
-    const problem = needs.length === 0 ? undefined : (frozenReason ?? draft.admit(needs));
+    const problem =
+      needs.length === 0
+        ? undefined
+        : (reasonOfGrants(keyOf(series), rows) ?? frozenReason ?? draft.admit(needs));
     if (problem !== undefined) rows.refuse(row, problem);
     else if (typeof key === 'object') admitted.set(series, tags && { series, key, tags });
   }
@@ -86,6 +90,14 @@ export function planGrowth(
   const series =
     statements.length > 0 ? [] : [...admitted.values()].filter((one) => one !== undefined);
   return { statements, series };
+}
+
+/** A point that the mnode will refuse must not change the supertable first. */
+function reasonOfGrants(
+  key: SeriesKey | string | undefined,
+  { name, stored }: PointRows,
+): string | undefined {
+  return typeof key === 'object' && !isPermitted(key, stored!) ? forbiddenSeries(name) : undefined;
 }
 
 function fieldNeeds(fields: readonly FieldColumn[], row: number, draft: SchemaDraft): Need[] {

@@ -7,10 +7,11 @@ import {
   type Schema,
   type TagValue,
 } from '@tdnode/common';
-import type { TableMeta } from '@tdnode/contracts';
+import type { Condition, TableMeta } from '@tdnode/contracts';
+import { filterOfTable } from '@tdnode/query';
 import { convertTag } from '../rows/conversion.ts';
 import type { StoredFields } from '../rows/stored-fields.ts';
-import type { SeriesKey } from './series-key.ts';
+import { childTableName, type SeriesKey } from './series-key.ts';
 import { PLACEHOLDER_TAG, sentName, type Role } from './stored-names.ts';
 
 /** `schemaUid` is 0 for a supertable that does not exist yet. */
@@ -19,6 +20,8 @@ export interface Supertable extends StoredFields {
   readonly tags: ReadonlyMap<string, Column>;
   /** Why the measurement cannot have a supertable, if it cannot. */
   readonly obstacle: string | undefined;
+  /** See `TableMeta`. */
+  readonly permitted: Condition | undefined;
 }
 
 const NO_SCHEMA: Schema = { version: 0, columns: [], tags: [] };
@@ -40,6 +43,7 @@ export function supertableOf(name: string, table: TableMeta | undefined): Supert
     fields: bySentName(schema.columns.slice(1), 'field'),
     tags: bySentName(tags, 'tag'),
     obstacle: obstacleOf(name, table),
+    permitted: table?.permitted,
   };
 }
 
@@ -89,6 +93,20 @@ export function tagValuesOf(
     else return converted!.reason;
   }
   return fits ? values : undefined;
+}
+
+/** Whether the user's grants cover a new table of a series, even if its tags do not fit yet. */
+export function isPermitted(key: SeriesKey, { permitted, tags }: Supertable): boolean {
+  if (permitted === undefined) return true;
+  const values = new Map<number, TagValue>();
+  for (const [name, text] of key.tags) {
+    const tag = tags.get(name);
+    if (tag === undefined) continue;
+    const converted = hasLength(tag.type) ? { value: Buffer.from(text) } : convertTag(text, tag);
+    if ('value' in converted) values.set(tag.colId, converted.value);
+  }
+  const tag = (colId: number): TagValue => values.get(colId) ?? null;
+  return filterOfTable(permitted, { uid: 0, tid: 0, name: childTableName(key), tag }) === true;
 }
 
 function encoded(text: string): Uint8Array {
