@@ -484,6 +484,8 @@ describe('routes', () => {
     }
     stop.abort();
     expect(text).not.toBe('');
+    // The figures of a vnode include all its tables.
+    expect(text).not.toMatch(/"vgId"|^tdnode_vnode_rows\{/mu);
     expect(text).not.toMatch(HIDDEN);
   });
 });

@@ -1,4 +1,4 @@
-import { ErrorCode, TaosError, errorMessageOf, type Clock } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, mayAccess, type Clock } from '@tdnode/common';
 import { Level, type AdminResult, type MnodeService, type UserMeta } from '@tdnode/contracts';
 import {
   databaseEntries,
@@ -64,7 +64,11 @@ export class ClusterPoll {
       if (user.passwordId !== login.passwordId) return { kind: 'loggedOut' };
       const shared = await this.#sharedLists();
       const databases = await databaseEntries(await this.#show('databases', user.name));
-      const vnodes = vnodeEntries(shared.vnodes, databases);
+      // A vnode's figures include the tables of others.
+      const whole = shared.vnodes.filter(({ db }) =>
+        mayAccess(user, { db: String(db), right: 'any' }),
+      );
+      const vnodes = vnodeEntries(whole, databases);
       const isActive = shared.vnodes.some(({ move, lag }) => move !== '' || Number(lag) > 0);
       const listing = { ...shared, databases, vnodes, user, at: clock.now(), isActive };
       return { kind: 'listed', listing };
