@@ -55,7 +55,8 @@ const PRIVILEGES: ReadonlyMap<string, string> = new Map(
   Object.entries({
     true: ['connect', 'usage'],
     may_read: ['select'],
-    may_write: ['create', 'delete', 'insert', 'truncate', 'update'],
+    may_insert: ['insert'],
+    may_write: ['create', 'delete', 'truncate', 'update'],
     false: ['references', 'temp', 'temporary', 'trigger'],
   }).flatMap(([condition, names]) => names.map((name) => [name, condition])),
 );

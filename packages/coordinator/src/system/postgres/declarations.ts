@@ -39,7 +39,8 @@ export interface CatalogColumn extends SystemColumn {
 }
 
 /** A table for a cast such as `::regclass` has a row for each way to write an object. */
-const SPELLINGS = 'oid:oid name spelling definition:long may_read:bool may_write:bool';
+const SPELLINGS =
+  'oid:oid name spelling definition:long may_read:bool may_write:bool may_insert:bool';
 
 const ADDITIONS: Readonly<Record<string, string>> = {
   _regclass: SPELLINGS,

@@ -1,5 +1,5 @@
 /** The rows of the tables for casts such as `::regclass`: one for each way to write an object. */
-import { mayAccess } from '@tdnode/common';
+import { ErrorCode, TaosError, mayAccess, type Access } from '@tdnode/common';
 import type { Row, Scan } from '../system-table.ts';
 import { rolePages, schemaPages } from './cluster-objects.ts';
 import { catalogNames, columnsOf } from './declarations.ts';
@@ -22,24 +22,26 @@ export async function* relationSpellings(
     return { oid, schemaOid: oidOf('schema', db), db, name, definition: undefined, rows };
   });
   yield catalogRelations.filter(isWanted).flatMap(({ rows }) => rows);
-  const rightsOn = rightsOf(scan);
-  yield* perRelation((relation) => {
+  yield* perRelation(async (relation) => {
     if (!isWanted(relation)) return [];
     const { oid, db, name } = relation;
     const definition = scan.needs('definition') ? relation.definition?.() : undefined;
     const parts = db === scan.session.db && columnsOf(name) === undefined ? [name] : [db, name];
-    const row = { oid, name: parts.map(quoted).join('.'), definition, ...rightsOn(db) };
+    const row = {
+      oid,
+      name: parts.map(quoted).join('.'),
+      definition,
+      ...(await rightsOn(scan, db, name)),
+    };
     return spelled(row, [parts.join('.'), `${db}.${name}`]);
   })(scan);
 }
 
 /** The rows of `_regnamespace`. */
 export async function* schemaSpellings(scan: Scan): AsyncGenerator<Row[]> {
-  const rightsOn = rightsOf(scan);
   for await (const rows of schemaPages(scan))
-    yield rows.flatMap(({ oid, nspname: name }) =>
-      spelled({ oid, name, ...rightsOn(String(name)) }, [name]),
-    );
+    for (const { oid, nspname: name } of rows)
+      yield spelled({ oid, name, ...(await rightsOn(scan, String(name))) }, [name]);
 }
 
 /** The rows of `_regrole`. */
@@ -55,12 +57,29 @@ export function typeSpellings(): Row[][] {
   );
 }
 
-/** Returns a function that gives the user's rights in a database: on all of its tables, or on some. */
-function rightsOf({ user }: Scan): (db: string) => Row {
-  return (db) => ({
-    may_read: Number(mayAccess(user, { db, right: 'read', isPerTable: true })),
-    may_write: Number(mayAccess(user, { db, right: 'write', isPerTable: true })),
-  });
+/** The user's rights on a table, or on a whole database. */
+async function rightsOn(scan: Scan, db: string, table?: string): Promise<Row> {
+  const rights: Record<string, number> = {};
+  for (const right of ['read', 'write', 'insert'] as const)
+    if (scan.needs(`may_${right}`))
+      rights[`may_${right}`] = Number(await hasRight(scan, { db, right }, table));
+  return rights;
+}
+
+async function hasRight(
+  { user, mnodeWith }: Scan,
+  access: Access,
+  table?: string,
+): Promise<boolean> {
+  if (mayAccess(user, access)) return true;
+  if (table === undefined || !mayAccess(user, { ...access, isPerTable: true })) return false;
+  try {
+    const found = await mnodeWith(access.right).lookUp(access.db, [table]);
+    return (found?.tables[0] ?? found?.views?.[0]) !== undefined;
+  } catch (error) {
+    if (error instanceof TaosError && error.code === ErrorCode.MND_NO_RIGHTS) return false;
+    throw error;
+  }
 }
 
 function spelled(row: Row, spellings: readonly Row[string][]): Row[] {
