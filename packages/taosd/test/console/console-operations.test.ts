@@ -96,6 +96,28 @@ test('a user without rights is told so, and gets no buttons', async () => {
   await page.getByText('您无权读取它').waitFor();
 });
 
+test('a new user has no rights until a grant by tag, which can be revoked', async () => {
+  const privileges = async () =>
+    (await sql(taosd, 'show privileges for site1')).map((row) => row.slice(1, 4));
+  const page = await visit('people');
+  await perform(page, 'Add a user', { Name: 'site1', 'New password': 'p' });
+  expect(await privileges()).toEqual([['nothing', '*.*', '']]);
+  await page.getByRole('cell', { name: 'site1', exact: true }).waitFor();
+  await perform(page, 'Grant a privilege', {
+    Name: 'site1',
+    Database: 'd',
+    'Supertable, table or view': 'm',
+    'Condition on tags': 'site = 1',
+  });
+  expect(await privileges()).toEqual([['query', 'd.m', 'site = 1']]);
+  const row = list(page, 'Privileges').getByRole('row', { name: 'with site = 1' });
+  await row.waitFor();
+  await expectToFit(page);
+  await row.getByRole('button', { name: 'Revoke' }).click();
+  await confirm(page, 'Revoke');
+  expect(await privileges()).toEqual([['nothing', '*.*', '']]);
+});
+
 test('a failing continuous query shows its error, and can be ended', async () => {
   await run("create user writer pass 'w'", 'grant all on d.* to writer');
   const created = await fetch(`${taosd.rest}/rest/sql`, {
