@@ -159,6 +159,10 @@ function* differencesOf(wanted: StatementDef, listing: StatementListing): Genera
     sessionDb !== wanted.sessionDb
   )
     yield `exists with another text, database, time zone or dialect, and is kept: ${sql}`;
+  if (user === NO_STREAM_OWNER) {
+    yield 'does not run, since its owner was dropped; create it again';
+    return;
+  }
   if (user !== (wanted.user ?? user)) yield `belongs to ${user} instead of ${wanted.user}`;
   if (found.ownerMayRun === false)
     yield `does not run until ${user} is granted the rights that it needs`;
