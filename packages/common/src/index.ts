@@ -139,7 +139,7 @@ export {
   hasInvalidBytes,
 } from './text/decode.ts';
 export type { DecodeOptions } from './text/decode.ts';
-export { matchesLike, withEscape, withEscapedWildcards } from './names/like.ts';
+export { matchesLike, withEscape, withEscapedWildcards, withWrittenEscapes } from './names/like.ts';
 export { InFlightMap } from './in-flight/in-flight-map.ts';
 export { RecentValues } from './names/recent-values.ts';
 export { NameMap } from './names/name-map.ts';

@@ -128,6 +128,27 @@ describe('a writer with a condition', () => {
     await until(async () => (await user.code(`insert into n1 values (${T + 1}, 4)`)) === NO_TABLE);
   });
 
+  test('changes no schema by a point that is refused', async () => {
+    const user = await userWith(`insert on ${NORTH}`);
+    const before = await root.run('describe m');
+    const lines = [
+      'm,site=south v=5i32 1',
+      'm,site=south w=5 2',
+      'm,site=far_too_long,room=a v=5i32 1',
+    ];
+    expect(await user.write('d', lines)).toEqual(
+      lines.map(() => expect.stringContaining('no grant')),
+    );
+    expect(await root.run('describe m')).toEqual(before);
+    expect(await user.write('d', ['m,site=north,room=a w=5 2'])).toEqual([]);
+  });
+
+  test('is not advised a grant on the whole database', async () => {
+    const user = await userWith(`insert on ${NORTH}`);
+    for (const text of ['select * from m', 'drop table n1'])
+      expect((await user.ask(text)).error).toMatch(/: see show privileges$/u);
+  });
+
   test('has its own lines stored, and is told of the others', async () => {
     const user = await userWith(`insert on ${NORTH}`);
     const lines = ['m,site=north v=4i32 1', 'm,site=south v=5i32 1', 'other,site=north v=6i32 1'];
@@ -431,6 +452,8 @@ describe('a grant', () => {
     ['read on d.m with site = 0', 'quote the number'],
     ['read on d.m with floor in (select v from plain)', 'no subqueries'],
     ['read on d.m with floor < now', 'cannot depend on now'],
+    ["read on d.m with floor = 1 or site match '('", 'invalid regular expression'],
+    ['read on m', '<database>.<table>'],
     ["read on d.plain with tbname = 'x'", 'has no tags'],
     ["read on d.* with site = 'north'", 'with'],
     ['read on *.m', 'm'],
@@ -440,6 +463,69 @@ describe('a grant', () => {
     expect(await user.run('show privileges')).toEqual([
       ['u', 'nothing', '*.*', '', 'it has no grant'],
     ]);
+  });
+
+  test('takes bound values and a user with capitals', async () => {
+    const db = await connect(cluster.first.rest, { dialect: 3 });
+    onTestFinished(() => db.close());
+    await db.execute("create user `Ann` pass 'x' privilege none");
+    await db.execute('grant read on d.m with floor = ? and site = ? to `Ann`', [1, "o'er"]);
+    const [[, , , condition]] = await root.run('show privileges for `Ann`');
+    expect(condition).toBe("floor = 1 and site = 'o''er'");
+    await root.run(
+      "revoke read on d.m with floor = 1 and site = 'o''er' from `Ann`",
+      'drop user `Ann`',
+    );
+  });
+
+  test.each([2, 3] as const)('that is written in dialect %i keeps a backslash', async (dialect) => {
+    const site = String.raw`'a\\tb'`;
+    await root.run(
+      `alter table s1 set tag site = ${site}`,
+      String.raw`alter table n1 set tag site = 'a\tb'`,
+    );
+    const user = await userWith();
+    expect(await root.code(`grant read on d.m with site = ${site} to u`, dialect)).toBe(0);
+    expect(await valuesFor(user)).toEqual([2]);
+    const [[, , , condition]] = await user.run('show privileges');
+    expect(await root.code(`revoke read on d.m with ${String(condition)} from u`, dialect)).toBe(0);
+  });
+
+  test('with a time needs its offset, so that it means the same in every session', async () => {
+    await root.run('alter stable m add tag since timestamp', `alter table n1 set tag since = ${T}`);
+    const user = await userWith("read on d.m with since = '2023-11-15T07:13:20+09:00'");
+    expect(await valuesFor(user)).toEqual([1]);
+    for (const condition of [
+      "since = '2023-11-14 22:13:20'",
+      "since between '2023-11-14' and '2023-11-15'",
+    ])
+      expect((await root.ask(`grant read on d.m with ${condition} to u`)).error).toContain(
+        'time zone',
+      );
+  });
+
+  test('with a pattern is shown as it was written, and holds for new tables', async () => {
+    const user = await userWith(
+      String.raw`all on d.m with tbname like 'n\_%' and site match '^no'`,
+    );
+    expect((await user.run('show privileges'))[0]![3]).toContain(String.raw`'n\_%'`);
+    await user.run("create table n_1 using m tags ('north', 1)");
+    for (const text of ["nx1 using m tags ('north', 1)", "n_2 using m tags ('south', 1)"])
+      expect(await user.code(`create table ${text}`)).toBe(NO_RIGHTS);
+  });
+
+  test("is what PostgreSQL's has_table_privilege reports", async () => {
+    await userWith(`read on ${NORTH}`, 'insert on d.plain');
+    const { client } = await logIn(dnode, 'u', PASSWORD, { database: 'd' });
+    const held: string[] = [];
+    for (const table of ['m', 'plain'])
+      for (const right of ['select', 'insert', 'delete']) {
+        const { rows } = await client.query(
+          `select has_table_privilege('${table}', '${right}') as has`,
+        );
+        if (rows[0].has) held.push(`${right} ${table}`);
+      }
+    expect(held).toEqual(['select m', 'insert plain']);
   });
 
   test('twice is one, and a revoke that would leave the right is refused', async () => {
@@ -523,7 +609,9 @@ describe('a limited token', () => {
 
   test('is no user', async () => {
     await userWith('all on d.*');
-    await tokenFor('read');
+    const token = await tokenFor('read');
+    await root.run('create token other from user u');
+    expect(await token.run('show tokens')).toMatchObject([{ 0: 't', 1: 'u' }]);
     expect(await root.column('show users')).not.toContain('u/t');
     for (const text of [
       'drop user `u/t`',

@@ -98,3 +98,15 @@ test('a copy under another name is not granted', async () => {
   await run('backup cluster', 'restore database d as e');
   expect(await refusal('select v from e.m', 'bob')).toContain('may not read');
 });
+
+test('a grant does not pass to a restored tag that had its name', async () => {
+  const { server, run, refusal } = await open();
+  await run('alter table a set tag h = 2', 'alter table b set tag h = 1');
+  await run("create user bob pass 'x' privilege none", 'grant read on d.m with g = 1 to bob');
+  const renames = ['alter stable m rename tag h old', 'alter stable m rename tag g h'];
+  await run('backup database d', ...renames, 'drop database d', 'restore database d');
+  expect(await refusal('select v from m', 'bob')).toBe('there is no table m');
+  expect(String(await run('show privileges for bob'))).toContain('not in force');
+  await run(...renames);
+  expect(await server.sql('select v from m', 'bob')).toEqual([[1]]);
+});

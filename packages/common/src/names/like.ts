@@ -32,7 +32,7 @@ export function withEscapedWildcards(pattern: string): string {
  * the pattern ends in the escape.
  */
 export function withEscape(pattern: string, escape: string): string {
-  const written = pattern.replaceAll(LITERAL_PERCENT, '\\%').replaceAll(LITERAL_UNDERSCORE, '\\_');
+  const written = withWrittenEscapes(pattern);
   let result = '';
   let isEscaped = false;
   for (const character of written) {
@@ -48,6 +48,11 @@ export function withEscape(pattern: string, escape: string): string {
       `the pattern '${written}' ends in its escape character`,
     );
   return result;
+}
+
+/** The inverse of `withEscapedWildcards`. */
+export function withWrittenEscapes(text: string): string {
+  return text.replaceAll(LITERAL_PERCENT, '\\%').replaceAll(LITERAL_UNDERSCORE, '\\_');
 }
 
 /** Text to be matched: `bytes[from, to)`. */

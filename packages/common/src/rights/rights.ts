@@ -171,10 +171,12 @@ function denialOf(user: UserRights, access: Access): string {
     db === ALL_DATABASES
       ? 'all databases, which this takes'
       : `${isPartial ? 'all of ' : ''}database ${db}${isPartial ? ', which this takes' : ''}`;
-  const remedy = isLimitedLogin(name)
-    ? 'a limited token has only the rights that it names and its user has'
-    : `grant ${right} on ${db === ALL_DATABASES ? '*' : db}.* to ${name}`;
-  return `user ${name} may not ${verb} ${object}: ${remedy}`;
+  const denial = `user ${name} may not ${verb} ${object}`;
+  if (isLimitedLogin(name))
+    return `${denial}: a limited token has only the rights that it names and its user has`;
+  // A grant on the database, pasted in a hurry, would open the tables of all others.
+  if (user.tableGrants !== undefined) return `${denial}: see show privileges`;
+  return `${denial}: grant ${right} on ${db === ALL_DATABASES ? '*' : db}.* to ${name}`;
 }
 
 /** The error for a table whose new tags would put it where its author has no rights on it. */

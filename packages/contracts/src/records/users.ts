@@ -74,8 +74,8 @@ export interface TableGrant extends Grant {
   readonly created: number;
   /** The SQL of a condition on tags, or empty. */
   readonly condition: string;
-  /** The time zone of the condition's times. */
-  readonly timezone: string;
+  /** The ids of the condition's tags. A restore can bring back another tag under one of their names. */
+  readonly tagIds: readonly number[];
 }
 
 const tableGrant = structOf<TableGrant>({
@@ -83,7 +83,7 @@ const tableGrant = structOf<TableGrant>({
   table: string,
   created: f64,
   condition: string,
-  timezone: string,
+  tagIds: list(f64),
   read: bool,
   write: bool,
   insert: optional(bool),

@@ -33,11 +33,13 @@ export async function executeCorrection(
         : await executeUpdate(statement, correction);
   } catch (error) {
     await undo.end();
-    throw undo.id === 0 ? error : withUndoAdvice(error, undo.id);
+    throw undo.id === 0 ? error : withAdvice(error, adviceFor(undo.id, correction));
   }
   await undo.end();
   const slips = slipsOf(statement, correction);
-  const warnings = [slips && (undo.id === 0 ? slips : `${slips}; ${adviceFor(undo.id)}`)];
+  const warnings = [
+    slips && (undo.id === 0 ? slips : `${slips}; ${adviceFor(undo.id, correction)}`),
+  ];
   if (undo.refusal !== undefined) warnings.push(`this cannot be undone, because ${undo.refusal}`);
   return withWarnings({ kind: 'affected', rows } as const, [...warnings, ...correction.warnings]);
 }
@@ -64,12 +66,12 @@ function slipsOf(statement: Delete | Update, correction: Correction): string | u
   return slips.length === 0 ? undefined : slips.join('; ');
 }
 
-function adviceFor(id: number): string {
-  return `to bring the earlier values back, run: undo ${id}`;
+function adviceFor(id: number, { table }: Correction): string {
+  return `to bring the earlier values back, ${table.permitted === undefined ? 'run' : 'ask root to run'}: undo ${id}`;
 }
 
-function withUndoAdvice(error: unknown, id: number): unknown {
+function withAdvice(error: unknown, advice: string): unknown {
   if (!(error instanceof TaosError)) return error;
-  const detail = error.detail === undefined ? adviceFor(id) : `${error.detail}; ${adviceFor(id)}`;
+  const detail = error.detail === undefined ? advice : `${error.detail}; ${advice}`;
   return new PartialFailure(error.code, error.message, { detail, cause: error });
 }

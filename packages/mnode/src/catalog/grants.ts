@@ -5,7 +5,9 @@
  */
 import {
   ALL_DATABASES,
+  ErrorCode,
   GRANTS_MAX,
+  TaosError,
   databaseGrantsOf,
   grantedRights,
   invalidOperation,
@@ -26,14 +28,7 @@ import {
   type UserState,
 } from '@tdnode/contracts';
 import type { GrantRights, RevokeRights, RightsClause } from '@tdnode/sql';
-import {
-  commit,
-  noRights,
-  requireLevel,
-  requireSuperRight,
-  requireUser,
-  type Context,
-} from '../context.ts';
+import { commit, requireLevel, requireSuperRight, requireUser, type Context } from '../context.ts';
 import { dbByName, done } from './databases.ts';
 import { revokeInDropped } from './revoke-dropped.ts';
 import { widerGrantWarning, withTableGrant, withoutTableGrant } from './table-grants.ts';
@@ -52,19 +47,14 @@ export async function grantRights(
   session: Session,
 ): Promise<AdminResult> {
   const user = userToChange(context, statement, session);
-  const after = withGrant(context, user, statement, session);
+  const after = withGrant(context, user, statement);
   const warning = widerGrantWarning(context, { ...user, ...after }, statement);
   await commit(context, grantRecords(user, after));
   return withWarnings(done, [warning]);
 }
 
 /** The grants of a user or a limited token after one more. Throws TaosError if that is invalid. */
-export function withGrant(
-  context: Context,
-  user: UserState,
-  clause: RightsClause,
-  session: Session,
-): Grants {
+export function withGrant(context: Context, user: UserState, clause: RightsClause): Grants {
   const { db, rights, table } = clause;
   const { grants = [], tableGrants = [] } = user;
   // An older dnode would not enforce these.
@@ -72,7 +62,7 @@ export function withGrant(
     requireLevel(context, Level.tableGrants, table === undefined ? 'insert' : 'a grant on a table');
   if (db !== ALL_DATABASES) dbByName(context, db);
   if (table !== undefined)
-    return { grants, tableGrants: withTableGrant(context, user, { ...clause, table }, session) };
+    return { grants, tableGrants: withTableGrant(context, user, { ...clause, table }) };
   const had = grants.find((grant) => grant.db === db) ?? { db, read: false, write: false };
   const grant = withRights(had, [...rightsOf(had), ...rights]);
   return { grants: [...grants.filter((other) => other !== had), grant], tableGrants };
@@ -140,7 +130,10 @@ function userToChange(
 ): UserState {
   requireSuperRight(context, session);
   const user = requireUser(context, name);
-  if (user.privilege === 'super' || isInternal(name)) throw noRights(session);
+  if (user.privilege === 'super' || isInternal(name))
+    throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
+      detail: `the rights of ${name} cannot be changed`,
+    });
   return user;
 }
 

@@ -10,15 +10,10 @@ import {
   withRights,
   withoutRights,
 } from '@tdnode/common';
-import {
-  checkStoredLength,
-  type Session,
-  type TableGrant,
-  type UserState,
-} from '@tdnode/contracts';
-import { printExpression, printTableName, type RightsClause } from '@tdnode/sql';
+import { checkStoredLength, type TableGrant, type UserState } from '@tdnode/contracts';
+import { printExpression, printTableName, withoutMarks, type RightsClause } from '@tdnode/sql';
 import { noSuchTable, stateOf, type Context } from '../context.ts';
-import { conditionOfGrant } from '../rights/grant-conditions.ts';
+import { conditionOfGrant, tagIdsOf } from '../rights/grant-conditions.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { objectNamed, objectOfGrant, type GrantedObject } from '../sdb/table-grants.ts';
 import { dbByName } from './databases.ts';
@@ -30,7 +25,6 @@ export function withTableGrant(
   context: Context,
   { name: user, tableGrants = [] }: UserState,
   clause: TableClause,
-  { timezone }: Session,
 ): TableGrant[] {
   const { table, rights } = clause;
   const db = dbByName(context, clause.db);
@@ -40,7 +34,8 @@ export function withTableGrant(
   const { created } = object;
   const condition = conditionText(clause);
   checkStoredLength(condition);
-  const wanted = { db: db.name, table, created, condition, timezone, ...grantedRights(rights) };
+  const tagIds = object.kind === 'view' ? [] : tagIdsOf({ condition }, object.schema.schema);
+  const wanted = { db: db.name, table, created, condition, tagIds, ...grantedRights(rights) };
   if (object.kind !== 'view' && condition !== '') {
     const bound = conditionOfGrant(wanted, user, db, object.schema);
     if (bound instanceof TaosError) throw bound;
@@ -50,7 +45,7 @@ export function withTableGrant(
   const had = kept.find((grant) => isOn(grant, clause) && grant.condition === condition);
   if (had === undefined) return [...kept, wanted];
   return kept.map((grant) =>
-    grant === had ? withRights(had, [...rightsOf(had), ...rights]) : grant,
+    grant === had ? withRights(wanted, [...rightsOf(had), ...rights]) : grant,
   );
 }
 
@@ -153,8 +148,9 @@ function isOn(grant: TableGrant, { db, table }: Pick<TableGrant, 'db' | 'table'>
   return grant.db === db && grant.table === table;
 }
 
+/** A bound value is stored as a literal, so that a revoke can name it either way. */
 function conditionText({ condition }: RightsClause): string {
-  return condition === undefined ? '' : printExpression(condition);
+  return condition === undefined ? '' : withoutMarks(printExpression(condition));
 }
 
 function nameOf({ db, table }: Pick<TableGrant, 'db' | 'table'>): string {

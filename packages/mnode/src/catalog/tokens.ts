@@ -75,7 +75,7 @@ export async function createToken(
     ...(statement.inflow && { inflow: scopeForToken(context, statement.inflow) }),
   };
   await commit(context, [
-    ...(limit === undefined ? [] : limitRecords(context, { name: login, created }, limit, session)),
+    ...(limit === undefined ? [] : limitRecords(context, { name: login, created }, limit)),
     { kind: 'setTokens', user: owner, tokens: [...tokens, token] },
   ]);
   return rowsResult([text('token', Math.max(64, secret.length))], [[secret]]);
@@ -86,7 +86,6 @@ function limitRecords(
   context: Context,
   login: Pick<UserState, 'name' | 'created'>,
   limit: RightsClause,
-  session: Session,
 ): SdbRecord[] {
   requireLevel(context, Level.tableGrants, 'a limited token');
   // A token that could write could own stored statements, which would outlive it.
@@ -97,7 +96,7 @@ function limitRecords(
     );
   const noPassword = { salt: new Uint8Array(0), hash: new Uint8Array(0) };
   const entry: UserState = { ...login, privilege: 'readable', ...noPassword };
-  const grants = withGrant(context, entry, limit, session);
+  const grants = withGrant(context, entry, limit);
   return [{ kind: 'putUser', user: entry }, ...grantRecords(entry, grants)];
 }
 

@@ -73,7 +73,11 @@ export async function createUser(
   const { name } = statement;
   const known = readHash(statement.password.text);
   const password = known === undefined ? checkedPassword(statement.password) : '';
-  if (!isIdentifier(name)) throw invalidOperation('invalid user name', name);
+  if (!isIdentifier(name))
+    throw invalidOperation(
+      'invalid user name',
+      `${name}: only letters, digits and _, and no digit first`,
+    );
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('name too long', name);
   requireSuperRight(context, session);
   const named = statement.privilege && privilegeOf(statement.privilege);

@@ -22,16 +22,21 @@ export function followAlteredTag(
   if (action.kind !== 'dropTag' && action.kind !== 'renameTag') return [];
   const isConcerned = (grant: TableGrant): boolean => {
     const object = objectOfGrant(state, grant);
-    return object?.kind !== 'view' && object?.schema === supertable && usesTag(grant, action.name);
+    return (
+      object?.kind !== 'view' &&
+      object?.schema === supertable &&
+      usesTag(grant, supertable.schema, action.name)
+    );
   };
   const users = [...state.users.values()].filter(({ tableGrants }) =>
     tableGrants?.some(isConcerned),
   );
   if (action.kind === 'dropTag') {
     if (users.length === 0) return [];
+    const others = users.length === 1 ? '' : ` and ${users.length - 1} more`;
     throw invalidOperation(
       'tag is used by a grant',
-      `the grants of ${users.length} user(s) or token(s) test ${action.name}: revoke them first`,
+      `a grant to ${users[0]!.name}${others} tests ${action.name}: revoke it first`,
     );
   }
   return users.map(({ name: user, tableGrants }) => ({

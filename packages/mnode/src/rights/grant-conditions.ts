@@ -1,5 +1,6 @@
 /** The conditions of grants. Only their text is stored, and it is bound against the current tags. */
-import { TaosError, timeZone, userOfLogin, type Schema } from '@tdnode/common';
+import { isDeepStrictEqual } from 'node:util';
+import { TaosError, invalidOperation, userOfLogin, type Schema } from '@tdnode/common';
 import type { Condition, TableGrant } from '@tdnode/contracts';
 import { planGrantCondition } from '@tdnode/query';
 import {
@@ -30,8 +31,13 @@ export function conditionOfGrant(
   const { precision } = db.options;
   let result: Condition | TaosError;
   try {
-    const settings = { user: userOfLogin(holder), precision, timeZone: timeZone(grant.timezone) };
+    const settings = { user: userOfLogin(holder), precision };
     result = planGrantCondition(parseCondition(grant), table, settings);
+    if (!isDeepStrictEqual(tagIdsOf(grant, schema), grant.tagIds))
+      result = invalidOperation(
+        'invalid condition of a grant',
+        'its tags are no longer the same ones: grant it again',
+      );
   } catch (error) {
     if (!(error instanceof TaosError)) throw error;
     result = error;
@@ -46,10 +52,24 @@ export function parseCondition({ condition }: Pick<TableGrant, 'condition'>): Ex
   return select.branches[0]!.where!;
 }
 
-/** Whether a grant's condition names a tag. */
-export function usesTag(grant: TableGrant, tag: string): boolean {
-  const isTag = (part: Expression): boolean => part.kind === 'column' && part.name === tag;
-  return grant.condition !== '' && someExpression(parseCondition(grant), isTag);
+/** The ids of the tags that a condition names, in the order of its text. */
+export function tagIdsOf(grant: Pick<TableGrant, 'condition'>, { tags }: Schema): number[] {
+  if (grant.condition === '') return [];
+  const ids: number[] = [];
+  someExpression(parseCondition(grant), (part) => {
+    const tag = tags.find(({ name }) => part.kind === 'column' && part.name === name);
+    if (tag !== undefined) ids.push(tag.colId);
+    return false;
+  });
+  return ids;
+}
+
+/** Whether a grant's condition means this tag of the schema. */
+export function usesTag(grant: TableGrant, { tags }: Schema, name: string): boolean {
+  const tag = tags.filter((one) => one.name === name);
+  return tagIdsOf(grant, { version: 0, columns: [], tags: tag }).some((id) =>
+    grant.tagIds.includes(id),
+  );
 }
 
 /** The grant with a new name for a tag in its condition. */

@@ -1,5 +1,12 @@
 /** Keeps a writer from creating child tables, or finding those of series, outside its grants. */
-import { mayAccess, outsideGrants, type Schema, type TagValue } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  mayAccess,
+  outsideGrants,
+  type Schema,
+  type TagValue,
+} from '@tdnode/common';
 import type {
   SeriesGroup,
   SeriesRequest,
@@ -57,7 +64,10 @@ export async function requireOwnTables(
 ): Promise<void> {
   const permitted = await permittedTables(context, rights, ['insert'], tables);
   const foreign = tables[permitted.indexOf(undefined)];
-  if (foreign !== undefined) throw rights.refusal(foreign.name, 'insert');
+  if (foreign === undefined) return;
+  throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
+    detail: `the name ${foreign.db}.${foreign.name} is taken by a table that the user may not insert into`,
+  });
 }
 
 /** Runs `ensure`, which checks no single table, so that each series outside the grants is `forbidden`. */

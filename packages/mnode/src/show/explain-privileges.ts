@@ -5,6 +5,7 @@ import {
   databaseGrantsOf,
   rightsOf,
   userOfLogin,
+  withWrittenEscapes,
   type Grant,
   type Right,
 } from '@tdnode/common';
@@ -34,7 +35,7 @@ const columns = [
 const ON_DATABASE: Readonly<Record<Right, string>> = {
   read: 'query',
   write: 'insert, delete, and create, alter, drop and purge tables',
-  insert: 'add rows and child tables',
+  insert: 'add rows and child tables, and columns by schemaless writes',
 };
 
 /** One row per right of the user, and then of each of its limited tokens. */
@@ -45,7 +46,7 @@ export function explainPrivileges(
 ): AdminResult {
   const state = stateOf(context);
   const own = userOfLogin(session.user);
-  const name = argument?.text.toLowerCase() ?? own;
+  const name = argument?.text ?? own;
   if (name !== own) requireSuperRight(context, session);
   const user = requireUser(context, name);
   // A limited token learns of no other.
@@ -81,7 +82,7 @@ function tableRows(state: SdbState, holder: UserState, grant: TableGrant): Cell[
     holder.name,
     may,
     object,
-    grant.condition,
+    withWrittenEscapes(grant.condition),
     reason,
   ];
   const obstacle = obstacleTo(state, holder, grant);

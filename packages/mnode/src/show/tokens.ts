@@ -1,5 +1,6 @@
 /** `show tokens`, which lists names but never secrets. Only super users see other users' tokens. */
-import type { AdminResult, Session } from '@tdnode/contracts';
+import { limitedLogin, userOfLogin } from '@tdnode/common';
+import type { AdminResult, Session, UserState } from '@tdnode/contracts';
 import { printInflowClause } from '@tdnode/sql';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { rowsResult, text, time, tinyint } from './rows.ts';
@@ -18,7 +19,8 @@ const columns = [
 
 export function showTokens(context: Context, session: Session): AdminResult {
   const caller = requireUser(context, session.user);
-  const users = caller.privilege === 'super' ? [...stateOf(context).users.values()] : [caller];
+  const users =
+    caller.privilege === 'super' ? [...stateOf(context).users.values()] : [ownerOf(caller)];
   return rowsResult(
     columns,
     users.flatMap(({ name: user, tokens = [] }) =>
@@ -32,4 +34,12 @@ export function showTokens(context: Context, session: Session): AdminResult {
       ]),
     ),
   );
+}
+
+/** A limited token learns of no other. */
+function ownerOf(login: UserState): UserState {
+  const name = userOfLogin(login.name);
+  if (name === login.name) return login;
+  const tokens = login.tokens!.filter((token) => limitedLogin(name, token.name) === login.name);
+  return { ...login, name, tokens };
 }

@@ -1,5 +1,12 @@
 /** The condition of a grant, as the filter that vnodes apply to child tables. */
-import { SqlType, invalidOperation, isTextType, type TaosError } from '@tdnode/common';
+import {
+  SqlType,
+  invalidOperation,
+  isTextType,
+  timeZone,
+  type TagValue,
+  type TaosError,
+} from '@tdnode/common';
 import type { Condition } from '@tdnode/contracts';
 import { partsOf, printExpression, type Expression } from '@tdnode/sql';
 import { plainSite } from '../bind/context.ts';
@@ -8,12 +15,15 @@ import { bindTable } from '../bind/from.ts';
 import { bindContext } from '../bind/query.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
 import { canFail, isVolatile } from '../logical/expr.ts';
+import { filterOfTable } from '../operators/tag-filter.ts';
 import { FragmentColumns } from '../physical/fragment-columns.ts';
 import { scanFilterOf } from '../physical/scan-filter.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 
 /** What decides the meaning of a grant's condition. `user` is the one who has the grant. */
-export type GrantSettings = Pick<PlanEnvironment, 'user' | 'precision' | 'timeZone'>;
+export type GrantSettings = Pick<PlanEnvironment, 'user' | 'precision'>;
+
+const ENDS_IN_OFFSET = /:\d\d(?:\.\d+)? ?(?:z|[+-]\d\d(?::?\d\d)?)$/iu;
 
 /** The functions whose value changes without any change of a tag or a grant. */
 const UNSTEADY_CALLS: ReadonlySet<string> = new Set(['now', 'today', 'server_version']);
@@ -28,8 +38,28 @@ export function planGrantCondition(
   settings: GrantSettings,
 ): Condition {
   checkParts(written, table);
+  const condition = bindCondition(written, table, settings);
+  tryOut(condition, table);
+  return condition;
+}
+
+/** Evaluates each part once, since a pattern is compiled only then. */
+function tryOut(condition: Condition, table: PlanTable): void {
+  if (condition.kind === 'and' || condition.kind === 'or') {
+    for (const part of condition.parts) tryOut(part, table);
+    return;
+  }
+  const texts = table.schema.tags.filter(({ type }) => isTextType(type));
+  const tag = (id: number): TagValue =>
+    texts.some(({ colId }) => colId === id) ? new Uint8Array(0) : null;
+  filterOfTable(condition, { uid: 0, tid: 0, name: '', tag });
+}
+
+function bindCondition(written: Expression, table: PlanTable, settings: GrantSettings): Condition {
   const environment: PlanEnvironment = {
     ...settings,
+    // The same text must mean the same tables in every session, and after a dump.
+    timeZone: timeZone('UTC'),
     table: () => table,
     vgroups: () => [],
     db: undefined,
@@ -62,6 +92,10 @@ function checkParts(part: Expression, table: PlanTable): void {
   // Text counts as a number there, so `site = 0` would hold for every site whose name is a word.
   if (part.kind !== 'call' && parts.some(isText) && parts.some(isNumber))
     throw refused(`${printExpression(part)} mixes text with a number; quote the number`);
+  const isTime = (one: Expression): boolean => typeOfTag(one, table) === SqlType.TIMESTAMP;
+  const local = parts.find((one) => one.kind === 'string' && !ENDS_IN_OFFSET.test(one.value));
+  if (part.kind !== 'call' && local !== undefined && parts.some(isTime))
+    throw refused(`${printExpression(local)} needs a time zone, as in '2026-01-01T08:00:00+08:00'`);
   for (const inner of parts) checkParts(inner, table);
 }
 

@@ -53,7 +53,7 @@ function parseRight(cursor: Cursor): readonly Right[] {
 function parseObject(cursor: Cursor): Omit<ast.RightsClause, 'rights'> {
   const isAll = cursor.optional(TokenKind.STAR);
   const db = isAll ? ALL_DATABASES : parseName(cursor, 'a database, as in power.*, or *.*');
-  cursor.expect(TokenKind.DOT, '.');
+  cursor.expect(TokenKind.DOT, '<database>.* or <database>.<table>');
   if (isAll || cursor.kind === TokenKind.STAR) {
     cursor.expect(TokenKind.STAR, '*');
     if (cursor.atWord('with'))

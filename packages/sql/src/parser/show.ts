@@ -205,7 +205,10 @@ function parseShowUser(cursor: Cursor, start: number): ast.Show {
 
 /** privileges ::= 'privileges' ('for' name)? */
 function parsePrivileges(cursor: Cursor, start: number): ast.Show {
-  const argument = cursor.optionalKeyword('for') ? parseWord(cursor, 'a user name') : undefined;
+  if (!cursor.optionalKeyword('for')) return plainShow(cursor, start, 'privileges');
+  const { start: from, end } = cursor;
+  const text = parseName(cursor, 'a user name');
+  const argument = { kind: 'word', text, quoted: false, start: from, end } as const;
   return { ...plainShow(cursor, start, 'privileges'), argument };
 }
 

@@ -103,8 +103,9 @@ function printShow({ what, db, like, table, argument }: ast.Show): string {
   const pattern = like === undefined ? '' : ` like ${printWord(like)}`;
   const of = table === undefined ? '' : ` ${printName(table)}`;
   const list = what.endsWith(' tables') ? what.replace(' ', () => ` ${prefix}`) : prefix + what;
-  const before = what === 'privileges' ? ' for ' : ' ';
-  return `show ${list}${pattern}${of}${argument === undefined ? '' : before + printWord(argument)}`;
+  if (argument === undefined) return `show ${list}${pattern}${of}`;
+  const last = what === 'privileges' ? `for ${printName(argument.text)}` : printWord(argument);
+  return `show ${list}${pattern}${of} ${last}`;
 }
 
 function printDialect({ dialect }: ast.CreateUser | ast.AlterUser): string {

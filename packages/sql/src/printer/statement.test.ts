@@ -84,6 +84,7 @@ test.each([
   'create token t from user u for read',
   "create user u pass 'p' privilege none",
   'show privileges for u',
+  'show privileges for `U`',
   'revoke all on d.* from u',
   'show user privileges',
   'drop table a, if exists d.b',
