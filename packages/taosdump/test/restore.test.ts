@@ -183,7 +183,7 @@ test('a dropped user comes back with its rights, and an existing one gains none'
   await run("alter user demoted pass 'y'", 'revoke write on src.* from demoted');
   const before = [await definitionOf('dropped'), await definitionOf('demoted')];
   await run('drop user dropped');
-  expect(await restoreUsers(client, users)).toEqual([]);
+  expect((await restoreUsers(client, users)).warnings).toEqual([]);
   expect([await definitionOf('dropped'), await definitionOf('demoted')]).toEqual(before);
 });
 
