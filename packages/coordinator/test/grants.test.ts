@@ -453,6 +453,7 @@ describe('a grant', () => {
     ['read on d.m with floor in (select v from plain)', 'no subqueries'],
     ['read on d.m with floor < now', 'cannot depend on now'],
     ["read on d.m with floor = 1 or site match '('", 'invalid regular expression'],
+    ["read on d.m with site = 'a\nb'", 'line break'],
     ['read on m', '<database>.<table>'],
     ["read on d.plain with tbname = 'x'", 'has no tags'],
     ["read on d.* with site = 'north'", 'with'],

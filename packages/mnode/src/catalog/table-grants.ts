@@ -34,6 +34,8 @@ export function withTableGrant(
   const { created } = object;
   const condition = conditionText(clause);
   checkStoredLength(condition);
+  // A dump has one line for each grant.
+  if (/[\r\n]/u.test(condition)) throw refused('a string in its condition has a line break');
   const tagIds = object.kind === 'view' ? [] : tagIdsOf({ condition }, object.schema.schema);
   const wanted = { db: db.name, table, created, condition, tagIds, ...grantedRights(rights) };
   if (object.kind !== 'view' && condition !== '') {
