@@ -20,6 +20,7 @@ import { catalogTables } from '../src/system/catalog-tables.ts';
 import { clusterTables, performanceTables } from '../src/system/cluster-tables.ts';
 import { STANDARD_PREFIX, catalogNames } from '../src/system/postgres/declarations.ts';
 import { STANDARD_VIEWS } from '../src/system/postgres/declared/standard.ts';
+import { recordedTables } from '../src/system/recorded-tables.ts';
 import { standardTables } from '../src/system/standard-tables.ts';
 import { Login, PASSWORD, createUser } from './login.ts';
 
@@ -230,7 +231,7 @@ describe('statements', () => {
   });
 
   const systemTables = [
-    ...Object.keys({ ...catalogTables, ...clusterTables, ...standardTables })
+    ...Object.keys({ ...catalogTables, ...clusterTables, ...standardTables, ...recordedTables })
       .filter((name) => !name.startsWith(STANDARD_PREFIX))
       .map((name) => `information_schema.${name}`),
     ...Object.keys(performanceTables).map((name) => `performance_schema.${name}`),
@@ -239,7 +240,8 @@ describe('statements', () => {
   test.each([...HARMLESS, ...LISTS, ...systemTables.map((name) => `select * from ${name}`)])(
     'shows nothing of others: %s',
     async (text) => {
-      expect(JSON.stringify(await user.ask(text))).not.toMatch(HIDDEN);
+      for (const dialect of [3, 3.3] as const)
+        expect(JSON.stringify(await user.ask(text, dialect))).not.toMatch(HIDDEN);
     },
   );
 

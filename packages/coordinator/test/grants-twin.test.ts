@@ -8,7 +8,7 @@ import { Dice, WITH_POSTGRES, isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { logIn } from '../../postgres/test/logins.ts';
 import { SocketClient } from '../../websocket/test/websocket-client.ts';
-import { Login, createUser } from './login.ts';
+import { Login, createUser, type Dialect } from './login.ts';
 
 const FIRST_SEED = Number(process.env['TDNODE_SEED'] ?? 1);
 const SEEDS = Array.from({ length: isFull ? 10 : 2 }, (_, i) => FIRST_SEED + i);
@@ -173,6 +173,15 @@ const QUERIES_OF_DIALECT_3 = [
   'select table_name, column_name from information_schema.columns',
   'select coalesce(sum(`tables`), 0) from information_schema.ins_vgroups',
 ];
+/** It adds groups for the tables without rows, and has its own lists. */
+const QUERIES_OF_DIALECT_3_3 = [
+  'select tbname, count(*) from m where n < 0 group by tbname',
+  'select site, count(*) from m where n > 9 partition by site',
+  'select distinct tbname from m',
+  'show tables',
+  'show stables',
+  'show databases',
+];
 /** The lists, with their columns that are no ids or times. */
 const LISTS: Readonly<Record<string, readonly string[]>> = {
   'show tables': ['table_name', 'stable_name'],
@@ -220,7 +229,7 @@ async function openProbe(dnode: LocalDnode, login: Login) {
   });
   await socket.request('conn', { user, password, db: 'd' });
 
-  const overRest = async (text: string, dialect: 2 | 3, columns?: readonly string[]) => {
+  const overRest = async (text: string, dialect: Dialect, columns?: readonly string[]) => {
     const { error, head, rows } = await login.ask(text, dialect);
     const kept = columns?.map((name) => head.indexOf(name)) ?? head.map((_, at) => at);
     return [error, ...sorted(rows.map((row) => kept.map((at) => row[at])))];
@@ -245,6 +254,8 @@ async function openProbe(dnode: LocalDnode, login: Login) {
     for (const text of QUERIES) answers[`dialect 2: ${text}`] = await overRest(text, 2);
     for (const text of [...QUERIES, ...QUERIES_OF_DIALECT_3, ...byName])
       answers[text] = await overRest(text, 3);
+    for (const text of QUERIES_OF_DIALECT_3_3)
+      answers[`dialect 3.3: ${text}`] = await overRest(text, 3.3);
     for (const [text, columns] of Object.entries(LISTS))
       answers[text] = await overRest(text, 2, columns);
     for (const text of INFLUXQL) answers[`InfluxQL: ${text}`] = await login.influx('d', text);

@@ -1,12 +1,14 @@
 /** Statements over REST as one user, in the database `d`. */
 import { WARNING_HEADER } from '@tdnode/common';
-import type { ServerClient, SqlResponse } from '@tdnode/testkit';
+import type { ServerClient } from '@tdnode/testkit';
 import { ProtocolClient } from '../../protocols/test/protocol-client.ts';
 
 export const NO_RIGHTS = 771;
 export const NO_TABLE = 866;
 /** The password of all users but root. */
 export const PASSWORD = 'pw';
+
+export type Dialect = 2 | 3 | 3.3;
 
 export class Login extends ProtocolClient {
   readonly user: string;
@@ -23,12 +25,18 @@ export class Login extends ProtocolClient {
   }
 
   /** A failure has a `code` other than 0, and its message and detail in `error`. */
-  async ask(statement: string, dialect: 2 | 3 = 3) {
-    const { text, headers } = await this.post(`/rest/sqlt/d?dialect=${dialect}`, statement);
-    const { code = 0, desc, head = [], data = [] } = JSON.parse(text) as SqlResponse;
+  async ask(statement: string, dialect: Dialect = 3) {
+    // Only this format has the lists of dialect 3.3.
+    const format = dialect === 3.3 ? '&response_format=3' : '';
+    const { text, headers } = await this.post(
+      `/rest/sqlt/d?dialect=${dialect}${format}`,
+      statement,
+    );
+    const { code = 0, desc, column_meta: columns = [], data = [] } = JSON.parse(text);
+    const head: string[] = columns.map(([name]) => name);
     const error = code === 0 ? '' : `${desc}: ${headers.get('x-taos-detail')}`;
     const warning = decodeURIComponent(headers.get(WARNING_HEADER) ?? '');
-    return { code, error, warning, head, rows: data };
+    return { code, error, warning, head, rows: data as unknown[][] };
   }
 
   /** Runs statements that must succeed, and returns the rows of the last. */
@@ -51,7 +59,7 @@ export class Login extends ProtocolClient {
     return (await this.column(list)).map(String);
   }
 
-  async code(statement: string, dialect: 2 | 3 = 3): Promise<number> {
+  async code(statement: string, dialect: Dialect = 3): Promise<number> {
     return (await this.ask(statement, dialect)).code;
   }
 }
