@@ -107,6 +107,7 @@ export {
   ALL_DATABASES,
   GRANTS_MAX,
   PASSWORD_BYTES_MAX,
+  RIGHTS,
   allows,
   databaseGrantsOf,
   grantedRights,

@@ -238,6 +238,18 @@ describe('a view', () => {
     ]);
   });
 
+  test('is not explained with the counts of the rows that it leaves out', async () => {
+    await root.run(VIEW);
+    const user = await userWith('read on d.shared');
+    expect(await user.code('explain select * from shared')).toBe(0);
+    expect(await user.code('explain analyze select * from shared')).toBe(NO_RIGHTS);
+  });
+
+  test('with a condition on tbname finds the tables that its reader may not see', async () => {
+    await root.run("create view named as select v from m where tbname = 's1'");
+    expect(await valuesFor(await userWith('read on d.named'), 'named')).toEqual([2]);
+  });
+
   test('lends no more than its owner may read', async () => {
     const owner = await createUser(dnode, 'owner', `read on ${NORTH}`, 'write on d.*');
     await owner.run('create view theirs as select v from m');

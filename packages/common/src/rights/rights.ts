@@ -12,8 +12,11 @@ import { ErrorCode } from '../errors/codes.ts';
 import { TaosError } from '../errors/taos-error.ts';
 import { isLimitedLogin } from './token-text.ts';
 
-/** A privilege that can be granted. `write` includes `insert`. */
-export type Right = 'read' | 'write' | 'insert';
+/** The privileges that can be granted. `write` includes `insert`. */
+export const RIGHTS = ['read', 'write', 'insert'] as const;
+
+/** One of `RIGHTS`. */
+export type Right = (typeof RIGHTS)[number];
 
 /**
  * What a statement asks for. `any` is satisfied by every right, and covers names and schemas. `tags`
@@ -92,7 +95,7 @@ export function grantedRights(rights: readonly Right[]): GrantedRights {
 
 /** The inverse of `grantedRights`. */
 export function rightsOf(grant: GrantedRights): Right[] {
-  return (['read', 'write', 'insert'] as const).filter((right) => grant[right] === true);
+  return RIGHTS.filter((right) => grant[right] === true);
 }
 
 /** Returns the grant with other rights. */

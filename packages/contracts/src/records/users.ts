@@ -20,6 +20,7 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import {
+  RIGHTS,
   grantedRights,
   isTdengineDialect,
   rightsOf,
@@ -52,8 +53,7 @@ function bitsOf(grant: Grant): number {
 }
 
 function rightsIn(bits: number): Omit<Grant, 'db'> {
-  const all = ['read', 'write', 'insert'] as const;
-  return grantedRights(all.filter((right) => (bits & Right[right]) !== 0));
+  return grantedRights(RIGHTS.filter((right) => (bits & Right[right]) !== 0));
 }
 
 const grant = mapped(

@@ -2,9 +2,8 @@
  * Authorization for the statements and writes that the coordinator executes itself. The mnode
  * checks the statements that it executes by the same rule (`accessesOf` and `mayAccess`), and every
  * protocol reaches data through the coordinator or the mnode. For the tables of a database, see
- * user-tables.ts. The restriction on login tokens in
- * `requirePassword` is enforced only here, because the mnode's session does not say how the user
- * logged in.
+ * user-tables.ts. The restriction on login tokens in `requirePassword` is enforced only here,
+ * because the mnode's session does not say how the user logged in.
  */
 import {
   ALL_DATABASES,

@@ -117,8 +117,8 @@ async function lookUpGroup(
 
 /**
  * The logins whose rights count within a view, or undefined for the session's. Within a granted
- * view, another one also needs those of its own owner. Otherwise whoever may replace the inner one
- * could read all that the outer one's owner may.
+ * view, another one also needs those of its own owner. Otherwise a user who may replace the inner
+ * one could read all that the outer one's owner may.
  */
 function readersWithin(
   view: ViewDefinition,

@@ -1,5 +1,6 @@
 /** The system tables that describe the cluster and its work: results of `show` under TDengine 3's column names. */
 import {
+  STORED_SQL_BYTES,
   STREAM_ERROR_CHARACTERS,
   inflowColumns,
   transferColumns,
@@ -104,7 +105,7 @@ export const clusterTables: Readonly<Record<string, SystemTable>> = {
       text('privilege', 10),
       text('db_name', DB_NAME_BYTES),
       text('table_name', TABLE_NAME_BYTES),
-      text('condition', 16_384),
+      text('condition', STORED_SQL_BYTES),
       text('notes', 64),
     ],
     pages: (scan) => shown(scan, 'show user privileges'),

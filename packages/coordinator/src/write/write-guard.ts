@@ -32,7 +32,7 @@ interface PermittedSchema {
 }
 
 /**
- * The services through which such a user writes. The mnode finds only the permitted tables, but
+ * The services for the writes of a user with grants on tables. The mnode finds only those tables, but
  * writers cache them, and a change of tags notifies no cache. So each submit carries the hash of the
  * tags that were tested, and a vnode that has other ones refuses it. The writer then looks the
  * tables up again, as after any outdated submit.

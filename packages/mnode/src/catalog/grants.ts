@@ -7,6 +7,7 @@ import {
   ALL_DATABASES,
   ErrorCode,
   GRANTS_MAX,
+  RIGHTS,
   TaosError,
   databaseGrantsOf,
   grantedRights,
@@ -93,7 +94,7 @@ export async function revokeRights(
 
 /** `revoke all` is `read` and `write`, and leaves no other right either. */
 function revokedRights({ rights }: RevokeRights): readonly Right[] {
-  return rights.includes('read') && rights.includes('write') ? ['read', 'write', 'insert'] : rights;
+  return rights.includes('read') && rights.includes('write') ? RIGHTS : rights;
 }
 
 /** A revoke that would seem to succeed, but change nothing, is refused. */

@@ -6,6 +6,7 @@
 import {
   ALL_DATABASES,
   ErrorCode,
+  RIGHTS,
   TaosError,
   allows,
   databaseGrantsOf,
@@ -19,8 +20,6 @@ import {
 import type { UserState } from '@tdnode/contracts';
 import type { SdbState } from '../sdb/state.ts';
 import { objectOfGrant } from '../sdb/table-grants.ts';
-
-const RIGHTS: readonly Right[] = ['read', 'write', 'insert'];
 
 /** By the token's entry. */
 const combined = new WeakMap<UserState, { readonly user: UserState; readonly login: UserState }>();

@@ -40,5 +40,6 @@ function rowsOf(user: UserState): Cell[][] {
 
 function namesOf(grant: Grant): string[] {
   const rights = rightsOf(grant);
-  return grant.read && grant.write ? ['all', ...rights.slice(2)] : rights;
+  if (!grant.read || !grant.write) return rights;
+  return ['all', ...rights.filter((right) => right === 'insert')];
 }

@@ -1,5 +1,5 @@
 /** The rows of the tables for casts such as `::regclass`: one for each way to write an object. */
-import { ErrorCode, TaosError, mayAccess, type Access } from '@tdnode/common';
+import { ErrorCode, RIGHTS, TaosError, mayAccess, type Access } from '@tdnode/common';
 import type { Row, Scan } from '../system-table.ts';
 import { rolePages, schemaPages } from './cluster-objects.ts';
 import { catalogNames, columnsOf } from './declarations.ts';
@@ -60,7 +60,7 @@ export function typeSpellings(): Row[][] {
 /** The user's rights on a table, or on a whole database. */
 async function rightsOn(scan: Scan, db: string, table?: string): Promise<Row> {
   const rights: Record<string, number> = {};
-  for (const right of ['read', 'write', 'insert'] as const)
+  for (const right of RIGHTS)
     if (scan.needs(`may_${right}`))
       rights[`may_${right}`] = Number(await hasRight(scan, { db, right }, table));
   return rights;
