@@ -65,7 +65,13 @@ export type {
 export { TextSlots } from './block/text-slots.ts';
 export { decodeBatch, decodeOwnBatch, encodeBatch } from './block/batch-codec.ts';
 export { ValueHash } from './block/value-hash.ts';
-export { ColumnForm, readSubmit, someSubmitGroup, summarizeSubmit } from './block/submit.ts';
+export {
+  ColumnForm,
+  hasExtremes,
+  readSubmit,
+  someSubmitGroup,
+  summarizeSubmit,
+} from './block/submit.ts';
 export type { SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
 export { SUBMIT_MARK_BYTES, isMarkAt, markSubmit, readMark } from './block/submit-mark.ts';
 export type { SubmitMark, SubmitMode } from './block/submit-mark.ts';

@@ -219,3 +219,17 @@ test('a replica that was offline catches up with a delete and a rename', async (
   const left = 'select count(*), sum(w) from d.m where h < 3';
   expect(await sql(third, left)).toEqual([[38, 750]]);
 });
+
+test('replicas tell the extremes of integers from NULL, before and after a flush', async () => {
+  await sql(first, 'create database extremes replica 3 keep 36500');
+  await sql(first, 'create table extremes.t (ts timestamp, a tinyint, b int unsigned)');
+  const insert = `insert into extremes.t values (${T}, -128, null) (${T + 1}, null, 4294967295)`;
+  expect(await second.sql(insert, '/rest/sql?dialect=3')).toMatchObject({ status: 'succ' });
+  await expectEqualReplicas(first, 'extremes');
+  await sql(first, 'flush database extremes');
+  await expectEqualReplicas(first, 'extremes');
+  expect(await sql(third, 'select a, b from extremes.t')).toEqual([
+    [-128, null],
+    [null, 4_294_967_295],
+  ]);
+});

@@ -94,3 +94,22 @@ test('nanoseconds that need a newer segment format are restored only where every
   expect(await restore(ofNewer)).toEqual([1, 2, 3]);
   expect(await restore({ ...ofNewer, ...older })).toContain('needs feature level 38');
 });
+
+test('the extremes of integers come back in rows, tags and the states of a rollup', async () => {
+  const { server, run, clock } = await openSite({ sqlDialect: 3, maxFirstStreamCompDelay: 1000 });
+  await run(
+    'create database d',
+    'create table m (ts timestamp, a tinyint, b smallint unsigned) tags (k int)',
+    'insert into t using m tags (-2147483648) values (now - 3d, -128, 65535) (now - 2d, null, null)',
+    'create tsma daily on m function(min(a), max(b), count(a)) interval(1d)',
+  );
+  const totals = 'select min(a), max(b), count(a), k from @.m partition by k';
+  await server.advanceUntil(1000, async () => {
+    expect(String(await run(`explain ${totals.replace('@', 'd')}`))).toContain('daily');
+  });
+  await run('backup database d');
+  clock.advance(1000);
+  await run('restore database d as e');
+  for (const db of ['d', 'e'])
+    expect(await run(totals.replace('@', db))).toEqual([[-128, 65_535, 1, -(2 ** 31)]]);
+});

@@ -32,6 +32,27 @@ describe.concurrent('a pipe', () => {
     await sql(plant, 'drop pipe altered');
   });
 
+  test('tells the extremes of integers from NULL', async () => {
+    await databases('extremes');
+    const insert = (ms: number): string =>
+      `insert into t using s tags (-32768) values (${T + ms}, -128, 4294967295) (${T + ms + 1}, null, null)`;
+    await run(
+      plant,
+      'extremes',
+      'create table s (ts timestamp, a tinyint, b int unsigned) tags (k smallint)',
+      insert(0),
+      'create pipe extremes from database extremes to centre',
+    );
+    await same('select * from extremes.s', 2);
+    await run(plant, 'extremes', insert(2));
+    await has(
+      centre,
+      'select count(*), count(a), min(a), max(b) from extremes.s where k = -32768',
+      [[4, 2, -128, 4_294_967_295]],
+    );
+    await sql(plant, 'drop pipe extremes');
+  });
+
   test.each(['ms', 'us', 'ns'])('copies every type exactly, stored and new, in %s', async (db) => {
     await databases(db, `precision '${db}' keep 36500`);
     const tags =

@@ -49,7 +49,7 @@ describe('points into an existing schema', () => {
         'typed,f=x v=1',
       ),
     ).toEqual([
-      '2: tag "i" takes -127 to 127, not 128',
+      '2: tag "i" takes -128 to 127, not 128',
       '3: tag "i" is TINYINT and cannot hold "1.5"',
       '4: tag "ok" takes 0 to 1, not 2',
       '5: tag "f" is DOUBLE and cannot hold "x"',
@@ -66,7 +66,7 @@ describe('points into an existing schema', () => {
     );
     const lines = [
       'f=1e39',
-      'i=-2147483648i',
+      'i=-2147483649i',
       'b=-9223372036854775808i',
       'u=18446744073709551615u',
       't=1.5',
@@ -536,7 +536,7 @@ describe('WebSocket', () => {
     socket.close();
   });
 
-  test('a prepared insert follows its column through a drop, and refuses the value that means NULL', async () => {
+  test('a prepared insert stores the least INT, and follows its column through a drop', async () => {
     await sql('create table d.prepared (ts timestamp, a int, b int)');
     const socket = await connect('/rest/stmt');
     const { stmt_id } = await socket.request('stmt2_init', {});
@@ -550,7 +550,7 @@ describe('WebSocket', () => {
             name: 'prepared',
             tags: [],
             columns: [
-              [9, 8, [`${T}000000001`]],
+              [9, 8, [`${T}00000000${Math.max(1, value)}`]],
               [4, 4, [value]],
             ],
           },
@@ -558,12 +558,13 @@ describe('WebSocket', () => {
       );
       return (await socket.request('stmt2_exec', { stmt_id })).message;
     };
-    expect(await put(-(2 ** 31))).toContain('column "a" takes');
+    expect(await put(-(2 ** 31))).toBe('');
+    expect(await sql('select a from d.prepared')).toEqual([[-(2 ** 31)]]);
     await sql('alter table d.prepared drop column a');
     expect(await put(1)).toContain('there is no column "a"');
     await sql('alter table d.prepared add column a bigint');
     expect(await put(2)).toBe('');
-    expect(await sql(`select a from d.prepared where ts = ${T}000000001`)).toEqual([[2]]);
+    expect(await sql(`select a from d.prepared where ts = ${T}000000002`)).toEqual([[2]]);
     socket.close();
   });
 });

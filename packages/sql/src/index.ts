@@ -64,6 +64,7 @@ export {
   convertInserted,
   convertLiteral,
   convertTagLiteral,
+  withoutExtreme,
   type ValueContext,
 } from './insert/value.ts';
 export { isValidQuotedName, decodeName } from './insert/name-token.ts';

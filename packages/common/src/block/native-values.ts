@@ -10,9 +10,9 @@ import {
 } from '../types/sql-type.ts';
 
 /**
- * Converts doubles to an array of the type's own width, as in a submit payload
- * (docs/internals/formats/submit.md). NaN becomes the value that the type reserves for NULL. For
- * 64-bit and string types, `values` is returned unchanged.
+ * Converts doubles to an array of the type's own width. NaN becomes the value that the type reserves
+ * for NULL, so only a bitmap can tell it from the type's extreme. For 64-bit and string types,
+ * `values` is returned unchanged.
  */
 export function nativeValues(type: SqlType, values: Float64Array): ArrayBufferView {
   switch (type) {

@@ -3,7 +3,7 @@
  * Small columns are copied by loops, which for a few rows is much faster than `set(subarray())`.
  */
 import type { Column } from '../types/schema.ts';
-import { SqlType, isWideType, sqlTypes, typeWidth } from '../types/sql-type.ts';
+import { SqlType, sqlTypes, typeWidth } from '../types/sql-type.ts';
 import {
   ColumnForm,
   SUBMIT_DIRECTORY_ENTRY_BYTES,
@@ -176,19 +176,27 @@ export class SubmitWriter {
     const from = this.#from;
     const { type } = column;
     const { width, nullNumber } = sqlTypes[type];
-    const at = this.#reserve(rows * width);
-    if (width === 8) {
-      const into = this.#f64;
-      for (let i = 0, to = at >> 3; i < rows; i++) into[to + i] = values[order[from + i]!]!;
-    } else {
-      const into = this.#narrowView(type, at);
-      for (let i = 0; i < rows; i++) {
-        const value = values[order[from + i]!]!;
-        into[i] = value === value ? value : nullNumber;
-      }
+    if (width === 8) return this.doubles(column, values, order);
+    const into = this.#narrowView(type, this.#reserve(rows * width));
+    for (let i = 0; i < rows; i++) {
+      const value = values[order[from + i]!]!;
+      // At its own width, this value would be read as NULL.
+      if (value === nullNumber) return this.doubles(column, values, order);
+      into[i] = value === value ? value : nullNumber;
     }
-    const form = isWideType(type) ? ColumnForm.WIDE_AS_DOUBLE : ColumnForm.NATIVE;
-    this.#endColumn(column, form, rows * width);
+    this.#endColumn(column, ColumnForm.NATIVE, rows * width);
+  }
+
+  /** Appends a column of DOUBLE or of an integer type with 8 bytes for each value. NaN is NULL. */
+  doubles(column: ColumnId, values: Float64Array, order: SourceOrder): void {
+    const rows = this.#rows;
+    const from = this.#from;
+    const at = this.#reserve(rows * 8) >> 3;
+    const into = this.#f64;
+    if (order === undefined) into.set(values.subarray(from, from + rows), at);
+    else for (let i = 0; i < rows; i++) into[at + i] = values[order[from + i]!]!;
+    const isNative = column.type === SqlType.DOUBLE;
+    this.#endColumn(column, isNative ? ColumnForm.NATIVE : ColumnForm.WIDE_AS_DOUBLE, rows * 8);
   }
 
   /**

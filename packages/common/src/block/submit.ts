@@ -16,14 +16,15 @@
  * Each array and each column's data is padded to a multiple of 8. A column has one of two forms:
  * - 0: native width, with the type's reserved value as NULL. Strings are u32 offsets[rows + 1], u8
  *   nulls[ceil(rows / 8)], and the bytes that the offsets index.
- * - 1: 64-bit integers as doubles (all within ±2⁵³), with NaN as NULL.
+ * - 1: integers as doubles, with NaN as NULL: those of 64 bits if all are within ±2⁵³, and narrower
+ *   ones if one of them equals the type's reserved value.
  *
  * Invariants: column 0 is the timestamp, in form 1 and without NULL. A segment is not empty, and
  * its rows strictly ascend in time (time-order.ts). A payload is 8-byte aligned in its ArrayBuffer.
  * A column that is absent from the directory is NULL in every row.
  */
 import { assert } from '../errors/assert.ts';
-import type { SqlType } from '../types/sql-type.ts';
+import { isWideType, type SqlType } from '../types/sql-type.ts';
 import { SUBMIT_MARK_BYTES, isMarkAt, readMark, type SubmitMode } from './submit-mark.ts';
 
 /**
@@ -103,6 +104,13 @@ export function readSubmit(payload: Uint8Array): SubmitGroup[] {
     at += group.byteLength;
   }
   return groups;
+}
+
+/** Whether a payload has the extreme of an integer type; see `isExtreme`. */
+export function hasExtremes(payload: Uint8Array): boolean {
+  const isWidened = ({ type, form }: SubmitColumn): boolean =>
+    form === ColumnForm.WIDE_AS_DOUBLE && !isWideType(type);
+  return readSubmit(payload).some(({ columns }) => columns.slice(1).some(isWidened));
 }
 
 /** The number of rows in a payload and the tables that they belong to. */

@@ -1,8 +1,8 @@
 /**
- * The SQL types and their numbers, as the `column_meta` of a REST response prints them. In storage,
- * NULL is a reserved value (docs/internals/decisions/0002-three-vectors.md): the minimum of signed
- * integers and TIMESTAMP, the maximum of unsigned ones, 2 for BOOL, and NaN for FLOAT and DOUBLE.
- * The string types have a null bitmap instead.
+ * The SQL types and their numbers, as the `column_meta` of a REST response prints them. In an array
+ * of a type's own width, NULL is a reserved value (docs/internals/decisions/0002-three-vectors.md):
+ * the minimum of signed integers and TIMESTAMP, the maximum of unsigned ones, 2 for BOOL, and NaN
+ * for FLOAT and DOUBLE. The string types have a null bitmap instead.
  */
 export const SqlType = {
   BOOL: 1,
@@ -71,19 +71,22 @@ export interface TypeInfo {
    */
   readonly nullNumber: number;
   /**
-   * The least and greatest value of an integer, BOOL or TIMESTAMP type. The range excludes the
-   * value that is reserved for NULL.
+   * The least and greatest value of an integer, BOOL or TIMESTAMP type. Types of 64 bits lack the
+   * value that is reserved for NULL. The narrower ones have it; see `isExtreme`.
    */
   readonly range: readonly [min: bigint, max: bigint] | undefined;
 }
 
 function signed(name: string, width: 1 | 2 | 4 | 8, nullNumber: number): TypeInfo {
   const max = 2n ** BigInt(width * 8 - 1) - 1n;
-  return { name, family: 'signed', width, nullNumber, range: [-max, max] };
+  const min = width === 8 ? -max : -max - 1n;
+  return { name, family: 'signed', width, nullNumber, range: [min, max] };
 }
 
 function unsigned(name: string, width: 1 | 2 | 4 | 8, nullNumber: number): TypeInfo {
-  return { name, family: 'unsigned', width, nullNumber, range: [0n, 2n ** BigInt(width * 8) - 2n] };
+  const allOnes = 2n ** BigInt(width * 8) - 1n;
+  const max = width === 8 ? allOnes - 1n : allOnes;
+  return { name, family: 'unsigned', width, nullNumber, range: [0n, max] };
 }
 
 function float(name: string, width: 4 | 8): TypeInfo {
@@ -175,6 +178,15 @@ export function isUnsignedType(type: SqlType): boolean {
 export function isWideType(type: SqlType): boolean {
   const { width, family } = sqlTypes[type];
   return width === 8 && family !== 'float';
+}
+
+/**
+ * Whether a value is the *extreme* of an integer type of up to 32 bits, such as -128 or 255. An
+ * array of the type's own width would read it as NULL, so a write that has one sends doubles.
+ */
+export function isExtreme(type: SqlType, value: unknown): boolean {
+  const { family, nullNumber } = sqlTypes[type];
+  return value === nullNumber && (family === 'signed' || family === 'unsigned');
 }
 
 /** Whether values are integers or floating point numbers. BOOL and TIMESTAMP are neither. */

@@ -80,7 +80,7 @@ class InsertSource implements WriteSource<Inserted> {
     this.#session = session;
     this.#mayWrite = mayWrite;
     this.#nowMs = environment.clock.now();
-    this.oldRows = new OldRows(environment, session, () => hasRefuseExpiredHint(sql));
+    this.oldRows = new OldRows(environment, session, () => hasImportHint(sql));
   }
 
   next({ storedTables, storedRows }: Progress): readonly VgroupSubmit[] | Promise<void> {
@@ -111,6 +111,10 @@ class InsertSource implements WriteSource<Inserted> {
     return this.#environment.featureLevel() >= Level.duplicateRules;
   }
 
+  get #hasExtremes(): boolean {
+    return this.#environment.featureLevel() >= Level.integerExtremes;
+  }
+
   #context(skippedTables?: InsertContext['skippedTables'], expected?: ExpectedTags): InsertContext {
     const { db, zone, dialect } = this.#session;
     const database = db === undefined ? -1 : this.#environment.cache.databaseOrdinal(db);
@@ -121,6 +125,7 @@ class InsertSource implements WriteSource<Inserted> {
       zone,
       dialect,
       nullErases: dialect !== 2 && this.#hasRules,
+      takesExtremes: this.#hasExtremes && (dialect !== 2 || hasImportHint(this.#sql)),
       nowMs: this.#nowMs,
       mayWrite,
       skippedTables,
@@ -129,6 +134,9 @@ class InsertSource implements WriteSource<Inserted> {
   }
 }
 
-function hasRefuseExpiredHint(sql: Uint8Array): boolean {
-  return Buffer.from(sql.subarray(-REFUSE_EXPIRED_HINT.length)).toString() === REFUSE_EXPIRED_HINT;
+function hasImportHint(sql: Uint8Array): boolean {
+  const start = sql.length - REFUSE_EXPIRED_HINT.length;
+  for (let i = 0; i < REFUSE_EXPIRED_HINT.length; i++)
+    if (sql[start + i] !== REFUSE_EXPIRED_HINT.charCodeAt(i)) return false;
+  return true;
 }

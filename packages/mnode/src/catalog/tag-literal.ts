@@ -1,7 +1,7 @@
 /** Tag values in `create table … using` and `alter table … set tag`, converted as in an insert. */
 import { invalidOperation, isTextType, timeZone, type Column, type TagValue } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
-import { convertTagLiteral, type Literal } from '@tdnode/sql';
+import { convertTagLiteral, withoutExtreme, type Literal } from '@tdnode/sql';
 import type { Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 
@@ -16,7 +16,8 @@ export function tagConverter({ clock }: Context, session: Session, refusal: stri
   const zone = timeZone(session.timezone);
   const nowMs = clock.now();
   return (literal, tag, { options: { precision } }) => {
-    const converted = convertTagLiteral(literal, tag, { zone, nowMs, precision });
+    let converted = convertTagLiteral(literal, tag, { zone, nowMs, precision });
+    if ((session.dialect ?? 2) === 2) converted = withoutExtreme(converted, tag.type);
     if (converted.reason === undefined) return converted.value;
     const text = isTextType(tag.type) ? 'tag value too long' : refusal;
     throw invalidOperation(text, `${tag.name}: ${converted.reason}`);

@@ -185,7 +185,9 @@ function binary(
 
 /** The largest absolute value that an argument can have. */
 function sizeOf({ type, value }: ArgumentType): number {
-  return Math.abs(Number(value === undefined ? (sqlTypes[type].range?.[1] ?? 1) : value));
+  if (value !== undefined) return Math.abs(Number(value));
+  const [min, max] = sqlTypes[type].range ?? [0n, 1n];
+  return Math.max(-Number(min), Number(max));
 }
 
 function integerResult(

@@ -1,8 +1,8 @@
 /**
  * Mathematical functions. An undefined result (the square root of -1, the logarithm of 0) is NULL.
  */
-import { isFloatType, SqlType, sqlTypes } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
+import { SqlType, invalidOperation, isFloatType, sqlTypes, typeName } from '@tdnode/common';
+import type { TaosError, Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { isIntegral } from '../functions/types.ts';
@@ -65,21 +65,40 @@ function mapPairs(
 const sameType = ([x]: readonly ValueType[]): ValueType | undefined =>
   isNumber(x!) ? typeOf(x!) : undefined;
 
+/** Whether the type lacks the opposite of its least value. */
+function hasUnmatchedLeast(type: SqlType): boolean {
+  const { family, width } = sqlTypes[type];
+  return family === 'signed' && width < 8;
+}
+
+function failLeast(values: Float64Array, type: SqlType, { from, to, fail }: Evaluation): void {
+  const least = Number(sqlTypes[type].range![0]);
+  const overflow = (): TaosError =>
+    invalidOperation(
+      'integer out of range',
+      `abs(${least}) overflows ${typeName(type)}: use abs(cast(... as bigint))`,
+    );
+  for (let row = from; row < to; row++) if (values[row] === least) fail(row, overflow);
+}
+
 const abs: ScalarFunction = {
   name: 'abs',
   doc: {
     usage: 'abs(x)',
-    description: 'Absolute value, in the input type.',
+    description:
+      'Absolute value, in the input type. That of -128 overflows a TINYINT, and is an error.',
     example: 'select a, abs(a - 3) from t1',
   },
   arity: [1, 1],
   roles: ['value'],
   strictIn: 'all',
   trend: 'none',
-  neverFails: true,
+  neverFails: ([x]) => !hasUnmatchedLeast(x!.type),
   result: sameType,
-  evaluate([x], { from, to }) {
-    const { vector } = x!;
+  evaluate([x], evaluation) {
+    const { from, to } = evaluation;
+    const { vector, type } = x!;
+    if (vector.kind === 'f64' && hasUnmatchedLeast(type)) failLeast(vector.data, type, evaluation);
     if (vector.kind !== 'i64') return mapNumbers(vector, from, to, Math.abs);
     if (vector.unsigned) return vector;
     // NULL is the smallest 64-bit integer, whose negation wraps to itself, so it stays NULL.

@@ -3,6 +3,7 @@ import {
   NULL_BIGINT,
   NULL_UBIGINT,
   SqlType,
+  isExtreme,
   isStringType,
   isUnsignedType,
   isWideType,
@@ -34,7 +35,8 @@ const none = {
  *
  * Each array type has its own field, so that every store in the row loop is monomorphic. 64-bit
  * integers are doubles (form 1) until one exceeds ±2⁵³; then the column switches to 64 bits (form
- * 0) and `isBig` is set.
+ * 0) and `isBig` is set. In the array of a narrower type, NULL and the type's extreme are the same
+ * value, so the rows that have the extreme are flagged.
  */
 export class ColumnBuffer {
   readonly column: Column;
@@ -69,6 +71,10 @@ export class ColumnBuffer {
   nulls = none.u8;
   /** The concatenated bytes of a string column. */
   text = none.u8;
+  /** Set by `finish` if a row has the extreme: all values, with NaN for NULL. */
+  doubles: Float64Array | undefined;
+  /** 1 for each row that has the extreme. It is empty if there is none, and may end early. */
+  #extremes = none.u8;
   #capacity = 0;
 
   constructor(column: Column, isTime: boolean, precision: Precision = 'ms') {
@@ -88,7 +94,22 @@ export class ColumnBuffer {
     if (this.isBig) this.#setActiveArray(this.f64);
     this.isBig = false;
     this.hasNull = false;
+    this.#extremes = none.u8;
+    this.doubles = undefined;
     if (isStringType(this.type)) this.nulls.fill(0);
+  }
+
+  /** Prepares the first `rows` values for a payload. */
+  finish(rows: number): void {
+    if (this.#extremes.length === 0) return;
+    const numbers = numbersOf(this);
+    const { nullNumber } = sqlTypes[this.type];
+    const doubles = new Float64Array(rows);
+    for (let row = 0; row < rows; row++) {
+      const value = numbers[row]!;
+      doubles[row] = value === nullNumber && this.#extremes[row] !== 1 ? NaN : value;
+    }
+    this.doubles = doubles;
   }
 
   get byteSize(): number {
@@ -143,10 +164,19 @@ export class ColumnBuffer {
     else if (typeof value === 'object') this.setText(row, value, 0, value.length);
     else if (typeof value === 'bigint' || this.isBig || this.isNanoseconds)
       this.#setWide(row, value);
-    else this.setNumber(row, value);
+    else if (isExtreme(this.type, value)) this.setExtreme(row);
+    else this.#setNumber(row, value);
   }
 
-  setNumber(row: number, value: number): void {
+  /** Stores the extreme of an integer type; see `isExtreme`. */
+  setExtreme(row: number): void {
+    if (row >= this.#extremes.length)
+      this.#extremes = grown(this.#extremes, new Uint8Array(2 * row + 2));
+    this.#extremes[row] = 1;
+    this.#setNumber(row, sqlTypes[this.type].nullNumber);
+  }
+
+  #setNumber(row: number, value: number): void {
     switch (this.type) {
       case SqlType.BOOL:
       case SqlType.UTINYINT:
@@ -186,6 +216,7 @@ export class ColumnBuffer {
   isNull(row: number): boolean {
     if (isStringType(this.type)) return ((this.nulls[row >> 3]! >> (row & 7)) & 1) === 1;
     if (this.isBig) return this.i64[row] === this.#bigNull();
+    if (this.#extremes[row] === 1) return false;
     const value = numbersOf(this)[row]!;
     return value === sqlTypes[this.type].nullNumber || value !== value;
   }
@@ -203,7 +234,7 @@ export class ColumnBuffer {
     } else if (this.isBig) {
       this.i64[row] = this.#bigNull();
     } else {
-      this.setNumber(row, sqlTypes[this.type].nullNumber);
+      this.#setNumber(row, sqlTypes[this.type].nullNumber);
     }
   }
 

@@ -50,6 +50,8 @@ export interface InsertContext {
   readonly dialect?: SqlDialect;
   /** See `DuplicateOptions`. */
   readonly nullErases?: boolean;
+  /** See `StatementContext`. */
+  readonly takesExtremes?: boolean;
   /** The value of `now`. */
   readonly nowMs: number;
   /** Throws if the user may not write to the database. Undefined if the user may write to all. */

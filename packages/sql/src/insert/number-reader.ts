@@ -3,7 +3,7 @@
  * here. V8 checks type, bounds and detachment at every load, so the text is loaded four bytes at a
  * time.
  */
-import { POWERS_OF_TEN, SqlType, readDecimal } from '@tdnode/common';
+import { POWERS_OF_TEN, SqlType, isExtreme, readDecimal } from '@tdnode/common';
 import type { ColumnBuffer } from './column-buffer.ts';
 import { isBlank } from './token.ts';
 
@@ -19,6 +19,8 @@ const MAX_LONG = 32;
 export class NumberReader {
   /** The index of the row's next value. */
   index = 0;
+  /** As in `StatementContext`. */
+  takesExtremes = false;
   #sql: Uint8Array | undefined;
   #view: DataView = new DataView(new ArrayBuffer(0));
   /** The last position from which four bytes can be loaded. */
@@ -113,15 +115,25 @@ export class NumberReader {
       else if (type === DOUBLE) column.f64[row] = value / powers[places]!;
       else if (places > 0) break;
       else if (type === INT && mantissa <= 2_147_483_647) column.i32[row] = value;
-      else if (!storeInteger(column, row, value)) break;
+      else if (!storeInteger(column, row, value) && !this.#storeExtreme(column, row, value)) break;
       next = (pos + 1) | 0;
     }
     this.index = index;
     return next;
   }
+
+  /** A saturated sensor sends the extreme in every row, so it must not need the general path. */
+  #storeExtreme(column: ColumnBuffer, row: number, value: number): boolean {
+    if (!this.takesExtremes || !isExtreme(column.type, value)) return false;
+    column.setExtreme(row);
+    return true;
+  }
 }
 
-/** Stores an integer in a column of a type other than INT, FLOAT and DOUBLE, if it fits. */
+/**
+ * Stores an integer in a column of a type other than INT, FLOAT and DOUBLE, if it fits and is not
+ * the type's extreme.
+ */
 function storeInteger(column: ColumnBuffer, row: number, value: number): boolean {
   switch (column.type) {
     case SqlType.TIMESTAMP:

@@ -172,6 +172,7 @@ export class RowGroup {
   /** Puts the rows in payload order. */
   normalize(options: DuplicateOptions): void {
     this.rule = duplicateRuleOf(options, this.layout.schema.update);
+    for (const column of this.columns) column.finish(this.rows);
     if (this.rule !== 'overwrite') this.#omitted = undefined;
     if (this.#needsSort || this.#omitted !== undefined) this.#sort();
   }
@@ -207,6 +208,7 @@ export class RowGroup {
           : mergedOrder(order!, 0, runs.rowFrom[tables]!, this.#earlier, gaps);
       if (isStringType(column.type))
         writer.strings(column, values.u32, values.nulls, values.text, rows);
+      else if (values.doubles !== undefined) writer.doubles(column, values.doubles, rows);
       else writer.fixed(column, values.form, values.bytes, values.words, rows);
     }
   }

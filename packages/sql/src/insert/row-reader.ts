@@ -25,10 +25,20 @@ import { NumberReader, readLongNumber } from './number-reader.ts';
 import type { RowGroup } from './row-group.ts';
 import { skipComments, skipSeparators } from './skip.ts';
 import { TokenReader, skipBlanks } from './token.ts';
-import { addDuration, convert, takesDuration, type Converted, type ValueContext } from './value.ts';
+import {
+  addDuration,
+  convert,
+  takesDuration,
+  withoutExtreme,
+  type Converted,
+  type ValueContext,
+} from './value.ts';
 
 /** The part of the value context that is constant throughout a statement. */
-type StatementContext = Omit<ValueContext, 'precision'>;
+export interface StatementContext extends Omit<ValueContext, 'precision'> {
+  /** Whether values such as -128 in a TINYINT are stored; see `withoutExtreme`. Default: no. */
+  readonly takesExtremes?: boolean;
+}
 
 /**
  * Reads `(…) (…), (…)` into a row group. Plain numbers, words and strings are stored straight into
@@ -51,6 +61,7 @@ export class RowReader {
   begin(statement: StatementContext, precision: Precision): void {
     if (this.#statement === statement && this.#context!.precision === precision) return;
     this.#statement = statement;
+    this.#numbers.takesExtremes = statement.takesExtremes === true;
     this.#context = { zone: statement.zone, precision, nowMs: statement.nowMs };
   }
 
@@ -123,6 +134,7 @@ export class RowReader {
     let pos = token.read(sql, first, end);
     const { kind } = token;
     let converted = convert(token, column.column, context);
+    if (!this.#numbers.takesExtremes) converted = withoutExtreme(converted, column.type);
     if (
       converted.reason === undefined &&
       converted.value !== null &&

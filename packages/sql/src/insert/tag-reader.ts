@@ -2,9 +2,10 @@ import { ErrorCode3, SqlType, syntaxError, type TagValue } from '@tdnode/common'
 import { CLOSE, COMMA } from '../lexer/ascii.ts';
 import type { TableSchema } from './catalog.ts';
 import { readColumnList } from './column-list.ts';
+import type { StatementContext } from './row-reader.ts';
 import { operationAt } from './skip.ts';
 import { isClock, isDigit, isNameByte, skipBlanks, TokenKind, type TokenReader } from './token.ts';
-import { convertTag, convertTimeTag, type Converted, type ValueContext } from './value.ts';
+import { convertTag, convertTimeTag, withoutExtreme, type Converted } from './value.ts';
 
 /**
  * Reads `tags (1, 'a')` of an insert that creates its table, and converts the values to the
@@ -15,7 +16,7 @@ export class TagReader {
   /** The position after the last `read`. */
   next = 0;
   /** Set by the parser for each statement. */
-  statement: Omit<ValueContext, 'precision'> | undefined;
+  statement: StatementContext | undefined;
   readonly #token: TokenReader;
 
   constructor(token: TokenReader) {
@@ -58,6 +59,7 @@ export class TagReader {
         if (this.#kindOfTag(sql, start, pos) === TokenKind.ILLEGAL)
           throw syntaxError('expected a value for a tag', start);
         converted = convertTag(this.#token, tag);
+        if (this.statement?.takesExtremes !== true) converted = withoutExtreme(converted, tag.type);
       }
       if (converted.reason !== undefined)
         throw operationAt(

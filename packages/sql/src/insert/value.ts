@@ -4,24 +4,24 @@
  * values.
  *
  * In dialect 2, quoted numbers must be integers for integer types, while unquoted fractions are rounded half away
- * from zero. A quoted 'null' is NULL except for strings and timestamps. The value that a type
- * reserves for NULL is out of range.
+ * from zero. A quoted 'null' is NULL except for strings and timestamps.
  */
 import {
   ErrorCode3,
+  INVALID_HEX,
   SqlType,
   durationTicks,
+  isExtreme,
   isFloatType,
   isStringType,
   isTdengineDialect,
+  jsonTagOf,
   parseNanosecondsBytes,
   parseTimestampBytes,
-  ticksPerSecond,
   sqlTypes,
   startOfDayMs,
+  ticksPerSecond,
   typeName,
-  INVALID_HEX,
-  jsonTagOf,
   varbinaryOf,
   wasLocalIso,
   type Code3,
@@ -76,6 +76,19 @@ export function convert(token: TokenReader, column: Column, context: ValueContex
   const converted = convertAsWritten(token, column, context);
   if (converted.reason === undefined || token.dialect === 2) return converted;
   return convertUnquoted(token, column, context) ?? converted;
+}
+
+/**
+ * Refuses the extreme of an integer type (see `isExtreme`). Dialect 2 does so, like TDengine 2.1,
+ * and so does any insert while a dnode of an earlier release could read it as NULL.
+ */
+export function withoutExtreme(converted: Converted, type: SqlType): Converted {
+  const isRefused = converted.reason === undefined && isExtreme(type, converted.value);
+  return isRefused ? overflowOf(type) : converted;
+}
+
+function overflowOf(type: SqlType): Converted {
+  return { reason: `${wordOf(type)} data overflow` };
 }
 
 const unquotedToken = new TokenReader();
@@ -419,7 +432,7 @@ function toInteger(token: TokenReader, type: SqlType): Converted {
   const exact = integerOf(token);
   if (exact === undefined) return { reason: `invalid ${wordOf(type)} data` };
   const [min, max] = sqlTypes[type].range!;
-  if (exact < min || exact > max) return { reason: `${wordOf(type)} data overflow` };
+  if (exact < min || exact > max) return overflowOf(type);
   return { value: narrow(exact) };
 }
 

@@ -101,9 +101,9 @@ export function anyValue({ type }: Column): fc.Arbitrary<Value> {
   else if (family === 'bool') given = fc.constantFrom(0n, 1n);
   else if (range !== undefined) {
     const [min, max] = range;
-    const reserved = family === 'unsigned' ? max + 1n : min - 1n;
+    const beyond = family === 'unsigned' ? max + 1n : min - 1n;
     given = fc.oneof(
-      fc.constantFrom(min, max, 0n, 1n, max / 1024n + 1n, max, reserved),
+      fc.constantFrom(min, max, 0n, 1n, max / 1024n + 1n, max, beyond),
       fc.bigInt({ min, max }),
     );
   }

@@ -9,6 +9,7 @@ import type { SqlClient } from '@tdnode/client';
 import {
   SqlType,
   f64Vector,
+  isExtreme,
   isStringType,
   sqlTypes,
   ticksPerSecond,
@@ -120,6 +121,8 @@ function boundOf(column: Column, value: Value): Bound {
 
 export const writePaths: Readonly<Record<string, WritePath>> = {
   insert: {
+    // Dialect 2 refuses these, like TDengine 2.1.
+    canSpell: (value, { type }) => typeof value !== 'bigint' || !isExtreme(type, Number(value)),
     write: (rows, { taosd, db, columns }, way) =>
       countOf(rows, async (row) => {
         const target = `${db}.t_${way} using ${db}.s (way) tags ('${way}') (ts, ${namesOf(columns)})`;
@@ -133,7 +136,7 @@ export const writePaths: Readonly<Record<string, WritePath>> = {
     write: (rows, { taosd, db, columns }, way) =>
       countOf(rows, async (row) => {
         const sql = `insert into ${db}.s (way, tbname, ts, ${namesOf(columns)}) values ('${way}', 't_${way}', ${literalsOf(row, columns)})`;
-        return (await taosd.sql(sql)).status === 'succ';
+        return (await taosd.sql(sql, '/rest/sql?dialect=3')).status === 'succ';
       }),
   },
   line_protocol: {

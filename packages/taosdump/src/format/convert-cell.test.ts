@@ -5,7 +5,8 @@ import { converterOf } from './convert-cell.ts';
 test.each([
   ['INT', 'BIGINT', -5, -5n],
   ['BIGINT', 'TINYINT', 127n, 127],
-  ['BIGINT', 'TINYINT', -128n, undefined],
+  ['BIGINT', 'TINYINT', -128n, -128],
+  ['BIGINT', 'TINYINT', -129n, undefined],
   ['INT', 'UINT', -1, undefined],
   ['UBIGINT', 'BIGINT', 2n ** 63n, undefined],
   ['BIGINT', 'DOUBLE', 2n ** 60n, 2 ** 60],

@@ -104,7 +104,8 @@ async function updateTags(
     const { name, type } = tags[i]!;
     assignments.push(Buffer.from(`${start} ${printName(name)} = `), literalOf(value, type));
   });
-  if (assignments.length > 0) await client.execute(Buffer.concat(assignments));
+  // Dialect 2 refuses the extremes of integers.
+  if (assignments.length > 0) await client.execute(Buffer.concat(assignments), { dialect: 3 });
   return isEqual;
 }
 

@@ -1,5 +1,5 @@
-/** TDengine 3's integers have their whole range, whereas TDnode may use one value of a type for NULL. */
-import { SqlType, holdsNumber, sqlTypes, typeName } from '@tdnode/common';
+/** TDengine 3's 64-bit integers have their whole range, whereas TDnode uses one value of each for NULL. */
+import { holdsNumber, sqlTypes } from '@tdnode/common';
 import type { ColumnDef } from '@tdnode/parquet';
 import { quoteName } from '@tdnode/sql';
 import type { DumpScope, TableSchemaDef } from '../format/manifest.ts';
@@ -8,50 +8,21 @@ import { textOf, type RestValue } from './rest-json.ts';
 import { fromClause } from './rest-rows.ts';
 import { tagRows } from './tdengine3-lists.ts';
 
-const WIDER: ReadonlyMap<SqlType, SqlType> = new Map([
-  [SqlType.TINYINT, SqlType.SMALLINT],
-  [SqlType.SMALLINT, SqlType.INT],
-  [SqlType.INT, SqlType.BIGINT],
-  [SqlType.UTINYINT, SqlType.USMALLINT],
-  [SqlType.USMALLINT, SqlType.UINT],
-  [SqlType.UINT, SqlType.UBIGINT],
-]);
-
-/** A schema whose types hold the stored values, as far as any type does. */
-export interface FittedSchema {
-  readonly schema: TableSchemaDef;
-  /** One line for each field that is widened. */
-  readonly changes: readonly string[];
-  /** One line for each field that loses a value. */
-  readonly losses: readonly string[];
-}
-
-/** Looks for the values that TDnode's types lack, and widens the fields that have one. */
-export async function fitExtremes(
+/** Returns one line for each field that has such a value, which becomes NULL. */
+export async function lostExtremes(
   client: RestClient,
   db: string,
   schema: TableSchemaDef,
   scope: DumpScope,
-): Promise<FittedSchema> {
-  const found = new Set([
+): Promise<string[]> {
+  const fields = [
     ...(await columnsWithExtreme(client, db, schema, scope)),
     ...(await tagsWithExtreme(client, db, schema)),
-  ]);
-  const changes: string[] = [];
-  const losses: string[] = [];
-  const fit = (field: ColumnDef): ColumnDef => {
-    if (!found.has(field)) return field;
-    const has = `${field.name} of ${db}.${schema.name} has the value ${extremeOf(field)}`;
-    const type = WIDER.get(field.type);
-    if (type === undefined) losses.push(`${has}, which becomes NULL`);
-    else changes.push(`${has}, and becomes ${typeName(type)} to hold it`);
-    return type === undefined ? field : { ...field, type, bytes: 2 * field.bytes };
-  };
-  return {
-    schema: { ...schema, columns: schema.columns.map(fit), tags: schema.tags.map(fit) },
-    changes,
-    losses,
-  };
+  ];
+  return fields.map(
+    (field) =>
+      `${field.name} of ${db}.${schema.name} has the value ${extremeOf(field)}, which becomes NULL`,
+  );
 }
 
 /** The value of an integer field that TDnode cannot store, if there is one. */

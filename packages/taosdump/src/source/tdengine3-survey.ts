@@ -8,7 +8,7 @@ import type { DatabaseDef, DumpScope, TableSchemaDef } from '../format/manifest.
 import type { Survey } from './dump-source.ts';
 import { rowsOf } from './rest-catalog.ts';
 import type { RestClient } from './rest-client.ts';
-import { fitExtremes } from './tdengine3-extremes.ts';
+import { lostExtremes } from './tdengine3-extremes.ts';
 import { systemRows } from './tdengine3-lists.ts';
 import { databaseOptionsOf, fieldsOf } from './tdengine3-schema.ts';
 
@@ -72,10 +72,8 @@ async function readDatabase(
       findings.omissions.push(`${db}.${name} is left out, because ${read}`);
       continue;
     }
-    const { schema, changes, losses } = await fitExtremes(client, db, read, scope);
-    schemas.push(schema);
-    findings.notes.push(...changes);
-    findings.omissions.push(...losses);
+    schemas.push(read);
+    findings.omissions.push(...(await lostExtremes(client, db, read, scope)));
   }
   const names = new Set(schemas.map(({ name }) => name));
   const isDumped = ([name, { stable_name: supertable }]: [string, CatalogRow]): boolean =>

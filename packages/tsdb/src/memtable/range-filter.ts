@@ -4,7 +4,7 @@
  * One function per type is generated on first use, as in `codec/packers.ts`, because a loop that
  * has seen several array types is three times slower.
  */
-import { SqlType, isStringType, isWideType, typeWidth, sqlTypes } from '@tdnode/common';
+import { SqlType, isExtreme, isStringType, isWideType, sqlTypes, typeWidth } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import { compileFunction } from '../compile-function.ts';
 import type { GatherColumn } from './gather.ts';
@@ -108,9 +108,15 @@ function withoutNull(type: SqlType, range: ValueRange): ValueRange {
   return { low: Math.max(range.low, bounds.low), high: Math.min(range.high, bounds.high) };
 }
 
-/** The types' ranges as doubles, converted once. */
+/** The values that each type has in an array of its own width, as doubles. */
 const boundsByType: (ValueRange | undefined)[] = [];
 for (const type of Object.values(SqlType)) {
   const { range } = sqlTypes[type];
-  boundsByType[type] = range && { low: Number(range[0]), high: Number(range[1]) };
+  if (range === undefined) continue;
+  const low = Number(range[0]);
+  const high = Number(range[1]);
+  boundsByType[type] = {
+    low: isExtreme(type, low) ? low + 1 : low,
+    high: isExtreme(type, high) ? high - 1 : high,
+  };
 }

@@ -154,6 +154,10 @@ export class PointCatalog {
     return mnode.feed.usefulDays({ db: this.#db, schemaUid });
   }
 
+  get featureLevel(): number {
+    return this.#environment.featureLevel();
+  }
+
   /** Whether all vnodes know the rule `complete`. */
   get canCompleteRows(): boolean {
     return this.#environment.featureLevel() >= Level.completingPoints;

@@ -163,7 +163,7 @@ export class PointSource implements WriteSource<PointsWritten> {
       : undefined;
     checkTimes(rows, options, this.#nowMs, marginOf);
     this.#expired.refuse(rows);
-    checkNumbers(rows, 'field');
+    checkNumbers(rows, 'field', this.#catalog.featureLevel);
   }
 
   /**

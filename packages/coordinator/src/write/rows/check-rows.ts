@@ -6,10 +6,12 @@ import {
   NS_TIME_MAX,
   SqlType,
   daysAhead,
+  isExtreme,
   sqlTypes,
   type DbOptions,
   type Precision,
 } from '@tdnode/common';
+import { Level } from '@tdnode/contracts';
 import { numberMismatch } from './conversion.ts';
 import type { FieldColumn } from './field-column.ts';
 import type { MeasurementRows } from './measurement-rows.ts';
@@ -80,7 +82,11 @@ export class TimeLimits {
 }
 
 /** Refuses rows with a number that its column cannot hold. `noun` is what the sender calls a field. */
-export function checkNumbers(rows: MeasurementRows, noun: 'field' | 'column'): void {
+export function checkNumbers(
+  rows: MeasurementRows,
+  noun: 'field' | 'column',
+  featureLevel: number,
+): void {
   const { fields } = rows;
   for (let i = 0; i < fields.length; i++) {
     const field = fields[i]!;
@@ -88,7 +94,17 @@ export function checkNumbers(rows: MeasurementRows, noun: 'field' | 'column'): v
     if (field.type === SqlType.DOUBLE)
       for (const row of field.exact.keys()) checkValue(rows, field, row, noun);
     else checkField(rows, field, noun);
+    if (featureLevel < Level.integerExtremes) refuseExtremes(rows, field, noun);
   }
+}
+
+/** A dnode of an earlier release could turn these values into NULL. */
+function refuseExtremes(rows: MeasurementRows, field: FieldColumn, noun: string): void {
+  const { numbers, filled, type, name } = field;
+  const extreme = sqlTypes[type].nullNumber;
+  if (!isExtreme(type, extreme)) return;
+  const reason = `${noun} "${name}" takes ${extreme} once the cluster has feature level ${Level.integerExtremes}`;
+  for (let row = 0; row < filled; row++) if (numbers[row] === extreme) rows.refuse(row, reason);
 }
 
 /** Runs the exact check only for values that are not clearly in range. */
@@ -96,7 +112,7 @@ function checkField(rows: MeasurementRows, field: FieldColumn, noun: string): vo
   const { numbers, filled } = field;
   const { range } = sqlTypes[field.type];
   const max = range === undefined ? 3e38 : Math.min(Number(range[1]), Number.MAX_SAFE_INTEGER);
-  const min = range?.[0] === 0n ? 0 : -max;
+  const min = range === undefined ? -max : Math.max(Number(range[0]), Number.MIN_SAFE_INTEGER);
   for (let row = 0; row < filled; row++) {
     const value = numbers[row]!;
     const isPlain =

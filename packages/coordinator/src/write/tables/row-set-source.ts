@@ -234,7 +234,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       const marginOf = (row: number): number =>
         stored?.has(targets.uids[rows.series[row]!]!) === true ? 0 : RETRY_MARGIN_SECONDS;
       rows.complete();
-      checkNumbers(rows, 'column');
+      checkNumbers(rows, 'column', this.#environment.featureLevel());
       if (!this.#write.isPartial) requireNoRefusal(rows, targets, ErrorCode.TSC_INVALID_OPERATION);
       const options = cache.databaseOptions(database);
       // A rollup has its own `keep`, and its expired states are updated until they are removed.

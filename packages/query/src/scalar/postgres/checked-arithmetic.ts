@@ -33,10 +33,8 @@ const MAX_SCALED = 2 ** 51;
 
 /** An integer as a vector holds it; undefined if it is out of the type's range. */
 export function integerIn(type: SqlType, value: number | bigint): number | bigint | undefined {
-  const { range, width } = sqlTypes[type];
-  // In storage, the least value of a signed type is NULL. Vectors do that only with 64 bits.
-  const isLeast = width < 8 && !isUnsignedType(type) && Number(value) === Number(range![0]) - 1;
-  if (!(value >= range![0] && value <= range![1]) && !isLeast) return undefined;
+  const [min, max] = sqlTypes[type].range!;
+  if (!(value >= min && value <= max)) return undefined;
   return Number.isSafeInteger(Number(value)) ? Number(value) : BigInt(value);
 }
 
