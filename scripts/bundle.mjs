@@ -127,12 +127,17 @@ const ownModules = {
 };
 
 const consoleInputs = await buildConsole(root);
+const optionalEntries = [
+  ...['postgres', 'mqtt', 'pipes', 'influxql'].map((name) => ({
+    name,
+    entry: compiled(`${name}/dist/index.js`),
+  })),
+  // Every server starts the runners of this package, but only some give them a query.
+  { name: 'streams', entry: compiled('streams/dist/job-index.js') },
+];
 const optional = await Promise.all(
-  ['postgres', 'mqtt', 'pipes', 'influxql'].map((name) =>
-    optionalPackage(
-      { name, entry: compiled(`${name}/dist/index.js`) },
-      { ...mappedScript, plugins: [separateLibraries] },
-    ),
+  optionalEntries.map((one) =>
+    optionalPackage(one, { ...mappedScript, plugins: [separateLibraries] }),
   ),
 );
 const own = await build({

@@ -181,6 +181,8 @@ export const Level = {
   clientDefaults: 38,
   /** Users and stored statements in dialect 3.3. */
   recordedDialect: 38,
+  /** Streams with a trigger, with other windows than intervals, or with keys, columns, tags and table names of their own. */
+  streamForms: 38,
 } as const;
 
 /** The highest level that this build supports. */

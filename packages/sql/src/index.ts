@@ -44,7 +44,7 @@ export {
 } from './lexer/mask.ts';
 export { dequoteName, quoteName } from './lexer/quoted.ts';
 export { printStatement } from './printer/statement.ts';
-export { printStreamHead } from './printer/table.ts';
+export { printStreamHead, printTrigger } from './printer/table.ts';
 export { millisecondsOf } from './lexer/duration.ts';
 export { printExpression } from './printer/expression.ts';
 export { printLiteral, printName, printTableName } from './printer/name.ts';
@@ -103,6 +103,7 @@ export {
   queryOfStored,
   type StoredKind,
 } from './stored/parse-stored.ts';
+export * from './stored/stream-results.ts';
 export { renameStored } from './stored/rename-stored.ts';
 export type { Parameter } from './postgres/parameter.ts';
 export { inferFromCast, withValues } from './postgres/bound-value.ts';

@@ -2,7 +2,7 @@
  * A continuous query planned against the current schemas of its source and its result table. It
  * computes and stores windows.
  */
-import { ErrorCode, TaosError, assert, timeZone, clockAsOf } from '@tdnode/common';
+import { ErrorCode, TaosError, assert, timeZone, clockAsOf, type Batch } from '@tdnode/common';
 import {
   sessionOfStored,
   type RollupBase,
@@ -10,13 +10,21 @@ import {
   type TableMeta,
 } from '@tdnode/contracts';
 import { planStream, type PlanEnvironment, type StreamPlan } from '@tdnode/query';
-import { parseStatement, type SelectStatement } from '@tdnode/sql';
+import { definitionOfShape, parseStatement, type SelectStatement } from '@tdnode/sql';
 import {
   planEnvironmentOf,
   requireStreamRights,
+  storedTime,
   type SelectEnvironment,
 } from '@tdnode/coordinator';
-import { partitionsOf, windowOf, type WindowRange } from './result-batch.ts';
+import {
+  UNPARTITIONED,
+  partitionsOf,
+  windowOf,
+  type Partition,
+  type PartitionColumns,
+  type WindowRange,
+} from './result-batch.ts';
 import { fitResultTable, resultMeta, stateLayout } from './result-layout.ts';
 import type { TableFailures } from './result-child-tables.ts';
 import { ResultTable, type ResultWriter, type Results } from './result-table.ts';
@@ -29,7 +37,7 @@ import {
   firstTime,
   firstTimeBetween,
   readBatches,
-  readTags,
+  withTables,
   type Reader,
 } from './stream-reads.ts';
 
@@ -60,6 +68,8 @@ export interface Outcome {
 
 /** Tests the window of a source table by its start. */
 export type WindowTest = (table: string, start: number) => boolean;
+
+type Emptied = readonly [partition: string, isEmptied: (start: number) => boolean];
 
 /** Where the source is complete. Asked after rows were read, so that no removal can come in between. */
 export interface Coverage {
@@ -119,7 +129,7 @@ export class BoundQuery {
       usableRollups,
     };
     const { mnode } = environment;
-    const written = parseStatement(sql, { dialect });
+    const written = parseStatement(sql, { dialect, hasKeyAliases: true });
     assert(written.kind === 'select', 'a continuous query is a select');
     await requireStreamRights(definition, written, mnode);
     const source = await sourceOf(definition, written, environment);
@@ -129,7 +139,12 @@ export class BoundQuery {
     const clock = clockAsOf(created, environment.clock);
     const reader = { session, environment: { ...environment, clock } };
     const planEnvironment = await planEnvironmentOf(select, session, reader.environment);
-    const plan = planStream(select, planEnvironment, { copiesTags: rollup === undefined });
+    const { columns, tags } = (await resultMeta(definition, mnode)).schema;
+    const plan = planStream(select, planEnvironment, {
+      options: definition.options,
+      target: { columns: columns.map(definitionOfShape), tags: tags.map(definitionOfShape) },
+      copiesTags: rollup === undefined,
+    });
     // The owner's right to write there has been checked above.
     const root = { ...session, user: 'root', dialect: GENERATED_DIALECT };
     const links = previous?.source.uid === source.uid ? previous.table.layout.links : undefined;
@@ -232,39 +247,45 @@ export class BoundQuery {
     if (stored.tables.size > 0) {
       await coverage.confirmWholeFrom(piece);
       stored.isIncomplete = await coverage.findIncomplete(piece, slice.signal);
-      for await (const [name, isEmptied] of this.#emptied(piece, slice, scope))
+      for (const [name, isEmptied] of await this.#emptied(piece, slice, scope))
         if (isWanted(name)) await table.clear(name, isEmptied, stored, plan.fillsNull);
     }
     return { isEmpty, failures, skipped: skippedStates ?? [...stored.skipped] };
   }
 
   /**
-   * Yields, by source table, a test for the windows that lose their stored result if they have no
+   * Returns, by partition, a test for the windows that lose their stored result if they have no
    * new one: those that have rows of any value or have had one retracted. The rows of the others
    * were deleted or dropped, and results are meant to outlast that. A rollup keeps only the states
    * of dropped tables, for `undrop`.
    */
-  async *#emptied(
+  async #emptied(
     piece: Piece,
     { signal, onProgress }: TimeSlice,
     { retractions = [] }: RewriteScope,
-  ): AsyncGenerator<[table: string, isEmptied: (start: number) => boolean]> {
-    const { plan, reader, sources } = this.parts;
-    if (sources !== undefined) {
-      for (const table of await sources.list(signal)) yield [table, () => true];
-      return;
-    }
-    const occupied = plan.occupiedOf(piece.from, piece.rowsEnd);
-    for await (const batch of readBatches(occupied, reader, signal)) {
+  ): Promise<Emptied[]> {
+    const { plan, reader, table, sources } = this.parts;
+    if (sources !== undefined)
+      return Array.from(await sources.list(signal), (uid) => [uid, () => true]);
+    const tests: Emptied[] = [];
+    for await (const batch of readBatches(
+      plan.occupiedOf(piece.from, piece.rowsEnd),
+      reader,
+      signal,
+    )) {
       onProgress();
       for (const { name, rows } of partitionsOf(batch, 2, piece)) {
         const starts = new Set(rows.map((row) => windowOf(batch, row)));
-        yield [name, (start) => starts.has(start)];
+        tests.push([name, (start) => starts.has(start)]);
       }
     }
-    for (const { table, from, to } of retractions)
+    for (const { table: source, from, to } of retractions)
       if (to >= piece.from && from < piece.rowsEnd)
-        yield [table, (start) => start <= to && plan.windows.end(start) > from];
+        tests.push([source, (start) => start <= to && plan.windows.end(start) > from]);
+    if (plan.partitions?.kind === 'table') return tests;
+    // A row may have had any keys before it was changed.
+    const isEmptied = (start: number): boolean => tests.some(([, test]) => test(start));
+    return table.keyedPartitions().map((partition) => [partition, isEmptied]);
   }
 
   /** The first window of a range that `rewrite` may change, or the end of the range. */
@@ -305,39 +326,77 @@ export class BoundQuery {
    * tables, and the error if a copy failed.
    */
   async copyTags(slice: TimeSlice): Promise<{ tables: number; problem: string | undefined }> {
-    const { source, plan, reader, table, definition } = this.parts;
+    const { plan, reader, table, definition } = this.parts;
     let tables = 0;
     let problem: string | undefined;
     if (definition.rollup !== undefined) return { tables, problem };
-    if (plan.tags === undefined || table.childTables === undefined) return { tables, problem };
-    for await (const sources of readTags(source, plan.tags, reader, slice.signal)) {
+    if (plan.tablesSelect === undefined || table.childTables === undefined)
+      return { tables, problem };
+    for await (const batch of readBatches(plan.tablesSelect, reader, slice.signal)) {
       slice.onProgress();
+      const sources = Array.from({ length: batch.rows }, (_, row) =>
+        this.#partitionColumns.tableAt(batch, 0, row),
+      );
       tables += sources.length;
       problem = (await table.childTables.copyTags(sources)) ?? problem;
     }
     return { tables, problem };
   }
 
-  async *#compute(
-    piece: Piece,
+  /** Restricts a select of the source to these partitions, as far as a condition can. */
+  restricted(select: SelectStatement, partitions: readonly string[]): SelectStatement {
+    return this.parts.plan.partitions?.kind === 'table' ? withTables(select, partitions) : select;
+  }
+
+  /** Runs a select of one time per partition, such as `lastBoundOf`, for all or `only` for some. */
+  async timesOf(
+    select: SelectStatement,
     { signal, onProgress }: TimeSlice,
-    coverage: Coverage,
-  ): AsyncGenerator<Results> {
-    const { definition, plan, reader, sources } = this.parts;
-    const width = plan.columns.length;
-    const expected = width + (plan.tags === undefined ? 0 : plan.tags.length + 1);
-    const select = plan.selectOf(piece.from, piece.rowsEnd);
-    await sources?.prepare(signal);
+    only?: readonly string[],
+  ): Promise<Map<string, number>> {
+    const times = new Map<string, number>();
+    if (only?.length === 0) return times;
+    const restricted = only === undefined ? select : this.restricted(select, only);
+    for await (const batch of readBatches(restricted, this.parts.reader, signal)) {
+      onProgress();
+      for (let row = 0; row < batch.rows; row++) {
+        const time = storedTime(batch.columns[0]!, row);
+        if (time !== undefined) times.set(this.#partitionColumns.tableAt(batch, 1, row).name, time);
+      }
+    }
+    return times;
+  }
+
+  /** The batches of a select from `selectOf`. Throws TaosError if they no longer fit the plan. */
+  async *read(select: SelectStatement, { signal, onProgress }: TimeSlice): AsyncGenerator<Batch> {
+    const { plan, reader } = this.parts;
     for await (const batch of readBatches(select, reader, signal)) {
       onProgress();
-      if (batch.columns.length !== expected || (await this.#hasNewTypes()))
+      if (batch.columns.length !== plan.selectWidth || (await this.#hasNewTypes()))
         throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
           detail: 'the columns of the source changed during the run',
         });
+      yield batch;
+    }
+  }
+
+  /** The rows of such a batch whose windows start in a range. */
+  partitionsOf(batch: Batch, range: WindowRange): Partition[] {
+    return partitionsOf(batch, this.parts.plan.columns.length, range, this.#partitionColumns);
+  }
+
+  get #partitionColumns(): PartitionColumns {
+    return this.parts.table.childTables?.names ?? UNPARTITIONED;
+  }
+
+  async *#compute(piece: Piece, slice: TimeSlice, coverage: Coverage): AsyncGenerator<Results> {
+    const { definition, plan, sources } = this.parts;
+    await sources?.prepare(slice.signal);
+    for await (const batch of this.read(plan.selectOf(piece.from, piece.rowsEnd), slice)) {
       const wholeFrom = await coverage.confirmWholeFrom(piece);
       // A rollup's first state of a window keeps what queries find there, which would otherwise expire.
       const from = definition.rollup === undefined ? Math.max(piece.from, wholeFrom) : piece.from;
-      const named = partitionsOf(batch, width, { from, end: piece.end });
+      const named = this.partitionsOf(batch, { from, end: piece.end });
       if (named.length > 0) yield { batch, partitions: (await sources?.byUid(named)) ?? named };
     }
   }

@@ -7,9 +7,27 @@ export interface TaggedTable {
   /** Empty if the query has no `partition by`. */
   readonly name: string;
   readonly tags: readonly TagValue[];
+  /** The value of `subtable`, if the name does not include it. */
+  readonly label?: string | undefined;
 }
 
-/** The rows of a batch that come from one source table. */
+/** Reads the partition of a row from its columns, beginning at `at`. */
+export interface PartitionColumns {
+  /** A string that is equal for the rows of one partition. */
+  keyAt(batch: Batch, at: number, row: number): string;
+  tableAt(batch: Batch, at: number, row: number): TaggedTable;
+}
+
+/** For a query whose results go to a normal table. */
+export const UNPARTITIONED: PartitionColumns = {
+  keyAt: () => '',
+  tableAt: () => ({ name: '', tags: [] }),
+};
+
+/** A table's name and then its tags, or no columns at all. */
+const NAME_AND_TAGS: PartitionColumns = { keyAt: nameAt, tableAt };
+
+/** The rows of a batch that belong to one partition. */
 export interface Partition extends TaggedTable {
   /** Positions in the batch. */
   readonly rows: readonly number[];
@@ -28,15 +46,21 @@ export function windowOf({ columns }: Batch, row: number): number {
   return start;
 }
 
-/** The rows within `range`, by table. The first `width` columns are results; a table name and tags may follow. */
-export function partitionsOf(batch: Batch, width: number, range: WindowRange): Partition[] {
+/** The rows within `range`, by partition. The first `width` columns are results. */
+export function partitionsOf(
+  batch: Batch,
+  width: number,
+  range: WindowRange,
+  columns = NAME_AND_TAGS,
+): Partition[] {
   const partitions = new Map<string, TaggedTable & { readonly rows: number[] }>();
   for (let row = 0; row < batch.rows; row++) {
     const start = windowOf(batch, row);
     if (start < range.from || start >= range.end) continue;
-    const name = nameAt(batch, width, row);
-    if (!partitions.has(name)) partitions.set(name, { ...tableAt(batch, width, row), rows: [] });
-    partitions.get(name)!.rows.push(row);
+    const key = columns.keyAt(batch, width, row);
+    if (!partitions.has(key))
+      partitions.set(key, { ...columns.tableAt(batch, width, row), rows: [] });
+    partitions.get(key)!.rows.push(row);
   }
   return [...partitions.values()];
 }

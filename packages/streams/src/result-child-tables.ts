@@ -1,11 +1,11 @@
 /**
- * The child tables of a result supertable, one per source table: their names, and their tag values,
+ * The child tables of a result supertable, one per partition: their names, and their tag values,
  * which follow the source's.
  */
-import { createHash } from 'node:crypto';
-import { TABLE_NAME_MAX, isStateTableName, stateTableName } from '@tdnode/common';
+import { isStateTableName, stateTableName } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
 import { convertTag, type TableAccess } from '@tdnode/coordinator';
+import { PartitionNames } from './partition-names.ts';
 import { fingerprint, type TaggedTable } from './result-batch.ts';
 import type { ResultLayout } from './result-layout.ts';
 import { readTags, type Reader } from './stream-reads.ts';
@@ -27,6 +27,8 @@ export interface TableHost extends Reader {
 
 /** Caches the child tables' tag values, so that only changes are written. */
 export class ResultChildTables {
+  /** Undefined for the rollup of a normal table, which has no partitions. */
+  readonly names: PartitionNames | undefined;
   readonly #layout: ResultLayout;
   readonly #host: TableHost;
   /** Fingerprints by child table name. */
@@ -47,24 +49,32 @@ export class ResultChildTables {
   private constructor(layout: ResultLayout, host: TableHost) {
     this.#layout = layout;
     this.#host = host;
+    this.names = layout.partitions && new PartitionNames(layout.meta.name, layout.partitions);
   }
 
   get count(): number {
     return this.#tags.size;
   }
 
-  /** `hourly_d1` for the source table `d1`, or a hash if that is too long. A rollup passes a uid. */
-  nameOf(source: string): string {
+  /** The child table of a partition. A rollup passes the uid of a source table. */
+  nameOf(partition: string, label?: string): string {
     const { meta } = this.#layout;
-    if (isStateTableName(meta.name)) return stateTableName(meta.uid, Number(source));
-    const name = `${meta.name}_${source}`;
-    if (Buffer.byteLength(name) <= TABLE_NAME_MAX) return name;
-    return `t_${createHash('sha256').update(name).digest('hex')}`;
+    if (this.names === undefined || isStateTableName(meta.name))
+      return stateTableName(meta.uid, Number(partition));
+    return this.names.childOf(partition, label);
+  }
+
+  /** The existing child tables that the query may have named after keys. */
+  keyed(): string[] {
+    return [...this.#tags.keys()].filter((name) => this.names?.mayHaveNamed(name));
   }
 
   /** Records the current tag values of child tables. */
   remember(childTables: readonly TaggedTable[]): void {
-    for (const { name, tags } of childTables) this.#tags.set(name, fingerprint(tags));
+    for (const { name, tags } of childTables) {
+      this.#tags.set(name, fingerprint(tags));
+      this.names?.remember(name);
+    }
   }
 
   /**
@@ -108,8 +118,11 @@ export class ResultChildTables {
     return reason;
   }
 
-  #childTableOf({ name, tags }: TaggedTable): TaggedTable {
-    return { name: this.nameOf(name), tags: this.#layout.tagPositions.map((at) => tags[at]!) };
+  #childTableOf({ name, tags, label }: TaggedTable): TaggedTable {
+    return {
+      name: this.nameOf(name, label),
+      tags: this.#layout.tagPositions.map((at) => tags[at]!),
+    };
   }
 
   #differs({ name, tags }: TaggedTable): boolean {

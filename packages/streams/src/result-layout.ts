@@ -4,7 +4,7 @@
  */
 import { ErrorCode, TaosError, invalidOperation, typeName, type Column } from '@tdnode/common';
 import type { MnodeService, StreamDefinition, TableMeta } from '@tdnode/contracts';
-import type { StreamPlan } from '@tdnode/query';
+import type { StreamPartitions, StreamPlan } from '@tdnode/query';
 import { holdsType, printTableName } from '@tdnode/sql';
 import type { TableAccess } from '@tdnode/coordinator';
 import {
@@ -21,6 +21,8 @@ export interface ResultLayout {
   readonly meta: TableMeta;
   /** One per result, the timestamp first: its column's name, and its own type, which may be narrower. */
   readonly columns: readonly Pick<Column, 'name' | 'type'>[];
+  /** Undefined if all results go to one table. */
+  readonly partitions: StreamPartitions | undefined;
   readonly links: readonly TagLink[];
   /** The position of each link's tag among the tags that the query returns. */
   readonly tagPositions: readonly number[];
@@ -48,7 +50,14 @@ export function stateLayout(meta: TableMeta, plan: StreamPlan): ResultLayout {
   const { columns: stored, tags } = meta.schema;
   const columns = plan.columns.map(({ type }, at) => ({ name: stored[at]!.name, type }));
   const links = tags.map((tag) => ({ source: tag, result: tag }));
-  return { meta, columns, links, tagPositions: [0], problem: undefined };
+  return {
+    meta,
+    columns,
+    partitions: plan.partitions,
+    links,
+    tagPositions: [0],
+    problem: undefined,
+  };
 }
 
 /**
@@ -57,7 +66,7 @@ export function stateLayout(meta: TableMeta, plan: StreamPlan): ResultLayout {
  */
 export async function fitResultTable(
   definition: StreamDefinition,
-  { columns: results, tags = [], hasStar, hasInnerStar }: StreamPlan,
+  { columns: results, tags = [], partitions, hasStar, hasInnerStar }: StreamPlan,
   known: readonly TagLink[] | undefined,
   { mnode, tables }: { readonly mnode: MnodeService; readonly tables: TableAccess },
 ): Promise<ResultLayout> {
@@ -84,5 +93,5 @@ export async function fitResultTable(
   });
   const links = linkTags(tags, meta.schema.tags, linkTags(tags, before.schema.tags, known));
   const tagPositions = links.map(({ source }) => tags.indexOf(source));
-  return { meta, columns, links, tagPositions, problem };
+  return { meta, columns, partitions, links, tagPositions, problem };
 }

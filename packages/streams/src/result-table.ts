@@ -1,6 +1,6 @@
 /**
- * The table that a continuous query writes, or the supertable with one child table per source
- * table. Rows are keyed by their window, so writes are idempotent.
+ * The table that a continuous query writes, or the supertable with one child table per
+ * partition. Rows are keyed by their window, so writes are idempotent.
  */
 import {
   BoundedCache,
@@ -34,7 +34,14 @@ import {
   type TableHost,
   type Target,
 } from './result-child-tables.ts';
-import { firstTimeBetween, readGenerated, rowsBetween } from './stream-reads.ts';
+import {
+  firstTimeBetween,
+  readGenerated,
+  timesAround,
+  rowsBetween,
+  timeAfterRows,
+  withTables,
+} from './stream-reads.ts';
 
 const BACKFILLED_MAX = 200_000;
 
@@ -50,6 +57,12 @@ export interface ResultHost extends TableHost {
 export interface Results {
   readonly batch: Batch;
   readonly partitions: readonly Partition[];
+}
+
+/** The start of a partition's last stored window before a range, and of its second one after it. */
+export interface StartsAround {
+  readonly before: number | undefined;
+  readonly secondAfter: number | undefined;
 }
 
 /** A stored result. */
@@ -124,11 +137,59 @@ export class ResultTable {
     return failures;
   }
 
-  /** The stored rows of these windows. */
-  async read(range: WindowRange, signal: AbortSignal): Promise<StoredRows> {
+  /** The child table of a partition, or '' if there are none. */
+  childOf(partition: string): string {
+    return this.childTables?.nameOf(partition) ?? '';
+  }
+
+  /** The partitions that may have results, if they are not the source's tables. */
+  keyedPartitions(): string[] {
+    return this.childTables?.keyed() ?? [''];
+  }
+
+  /** By partition, the stored windows that lie around a range. */
+  async startsAround(
+    range: WindowRange,
+    partitions: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Map<string, StartsAround>> {
+    const children = partitions.map((partition) => this.childOf(partition));
+    const { before, after } = await timesAround(
+      this.layout.meta,
+      children,
+      range,
+      this.#host,
+      signal,
+    );
+    return new Map(
+      partitions.map((partition, at) => [
+        partition,
+        { before: before.get(children[at]!)?.[0], secondAfter: after.get(children[at]!)?.[1] },
+      ]),
+    );
+  }
+
+  /** The start of the stored window that follows the first `rows` of a range, if it has more. */
+  startAfterRows(
+    rows: number,
+    range: WindowRange,
+    signal: AbortSignal,
+  ): Promise<number | undefined> {
+    return timeAfterRows(this.layout.meta, rows, range, this.#host, signal);
+  }
+
+  /** The stored rows of these windows, in all partitions or `only` in some. */
+  async read(
+    range: WindowRange,
+    signal: AbortSignal,
+    only?: readonly string[],
+  ): Promise<StoredRows> {
     const { meta, columns } = this.layout;
     const tables: StoredRows['tables'] = new Map();
-    for await (const batch of readGenerated(rowsBetween(meta, columns, range), this.#host, signal))
+    const all = rowsBetween(meta, columns, range);
+    const children = this.childTables && only?.map((partition) => this.childOf(partition));
+    const select = children === undefined ? all : withTables(all, children);
+    for await (const batch of readGenerated(select, this.#host, signal))
       for (const { name, rows } of partitionsOf(batch, columns.length, range)) {
         const windows = tables.get(name) ?? new Map<number, StoredRow>();
         tables.set(name, windows);
@@ -166,7 +227,7 @@ export class ResultTable {
     const width = this.layout.columns.length;
     const replacing = new Set<number>();
     const changed = partitions.flatMap((partition) => {
-      const child = this.childTables?.nameOf(partition.name) ?? '';
+      const child = this.childOf(partition.name);
       const rows = partition.rows.filter((row) => {
         const window = windowOf(batch, row);
         const before = takeRow(stored, child, window);
@@ -231,7 +292,7 @@ export class ResultTable {
     stored: StoredRows,
     leavesNulls: boolean,
   ): Promise<void> {
-    const child = this.childTables?.nameOf(source) ?? '';
+    const child = this.childOf(source);
     const stale: number[] = [];
     for (const [window, { isBlank }] of stored.tables.get(child) ?? []) {
       if (!isEmptied(window)) continue;

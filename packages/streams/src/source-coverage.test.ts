@@ -24,7 +24,7 @@ async function open({ losses = [], plan = {}, rollup, level = BUILD_LEVEL, ...ti
   };
   const parts = {
     definition: { db: 'd', uid: 1, rollup },
-    plan: { windows: tumbling(10), tags: [], looksBack: false, ...plan },
+    plan: { windows: tumbling(10), partitions: { kind: 'table' }, looksBack: false, ...plan },
     planEnvironment: { precision: 'ms' },
     host: { environment: { featureLevel: () => level, mnode: { feed } } },
   };
@@ -64,7 +64,7 @@ test.each([
 test('a loss concerns all tables if it is of the whole source, or the query has no partitions', async () => {
   expect(await incompleteOf({ losses: [lossOf(WHOLE_SOURCE, 10, 19)] })).toEqual([[10], [10]]);
   const losses = [lossOf('a', 10, 19), lossOf('b', 30, 39)];
-  expect((await incompleteOf({ losses, plan: { tags: undefined } }))[0]).toEqual([10, 30]);
+  expect((await incompleteOf({ losses, plan: { partitions: undefined } }))[0]).toEqual([10, 30]);
 });
 
 test.each([

@@ -18,6 +18,9 @@ import { countBetween, firstTime, firstTimesByTable } from './stream-reads.ts';
 /** The hold follows the cut-off in steps of this length, since each is an mnode record. */
 const HOLD_STEP_MS = 3_600_000;
 
+/** The losses that concern the results of a partition. */
+export type LossesOf = (partition: string) => readonly SourceLoss[];
+
 /**
  * Knows the windows for which the source of a continuous query still has all rows. The vnodes say
  * what expiry has removed, and the mnode what deletes and drops have.
@@ -109,21 +112,11 @@ export class SourceCoverage implements Coverage {
   }
 
   async findIncomplete(piece: Piece, signal: AbortSignal): Promise<WindowTest> {
-    const { windows, tags, looksBack } = this.#parts.plan;
+    const { windows, looksBack } = this.#parts.plan;
     await this.#readSource();
     const { wholeFrom } = this;
-    const all = [
-      ...this.#source.losses,
-      ...(looksBack ? await this.#lostSteps(piece, signal) : []),
-    ];
-    const byTable = new Map<string, SourceLoss[]>();
-    for (const loss of all.map((one) => this.#inTicks(one))) {
-      if (loss.from > loss.to || loss.to < piece.from || loss.from >= piece.rowsEnd) continue;
-      // Without `partition by`, one result has the rows of all tables.
-      const table = tags === undefined ? WHOLE_SOURCE : loss.table;
-      if (!byTable.has(table)) byTable.set(table, []);
-      byTable.get(table)!.push(loss);
-    }
+    const steps = looksBack ? await this.#lostSteps(piece, signal) : [];
+    const byTable = this.#byTable([...this.#source.losses, ...steps], piece.from, piece.rowsEnd);
     const hasLoss: WindowTest = (table, start) => {
       const end = windows.end(start);
       const losses = byTable.get(table) ?? [];
@@ -131,6 +124,30 @@ export class SourceCoverage implements Coverage {
     };
     return (table, start) =>
       start < wholeFrom || hasLoss(WHOLE_SOURCE, start) || hasLoss(table, start);
+  }
+
+  /** The losses of a range, with that to expiry. For windows whose ends follow from their rows. */
+  async findLosses(range: WindowRange): Promise<LossesOf> {
+    await this.#readSource();
+    const wholeFrom = await this.confirmWholeFrom({ ...range, rowsEnd: range.end });
+    const expired = wholeFrom === -Infinity ? [] : [this.#lossBefore(wholeFrom)];
+    const byTable = this.#byTable([...this.#source.losses, ...expired], range.from, range.end);
+    const common = byTable.get(WHOLE_SOURCE) ?? [];
+    return (partition) => [...common, ...(byTable.get(partition) ?? [])];
+  }
+
+  /** Those of these losses that overlap `[from, end)`, by the table whose results they concern. */
+  #byTable(losses: readonly SourceLoss[], from: number, end: number): Map<string, SourceLoss[]> {
+    const isByTable = this.#parts.plan.partitions?.kind === 'table';
+    const byTable = new Map<string, SourceLoss[]>();
+    for (const loss of losses.map((one) => this.#inTicks(one))) {
+      if (loss.from > loss.to || loss.to < from || loss.from >= end) continue;
+      // Unless tables are the partitions, any result may have the rows of any table.
+      const table = isByTable ? loss.table : WHOLE_SOURCE;
+      if (!byTable.has(table)) byTable.set(table, []);
+      byTable.get(table)!.push(loss);
+    }
+    return byTable;
   }
 
   /**

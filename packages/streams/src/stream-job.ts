@@ -7,6 +7,9 @@
  * It then recomputes the windows that were not known to be complete, and those of the rows in the
  * change feed after its stored offsets. A rollup resumes at its stored progress, which promises
  * that every state before `completeBefore` reflects every record before the offsets.
+ *
+ * Open intervals, and all session, state and event windows, are written as corrections: the feed
+ * says where rows have changed, and the results there are computed again and compared.
  */
 import { formatTimestamp, ticksOfStored, timeArithmetic } from '@tdnode/common';
 import type { StreamDefinition, TimeSpan } from '@tdnode/contracts';
@@ -18,12 +21,15 @@ import {
   type TimeSlice,
 } from './bound-query.ts';
 import { FailedTables } from './failed-tables.ts';
+import { OpenWindows } from './open-windows.ts';
 import type { WindowRange } from './result-batch.ts';
 import { removeStates } from './rollup-removals.ts';
+import { RowWindows } from './row-windows.ts';
 import {
   dueAt,
   firstPiece,
   mergeRanges,
+  windowAfter,
   windowsOver,
   type DelayRules,
   type StreamCursor,
@@ -31,7 +37,15 @@ import {
 } from './schedule.ts';
 import { SourceCoverage } from './source-coverage.ts';
 import { StreamFeed, type Gap, type Retraction, type WrittenRows } from './stream-feed.ts';
-import { oldestKept, rollupStart, streamStart, type StreamStart } from './stream-start.ts';
+import { lastTime } from './stream-reads.ts';
+import {
+  endOfTime,
+  nowOf,
+  oldestKept,
+  rollupStart,
+  streamStart,
+  type StreamStart,
+} from './stream-start.ts';
 
 /** Maximum windows per run. With `partition by`, each has a row per table. */
 const WINDOWS_MAX = 4096;
@@ -46,6 +60,14 @@ const UNSURE_WINDOWS = 100;
 const UNSURE_PARTITIONED_WINDOWS = 5;
 /** How often late rows and changed tag values are looked for, in ms. */
 const POLL_MS = 5_000;
+/** The same for `trigger at_once`. */
+const AT_ONCE_POLL_MS = 500;
+/**
+ * A query that follows every row waits this multiple of the time that it last spent on them, up to a
+ * limit, so that long open windows do not keep its dnode busy.
+ */
+const FOLLOW_PAUSE_FACTOR = 3;
+const FOLLOW_PAUSE_MAX_MS = 60_000;
 /** How often progress is stored, in ms. */
 const SAVE_MS = 10_000;
 /**
@@ -97,6 +119,15 @@ interface Opened extends StreamStart {
   readonly coverage: SourceCoverage;
 }
 
+/** `StreamJob.open` as a function, since a bundle that is loaded on demand can export nothing else. */
+export function openStreamJob(
+  definition: StreamDefinition,
+  host: JobHost,
+  signal: AbortSignal,
+): Promise<StreamJob> {
+  return StreamJob.open(definition, host, signal);
+}
+
 /** One continuous query on this dnode. */
 export class StreamJob {
   readonly #host: JobHost;
@@ -104,6 +135,13 @@ export class StreamJob {
   readonly #coverage: SourceCoverage;
   readonly #isRollup: boolean;
   readonly #failed = new FailedTables();
+  readonly #pollMs: number;
+  /** Only for intervals with `trigger at_once` or `max_delay`. */
+  readonly #openWindows: OpenWindows | undefined;
+  /** Only for session, state and event windows. */
+  readonly #rowWindows: RowWindows | undefined;
+  /** Whether closed windows are still to be computed for the first time. */
+  #isBehind = false;
   #query: BoundQuery;
   #cursor: StreamCursor;
   #backlog: Backlog | undefined;
@@ -136,20 +174,31 @@ export class StreamJob {
     const coverage = await SourceCoverage.open(query.parts, feed);
     const start = isRollup
       ? await rollupStart(query, feed.completeBefore, coverage.wholeFrom, signal)
-      : await streamStart(query, signal);
+      : await streamStart(query, feed.completeBefore, signal);
     const job = new StreamJob({ query, feed, coverage, ...start }, host);
     // The base of a recursive rollup still has the windows whose rows are gone.
     if (rollup?.baseUid === undefined) await job.#skipRemoved(signal);
     return job;
   }
 
-  private constructor({ query, feed, coverage, next, hasResults }: Opened, host: JobHost) {
+  private constructor(
+    { query, feed, coverage, next, hasResults, unsureFrom }: Opened,
+    host: JobHost,
+  ) {
     const {
       definition,
       plan,
       planEnvironment: { precision },
     } = query.parts;
-    const { windows, to, tags, looksAround } = plan;
+    const { windows, tags, looksAround, rowWindows } = plan;
+    const maxDelayMs = definition.options?.maxDelayMs;
+    // A change waits for one poll to be found, and for another to be computed.
+    this.#pollMs = Math.max(AT_ONCE_POLL_MS, Math.min((maxDelayMs ?? Infinity) / 2, POLL_MS));
+    this.#rowWindows = rowWindows && new RowWindows();
+    const writesOpen = maxDelayMs !== undefined && rowWindows === undefined;
+    this.#openWindows = writesOpen ? new OpenWindows(maxDelayMs - 2 * this.#pollMs) : undefined;
+    // A late row may close a session, state or event window at any time, so such a query never ends.
+    const to = rowWindows === undefined ? plan.to : undefined;
     this.#host = host;
     this.#feed = feed;
     this.#coverage = coverage;
@@ -163,7 +212,7 @@ export class StreamJob {
       ? times.add(next, -count * times.between(next, windows.next(next)))
       : next;
     // A restored rollup may have outdated states that its `keep` hides.
-    const from = feed.completeBefore ?? (this.#isRollup ? -Infinity : guessed);
+    const from = feed.completeBefore ?? unsureFrom ?? (this.#isRollup ? -Infinity : guessed);
     this.#unsure = from < next ? { from, to: next } : undefined;
   }
 
@@ -179,6 +228,16 @@ export class StreamJob {
 
   get cursor(): StreamCursor {
     return this.#cursor;
+  }
+
+  /** Whether new rows, and not only the clock, make results due. */
+  get followsRows(): boolean {
+    return (this.#openWindows ?? this.#rowWindows) !== undefined;
+  }
+
+  /** The ms until `poll` must be called, if that must not wait for the next window. */
+  get pollsInMs(): number {
+    return this.followsRows ? this.#lateAt - this.#host.environment.clock.monotonic() : Infinity;
   }
 
   /** A problem that does not stop the query, if any. */
@@ -214,13 +273,26 @@ export class StreamJob {
   async run(step: RunStep, slice: TimeSlice): Promise<void> {
     const next = await (this.#isRollup ? this.#writeStates(step, slice) : this.#write(step, slice));
     this.#cursor = { ...this.#cursor, next };
+    this.#isBehind = next < step.openFrom && next <= (this.#cursor.to ?? Infinity);
   }
 
   async #write(step: RunStep, slice: TimeSlice): Promise<number> {
+    if (this.#openWindows !== undefined) return this.#close(step, slice);
     const outcome = await this.#query.write(step, slice, this.#coverage);
     this.#noteOutcome(outcome, step);
     const rest = { from: step.end, end: step.openFrom };
     return outcome.isEmpty ? this.#query.firstWithRows(rest, slice.signal) : step.end;
+  }
+
+  /** Replaces the results that windows had while they were open. */
+  async #close(step: RunStep, slice: TimeSlice): Promise<number> {
+    const { fillsNull } = this.#query.parts.plan;
+    // Only a first write gives the empty windows their NULLs.
+    if (fillsNull) await this.#query.write(step, slice, this.#coverage);
+    const range = { from: step.from, end: fillsNull ? step.end : step.openFrom };
+    const { next, ...outcome } = await this.#rewrite(range, slice, {});
+    this.#noteOutcome(outcome, { from: step.from, end: next });
+    return next;
   }
 
   /** An interrupted run or a restore may have left states after the stored progress, so these are compared too. */
@@ -252,7 +324,7 @@ export class StreamJob {
     if (written.gap !== undefined)
       this.#host.onNotice(`${GAP_CAUSES[written.gap]}, so all its windows are computed again`);
     this.#unsure = undefined;
-    this.#lateAt = began + POLL_MS;
+    this.#lateAt = began + this.#pollMs;
     await this.#save({ isUrgent: false });
   }
 
@@ -262,7 +334,8 @@ export class StreamJob {
     const { windows } = this.#cursor;
     const { recalculations, recomputableFrom, wholeFrom } = this.#coverage;
     const { from: oldest, end } = await this.#computed();
-    const spans = [...this.#outdatedBy(written), ...recalculations];
+    const closed = this.#rowWindows?.closedBy(nowOf(this.#query.parts)) ?? [];
+    const spans = [...this.#outdatedBy(written), ...recalculations, ...closed];
     const ranges = windowsOver(windows, spans, { from: Math.max(oldest, recomputableFrom), end });
     const removed = { from: oldest, end: Math.min(recomputableFrom, end) };
     const expired = windowsOver(windows, [...written.spans, ...recalculations], removed);
@@ -277,15 +350,18 @@ export class StreamJob {
         signal,
       );
     }
+    const open = await this.#dueOpenWindows(spans, written, signal);
+    ranges.push(...(open ?? []));
     const earlier = this.#backlog;
+    // Only a rollup has an earlier backlog, and it needs no retractions.
+    const recalculated = await this.#coverage.retractionsOf(recalculations, signal);
+    if (open !== undefined) this.#openWindows?.clear();
     if (earlier === undefined && ranges.length + recalculations.length === 0) return;
     const waits =
       this.#isRollup &&
       ranges.length > 0 &&
       recalculations.length === 0 &&
       clock.monotonic() < this.#collectsUntil;
-    // Only a rollup has an earlier backlog, and it needs no retractions.
-    const recalculated = await this.#coverage.retractionsOf(recalculations, signal);
     this.#backlog = {
       state: waits ? 'collecting' : 'computing',
       ranges: mergeRanges([...(earlier?.ranges ?? []), ...ranges]),
@@ -294,6 +370,31 @@ export class StreamJob {
       since: earlier?.since ?? clock.now(),
       spentMs: 0,
     };
+  }
+
+  /** Notes the changes to open intervals. Returns the windows of all noted ones, once they are due. */
+  async #dueOpenWindows(
+    spans: readonly TimeSpan[],
+    { retractions }: WrittenRows,
+    signal: AbortSignal,
+  ): Promise<WindowRange[] | undefined> {
+    const { parts } = this.#query;
+    const { windows, next } = this.#cursor;
+    const now = this.#host.environment.clock.monotonic();
+    this.#openWindows?.add(spans, next, now);
+    // Only this backlog knows of the retractions, so their windows cannot wait.
+    const isUrgent = retractions.some(({ to }) => to >= next);
+    // The history would be computed twice.
+    if (this.#isBehind && !isUrgent) return undefined;
+    const span = this.#openWindows?.due(isUrgent ? Infinity : now);
+    if (span === undefined) return undefined;
+    const bounds = spans.map(({ to }) => to).filter(Number.isFinite);
+    const last = Number.isFinite(span.to)
+      ? span.to
+      : await lastTime(parts.source, endOfTime(parts), parts.reader, signal);
+    const latest = bounds.reduce((a, b) => Math.max(a, b), last ?? next);
+    const end = windowAfter(windows, Math.min(latest, endOfTime(parts)));
+    return windowsOver(windows, [span], { from: next, end });
   }
 
   /** The times whose windows these changes, or an earlier run, may have left outdated. */
@@ -321,7 +422,8 @@ export class StreamJob {
     const now = this.#host.environment.clock.monotonic();
     if (this.#backlog !== undefined || (now < this.#saveAt && !isUrgent)) return;
     this.#saveAt = now + SAVE_MS;
-    const pending = this.#failed.oldest ?? this.#cursor.next;
+    const waiting = this.#rowWindows?.oldestWaiting ?? Infinity;
+    const pending = Math.min(this.#failed.oldest ?? Infinity, this.#cursor.next, waiting);
     await this.#feed.save(this.#query.parts.table.layout.meta, pending);
     // Rows are released only after their results are durable.
     await this.#coverage.hold(pending, await oldestKept(this.#query));
@@ -354,19 +456,23 @@ export class StreamJob {
   async #reduce(backlog: Backlog, slice: TimeSlice): Promise<void> {
     const { clock } = this.#host.environment;
     const { ranges, retractions, recalculations } = backlog;
-    const range = ranges.at(-1);
+    // Session, state and event windows are cut from the results before them.
+    const at = this.#rowWindows === undefined ? ranges.length - 1 : 0;
+    const range = ranges[at];
     if (range !== undefined) {
       const began = clock.monotonic();
       const { next, ...outcome } = await this.#rewrite(range, slice, { retractions });
       this.#noteOutcome(outcome, { from: range.from, end: next });
-      ranges.pop();
-      if (next < range.end) ranges.push({ from: next, end: range.end });
+      if (next < range.end) ranges[at] = { from: next, end: range.end };
+      else ranges.splice(at, 1);
       backlog.spentMs += clock.monotonic() - began;
     }
     if (ranges.length > 0) return;
     await this.#coverage.endRecalculations(recalculations, await this.#computed(), slice.signal);
     this.#backlog = undefined;
     this.#pauseAfter(backlog.spentMs);
+    const pauseMs = Math.min(FOLLOW_PAUSE_FACTOR * backlog.spentMs, FOLLOW_PAUSE_MAX_MS);
+    if (this.followsRows) this.#lateAt = Math.max(this.#lateAt, clock.monotonic() + pauseMs);
     await this.#save({ isUrgent: this.#isRollup });
   }
 
@@ -380,6 +486,13 @@ export class StreamJob {
     scope: Omit<RewriteScope, 'coverage'>,
   ): Promise<Outcome & { readonly next: number }> {
     const { plan, table, sources } = this.#query.parts;
+    if (this.#rowWindows !== undefined) {
+      const last = await table.startAfterRows(COMPARED_ROWS_MAX, range, slice.signal);
+      const changed = { ...range, end: last === undefined ? range.end : plan.windows.next(last) };
+      const { only, retractions = [] } = scope;
+      const recut = { query: this.#query, slice, coverage: this.#coverage, changed, retractions };
+      return { ...(await this.#rowWindows.rewrite(recut, only)), next: changed.end };
+    }
     await sources?.prepare(slice.signal);
     const tables = Math.max(1, sources?.count ?? this.#tags.tables, table.childTables?.count ?? 0);
     const fitting = Math.min(WINDOWS_MAX, Math.ceil(COMPARED_ROWS_MAX / tables));

@@ -112,20 +112,81 @@ export async function firstTimesByTable(
 function firstTimeSelect({ branches: [branch] }: SelectStatement, only?: string): SelectStatement {
   const [source] = branch?.from ?? [];
   assert(branch !== undefined && source?.kind === 'table', 'a continuous query reads one table');
-  let { where } = branch;
-  if (only !== undefined) {
-    const name: Expression = {
-      kind: 'string',
-      value: only,
-      isValue: true,
-      isExactName: true,
-      ...NO_SPAN,
-    };
-    const left: Expression = { kind: 'binary', op: '=', left: TBNAME, right: name, ...NO_SPAN };
-    where =
-      where === undefined ? left : { kind: 'binary', op: 'and', left, right: where, ...NO_SPAN };
-  }
-  return scalarSelect({ name: 'first', column: '_c0' }, source, where, branch);
+  const select = scalarSelect({ name: 'first', column: '_c0' }, source, branch.where, branch);
+  return only === undefined ? select : withTables(select, [only]);
+}
+
+/** Restricts a select of a supertable to the child tables of exactly these names. */
+export function withTables(select: SelectStatement, names: readonly string[]): SelectStatement {
+  const branch = select.branches[0]!;
+  const items = names.map((value): Expression => ({
+    kind: 'string',
+    value,
+    isValue: true,
+    isExactName: true,
+    ...NO_SPAN,
+  }));
+  const left: Expression = { kind: 'in', operand: TBNAME, items, ...NO_SPAN };
+  const right = branch.where;
+  const where: Expression = right ? { kind: 'binary', op: 'and', left, right, ...NO_SPAN } : left;
+  return { ...select, branches: [{ ...branch, where }] };
+}
+
+/** Times by child table. Any other table has the name ''. */
+type TimesByTable = Map<string, number[]>;
+
+/** The time of each child table's last row before a range, and those of its first two after it. */
+export async function timesAround(
+  table: TableMeta,
+  children: readonly string[],
+  { from, end }: WindowRange,
+  reader: Reader,
+  signal: AbortSignal,
+): Promise<{ readonly before: TimesByTable; readonly after: TimesByTable }> {
+  const time = timeOf(table);
+  const isSupertable = table.kind === 'stable';
+  const read = async (item: string, where: string, limit: string): Promise<TimesByTable> => {
+    const select = isSupertable
+      ? withTables(
+          selectFrom(table, `${item}, tbname`, `${where} partition by tbname ${limit}`),
+          children,
+        )
+      : selectFrom(table, item, `${where} ${limit}`);
+    const times: TimesByTable = new Map();
+    for await (const batch of readStandard(select, reader, signal))
+      for (let row = 0; row < batch.rows; row++) {
+        const found = storedTime(batch.columns[0]!, row);
+        const { name } = tableAt(batch, 1, row);
+        if (found !== undefined) times.set(name, [...(times.get(name) ?? []), found]);
+      }
+    return times;
+  };
+  return {
+    before: await read(`last(${time})`, `where ${time} < ${ticksOfStored(from)}`, ''),
+    after: await read(time, `where ${time} >= ${ticksOfStored(end)}`, 'limit 2'),
+  };
+}
+
+/** The time of the row that follows a table's first `rows` in a range. */
+export function timeAfterRows(
+  table: TableMeta,
+  rows: number,
+  range: WindowRange,
+  reader: Reader,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const time = timeOf(table);
+  const clauses = `${whereBetween(table, range)} order by ${time} limit 1 offset ${rows}`;
+  return readScalarTime(readStandard(selectFrom(table, time, clauses), reader, signal));
+}
+
+/** Like `readGenerated`, for a select that needs the limits and the order of dialect 3. */
+function readStandard(
+  select: SelectStatement,
+  { session, environment }: Reader,
+  signal: AbortSignal,
+): AsyncGenerator<Batch> {
+  return readBatches(select, { session: { ...session, dialect: 3 }, environment }, signal);
 }
 
 /** The time of a table's last row up to `now`. Later rows are not results. */

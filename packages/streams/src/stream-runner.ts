@@ -22,9 +22,10 @@ import {
   type StreamProgress,
 } from '@tdnode/contracts';
 import { StatementQuarantine, type SelectEnvironment } from '@tdnode/coordinator';
+import { openStreamJob } from './job-index.ts';
 import type { ResultWriter } from './result-table.ts';
 import { planStreamStep, type DelayRules } from './schedule.ts';
-import { StreamJob } from './stream-job.ts';
+import type { StreamJob } from './stream-job.ts';
 
 /**
  * Limit on concurrent runs, counted separately for fast and slow queries so that slow ones do not
@@ -256,7 +257,7 @@ export class StreamRunner {
       retryMs: delays.retryMs,
       onNotice: (text: string) => this.#reportNotice(entry, text),
     };
-    const job = await (entry.job?.refreshed(signal) ?? StreamJob.open(definition, host, signal));
+    const job = await (entry.job?.refreshed(signal) ?? openStreamJob(definition, host, signal));
     entry.job = job;
     const endAt = clock.monotonic() + SLICE_MS;
     for (let steps = 0; steps < STEPS_MAX; steps++) {
@@ -266,16 +267,18 @@ export class StreamRunner {
         await finish(definition);
         return delays.retryMs;
       }
+      const began = clock.monotonic();
       if (step.kind === 'run') {
-        const began = clock.monotonic();
         await job.run(step, slice);
-        const elapsedUs = Math.round((clock.monotonic() - began) * 1000);
-        this.#report(entry, { ranAt: now, elapsedUs, cycles: entry.progress.cycles + 1 });
+        this.#reportCycle(entry, now, began);
       }
       await job.poll(slice);
-      if (!(await job.catchUp(slice)) && step.kind !== 'run') {
+      const hasCaughtUp = await job.catchUp(slice);
+      if (hasCaughtUp && job.followsRows) this.#reportCycle(entry, now, began);
+      if (!hasCaughtUp && step.kind !== 'run') {
         await job.rest();
-        return Math.min(step.kind === 'wait' ? step.untilMs - clock.now() : Infinity, WAIT_MAX_MS);
+        const dueInMs = step.kind === 'wait' ? step.untilMs - clock.now() : Infinity;
+        return Math.min(dueInMs, job.pollsInMs, WAIT_MAX_MS);
       }
       if (clock.monotonic() >= endAt) break;
     }
@@ -286,6 +289,12 @@ export class StreamRunner {
     const { uid } = entry.definition;
     entry.progress = { ...entry.progress, ...change };
     if (this.#entries.get(uid) === entry) this.#options.progress.set(uid, entry.progress);
+  }
+
+  /** `ranAt` is in epoch ms, and `began` in monotonic ms. */
+  #reportCycle(entry: Entry, ranAt: number, began: number): void {
+    const elapsedUs = Math.round((this.#options.clock.monotonic() - began) * 1000);
+    this.#report(entry, { ranAt, elapsedUs, cycles: entry.progress.cycles + 1 });
   }
 
   #reportLag(entry: Entry): void {

@@ -9,7 +9,14 @@ export interface StreamStart {
   readonly next: number;
   /** Whether `next` is guessed from stored results, so that earlier windows may be incomplete. */
   readonly hasResults: boolean;
+  /** Without stored progress, the windows from here on are compared, whatever results there are. */
+  readonly unsureFrom?: number;
 }
+
+/** No row can be this late, and microseconds can store it. */
+const END_OF_TIME_MS = Date.UTC(2200, 0, 1);
+/** The last day that nanoseconds can store. */
+const END_OF_NANOSECONDS_MS = Date.UTC(2115, 11, 30);
 
 /** The start of the oldest window whose result is kept, or needed by a recursive rollup. */
 export async function oldestKept({ parts }: BoundQuery): Promise<number> {
@@ -24,11 +31,23 @@ export async function oldestKept({ parts }: BoundQuery): Promise<number> {
   return windowAfter(plan.windows, kept);
 }
 
-/** An ordinary query resumes after the last row of its result table, or begins with its history. */
-export async function streamStart(query: BoundQuery, signal: AbortSignal): Promise<StreamStart> {
+/**
+ * An ordinary query resumes after the last row of its result table, or begins with its history.
+ * `completeBefore` is its stored progress.
+ */
+export async function streamStart(
+  query: BoundQuery,
+  completeBefore: number | undefined,
+  signal: AbortSignal,
+): Promise<StreamStart> {
   const { definition, select, reader, plan, planEnvironment, table } = query.parts;
   const { windows, from } = plan;
   const fillsHistory = definition.options?.fillsHistory ?? true;
+  // No clock tells when such windows begin, so all count as computed, and every row is a late one.
+  if (plan.rowWindows !== undefined) {
+    const unsureFrom = fillsHistory ? -Infinity : planEnvironment.now;
+    return { next: endOfTime(query.parts), hasResults: false, unsureFrom };
+  }
   const since = fillsHistory
     ? (from ?? planEnvironment.now)
     : Math.max(from ?? -Infinity, planEnvironment.now);
@@ -37,9 +56,14 @@ export async function streamStart(query: BoundQuery, signal: AbortSignal): Promi
     from === undefined && fillsHistory ? await firstTime(select, reader, signal) : undefined;
   const begin = first === undefined ? created : Math.min(created, windows.first(first));
   const last = await lastTime(table.layout.meta, nowOf(query.parts), reader, signal);
-  const resumed = last === undefined ? -Infinity : windowAfter(windows, last);
+  const afterLast = last === undefined ? -Infinity : windowAfter(windows, last);
+  // With a trigger, the last row may be that of an open window.
+  const writesOpen = definition.options?.maxDelayMs !== undefined;
+  const resumed = writesOpen ? (completeBefore ?? afterLast) : afterLast;
   const next = Math.max(begin, await oldestKept(query), resumed);
-  return { next, hasResults: last !== undefined };
+  // A table with a layout of its own may have had rows before the stream.
+  const isSure = plan.isBasic && !writesOpen;
+  return { next, hasResults: last !== undefined, ...(!isSure && { unsureFrom: begin }) };
 }
 
 /**
@@ -69,6 +93,15 @@ export async function rollupStart(
   return { next, hasResults: false };
 }
 
-function nowOf({ host, planEnvironment }: QueryParts): number {
+/** A stored time after every row. */
+export function endOfTime({ planEnvironment }: QueryParts): number {
+  const { precision } = planEnvironment;
+  return timeArithmetic(precision).fromMs(
+    precision === 'ns' ? END_OF_NANOSECONDS_MS : END_OF_TIME_MS,
+  );
+}
+
+/** The clock, as a stored time. */
+export function nowOf({ host, planEnvironment }: QueryParts): number {
   return timeArithmetic(planEnvironment.precision).fromMs(host.environment.clock.now());
 }

@@ -131,13 +131,11 @@ test('a watermark is how long a window waits, and drop stream leaves the table',
 });
 
 test.each([
-  'trigger at_once into r',
-  'trigger max_delay 5s into r',
+  'trigger force_window_close into r',
+  'trigger continuous_window_close into r',
   'ignore expired 1 into r',
   'ignore update 1 into r',
-  'delete_mark 1h into r',
-  "into r subtable(concat('x', tbname))",
-  'into r tags (g int)',
+  'into r (ts, n primary key)',
 ])('create stream s %s is refused by name', async (clauses) => {
   const { server } = await openWithTables(new ManualClock());
   await expect(

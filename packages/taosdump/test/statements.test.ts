@@ -71,6 +71,17 @@ test("a renamed copy's statements read and write the copy, and the originals sta
   for (const { sql } of copies) expect(sql).not.toContain('d.');
 });
 
+test("a stream's trigger, lists and table names come back", async () => {
+  await run(
+    "create stream s trigger at_once into d.r (t, n) tags (k binary(9)) subtable(concat('x', k)) as select _wstart, count(*) from d.n partition by tbname k session(ts, 1s)",
+  );
+  const [original] = await objectsOf(dnode, 'show statements');
+  const folder = await dump('d');
+  await run('drop database d');
+  expect((await read(folder)).problems).toEqual([]);
+  expect(await objectsOf(dnode, 'show statements')).toEqual([original]);
+});
+
 test('a restore of chosen tables, or of another database, creates none', async () => {
   await run(TOPIC, 'create database e');
   const folder = await dump('-D', 'd,e');

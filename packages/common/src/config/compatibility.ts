@@ -81,6 +81,8 @@ export interface DialectTraits {
   readonly saysVarchar: boolean;
   /** `show`, `describe` and the system tables have the columns of TDengine 3.3.6. */
   readonly hasRecordedCatalog: boolean;
+  /** The columns of `create stream` are its select list, with names such as `_wstart` and `avg(v)`. */
+  readonly hasRecordedStreams: boolean;
   /**
    * The dialect of the expressions in `update` and `delete`, if it is another one. A change must
    * not round a BIGINT, or take `id = 'abc'` for `id = 0`.
@@ -93,6 +95,7 @@ const STANDARD_TRAITS: DialectTraits = {
   acceptsAnyFuture: false,
   saysVarchar: false,
   hasRecordedCatalog: false,
+  hasRecordedStreams: false,
   ofChanges: undefined,
 };
 
@@ -101,6 +104,7 @@ const RECORDED_TRAITS: DialectTraits = {
   acceptsAnyFuture: true,
   saysVarchar: true,
   hasRecordedCatalog: true,
+  hasRecordedStreams: true,
   ofChanges: 3,
 };
 

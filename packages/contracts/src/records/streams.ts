@@ -1,7 +1,7 @@
 /** Records about continuous queries. */
 import { bool, f64, mapped, string, struct, transient, variant, type TypeOf } from '@tdnode/codec';
 import type { SqlDialect } from '@tdnode/common';
-import type { StreamOptions } from '../services/streams.ts';
+import { streamForm, type StreamOptions } from '../services/streams.ts';
 import { sqlDialect } from '../values.ts';
 import type { StoredRollup } from './rollups.ts';
 import type { StreamSource } from './stream-sources.ts';
@@ -10,7 +10,7 @@ const NO_WATERMARK = -1;
 
 const options = mapped(
   'options',
-  struct({ name: string, fillsHistory: bool, watermarkMs: f64 }),
+  struct({ name: string, fillsHistory: bool, watermarkMs: f64, ...streamForm }),
   (value: StreamOptions) => ({ watermarkMs: NO_WATERMARK, ...value }),
   ({ watermarkMs, ...rest }) => (watermarkMs < 0 ? rest : { ...rest, watermarkMs }),
 );

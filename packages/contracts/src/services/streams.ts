@@ -12,6 +12,7 @@ import {
   type ObjectOf,
   type TypeOf,
 } from '@tdnode/codec';
+import { COLUMNS_MAX, TAGS_MAX } from '@tdnode/common';
 import { Level } from '../levels.ts';
 import { name, sqlDialect } from '../values.ts';
 
@@ -23,6 +24,18 @@ export const STREAM_ERROR_CHARACTERS = 512;
 /** The `user` of a continuous query that may never run again. No user has this name. */
 export const NO_STREAM_OWNER = '';
 
+/** The `trigger` of `create stream`, and how its results map to its table. */
+export const streamForm = {
+  /** How long the result of an open window may be outdated. If omitted, it has none. */
+  maxDelayMs: since(Level.streamForms, f64),
+  /** The columns that take the results, in their order. */
+  columns: since(Level.streamForms, list(name, COLUMNS_MAX)),
+  /** The tags that take the partition keys of these names. */
+  tags: since(Level.streamForms, list(name, TAGS_MAX)),
+  /** The expression that names a partition's child table. */
+  subtable: since(Level.streamForms, text(16_384)),
+};
+
 /** What `create stream` adds to a continuous query. */
 const options = struct({
   name,
@@ -30,6 +43,7 @@ const options = struct({
   fillsHistory: bool,
   /** How long a window waits for late rows. If omitted, the taos.cfg setting applies. */
   watermarkMs: optional(f64),
+  ...streamForm,
 });
 export type StreamOptions = TypeOf<typeof options>;
 

@@ -3,18 +3,26 @@
  * cannot run and to derive the columns of `t`. The mnode has no planner, so it receives the
  * statement with those columns filled in.
  */
+import { ErrorCode, TaosError, invalidOperation, type TimeZone } from '@tdnode/common';
 import {
-  hasLength,
-  invalidOperation,
-  typeName,
-  type TaosError,
-  type TimeZone,
-} from '@tdnode/common';
-import { checkStoredLength, type AdminResult, type Session } from '@tdnode/contracts';
-import { planStream, type PlanColumn } from '@tdnode/query';
-import { printStreamHead, tablesOf, type CreateStream } from '@tdnode/sql';
+  Level,
+  checkStoredLength,
+  type AdminResult,
+  type Session,
+  type TableMeta,
+} from '@tdnode/contracts';
+import { planStream, type StreamPlan } from '@tdnode/query';
+import {
+  definitionOfShape,
+  printStreamHead,
+  tablesOf,
+  type ColumnDefinition,
+  type ColumnShape,
+  type CreateStream,
+} from '@tdnode/sql';
 import { endOffsets } from '../feed/table-offsets.ts';
 import { planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
+import { intoExistingTable, withStartListed } from './stream-target.ts';
 
 /** Creates the query and its table; `text` is what the client wrote. Throws TaosError. */
 export async function createStream(
@@ -57,55 +65,84 @@ async function completeStream(
   // An mnode of release 0.2.0 relies on this check.
   checkStoredLength(sql);
   const planEnvironment = await planEnvironmentOf(select, session, environment);
-  const { columns, tags } = planStream(select, planEnvironment);
   const db = await environment.mnode.database(table.db ?? session.db ?? '');
+  const [existing] = db === undefined ? [] : await environment.mnode.tables(db.name, [table.name]);
+  const planOf = ({ options, columns = [], tags = [] }: CreateStream): StreamPlan =>
+    planStream(select, planEnvironment, { options, target: { columns, tags } });
+  const isSource = tablesOf(select).some(
+    ({ db: own = session.db, name }) => own === db?.name && name === table.name,
+  );
+  if (isSource && statement.options !== undefined)
+    throw invalidOperation(
+      'invalid table name',
+      `a stream cannot write to its source, ${table.name}`,
+    );
+  const listed = withStartListed(statement, existing);
+  const isMapped = existing !== undefined && (await mayMap(listed, existing, environment));
+  const mapped = isMapped ? intoExistingTable(listed, existing, planOf) : undefined;
+  const plan = planOf(mapped ?? listed);
   if (db !== undefined && db.options.precision !== planEnvironment.precision)
     throw invalidOperation(
       'databases of a continuous query have one precision',
       `${db.name} has precision ${db.options.precision}, the source table has ${planEnvironment.precision}`,
     );
-  const definitions = (statement.columns ?? columns.map(definitionOf)).map((column, i) =>
-    checked(column, columns[i]),
-  );
-  if (definitions.length < columns.length) throw differentColumns();
-  const tagDefinitions = (statement.tags ?? tags?.map(definitionOf))?.map((tag, i) =>
-    checked(tag, tags?.[i]),
-  );
-  if ((tagDefinitions?.length ?? 0) < (tags?.length ?? 0)) throw differentColumns();
-  const head = printStreamHead({ ...statement, columns: definitions, tags: tagDefinitions });
-  return `${head} as ${sql}`;
-}
-
-type Definition = NonNullable<CreateStream['columns']>[number];
-
-function definitionOf({
-  name,
-  type,
-  bytes,
-}: Pick<PlanColumn, 'name' | 'type' | 'bytes'>): Definition {
-  const span = { start: 0, end: 0 };
-  const length = hasLength(type) ? bytes : undefined;
-  return {
-    kind: 'columnDefinition',
-    name,
-    quoted: true,
-    type: typeName(type).toLowerCase(),
-    length,
-    ...span,
-  };
+  const level = environment.featureLevel();
+  if (level < Level.streamForms && (!plan.isBasic || statement.options?.maxDelayMs !== undefined))
+    throw invalidOperation(
+      'the cluster is not upgraded yet',
+      `a stream with a trigger, last_row, other windows than interval, other keys than tbname, or columns, tags or table names of its own needs feature level ${Level.streamForms}, and the cluster has ${level}: upgrade all dnodes, and check maxFeatureLevel`,
+    );
+  return `${printStreamHead(mapped ?? withDefinitions(listed, plan))} as ${sql}`;
 }
 
 /**
- * Returns the definition if it has the type of its result column, and throws otherwise. Only one
- * that the client wrote can differ.
+ * Whether to match the results with an existing table. Without lists, one that a stream writes is
+ * left to the mnode: `if not exists` must pass although the table has changed since.
  */
+async function mayMap(
+  { options }: CreateStream,
+  { db, uid }: TableMeta,
+  { mnode, featureLevel }: SelectEnvironment,
+): Promise<boolean> {
+  if (options === undefined || featureLevel() < Level.streamForms) return false;
+  if ((options.columns ?? options.tags) !== undefined) return true;
+  try {
+    await mnode.feed.streamSource({ db, uid });
+    return false;
+  } catch (error) {
+    if (error instanceof TaosError && error.code === ErrorCode.MND_INVALID_STREAM_ID) return true;
+    throw error;
+  }
+}
+
+/** Defines the table after the results, or checks the definitions that the client wrote. */
+function withDefinitions(statement: CreateStream, { columns, tags }: StreamPlan): CreateStream {
+  const listed = statement.options?.tags;
+  // Without partitions, the listed tags stay NULL, and nothing but the client can give their types.
+  const areNull = listed !== undefined && tags?.length === 0;
+  if (areNull && statement.tags === undefined)
+    throw invalidOperation(
+      'invalid data type in tags',
+      `tags (${listed.join(', ')}) need types, since the stream has no partition by`,
+    );
+  if (tags === undefined && statement.tags !== undefined) throw differentColumns();
+  return {
+    ...statement,
+    columns: checked(statement.columns, columns),
+    tags: areNull ? statement.tags : tags && checked(statement.tags, tags),
+  };
+}
+
+/** Returns the definitions of the results. Throws if the client wrote some of other types. */
 function checked(
-  definition: Definition,
-  result: Pick<PlanColumn, 'name' | 'type' | 'bytes'> | undefined,
-): Definition {
-  const wanted = result === undefined ? undefined : definitionOf(result);
-  if (wanted?.type !== definition.type) throw differentColumns();
-  return definition;
+  written: readonly ColumnDefinition[] | undefined,
+  results: readonly ColumnShape[],
+): readonly ColumnDefinition[] {
+  const wanted = results.map(definitionOfShape);
+  if (written === undefined) return wanted;
+  const fits = written.every(({ type }, at) => type === wanted[at]?.type);
+  if (!fits || written.length < wanted.length) throw differentColumns();
+  return written;
 }
 
 function differentColumns(): TaosError {

@@ -114,6 +114,13 @@ function targetOf(table: Cell | undefined): Row {
   return from?.kind === 'table' ? { target_db: from.db, target_table: from.name } : {};
 }
 
+/** The trigger and the watermark in ms, from the `options` of `show cluster streams`. */
+function triggerOf(options: Cell | undefined): Row {
+  const trigger = /trigger (\w+)/.exec(String(options))?.[1] ?? 'window_close';
+  const watermark = /watermark (\d+)/.exec(String(options))?.[1];
+  return { trigger: trigger.replace('_', ' '), watermark: Number(watermark ?? 0) };
+}
+
 /** By name, those of `information_schema` that differ in dialect 3.3. */
 export const recordedTables: Readonly<Record<string, SystemTable>> = {
   ins_databases: { ...databases, pages: databasePages },
@@ -196,7 +203,7 @@ export const recordedTables: Readonly<Record<string, SystemTable>> = {
       ...names('trigger sink_quota checkpoint_interval checkpoint_backup history_scan_idle'),
       text('message', STREAM_ERROR_CHARACTERS, 'last_error'),
     ],
-    (row) => targetOf(row['dest table']),
+    (row) => ({ ...targetOf(row['dest table']), ...triggerOf(row['options']) }),
   ),
   ins_topics: recorded(
     clusterTables['ins_topics'],

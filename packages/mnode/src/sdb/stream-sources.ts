@@ -99,7 +99,7 @@ function sourceNameOf(resultDb: DbState, stream: StreamState): SourceName {
     return { db: resultDb.name, name: resultDb.schemaByUid.get(rollup.sourceUid)?.name ?? '' };
   const known = sourceNames.get(stream);
   if (known !== undefined) return known;
-  const select = parseStatement(sql, { dialect });
+  const select = parseStatement(sql, { dialect, hasKeyAliases: true });
   assert(select.kind === 'select', 'a continuous query is a select');
   const { db = stream.db, name } = tablesOf(select)[0]!;
   sourceNames.set(stream, { db, name });

@@ -13,7 +13,7 @@ import {
   type StreamOptions,
   type StreamProgress,
 } from '@tdnode/contracts';
-import { printTableName } from '@tdnode/sql';
+import { printTableName, printTrigger } from '@tdnode/sql';
 import { streamDefinitions } from '../cluster/stream-assignment.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
 import { ownKeepOf } from '../sdb/db-state.ts';
@@ -45,7 +45,7 @@ const clusterColumns = [
   text('last_error', STREAM_ERROR_CHARACTERS),
   int('dialect'),
   text('stream_name', 193),
-  text('options', 64),
+  text('options', 96),
   holdColumn,
   int('recalculations'),
 ];
@@ -84,7 +84,7 @@ export function showClusterStreams(context: Context, session: Session): AdminRes
       error,
       dialect,
       stream.options?.name ?? '',
-      optionsText(stream.options),
+      stream.options === undefined ? '' : optionsText(stream.options),
       stream.heldFromMs,
       stream.recalculations,
     ];
@@ -92,11 +92,11 @@ export function showClusterStreams(context: Context, session: Session): AdminRes
   return rowsResult(clusterColumns, rows);
 }
 
-/** Prints the options in `create stream` syntax; empty for `create table … as select`. */
-function optionsText(options: StreamOptions | undefined): string {
-  if (options === undefined) return '';
-  const watermark = options.watermarkMs === undefined ? '' : ` watermark ${options.watermarkMs}a`;
-  return `fill_history ${Number(options.fillsHistory)}${watermark}`;
+/** Prints the options in `create stream` syntax. */
+function optionsText({ fillsHistory, watermarkMs, maxDelayMs }: StreamOptions): string {
+  const watermark = watermarkMs === undefined ? '' : ` watermark ${watermarkMs}a`;
+  const trigger = maxDelayMs === undefined ? '' : ` ${printTrigger(maxDelayMs)}`;
+  return `fill_history ${Number(fillsHistory)}${watermark}${trigger}`;
 }
 
 /** `table` includes the database. */

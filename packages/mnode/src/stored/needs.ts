@@ -1,15 +1,18 @@
-import { SqlType, mayAccess, type Column } from '@tdnode/common';
+import { SqlType, assert, mayAccess, type Column } from '@tdnode/common';
 import { NO_STREAM_OWNER, type TableMeta } from '@tdnode/contracts';
 import {
   SYSTEM_DATABASES,
+  basicResults,
   expandedStar,
+  isBasicStream,
   isTransferKind,
+  listedResults,
   parseStored,
   queryOfStored,
   tablesOf,
+  type CreateStream,
   type Expression,
   type FromSelect,
-  type SelectBranch,
   type TableName,
 } from '@tdnode/sql';
 import { tableMeta } from '../catalog/tables.ts';
@@ -116,7 +119,7 @@ export class Needs {
    */
   get starMatching(): 'name' | 'position' | undefined {
     const { target, sources } = this;
-    const items = target === undefined ? [] : this.#branch().items;
+    const items = target === undefined ? [] : this.#stream().select.branches[0]!.items;
     const call = items.find(({ expression }) => expandedStar(expression))?.expression;
     if (call?.kind !== 'call') return undefined;
     const time = target!.schema.columns.slice(1).find(({ type }) => type === SqlType.TIMESTAMP);
@@ -126,25 +129,34 @@ export class Needs {
     return isKept || isGenerated ? 'name' : 'position';
   }
 
-  /** The columns that hold its results. Those after them were added by a user. */
+  /** The columns that hold its results, and the tags that it names. Others were added by a user. */
   writes(): Need[] {
     const { target } = this;
+    if (target === undefined) return [];
     const columns = this.results().map(({ column }) => column);
-    return target === undefined ? [] : needsOf(target, 'column', columns);
+    const named = this.#stream().options?.tags;
+    const tags = target.schema.tags.filter(({ name }) => named?.includes(name));
+    return [...needsOf(target, 'column', columns), ...needsOf(target, 'tag', tags)];
   }
 
   /** The results of a continuous query, each with its column. Empty for `last(*)` or the like. */
   results(): { readonly expression: Expression; readonly column: Column }[] {
     const { target } = this;
     if (target === undefined || this.starMatching !== undefined) return [];
-    const { items, partitionBy } = this.#branch();
-    const tags = (this.sources[0] ?? target).schema.tags.map(({ name }) => name);
-    const keys = ['_wstart', ...(partitionBy.length > 0 ? ['tbname', ...tags] : [])];
-    const results = items.filter(
-      ({ expression }) => expression.kind !== 'column' || !keys.includes(expression.name),
-    );
-    const columns = target.schema.columns.slice(1, 1 + results.length);
-    return columns.map((column, at) => ({ expression: results[at]!.expression, column }));
+    const { select, options } = this.#stream();
+    const branch = select.branches[0]!;
+    const source = this.sources[0] ?? target;
+    const form = { branch, options, dialect: this.entry.dialect };
+    const results = isBasicStream(form, source.kind === 'stable')
+      ? basicResults(branch, source.schema.tags)
+      : listedResults(form, target.schema.tags);
+    const { columns } = target.schema;
+    return results.flatMap(({ expression }, at) => {
+      const listed = options?.columns?.[at + 1];
+      const column =
+        listed === undefined ? columns[at + 1] : columns.find(({ name }) => name === listed);
+      return column === undefined ? [] : [{ expression, column }];
+    });
   }
 
   /** The record of the view that a name stands for. */
@@ -165,8 +177,10 @@ export class Needs {
     return table?.uid === (this.entry.sourceUid ?? table?.uid) ? table : undefined;
   }
 
-  #branch(): SelectBranch {
-    return this.query()!.select.branches[0]!;
+  #stream(): CreateStream {
+    const statement = parseStored(this.entry);
+    assert(statement.kind === 'createStream', 'only a continuous query has a result table');
+    return statement;
   }
 }
 

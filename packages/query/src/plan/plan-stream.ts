@@ -1,42 +1,78 @@
-import { invalidOperation, ticksOfStored, type Column } from '@tdnode/common';
+import {
+  durationTicks,
+  invalidOperation,
+  ticksOfStored,
+  timeArithmetic,
+  type Column,
+} from '@tdnode/common';
 import {
   conjunctsOf,
   expandedStar,
   expressionsOf,
+  isBasicStream,
+  isColumn,
   someExpression,
   type Expression,
   type FromTable,
   type SelectBranch,
-  type SelectItem,
   type SelectStatement,
+  type StreamClauses,
+  type StreamForm,
 } from '@tdnode/sql';
 import { bindTable } from '../bind/from.ts';
 import type { Scope } from '../bind/scope.ts';
-import { both, callsOf, columnNamed, windowPartOf } from '../bind/syntax.ts';
+import { both, callsOf, columnNamed, nullTest } from '../bind/syntax.ts';
+import type { FunctionDefinition } from '../functions/aggregator.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { PlanColumn, PlanEnvironment } from '../types/metadata.ts';
 import { timeRangeOf } from './plan-delete.ts';
 import { planSelect } from './plan-select.ts';
+import { basicLayout, itemOf, listedLayout, type StreamTarget } from './stream-columns.ts';
+import {
+  GROUP_ID,
+  bindPartitions,
+  keyNamed,
+  type BoundPartitions,
+  type StreamPartitions,
+} from './stream-partitions.ts';
+
+/** The select over rows with stored times in `[from, to)`. */
+type RangeSelect = (from: number, to: number) => SelectStatement;
+
+/** Windows whose bounds follow from the rows. The rows of `selectOf` end with the window's end. */
+export interface RowWindowPlan {
+  readonly kind: 'session' | 'state' | 'event';
+  /** For how many ticks after its end a later row extends a window. */
+  readonly gap: number;
+  /**
+   * The time of each partition's last row that has a state or, for events, that meets the end
+   * condition. The partition's keys follow it.
+   */
+  readonly lastBoundOf: RangeSelect;
+}
 
 /**
  * The plan of a continuous query: the schema of its target table, its windows, and the select for a
  * range of them.
  *
- * Each window gives one row, keyed by the window's start, so writes are idempotent; with
- * `partition by tbname` it gives one row per source table. As in TDengine, a query is rejected if
- * it would give several rows per window, or read rows that no window bounds.
+ * Each window gives one row per partition, keyed by the window's start, so writes are idempotent. As
+ * in TDengine, a query is rejected if it would give several rows per window, or read rows that no
+ * window bounds.
  */
 export interface StreamPlan {
   /** The columns of the target table: the window's start, then the results. */
   readonly columns: readonly PlanColumn[];
-  /**
-   * The tags of the target supertable, which has one child table per source table. The rows of
-   * `selectOf` then end with the source table's name and tags. Undefined if the target is a single
-   * table.
-   */
+  /** The tags of the target supertable. Undefined, like `partitions`, if the target is a single table. */
   readonly tags: readonly Column[] | undefined;
+  readonly partitions: StreamPartitions | undefined;
+  /** Whether `create table … as select` could express its select and its table. */
+  readonly isBasic: boolean;
+  /** The number of columns in the rows of `selectOf`. */
+  readonly selectWidth: number;
+  /** Undefined for intervals. */
+  readonly rowWindows: RowWindowPlan | undefined;
   /**
    * A call such as `last(*)` has a result per source column, so `columns` changes with the source's
    * schema.
@@ -44,6 +80,7 @@ export interface StreamPlan {
   readonly hasStar: boolean;
   /** Other results follow such a call, so a new source column shifts them. */
   readonly hasInnerStar: boolean;
+  /** With `rowWindows`, a window may start at any tick. */
   readonly windows: WindowCutter;
   /** The inclusive bounds that `where` puts on stored times; undefined if unbounded. */
   readonly from: number | undefined;
@@ -57,123 +94,183 @@ export interface StreamPlan {
   readonly looksAround: boolean;
   /** A late row changes the window of the table's next row too, however much later that is. */
   readonly looksBack: boolean;
+  /** Its result may include partial windows. */
+  readonly selectOf: RangeSelect;
   /**
-   * The select over rows with stored times in `[from, to)`. Its result may include partial windows.
+   * Like `selectOf`, for where the source has rows, whatever their values. For intervals, its columns
+   * are the window's start, a count and, if tables are the partitions, the table's name. Otherwise
+   * they are those of `lastBoundOf`.
    */
-  readonly selectOf: (from: number, to: number) => SelectStatement;
-  /**
-   * Like `selectOf`, for the windows in which the source has rows, whatever their values. Its
-   * columns are the window's start, a count and, with `partition by`, the table's name.
-   */
-  readonly occupiedOf: (from: number, to: number) => SelectStatement;
+  readonly occupiedOf: RangeSelect;
+  /** If tables are the partitions, lists the partition columns of all, also of the empty ones. */
+  readonly tablesSelect: SelectStatement | undefined;
+  /** Whether `tags` may list this name. */
+  readonly hasTagValue: (name: string) => boolean;
 }
 
-/** Characters that TDengine replaces with `_` in column names. */
-const NOT_IN_NAMES = /[()*,./\\+\-% ]/g;
-const NAME_BYTES_MAX = 64;
+/** What a continuous query has besides its select. */
+export interface StreamSettings {
+  /** Those of `create stream`. Without them, only the basic form is allowed. */
+  readonly options?: StreamClauses | undefined;
+  readonly target?: StreamTarget | undefined;
+  /** If false, the results have none of the source's tags. */
+  readonly copiesTags?: boolean;
+}
 
 /**
  * Plans a continuous query. Throws TaosError if the select is not allowed in one. `environment.now`
- * is its creation time. Without `copiesTags`, the results have none of the source's tags.
+ * is its creation time.
  */
 export function planStream(
   select: SelectStatement,
   environment: PlanEnvironment,
-  { copiesTags = true } = {},
+  { options, target = { columns: [], tags: [] }, copiesTags = true }: StreamSettings = {},
 ): StreamPlan {
-  const branch = onlyBranch(select);
-  const source = bindTable(onlyTable(branch), environment);
+  const written = onlyBranch(select, options);
+  const source = bindTable(onlyTable(written), environment);
   const { scope } = source;
-  if (branch.window?.kind === 'interval' && branch.window.isAuto)
-    throw invalidOperation('invalid time window', 'a continuous query takes an offset, not auto');
-  const fillsNull = isFilledWithNull(branch);
-  const sourceTags = branch.partitionBy.length > 0 ? partitionTags(branch, scope) : undefined;
-  const tags = sourceTags && (copiesTags ? sourceTags : []);
-  const bare =
-    tags === undefined
-      ? withStart({ ...branch, fill: undefined }, environment)
-      : withPartitionColumns(branch, tags);
-  const functions = callsOf(branch).map(({ definition }) => definition);
-  if (functions.length === 0)
-    throw invalidOperation('column projection is not compatible with interval');
-  const refused = functions.find(
-    ({ family, consecutive }) => family !== 'aggregate' || consecutive === 'spans',
+  const branch = { ...written, fill: undefined };
+  const form = { branch, options, dialect: environment.dialect };
+  const fillsNull = isFilledWithNull(written);
+  checkPartitions({ ...form, branch: written }, scope);
+  const partitions = bindPartitions(form, scope, copiesTags);
+  const functions = allowedFunctions(form);
+  const statementOf = (one: SelectBranch): SelectStatement => ({ ...select, branches: [one] });
+  const columnsOf = (one: SelectBranch): readonly PlanColumn[] =>
+    planSelect(statementOf(one), environment).columns;
+  const layoutOf = isBasicStream(form, scope.isSupertable) ? basicLayout : listedLayout;
+  const { columns, tags, ...layout } = layoutOf({ ...form, partitions, target, columnsOf });
+  const ranged = (one: SelectBranch): RangeSelect => {
+    return (first, end) => statementOf(bounded(one, scope, { first, end }));
+  };
+  const rowWindows = rowWindowsOf(branch, environment, (bound) =>
+    ranged(lastRowBranch(bound, scope, partitions)),
   );
-  if (refused !== undefined)
-    throw invalidOperation('functions not allowed in select clause', refused.name);
-  const plan = planSelect({ ...select, branches: [bare] }, environment);
-  let node = plan.root;
-  while (node.kind === 'project') node = node.input;
-  const window =
-    'merge' in node && node.merge.kind === 'aggregate' ? node.merge.shape.window : undefined;
-  if (!isIntervalWindow(window)) throw invalidOperation(NEEDS_INTERVAL);
+  const ends = rowWindows === undefined ? [] : [itemOf(columnNamed('_wend', branch))];
+  const anyValues = withoutValueConditions(branch, scope);
+  const tables = { ...branch, items: layout.trailing, ...ALL_TABLES };
   const { from, to } = timeRangeOf(branch.where, source, environment);
-  const counting = countingBranch(branch, scope);
-  const occupied = tags ? withPartitionColumns(counting, []) : withStart(counting, environment);
-  const column = scope.time!.name;
   return {
-    columns: namesOf(
-      tags === undefined ? plan.columns : withoutPartitionColumns(plan.columns, tags, branch),
-    ),
+    columns,
     tags,
+    partitions,
+    isBasic:
+      isBasicStream({ ...form, dialect: 3 }, scope.isSupertable) &&
+      functions.every(({ family }) => family === 'aggregate'),
+    selectWidth: columns.length + layout.trailing.length + ends.length,
+    rowWindows,
     hasStar: branch.items.some(({ expression }) => expandedStar(expression)),
     hasInnerStar: branch.items.slice(0, -1).some(({ expression }) => expandedStar(expression)),
-    windows: windowCutter(window),
+    windows: rowWindows
+      ? tickCutter(environment)
+      : cutterOf(statementOf(layout.branch), environment),
     from: from === MIN_TIME ? undefined : from,
     to: to === MAX_TIME ? undefined : to,
     fillsNull,
-    looksAround: functions.some(({ order }) => order === 'adjacent'),
+    looksAround: rowWindows === undefined && functions.some(({ order }) => order === 'adjacent'),
     looksBack: functions.some(({ consecutive }) => consecutive !== undefined),
-    selectOf: (first, end) => bounded(select, bare, { column, first, end }),
-    occupiedOf: (first, end) => bounded(select, occupied, { column, first, end }),
+    selectOf: ranged({ ...layout.branch, items: [...layout.branch.items, ...ends] }),
+    occupiedOf: ranged((rowWindows ? lastRowBranch : countingBranch)(anyValues, scope, partitions)),
+    tablesSelect: partitions?.kind === 'table' ? statementOf(tables) : undefined,
+    hasTagValue: (name) => name === GROUP_ID || keyNamed(name, form, scope) !== undefined,
   };
 }
 
 const NEEDS_INTERVAL = 'time interval is required';
+const NO_WINDOW = { window: undefined, sliding: undefined } as const;
+const ALL_TABLES = { ...NO_WINDOW, where: undefined, partitionBy: [], tagsOnly: true } as const;
 
-/**
- * Makes the window's start the first column. Dialect 2 adds it implicitly, unless the select names
- * a window pseudo column.
- */
-function withStart(branch: SelectBranch, { dialect }: PlanEnvironment): SelectBranch {
-  const { items, start, end } = branch;
-  if (windowPartOf(items[0]!.expression) === 'start') return branch;
-  if (
-    items.some(({ expression }) =>
-      someExpression(expression, (part) => windowPartOf(part) !== undefined),
-    )
-  )
-    throw invalidOperation('invalid column name', 'the start of the window comes first: _wstart');
-  if (dialect === 2) return branch;
-  return {
-    ...branch,
-    items: [
-      { expression: columnNamed('_wstart', branch), alias: 'ts', text: '_wstart', start, end },
-      ...items,
-    ],
-  };
+function allowedFunctions({ branch, options }: StreamForm): FunctionDefinition[] {
+  const functions = callsOf(branch).map(({ definition }) => definition);
+  const isInterval = branch.window?.kind === 'interval';
+  if (functions.length === 0 && isInterval)
+    throw invalidOperation('column projection is not compatible with interval');
+  const families = options === undefined ? ['aggregate'] : ['aggregate', 'last_row'];
+  const refused = functions.find(
+    ({ family, consecutive }) =>
+      !families.includes(family) ||
+      (isInterval ? consecutive === 'spans' : consecutive !== undefined),
+  );
+  if (refused === undefined) return functions;
+  throw invalidOperation('functions not allowed in select clause', refused.name);
 }
 
-/** Counts the rows that pass the conditions on times, tags and table names. */
-function countingBranch(branch: SelectBranch, scope: Scope): SelectBranch {
-  const span = { start: branch.start, end: branch.end };
+/** The intervals of a select. */
+function cutterOf(select: SelectStatement, environment: PlanEnvironment): WindowCutter {
+  let node = planSelect(select, environment).root;
+  while (node.kind === 'project') node = node.input;
+  const window =
+    'merge' in node && node.merge.kind === 'aggregate' ? node.merge.shape.window : undefined;
+  if (!isIntervalWindow(window)) throw invalidOperation(NEEDS_INTERVAL);
+  return windowCutter(window);
+}
+
+function tickCutter({ precision }: PlanEnvironment): WindowCutter {
+  const next = (time: number): number => timeArithmetic(precision).add(time, 1);
+  return { overlaps: false, first: (time) => time, end: next, next };
+}
+
+function rowWindowsOf(
+  branch: SelectBranch,
+  { precision }: PlanEnvironment,
+  lastRowOf: (branch: SelectBranch) => RangeSelect,
+): RowWindowPlan | undefined {
+  const { window, where } = branch;
+  if (window?.kind === 'session') {
+    const gap = durationTicks(window.gap.amount, window.gap.unit, precision);
+    return { kind: 'session', gap, lastBoundOf: lastRowOf(branch) };
+  }
+  if (window?.kind !== 'state' && window?.kind !== 'event') return undefined;
+  const bound = window.kind === 'state' ? nullTest(window.state, true) : window.closes;
+  const lastBoundOf = lastRowOf({ ...branch, where: both(where, bound) });
+  return { kind: window.kind, gap: 0, lastBoundOf };
+}
+
+/** Keeps the conditions on times, tags and table names. */
+function withoutValueConditions(branch: SelectBranch, scope: Scope): SelectBranch {
   const isValue = (part: Expression): boolean =>
     part.kind === 'column' && (scope.find(part)?.role ?? 'column') === 'column';
   const where = conjunctsOf(branch.where)
     .filter((conjunct) => !someExpression(conjunct, isValue))
     .reduce<Expression | undefined>(both, undefined);
-  const args = [columnNamed(scope.time!.name, span)];
-  const expression: Expression = { kind: 'call', name: 'count', args, ...span };
-  const items = [{ expression, alias: undefined, text: 'count', ...span }];
-  return { ...branch, items, where, fill: undefined };
+  return { ...branch, where };
 }
 
-function onlyBranch({ branches, tail }: SelectStatement): SelectBranch {
+function ofTimes(name: string, branch: SelectBranch, scope: Scope): Expression {
+  const { start, end } = branch;
+  return { kind: 'call', name, args: [columnNamed(scope.time!.name, branch)], start, end };
+}
+
+/** Counts the rows of each window. Other partitions than tables are counted together, since rows move between them. */
+function countingBranch(
+  branch: SelectBranch,
+  scope: Scope,
+  partitions: BoundPartitions | undefined,
+): SelectBranch {
+  const partitionBy = partitions?.kind === 'table' ? [columnNamed('tbname', branch)] : [];
+  const items = [columnNamed('_wstart', branch), ofTimes('count', branch, scope), ...partitionBy];
+  return { ...branch, items: items.map(itemOf), partitionBy };
+}
+
+/** The time of each partition's last row, and its keys. */
+function lastRowBranch(
+  branch: SelectBranch,
+  scope: Scope,
+  partitions: BoundPartitions | undefined,
+): SelectBranch {
+  const items = [ofTimes('last', branch, scope), ...(partitions?.identity ?? [])];
+  return { ...branch, ...NO_WINDOW, items: items.map(itemOf) };
+}
+
+function onlyBranch(
+  { branches, tail }: SelectStatement,
+  options: StreamClauses | undefined,
+): SelectBranch {
   const [branch, ...more] = branches;
   if (branch === undefined || more.length > 0)
     throw invalidOperation('a continuous query is one select, without union');
   if (branch.from.length === 0) throw invalidOperation('from missing in subclause');
-  if (branch.window?.kind !== 'interval') throw invalidOperation(NEEDS_INTERVAL);
+  checkWindow(branch, options);
   if (branch.groupBy.length > 0)
     throw invalidOperation(
       'group by not allowed in continuous query',
@@ -194,6 +291,24 @@ function onlyBranch({ branches, tail }: SelectStatement): SelectBranch {
   return branch;
 }
 
+function checkWindow({ window }: SelectBranch, options: StreamClauses | undefined): void {
+  if (window?.kind === 'interval') {
+    if (!window.isAuto) return;
+    throw invalidOperation('invalid time window', 'a continuous query takes an offset, not auto');
+  }
+  if (options === undefined) throw invalidOperation(NEEDS_INTERVAL);
+  if (window === undefined)
+    throw invalidOperation(
+      NEEDS_INTERVAL,
+      'a stream needs interval, session, state_window or event_window; for single rows, use a view or a topic',
+    );
+  if (window.kind === 'count')
+    throw invalidOperation(
+      'invalid time window',
+      'a stream takes no count_window, since one late row would move all later windows',
+    );
+}
+
 function onlyTable({ from }: SelectBranch): FromTable {
   const [table, second] = from;
   if (table?.kind !== 'table' || second !== undefined)
@@ -204,61 +319,29 @@ function onlyTable({ from }: SelectBranch): FromTable {
   return table;
 }
 
-/** Validates `partition by tbname` on a supertable, and returns its tags. */
-function partitionTags({ partitionBy, fill }: SelectBranch, scope: Scope): readonly Column[] {
-  const [key, second] = partitionBy;
-  const isByTable = key?.kind === 'column' && key.name === 'tbname' && second === undefined;
-  if (!isByTable || !scope.isSupertable)
+/** Throws if the partitions do not go with the kind of statement, the windows or `fill`. */
+function checkPartitions(form: StreamForm, scope: Scope): void {
+  const { branch, options } = form;
+  const { partitionBy, fill, window } = branch;
+  const hasOneTable = partitionBy.some((key) => isColumn(key, 'tbname'));
+  const isByTable = hasOneTable && partitionBy.length === 1 && scope.isSupertable;
+  if (options === undefined && partitionBy.length > 0 && !isByTable)
     throw invalidOperation(
       'group by not allowed in continuous query',
-      'only partition by tbname of a supertable is supported; for a group of tables, use a separate query with where',
+      'only partition by tbname of a supertable is supported; for other keys, use create stream',
     );
-  if (fill !== undefined)
+  if (window?.kind === 'event' && scope.isSupertable && !hasOneTable)
+    throw invalidOperation(
+      'invalid time window',
+      'event_window over a supertable needs partition by tbname',
+    );
+  const hasChildren = partitionBy.length > 0 || (options?.tags ?? options?.subtable) !== undefined;
+  const isFilled = options === undefined ? fill !== undefined : isFilledWithNull(branch);
+  if (isFilled && (hasChildren || window?.kind !== 'interval'))
     throw invalidOperation(
       'fill option not supported in stream computing',
-      'fill cannot be combined with partition by',
+      'fill cannot be combined with partition by, tags, subtable, or windows other than interval',
     );
-  return scope.table!.schema.tags;
-}
-
-/** Rewrites the select list to the window's start, the results, the table name and its tags. */
-function withPartitionColumns(branch: SelectBranch, tags: readonly Column[]): SelectBranch {
-  const span = { start: branch.start, end: branch.end };
-  const columnOf = (name: string): Expression => ({
-    kind: 'column',
-    table: undefined,
-    name,
-    ...span,
-  });
-  const itemOf = (name: string): SelectItem => ({
-    expression: columnOf(name),
-    alias: undefined,
-    text: name,
-    ...span,
-  });
-  const parts = ['tbname', ...tags.map(({ name }) => name)];
-  const own = new Set(['_wstart', ...parts]);
-  const results = branch.items.filter(
-    ({ expression }) => expression.kind !== 'column' || !own.has(expression.name),
-  );
-  return {
-    ...branch,
-    items: [itemOf('_wstart'), ...results, ...parts.map(itemOf)],
-    partitionBy: parts.map(columnOf),
-  };
-}
-
-/** The window's start has its alias, unless a result or tag has that name, and otherwise `ts`. */
-function withoutPartitionColumns(
-  resultColumns: readonly PlanColumn[],
-  tags: readonly Column[],
-  { items }: SelectBranch,
-): PlanColumn[] {
-  const [start, ...results] = resultColumns.slice(0, resultColumns.length - 1 - tags.length);
-  const alias = items.find(({ expression }) => windowPartOf(expression) === 'start')?.alias;
-  const name = columnName(alias ?? 'ts');
-  const isTaken = resultColumns.slice(1).some((other) => columnName(other.name) === name);
-  return [{ ...start!, name: isTaken ? 'ts' : name }, ...results];
 }
 
 function isFilledWithNull({ fill }: SelectBranch): boolean {
@@ -272,36 +355,19 @@ function isFilledWithNull({ fill }: SelectBranch): boolean {
   return mode === 'null';
 }
 
-function namesOf(resultColumns: readonly PlanColumn[]): PlanColumn[] {
-  const columns = resultColumns.map((column) => ({ ...column, name: columnName(column.name) }));
-  if (new Set(columns.map(({ name }) => name)).size < columns.length)
-    throw invalidOperation(
-      'duplicated column name in new table',
-      'give the results distinct aliases: select avg(a) as x',
-    );
-  return columns;
-}
-
-/** The target column for a result: `avg(current)` is stored in `avg_current_`. */
-function columnName(resultName: string): string {
-  const name = resultName.toLowerCase().replace(NOT_IN_NAMES, '_');
-  return Buffer.from(name).subarray(0, NAME_BYTES_MAX).toString();
-}
-
 function bounded(
-  select: SelectStatement,
   branch: SelectBranch,
-  range: { readonly column: string; readonly first: number; readonly end: number },
-): SelectStatement {
-  const span = { start: select.start, end: select.end };
+  scope: Scope,
+  range: { readonly first: number; readonly end: number },
+): SelectBranch {
+  const span = { start: branch.start, end: branch.end };
   const compare = (op: '>=' | '<', time: number): Expression => ({
     kind: 'binary',
     op,
-    left: { kind: 'column', table: undefined, name: range.column, ...span },
+    left: columnNamed(scope.time!.name, span),
     right: { kind: 'number', form: 'integer', text: String(ticksOfStored(time)), ...span },
     ...span,
   });
   const inRange = both(compare('>=', range.first), compare('<', range.end));
-  const where = both(branch.where, inRange);
-  return { ...select, branches: [{ ...branch, where }] };
+  return { ...branch, where: both(branch.where, inRange) };
 }

@@ -59,6 +59,8 @@ export interface SelectBranch extends Span {
   readonly groupBy: readonly Expression[];
   /** Groups whose keys are not added to the result; not in 2.1.2. */
   readonly partitionBy: readonly Expression[];
+  /** The alias of each of them, if any has one. Only a stream's `tags` and `subtable` refer to it. */
+  readonly partitionAliases?: readonly (string | undefined)[];
   readonly having: Expression | undefined;
   readonly orderBy: readonly OrderItem[];
   readonly slimit: LimitClause | undefined;

@@ -57,8 +57,8 @@ export interface CreateStream extends Storable {
   /** Undefined: named and typed after the results of the select. */
   readonly columns: readonly ColumnDefinition[] | undefined;
   /**
-   * The tags of a target supertable, which has a child table per source table. Undefined: derived
-   * from the select.
+   * The tags of a target supertable, which has a child table per partition. Undefined: derived from
+   * the select.
    */
   readonly tags: readonly ColumnDefinition[] | undefined;
   readonly select: SelectStatement;
@@ -71,6 +71,14 @@ export interface StreamClauses {
   readonly name: string;
   readonly fillsHistory: boolean;
   readonly watermarkMs?: number;
+  /** How long the result of an open window may be outdated: 0 for `at_once`. Default: it has none. */
+  readonly maxDelayMs?: number;
+  /** The columns of the target that take the results, in their order. */
+  readonly columns?: readonly string[];
+  /** The tags of the target that take the partition keys of these names. */
+  readonly tags?: readonly string[];
+  /** The text of the expression that names a partition's child table. */
+  readonly subtable?: string;
 }
 
 /** `drop table`, `drop stable`. */

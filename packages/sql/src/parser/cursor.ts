@@ -43,6 +43,8 @@ export interface ParseOptions {
     /** Gets the types of the parameters that are counts or durations of clauses. */
     readonly types?: ParameterTypes;
   };
+  /** The keys of `partition by` may have aliases, as in a stream. In dialect 3.3 they always may. */
+  readonly hasKeyAliases?: boolean;
   /** Gets every name of a table, supertable or view. */
   readonly tableNames?: TableName[];
   /** In characters; a longer statement fails with 537. Default 1048576. */
@@ -105,6 +107,8 @@ export class Cursor {
 
   /** The items of the array parameters consumed so far. */
   arrayItems = 0;
+  /** As in `ParseOptions`. */
+  hasKeyAliases: boolean;
   readonly postgres: ParseOptions['postgres'];
   readonly tableNames: TableName[] | undefined;
 
@@ -126,6 +130,7 @@ export class Cursor {
     }
     this.postgres = options.postgres;
     this.tableNames = options.tableNames;
+    this.hasKeyAliases = options.hasKeyAliases ?? false;
     this.dialect = options.dialect ?? 2;
     this.lexer = this.newLexer(sql);
     this.maxDepth = options.maxDepth ?? 100;

@@ -2,15 +2,12 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type * as ast from '../ast/feed.ts';
 import type { CreateDatabase } from '../ast/admin.ts';
-import type { CreateStream, StreamClauses } from '../ast/table.ts';
-import { millisecondsOf } from '../lexer/duration.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseLegacyTopic } from './database.ts';
-import { parseDuration } from './duration.ts';
 import { parseExpression } from './expression.ts';
-import { parseColumnList, parseIfExists, parseIfNotExists } from './name.ts';
-import { parseName, parseNewTableName, parseTableName } from './name.ts';
+import { parseIfExists, parseIfNotExists } from './name.ts';
+import { parseName, parseTableName } from './name.ts';
 import { parseSelectStatement } from './select.ts';
 
 /**
@@ -88,71 +85,6 @@ export function parseSubscribe(cursor: Cursor): ast.Subscribe {
   return { kind: 'subscribe', source, from, start, end: cursor.previousEnd };
 }
 
-/** createStream ::= ifNotExists name streamOption* 'into' tableName (columns ('tags' columns)?)? 'as' union */
-export function parseCreateStream(cursor: Cursor, start: number): CreateStream {
-  const ifNotExists = parseIfNotExists(cursor);
-  let options: StreamClauses = { name: parseName(cursor, 'a stream name'), fillsHistory: false };
-  while (!cursor.optionalKeyword('into')) options = { ...options, ...parseStreamOption(cursor) };
-  const table = parseNewTableName(cursor);
-  const columns = cursor.kind === TokenKind.LEFT_PAREN ? parseColumnList(cursor) : undefined;
-  if (columns === undefined && cursor.atKeyword('tags'))
-    throw unsupported(
-      'tags',
-      'with partition by tbname, the results have the tags of their source',
-    );
-  const tags = cursor.optionalKeyword('tags') ? parseColumnList(cursor) : undefined;
-  if (cursor.atWord('subtable'))
-    throw unsupported('subtable', 'subtables are named <result table>_<source table>');
-  cursor.expectKeyword('as');
-  const select = parseSelectStatement(cursor);
-  const end = cursor.previousEnd;
-  return { kind: 'createStream', ifNotExists, table, columns, tags, select, options, start, end };
-}
-
-/**
- * streamOption ::= 'trigger' 'window_close' | 'watermark' duration | 'fill_history' (0 | 1)
- * 'async'? | 'ignore' ('expired' | 'update') 0
- */
-function parseStreamOption(cursor: Cursor): Partial<StreamClauses> {
-  const { start } = cursor;
-  switch (
-    parseChoice(cursor, ['trigger', 'watermark', 'fill_history', 'ignore', 'delete_mark', 'into'])
-  ) {
-    case 'trigger': {
-      const mode = parseChoice(cursor, [
-        'window_close',
-        'at_once',
-        'max_delay',
-        'force_window_close',
-        'continuous_window_close',
-      ]);
-      if (mode === 'window_close') return {};
-      throw unsupported(
-        `trigger ${mode}`,
-        'a window is written when it closes: use trigger window_close',
-      );
-    }
-    case 'watermark': {
-      const watermarkMs = millisecondsOf(parseDuration(cursor));
-      if (!Number.isSafeInteger(watermarkMs))
-        cursor.failAt(start, 'a watermark from milliseconds to weeks');
-      return { watermarkMs: watermarkMs! };
-    }
-    case 'fill_history': {
-      const fillsHistory = parseChoice(cursor, ['0', '1']) === '1';
-      if (fillsHistory && cursor.atWord('async')) cursor.next();
-      return { fillsHistory };
-    }
-    case 'ignore': {
-      const what = parseChoice(cursor, ['expired', 'update']);
-      if (parseChoice(cursor, ['0', '1']) === '0') return {};
-      throw unsupported(`ignore ${what} 1`, 'late and updated rows always correct their windows');
-    }
-    default:
-      throw unsupported('delete_mark', 'a stream keeps no window state');
-  }
-}
-
 /** dropStream ::= ifExists name */
 export function parseDropStream(cursor: Cursor, start: number): ast.DropStream {
   const ifExists = parseIfExists(cursor);
@@ -172,7 +104,11 @@ export function parseRecalculate(cursor: Cursor): ast.Recalculate {
   return { kind: 'recalculate', what, target, from, to, start, end: cursor.previousEnd };
 }
 
-function parseChoice<const Word extends string>(cursor: Cursor, words: readonly Word[]): Word {
+/** One of these words, in any case. */
+export function parseChoice<const Word extends string>(
+  cursor: Cursor,
+  words: readonly Word[],
+): Word {
   const text = cursor.text().toLowerCase();
   const word = words.find((one) => one === text);
   if (word === undefined) return cursor.fail(`${words.slice(0, -1).join(', ')} or ${words.at(-1)}`);
@@ -180,7 +116,8 @@ function parseChoice<const Word extends string>(cursor: Cursor, words: readonly 
   return word;
 }
 
-function unsupported(option: string, reason: string): TaosError {
+/** The error for a clause of TDengine 3 that is refused. */
+export function unsupported(option: string, reason: string): TaosError {
   return new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
     detail: `${option} is not supported: ${reason}`,
   });

@@ -187,7 +187,7 @@ function parseTail(cursor: Cursor, from: readonly ast.FromItem[]): Clauses {
 
 type Cuts = Pick<
   Clauses,
-  'window' | 'fill' | 'sliding' | 'groupBy' | 'partitionBy' | 'range' | 'every'
+  'window' | 'fill' | 'sliding' | 'groupBy' | 'partitionBy' | 'partitionAliases' | 'range' | 'every'
 >;
 
 /**
@@ -195,7 +195,8 @@ type Cuts = Pick<
  * order
  */
 function parseCuts(cursor: Cursor): Cuts {
-  let { window, fill, sliding, groupBy, partitionBy }: Cuts = NO_CLAUSES;
+  let { window, fill, sliding, groupBy }: Cuts = NO_CLAUSES;
+  let partition: Partition = { partitionBy: NO_CLAUSES.partitionBy };
   let points: Pick<Cuts, 'range' | 'every'> | undefined;
   for (;;) {
     if (atWindow(cursor) && !(window !== undefined && cursor.atKeyword('interval'))) {
@@ -206,16 +207,37 @@ function parseCuts(cursor: Cursor): Cuts {
       sliding = parseDurationClause(cursor, parseWindowDuration);
     else if (groupBy.length === 0 && cursor.optionalKeyword('group'))
       groupBy = parseBy(cursor, parseKey);
-    else if (partitionBy.length === 0 && cursor.atWord('partition')) {
-      cursor.next();
-      partitionBy = parseBy(cursor, parseKey);
-    } else if (points?.range === undefined && cursor.atClause('range')) {
+    else if (partition.partitionBy.length === 0 && cursor.optionalWord('partition'))
+      partition = parsePartition(cursor);
+    else if (points?.range === undefined && cursor.atClause('range')) {
       cursor.next();
       points = { ...points, range: cursor.listInParens(parseExpression) };
     } else if (points?.every === undefined && cursor.atClause('every'))
       points = { ...points, every: parseDurationClause(cursor, parseDuration) };
-    else return { window, fill, sliding, groupBy, partitionBy, ...points };
+    else return { window, fill, sliding, groupBy, ...partition, ...points };
   }
+}
+
+type Partition = Pick<Cuts, 'partitionBy' | 'partitionAliases'>;
+
+/** partition ::= 'partition' 'by' key ('as'? name)? (',' key ('as'? name)?)* */
+function parsePartition(cursor: Cursor): Partition {
+  const keys = parseBy(cursor, (at) => ({ key: parseKey(at), alias: parseKeyAlias(at) }));
+  const partitionBy = keys.map(({ key }) => key);
+  if (keys.every(({ alias }) => alias === undefined)) return { partitionBy };
+  return { partitionBy, partitionAliases: keys.map(({ alias }) => alias) };
+}
+
+/** The unreserved words that may follow a key, and so are no alias without `as`. */
+const CLAUSE_WORDS = ['partition', 'range', 'every', 'window', 'qualify', 'notify'] as const;
+
+function parseKeyAlias(cursor: Cursor): string | undefined {
+  if (!cursor.hasKeyAliases && !traitsOf(cursor.dialect).hasLenientSyntax) return undefined;
+  if (cursor.optionalKeyword('as')) return parseName(cursor, 'an alias');
+  const isName = cursor.kind === TokenKind.ID || cursor.kind === TokenKind.QUOTED_NAME;
+  const isClause =
+    atWindow(cursor) || atSetOperator(cursor) || CLAUSE_WORDS.some((word) => cursor.atWord(word));
+  return isName && !isClause ? parseName(cursor, 'an alias') : undefined;
 }
 
 /** namedWindow ::= name 'as' window */

@@ -25,6 +25,7 @@ import { parseAlterRollup, parseCreateRollup, parseDropRollup } from './rollup.t
 import { parseSelectStatement } from './select.ts';
 import { parseShow } from './show.ts';
 import { parseAlterSource, parseClientId, parseCreateSource } from './source.ts';
+import { parseCreateStream } from './stream.ts';
 import * as table from './table.ts';
 import * as token from './token.ts';
 import * as transfer from './transfer.ts';
@@ -183,7 +184,7 @@ function parseCreate(cursor: Cursor): Statement {
     case Keyword.topic:
       return feed.parseCreateTopic(cursor, start);
     case Keyword.stream:
-      return feed.parseCreateStream(cursor, start);
+      return parseCreateStream(cursor, start);
     case Keyword.user:
       return user.parseCreateUser(cursor, start);
     case Keyword.account:

@@ -40,7 +40,7 @@ function printBranch(branch: ast.SelectBranch): string {
     branch.window && printWindow(branch.window),
     branch.fill && printFill(branch.fill),
     branch.sliding && `sliding(${printDuration(branch.sliding)})`,
-    branch.partitionBy.length > 0 && `partition by ${branch.partitionBy.map(printKey).join(', ')}`,
+    branch.partitionBy.length > 0 && printPartition(branch),
     branch.groupBy.length > 0 && `group by ${branch.groupBy.map(printKey).join(', ')}`,
     branch.range && `range(${printList(branch.range)})`,
     branch.every && `every(${printDuration(branch.every)})`,
@@ -52,6 +52,14 @@ function printBranch(branch: ast.SelectBranch): string {
     branch.slimit && printLimit('slimit', 'soffset', branch.slimit),
     branch.limit && printLimit('limit', 'offset', branch.limit),
   ]);
+}
+
+function printPartition({ partitionBy, partitionAliases }: ast.SelectBranch): string {
+  const keys = partitionBy.map((key, at) => {
+    const alias = partitionAliases?.[at];
+    return alias === undefined ? printKey(key) : `${printKey(key)} as ${printName(alias)}`;
+  });
+  return `partition by ${keys.join(', ')}`;
 }
 
 function printItem({ expression, text, alias }: ast.SelectItem): string {

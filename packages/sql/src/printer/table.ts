@@ -119,9 +119,26 @@ export function printStreamHead(
   const list = columns === undefined ? '' : ` (${printColumns(columns)})`;
   const tagged = tags === undefined ? '' : ` tags (${printColumns(tags)})`;
   if (options === undefined) return `${create} table ${printNew(statement)}${list}${tagged}`;
-  const { name, fillsHistory, watermarkMs } = options;
+  const { name, fillsHistory, watermarkMs, maxDelayMs } = options;
+  const trigger = maxDelayMs === undefined ? '' : ` ${printTrigger(maxDelayMs)}`;
   const watermark = watermarkMs === undefined ? '' : ` watermark ${watermarkMs}a`;
-  const head = `${create} stream ${ifNotExists ? 'if not exists ' : ''}${printName(name)}${watermark}`;
+  const head = `${create} stream ${ifNotExists ? 'if not exists ' : ''}${printName(name)}`;
   const target = printNew({ ifNotExists: false, table });
-  return `${head} fill_history ${Number(fillsHistory)} into ${target}${list}${tagged}`;
+  const into = `${head}${trigger}${watermark} fill_history ${Number(fillsHistory)} into ${target}`;
+  if (columns !== undefined) return `${into}${printMapping(options, '')}${list}${tagged}`;
+  return `${into}${printMapping(options, tagged)}`;
+}
+
+/** The `trigger` of a stream that writes open windows. */
+export function printTrigger(maxDelayMs: number): string {
+  return maxDelayMs === 0 ? 'trigger at_once' : `trigger max_delay ${maxDelayMs}a`;
+}
+
+/** `typedTags` takes the place of the tags' names, unless it is empty. */
+function printMapping({ columns, tags, subtable }: ast.StreamClauses, typedTags: string): string {
+  const listOf = (names: readonly string[]): string => `(${names.map(printName).join(', ')})`;
+  const columnNames = columns === undefined ? '' : ` ${listOf(columns)}`;
+  const tagNames = tags === undefined ? '' : ` tags ${listOf(tags)}`;
+  const naming = subtable === undefined ? '' : ` subtable(${subtable})`;
+  return `${columnNames}${typedTags === '' ? tagNames : typedTags}${naming}`;
 }

@@ -1,0 +1,75 @@
+/**
+ * Which items of a continuous query's select become columns of its table. The planner and the mnode,
+ * which has no planner, must agree on that.
+ */
+import { hasLength, traitsOf, typeName, type SqlDialect } from '@tdnode/common';
+import type { ColumnDefinition } from '../ast/name.ts';
+import type { Expression, SelectBranch, SelectItem } from '../ast/query.ts';
+import type { StreamClauses } from '../ast/table.ts';
+import { printExpression } from '../printer/expression.ts';
+import type { ColumnShape } from '../schema-growth.ts';
+
+/** A continuous query as it was written. Only `create stream` has options. */
+export interface StreamForm {
+  readonly branch: SelectBranch;
+  readonly options: StreamClauses | undefined;
+  readonly dialect: SqlDialect;
+}
+
+type Named = readonly { readonly name: string }[];
+
+/**
+ * Whether it is laid out like `create table … as select`: intervals of the whole source, or of each
+ * table with that table's tags. Any other stream has its select list as its columns.
+ */
+export function isBasicStream(form: StreamForm, readsSupertable: boolean): boolean {
+  const { branch, options, dialect } = form;
+  if (options === undefined) return true;
+  if (traitsOf(dialect).hasRecordedStreams) return false;
+  if ((options.columns ?? options.tags ?? options.subtable) !== undefined) return false;
+  if (branch.window?.kind !== 'interval' || branch.partitionAliases !== undefined) return false;
+  const [key, second] = branch.partitionBy;
+  return key === undefined || (readsSupertable && isColumn(key, 'tbname') && second === undefined);
+}
+
+/** The results of a basic stream that follow the window's start. `tags` are those of its source. */
+export function basicResults({ items, partitionBy }: SelectBranch, tags: Named): SelectItem[] {
+  const ofTable = partitionBy.length === 0 ? [] : ['tbname', ...tags.map(({ name }) => name)];
+  const keys = ['_wstart', ...ofTable];
+  return items.filter(({ expression }) => !keys.some((name) => isColumn(expression, name)));
+}
+
+/**
+ * The results of any other stream that follow the window's start. Without a column list, an item is
+ * left out if the result table has it anyway, as `tbname` or as one of these tags.
+ */
+export function listedResults({ branch, options }: StreamForm, tags: Named): SelectItem[] {
+  const { items } = branch;
+  const results = isColumn(items[0]!.expression, '_wstart') ? items.slice(1) : [...items];
+  if (options?.columns !== undefined) return results;
+  return results.filter(({ expression, alias }) => {
+    const name = alias ?? (expression.kind === 'column' ? expression.name : undefined);
+    if (name !== 'tbname' && !tags.some((tag) => tag.name === name)) return true;
+    const key = branch.partitionBy[branch.partitionAliases?.indexOf(name) ?? -1];
+    if (key === undefined) return !isColumn(expression, name);
+    return printExpression(key) !== printExpression(expression);
+  });
+}
+
+/** The definition that declares a column or tag. */
+export function definitionOfShape({ name, type, bytes }: ColumnShape): ColumnDefinition {
+  return {
+    kind: 'columnDefinition',
+    name,
+    quoted: true,
+    type: typeName(type).toLowerCase(),
+    length: hasLength(type) ? bytes : undefined,
+    start: 0,
+    end: 0,
+  };
+}
+
+/** Whether the expression is the column, tag or pseudo column of this name. */
+export function isColumn(expression: Expression, name: string | undefined): boolean {
+  return expression.kind === 'column' && expression.name === name;
+}

@@ -1,0 +1,94 @@
+/** Decides which of a partition's newly cut session, state or event windows are stored. Pure. */
+import type { SourceLoss } from '@tdnode/contracts';
+import type { WindowRange } from './result-batch.ts';
+
+/** The times of a window's first and last row. */
+export interface RowWindow {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The windows of one partition that a change may have affected. Cutting may begin at `from`. */
+export interface Cut extends WindowRange {
+  readonly partition: string;
+  /** Windows that end earlier are history that the stream leaves out. */
+  readonly historyEnd: number;
+}
+
+/** The first window of a partition that has no result yet, because it is open. */
+export interface OpenWindow extends RowWindow {
+  /** The stored time at which the clock closes it. Undefined if only a row can. */
+  readonly closesAt: number | undefined;
+}
+
+/** Rows that the source has lost, and when. */
+export type Loss = Pick<SourceLoss, 'from' | 'to' | 'at'>;
+
+/** The starts of one partition's stored windows. A window counts as reaching to the next start. */
+export class StoredStarts {
+  readonly #starts: readonly number[];
+
+  constructor(starts: Iterable<number>) {
+    this.#starts = [...starts].toSorted((a, b) => a - b);
+  }
+
+  has(start: number): boolean {
+    return this.#starts[this.#countUpTo(start) - 1] === start;
+  }
+
+  /** The start of the window after the one that contains `time`, or Infinity. */
+  after(time: number): number {
+    return this.#starts[this.#countUpTo(time)] ?? Infinity;
+  }
+
+  /** When the stored window that contains `time` last lost rows; -Infinity if it never did. */
+  lostAt(time: number, losses: readonly Loss[]): number {
+    const start = this.#starts[this.#countUpTo(time) - 1];
+    if (start === undefined) return -Infinity;
+    const next = this.after(time);
+    const own = losses.filter(({ from, to }) => from < next && to >= start);
+    return own.reduce((latest, { at }) => Math.max(latest, at), -Infinity);
+  }
+
+  /** Whether a new window is what is left of a stored one, which it must not replace or repeat. */
+  isRemnant({ start, end }: RowWindow, losses: readonly Loss[]): boolean {
+    // A window that went on after the loss must still follow its rows.
+    if (end > this.lostAt(start, losses)) return false;
+    // Nothing says where the last stored window ends, so a later start may be that of a new one.
+    return this.after(start) !== Infinity || this.has(start);
+  }
+
+  #countUpTo(time: number): number {
+    let [low, high] = [0, this.#starts.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#starts[middle]! <= time) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+/** Cuts that begin within this factor of each other's distance from the change share a select. */
+const DISTANCE_FACTOR = 4;
+/** Shorter distances count as equal. */
+const NEAR_MS = 60_000;
+
+/**
+ * Groups the cuts for selects, so that one partition with a long window, or without a later one,
+ * does not make all be read that far.
+ */
+export function groupCuts(
+  cuts: readonly Cut[],
+  distanceMsOf: (cut: Cut) => number,
+  endOfTime: number,
+): Cut[][] {
+  const groups = new Map<string, Cut[]>();
+  for (const cut of cuts) {
+    const distance = Math.max(1, distanceMsOf(cut) / NEAR_MS);
+    const key = `${Math.ceil(Math.log(distance) / Math.log(DISTANCE_FACTOR))} ${cut.end === endOfTime}`;
+    if (!groups.has(key)) groups.set(key, []);
+    groups.get(key)!.push(cut);
+  }
+  return [...groups.values()];
+}
