@@ -118,6 +118,8 @@ const interpolation = struct({
   clock: since(Level.calendarInterpolation, struct({ months: f64, days: f64, zone: string })),
   /** For the mode `prev`: the next row is taken if it is nearer, or the only one. */
   takesNearer: since(Level.nearestInterpolation, bool),
+  /** For the modes `prev` and `next`: a row that is more ticks away gives `values` instead of its own. */
+  within: since(Level.recordedDialect, f64),
 });
 export type Interpolation = TypeOf<typeof interpolation>;
 

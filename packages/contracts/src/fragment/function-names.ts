@@ -55,6 +55,8 @@ export const aggregateName = nameFrom({
     regr_count, regr_intercept, regr_r2, regr_slope, regr_sxx, regr_sxy, regr_syy,
     pg interval avg, pg interval sum,
     value at first, value at last, value at least`),
-  // This is also the entry of `rollupCounters`.
-  [Level.rollupCoverage]: names(`increase_within, sum or null, twa_area`),
+  // This is also the entry of `rollupCounters` and `recordedDialect`.
+  [Level.rollupCoverage]: names(`
+    bottom or null, elapsed sliding, increase_within, sample or null, sum or null, top or null,
+    twa sliding, twa_area, value at mode`),
 });

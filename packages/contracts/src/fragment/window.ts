@@ -2,7 +2,8 @@
  * The time windows of an aggregate. Durations are ticks, and indexes refer to the fragment's
  * `scan.columns`.
  */
-import { count, f64, string, union, variant, type Member, type TypeOf } from '@tdnode/codec';
+import { count, f64, since, string, union, variant, type Member, type TypeOf } from '@tdnode/codec';
+import { Level } from '../levels.ts';
 import { precision } from '../values.ts';
 
 const intervals = {
@@ -14,7 +15,15 @@ const intervals = {
    */
   days: variant(1, { width: f64, step: f64, offset: f64, zone: string, precision }),
   /** Windows of whole months in a zone's calendar, shifted by an offset. */
-  calendar: variant(2, { months: f64, offsetMonths: f64, offset: f64, zone: string, precision }),
+  calendar: variant(2, {
+    months: f64,
+    offsetMonths: f64,
+    offset: f64,
+    zone: string,
+    precision,
+    /** If set, they begin like those of `days`, every `step`, and `offsetMonths` is 0. */
+    step: since(Level.recordedDialect, f64),
+  }),
 };
 
 /** Windows whose bounds do not depend on the rows. */

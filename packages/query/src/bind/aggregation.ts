@@ -40,6 +40,7 @@ export class Aggregation {
   /** The keys written in the select. In the node, the fields that they determine follow them. */
   readonly keyFields: readonly Field[];
   readonly #grouping: Grouping;
+  readonly #exprs: Exprs;
   readonly #keys = new Map<Expr, Field>();
   readonly #calls = new Map<string, AggregateCall>();
   /** Input columns that are neither keys nor in a call. */
@@ -48,6 +49,7 @@ export class Aggregation {
   constructor(grouping: Grouping, exprs: Exprs) {
     const { keys, shape } = grouping;
     this.#grouping = grouping;
+    this.#exprs = exprs;
     this.window = shape && {
       shape,
       start: newField('_wstart', TIMESTAMP),
@@ -87,6 +89,7 @@ export class Aggregation {
     const calls = [...this.#calls.values()];
     checkFamilies(calls);
     const selectors = calls.filter(({ name }) => findFunction(name)!.isSelector);
+    const modes = calls.filter(({ name }) => name === 'mode');
     const companions: Named[] = [];
     for (const [expr, field] of this.#loose) {
       const sameRow = (name: string): AggregateCall => ({
@@ -106,6 +109,8 @@ export class Aggregation {
         expr !== time
       )
         calls.push(sameRow('last_row'));
+      else if (selectors.length === 0 && modes.length === 1)
+        calls.push(this.#atMode(modes[0]!.input!, { field, expr }));
       else {
         checkSelectors(selectors, field.name);
         companions.push({ field, expr });
@@ -113,6 +118,13 @@ export class Aggregation {
     }
     const keys = Array.from(this.#keys, ([expr, field]) => ({ field, expr }));
     return { ...aggregated(input, keys, calls), window: this.window, companions, time };
+  }
+
+  /** The call for a column beside `mode(counted)`. */
+  #atMode(counted: Expr, { field, expr }: Named): AggregateCall {
+    const ascending = [counted, this.#exprs.boolean(false)];
+    const input = this.#exprs.call('row value', [counted, expr, ...ascending]);
+    return { field, name: 'value at mode', input, parameters: [expr.type], carries: false };
   }
 
   #lifted(part: Expr): Expr | undefined {
@@ -142,6 +154,11 @@ function nameOf(expr: Expr): string {
     .join(', ')})`;
 }
 
+/** A form such as `top or null` has the name of its function first. */
+function writtenName({ name }: AggregateCall): string {
+  return name.replace(/ or null$/u, '');
+}
+
 function hasEntries({ name }: AggregateCall): boolean {
   return findFunction(name)!.family === 'entries';
 }
@@ -156,7 +173,10 @@ function checkFamilies(calls: readonly AggregateCall[]): void {
     (call) => call !== own && (call.name !== 'interp' || own?.name !== 'interp'),
   );
   if (own !== undefined && other !== undefined)
-    throw invalidOperation(MIXED_UP, `${own.name} and ${other.name} need separate queries`);
+    throw invalidOperation(
+      MIXED_UP,
+      `${writtenName(own)} and ${writtenName(other)} need separate queries`,
+    );
 }
 
 /**

@@ -98,7 +98,8 @@ export interface Dialect {
   readonly hasSeriesPerLeftRow: boolean;
   /**
    * Converts what other dialects refuse: a number to a condition, a time to a factor, a fraction to
-   * bits, any string to the number that it starts with, and a number to the string of a fill.
+   * bits, any string to the number that it starts with, and a number to the string of a fill. It
+   * also lets windows of months slide.
    */
   readonly isLenient: boolean;
   /** `diff` gives BIGINT or DOUBLE, whatever the width of its input. */
@@ -109,6 +110,10 @@ export interface Dialect {
   readonly castsTimesAsTicks: boolean;
   /** `_qduration` counts the ticks from `_qstart` to `_qend`, both included. */
   readonly countsLastTick: boolean;
+  /** `twa` and `elapsed` extend to the bounds of windows that overlap. */
+  readonly linksSlidingWindows?: true;
+  /** The type that a result reports for a column of the literal NULL. Default: BOOL. */
+  readonly nullType?: ValueType;
 }
 
 /** A query as a logical plan. */

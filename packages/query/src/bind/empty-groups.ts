@@ -2,7 +2,7 @@
 import { findFunction } from '../functions/table.ts';
 import { newField, readsOnly, type Expr, type Exprs, type Field } from '../logical/expr.ts';
 import { aggregated, filtered, limited, NO_LIMIT, sorted } from '../logical/nodes.ts';
-import type { AggregateNode, LogicalNode, SetInput } from '../logical/nodes.ts';
+import type { AggregateNode, LogicalNode, SetInput, SortKey } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { BOOL } from '../scalar/value-types.ts';
 import type { Relation } from './from.ts';
@@ -10,7 +10,8 @@ import { tagsOf } from './grouping.ts';
 
 /**
  * The rows of an aggregate whose keys are tags, and a row for each other group of the tables that
- * meet the conditions on tags. It has the aggregate's fields, in the order of the keys.
+ * meet the conditions on tags. It has the aggregate's fields, in the order of the keys, but with
+ * the empty groups last, as in TDengine.
  *
  * ```
  * first row of each key ─ sort by keys, isEmpty ─ union ─┬─ aggregate ─ rows
@@ -79,7 +80,12 @@ export function withEmptyGroups(
   const isEmpty = newField('empty', BOOL);
   const both = sorted(
     { kind: 'set', operator: 'union', all: true, fields: [...fields, isEmpty], inputs },
-    [...keys, isEmpty].map((expr) => ({ expr, descending: false })),
+    ascending([...keys, isEmpty]),
   );
-  return limited(both, keys, { ...NO_LIMIT, limit: 1 });
+  const groups = limited(both, keys, { ...NO_LIMIT, limit: 1 });
+  return sorted(groups, ascending([isEmpty, ...keys]));
+}
+
+function ascending(keys: readonly Expr[]): SortKey[] {
+  return keys.map((expr) => ({ expr, descending: false }));
 }

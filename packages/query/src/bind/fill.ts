@@ -1,5 +1,6 @@
 /** The fill clause: how it fills, over which times, and with which values. */
 import {
+  SqlType,
   invalidOperation,
   isNumberType,
   isStringType,
@@ -7,7 +8,6 @@ import {
   sqlTypes,
   ticksPerSecond,
   timeArithmetic,
-  type SqlType,
   type TagValue,
   type TaosError,
 } from '@tdnode/common';
@@ -232,10 +232,15 @@ export function fillValue(
 /** A number or a BOOL as a string, or a string as a number, if the type is of that kind. */
 function inKindOf(type: SqlType, value: Expression): Expression {
   const { start, end } = value;
-  if (isNumberType(type) && value.kind === 'string')
+  const takesNumber = isNumberType(type) || type === SqlType.BOOL;
+  if (takesNumber && value.kind === 'string' && !isTruthText(value.value, type))
     return { ...value, value: leadingNumber(value.value) };
   const spelling = isTextType(type) ? spellingOf(value) : undefined;
   return spelling === undefined ? value : { kind: 'string', value: spelling, start, end };
+}
+
+function isTruthText(text: string, type: SqlType): boolean {
+  return type === SqlType.BOOL && /^(?:true|false)$/iu.test(text);
 }
 
 /** A fraction is truncated, as in 2.1.2. */

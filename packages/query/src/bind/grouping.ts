@@ -4,11 +4,11 @@ import { findFunction } from '../functions/table.ts';
 import { fieldsIn } from '../logical/expr.ts';
 import type { Expr, Exprs, Field } from '../logical/expr.ts';
 import { filtered, nodesOf } from '../logical/nodes.ts';
-import type { AggregateNode, LogicalNode, LookBack } from '../logical/nodes.ts';
+import type { AggregateCall, AggregateNode, LogicalNode, LookBack } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { holdsValues, looksBack, storedRowsOf, withSeries } from '../logical/series.ts';
 import { isTag } from '../logical/time-axes.ts';
-import { isIntervalWindow } from '../operators/window.ts';
+import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { AggregateOrder } from '../types/metadata.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import { Aggregation } from './aggregation.ts';
@@ -138,10 +138,10 @@ export function finishAggregation(
   if (select.fill !== undefined && !isInterp) checkFill(built, fill.mode !== 'none');
   const { calls, conditions } = isInterp
     ? bindInterpCalls(built.calls, fill, exprs)
-    : { calls: built.calls, conditions: [] };
+    : { calls: overSlidingWindows(built, context), conditions: [] };
   const node = { ...built, calls: fill.carries ? carrying(calls) : calls };
   const interp = isInterp
-    ? bindInterp(node, bindPoints(select, context), where, fill, context.dialect)
+    ? bindInterp(built, bindPoints(select, context), where, fill, context.dialect)
     : undefined;
   const now = context.reuse.rebound(() => environment.now);
   const lookBack = bindLookBack(node, where, now, tags);
@@ -185,6 +185,16 @@ export function finishAggregation(
   const grouped = withEqualIntervals(aggregate, context);
   if (lookBack === undefined) return inSubqueryOrder(grouped, context);
   return withLookBack(grouped, lookBack, exprs);
+}
+
+/** The calls, in their forms for overlapping windows if the windows and the dialect are such. */
+function overSlidingWindows(
+  { calls, window }: AggregateNode,
+  { dialect }: BindContext,
+): readonly AggregateCall[] {
+  if (!dialect.linksSlidingWindows || !isIntervalWindow(window?.shape)) return calls;
+  if (!windowCutter(window.shape).overlaps) return calls;
+  return calls.map((call) => ({ ...call, name: findFunction(call.name)!.sliding ?? call.name }));
 }
 
 /** PostgreSQL's `string_agg` follows the order of a subquery, where TDnode's follows its time. */

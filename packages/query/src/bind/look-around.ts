@@ -30,7 +30,7 @@ import { Scope } from './scope.ts';
 import { monthsOf } from './time-window.ts';
 import { inStorageType } from './storage-types.ts';
 
-type Points = NonNullable<Interpolation['points']> & Pick<Interpolation, 'clock'>;
+type Points = NonNullable<Interpolation['points']> & Pick<Interpolation, 'clock' | 'within'>;
 
 /**
  * Parameters of the `interp` calls that stand for `_isfilled` and `_irowts_origin`. Written calls
@@ -45,7 +45,11 @@ export function bindPoints(
   context: BindContext,
 ): Points | undefined {
   if (range === undefined && every === undefined) return undefined;
-  const times = range?.map((time) => timeOf(time, context)) ?? [];
+  const last = range?.at(-1);
+  const distance = last?.kind === 'duration' ? last : undefined;
+  const times = (range ?? [])
+    .filter((time) => time !== distance)
+    .map((time) => timeOf(time, context));
   // The columns of a statement that is described do not depend on its range.
   const [from, to = from, surplus] = times.includes(NaN) ? times.fill(0) : times;
   if (
@@ -57,7 +61,7 @@ export function bindPoints(
   )
     throw invalidOperation(
       'invalid parameters',
-      'usage: interp(x) ... range(from, to) every(1s), or range(time), without a window clause',
+      'usage: interp(x) ... range(from, to) every(1s), range(time) or range(time, distance), without a window clause',
     );
   const step = every === undefined ? 1 : ticksOfDuration(shortestOf(every), context);
   if (!(step >= 1))
@@ -68,7 +72,10 @@ export function bindPoints(
       `interp takes at most ${WINDOWS_MAX} points`,
     );
   const clock = every && clockOf(every, context);
-  return { from, to, step, ...(clock && { clock }) };
+  const within = distance && ticksOfDuration(distance, context);
+  if (within !== undefined && !(within >= 1))
+    throw invalidOperation('invalid parameters', 'the distance in range is at least one tick');
+  return { from, to, step, ...(clock && { clock }), ...(within !== undefined && { within }) };
 }
 
 /** A month has at least 28 days. */
@@ -115,7 +122,7 @@ export function bindInterpCalls(
   { mode }: FillOptions,
   exprs: Exprs,
 ): { readonly calls: AggregateCall[]; readonly conditions: Expr[] } {
-  const written = calls.filter(({ parameters: [flag = 0] }) => flag <= 1);
+  const written = calls.filter(isWritten);
   if (written.length === 0)
     throw invalidOperation('invalid parameters', 'range and every require interp');
   const ignoring = written.filter(({ parameters }) => parameters[0] === 1);
@@ -125,7 +132,7 @@ export function bindInterpCalls(
       'all calls of interp read the same rows: give the second argument 1 to each or to none',
     );
   const hasOrigin = calls.some(({ parameters }) => parameters[0] === ORIGIN);
-  if (hasOrigin && mode !== 'prev' && mode !== 'next' && mode !== 'near')
+  if (hasOrigin && !takesOneRow(mode))
     throw invalidOperation(
       'invalid fill option',
       '_irowts_origin requires fill(prev), fill(next) or fill(near)',
@@ -138,9 +145,17 @@ export function bindInterpCalls(
   };
 }
 
+function isWritten({ parameters: [flag = 0] }: AggregateCall): boolean {
+  return flag < IS_FILLED;
+}
+
+function takesOneRow(mode: FillOptions['mode']): boolean {
+  return mode === 'prev' || mode === 'next' || mode === 'near';
+}
+
 /**
  * The times at which `interp` takes values, and how it fills those without a row. `range` is that
- * of the where clause.
+ * of the where clause, and the calls are those before `bindInterpCalls`.
  */
 export function bindInterp(
   { calls, window }: AggregateNode,
@@ -155,15 +170,23 @@ export function bindInterp(
       'invalid fill option',
       'interp takes fill(prev) for the last known value',
     );
-  const values = calls.map(({ input, parameters }, i) => {
-    if (mode !== 'value' || input === undefined || parameters.length > 0) return null;
-    const position = calls.slice(0, i).filter((call) => call.parameters.length === 0).length;
-    return fillValue(fill.values[Math.min(position, fill.values.length - 1)]!, input.type, dialect);
+  const hasDistance = points?.within !== undefined;
+  if (hasDistance && (!takesOneRow(mode) || fill.values.length === 0))
+    throw invalidOperation(
+      'invalid fill option',
+      'a distance in range requires prev, next or near with a value, as in fill(prev, 0)',
+    );
+  const takers = mode === 'value' || hasDistance ? calls.filter(isWritten) : [];
+  const values = calls.map((call) => {
+    const position = Math.min(takers.indexOf(call), fill.values.length - 1);
+    if (position < 0 || call.input === undefined) return null;
+    return fillValue(fill.values[position]!, call.input.type, dialect);
   });
   if (points !== undefined) {
-    const { clock, ...grid } = points;
+    const { clock, within, ...grid } = points;
     const filling = mode === 'near' ? { mode: 'prev' as const, takesNearer: true } : { mode };
-    return { points: grid, extends: true, values, ...filling, ...(clock && { clock }) };
+    const options = { ...(clock && { clock }), ...(within !== undefined && { within }) };
+    return { points: grid, extends: true, values, ...filling, ...options };
   }
   if (mode === 'near')
     throw invalidOperation('invalid fill option', 'interp takes fill(near) only with range(…)');

@@ -1,7 +1,7 @@
 /** Converts logical types for what knows only storage types: tables, other dialects and TDnode's functions. */
 import { SqlType } from '@tdnode/common';
 import { newField, type Expr } from '../logical/expr.ts';
-import { BIGINT, TIMESTAMP, isTemporal } from '../scalar/value-types.ts';
+import { BIGINT, TIMESTAMP, isNullLiteral, isTemporal } from '../scalar/value-types.ts';
 import { textConstant } from './comparison.ts';
 import type { BindContext, BoundQuery } from './context.ts';
 
@@ -33,8 +33,22 @@ export function inStorageType(value: Expr, context: BindContext): Expr {
 /** The same for each column of an uncorrelated query. */
 export function withStorageTypes(query: BoundQuery, context: BindContext): BoundQuery {
   if (!query.columns.some(({ field }) => isTemporal(field))) return query;
+  return withColumns(query, (field) => inStorageType(field, context));
+}
+
+/** Gives a statement's columns of the literal NULL the dialect's type. */
+export function withNullTypes(query: BoundQuery, { dialect, exprs }: BindContext): BoundQuery {
+  const { nullType } = dialect;
+  if (nullType === undefined || !query.columns.some(({ field }) => isNullLiteral(field)))
+    return query;
+  return withColumns(query, (field) =>
+    isNullLiteral(field) ? exprs.constant(null, nullType) : field,
+  );
+}
+
+function withColumns(query: BoundQuery, convert: (field: Expr) => Expr): BoundQuery {
   const outputs = query.columns.map(({ field }) => {
-    const expr = inStorageType(field, context);
+    const expr = convert(field);
     return { field: newField(field.name, expr), expr };
   });
   const columns = query.columns.map((column, i) => ({ ...column, field: outputs[i]!.field }));

@@ -104,7 +104,7 @@ function bindInterval(
   context: BindContext,
 ): IntervalWindow {
   const { environment, dialect } = context;
-  if (isCalendarUnit(window.width.unit)) return bindCalendar(window, sliding, environment);
+  if (isCalendarUnit(window.width.unit)) return bindCalendar(window, sliding, context);
   const width = ticksOf(window.width, environment);
   if (window.offset !== undefined && isCalendarUnit(window.offset.unit))
     throw invalidOperation(OFFSET_TOO_LONG, 'fixed-length windows cannot have an offset in months');
@@ -152,6 +152,7 @@ function startingAt(window: IntervalWindow, from: number): IntervalWindow {
   const ahead = timeZone(window.zone).offsetMs(ms);
   const clock = ticks + BigInt(ahead * perMs);
   if (window.kind === 'days') return { ...window, offset: modulo(clock, window.step) };
+  if (window.step !== undefined) return { ...window, offset: modulo(clock, window.step) };
   const civil = civilFromDays(Math.floor((ms + ahead) / MS_PER_DAY));
   const day = civilDay(civil);
   if (day > 28)
@@ -175,34 +176,41 @@ function isOfDays(duration: Duration | undefined): boolean {
 }
 
 const OFFSET_TOO_LONG = 'interval offset should be shorter than interval';
+const NO_SLIDING = 'does not support sliding when interval is natural month/year';
+const SHORTEST_MONTH_DAYS = 28;
 
 function bindCalendar(
   window: IntervalClause,
   sliding: WindowDuration | undefined,
-  environment: PlanEnvironment,
+  context: BindContext,
 ): IntervalWindow {
-  if (sliding !== undefined) {
-    throw invalidOperation('does not support sliding when interval is natural month/year');
-  }
+  const { environment, dialect } = context;
+  if (sliding !== undefined && !dialect.isLenient) throw invalidOperation(NO_SLIDING);
   const months = monthsOf(window.width);
   if (months < 1) throw invalidOperation('interval cannot be less than 10 ms');
   const isCalendarOffset = window.offset !== undefined && isCalendarUnit(window.offset.unit);
   const offsetMonths = isCalendarOffset ? monthsOf(window.offset) : 0;
   const offset =
     window.offset === undefined || isCalendarOffset ? 0 : ticksOf(window.offset, environment);
-  const ticksPerMs = ticksPerSecond(environment.precision) / 1000;
-  // No month is shorter than 28 days.
-  if (offsetMonths >= months || offset >= months * 28 * MS_PER_DAY * ticksPerMs) {
+  const { precision, timeZone } = environment;
+  const day = durationTicks(1, 'd', precision);
+  const shortest = months * SHORTEST_MONTH_DAYS * day;
+  const mostOffsetMonths = dialect.isLenient ? months : months - 1;
+  if (offsetMonths > mostOffsetMonths || offset >= shortest)
     throw invalidOperation(OFFSET_TOO_LONG);
-  }
-  return {
+  const shape = {
     kind: 'calendar',
     months,
-    offsetMonths,
+    offsetMonths: offsetMonths % months,
     offset,
-    zone: environment.timeZone.name,
-    precision: environment.precision,
-  };
+    zone: timeZone.name,
+    precision,
+  } as const;
+  if (sliding === undefined) return shape;
+  // With other steps, a window that starts on the 31st could end before one that starts on the 30th.
+  if (!isOfDays(sliding) || offsetMonths > 0)
+    throw invalidOperation(NO_SLIDING, 'months slide by days or weeks, with no offset in months');
+  return { ...shape, step: bindSliding(sliding, shortest, context) };
 }
 
 /** The months of a duration in months or years. */

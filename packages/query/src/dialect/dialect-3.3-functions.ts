@@ -8,10 +8,13 @@ import {
 } from '@tdnode/common';
 import { mapParts, someExpression } from '@tdnode/sql';
 import type { Call, Expression, SelectBranch } from '@tdnode/sql';
+import { bindPlainCall } from '../bind/aggregate-call.ts';
 import { textConstant } from '../bind/comparison.ts';
-import type { Site } from '../bind/context.ts';
+import type { BoundCall, Site } from '../bind/context.ts';
 import { bindCommonExpression, bindExpression } from '../bind/expression.ts';
+import type { Scope } from '../bind/scope.ts';
 import { definitionOf } from '../bind/syntax.ts';
+import { findFunction } from '../functions/table.ts';
 import type { Expr } from '../logical/expr.ts';
 
 /** The release whose results were recorded. */
@@ -23,12 +26,35 @@ const PERCENTILE_LIST = 'percentile list';
 const LISTED_NUMBER = `FM${'9'.repeat(29)}0.000000`;
 const LISTED_BYTES = 40;
 const MD5_BYTES = 32;
+const ASCII_CODE = { type: SqlType.UTINYINT, bytes: 1 };
 
-/** `irate` of no values is 0, `percentile` of several ranks is a list, and `last(*)` ignores an alias. */
-export function withRecordedAggregates(select: SelectBranch): SelectBranch {
+/** The forms that return a row of NULL for a group or window without values. */
+const NULL_FORMS: ReadonlyMap<string, string> = new Map([
+  ['bottom', 'bottom or null'],
+  ['sample', 'sample or null'],
+  ['top', 'top or null'],
+]);
+
+/** Binds the call of an aggregate. */
+export function bindRecordedAggregate(call: Call, site: Site): BoundCall {
+  const bound = bindPlainCall(call, site);
+  // A row that `filter` rejects must not count as one of NULL.
+  const form = call.filter === undefined ? NULL_FORMS.get(bound.definition.name) : undefined;
+  return form === undefined ? bound : { ...bound, definition: findFunction(form)! };
+}
+
+/**
+ * `irate` of no values is 0, and `percentile` of several ranks is a list. `last(*)` ignores an alias,
+ * and the tags of joined tables.
+ */
+export function withRecordedAggregates(select: SelectBranch, scope: Scope): SelectBranch {
+  const isOfTables = select.from.length > 1 && select.from.every(({ kind }) => kind === 'table');
   const items = select.items.map((item) => {
-    const { expression, alias } = item;
-    if (alias !== undefined && takesAllColumns(expression)) return { ...item, alias: undefined };
+    const { expression } = item;
+    if (expression.kind === 'call' && takesAllColumns(expression)) {
+      const call = isOfTables ? withoutTags(expression, scope) : expression;
+      return { ...item, expression: call, alias: undefined };
+    }
     return someExpression(expression, isRestated)
       ? { ...item, expression: restated(expression) }
       : item;
@@ -36,9 +62,18 @@ export function withRecordedAggregates(select: SelectBranch): SelectBranch {
   return { ...select, items };
 }
 
-function takesAllColumns(call: Expression): boolean {
-  const hasStar = call.kind === 'call' && call.args.some(({ kind }) => kind === 'star');
+function takesAllColumns(call: Call): boolean {
+  const hasStar = call.args.some(({ kind }) => kind === 'star');
   return hasStar && definitionOf(call)?.isExpandable === true;
+}
+
+function withoutTags(call: Call, scope: Scope): Call {
+  const args = call.args.flatMap((argument) => {
+    const columns = argument.kind === 'star' ? scope.star(argument.table) : undefined;
+    const untagged = columns?.filter(({ role }) => role !== 'tag');
+    return untagged?.map((column) => scope.pin(column, argument)) ?? [argument];
+  });
+  return { ...call, args };
 }
 
 function isRestated(part: Expression): boolean {
@@ -73,6 +108,8 @@ export function bindRecordedCall(call: Expression, site: Site): Expr | undefined
         timeZoneLabel(timeZone.name, timeArithmetic(precision).toMs(now)),
         context,
       );
+    case 'ascii':
+      return context.exprs.call('cast', [bindCommonExpression(call, site)], ASCII_CODE);
     case 'md5':
       return bindMd5(call, site);
     case 'to_iso8601':

@@ -1,10 +1,15 @@
 /** Dialect 3.3: dialect 3, except where TDengine 3.3.6 was recorded to answer otherwise. */
+import { SqlType } from '@tdnode/common';
 import { someExpression, type Expression } from '@tdnode/sql';
 import type { Dialect } from '../bind/context.ts';
-import type { ExplicitItem, ExplicitSelect } from '../bind/explicit-select.ts';
+import { rowLimitOf, type ExplicitItem, type ExplicitSelect } from '../bind/explicit-select.ts';
 import type { Scope } from '../bind/scope.ts';
 import { callsOf, hasAggregate, isAggregated, windowPartOf } from '../bind/syntax.ts';
-import { bindRecordedCall, withRecordedAggregates } from './dialect-3.3-functions.ts';
+import {
+  bindRecordedAggregate,
+  bindRecordedCall,
+  withRecordedAggregates,
+} from './dialect-3.3-functions.ts';
 import { dialect3 } from './dialect-3.ts';
 import { usesOnlyTags, withLimits, withSeriesPartitions } from './shared.ts';
 
@@ -12,12 +17,16 @@ export const dialect33: Dialect = {
   ...dialect3,
   explicit(written, scope) {
     const items = written.items.map((item) => withRecordedName(item, scope));
-    const select = withGroupLimits(withSeriesPartitions({ ...written, items }), scope);
+    const select = withGroupLimits(
+      withOneSlice(withSeriesPartitions({ ...written, items })),
+      scope,
+    );
     if (listsTables(select, scope)) return { ...select, tagsOnly: true };
     return isAggregated(select) && !select.isValue ? withEmptyRules(select, scope) : select;
   },
   written: withRecordedAggregates,
   expression: bindRecordedCall,
+  aggregate: bindRecordedAggregate,
   hasExactIntegers: false,
   interpolatesNulls: false,
   isLenient: true,
@@ -25,6 +34,8 @@ export const dialect33: Dialect = {
   fillsCompanions: true,
   castsTimesAsTicks: true,
   countsLastTick: true,
+  linksSlidingWindows: true,
+  nullType: { type: SqlType.BINARY, bytes: 1 },
 };
 
 /** A pseudo column has its own name without a qualifier, and a string keeps its quotes. */
@@ -38,14 +49,22 @@ function withRecordedName(item: ExplicitItem, scope: Scope): ExplicitItem {
   return isPseudo ? { ...item, name: expression.name } : item;
 }
 
-/** Without `order by`, `limit` also counts the rows of each group of a `group by` of tags. */
+/** `order by` merges the groups into one slice, which `slimit` keeps or skips as a whole. */
+function withOneSlice(select: ExplicitSelect): ExplicitSelect {
+  const { slimit, orderBy, partitionBy, groupBy, limit } = select;
+  if (slimit === undefined || orderBy.length === 0) return select;
+  if (partitionBy.length + groupBy.length === 0) return select;
+  const slices = rowLimitOf(slimit);
+  const isSkipped = slices.limit === 0 || slices.offset > 0;
+  return { ...select, slimit: undefined, limit: isSkipped ? { ...slimit, limit: 0 } : limit };
+}
+
+/** Without `order by`, `limit` also counts the rows of each group of a `group by`. */
 function withGroupLimits(select: ExplicitSelect, scope: Scope): ExplicitSelect {
   const { partitionBy, groupBy, range, slimit } = select;
   // With `interp`, `limit` counts the points of all partitions, unless `slimit` counts these.
   if (range !== undefined && slimit === undefined) return select;
   if (partitionBy.length > 0) return withLimits(select, partitionBy, scope);
-  if (!scope.isSupertable || !groupBy.every((key) => usesOnlyTags(key, scope)))
-    return withLimits(select, groupBy, scope);
   return { ...withLimits({ ...select, partitionBy: groupBy }, groupBy, scope), partitionBy };
 }
 

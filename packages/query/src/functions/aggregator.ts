@@ -23,6 +23,20 @@ export interface SlotRanges {
 }
 
 /**
+ * Two parts of the rows of an overlapping window. The heads of all windows hold each row once, and
+ * so do the tails.
+ */
+export interface WindowEnds {
+  /** The rows before this one are in no later window. */
+  readonly headTo: number;
+  /** The rows from this one on are in no earlier window. */
+  readonly tailFrom: number;
+}
+
+/** The bounds `[start, end)` of a slot's window. */
+export type SlotBounds = (slot: number) => readonly [start: number, end: number];
+
+/**
  * The state of one call for all groups and windows, as arrays indexed by slot.
  *
  * In a fragment the calls are `grow`, any mix of `addStats` and `add`, then `partial`. At the
@@ -48,6 +62,8 @@ export interface Aggregator {
    * enough.
    */
   addSum?(slot: number, sum: number, rows: number): void;
+  /** For functions that `linkOverlapping`: follows `add` of the same range. */
+  addEnds?(slot: number, input: Vector, range: RowRange, ends: WindowEnds): void;
   /** For functions of spans: adds a value that held for `ticks`. */
   addSpan?(slot: number, value: number, ticks: number): void;
   /**
@@ -80,7 +96,9 @@ export interface Aggregator {
    * For functions of adjacent windows: called at the coordinator before `result`, once per group,
    * with the group's slots in time order and the bounds `[start, end)` of their windows.
    */
-  link?(slots: readonly number[], bounds: (slot: number) => readonly [number, number]): void;
+  link?(slots: readonly number[], bounds: SlotBounds): void;
+  /** The same for windows that overlap, for which `link` is not called. */
+  linkOverlapping?(slots: readonly number[], bounds: SlotBounds): void;
   /** Called at the coordinator after the last merge. State that only merging needs may be freed. */
   settle?(): void;
   /** For functions that retain values: bytes used beyond the fixed state per slot. */
@@ -192,6 +210,8 @@ export interface FunctionDefinition {
   readonly parse?: (texts: readonly (string | number)[]) => readonly number[];
   /** The type to which a dialect that `widensDifferences` converts the input, or undefined to leave it. */
   readonly widened?: (type: SqlType) => SqlType | undefined;
+  /** The name of its form in a dialect that `linksSlidingWindows`, for windows that overlap. */
+  readonly sliding?: string | undefined;
   /** It uses the timestamps of its rows, which a subquery may lack. */
   readonly needsTime?: boolean;
   readonly order: RowOrder;

@@ -27,3 +27,11 @@ export const bottom: FunctionDefinition = {
   result: (type, bytes) => ({ type, bytes }),
   create: (call) => new Ranking(call, false),
 };
+
+/** `bottom` with a row of NULL for a group or window that has only NULLs. */
+export const bottomOrNull: FunctionDefinition = {
+  ...bottom,
+  name: 'bottom or null',
+  seesNull: true,
+  create: (call) => new Ranking(call, false, { listsNull: true }),
+};

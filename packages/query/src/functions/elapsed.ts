@@ -11,7 +11,8 @@ import {
 } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
+import { grown } from './aggregator.ts';
+import type { Aggregator, FunctionDefinition, RowRange, SlotBounds } from './aggregator.ts';
 
 class Elapsed implements Aggregator {
   /** Infinity until the slot has a row. */
@@ -58,13 +59,16 @@ class Elapsed implements Aggregator {
     return this.#firsts[slot]! !== Infinity;
   }
 
-  link(slots: readonly number[], bounds: (slot: number) => readonly [number, number]): void {
+  link(slots: readonly number[], bounds: SlotBounds): void {
     const filled = slots.filter((slot) => this.hasResult(slot));
-    filled.forEach((slot, i) => {
+    if (filled.length === 0) return;
+    const first = this.#firsts[filled[0]!]!;
+    const last = this.#lasts[filled.at(-1)!]!;
+    for (const slot of filled) {
       const [start, end] = bounds(slot);
-      if (i > 0) this.#firsts[slot] = start;
-      if (i < filled.length - 1) this.#lasts[slot] = end;
-    });
+      if (first < start) this.#firsts[slot] = start;
+      if (last >= end) this.#lasts[slot] = end;
+    }
   }
 
   result(slots: number): Vector {
@@ -82,6 +86,12 @@ class Elapsed implements Aggregator {
   }
 }
 
+class SlidingElapsed extends Elapsed {
+  linkOverlapping(slots: readonly number[], bounds: SlotBounds): void {
+    this.link(slots, bounds);
+  }
+}
+
 export const elapsed: FunctionDefinition = {
   name: 'elapsed',
   isSelector: false,
@@ -95,6 +105,7 @@ export const elapsed: FunctionDefinition = {
   ofNoRows: null,
   carries: false,
   splits: 'no',
+  sliding: 'elapsed sliding',
   doc: {
     usage: 'elapsed(ts), elapsed(ts, unit)',
     description:
@@ -106,4 +117,11 @@ export const elapsed: FunctionDefinition = {
   accepts: (_, isTime) => isTime,
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
   create: (call) => new Elapsed(call),
+};
+
+/** `elapsed` whose time also continues across the bounds of overlapping windows. */
+export const slidingElapsed: FunctionDefinition = {
+  ...elapsed,
+  name: 'elapsed sliding',
+  create: (call) => new SlidingElapsed(call),
 };

@@ -104,7 +104,8 @@ export const mode: FunctionDefinition = {
   splits: 'no',
   doc: {
     usage: 'mode(column), mode() within group (order by column)',
-    description: 'Most frequent value; the smallest one in a tie.',
+    description:
+      'Most frequent value; the smallest one in a tie. Columns beside it are those of its latest row.',
     statistics: 'none',
     example: 'select mode(s) from st',
   },

@@ -15,17 +15,21 @@ interface Entry {
  * The state of `top` and `bottom`: the k best rows per slot, worst first, each with its time and
  * origin. A value equal to the worst does not enter a full slot, and among equal worst values the
  * first one seen is evicted. A block whose statistics show that no value can enter is skipped.
+ *
+ * With `listsNull`, a slot that has only NULLs has one entry, NaN, for the earliest of its rows.
  */
 export class Ranking implements Aggregator {
   readonly #isTop: boolean;
+  readonly #listsNull: boolean;
   readonly #size: number;
   readonly #type: SqlType;
   readonly #entries: Entry[][] = [];
   /** The value to beat once a slot is full; until then, the worst possible value. */
   #thresholds: Float64Array = new Float64Array(0);
 
-  constructor(call: FunctionCall, isTop: boolean) {
+  constructor(call: FunctionCall, isTop: boolean, { listsNull = false } = {}) {
     this.#isTop = isTop;
+    this.#listsNull = listsNull;
     this.#size = call.parameters[0]!;
     this.#type = call.type;
   }
@@ -37,6 +41,8 @@ export class Ranking implements Aggregator {
 
   add(slot: number, input: Vector, range: RowRange, origin: number): void {
     const { from, to } = range;
+    if (this.#lacksValue(slot) && from < to)
+      this.#insertNull(slot, { value: NaN, time: range.ts[from]!, origin });
     if (input.kind === 'f64') {
       for (
         let i = this.#next(slot, input.data, from, to);
@@ -54,7 +60,7 @@ export class Ranking implements Aggregator {
   }
 
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
-    if (stats === undefined) return false;
+    if (stats === undefined || this.#lacksValue(slot)) return false;
     if (stats.nullCount >= block.rows) return true;
     if (this.#entries[slot]!.length < this.#size) return false;
     return this.#isTop
@@ -69,7 +75,9 @@ export class Ranking implements Aggregator {
   merge(slot: number, partial: readonly Vector[], row: number, origin: number): boolean {
     const [values, times] = partial;
     if (times?.kind !== 'f64') return false;
-    return this.#insert(slot, { value: valueAt(values!, row), time: times.data[row]!, origin });
+    const entry = { value: valueAt(values!, row), time: times.data[row]!, origin };
+    if (!Number.isNaN(entry.value)) return this.#insert(slot, entry);
+    return this.#lacksValue(slot) && this.#insertNull(slot, entry);
   }
 
   hasResult(slot: number): boolean {
@@ -112,8 +120,20 @@ export class Ranking implements Aggregator {
       : nextBelow(data, from, to, threshold);
   }
 
+  /** Whether the slot's result would be the row of NULL. */
+  #lacksValue(slot: number): boolean {
+    return this.#listsNull && Number.isNaN(this.#entries[slot]![0]?.value ?? NaN);
+  }
+
+  #insertNull(slot: number, entry: Entry): boolean {
+    const isEarliest = entry.time < (this.#entries[slot]![0]?.time ?? Infinity);
+    if (isEarliest) this.#entries[slot] = [entry];
+    return isEarliest;
+  }
+
   #insert(slot: number, entry: Entry): boolean {
     const entries = this.#entries[slot]!;
+    if (this.#lacksValue(slot)) entries.length = 0;
     if (entries.length === this.#size) {
       if (!this.#beats(entry.value, entries[0]!.value)) return false;
       entries.shift();

@@ -27,6 +27,8 @@ export interface RowRule {
   /** Keep one row per value, that of the lowest rank. */
   readonly isDistinct: boolean;
   readonly takesNull: boolean;
+  /** A NULL is kept only while its slot has no other row. It must rank last. */
+  readonly isNullLastResort?: true;
 }
 
 /** Estimated size of a kept row. A string adds its length twice, as value and as key. */
@@ -118,7 +120,7 @@ class RowList implements Aggregator {
 
   /** Returns whether the row is kept, at least until a better one evicts it. */
   #insert(slot: number, value: TagValue, time: number, origin: number): boolean {
-    const { maxRows, rank, isDistinct, takesNull } = this.#rule;
+    const { maxRows, rank, isDistinct, takesNull, isNullLastResort } = this.#rule;
     if (value === null && !takesNull) return false;
     const rowRank = rank(time, value);
     if (isDistinct) {
@@ -131,7 +133,8 @@ class RowList implements Aggregator {
       return true;
     }
     const rows = this.#rows[slot]!;
-    if (rows.length >= maxRows) {
+    const isLastResort = isNullLastResort === true && (value === null || rows[0]?.value === null);
+    if (rows.length >= (isLastResort ? 1 : maxRows)) {
       if (rows.at(-1)!.rank <= rowRank) return false;
       this.#held -= bytesOf(rows.pop()!.value);
     }

@@ -76,6 +76,23 @@ export const sample = rowListFunction({
   }),
 });
 
+/** `sample` with a row of NULL for a group or window that has only NULLs. */
+export const sampleOrNull = rowListFunction({
+  name: 'sample or null',
+  order: 'given',
+  seesNull: true,
+  parameters: ['rows'],
+  doc: sample.doc,
+  rule: ([count = 1]) => ({
+    maxRows: count,
+    skipped: 0,
+    rank: (time, value) => (value === null ? Infinity : sampleRank(time, value)),
+    isDistinct: false,
+    takesNull: true,
+    isNullLastResort: true,
+  }),
+});
+
 const scratch = new DataView(new ArrayBuffer(8));
 
 /**

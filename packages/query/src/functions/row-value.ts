@@ -20,7 +20,8 @@ export const ValueForm = { null: 0, double: 1, signed: 2, unsigned: 3, bytes: 4 
 export const FORM_AT = 4;
 export const VALUE_AT = 5;
 
-function keysAt(bytes: Uint8Array, at: number): number {
+/** The position of the sort keys of the packed row at `at`. */
+export function keysAt(bytes: Uint8Array, at: number): number {
   const length =
     bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
   return at + VALUE_AT + length;
@@ -41,7 +42,12 @@ function valueAt(bytes: Buffer, at: number): TagValue {
   }
 }
 
-function unpacked(packed: Vector, rows: number, { parameters: [type] }: FunctionCall): Vector {
+/** The values of packed rows. */
+export function unpacked(
+  packed: Vector,
+  rows: number,
+  { parameters: [type] }: FunctionCall,
+): Vector {
   const { bytes, offsets } = packed as StrVector;
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const builder = new ColumnBuilder(rows, type as SqlType);

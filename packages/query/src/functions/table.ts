@@ -3,7 +3,7 @@ import type { FunctionDefinition } from './aggregator.ts';
 import { apercentile } from './apercentile.ts';
 import { avg } from './avg.ts';
 import { bitAnd, bitOr, boolAnd, boolOr } from './bits.ts';
-import { bottom } from './bottom.ts';
+import { bottom, bottomOrNull } from './bottom.ts';
 import { increase, timeInState, tolerantIncrease, twaStep } from './consecutive.ts';
 import { count } from './count.ts';
 import { corr, covarPop, covarSamp, regressions } from './covariance.ts';
@@ -13,7 +13,7 @@ import { diff } from './diff.ts';
 import { avgDistinct, countDistinct, sumDistinct } from './distinct.ts';
 import { firstMax, lastMax } from './edge-max.ts';
 import { firstTime, lastTime } from './edge-time.ts';
-import { elapsed } from './elapsed.ts';
+import { elapsed, slidingElapsed } from './elapsed.ts';
 import { first } from './first.ts';
 import { histogram } from './histogram.ts';
 import { hyperloglog } from './hyperloglog.ts';
@@ -32,15 +32,16 @@ import { mode } from './mode.ts';
 import { percentileDisc } from './percentile-disc.ts';
 import { percentile, percentileNearest } from './percentile.ts';
 import { rate } from './rate.ts';
-import { sample, tail, unique, uniqueWithNull } from './row-subsets.ts';
+import { sample, sampleOrNull, tail, unique, uniqueWithNull } from './row-subsets.ts';
 import { valueAtFirst, valueAtLast, valueAtLeast } from './row-value.ts';
 import { spread } from './spread.ts';
 import { statecount, stateduration } from './state-series.ts';
 import { stddev, stddevSamp, varPop, varSamp } from './stddev.ts';
 import { stringAgg, stringAggDistinct } from './string-agg.ts';
 import { sum, sumOrNull } from './sum.ts';
-import { top } from './top.ts';
-import { twa, twaArea } from './twa.ts';
+import { top, topOrNull } from './top.ts';
+import { slidingTwa, twa, twaArea } from './twa.ts';
+import { valueAtMode } from './value-at-mode.ts';
 
 /** Every function, by name ascending. */
 export const allFunctions: readonly FunctionDefinition[] = [
@@ -106,16 +107,22 @@ export const allFunctions: readonly FunctionDefinition[] = [
 /** Forms of these functions that the binder chooses. They have no entry in the reference. */
 export const functionForms: readonly FunctionDefinition[] = [
   avgDistinct,
+  bottomOrNull,
   intervalAvg,
   intervalSum,
+  sampleOrNull,
+  slidingElapsed,
+  slidingTwa,
   stringAggDistinct,
   sumDistinct,
   sumOrNull,
   tolerantIncrease,
+  topOrNull,
   uniqueWithNull,
   valueAtFirst,
   valueAtLast,
   valueAtLeast,
+  valueAtMode,
 ];
 
 const byName = new Map<string, FunctionDefinition>(

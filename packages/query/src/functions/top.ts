@@ -27,3 +27,11 @@ export const top: FunctionDefinition = {
   result: (type, bytes) => ({ type, bytes }),
   create: (call) => new Ranking(call, true),
 };
+
+/** `top` with a row of NULL for a group or window that has only NULLs. */
+export const topOrNull: FunctionDefinition = {
+  ...top,
+  name: 'top or null',
+  seesNull: true,
+  create: (call) => new Ranking(call, true, { listsNull: true }),
+};

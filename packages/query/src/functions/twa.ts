@@ -7,7 +7,8 @@
  * The state is the time and value of the first and last row, and as `extra` the area between them.
  */
 import { SqlType, type Vector } from '@tdnode/common';
-import type { FunctionDefinition, RowRange } from './aggregator.ts';
+import type { FunctionCall } from '@tdnode/contracts';
+import type { FunctionDefinition, RowRange, SlotBounds, WindowEnds } from './aggregator.ts';
 import { asNumbers } from './ranges.ts';
 import { STORED_AREA } from './stored-states.ts';
 import { ENDS_AND_SUM, TWO_POINT_COLUMNS, TwoPoints, type TwoPointState } from './two-points.ts';
@@ -68,11 +69,11 @@ class Area extends TwoPoints {
     return { kind: 'f64', data, nullCount: -1 };
   }
 
-  protected first(slot: number): Point {
+  first(slot: number): Point {
     return { time: this.earlierTimes[slot]!, value: this.earlierValues[slot]! };
   }
 
-  protected last(slot: number): Point {
+  last(slot: number): Point {
     return { time: this.lastTimes[slot]!, value: this.lastValues[slot]! };
   }
 
@@ -82,26 +83,34 @@ class Area extends TwoPoints {
 }
 
 class TimeWeightedAverage extends Area {
-  link(slots: readonly number[], bounds: (slot: number) => readonly [number, number]): void {
+  link(slots: readonly number[], bounds: SlotBounds): void {
     const filled = slots.filter((slot) => this.hasResult(slot));
     // Snapshot the original points before any is moved to a window boundary.
     const firsts = filled.map((slot) => this.first(slot));
     const lasts = filled.map((slot) => this.last(slot));
     filled.forEach((slot, i) => {
       const [start, end] = bounds(slot);
-      const before = lasts[i - 1];
-      const after = firsts[i + 1];
-      if (before !== undefined) {
-        const edge = this.#pointAt(start, before, firsts[i]!);
-        this.extras[slot]! += this.areaBetween(edge, firsts[i]!);
-        this.setEarlier(slot, edge.time, edge.value);
-      }
-      if (after !== undefined) {
-        const edge = this.#pointAt(this.arithmetic.add(end, -1), lasts[i]!, after);
-        this.extras[slot]! += this.areaBetween(lasts[i]!, edge);
-        this.setLast(slot, edge.time, edge.value);
-      }
+      this.extendBack(slot, start, lasts[i - 1]);
+      this.extendForward(slot, end, firsts[i + 1]);
     });
+  }
+
+  /** Moves the slot's first point to its window's start, if there is a point before that. */
+  protected extendBack(slot: number, start: number, before: Point | undefined): void {
+    if (before === undefined) return;
+    const first = this.first(slot);
+    const edge = this.#pointAt(start, before, first);
+    this.extras[slot]! += this.areaBetween(edge, first);
+    this.setEarlier(slot, edge.time, edge.value);
+  }
+
+  /** Moves the slot's last point to its window's last tick, if there is a point after that. */
+  protected extendForward(slot: number, end: number, after: Point | undefined): void {
+    if (after === undefined) return;
+    const last = this.last(slot);
+    const edge = this.#pointAt(this.arithmetic.add(end, -1), last, after);
+    this.extras[slot]! += this.areaBetween(last, edge);
+    this.setLast(slot, edge.time, edge.value);
   }
 
   override result(slots: number): Vector {
@@ -120,6 +129,56 @@ class TimeWeightedAverage extends Area {
   }
 }
 
+/**
+ * The point before an overlapping window lies in the middle of the previous one. It is the last
+ * point of an earlier window's head, and the point after it is the first of a later window's tail.
+ */
+class SlidingAverage extends TimeWeightedAverage {
+  readonly #heads: Area;
+  readonly #tails: Area;
+
+  constructor(call: FunctionCall) {
+    super(call, ENDS_AND_SUM);
+    this.#heads = new Area(call, ENDS_AND_SUM);
+    this.#tails = new Area(call, ENDS_AND_SUM);
+  }
+
+  override grow(slots: number): void {
+    super.grow(slots);
+    this.#heads.grow(slots);
+    this.#tails.grow(slots);
+  }
+
+  addEnds(slot: number, input: Vector, { ts, from, to }: RowRange, ends: WindowEnds): void {
+    this.#heads.add(slot, input, { ts, from, to: ends.headTo });
+    this.#tails.add(slot, input, { ts, from: ends.tailFrom, to });
+  }
+
+  override partial(slots: number): Vector[] {
+    return [...super.partial(slots), ...this.#heads.partial(slots), ...this.#tails.partial(slots)];
+  }
+
+  override merge(slot: number, partial: readonly Vector[], row: number): boolean {
+    this.#heads.merge(slot, partial.slice(TWO_POINT_COLUMNS), row);
+    this.#tails.merge(slot, partial.slice(2 * TWO_POINT_COLUMNS), row);
+    return super.merge(slot, partial, row);
+  }
+
+  linkOverlapping(slots: readonly number[], bounds: SlotBounds): void {
+    const filled = slots.filter((slot) => this.hasResult(slot));
+    let before: Point | undefined;
+    for (const slot of filled) {
+      this.extendBack(slot, bounds(slot)[0], before);
+      if (this.#heads.hasResult(slot)) before = this.#heads.last(slot);
+    }
+    let after: Point | undefined;
+    for (const slot of filled.toReversed()) {
+      this.extendForward(slot, bounds(slot)[1], after);
+      if (this.#tails.hasResult(slot)) after = this.#tails.first(slot);
+    }
+  }
+}
+
 export const twa: FunctionDefinition = {
   name: 'twa',
   isSelector: false,
@@ -134,10 +193,11 @@ export const twa: FunctionDefinition = {
   splits: 'no',
   needsTime: true,
   stored: STORED_AREA,
+  sliding: 'twa sliding',
   doc: {
     usage: 'twa(column)',
     description:
-      'Time-weighted average, with linear interpolation between values. With `interval` but no `sliding`, interpolation extends to the window boundaries.',
+      'Time-weighted average, with linear interpolation between values. With `interval`, interpolation extends to the window boundaries; with `sliding` too, only in dialect 3.3.',
     statistics: 'none',
     example: 'select twa(f) from st group by tbname',
   },
@@ -147,10 +207,20 @@ export const twa: FunctionDefinition = {
   create: (call) => new TimeWeightedAverage(call, ENDS_AND_SUM),
 };
 
+/** `twa` that interpolates at the bounds of overlapping windows. */
+export const slidingTwa: FunctionDefinition = {
+  ...twa,
+  name: 'twa sliding',
+  stored: undefined,
+  partialColumns: 3 * TWO_POINT_COLUMNS,
+  create: (call) => new SlidingAverage(call),
+};
+
 /** What a rollup stores for `twa`, because it depends on no row outside of its window. */
 export const twaArea: FunctionDefinition = {
   ...twa,
   name: 'twa_area',
+  sliding: undefined,
   order: 'time',
   doc: {
     usage: 'twa_area(column)',

@@ -9,6 +9,7 @@
 import {
   MS_PER_DAY,
   NS_TIME_MAX,
+  addMonths,
   civilFromDays,
   civilMonth,
   civilYear,
@@ -22,9 +23,11 @@ import {
 import type { CalendarWindow, DayWindow } from '@tdnode/contracts';
 import type { WindowCutter } from './window-cutter.ts';
 
+const MEAN_MONTH_MS = (365.25 / 12) * MS_PER_DAY;
+
 /** Numbered windows over wall-clock times, given in milliseconds as if they were UTC. */
 interface ClockWindows {
-  /** The first window that contains the time. */
+  /** The first window that contains the time, or one near it. */
   first(clock: number): number;
   /** The last window that begins at or before the time. */
   begun(clock: number): number;
@@ -84,10 +87,25 @@ function dayWindows(window: DayWindow, perMs: number): ClockWindows {
 function monthWindows(window: CalendarWindow, perMs: number): ClockWindows {
   const { months, offsetMonths } = window;
   const offset = Math.floor(window.offset / perMs);
+  if (window.step !== undefined) return slidingMonths(months, window.step / perMs, offset);
   const begun = (clock: number): number =>
     Math.floor((monthOf(clock - offset) - offsetMonths) / months);
   const beginOf = (number: number): number => monthStart(number * months + offsetMonths) + offset;
   return { overlaps: false, first: begun, begun, beginOf, endOf: (number) => beginOf(number + 1) };
+}
+
+/** A window that would end on a day which its last month lacks ends on that month's last day. */
+function slidingMonths(months: number, stepMs: number, offsetMs: number): ClockWindows {
+  const utc = timeZone('UTC');
+  const begun = (clock: number): number => Math.floor((clock - offsetMs) / stepMs);
+  const beginOf = (number: number): number => number * stepMs + offsetMs;
+  return {
+    overlaps: true,
+    first: (clock) => begun(clock - months * MEAN_MONTH_MS) + 1,
+    begun,
+    beginOf,
+    endOf: (number) => addMonths(beginOf(number), months, 'ms', utc),
+  };
 }
 
 /** The number of months from year 0 to a wall-clock time. */

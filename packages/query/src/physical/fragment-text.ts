@@ -104,7 +104,9 @@ export class FragmentText {
       case 'days':
         return `windows of ${window.width} every ${window.step} by the clock of ${window.zone}`;
       case 'calendar':
-        return `windows of ${window.months} months`;
+        return window.step === undefined
+          ? `windows of ${window.months} months`
+          : `windows of ${window.months} months every ${window.step}`;
       case 'session':
         return `sessions with gaps up to ${window.gap}`;
       case 'state':

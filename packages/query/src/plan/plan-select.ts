@@ -4,7 +4,7 @@ import type { ParameterTypes, SelectStatement } from '@tdnode/sql';
 import type { BindContext, ResultField } from '../bind/context.ts';
 import { PlanReuse } from '../bind/plan-reuse.ts';
 import { bindContext, bindInSteps } from '../bind/query.ts';
-import { withStorageTypes } from '../bind/storage-types.ts';
+import { withNullTypes, withStorageTypes } from '../bind/storage-types.ts';
 import { SubqueryValues } from '../bind/subquery-values.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
 import { conjunctsOf, type Expr } from '../logical/expr.ts';
@@ -81,7 +81,7 @@ function* stepsOf(
     return planned(yield* arranged(node, wanted), wanted);
   };
   if (values !== undefined && !isPlain) yield* runSubqueries(select, context, values, planOf);
-  const bound = yield* bindInSteps(select, context);
+  const bound = withNullTypes(yield* bindInSteps(select, context), context);
   const query = select.keepsLogicalTypes ? bound : withStorageTypes(bound, context);
   const columns = query.columns.map(planColumnOf);
   const fields = query.columns.map(({ field }) => field);

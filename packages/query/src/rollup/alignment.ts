@@ -1,5 +1,5 @@
 /** Whether the windows of a query consist of whole windows of a rollup. Pure. */
-import { BoundedCache, MS_PER_DAY, timeArithmetic } from '@tdnode/common';
+import { BoundedCache, MS_PER_DAY, durationTicks, timeArithmetic } from '@tdnode/common';
 import type { Fragment, IntervalWindow } from '@tdnode/contracts';
 import { nearestWindows } from '../operators/bucket-windows.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
@@ -46,10 +46,18 @@ function windowsAlignedFrom(
   const key = JSON.stringify([query, rollup, newestMs, days]);
   let from = known.get(key);
   if (from === undefined) {
-    from = search(query, rollup, Math.max(0, nowMs - days * MS_PER_DAY), newestMs);
+    from = search(regularOf(query), rollup, Math.max(0, nowMs - days * MS_PER_DAY), newestMs);
     known.set(key, from);
   }
   return from;
+}
+
+/** Sliding months may end on any day, which samples would not show. */
+function regularOf(query: IntervalWindow): IntervalWindow {
+  if (query.kind !== 'calendar' || query.step === undefined) return query;
+  const { zone, precision } = query;
+  const day = durationTicks(1, 'd', precision);
+  return { kind: 'days', width: day, step: day, offset: query.offset % day, zone, precision };
 }
 
 function search(

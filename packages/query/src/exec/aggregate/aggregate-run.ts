@@ -429,12 +429,20 @@ export class AggregateRun implements SlotStates {
     const end = range.to;
     let at = range.from;
     let start = windows.first(range.timeAt(at));
+    let tailFrom = at;
     while (at < end) {
       range.from = range.firstAt(start, at, end);
       range.to = range.firstAt(windows.end(start), range.from, end);
-      if (range.to > range.from) this.#addRange(block, rows, this.slot(group, start), origin);
-      start = windows.next(start);
-      at = range.firstAt(start, at, end);
+      const next = windows.next(start);
+      at = range.firstAt(next, at, end);
+      if (range.to > range.from) {
+        const slot = this.slot(group, start);
+        this.#addRange(block, rows, slot, origin);
+        for (let i = 0; i < this.calls.length; i++)
+          this.aggregators[i]!.addEnds?.(slot, this.#inputs[i]!, range, { headTo: at, tailFrom });
+      }
+      tailFrom = range.to;
+      start = next;
       if (at < end && range.timeAt(at) >= windows.end(start)) {
         start = windows.first(range.timeAt(at));
       }

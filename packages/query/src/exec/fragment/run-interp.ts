@@ -294,14 +294,18 @@ class Points {
     before: Sample | undefined,
     after: Sample | undefined,
   ): TagValue {
-    const { mode, values, takesNearer } = this.#interpolation;
+    const { mode, values, takesNearer, within = Infinity } = this.#interpolation;
     const call = this.#run.calls[index]!;
     // `_isfilled` is the call that has a parameter.
     if (call.parameters.length > 0) return 1;
     if (call.input === TIME_INPUT) return at;
-    if (takesNearer === true) return nearer(at, before, after, arithmeticOf(call)).values[index]!;
-    if (mode === 'prev' || mode === 'next')
-      return (mode === 'prev' ? before : after)!.values[index]!;
+    if (mode === 'prev' || mode === 'next') {
+      const times = arithmeticOf(call);
+      const beside = mode === 'prev' ? before : after;
+      const source = takesNearer === true ? nearer(at, before, after, times) : beside!;
+      const isNear = Math.abs(times.between(source.time, at)) <= within;
+      return (isNear ? source.values : values)[index] ?? null;
+    }
     if (mode !== 'linear') return values[index] ?? null;
     const value = isOnNumberLine(call.type)
       ? linear(at, before!, after!, { index, times: arithmeticOf(call) })

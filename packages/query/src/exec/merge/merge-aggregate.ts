@@ -11,6 +11,7 @@ import { grown, grownInts, grownLength } from '../../functions/aggregator.ts';
 import type { Aggregator } from '../../functions/aggregator.ts';
 import { valueOf } from '../../functions/cells.ts';
 import { findFunction } from '../../functions/table.ts';
+import type { WindowCutter } from '../../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
 import type { AggregateMerge, AggregateShape } from '../../physical/nodes.ts';
 import type { PlanColumn } from '../../types/metadata.ts';
@@ -254,15 +255,19 @@ export class AggregateMerger implements SlotStates {
   /** Passes each group's windows, in order, to the functions that depend on adjacent windows. */
   #linkWindows({ starts, slots }: GroupedSlots): void {
     const { window } = this.#shape;
-    const linked = this.aggregators.filter((aggregator) => aggregator.link !== undefined);
-    if (linked.length === 0 || !isIntervalWindow(window)) return;
+    const mayLink = this.aggregators.some((aggregator) => aggregator.link !== undefined);
+    if (!mayLink || !isIntervalWindow(window)) return;
     const windows = windowCutter(window);
-    if (windows.overlaps) return;
+    const method = linkMethodOf(windows);
+    const linked = this.aggregators.filter((aggregator) => aggregator[method] !== undefined);
     const { slotWindow } = this.groups;
     for (let group = 0; group < this.groups.count; group++) {
       const ordered = [...slots.subarray(starts[group], starts[group + 1])];
       for (const aggregator of linked) {
-        aggregator.link?.(ordered, (slot) => [slotWindow[slot]!, windows.end(slotWindow[slot]!)]);
+        aggregator[method]?.(ordered, (slot) => [
+          slotWindow[slot]!,
+          windows.end(slotWindow[slot]!),
+        ]);
       }
     }
   }
@@ -271,6 +276,11 @@ export class AggregateMerger implements SlotStates {
     for (const aggregator of this.aggregators) if (aggregator.hasResult(slot)) return true;
     return false;
   }
+}
+
+/** The method with which an aggregator relates such windows to each other, if it has that. */
+export function linkMethodOf({ overlaps }: WindowCutter): 'link' | 'linkOverlapping' {
+  return overlaps ? 'linkOverlapping' : 'link';
 }
 
 function copyOf(value: TagValue): TagValue {

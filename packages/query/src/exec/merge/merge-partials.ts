@@ -16,7 +16,7 @@ import { mergeInOrder } from '../../sort/merge-in-order.ts';
 import { RowOrder } from '../../sort/row-order.ts';
 import type { PlanColumn } from '../../types/metadata.ts';
 import { resultOfComplete } from './complete-states.ts';
-import { AggregateMerger, ROWS_PER_STEP } from './merge-aggregate.ts';
+import { AggregateMerger, ROWS_PER_STEP, linkMethodOf } from './merge-aggregate.ts';
 import { resultOfOneBatch } from './one-batch.ts';
 import { partialBatches } from '../aggregate/partials.ts';
 import type { RunningHost } from '../host/plan-host.ts';
@@ -273,9 +273,7 @@ class Merging {
 
 /** Whether the result of a window depends on the other windows of its group. */
 function linksWindows({ shape: { window, functions } }: AggregateMerge): boolean {
-  return (
-    isIntervalWindow(window) &&
-    !windowCutter(window).overlaps &&
-    functions.some((call) => findFunction(call.name)!.create(call).link !== undefined)
-  );
+  if (!isIntervalWindow(window)) return false;
+  const method = linkMethodOf(windowCutter(window));
+  return functions.some((call) => findFunction(call.name)!.create(call)[method] !== undefined);
 }
