@@ -33,7 +33,10 @@ export interface CoordinatorOptions {
   /** The result of `server_version()`. */
   readonly version: string;
   readonly maxSqlLength: number;
+  /** As in taos.cfg. The names in stored statements depend on it. */
   readonly keepColumnName: boolean;
+  /** The same after `alter local`, for the queries of clients. Default: `keepColumnName`. */
+  readonly clientsKeepColumnName?: () => boolean;
   readonly queryMemoryBytes: number;
   /** queryTimeout, in seconds. Default: 0, no limit. */
   readonly queryTimeout?: number;

@@ -50,7 +50,6 @@ export type { WriteTarget } from './catalog/write-targets.ts';
 export { RepeatedTimes } from './copy/repeated-times.ts';
 export { ResultMapping, TABLES_PER_WRITE } from './copy/result-mapping.ts';
 export { isPermanent } from './write/write-errors.ts';
-export { applyTdengine3Names } from './statements/tdengine3-names.ts';
 export type * from './feed/feed-types.ts';
 export type { SubscriptionStart } from './feed/subscription.ts';
 export type { AlertRows } from './alerts/plan-alert.ts';

@@ -54,8 +54,8 @@ export interface RequestContext {
   readonly socket?: object | undefined;
   /** No earlier `use` applies, and none is remembered: a proxy shares the socket among its clients. */
   readonly isStateless?: boolean;
-  /** The client reads TDengine 2's response format, and so expects its `show` and `describe` in any dialect. */
-  readonly readsFormat2?: boolean;
+  /** The TDengine release whose response format the client reads, if any; see `result-layouts.ts`. */
+  readonly responseFormat?: 2 | 3 | undefined;
 }
 
 /**
@@ -106,8 +106,6 @@ export type SqlResult =
   | {
       readonly kind: 'rows';
       readonly columns: readonly SqlResultColumn[];
-      /** TDengine 3's names for the leading columns, if they differ. */
-      readonly tdengine3Names?: readonly string[];
       /** The precision of TIMESTAMP columns that have none of their own. */
       readonly precision: Precision;
       /**

@@ -13,6 +13,11 @@ async function start(compatibleWith: number) {
   return { server, ask };
 }
 
+async function post({ url }: ManualRest, body: string, path: string): Promise<void> {
+  const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
+  expect((await fetch(url + path, { method: 'POST', headers, body })).status).toBe(204);
+}
+
 const ERRORS: readonly (readonly [sql: string, code2: number, code3: number])[] = [
   ['insert into absent values (now, 1)', 866, 0x2603],
   ['select * from absent', 866, 0x2603],
@@ -100,18 +105,14 @@ test('a request, a user and a view can have dialect 3.3 on any server', async ()
   expect((await ask('select * from w')).data).toEqual([]);
   await ask('alter user root dialect 3.3');
   expect((await ask(sql)).data).toEqual([]);
-  expect((await ask('show users full')).data[0].at(-1)).toBe('3.3');
+  expect((await ask('show users full')).data[0]).toContain('3.3');
 });
 
 test('schemaless names follow the setting, also for series that are already known', async () => {
   const { server, ask } = await start(3);
-  const post = async (body: string, path: string): Promise<void> => {
-    const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
-    expect((await fetch(server.url + path, { method: 'POST', headers, body })).status).toBe(204);
-  };
   const write = async (): Promise<void> => {
-    await post('a.b,t.x=1 f.y=2', '/influxdb/v1/write?db=p');
-    await post('sys.cpu 1709510400000 4 host=a', '/opentsdb/v1/put/telnet/p');
+    await post(server, 'a.b,t.x=1 f.y=2', '/influxdb/v1/write?db=p');
+    await post(server, 'sys.cpu 1709510400000 4 host=a', '/opentsdb/v1/put/telnet/p');
   };
   await write();
   await ask('alter cluster compatibleWith 3.3');
@@ -121,4 +122,52 @@ test('schemaless names follow the setting, also for series that are already know
   expect((await ask('select _value from sys_cpu')).data).toEqual([[4]]);
   expect((await ask('select count(*) from `a.b`')).data).toEqual([[1]]);
   expect((await ask('select `value` from `sys.cpu`')).data).toEqual([[4]]);
+});
+
+test('new columns of line protocol have the types that their values name', async () => {
+  const [recorded, released] = [await start(3.3), await start(3)];
+  const lines = 'w a=1i8,b=1u16,c=1.5f32,d=L"电",e=2i 1709510400000\nw a=300i32 1709510400001';
+  const typesAfterWrite = async ({ server, ask }: typeof recorded) => {
+    await post(server, lines, '/write?db=p&precision=ms');
+    const { column_meta: columns, data } = await ask('select a, b, c, d, e from w');
+    expect(data.map(([a]) => a)).toEqual([1, 300]);
+    return columns.map(([, type]) => type).join();
+  };
+  expect(await typesAfterWrite(recorded)).toBe('INT,SMALLINT UNSIGNED,FLOAT,NCHAR,BIGINT');
+  expect(await typesAfterWrite(released)).toBe('BIGINT,BIGINT UNSIGNED,DOUBLE,VARCHAR,BIGINT');
+});
+
+test('tags take quoted values, and the keywords that only TDengine 2 has are names', async () => {
+  const { ask } = await start(3.3);
+  await ask(
+    'create stable q (ts timestamp, ctime int, change int) tags (days int, b bool, t timestamp)',
+  );
+  await ask("create table q1 using q tags ('12.5', '1', 'NULL')");
+  await ask("insert into q2 (ts, change) using q tags ('-1.2', '0', 'null') values (now, 7)");
+  await ask('alter stable q change tag b string');
+  expect((await ask('select tags days, string, t from q order by 1')).data).toEqual([
+    [-1, false, null],
+    [13, true, null],
+  ]);
+  expect((await ask('select ctime, change from q')).data).toEqual([[null, 7]]);
+  expect((await ask("create table q3 using q tags ('12.5', 1, 1)", 'dialect=2')).code).toBe(512);
+});
+
+test('a list of keep means its last value, and minrows can change', async () => {
+  const { ask } = await start(3.3);
+  const options = "select `keep`, `minrows` from information_schema.ins_databases where name = 'k'";
+  await ask('create database k keep 20, 30');
+  expect((await ask(options)).data).toEqual([['30d,30d,30d', 100]]);
+  await ask('alter database k keep 11, 12, 13 minrows 200');
+  expect((await ask(options)).data).toEqual([['13d,13d,13d', 200]]);
+});
+
+test('alter local keepColumnName renames the results of a select that was planned before', async () => {
+  const { ask } = await start(3.3);
+  const name = async () => (await ask('select last(v) from d1')).column_meta[0][0];
+  expect([await name(), await name(), await name()]).toEqual(Array(3).fill('last(v)'));
+  expect((await ask("alter local 'keepColumnName' '1'")).data).toEqual([[0]]);
+  expect(await name()).toBe('v');
+  await ask("alter local 'keepColumnName 0'");
+  expect(await name()).toBe('last(v)');
 });

@@ -16,6 +16,7 @@ import { logIn } from '../../postgres/test/logins.ts';
 import { webSocketRoutes } from '../../websocket/src/routes.ts';
 import { TmqClient } from '../../websocket/test/tmq-client.ts';
 import { SocketClient } from '../../websocket/test/websocket-client.ts';
+import { addedPerformanceTables, addedTables } from '../src/system/added-tables.ts';
 import { catalogTables } from '../src/system/catalog-tables.ts';
 import { clusterTables, performanceTables } from '../src/system/cluster-tables.ts';
 import { STANDARD_PREFIX, catalogNames } from '../src/system/postgres/declarations.ts';
@@ -59,6 +60,7 @@ beforeAll(async () => {
     'create topic hidden_topic as stable hidden_stable',
     'create stream hidden_stream into hidden_sums as select sum(v) from hidden_normal interval(1d)',
     'create alert hidden_alert every 1h as select v from hidden_normal where v > 1',
+    'create index hidden_index on hidden_stable (hidden_tag)',
     'create database hidden_db',
   );
   await createUser(dnode, 'hidden_user', "all on d.m with host = 'hidden'");
@@ -79,6 +81,8 @@ const ABOUT_TABLES = [
   'show create view @',
   'show tags from @',
   'show table tags from @',
+  'show indexes from @',
+  'create index i on @ (host)',
   'subscribe select * from @',
   'insert into @ values (now, 1, null)',
   'insert into own select * from @',
@@ -143,6 +147,10 @@ const REFUSED = [
   'alter database d rename to e',
   'drop database d',
   'flush database d',
+  'trim database d',
+  'create index i on m (host)',
+  'drop index hidden_index',
+  'alter user hidden_user enable 0',
   'compact database d',
   'compact vnodes in (2)',
   'check database d',
@@ -183,7 +191,9 @@ const REFUSED = [
 /** These have no effect on any table. */
 const HARMLESS = ['reset query cache', 'alter local resetlog', 'use d', 'show create database d'];
 
-const LISTS = Object.keys(RESULTS).map((what) => `show ${what}`);
+const LISTS = Object.keys(RESULTS).map((what) =>
+  what === 'table distributed' ? `show ${what} m` : `show ${what}`,
+);
 
 /** All that a statement of the user could have changed. */
 async function everything(): Promise<unknown[]> {
@@ -205,7 +215,9 @@ async function everything(): Promise<unknown[]> {
 describe('statements', () => {
   test('every kind has a case', () => {
     const texts = [...ABOUT_TABLES, ...REFUSED, ...HARMLESS, ...LISTS];
-    const kinds = new Set(texts.map((text) => parseStatement(text.replace('@', 't')).kind));
+    const kinds = new Set(
+      texts.map((text) => parseStatement(text.replace('@', 't'), { dialect: 33 }).kind),
+    );
     expect(Object.keys(HANDLERS).filter((kind) => !kinds.has(kind))).toEqual([]);
   });
 
@@ -231,10 +243,18 @@ describe('statements', () => {
   });
 
   const systemTables = [
-    ...Object.keys({ ...catalogTables, ...clusterTables, ...standardTables, ...recordedTables })
+    ...Object.keys({
+      ...catalogTables,
+      ...clusterTables,
+      ...standardTables,
+      ...recordedTables,
+      ...addedTables,
+    })
       .filter((name) => !name.startsWith(STANDARD_PREFIX))
       .map((name) => `information_schema.${name}`),
-    ...Object.keys(performanceTables).map((name) => `performance_schema.${name}`),
+    ...Object.keys({ ...performanceTables, ...addedPerformanceTables }).map(
+      (name) => `performance_schema.${name}`,
+    ),
   ];
 
   test.each([...HARMLESS, ...LISTS, ...systemTables.map((name) => `select * from ${name}`)])(

@@ -1,6 +1,9 @@
 /** The catalog of dialect 3.3. The conformance corpus has the names of all its columns. */
 import { ManualRest } from '@tdnode/testcluster';
+import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
+
+const SYSTEM_DATABASES = ['information_schema', 'performance_schema'];
 
 test("lists and system tables have TDengine 3's columns, with TDnode's values", async () => {
   const server = await ManualRest.open({ compatibleWith: 3.3 });
@@ -13,10 +16,7 @@ test("lists and system tables have TDengine 3's columns, with TDnode's values", 
   await ask("create database q duration 2d keep 30 cachemodel 'both'");
   await ask("create table n (ts timestamp, s varchar(3)) comment 'c' ttl 7");
   await ask('create stream s into `O 1` as select _wstart, max(v) as v from m interval(1m)');
-  expect((await ask('show databases')).data.flat().slice(0, 2)).toEqual([
-    'information_schema',
-    'performance_schema',
-  ]);
+  expect((await ask('show databases')).data.flat().slice(0, 2)).toEqual(SYSTEM_DATABASES);
   expect((await ask('show user databases')).data.flat().toSorted()).toEqual(['p', 'q']);
   expect(await rowsOf("show tables like 'd%'")).toEqual([{ table_name: 'd1' }]);
   expect(await rowsOf("show stables like 'm'")).toEqual([{ stable_name: 'm' }]);
@@ -42,4 +42,38 @@ test("lists and system tables have TDengine 3's columns, with TDnode's values", 
   expect((await server.sql('show tables')).code).toBe(0x2616);
   expect((await ask('show dnodes', 'response_format=2')).column_meta[1][0]).toBe('end_point');
   expect((await ask('show dnodes', 'dialect=3')).column_meta[1][0]).toBe('end_point');
+});
+
+test('the lists that only dialect 3.3 has', async () => {
+  const server = await ManualRest.open({ compatibleWith: 3.3 });
+  onTestFinished(() => server.close());
+  const ask = (sql: string) => server.sql(sql, '/rest/sql/p');
+  const valuesOf = async (sql: string) => (await ask(sql)).data.flat();
+  await ask('create database p');
+  expect(await valuesOf('show p.alive')).toEqual([1]);
+  await ask('create stable m (ts timestamp, v int) tags (g float)');
+  await ask('insert into d1 using m tags (1.5) values (now - 1s, 1) (now, 2)');
+  await ask('flush database p');
+  await ask('insert into d1 values (now + 1s, 3)');
+  expect(await valuesOf('show alive')).toEqual([1]);
+  expect((await ask('show absent.alive')).code).toBe(0x0388);
+  expect(await valuesOf('show table distributed m')).toEqual([
+    expect.stringMatching(/^Total_Size=\[0\.\d\d KiB\]$/u),
+    'Block_Rows=[2]',
+    'Inmem_Rows=[1]',
+  ]);
+  expect((await ask('show table distributed d1')).desc).toContain('not known for table d1');
+  const usage = "select data1 > 0, s3 from information_schema.ins_disk_usage where db_name = 'p'";
+  await until(async () => {
+    await server.advance(1000);
+    return (await valuesOf(usage))[0] === true;
+  });
+  expect(await valuesOf('show system databases')).toEqual(SYSTEM_DATABASES);
+  expect(await valuesOf("show variables like 'KEEPcol%'")).toContain('keepColumnName');
+  expect((await ask("show local variables like 'keepcol%'")).rows).toBe(1);
+  expect(await valuesOf('show apps')).toContain('127.0.0.1');
+  expect(await valuesOf('show vnodes')).toContain('leader');
+  expect(await valuesOf('show tags from d1')).toContain('1.50000');
+  for (const list of ['functions', 'transactions', 'qnodes'])
+    expect((await ask(`show ${list}`)).rows).toBe(0);
 });

@@ -10,6 +10,7 @@ import { dropTable } from './catalog/drop-table.ts';
 import { dropVgroup } from './catalog/drop-vgroup.ts';
 import { grantRights, revokeRights } from './catalog/grants.ts';
 import { createSupertable, createTable } from './catalog/tables.ts';
+import { createIndex, dropIndex } from './catalog/tag-indexes.ts';
 import { type Context } from './context.ts';
 import { purgeChange, purgeObjects } from './dropped/purge.ts';
 import { undropObject } from './dropped/undrop.ts';
@@ -135,11 +136,17 @@ export const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   dropDatabase: databases.dropDatabase,
   use: databases.useDatabase,
   syncDatabase: databases.syncDatabase,
+  trimDatabase: async (context, { name }, _session, { leadership }) => {
+    await leadership.rowExpiry.trim(databases.dbByName(context, name));
+    return databases.done;
+  },
   createStable: (context, statement, session) => createSupertable(context, statement, session),
   createTable: (context, statement, session) => createTable(context, statement, session),
   createChildTables: withSql(createChildTables),
   dropTable,
   alterTable: withSql(alterTable),
+  createIndex,
+  dropIndex,
   renameTable,
   renameDatabase: (context, statement, session, { leadership }) =>
     leadership.serializeDropWork(() =>
@@ -183,7 +190,7 @@ export const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   alterDnode: cluster.alterDnode,
   alterCluster,
   alterLocal: cluster.alterLocal,
-  resetQueryCache: () => cluster.emptyResult,
+  resetQueryCache: (_context, _statement, session) => cluster.emptyResult(session),
   kill,
 
   createRollup,

@@ -17,10 +17,10 @@ export class Leadership {
   readonly alerts: AlertStore;
   readonly feeds: Feeds;
   readonly jobs: JobService;
+  readonly rowExpiry: RowExpiry;
   readonly #context: Context;
   readonly #stop = new AbortController();
   readonly #cleanup: Cleanup;
-  readonly #rowExpiry: RowExpiry;
   readonly #expiry: TableExpiry;
   /** Wall time minus monotonic time at the start of this term. */
   readonly #wallClockOffsetMs: number;
@@ -34,7 +34,7 @@ export class Leadership {
     const { clock } = context;
     this.#context = context;
     this.#cleanup = new Cleanup(context);
-    this.#rowExpiry = new RowExpiry(context);
+    this.rowExpiry = new RowExpiry(context);
     this.#expiry = new TableExpiry(context, this.#stop.signal);
     this.#wallClockOffsetMs = clock.now() - clock.monotonic();
     this.alerts = new AlertStore(context, this.#stop.signal);
@@ -57,7 +57,7 @@ export class Leadership {
     this.#inBackground('moving dropped databases', () =>
       this.serializeDropWork(() => drainDropped(context)),
     );
-    this.#inBackground('expiring rows', async () => this.#rowExpiry.step());
+    this.#inBackground('expiring rows', async () => this.rowExpiry.step());
     this.#inBackground('expiring tables', () => this.#expiry.step(now));
     this.#inBackground('freeing space', () => this.#cleanup.step());
     this.#inBackground('keeping the WAL for subscribers', () => this.feeds.updateHolds());

@@ -405,12 +405,22 @@ class LocalMnode implements Mnode {
     // An unknown user costs a hash too, so that neither the response nor its timing reveals which
     // names exist.
     const { salt, hash } = known ?? requireUser(this.#context, ROOT_USER);
-    const passwordId = known === undefined ? 'none' : userMetaOf(known).passwordId;
+    const mayLogIn = known !== undefined && known.isDisabled !== true;
+    const passwordId = mayLogIn ? userMetaOf(known).passwordId : 'none';
     const loginUser = { name: user, salt, hash, passwordId };
     const isCorrect = await this.#logins.isCorrect(loginUser, password, client);
     if (!isCorrect || known === undefined || users.get(user)?.hash !== known.hash)
       throw wrongLogin(user, 'password');
-    return this.user(user);
+    return this.#loggedIn(user);
+  }
+
+  /** The user whose password was right. Throws RPC_AUTH_FAILURE if it is disabled. */
+  async #loggedIn(name: string): Promise<UserMeta> {
+    const user = await this.user(name);
+    if (requireUser(this.#context, name).isDisabled !== true) return user;
+    throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {
+      detail: `user ${name} is disabled; alter user ${name} enable 1 allows logins again`,
+    });
   }
 
   async scramChallenge(user: string): Promise<ScramChallenge> {
@@ -420,7 +430,7 @@ class LocalMnode implements Mnode {
   async authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin> {
     const signature = await checkProof(this.#scramContext(), proof, client);
     if (signature === undefined) throw wrongLogin(proof.user, 'password');
-    return { user: await this.user(proof.user), signature };
+    return { user: await this.#loggedIn(proof.user), signature };
   }
 
   #scramContext(): ScramContext {

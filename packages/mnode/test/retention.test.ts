@@ -88,6 +88,17 @@ test("a supertable's keep ends with a database's that has become shorter", async
   expect(await server.sql('select v from m')).toEqual([[0]]);
 });
 
+test('trim database ends the grace period', async () => {
+  const { server, insert, removedBefore } = await open();
+  await insert('a', [20, 0]);
+  await server.sql('flush database d');
+  await server.sql('alter database d keep 10');
+  await server.sql('trim database d');
+  await until(async () => (await removedBefore('a')) > 0);
+  await server.sql('alter database d keep 30');
+  expect(await server.sql('select v from m')).toEqual([[0]]);
+});
+
 test('hidden rows that were deleted do not come back', async () => {
   const { server, insert } = await open();
   await insert('a', [20]);

@@ -154,6 +154,7 @@ function withCoordinator(base: Base, merges: MergeThreads): Core {
   const { config, remotes, clock, logger, monitor, httpThreads, pool, dnode, work } = base;
   const audit = new Audit(logger, clock);
   const use = new CurrentDatabases(clock);
+  base.settings.follow(({ keepColumnName }) => dnode.settings.setLocal({ keepColumnName }));
   const coordinatorOptions: CoordinatorOptions = {
     ...coordinatorSettings(config, dnode.settings.shared, { httpThreads, clock, logger, remotes }),
     mnode: dnode.mnode,

@@ -4,7 +4,7 @@
  */
 import { parseShallowJson, ErrorCode, TaosError, errorMessageOf } from '@tdnode/common';
 
-/** The version reported to connectors, which refuse servers below 3.3.2.0. */
+/** The release whose protocol is served. Connectors choose their requests by it, and JDBC's refuses one below 3.3.6.0. */
 export const SERVER_VERSION = '3.3.8.0';
 /** taosAdapter's code for its own errors. */
 export const ADAPTER_ERROR = 0xffff;

@@ -17,7 +17,7 @@ import {
 import type { SqlConnection } from '@tdnode/contracts';
 import { refuseSubscribe, type WebSocketListener, type WebSocketPeer } from '@tdnode/http';
 import { printName } from '@tdnode/sql';
-import { applyTdengine3Names, type DataService } from '@tdnode/coordinator';
+import type { DataService } from '@tdnode/coordinator';
 import type { BoundValue } from '@tdnode/sql';
 import { logIn, recheckLogin, type Credentials } from './login.ts';
 import {
@@ -256,7 +256,7 @@ export class TaosSession implements WebSocketListener {
     const login = this.#requireLogin();
     const { timezone } = login;
     refuseSubscribe(sql); // connectors fetch a result to its end
-    const executed = await this.#services.data.execute(
+    const result = await this.#services.data.execute(
       sql,
       {
         user: login.user,
@@ -269,10 +269,10 @@ export class TaosSession implements WebSocketListener {
         signal: this.#abort,
         clientAddress: this.#peer.clientAddress,
         connection: this.#connection,
+        responseFormat: 3,
       },
       values,
     );
-    const result = applyTdengine3Names(executed);
     const warned = result.warning === undefined ? undefined : { warning: result.warning };
     if (result.kind === 'affected') {
       if (result.db !== undefined) login.db = result.db;

@@ -23,6 +23,8 @@ export interface Compatibility {
   readonly hasAdapterParameters: boolean;
   /** A dot in a measurement of line protocol, or in a metric of OpenTSDB, becomes `_`. */
   readonly replacesDots: boolean;
+  /** A new column of line protocol has the type that its values name: INT for `3i32`, NCHAR for `L"a"`. */
+  readonly keepsSentTypes: boolean;
   /** The column of OpenTSDB's values. */
   readonly valueName: string;
   /** The time column of new schemaless supertables. */
@@ -38,6 +40,7 @@ export const TDENGINE_2: Compatibility = {
   hasTdengine3Codes: false,
   hasAdapterParameters: false,
   replacesDots: false,
+  keepsSentTypes: false,
   valueName: 'value',
   timeName: 'ts',
 };
@@ -57,6 +60,7 @@ const TDENGINE_3_3: Compatibility = {
   hasTdengine3Codes: true,
   hasAdapterParameters: true,
   replacesDots: true,
+  keepsSentTypes: true,
   valueName: '_value',
 };
 

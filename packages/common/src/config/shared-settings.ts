@@ -9,6 +9,7 @@ const NAMES = [
   'restfulDialect',
   'restfulRowLimit',
   'restfulDriverRowLimit',
+  'keepColumnName',
 ] as const;
 
 /** The parameters that requests read, and that can change while the server runs. */

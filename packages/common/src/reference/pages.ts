@@ -157,7 +157,7 @@ function dbOptionRow({ name, default: usual, range, isAlterable, doc }: DbOption
     `\`${name}\``,
     doc.default ?? usual,
     doc.range ?? range?.join('–') ?? '0 or more',
-    isAlterable ? 'yes' : 'no',
+    isAlterable === true ? 'yes' : isAlterable || 'no',
     doc.meaning,
   ];
   return `| ${cells.join(' | ')} |`;

@@ -36,7 +36,8 @@ export interface DbOption {
   readonly range?: readonly [number, number];
   /** It applies unless taos.cfg has a parameter with the name of `field`. */
   readonly default: number | string;
-  readonly isAlterable: boolean;
+  /** TDengine 2.1 refuses to alter some that TDengine 3 can. */
+  readonly isAlterable: boolean | 'in dialect 3';
   /** The feature level from which a cluster can store it; omitted if all can. */
   readonly feature?: Feature;
   /**
@@ -124,7 +125,8 @@ const table = [
     column: { name: 'keep0,keep1,keep(D)', type: SqlType.BINARY, bytes: 24, isPublic: true },
     doc: {
       range: `\`days\`–${KEEP_MAX}`,
-      meaning: '[retention](../automate/retention.md) in days; older rows are rejected and expire',
+      meaning:
+        '[retention](../automate/retention.md) in days; older rows are rejected and expire. Of a list such as `30,90,365`, dialect 3 takes the last',
     },
   },
   {
@@ -159,7 +161,7 @@ const table = [
     field: 'minRows',
     range: [10, 1000],
     default: 100,
-    isAlterable: false,
+    isAlterable: 'in dialect 3',
     printed: 'in dialect 3',
     column: { name: 'minrows', type: SqlType.INT },
     doc: {

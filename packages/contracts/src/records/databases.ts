@@ -122,6 +122,12 @@ export const databaseRecords = {
   dropTables: variant(13, { db: string, tables: list(droppedTable) }),
   /** Sets the number of days for which a supertable's rows are kept. */
   setStableKeep: variant(27, { db: string, uid: f64, days: u32 }),
+  /** Replaces the names that `create index` has given to the indexes of a supertable's tags. */
+  setTagIndexes: variant(
+    140,
+    { db: string, uid: f64, indexes: list(struct({ name: string, tagId: u32, created: f64 })) },
+    { since: Level.recordedDialect },
+  ),
   /** Sets the comment of a table or supertable. An empty one removes it. */
   setComment: variant(
     61,

@@ -100,6 +100,8 @@ const user = struct({
   verifier: since(Level.scram, copiedBytes),
   /** Omitted for the default, a warning. */
   missingHistory: since(Level.missingHistory, oneOf('error')),
+  /** Set by `enable 0`: neither the password nor a token logs in. */
+  isDisabled: since(Level.recordedDialect, bool),
   /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: transient<readonly Grant[]>(),
   /** Omitted if there are none. A user who has some also has `grants`. */

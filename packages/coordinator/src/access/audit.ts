@@ -112,6 +112,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'restore':
     case 'splitVgroup':
     case 'balanceDatabase':
+    case 'trimDatabase':
     case 'compactDatabase':
     case 'compactVnodes':
     case 'alterLocal':
@@ -133,6 +134,8 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'createStable':
     case 'createTable':
     case 'createChildTables':
+    case 'createIndex':
+    case 'dropIndex':
     case 'describe':
     case 'use':
     case 'syncDatabase':
@@ -160,5 +163,6 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
 /** Describes a change to a user, with the password masked. */
 function changeOf(statement: Extract<Statement, { kind: 'createUser' | 'alterUser' }>): string {
   if (statement.kind === 'createUser' || statement.password !== undefined) return ' pass ***';
+  if (statement.enable !== undefined) return ` enable ${Number(statement.enable)}`;
   return statement.privilege === undefined ? '' : ` privilege ${statement.privilege.text}`;
 }

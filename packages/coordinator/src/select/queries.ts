@@ -1,5 +1,5 @@
 import { Account, newOwner, newQueryOwner } from '@tdnode/common';
-import { describeInSteps } from '@tdnode/query';
+import { PlanCache, describeInSteps } from '@tdnode/query';
 import {
   tablesOf,
   type Explain,
@@ -35,6 +35,8 @@ const SYNTAX_BYTES = 20;
 export class Queries {
   readonly #options: CoordinatorOptions;
   readonly #environment: SelectEnvironment;
+  /** With the other value of `keepColumnName`, and so with its own plans. */
+  #altered: SelectEnvironment | undefined;
   readonly #work: RunningWork;
   readonly #quarantine: StatementQuarantine;
   readonly #results: ResultWatch;
@@ -59,13 +61,14 @@ export class Queries {
     const startedAt = clock.monotonic();
     const query = this.begin(text, context, statement.kind !== 'subscribe');
     const { account } = query;
+    const environment = this.#environmentOf(context);
     try {
       const result =
         statement.kind === 'select'
-          ? await executeSelect(statement, session, this.#environment, account)
+          ? await executeSelect(statement, session, environment, account)
           : statement.kind === 'explain'
-            ? await executeExplain(statement, session, this.#environment, account)
-            : await executeSubscribe(statement, session, this.#environment, account);
+            ? await executeExplain(statement, session, environment, account)
+            : await executeSubscribe(statement, session, environment, account);
       const { batches, checkRights } = result;
       if (!(Symbol.asyncIterator in batches)) {
         query.end();
@@ -107,7 +110,7 @@ export class Queries {
       const { statement, planEnvironment } = await resolveSelect(
         select,
         session,
-        { ...this.#environment, ...changed, needsOnlyColumns: true },
+        { ...this.#environmentOf(context), ...changed, needsOnlyColumns: true },
         account,
       );
       account.resume();
@@ -136,6 +139,14 @@ export class Queries {
     } finally {
       query?.finish();
     }
+  }
+
+  /** The server's own queries, such as those of alerts, have no client address. */
+  #environmentOf(context: RequestContext): SelectEnvironment {
+    const usual = this.#environment;
+    const keepColumnName = this.#options.clientsKeepColumnName?.() ?? usual.keepColumnName;
+    if (keepColumnName === usual.keepColumnName || context.clientAddress === '') return usual;
+    return (this.#altered ??= { ...usual, keepColumnName, plans: new PlanCache() });
   }
 
   /** Waits for the memory to parse a long statement. The caller must close the account. */

@@ -1,17 +1,12 @@
-import { syntaxError, traitsOf } from '@tdnode/common';
+import { syntaxError } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
-import {
-  isCreateStored,
-  parseStatement,
-  type Statement,
-  type Describe,
-  type Show,
-} from '@tdnode/sql';
+import { isCreateStored, parseStatement, type Statement, type Show } from '@tdnode/sql';
 import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
 import { PartialFailure } from './partial-failure.ts';
 import { createStream } from './create-stream.ts';
 import { rethrowWithCode3 } from './mnode-codes.ts';
+import { expectsRecordedLists } from './result-layouts.ts';
 import { rethrowWithUpgradeHint, textForOlderDnodes } from './stored-dialect.ts';
 import { planSource } from '../feed/feed-source.ts';
 import { executeLongStatement, type LongStatement } from './long-statements.ts';
@@ -19,7 +14,7 @@ import { requirePassword, requireRights } from '../access/rights.ts';
 import type { RunningWork } from '../sessions/running-work.ts';
 import type { SelectEnvironment } from '../select/select.ts';
 import type { RequestContext, SqlResult } from '../sql-service.ts';
-import { selectOfShow, withRecordedColumns } from '../system/recorded-lists.ts';
+import { selectOfShow } from '../system/recorded-lists.ts';
 import { tagsSelect } from '../system/show-tags.ts';
 import { isSystemDatabase } from '../system/system-databases.ts';
 import { checkNewView, describeView } from '../views/view-statements.ts';
@@ -115,7 +110,9 @@ export class Dispatcher {
         await checkNewView(statement, text, session, environment);
         return this.#executeOnMnode(statement, text, session, context);
       case 'describe':
-        return this.#describe(statement, text, session, context);
+        return this.#executeOnMnode(statement, text, session, context).catch((error: unknown) =>
+          describeView(statement, error, session, environment),
+        );
       case 'use': {
         const result = await this.#useDatabase(statement.name, text, session);
         if (context.connection !== undefined && result.kind === 'affected')
@@ -145,6 +142,7 @@ export class Dispatcher {
       case 'createChildTables':
       case 'createDatabase':
       case 'createDnode':
+      case 'createIndex':
       case 'createStable':
       case 'createTable':
       case 'createPipe':
@@ -158,6 +156,7 @@ export class Dispatcher {
       case 'dropConsumerGroup':
       case 'dropDatabase':
       case 'dropDnode':
+      case 'dropIndex':
       case 'dropRollup':
       case 'dropInflow':
       case 'dropStream':
@@ -187,6 +186,7 @@ export class Dispatcher {
       case 'showCreateView':
       case 'splitVgroup':
       case 'syncDatabase':
+      case 'trimDatabase':
       case 'undrop':
       case 'verifyBackup':
         return this.#executeOnMnode(statement, text, session, context);
@@ -214,32 +214,18 @@ export class Dispatcher {
     return { kind: 'affected', rows: 0, ...(warning !== undefined && { warning }) };
   }
 
-  async #describe(
-    statement: Describe,
-    text: string,
-    session: ZonedSession,
-    context: RequestContext,
-  ): Promise<SqlResult> {
-    const result = await this.#executeOnMnode(statement, text, session, context).catch(
-      (error: unknown) => describeView(statement, error, session, this.#parts.environment),
-    );
-    return expectsRecordedLists(session, context) ? withRecordedColumns(statement, result) : result;
-  }
-
   async #show(
     statement: Show,
     text: string,
     session: ZonedSession,
     context: RequestContext,
   ): Promise<SqlResult> {
-    if (!expectsRecordedLists(session, context))
-      return this.#executeOnMnode(statement, text, session, context);
-    const select = await selectOfShow(statement, session, this.#options.mnode);
-    if (select !== undefined) return this.#parts.queries.execute(select, text, session, context);
-    return withRecordedColumns(
-      statement,
-      await this.#executeOnMnode(statement, text, session, context),
-    );
+    const select = expectsRecordedLists(session.dialect, context)
+      ? await selectOfShow(statement, session, this.#options.mnode)
+      : undefined;
+    return select === undefined
+      ? this.#executeOnMnode(statement, text, session, context)
+      : this.#parts.queries.execute(select, text, session, context);
   }
 
   /** Runs `use`. It also accepts a system database, which the mnode does not have. */
@@ -287,8 +273,4 @@ export class Dispatcher {
 
 function adminResult(result: Awaited<ReturnType<MnodeService['execute']>>): SqlResult {
   return result.kind === 'affected' ? result : { precision: 'ms', ...result };
-}
-
-function expectsRecordedLists({ dialect }: Session, { readsFormat2 }: RequestContext): boolean {
-  return traitsOf(dialect).hasRecordedCatalog && readsFormat2 !== true;
 }

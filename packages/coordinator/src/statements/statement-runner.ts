@@ -18,7 +18,8 @@ import {
 } from '@tdnode/sql';
 import type { Subscription, SubscriptionSource } from '../feed/feed-types.ts';
 import { openSubscription, type SubscriptionStart } from '../feed/subscription.ts';
-import { withTdengine3Names, withVarchar } from './tdengine3-names.ts';
+import { inClientLayout } from './result-layouts.ts';
+import { withVarchar } from './varchar-definitions.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
 import { mayRead } from '../access/rights.ts';
 import type { RequestContext, SqlResult } from '../sql-service.ts';
@@ -154,7 +155,7 @@ export class StatementRunner {
       audit?.recordStatement(statement, text, context);
       const saysVarchar =
         dialect === 3 ? this.#options.saysVarchar?.() === true : traitsOf(dialect).saysVarchar;
-      const named = withTdengine3Names(statement, executed);
+      const named = inClientLayout(statement, executed, dialect, context);
       const result = saysVarchar ? withVarchar(statement, named) : named;
       const hasDialect = result.kind !== 'rows' || (result.dialect ?? 2) === dialect;
       return observed.reportResult(hasDialect ? result : { ...result, dialect });

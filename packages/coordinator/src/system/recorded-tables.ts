@@ -12,6 +12,8 @@ import { bigint, int, text, time } from './system-table.ts';
 
 /** The width of the strings that TDnode's tables do not have. */
 const TEXT_BYTES = 256;
+const FLOAT_DECIMALS = 5;
+const DOUBLE_DECIMALS = 9;
 const CACHE_MODELS = ['none', 'last_row', 'last_value', 'both'];
 const SYSTEM_DATABASES = ['information_schema', 'performance_schema'];
 
@@ -121,6 +123,13 @@ function triggerOf(options: Cell | undefined): Row {
   return { trigger: trigger.replace('_', ' '), watermark: Number(watermark ?? 0) };
 }
 
+/** Fractions have a fixed number of decimals. */
+function tagValueOf({ tag_type: type, tag_value: value = null }: Row): Row {
+  if (value === null) return {};
+  if (type === 'FLOAT') return { tag_value: Math.fround(Number(value)).toFixed(FLOAT_DECIMALS) };
+  return type === 'DOUBLE' ? { tag_value: Number(value).toFixed(DOUBLE_DECIMALS) } : {};
+}
+
 /** By name, those of `information_schema` that differ in dialect 3.3. */
 export const recordedTables: Readonly<Record<string, SystemTable>> = {
   ins_databases: { ...databases, pages: databasePages },
@@ -137,6 +146,11 @@ export const recordedTables: Readonly<Record<string, SystemTable>> = {
     ...names('col_precision col_scale col_nullable').map((name) => int(name)),
     'col_source',
   ]),
+  ins_tags: recorded(
+    catalogTables['ins_tags'],
+    names('table_name db_name stable_name tag_name tag_type tag_value'),
+    tagValueOf,
+  ),
   ins_views: recorded(
     catalogTables['ins_views'],
     [
@@ -192,7 +206,7 @@ export const recordedTables: Readonly<Record<string, SystemTable>> = {
       ...names('super enable sysinfo createdb').map((name) => tinyint(name)),
       ...names('create_time allowed_host'),
     ],
-    () => ({ enable: 1, sysinfo: 1 }),
+    ({ enable = 1 }) => ({ enable, sysinfo: 1 }),
   ),
   ins_streams: recorded(
     clusterTables['ins_streams'],
@@ -214,20 +228,6 @@ export const recordedTables: Readonly<Record<string, SystemTable>> = {
     [...names('topic_name consumer_group vgroup_id consumer_id user fqdn offset'), bigint('rows')],
     ({ committed_offset: offset = null }) => ({ offset: offset === null ? null : `wal:${offset}` }),
   ),
-  // TDnode has no user-defined functions.
-  ins_functions: {
-    columns: [
-      ...names('name comment').map((name) => text(name, TEXT_BYTES)),
-      int('aggregate'),
-      text('output_type', TEXT_BYTES),
-      time('create_time'),
-      int('code_len'),
-      int('bufsize'),
-      ...names('func_language func_body').map((name) => text(name, TEXT_BYTES)),
-      int('func_version'),
-    ],
-    pages: () => [],
-  },
 };
 
 /** The same for `performance_schema`. */

@@ -8,6 +8,7 @@ import { QueryMemory, type Listing } from '@tdnode/query';
 import { namesIn, printStatement, soleCondition, type SelectStatement } from '@tdnode/sql';
 import { mnodeFor } from '../access/user-tables.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
+import { addedPerformanceTables, addedTables } from './added-tables.ts';
 import { catalogTables } from './catalog-tables.ts';
 import { clusterTables, performanceTables } from './cluster-tables.ts';
 import { Narrowing } from './narrowing.ts';
@@ -27,10 +28,13 @@ const DATABASES: ReadonlyMap<string, Tables> = new Map<string, Tables>([
   ['performance_schema', new Map(Object.entries(performanceTables))],
 ]);
 
-/** The tables that replace those in dialect 3.3. */
+/** The tables that replace those in dialect 3.3, or that only it has. */
 const RECORDED: ReadonlyMap<string, Tables> = new Map([
-  ['information_schema', new Map(Object.entries(recordedTables))],
-  ['performance_schema', new Map(Object.entries(recordedPerformanceTables))],
+  ['information_schema', new Map(Object.entries({ ...recordedTables, ...addedTables }))],
+  [
+    'performance_schema',
+    new Map(Object.entries({ ...recordedPerformanceTables, ...addedPerformanceTables })),
+  ],
 ]);
 
 /** The heap overhead of a row and of each cell, excluding string contents. */

@@ -10,6 +10,7 @@ import {
   type LoadedConfig,
   type Logger,
   type ReloadableRemotes,
+  type RequestConfig,
   type SettingValue,
 } from '@tdnode/common';
 import type { BackupParameters, SentSettings, SettingsReport } from '@tdnode/contracts';
@@ -39,6 +40,8 @@ export class ClusterSettings implements SettingsHost {
   readonly #listeners: ((config: Config) => void)[] = [];
   #config: Config;
   #isStored = false;
+  /** What `alter local` has set. */
+  #local: Partial<RequestConfig> = {};
   /** What the mnode has sent since the start. */
   #received: SentSettings | undefined;
 
@@ -84,6 +87,12 @@ export class ClusterSettings implements SettingsHost {
     listener(this.#config);
   }
 
+  /** Overrides settings of requests on this dnode, until it restarts. */
+  setLocal(values: Partial<RequestConfig>): void {
+    this.#local = values;
+    this.shared.set({ ...this.#config, ...values });
+  }
+
   adopt({ version, values }: SentSettings): void {
     const settings = { version, values: values.map(({ name, value }) => ({ name, value })) };
     if (JSON.stringify(settings) === JSON.stringify(this.#received)) return;
@@ -101,7 +110,7 @@ export class ClusterSettings implements SettingsHost {
 
   #apply({ version, values }: SentSettings): void {
     this.#config = overriddenConfig(this.#own, this.#setByFile, configOfSettings(values));
-    this.shared.set(this.#config);
+    this.setLocal(this.#local);
     this.#isStored = version !== UNSTORED;
     if (this.#isStored) Object.assign(this.mnodeConfig, mnodeConfig(this.#config, this.#remotes));
     for (const listener of this.#listeners) listener(this.#config);

@@ -18,8 +18,8 @@ export interface StatementSettings<Dialect extends SqlDialect | undefined> {
   readonly dialect: Dialect;
   /** Default: the server's time zone. */
   readonly zone?: TimeZone | undefined;
-  /** See `RequestContext.readsFormat2`. */
-  readonly readsFormat2?: boolean;
+  /** See `RequestContext.responseFormat`. */
+  readonly responseFormat?: RequestContext['responseFormat'];
 }
 
 /**
@@ -34,13 +34,13 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
   readonly timezone: string | undefined;
   readonly missingHistory: MissingHistory | undefined;
   readonly isStateless: boolean;
-  readonly readsFormat2: boolean;
+  readonly responseFormat: RequestContext['responseFormat'];
   readonly #response: ServerResponse;
   #stop: StopController | undefined;
 
   constructor(
     credentials: Login,
-    { db, dialect, zone, readsFormat2 = false }: StatementSettings<Dialect>,
+    { db, dialect, zone, responseFormat }: StatementSettings<Dialect>,
     response: ServerResponse,
   ) {
     this.user = credentials.user;
@@ -50,7 +50,7 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
     this.timezone = zone?.name;
     this.missingHistory = missingHistoryOf(response.req.url);
     this.isStateless = response.req.headers['x-taos-stateless'] === '1';
-    this.readsFormat2 = readsFormat2;
+    this.responseFormat = responseFormat;
     this.#response = response;
   }
 

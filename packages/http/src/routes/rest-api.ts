@@ -16,12 +16,7 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import { encodeToken } from '@tdnode/rpc';
-import {
-  applyTdengine3Names,
-  recordedText,
-  type SqlResult,
-  type SqlService,
-} from '@tdnode/coordinator';
+import { recordedText, type SqlResult, type SqlService } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest, RouteHandler } from 'fastify';
 import { acceptsGzip } from '../requests/accept.ts';
 import { asTaosError, commonHeaders, sendJson } from '../responses/responses.ts';
@@ -120,10 +115,8 @@ export class RestApi {
     const { sessionZone, hasObjects } = isAdapter
       ? adapterParametersOf(raw.url)
       : { sessionZone: zone, hasObjects: false };
-    const readsFormat2 = responseFormat === 2;
-    const context = reply.sqlContext({ db, dialect, zone: sessionZone, readsFormat2 });
-    const executed = await service.execute(sql, context);
-    const result = responseFormat === 3 ? applyTdengine3Names(executed) : executed;
+    const context = reply.sqlContext({ db, dialect, zone: sessionZone, responseFormat });
+    const result = await service.execute(sql, context);
     if (result.kind === 'affected') sendAffected(reply.raw, result, responseFormat, hasObjects);
     else {
       const times = { form, zone: sessionZone ?? zone, serverZone: this.#options.zone() };

@@ -10,12 +10,13 @@ export function hashToken(text: string): Uint8Array {
   return new Uint8Array(createHash('sha256').update(text).digest());
 }
 
-/** Returns the token with this text, if it is enabled and not expired at `nowMs`. */
+/** Returns the token with this text, if it and its user are enabled, and it has not expired at `nowMs`. */
 export function validToken(
   user: UserState | undefined,
   text: string,
   nowMs: number,
 ): TokenState | undefined {
+  if (user?.isDisabled === true) return undefined;
   const hash = hashToken(text);
   const found = user?.tokens?.find((token) => timingSafeEqual(token.hash, hash));
   const isValid = found?.isEnabled === true && (found.expires === 0 || found.expires > nowMs);

@@ -4,6 +4,9 @@ import { grantedRights, rightsOf, type Grant, type Right } from '@tdnode/common'
 import type { UserMeta, UserState } from '@tdnode/contracts';
 import { tokensId } from './tokens.ts';
 
+/** No password is ever verified under this id, so it ends all cached logins and open sessions. */
+const DISABLED_ID = 'disabled';
+
 const cache = new WeakMap<UserState, UserMeta>();
 
 /** Returns the non-secret view of a user. */
@@ -13,7 +16,8 @@ export function userMetaOf(user: UserState): UserMeta {
     const { name, privilege, salt, grants, tableGrants, tokens, dialect, missingHistory } = user;
     // Each new password has a new salt, so the salt identifies the password without revealing it.
     const saltHex = Buffer.from(salt).toString('hex');
-    const passwordId = tokens === undefined ? saltHex : `${saltHex}-${tokensId(tokens)}`;
+    const enabledId = tokens === undefined ? saltHex : `${saltHex}-${tokensId(tokens)}`;
+    const passwordId = user.isDisabled === true ? DISABLED_ID : enabledId;
     meta = {
       name,
       privilege,

@@ -1,20 +1,32 @@
 /** `alter local`, `alter dnode` and `kill`: statements that act on running processes. */
-import { ErrorCode, SqlType, TaosError, invalidOperation, syntaxError } from '@tdnode/common';
+import {
+  ErrorCode,
+  SqlType,
+  TaosError,
+  invalidOperation,
+  syntaxError,
+  traitsOf,
+} from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { AlterDnode, AlterLocal, Kill } from '@tdnode/sql';
 import { requireSuperRight, type Context } from '../context.ts';
+import { done } from './databases.ts';
 import { balanceManually, requireDnode } from './dnodes.ts';
 import { chooseLeader, setDrained } from './maintenance.ts';
 import { renameDnode } from './rename-dnode.ts';
 
-/** The result of statements that do not return a row count. */
-export const emptyResult: AdminResult = {
+const NO_ROWS: AdminResult = {
   kind: 'rows',
   columns: [{ name: 'affected_rows', type: SqlType.INT, bytes: 4 }],
   batches: [],
 };
 
-/** The client settings that `alter local` accepts. */
+/** The result of statements that return no row count in TDengine 2.1, and 0 in TDengine 3. */
+export function emptyResult({ dialect }: Session): AdminResult {
+  return traitsOf(dialect).hasRecordedCatalog ? done : NO_ROWS;
+}
+
+/** The client settings that `alter local` accepts, besides `keepColumnName`. */
 const localFlags = [
   'resetlog',
   'debugflag',
@@ -46,17 +58,18 @@ const flagRange = [0, 255] as const;
 /**
  * Only validates; the coordinator that received the statement applies it to its own settings. In
  * TDengine 2.1.2 these settings belonged to the client process. Here they affect a shared server's
- * log, so the statement requires a super user.
+ * log and its other clients, so the statement requires a super user.
  */
 export function alterLocal(
   context: Context,
   { name, value }: AlterLocal,
   session: Session,
 ): AdminResult {
-  if (!localFlags.includes(name) || !isFlagValue(name, value?.text))
+  const isSwitch = name === 'keepcolumnname' && isSwitchValue(value?.text);
+  if (!isSwitch && (!localFlags.includes(name) || !isFlagValue(name, value?.text)))
     throw invalidOperation('invalid configure options or values', name);
   requireSuperRight(context, session);
-  return emptyResult;
+  return emptyResult(session);
 }
 
 export async function alterDnode(
@@ -65,7 +78,7 @@ export async function alterDnode(
   session: Session,
 ): Promise<AdminResult> {
   const { name, value } = statement;
-  const isSwitch = name === 'monitor' && (value?.text === '0' || value?.text === '1');
+  const isSwitch = name === 'monitor' && isSwitchValue(value?.text);
   const isDrain = (name === 'drain' || name === 'undrain') && value === undefined;
   const isClusterOption = isDrain || ['balance', 'endpoint', 'lead'].includes(name);
   const isCache = name === 'resetquerycache' && value === undefined;
@@ -78,13 +91,17 @@ export async function alterDnode(
   requireSuperRight(context, session);
   const dnode = requireDnode(context, statement.dnode);
   // Stale cached metadata is detected on use, so there is nothing to reset.
-  if (isCache) return emptyResult;
+  if (isCache) return emptyResult(session);
   if (isDrain) return setDrained(context, dnode.id, name === 'drain');
   if (name === 'lead') return chooseLeader(context, dnode.id, value?.text ?? '');
   if (name === 'balance') return balanceManually(context, dnode, value?.text ?? '');
   if (name === 'endpoint') return renameDnode(context, dnode, value?.text ?? '');
   await context.operations(dnode.id).setVariable({ name, value: value?.text });
-  return emptyResult;
+  return emptyResult(session);
+}
+
+function isSwitchValue(text: string | undefined): boolean {
+  return text === '0' || text === '1';
 }
 
 function isDnodeFlag(name: string, text: string | undefined): boolean {
@@ -111,5 +128,5 @@ export async function kill(
   const [connectionId = 0, number] = id.split(':').map(Number);
   if (!(await context.work.kill(connectionId, what === 'query' ? number : undefined)))
     throw new TaosError(ErrorCode.MND_INVALID_CONN_ID, undefined, { detail: id });
-  return emptyResult;
+  return emptyResult(session);
 }

@@ -119,7 +119,7 @@ test.each(DB_OPTIONS.filter(({ range }) => range !== undefined))(
     const run = (sql: string) => harness.mnode.execute(sql, rootSession).catch(errorMessageOf);
     expect(await run(`create database e ${name} ${above}`)).toContain(String(above));
     const refusal = await run(`alter database d ${name} ${above}`);
-    expect((refusal as string).includes('cannot be changed')).toBe(!isAlterable);
+    expect((refusal as string).includes('cannot be changed')).toBe(isAlterable !== true);
     expect(await db.definition()).toBe(before);
   },
 );

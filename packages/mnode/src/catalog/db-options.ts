@@ -48,15 +48,14 @@ export function newOptions(
   dnodes: number,
 ): DbOptions {
   const { configured, dialect } = defaults;
-  const changes = readOptions(written, false);
+  const changes = readOptions(written, dialect, false);
   if (dialect !== 2) changes.update ??= MERGE_UPDATES;
   if (traitsOf(dialect).acceptsAnyFuture) changes.future ??= findDbOption('future')!.range![1];
   changes.quorum ??= impliedQuorum(changes.replica ?? configured.replica, configured, defaults);
   // A partition cannot be longer than the retention.
   changes.days ??= Math.min(configured.days, (changes.keep ?? configured.keep)[0]);
   const options = changed(configured, changes);
-  if (options.minRows > options.maxRows)
-    throw invalidOption(`minrows ${options.minRows} is above maxrows ${options.maxRows}`);
+  checkBlockRows(options);
   checkKeep(options);
   if (options.replica > dnodes) throw invalidOption(tooFewDnodes(options.replica, dnodes));
   if (options.quorum > options.replica)
@@ -72,7 +71,7 @@ export function changeOptions(
   defaults: OptionDefaults,
   written: readonly Option[],
 ): (before: DbOptions, dnodes: number) => DbOptions {
-  const changes = readOptions(written, true);
+  const changes = readOptions(written, defaults.dialect, true);
   return (before, dnodes) => {
     if (changes.walLevel === 0) delete changes.walLevel;
     if (changes.keep !== undefined)
@@ -82,6 +81,7 @@ export function changeOptions(
     // Stored duplicates are resolved when they are read, so the stores' `update` must stay.
     const alteredUpdate = changes.update ?? updateOf(before);
     const after = changed(before, { ...changes, update: before.update, alteredUpdate });
+    checkBlockRows(after);
     checkKeep(after);
     if (after.quorum > after.replica)
       throw invalidOption(`quorum ${after.quorum} with replica ${after.replica}`);
@@ -107,6 +107,10 @@ function impliedQuorum(
   return dialect !== 2 ? 2 : Math.max(before.quorum, configured.quorum);
 }
 
+function checkBlockRows({ minRows, maxRows }: DbOptions): void {
+  if (minRows > maxRows) throw invalidOption(`minrows ${minRows} is above maxrows ${maxRows}`);
+}
+
 function notAlterable({ name, start }: Option): TaosError {
   const names = name === 'days' ? 'duration (days)' : name;
   return syntaxError(
@@ -126,13 +130,13 @@ function changed(before: DbOptions, changes: Changes): DbOptions {
 /**
  * If an option is repeated, the last one wins. Client errors take precedence over server errors.
  */
-function readOptions(written: readonly Option[], alter: boolean): Changes {
+function readOptions(written: readonly Option[], dialect: SqlDialect, alter: boolean): Changes {
   const changes: Changes = {};
   let serverError: TaosError | undefined;
   for (const option of written) {
     const declared = findDbOption(option.name);
     if (declared === undefined) throw syntaxError(`unknown option ${option.name}`, option.start);
-    if (alter && !declared.isAlterable) throw notAlterable(option);
+    if (alter && declared.isAlterable === false) throw notAlterable(option);
     const value = readValue(declared, option);
     if (typeof value === 'number' && isOutOfRange(declared, value)) {
       if (declared.clientName !== undefined) throw clientRefusal(declared, value);
@@ -141,6 +145,7 @@ function readOptions(written: readonly Option[], alter: boolean): Changes {
     if (declared.field !== undefined) Object.assign(changes, { [declared.field]: value });
   }
   if (serverError !== undefined) throw serverError;
+  if (dialect !== 2 && changes.keep !== undefined) changes.keep = withoutTiers(changes.keep);
   return changes;
 }
 
@@ -186,6 +191,12 @@ function readKeep(option: Option): [number, number, number] {
   }
   const [first, second = first, third = second] = days as [number, number?, number?];
   return [first, second, third];
+}
+
+/** In TDengine 3 the values are the ages at which rows leave each tier of disks, so they expire at the last. */
+function withoutTiers(keep: DbOptions['keep']): DbOptions['keep'] {
+  const [first, second, last] = keep;
+  return first <= second && second <= last ? [last, last, last] : keep;
 }
 
 /** The three `keep` values must be equal, because there is no tiered storage. */

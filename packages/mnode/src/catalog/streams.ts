@@ -146,7 +146,7 @@ export async function killStream(
     throw invalidOperation('stream belongs to a rollup', `${id} ends only with drop tsma ${name}`);
   }
   await commit(context, [{ kind: 'dropStream', db: stream.db, uid: stream.uid }]);
-  return emptyResult;
+  return emptyResult(session);
 }
 
 /** Returns MND_INVALID_STREAM_ID if the vgroup in the id exists, else MND_INVALID_CONN_ID. */

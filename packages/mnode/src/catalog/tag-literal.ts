@@ -15,9 +15,10 @@ export type TagConverter = (literal: Literal, tag: Column, db: DbState) => TagVa
 export function tagConverter({ clock }: Context, session: Session, refusal: string): TagConverter {
   const zone = timeZone(session.timezone);
   const nowMs = clock.now();
+  const { dialect = 2 } = session;
   return (literal, tag, { options: { precision } }) => {
-    let converted = convertTagLiteral(literal, tag, { zone, nowMs, precision });
-    if ((session.dialect ?? 2) === 2) converted = withoutExtreme(converted, tag.type);
+    let converted = convertTagLiteral(literal, tag, { zone, nowMs, precision, dialect });
+    if (dialect === 2) converted = withoutExtreme(converted, tag.type);
     if (converted.reason === undefined) return converted.value;
     const text = isTextType(tag.type) ? 'tag value too long' : refusal;
     throw invalidOperation(text, `${tag.name}: ${converted.reason}`);

@@ -145,7 +145,7 @@ export async function alterUser(
   statement: AlterUser,
   session: Session,
 ): Promise<AdminResult> {
-  const { name, password, privilege, dialect, missingHistory } = statement;
+  const { name, password, privilege, dialect, missingHistory, enable } = statement;
   if (password !== undefined) {
     // Only root may give a hash: the length of the password behind it cannot be checked.
     const known = session.user === ROOT_USER ? readHash(password.text) : undefined;
@@ -174,8 +174,25 @@ export async function alterUser(
     await commit(context, [{ kind: 'setUserDialect', user: name, dialect: own }]);
   } else if (missingHistory !== undefined) {
     await setMissingHistory(context, requireUser(context, name), missingHistory, session);
+  } else if (enable !== undefined) {
+    await setEnabled(context, name, enable, session);
   }
   return done;
+}
+
+/** Root cannot be disabled, so that nobody can lock all administrators out. */
+async function setEnabled(
+  context: Context,
+  name: string,
+  isEnabled: boolean,
+  session: Session,
+): Promise<void> {
+  requireSuperRight(context, session);
+  const { isDisabled: _old, ...user } = requireUser(context, name);
+  if (name === ROOT_USER || isInternal(name)) throw noRights(session);
+  requireLevel(context, Level.recordedDialect, 'alter user ... enable');
+  const changed = isEnabled ? user : { ...user, isDisabled: true };
+  await commit(context, [{ kind: 'putUser', user: changed }]);
 }
 
 async function setMissingHistory(

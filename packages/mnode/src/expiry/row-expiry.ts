@@ -1,8 +1,8 @@
 import { errorMessageOf, type VgId } from '@tdnode/common';
-import { Level, OLDEST_OFFSET, optionsHash } from '@tdnode/contracts';
+import { Level, OLDEST_OFFSET, optionsHash, type RemovalOrder } from '@tdnode/contracts';
 import { isShortOfSpace } from '../balance/score.ts';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
-import { stateOf, type Context } from '../context.ts';
+import { requireLevel, stateOf, type Context } from '../context.ts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { streamHolds } from '../sdb/stream-sources.ts';
@@ -35,32 +35,49 @@ export class RowExpiry {
     if (levelInForce(state) < Level.retentionCutoff) return;
     const at = context.clock.monotonic();
     for (const db of state.dbs.values()) {
-      const { options, stableKeeps, feedKeep } = vnodeConfig(context, db, 0, []);
-      const hash = optionsHash(options, stableKeeps, feedKeep);
+      const hash = this.#hashOf(db);
       const last = this.#rounds.get(db);
       if (last?.hash === hash && at < last.at + INTERVAL_MS) continue;
       this.#rounds.set(db, { at, hash });
-      this.#order(db, hash);
+      for (const order of this.#ordersOf(db, hash))
+        context.vnodes.removeExpired(order).catch((error: unknown) => {
+          // The next round repeats the order, and an unavailable vgroup is reported elsewhere.
+          const cause = errorMessageOf(error);
+          context.logger.debug('MND', () => `vgId:${order.vgId}, expired rows stay: ${cause}`);
+        });
     }
   }
 
-  #order(db: DbState, hash: number): void {
-    const { clock, logger, vnodes } = this.#context;
+  /** `trim database`: orders a removal without a grace period. Rejects unless every vgroup has the order. */
+  async trim(db: DbState): Promise<void> {
+    const context = this.#context;
+    requireLevel(context, Level.retentionCutoff, 'trim database');
+    const hash = this.#hashOf(db);
+    // A regular order would replace this one.
+    this.#rounds.set(db, { at: context.clock.monotonic(), hash });
+    await Promise.all(
+      this.#ordersOf(db, hash).map((order) =>
+        context.vnodes.removeExpired({ ...order, graceMs: 0 }),
+      ),
+    );
+  }
+
+  #hashOf(db: DbState): number {
+    const { options, stableKeeps, feedKeep } = vnodeConfig(this.#context, db, 0, []);
+    return optionsHash(options, stableKeeps, feedKeep);
+  }
+
+  #ordersOf(db: DbState, hash: number): RemovalOrder[] {
+    const nowMs = this.#context.clock.now();
     const needs = streamHolds(stateOf(this.#context), db.name);
-    for (const vgroup of db.vgroups) {
+    return db.vgroups.map((vgroup) => {
       const vgId = vgroup.vgId as VgId;
-      const graceMs = this.#graceMsOf(vgroup);
       const holds = needs.map(({ reader, uid, from }) => {
         const offset = db.feed.streams.get(reader)?.positions.get(vgId)?.offset ?? OLDEST_OFFSET;
         return { uid, from, offset };
       });
-      vnodes
-        .removeExpired({ vgId, optionsHash: hash, nowMs: clock.now(), graceMs, holds })
-        .catch((error: unknown) => {
-          // The next round repeats the order, and an unavailable vgroup is reported elsewhere.
-          logger.debug('MND', () => `vgId:${vgId}, expired rows stay: ${errorMessageOf(error)}`);
-        });
-    }
+      return { vgId, optionsHash: hash, nowMs, graceMs: this.#graceMsOf(vgroup), holds };
+    });
   }
 
   /** A full disk ends the grace period, as it does for dropped tables. */

@@ -122,6 +122,10 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     const supertable = db.schemaByUid.get(uid);
     if (supertable !== undefined) supertable.keep = days;
   }),
+  setTagIndexes: inDb((db, { uid, indexes }) => {
+    const supertable = db.schemaByUid.get(uid);
+    if (supertable !== undefined) supertable.indexes = indexes;
+  }),
   setComment: inDb(({ comments }, { uid, comment }) => {
     if (comment === '') comments.delete(uid);
     else comments.set(uid, comment);

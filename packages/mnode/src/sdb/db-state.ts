@@ -16,6 +16,7 @@ import type {
   Undoable,
   VgroupMarks,
   ViewDefinition,
+  RecordOf,
   StoredRollup,
 } from '@tdnode/contracts';
 import { emptyFeed, type FeedState } from './feed-state.ts';
@@ -37,6 +38,8 @@ export interface SchemaState {
   tables: number;
   /** A supertable's retention in days. Undefined means the database's. */
   keep: number | undefined;
+  /** Some may belong to tags that have been dropped, and that `undo` can bring back. */
+  indexes?: RecordOf<'setTagIndexes'>['indexes'];
 }
 
 /** The table changes that a vgroup may not have received yet. See change-queue.ts. */

@@ -88,6 +88,8 @@ export function schemaRecords(
     },
   ];
   if (keep !== undefined) records.push({ kind: 'setStableKeep', db, uid, days: keep });
+  const { indexes = [] } = entry;
+  if (indexes.length > 0) records.push({ kind: 'setTagIndexes', db, uid, indexes });
   return records;
 }
 

@@ -1,5 +1,12 @@
 /** `show` statements for hosts, users, settings, connections and queries. */
-import { ROOT_USER, allows, databaseGrantsOf, dialectName, userOfLogin } from '@tdnode/common';
+import {
+  ROOT_USER,
+  allows,
+  databaseGrantsOf,
+  dialectName,
+  traitsOf,
+  userOfLogin,
+} from '@tdnode/common';
 import { isHidden } from '../sdb/db-state.ts';
 import type { AdminResult, DnodeState, Session, UserState } from '@tdnode/contracts';
 import { scoreOf } from '../balance/score.ts';
@@ -160,6 +167,7 @@ export function showUsers(context: Context, session: Session, isFull: boolean): 
   const caller = requireUser(context, session.user);
   const isListed = ({ name }: UserState): boolean =>
     seesAllUsers(caller) || name === userOfLogin(caller.name) || name === ROOT_USER;
+  const hasEnable = isFull && traitsOf(session.dialect).hasRecordedCatalog;
   const rows = realUsers(stateOf(context))
     .filter(isListed)
     .map((user) => [
@@ -168,8 +176,10 @@ export function showUsers(context: Context, session: Session, isFull: boolean): 
       user.created,
       'root',
       ...(isFull ? [user.dialect === undefined ? 'default' : dialectName(user.dialect)] : []),
+      ...(hasEnable ? [Number(user.isDisabled !== true)] : []),
     ]);
-  return rowsResult(isFull ? [...userColumns, text('dialect', 7)] : userColumns, rows);
+  const columns = isFull ? [...userColumns, text('dialect', 7)] : userColumns;
+  return rowsResult(hasEnable ? [...columns, int('enable')] : columns, rows);
 }
 
 const moduleColumns = [smallint('id'), text('end_point', 40), text('module', 8), text('status', 8)];

@@ -38,10 +38,11 @@ function statementsOf(user: UserState): Printed[] {
   const password = word(writeHash(user), true);
   const chosen = dialect === undefined ? {} : { dialect };
   const statements: Printed[] = [{ kind: 'createUser', name, password, ...chosen, ...noSpan }];
-  if (missingHistory !== undefined) {
-    const unchanged = { password: undefined, privilege: undefined };
+  const unchanged = { password: undefined, privilege: undefined };
+  if (user.isDisabled === true)
+    statements.push({ kind: 'alterUser', name, ...unchanged, enable: false, ...noSpan });
+  if (missingHistory !== undefined)
     statements.push({ kind: 'alterUser', name, ...unchanged, missingHistory, ...noSpan });
-  }
   if (grants === undefined) {
     const read = word('read', false);
     if (privilege === 'readable')

@@ -3,6 +3,7 @@ import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
 import { showAlertStates, showAlerts } from '../alerts/show-alerts.ts';
+import { showIndexes } from '../catalog/tag-indexes.ts';
 import type { Context } from '../context.ts';
 import { showConsumers, showSubscriptions, showTopics } from '../feed/show-feed.ts';
 import type { Leadership } from '../leadership.ts';
@@ -53,6 +54,7 @@ export const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   'child tables': showTables,
   stables: showSupertables,
   comments: showComments,
+  indexes: showIndexes,
   tsmas: showRollups,
   ttls: showTtls,
   vgroups: showVgroups,
@@ -78,7 +80,10 @@ export const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   tokens: forUser(showTokens),
   modules: cluster.showModules,
   scores: cluster.showScores,
-  variables: cluster.showVariables,
+  variables: (context, statement, session, leadership) =>
+    statement.like === undefined
+      ? cluster.showVariables(context)
+      : unsupported(context, statement, session, leadership),
   queries: forUser(cluster.showQueries),
   connections: forUser(cluster.showConnections),
   statements: forUser(showStatements),
@@ -102,4 +107,14 @@ export const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
     showSubscriptions(context, session, feeds.members),
   accounts: unsupported,
   grants: unsupported,
+  alive: unsupported,
+  anodes: unsupported,
+  apps: unsupported,
+  functions: unsupported,
+  licences: unsupported,
+  qnodes: unsupported,
+  snodes: unsupported,
+  'system databases': unsupported,
+  'table distributed': unsupported,
+  transactions: unsupported,
 };

@@ -4,13 +4,13 @@
  *   line := series ' '+ field (',' field)* [' '+ time]        '#' opens a comment
  *   field := name '=' (float | integer 'i' | integer 'u' | boolean | '"' string '"')
  *
- * TDengine's clients also send `3i64`, `5u8`, `1.5f32` and `L"text"`; columns are always stored in
- * the widest type of their kind. A refused line does not affect other lines. The parser accepts
+ * TDengine's clients also send `3i64`, `5u8`, `1.5f32` and `L"text"`; new columns get the
+ * widest type of their kind, unless the naming `keepsSentTypes`. A refused line does not affect other lines. The parser accepts
  * what InfluxDB 1.6.7 was observed to accept and uses its error messages. It also accepts CRLF line
  * ends and unsigned integers.
  */
 import { isUtf8 } from 'node:buffer';
-import { invalidOperation } from '@tdnode/common';
+import { SqlType, invalidOperation } from '@tdnode/common';
 import type { FieldColumn, MeasurementRows, PointBatch } from '@tdnode/coordinator';
 import { NOT_UTF8 } from '../body-text.ts';
 import { BACKSLASH, BLANK, COMMA, EQUALS, readSeriesKey, unescaped } from './key-reader.ts';
@@ -45,6 +45,20 @@ const UNITS: { readonly [U in TimeUnit]: Unit } = {
   m: { digits: 0, nanoseconds: 0, seconds: 60 },
   h: { digits: 0, nanoseconds: 0, seconds: 3600 },
 };
+
+/** The type that each suffix of a number names. */
+const SIZED_TYPES: ReadonlyMap<string, SqlType> = new Map([
+  ['i8', SqlType.TINYINT],
+  ['i16', SqlType.SMALLINT],
+  ['i32', SqlType.INT],
+  ['i64', SqlType.BIGINT],
+  ['u8', SqlType.UTINYINT],
+  ['u16', SqlType.USMALLINT],
+  ['u32', SqlType.UINT],
+  ['u64', SqlType.UBIGINT],
+  ['f32', SqlType.FLOAT],
+  ['f64', SqlType.DOUBLE],
+]);
 
 /** An upper bound on the timestamps of any database, in seconds. */
 const SECONDS_END = 2 ** 43;
@@ -91,6 +105,7 @@ export class LineParser {
   /** Whether the whole request is UTF-8, so that no line needs checking. */
   #isUtf8 = true;
   #rewrite: KeyRewrite | undefined;
+  #keepsSentTypes = false;
 
   /** Parses the whole body into `batch`. `nowMs` is the time of lines without a timestamp. */
   parse(
@@ -103,6 +118,7 @@ export class LineParser {
     const bytes = this.#withNewline(body);
     this.#isUtf8 = isUtf8(bytes);
     this.#rewrite = rewrite;
+    this.#keepsSentTypes = batch.naming.keepsSentTypes;
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#unit = UNITS[unit];
@@ -277,8 +293,10 @@ export class LineParser {
   #readValue(rows: MeasurementRows, row: number, guess: number, start: number): number {
     const bytes = this.#bytes;
     if (bytes[start] === QUOTE) return this.#readString(rows, row, guess, start + 1);
-    if (bytes[start] === LETTER_L && bytes[start + 1] === QUOTE)
+    if (bytes[start] === LETTER_L && bytes[start + 1] === QUOTE) {
+      this.#declare(rows, guess, 'string', SqlType.NCHAR);
       return this.#readString(rows, row, guess, start + 2);
+    }
     let at = start;
     while (at < bytes.length && bytes[at] !== COMMA && !isEnd(bytes[at]!)) at++;
     if (at === start) return this.#refuse('missing field value');
@@ -346,15 +364,24 @@ export class LineParser {
     const [, digits = '', letter, bits] = /^([^fiu]+)([fiu])(8|16|32|64)$/u.exec(word) ?? [];
     if (letter === undefined) return this.#refuse('invalid number');
     const end = start + digits.length;
+    const type = SIZED_TYPES.get(letter + bits);
+    if (type === undefined) return this.#refuse('invalid number');
     if (letter === 'f') {
       const value = readFloat(this.#bytes, start, end);
-      if (value !== value || Number(bits) < 32) return this.#refuse('invalid number');
+      if (value !== value) return this.#refuse('invalid number');
+      this.#declare(rows, guess, 'float', type);
       return this.#putFloat(rows, row, guess, value) ? after : -1;
     }
     const isSigned = letter === 'i';
     const value = this.#integerOf(start, end, isSigned, Number(bits));
     if (value === undefined) return -1;
+    this.#declare(rows, guess, isSigned ? 'integer' : 'unsigned', type);
     return this.#putInteger(rows, row, guess, value, isSigned) ? after : -1;
+  }
+
+  /** Passes on the type that the current value names. Storing the value reports a field that is invalid. */
+  #declare(rows: MeasurementRows, guess: number, kind: FieldColumn['kind'], type: SqlType): void {
+    if (this.#keepsSentTypes) this.#fieldOf(rows, guess, kind)?.declare(type);
   }
 
   #readBoolean(

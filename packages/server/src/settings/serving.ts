@@ -46,6 +46,7 @@ export function coordinatorSettings(
     version: config.version,
     maxSqlLength: config.maxSQLLength,
     keepColumnName: config.keepColumnName === 1,
+    clientsKeepColumnName: () => current().keepColumnName === 1,
     queryMemoryBytes: queryMemoryBytes(config),
     queryTimeout: config.queryTimeout,
     catalogBytes: capsOf(config).catalogs / httpThreads,

@@ -9,12 +9,13 @@ byLowerName.set('monitordebugflag', 'monDebugFlag');
 
 /**
  * The settings of a running server: taos.cfg plus the changes made by `alter local` and
- * `alter dnode`, which last until the next restart. Debug flags take effect at once, and `resetlog`
+ * `alter dnode`, which last until the next restart. Debug flags and `keepColumnName` take effect at once, and `resetlog`
  * rotates the log file.
  */
 export class Settings {
   #config: Config;
   readonly #logger: ServerLog;
+  #listener: ((config: Config) => void) | undefined;
 
   constructor(config: Config, logger: ServerLog) {
     this.#config = config;
@@ -23,6 +24,11 @@ export class Settings {
 
   get config(): Config {
     return this.#config;
+  }
+
+  /** Sets the function that is called after each change. */
+  follow(listener: (config: Config) => void): void {
+    this.#listener = listener;
   }
 
   /** Changes one setting. A name or value that taos.cfg would reject is logged and ignored. */
@@ -39,6 +45,7 @@ export class Settings {
     }
     this.#config = { ...this.#config, [known]: changed };
     if (known.endsWith('ebugFlag')) this.#logger.setFlags(debugFlags(this.#config));
+    this.#listener?.(this.#config);
     this.#logger.info('DND', `${known} is ${changed} until the next restart`);
   }
 

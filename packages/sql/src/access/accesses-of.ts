@@ -13,7 +13,10 @@ const LISTS_OF_DATABASE: ReadonlySet<ShowWhat> = new Set<ShowWhat>([
   'normal tables',
   'child tables',
   'stables',
+  'alive',
   'comments',
+  'indexes',
+  'table distributed',
   'tsmas',
   'ttls',
   'vgroups',
@@ -85,7 +88,10 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'createTable':
     case 'renameTable':
     case 'dropView':
+    case 'createIndex':
       return to('write', statement.table);
+    case 'dropIndex':
+      return to('write', statement.index);
     case 'dropTable':
       return toEach(
         'write',
@@ -140,6 +146,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'dropDatabase':
     case 'syncDatabase':
     case 'checkDatabase':
+    case 'trimDatabase':
     case 'compactVnodes':
       return [{ db: ALL_DATABASES, right: 'write' }]; // managing databases needs write access to all of them
     case 'undrop':

@@ -67,8 +67,22 @@ export interface CompactDatabase extends Span {
   readonly name: string;
 }
 
+/** The lists that only dialect 3.3 has. The coordinator selects them from system tables. */
+export type RecordedList =
+  | 'alive'
+  | 'anodes'
+  | 'apps'
+  | 'functions'
+  | 'licences'
+  | 'qnodes'
+  | 'snodes'
+  | 'system databases'
+  | 'table distributed'
+  | 'transactions';
+
 /** What plain `show` lists. */
 export type ShowWhat =
+  | RecordedList
   | 'accounts'
   | 'alert states'
   | 'alerts'
@@ -93,6 +107,7 @@ export type ShowWhat =
   | 'dnodes'
   | 'dropped'
   | 'grants'
+  | 'indexes'
   | 'jobs'
   | 'mnodes'
   | 'modules'
@@ -120,8 +135,8 @@ export type ShowWhat =
   | 'vnodes';
 
 /**
- * `show what`. `db` is that of `show d.tables`; `like` applies to tables and supertables, `table`
- * to vgroups, and `argument` to vnodes, jobs, privileges and cluster maintenance.
+ * `show what`. `db` is that of `show d.tables`; `like` applies to tables, supertables and
+ * variables, `table` to vgroups, indexes and table distributed, and `argument` to vnodes, jobs, privileges and cluster maintenance.
  */
 export interface Show extends Span {
   readonly kind: 'show';
@@ -168,8 +183,8 @@ export interface CreateUser extends Span {
 export type UserDialect = TdengineDialect | 'default';
 
 /**
- * `alter user u pass 'p'`, `… privilege read`, `… dialect 3` or `… missing_history error`: exactly
- * one of them is set.
+ * `alter user u pass 'p'`, `… privilege read`, `… dialect 3`, `… missing_history error` or
+ * `… enable 0`: exactly one of them is set.
  */
 export interface AlterUser extends Span {
   readonly kind: 'alterUser';
@@ -178,6 +193,7 @@ export interface AlterUser extends Span {
   readonly privilege: Word | undefined;
   readonly dialect?: UserDialect;
   readonly missingHistory?: MissingHistory;
+  readonly enable?: boolean;
 }
 
 /** `drop user name`. */

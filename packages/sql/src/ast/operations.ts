@@ -116,6 +116,7 @@ export type JobStatement = Backup | VerifyBackup | Restore | SplitVgroup | Balan
 
 /** Any of these statements. */
 export type OperationStatement =
+  | TrimDatabase
   | JobStatement
   | RenameTable
   | RenameDatabase
@@ -124,3 +125,9 @@ export type OperationStatement =
   | Purge
   | PurgeChange
   | ExplainBalance;
+
+/** `trim database d`: removes expired rows without waiting for the end of their grace period. */
+export interface TrimDatabase extends Span {
+  readonly kind: 'trimDatabase';
+  readonly name: string;
+}

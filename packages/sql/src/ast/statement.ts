@@ -7,6 +7,7 @@ import type { SelectStatement } from './query.ts';
 import type { RollupStatement } from './rollup.ts';
 import type { Span } from './span.ts';
 import type * as table from './table.ts';
+import type { IndexStatement } from './tag-index.ts';
 import type { InflowStatement } from './inflow.ts';
 import type { TransferStatement } from './transfer.ts';
 import type { DropView, ViewStatement } from './view.ts';
@@ -28,6 +29,7 @@ export type Statement =
   | TransferStatement
   | ViewStatement
   | RollupStatement
+  | IndexStatement
   | admin.Explain
   | ExplainDrop
   | ExplainChange

@@ -42,7 +42,7 @@ export interface ValueContext {
   readonly precision: Precision;
   /** The value of `now`. */
   readonly nowMs: number;
-  /** For `convertInserted`: the dialect whose quoted forms are accepted. Default: 2. */
+  /** For literals: the dialect whose quoted forms are accepted. Default: 2. */
   readonly dialect?: SqlDialect;
 }
 
@@ -74,8 +74,13 @@ function wordOf(type: SqlType): string {
 /** Converts the token for a column. A `+ duration` after a TIMESTAMP is left to the caller. */
 export function convert(token: TokenReader, column: Column, context: ValueContext): Converted {
   const converted = convertAsWritten(token, column, context);
-  if (converted.reason === undefined || token.dialect === 2) return converted;
-  return convertUnquoted(token, column, context) ?? converted;
+  if (converted.reason === undefined) return converted;
+  const inner = isStringType(column.type) ? undefined : withoutQuotes(token, column.type);
+  return ifValid(inner && convertAsWritten(inner, column, context)) ?? converted;
+}
+
+function ifValid(converted: Converted | undefined): Converted | undefined {
+  return converted?.reason === undefined ? converted : undefined;
 }
 
 /**
@@ -94,20 +99,21 @@ function overflowOf(type: SqlType): Converted {
 const unquotedToken = new TokenReader();
 
 /** TDengine 3 also reads a quoted value as the same one without its quotes: `'12.5'`, `'1'`, `'now'`. */
-function convertUnquoted(
+function withoutQuotes(
   { kind, bytes, from, to, dialect }: TokenReader,
-  column: Column,
-  context: ValueContext,
-): Converted | undefined {
-  if (kind !== TokenKind.STRING || isStringType(column.type)) return undefined;
+  type: SqlType,
+): TokenReader | undefined {
+  if (kind !== TokenKind.STRING || dialect === 2) return undefined;
   unquotedToken.dialect = dialect;
   const end = unquotedToken.read(bytes, skipBlanks(bytes, from, to), to);
   if (skipBlanks(bytes, end, to) < to || unquotedToken.kind === TokenKind.STRING) return undefined;
   // Few digits are more likely a date, as in '20240304', than a time in 1970.
   const isShort = unquotedToken.kind === TokenKind.INTEGER && to - from < MIN_QUOTED_TICKS_DIGITS;
-  if (isShort && column.type === SqlType.TIMESTAMP) return undefined;
-  const converted = convertAsWritten(unquotedToken, column, context);
-  return converted.reason === undefined ? converted : undefined;
+  return isShort && type === SqlType.TIMESTAMP ? undefined : unquotedToken;
+}
+
+function isNullToken(token: TokenReader, type: SqlType): boolean {
+  return (withoutQuotes(token, type) ?? token).kind === TokenKind.NULL;
 }
 
 const MIN_QUOTED_TICKS_DIGITS = 9;
@@ -139,7 +145,7 @@ export function convertTimeTag(
   context: ValueContext,
 ): { readonly converted: Converted; readonly next: number } {
   const { kind } = token;
-  if (kind === TokenKind.NULL) return { converted: NULL_VALUE, next: pos };
+  if (isNullToken(token, SqlType.TIMESTAMP)) return { converted: NULL_VALUE, next: pos };
   if (kind === TokenKind.STRING && /^-?\d{1,19}$/.test(token.text()))
     token.kind = TokenKind.INTEGER;
   else if (kind === TokenKind.STRING && token.text().toLowerCase() === 'now')
@@ -158,12 +164,14 @@ export function convertTimeTag(
  */
 export function convertTag(token: TokenReader, tag: ValueType): Converted {
   const { kind } = token;
+  if (tag.type === SqlType.JSON && isNullToken(token, tag.type)) return NULL_VALUE;
   if (isStringType(tag.type)) return convertTimeless(token, tag);
   if (kind === TokenKind.TRUE || kind === TokenKind.FALSE)
     return { value: kind === TokenKind.TRUE ? 1 : 0 };
   const converted = convertTimeless(token, tag);
   if (converted.reason === undefined || kind !== TokenKind.STRING) return converted;
-  return quotedTagNumber(token, tag.type) ?? converted;
+  const inner = withoutQuotes(token, tag.type);
+  return quotedTagNumber(token, tag.type) ?? ifValid(inner && convertTag(inner, tag)) ?? converted;
 }
 
 /**
@@ -201,18 +209,23 @@ export function convertTagLiteral(
   tag: ValueType,
   context: ValueContext,
 ): Converted {
-  if (tag.type !== SqlType.TIMESTAMP) return convertLiteral(literal, tag);
+  const dialect = quotingDialectOf(context);
+  if (tag.type !== SqlType.TIMESTAMP) return convertLiteral(literal, tag, dialect);
   const sql = encoder.encode(literal.form === 'time' ? `${literal.text} ` : '');
-  const token = tokenOf(literal);
+  const token = tokenOf(literal, dialect);
   const pos = literal.form === 'time' ? token.read(sql, 0, sql.length) : 0;
   return convertTimeTag(token, { sql, pos, end: sql.length }, context).converted;
 }
 
 /** Converts a literal as `convertTag` does. It takes only integers for a TIMESTAMP. */
-export function convertLiteral({ form, text }: Literal, tag: ValueType): Converted {
+export function convertLiteral(
+  { form, text }: Literal,
+  tag: ValueType,
+  dialect: SqlDialect = 2,
+): Converted {
   const plain = form === 'integer' ? plainInteger(text, tag.type) : undefined;
   if (plain !== undefined) return { value: plain };
-  return convertTag(tokenOf({ form, text }), tag);
+  return convertTag(tokenOf({ form, text }, dialect), tag);
 }
 
 /** Converts a literal as the same value in `insert … values` is converted for that column. */
@@ -221,8 +234,11 @@ export function convertInserted(
   column: Column,
   context: ValueContext,
 ): Converted {
-  const { dialect = 2 } = context;
-  return convert(tokenOf(literal, isTdengineDialect(dialect) ? dialect : 2), column, context);
+  return convert(tokenOf(literal, quotingDialectOf(context)), column, context);
+}
+
+function quotingDialectOf({ dialect = 2 }: ValueContext): SqlDialect {
+  return isTdengineDialect(dialect) ? dialect : 2;
 }
 
 /** The literal as a token, valid until the next call. */

@@ -226,6 +226,20 @@ export function fallsBackToName(kind: number): boolean {
   return kind >= FIRST_FALLBACK;
 }
 
+/** The keywords that TDengine 3 lacks, and that are plain names in dialect 3.3. */
+const DROPPED_IN_3: ReadonlySet<number> = new Set(
+  `abort after attach before begin blocks cachelast cascade change conflict copy ctime days deferred
+  delimiters detach each fail fsync glob immediate initially instead iptoken of partitions quorum
+  raise restrict string wal`
+    .split(/\s+/u)
+    .map((word) => keywordAt(word, 0, word.length)),
+);
+
+/** Whether a token of this kind is a keyword only in TDengine 2. */
+export function isDroppedKeyword(kind: number): boolean {
+  return DROPPED_IN_3.has(kind);
+}
+
 /** The words that a query in PostgreSQL's syntax reserves. Its clients do not quote any others. */
 export const POSTGRES_RESERVED: readonly KeywordName[] = [
   'and',

@@ -48,6 +48,7 @@ const contextual = [
   'dialect',
   'discard',
   'disks',
+  'distributed',
   'dropped',
   'duration',
   'earliest',
@@ -77,6 +78,8 @@ const contextual = [
   'gb',
   'grant',
   'ilike',
+  'index',
+  'indexes',
   'inflow',
   'inflows',
   'inner',
@@ -155,6 +158,7 @@ const contextual = [
   'substring',
   'symmetric',
   'sysinfo',
+  'system',
   'target',
   'then',
   'time',
@@ -204,7 +208,6 @@ type ForeignWord =
   | 'array'
   | 'collate'
   | 'composite'
-  | 'distributed'
   | 'do'
   | 'file'
   | 'information_schema'

@@ -6,6 +6,8 @@ import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import {
+  atAnyName,
+  optionalDroppedKeyword,
   isHintName,
   parseColumn,
   parseHints,
@@ -44,6 +46,7 @@ export function parseAlterTable(
 /** action ::= add | drop | modify | hint | change | set | options */
 function parseAction(cursor: Cursor): ast.AlterTableAction {
   const start = cursor.start;
+  if (optionalDroppedKeyword(cursor, 'change')) return parseChange(cursor, start);
   switch (cursor.kind) {
     case Keyword.add:
       return parseDefinition(cursor, start, ['addColumn', 'addTag']);
@@ -54,8 +57,6 @@ function parseAction(cursor: Cursor): ast.AlterTableAction {
       );
     case Keyword.drop:
       return parseDrop(cursor, start);
-    case Keyword.change:
-      return parseChange(cursor, start);
     case Keyword.set:
       return parseSet(cursor, start);
     default: {
@@ -113,10 +114,9 @@ function parseColumnOrTag(cursor: Cursor): 0 | 1 {
 
 /** change ::= 'change' 'tag' name name */
 function parseChange(cursor: Cursor, start: number): ast.RenameTag {
-  cursor.next();
   cursor.expectKeyword('tag');
   const name = parseName(cursor, 'a tag name');
-  const quoted = cursor.kind === TokenKind.QUOTED_NAME;
+  const quoted = atAnyName(cursor);
   const newName = parseName(cursor, 'the new tag name');
   return {
     kind: 'renameTag',
@@ -137,7 +137,7 @@ function parseRename(cursor: Cursor, start: number): ast.RenameColumn | ast.Rena
   const hasTo = cursor.atWord('to');
   if (hasTo) cursor.next();
   const isEnd = cursor.kind === TokenKind.END || cursor.kind === TokenKind.SEMICOLON;
-  const quoted = cursor.kind === TokenKind.QUOTED_NAME;
+  const quoted = atAnyName(cursor);
   const newName = hasTo && isEnd ? 'to' : parseName(cursor, 'the new name');
   const rename = { name, newName, quoted, start, end: cursor.previousEnd };
   return isColumn ? { kind: 'renameColumn', ...rename } : { kind: 'renameTag', ...rename };

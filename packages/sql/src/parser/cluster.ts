@@ -26,19 +26,25 @@ export function parseDropVgroup(cursor: Cursor, start: number): ast.DropVgroup {
   return { kind: 'dropVgroup', vgId, start, end: cursor.previousEnd };
 }
 
-/** alterDnode ::= word name word? */
+/** alterDnode ::= word setting */
 export function parseAlterDnode(cursor: Cursor, start: number): ast.AlterDnode {
   const dnode = parseWord(cursor, 'an end point or the id of a dnode').text;
-  const name = parseName(cursor, 'the name of a setting');
-  const value = cursor.atName() ? parseWord(cursor) : undefined;
-  return { kind: 'alterDnode', dnode, name, value, start, end: cursor.previousEnd };
+  return { kind: 'alterDnode', dnode, ...parseSetting(cursor), start, end: cursor.previousEnd };
 }
 
-/** alterLocal ::= name word? */
+/** alterLocal ::= setting */
 export function parseAlterLocal(cursor: Cursor, start: number): ast.AlterLocal {
+  return { kind: 'alterLocal', ...parseSetting(cursor), start, end: cursor.previousEnd };
+}
+
+/** setting ::= name word? — TDengine 3 also takes both in one string, as in `'debugFlag 135'` */
+function parseSetting(cursor: Cursor): Pick<ast.AlterLocal, 'name' | 'value'> {
+  const { start, end } = cursor;
   const name = parseName(cursor, 'the name of a setting');
-  const value = cursor.atName() ? parseWord(cursor) : undefined;
-  return { kind: 'alterLocal', name, value, start, end: cursor.previousEnd };
+  if (cursor.atName()) return { name, value: parseWord(cursor) };
+  const [, first, text] = /^(\w+) +(\w+)$/u.exec(name) ?? [];
+  if (first === undefined || text === undefined) return { name, value: undefined };
+  return { name: first, value: { kind: 'word', text, quoted: true, start, end } };
 }
 
 /** alterCluster ::= 'reset' setting | 'set'? setting '='? (STRING | token+) */

@@ -40,7 +40,9 @@ function parseSetting(
   }
   const option = findDbOption(name);
   if (option === undefined) return parseTdengine3Option(cursor, name);
-  if (isAlter && !option.isAlterable)
+  const { isAlterable } = option;
+  const mayAlter = isAlterable === 'in dialect 3' ? cursor.dialect !== 2 : isAlterable;
+  if (isAlter && !mayAlter)
     throw syntaxError(`${name} cannot be changed after a database is created`, cursor.start);
   cursor.next();
   return { name, values: parseValues(cursor, option) };

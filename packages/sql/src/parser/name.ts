@@ -9,7 +9,7 @@ import {
 } from '@tdnode/common';
 import type { ColumnDefinition, ColumnHints, Literal, TableName, Word } from '../ast/name.ts';
 import { isWord } from '../lexer/identifier.ts';
-import { isKeyword } from '../lexer/keyword.ts';
+import { isKeyword, keywordAt, type KeywordName } from '../lexer/keyword.ts';
 import { dequote, dequoteName } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { takeParameter } from '../postgres/bound-value.ts';
@@ -311,10 +311,24 @@ const TYPE_ALIASES: ReadonlyMap<string, string> = new Map([
   ['integer', 'int'],
 ]);
 
+/** Whether the next name may spell a keyword: it is in backquotes, or the dialect has dropped that keyword. */
+export function atAnyName(cursor: Cursor): boolean {
+  if (cursor.kind !== TokenKind.ID) return cursor.kind === TokenKind.QUOTED_NAME;
+  const text = cursor.text();
+  return isWord(text) && keywordAt(text, 0, text.length) !== 0;
+}
+
+/** Consumes a keyword if it is next, also in a dialect that has dropped it. */
+export function optionalDroppedKeyword(cursor: Cursor, word: KeywordName): boolean {
+  const isNext = cursor.atAnyWord() && cursor.text().toLowerCase() === word;
+  if (isNext) cursor.next();
+  return isNext;
+}
+
 /** column ::= name name ('(' signed ')' | 'unsigned')? hints */
 export function parseColumn(cursor: Cursor): ColumnDefinition {
   const start = cursor.start;
-  const quoted = cursor.kind === TokenKind.QUOTED_NAME || cursor.postgres !== undefined;
+  const quoted = atAnyName(cursor) || cursor.postgres !== undefined;
   const name = parseName(cursor, 'a column name');
   const { type, length } = cursor.postgres
     ? parsePostgresType(cursor)

@@ -1,10 +1,16 @@
-/** Productions for undrop, undo, backup, restore, split and balance. They reserve no word. */
+/** Productions for undrop, undo, backup, restore, split, balance and trim. They reserve no word. */
 import type * as ast from '../ast/operations.ts';
 import type { Span } from '../ast/span.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseId } from './cluster.ts';
-import { parseLiteral, parseName, parseNewTableName, parseTableName } from './name.ts';
+import {
+  optionalDroppedKeyword,
+  parseLiteral,
+  parseName,
+  parseNewTableName,
+  parseTableName,
+} from './name.ts';
 import { atDuration, parseKeep } from './option-durations.ts';
 
 type Production = (cursor: Cursor, start: number) => ast.OperationStatement;
@@ -18,11 +24,12 @@ const productions: ReadonlyMap<string, Production> = new Map<string, Production>
   ['restore', parseRestore],
   ['split', parseSplit],
   ['balance', parseBalance],
+  ['trim', parseTrim],
 ]);
 
 /**
- * operation ::= undrop | undo | purge | backup | verify | restore | split | balance — undefined if
- * another word comes first
+ * operation ::= undrop | undo | purge | backup | verify | restore | split | balance | trim — undefined
+ * if another word comes first
  */
 export function parseOperation(cursor: Cursor): ast.OperationStatement | undefined {
   const { start, kind } = cursor;
@@ -30,6 +37,12 @@ export function parseOperation(cursor: Cursor): ast.OperationStatement | undefin
   if (parse === undefined) return undefined;
   cursor.next();
   return parse(cursor, start);
+}
+
+/** trim ::= 'trim' 'database' name */
+function parseTrim(cursor: Cursor, start: number): ast.TrimDatabase {
+  cursor.expectKeyword('database');
+  return { kind: 'trimDatabase', name: parseDatabaseName(cursor), start, end: cursor.previousEnd };
 }
 
 /** explainBalance ::= 'explain' 'balance' ('database' name)? */
@@ -50,7 +63,7 @@ function parseUndrop(cursor: Cursor, start: number): ast.Undrop {
 
 /** undo ::= 'undo' 'change'? INTEGER ('into' tableName | 'as' name)? */
 function parseUndo(cursor: Cursor, start: number): ast.Undo {
-  cursor.optionalKeyword('change');
+  optionalDroppedKeyword(cursor, 'change');
   const id = parseChangeId(cursor);
   const table = cursor.optionalKeyword('into') ? parseNewTableName(cursor) : undefined;
   const into = table && { db: table.db, name: table.name };
@@ -67,7 +80,7 @@ function parseChangeId(cursor: Cursor): number {
 
 /** purge ::= 'purge' ('dropped' | 'change' INTEGER | droppedObject) */
 function parsePurge(cursor: Cursor, start: number): ast.Purge | ast.PurgeChange {
-  if (cursor.optionalKeyword('change'))
+  if (optionalDroppedKeyword(cursor, 'change'))
     return { kind: 'purgeChange', id: parseChangeId(cursor), start, end: cursor.previousEnd };
   const isAll = cursor.optionalWord('dropped');
   const object = isAll

@@ -9,7 +9,6 @@ const HINTS: ReadonlyMap<string, string> = new Map([
   ['replace', 'in a database with update 1, insert overwrites the row with the same timestamp'],
   ['rollback', 'transactions are not supported'],
   ['set', 'alter dnode and alter local change settings'],
-  ['trim', 'expired rows are removed automatically, and compact database frees deleted ones'],
   ['truncate', 'delete from t where ts <= now removes rows'],
 ]);
 
@@ -23,7 +22,6 @@ export function expectedStatement(word: string): string {
 
 /** Hints by the kind of object in TDengine 3's `create` and `drop`. */
 const OBJECT_HINTS: ReadonlyMap<string, string> = new Map([
-  ['index', 'a tag is indexed by the first query that filters by it'],
   ['mnode', 'mnodes are placed automatically: alter cluster numOfMnodes 3 sets their number'],
   ['qnode', 'every dnode runs queries'],
   ['snode', 'every dnode runs continuous queries'],

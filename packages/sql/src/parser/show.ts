@@ -1,6 +1,7 @@
 /** Productions for SHOW. */
 import { traitsOf } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
+import type { TableName } from '../ast/name.ts';
 import type { ShowCreateRollup } from '../ast/rollup.ts';
 import type { ShowTags } from '../ast/table.ts';
 import type { ShowCreateView } from '../ast/view.ts';
@@ -37,6 +38,7 @@ const unreserved = [
   'alerts',
   'backups',
   'comments',
+  'indexes',
   'ttls',
   'consumers',
   'dropped',
@@ -49,6 +51,18 @@ const unreserved = [
   'tokens',
   'tsmas',
 ] as const;
+
+/** The lists of dialect 3.3 that are one word. */
+const recorded = [
+  'alive',
+  'anodes',
+  'apps',
+  'functions',
+  'licences',
+  'qnodes',
+  'snodes',
+  'transactions',
+] as const satisfies readonly ast.RecordedList[];
 
 const LISTS = 'tables, stables, databases, dnodes, queries or another list';
 
@@ -66,16 +80,21 @@ type ShowStatement =
  * ('alive' | 'balance' | 'disks' | 'dnodes' | 'maintenance' word? | 'moves' | 'streams' | 'vnodes' | 'zones')? | 'alerts'
  * | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | privileges | 'sources'
  * | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')?
- * ofDatabase)
+ * ofDatabase | indexes | recordedList)
  */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
   if (cursor.optionalKeyword('create')) return parseShowCreate(cursor, start);
-  if (cursor.atKeyword('local') && cursor.peek().kind === Keyword.variables) {
+  const recordedList = traitsOf(cursor.dialect).hasRecordedCatalog
+    ? optionalRecordedList(cursor, start)
+    : undefined;
+  if (recordedList !== undefined) return recordedList;
+  if (cursor.atKeyword('local') && cursor.peek().kind === Keyword.variables)
+    cursor.failAt(start, 'show variables');
+  if (cursor.atWord('indexes') && cursor.peek().kind === Keyword.from) {
     cursor.next();
-    if (!optionalRecordedVariables(cursor)) cursor.failAt(start, 'show variables');
-    return plainShow(cursor, start, 'variables');
+    return showOfTable(cursor, start, 'indexes', parseFromTable(cursor));
   }
   if (cursor.optionalKeyword('user')) return parseShowUser(cursor, start);
   if (cursor.atKeyword('tags') || cursor.atKeyword('table')) return parseShowTags(cursor, start);
@@ -105,8 +124,10 @@ export function parseShow(cursor: Cursor): ShowStatement {
     cursor.next();
     return parseViews(cursor, start, db);
   }
-  for (const list of ['comments', 'tsmas', 'ttls'] as const)
+  for (const list of ['comments', 'indexes', 'tsmas', 'ttls'] as const)
     if (cursor.optionalWord(list)) return { ...plainShow(cursor, start, list), db };
+  if (traitsOf(cursor.dialect).hasRecordedCatalog && cursor.optionalWord('alive'))
+    return { ...plainShow(cursor, start, 'alive'), db };
   const what = showByKind.get(cursor.kind);
   if (what === undefined) return cursor.fail(LISTS);
   if (db !== undefined && !belongsToDatabase(what)) cursor.fail('tables, stables or vgroups');
@@ -126,7 +147,53 @@ export function parseShow(cursor: Cursor): ShowStatement {
   return { kind: 'show', what, db, like, table, argument, start, end: cursor.previousEnd };
 }
 
-/** tags ::= ('tags' | 'table' 'tags' (item (',' item)*)?) 'from' (tableName | name 'from' name) */
+/**
+ * recordedList ::= one word | 'system' 'databases' | 'table' 'distributed' tableName | ('local' |
+ * 'cluster')? 'variables' ('like' pattern)?
+ */
+function optionalRecordedList(cursor: Cursor, start: number): ast.Show | undefined {
+  const word = cursor.text().toLowerCase();
+  const next = cursor.peek();
+  const isScope = (word === 'local' || word === 'cluster') && next.kind === Keyword.variables;
+  if (isScope) cursor.next();
+  if (cursor.optionalKeyword('variables')) {
+    const like = parseLike(cursor, 'tables');
+    return { ...plainShow(cursor, start, 'variables'), like };
+  }
+  if (word === 'table' && next.word === 'distributed') {
+    cursor.next();
+    cursor.next();
+    return showOfTable(cursor, start, 'table distributed', parseTableName(cursor));
+  }
+  if (word === 'system' && next.kind === Keyword.databases) {
+    cursor.next();
+    cursor.next();
+    return plainShow(cursor, start, 'system databases');
+  }
+  const list = next.kind === TokenKind.DOT ? undefined : recorded.find((one) => one === word);
+  if (list === undefined) return undefined;
+  cursor.next();
+  return plainShow(cursor, start, list);
+}
+
+function showOfTable(
+  cursor: Cursor,
+  start: number,
+  what: ast.ShowWhat,
+  { db, name }: TableName,
+): ast.Show {
+  return { ...plainShow(cursor, start, what), db, table: name };
+}
+
+/** fromTable ::= 'from' (tableName | name 'from' name) */
+function parseFromTable(cursor: Cursor): TableName {
+  cursor.expectKeyword('from');
+  const table = parseTableName(cursor);
+  if (table.db !== undefined || !cursor.optionalKeyword('from')) return table;
+  return { ...table, db: parseName(cursor, 'a database name') };
+}
+
+/** tags ::= ('tags' | 'table' 'tags' (item (',' item)*)?) fromTable */
 function parseShowTags(cursor: Cursor, start: number): ShowTags {
   const isPerTable = cursor.optionalKeyword('table');
   if (cursor.atWord('distributed'))
@@ -134,10 +201,7 @@ function parseShowTags(cursor: Cursor, start: number): ShowTags {
   cursor.expect(Keyword.tags, 'tags (or write show tables)');
   let items: ShowTags['items'];
   if (isPerTable) items = cursor.atKeyword('from') ? [] : cursor.list(parseTagItem);
-  cursor.expectKeyword('from');
-  let table = parseTableName(cursor);
-  if (table.db === undefined && cursor.optionalKeyword('from'))
-    table = { ...table, db: parseName(cursor, 'a database name') };
+  const table = parseFromTable(cursor);
   return { kind: 'showTags', table, items, start, end: cursor.previousEnd };
 }
 
@@ -179,7 +243,6 @@ function parseShowCluster(cursor: Cursor, start: number): ast.Show {
     const argument = cursor.atName() ? parseWord(cursor) : undefined;
     return { ...plainShow(cursor, start, 'cluster maintenance'), argument };
   }
-  if (optionalRecordedVariables(cursor)) return plainShow(cursor, start, 'variables');
   if (cursor.atWord('settings') || cursor.kind === Keyword.variables) {
     cursor.next();
     return plainShow(cursor, start, 'cluster settings');
@@ -210,11 +273,6 @@ function parsePrivileges(cursor: Cursor, start: number): ast.Show {
   const text = parseName(cursor, 'a user name');
   const argument = { kind: 'word', text, quoted: false, start: from, end } as const;
   return { ...plainShow(cursor, start, 'privileges'), argument };
-}
-
-/** In dialect 3.3, `show local variables` and `show cluster variables` are `show variables`. */
-function optionalRecordedVariables(cursor: Cursor): boolean {
-  return traitsOf(cursor.dialect).hasRecordedCatalog && cursor.optionalKeyword('variables');
 }
 
 /** A `show` without database, pattern or argument. */

@@ -27,6 +27,7 @@ import { parseShow } from './show.ts';
 import { parseAlterSource, parseClientId, parseCreateSource } from './source.ts';
 import { parseCreateStream } from './stream.ts';
 import * as table from './table.ts';
+import { parseCreateIndex, parseDropIndex } from './tag-index.ts';
 import * as token from './token.ts';
 import * as transfer from './transfer.ts';
 import * as user from './user.ts';
@@ -159,7 +160,7 @@ export function isCreateStored(statement: Statement): statement is CreateStored 
   ].includes(statement.kind);
 }
 
-/** create ::= 'create' (table | stable | rollup | view | database | topic | stream | alert | source | pipe | user | account | dnode | token) */
+/** create ::= 'create' (table | stable | index | rollup | view | database | topic | stream | alert | source | pipe | user | account | dnode | token) */
 function parseCreate(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
@@ -167,6 +168,7 @@ function parseCreate(cursor: Cursor): Statement {
   if (cursor.atWord('tsma') || cursor.atWord('recursive')) return parseCreateRollup(cursor, start);
   if (cursor.optionalWord('source')) return parseCreateSource(cursor, start);
   if (cursor.optionalWord('pipe')) return transfer.parseCreatePipe(cursor, start);
+  if (cursor.optionalWord('index')) return parseCreateIndex(cursor, start);
   const { kind } = cursor;
   const isToken = cursor.atWord('token');
   const isAlert = cursor.atWord('alert');
@@ -236,12 +238,13 @@ function parseAlter(cursor: Cursor): Statement {
   }
 }
 
-/** drop ::= 'drop' (table | stable | rollup | view | database | topic | consumer | stream | alert | source | pipe | user | account | dnode | vgroup | token) */
+/** drop ::= 'drop' (table | stable | index | rollup | view | database | topic | consumer | stream | alert | source | pipe | user | account | dnode | vgroup | token) */
 function parseDrop(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
   if (cursor.optionalWord('tsma')) return parseDropRollup(cursor, start);
   if (cursor.optionalWord('inflow')) return parseDropInflow(cursor, start);
+  if (cursor.optionalWord('index')) return parseDropIndex(cursor, start);
   const what = transfer.optionalTransferKind(cursor);
   if (what !== undefined) return transfer.parseDropTransfer(cursor, start, what);
   const { kind } = cursor;

@@ -3,7 +3,13 @@ import type * as ast from '../ast/admin.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseInflowClause } from './inflow.ts';
-import { parseIfExists, parseIfNotExists, parseName, parseSigned } from './name.ts';
+import {
+  optionalDroppedKeyword,
+  parseIfExists,
+  parseIfNotExists,
+  parseName,
+  parseSigned,
+} from './name.ts';
 import { parseTokenLimit } from './rights.ts';
 
 /** createToken ::= ifNotExists name 'from' 'user' name ('for' (inflowClause | tokenLimit))? option* */
@@ -46,22 +52,25 @@ export function parseDropToken(cursor: Cursor, start: number): ast.DropToken {
   return { kind: 'dropToken', ifExists, name, start, end: cursor.previousEnd };
 }
 
-/** option ::= 'enable' ('0' | '1') | 'ttl' signed 'days'? */
+/** enable ::= 'enable' ('0' | '1') */
+export function parseEnable(cursor: Cursor): boolean {
+  cursor.expectWord('enable');
+  const text = cursor.text();
+  if (cursor.kind !== TokenKind.INTEGER || (text !== '0' && text !== '1')) cursor.fail('0 or 1');
+  cursor.next();
+  return text === '1';
+}
+
+/** option ::= enable | 'ttl' signed 'days'? */
 function parseTokenOptions(cursor: Cursor): Pick<ast.AlterToken, 'enable' | 'ttl'> {
   let enable: boolean | undefined;
   let ttl: number | undefined;
   for (;;) {
-    if (cursor.atWord('enable')) {
-      cursor.next();
-      const text = cursor.text();
-      if (cursor.kind !== TokenKind.INTEGER || (text !== '0' && text !== '1'))
-        cursor.fail('0 or 1');
-      enable = text === '1';
-      cursor.next();
-    } else if (cursor.atWord('ttl')) {
+    if (cursor.atWord('enable')) enable = parseEnable(cursor);
+    else if (cursor.atWord('ttl')) {
       cursor.next();
       ttl = parseSigned(cursor);
-      cursor.optionalKeyword('days');
+      optionalDroppedKeyword(cursor, 'days');
     } else return { enable, ttl };
   }
 }

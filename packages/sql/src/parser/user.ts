@@ -6,6 +6,7 @@ import { Keyword, type KeywordName } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseLiteral, parseName, parseWord } from './name.ts';
+import { parseEnable } from './token.ts';
 
 const ACCOUNT_OPTIONS: readonly KeywordName[] = [
   'pps',
@@ -64,18 +65,19 @@ function parseMissingHistory(cursor: Cursor): MissingHistory {
   return cursor.optionalWord('warning') ? 'warning' : cursor.fail('warning or error');
 }
 
-/** alterUser ::= name ('pass' word | 'privilege' word | dialect | 'missing_history' missingHistory) */
+/** alterUser ::= name ('pass' word | 'privilege' word | dialect | 'missing_history' missingHistory | enable) */
 export function parseAlterUser(cursor: Cursor, start: number): ast.AlterUser {
   const name = parseName(cursor, 'a user name');
   let password: ast.AlterUser['password'];
   let privilege: ast.AlterUser['privilege'];
-  let setting: Pick<ast.AlterUser, 'dialect' | 'missingHistory'> = {};
+  let setting: Pick<ast.AlterUser, 'dialect' | 'missingHistory' | 'enable'> = {};
   if (cursor.optionalKeyword('pass')) password = parseWord(cursor, 'a password');
   else if (cursor.optionalKeyword('privilege')) privilege = parsePrivilege(cursor);
   else if (cursor.atWord('dialect')) setting = { dialect: parseDialect(cursor) };
   else if (cursor.optionalWord('missing_history'))
     setting = { missingHistory: parseMissingHistory(cursor) };
-  else cursor.fail('pass, privilege, dialect or missing_history');
+  else if (cursor.atWord('enable')) setting = { enable: parseEnable(cursor) };
+  else cursor.fail('pass, privilege, dialect, missing_history or enable');
   return {
     kind: 'alterUser',
     name,

@@ -100,6 +100,8 @@ function printTokenLimit({ inflow, limit }: ast.CreateToken): string {
 
 function printShow({ what, db, like, table, argument }: ast.Show): string {
   const prefix = db === undefined ? '' : `${printName(db)}.`;
+  if (table !== undefined && what !== 'vgroups')
+    return `show ${what}${what === 'indexes' ? ' from' : ''} ${prefix}${printName(table)}`;
   const pattern = like === undefined ? '' : ` like ${printWord(like)}`;
   const of = table === undefined ? '' : ` ${printName(table)}`;
   const list = what.endsWith(' tables') ? what.replace(' ', () => ` ${prefix}`) : prefix + what;
@@ -131,8 +133,11 @@ type UserStatement =
   | ast.DropAccount;
 
 function printTokenOptions({ enable, ttl }: Pick<ast.AlterToken, 'enable' | 'ttl'>): string {
-  const state = enable === undefined ? '' : ` enable ${enable ? 1 : 0}`;
-  return ttl === undefined ? state : `${state} ttl ${ttl}`;
+  return printEnable(enable) + (ttl === undefined ? '' : ` ttl ${ttl}`);
+}
+
+function printEnable(enable: boolean | undefined): string {
+  return enable === undefined ? '' : ` enable ${enable ? 1 : 0}`;
 }
 
 function printRights(statement: ast.GrantRights | ast.RevokeRights): string {
@@ -162,9 +167,9 @@ function printUserStatement(statement: UserStatement): string {
     case 'createUser':
       return `create user ${name}${printPassword(statement.password)}${printPrivilege(statement)}${printDialect(statement)}`;
     case 'alterUser': {
-      const { password, missingHistory } = statement;
+      const { password, missingHistory, enable } = statement;
       const history = missingHistory === undefined ? '' : ` missing_history ${missingHistory}`;
-      return `alter user ${name}${printPassword(password)}${printPrivilege(statement)}${printDialect(statement)}${history}`;
+      return `alter user ${name}${printPassword(password)}${printPrivilege(statement)}${printDialect(statement)}${history}${printEnable(enable)}`;
     }
     case 'dropUser':
       return `drop user ${name}`;

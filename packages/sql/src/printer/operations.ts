@@ -11,6 +11,8 @@ export function printOperation(statement: ast.OperationStatement): string {
     }
     case 'renameDatabase':
       return `alter database ${printName(statement.name)} rename to ${printName(statement.newName)}`;
+    case 'trimDatabase':
+      return `trim database ${printName(statement.name)}`;
     case 'undrop': {
       const { object, newName } = statement;
       return `undrop ${printObject(object)}${newName === undefined ? '' : ` as ${printName(newName)}`}`;

@@ -11,6 +11,7 @@ import { printOperation } from './operations.ts';
 import { printRollupStatement } from './rollup.ts';
 import { printSelect } from './select.ts';
 import { printTableStatement } from './table.ts';
+import { printIndexStatement } from './tag-index.ts';
 import { printInflowStatement } from './inflow.ts';
 import { printTransferStatement } from './transfer.ts';
 import { printViewStatement } from './view.ts';
@@ -72,7 +73,11 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'splitVgroup':
     case 'balanceDatabase':
     case 'explainBalance':
+    case 'trimDatabase':
       return printOperation(statement);
+    case 'createIndex':
+    case 'dropIndex':
+      return printIndexStatement(statement);
     case 'createTopic':
     case 'dropTopic':
     case 'dropConsumerGroup':

@@ -33,9 +33,7 @@ const records = read('corpus.jsonl')
   .trim()
   .split('\n')
   .map((line) => JSON.parse(line) as Recorded);
-const listed = ['disputed.json', 'open.json'].flatMap((name) =>
-  Object.values(JSON.parse(read(name)) as Record<string, string[]>).flat(),
-);
+const listed = Object.values(JSON.parse(read('disputed.json')) as Record<string, string[]>).flat();
 
 /** Fractions need only agree in six digits. */
 function isSameValue(wanted: unknown, got: unknown): boolean {
@@ -67,7 +65,7 @@ async function differenceOf(taosd: Taosd, record: Recorded): Promise<string | un
   return data === undefined || hasSameRows(data, got.data) ? undefined : JSON.stringify(got.data);
 }
 
-test('every statement that is neither disputed nor open returns the recorded result', async () => {
+test('every statement that is not disputed returns the recorded result', async () => {
   // The harness asks in format 2 whether the server is ready.
   const settings = { compatibleWith: 3.3, restfulDialect: 2, timezone: 'Asia/Shanghai' };
   const taosd = await startTaosd(settings);
@@ -80,6 +78,6 @@ test('every statement that is neither disputed nor open returns the recorded res
   expect([...failures].filter(([id]) => !listed.includes(id))).toEqual([]);
   expect(
     listed.filter((id) => !failures.has(id)),
-    'passes: strike it from conformance/tdengine-3.3',
+    'passes: strike it from conformance/tdengine-3.3/disputed.json',
   ).toEqual([]);
 });

@@ -79,7 +79,7 @@ export const serviceParameters = {
     0,
     1,
     'client server show',
-    '1: the result column of first, last, max and similar functions has the plain column name.',
+    '1: the result column of first, last, max and similar functions has the plain column name. `alter local` changes it for the clients of a dnode.',
   ),
   timezone: checked(
     checkTimeZone,

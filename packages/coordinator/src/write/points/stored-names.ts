@@ -6,8 +6,11 @@
 
 import type { Compatibility } from '@tdnode/common';
 
-/** The names that `compatibleWith` chooses. */
-export type PointNaming = Pick<Compatibility, 'timeName' | 'valueName' | 'replacesDots'>;
+/** The names and types that `compatibleWith` chooses. */
+export type PointNaming = Pick<
+  Compatibility,
+  'timeName' | 'valueName' | 'replacesDots' | 'keepsSentTypes'
+>;
 
 /** Whether a name in a point is a field or a tag. */
 export type Role = 'field' | 'tag';

@@ -3,7 +3,7 @@
  * row, in arrays that grow, with NULL where a row lacks the field. Numbers are doubles, and
  * integers beyond ±2⁵³ are also kept exactly.
  */
-import { SqlType, lengthAs, type Column } from '@tdnode/common';
+import { SqlType, lengthAs, widensExactly, type Column } from '@tdnode/common';
 import { kindOf, newColumnTypes, type FieldKind } from './field-kind.ts';
 import type { WriteMemory } from './write-memory.ts';
 
@@ -43,6 +43,8 @@ export class FieldColumn {
   filled = 0;
   /** Whether a NULL was sent, which needs a column as much as a value does. */
   hasSentNull = false;
+  /** The type that the request's values name, as in `3i32`. */
+  #declared: SqlType | undefined;
   readonly #memory: WriteMemory;
 
   constructor(name: string, kind: FieldKind, column: Column | undefined, memory: WriteMemory) {
@@ -56,7 +58,12 @@ export class FieldColumn {
 
   /** The type of its column, or of the one that will be created. */
   get type(): SqlType {
-    return this.column?.type ?? newColumnTypes[this.kind];
+    return this.column?.type ?? this.#declared ?? newColumnTypes[this.kind];
+  }
+
+  /** Notes the type that a value of the field's kind names. A new column gets the widest. */
+  declare(type: SqlType): void {
+    if (this.#declared === undefined || widensExactly(this.#declared, type)) this.#declared = type;
   }
 
   /**
@@ -124,6 +131,7 @@ export class FieldColumn {
     if (row === 0) {
       this.maxTextBytes = 0;
       this.hasSentNull = false;
+      this.#declared = undefined;
     }
     if (this.exact.size > 0) for (let at = row; at < this.filled; at++) this.exact.delete(at);
     if (this.filled > row) this.filled = row;

@@ -1,0 +1,75 @@
+/** The columns that clients of TDengine 3 expect of the results that are not selected from a system table. */
+import { SqlType, traitsOf, type Batch, type SqlDialect } from '@tdnode/common';
+import { stringVector } from '@tdnode/query';
+import { printStatement, type ShowWhat, type Statement } from '@tdnode/sql';
+import type { RequestContext, SqlResult } from '../sql-service.ts';
+
+interface Layout {
+  /** The names of the leading columns. */
+  readonly names: readonly string[];
+  /** If set, the other columns are replaced with these, whose values are empty strings. */
+  readonly rest?: readonly string[];
+}
+
+/** A list of the current database, one of a named database, or another statement. */
+type Subject = ShowWhat | `db.${ShowWhat}` | 'describe' | 'select 1';
+type Layouts = Readonly<Partial<Record<Subject, Layout>>>;
+
+const DEFINITION = ['field', 'type', 'length', 'note'];
+
+/** In TDengine 3's response format, the names by which its connectors look columns up. */
+const FORMAT_3: Layouts = {
+  'db.stables': { names: ['stable_name'] },
+  describe: { names: DEFINITION },
+  'select 1': { names: ['1'] },
+};
+
+/** Dialect 3.3. A select of tables would hold all of them in memory, which may be millions. */
+const RECORDED: Layouts = {
+  'child tables': { names: ['table_name'], rest: [] },
+  databases: { names: ['name'], rest: [] },
+  // TDnode chooses the codecs for each block.
+  describe: { names: DEFINITION, rest: ['encode', 'compress', 'level'] },
+  'normal tables': { names: ['table_name'], rest: [] },
+  stables: { names: ['stable_name'], rest: [] },
+  tables: { names: ['table_name'], rest: [] },
+};
+
+/** Whether a client expects the lists of TDengine 3.3.6. Those who read 2.1's format expect its lists. */
+export function expectsRecordedLists(dialect: SqlDialect, context: RequestContext): boolean {
+  return traitsOf(dialect).hasRecordedCatalog && context.responseFormat !== 2;
+}
+
+/** The result of a statement with the columns that its client expects. */
+export function inClientLayout(
+  statement: Statement,
+  result: SqlResult,
+  dialect: SqlDialect,
+  context: RequestContext,
+): SqlResult {
+  const isRecorded = expectsRecordedLists(dialect, context);
+  if (result.kind !== 'rows' || (!isRecorded && context.responseFormat !== 3)) return result;
+  const layout = layoutOf(statement, isRecorded ? RECORDED : FORMAT_3);
+  if (layout === undefined) return result;
+  const { names, rest } = layout;
+  const named = result.columns.map((column, i) => ({ ...column, name: names[i] ?? column.name }));
+  // A result that is streamed comes from a select, which has listed its columns.
+  if (rest === undefined || Symbol.asyncIterator in result.batches)
+    return { ...result, columns: named };
+  const added = rest.map((name) => ({ name, type: SqlType.BINARY, bytes: 1 }));
+  const batches = result.batches.map(({ rows, columns }): Batch => {
+    const empty = added.map(() => stringVector(Array(rows).fill(new Uint8Array(0)), rows));
+    return { rows, columns: [...columns.slice(0, names.length), ...empty] };
+  });
+  return { ...result, columns: [...named.slice(0, names.length), ...added], batches };
+}
+
+function layoutOf(statement: Statement, layouts: Layouts): Layout | undefined {
+  if (statement.kind === 'describe') return layouts.describe;
+  if (statement.kind === 'show') {
+    const { what, db } = statement;
+    return (db === undefined ? undefined : layouts[`db.${what}`]) ?? layouts[what];
+  }
+  const mayBePing = statement.kind === 'select' && statement.branches[0]!.from.length === 0;
+  return mayBePing && printStatement(statement) === 'select 1' ? layouts['select 1'] : undefined;
+}
