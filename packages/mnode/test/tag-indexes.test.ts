@@ -7,7 +7,7 @@ const root = new Login(await startDnode(), 'root');
 
 test('an index follows its tag and its supertable', async () => {
   const indexes = async (list = 'show indexes from d.m') =>
-    (await root.run(list)).map(([name, , table, , , tag]) => `${name} ${table} ${tag}`);
+    (await root.run(list)).map(([name, , table, , , tag]) => [name, table, tag].join(' '));
   const errorOf = async (sql: string) => (await root.ask(sql)).error;
   await root.run(
     'create database d',

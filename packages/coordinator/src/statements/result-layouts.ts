@@ -1,5 +1,5 @@
 /** The columns that clients of TDengine 3 expect of the results that are not selected from a system table. */
-import { SqlType, traitsOf, type Batch, type SqlDialect } from '@tdnode/common';
+import { SqlType, traitsOf, type Batch, type SqlDialect, type Vector } from '@tdnode/common';
 import { stringVector } from '@tdnode/query';
 import { printStatement, type ShowWhat, type Statement } from '@tdnode/sql';
 import type { RequestContext, SqlResult } from '../sql-service.ts';
@@ -58,10 +58,15 @@ export function inClientLayout(
     return { ...result, columns: named };
   const added = rest.map((name) => ({ name, type: SqlType.BINARY, bytes: 1 }));
   const batches = result.batches.map(({ rows, columns }): Batch => {
-    const empty = added.map(() => stringVector(Array(rows).fill(new Uint8Array(0)), rows));
+    const empty = added.map(() => emptyStrings(rows));
     return { rows, columns: [...columns.slice(0, names.length), ...empty] };
   });
   return { ...result, columns: [...named.slice(0, names.length), ...added], batches };
+}
+
+function emptyStrings(rows: number): Vector {
+  const values = Array.from({ length: rows }, () => new Uint8Array(0));
+  return stringVector(values, rows);
 }
 
 function layoutOf(statement: Statement, layouts: Layouts): Layout | undefined {

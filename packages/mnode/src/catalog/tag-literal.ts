@@ -15,7 +15,7 @@ export type TagConverter = (literal: Literal, tag: Column, db: DbState) => TagVa
 export function tagConverter({ clock }: Context, session: Session, refusal: string): TagConverter {
   const zone = timeZone(session.timezone);
   const nowMs = clock.now();
-  const { dialect = 2 } = session;
+  const { dialect } = session;
   return (literal, tag, { options: { precision } }) => {
     let converted = convertTagLiteral(literal, tag, { zone, nowMs, precision, dialect });
     if (dialect === 2) converted = withoutExtreme(converted, tag.type);

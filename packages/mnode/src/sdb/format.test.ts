@@ -140,6 +140,7 @@ const records: readonly SdbRecord[] = [
   { kind: 'dropStable', db: 'd', uid: 5 },
   { kind: 'dropStream', db: 'd', uid: 5 },
   { kind: 'setStableKeep', db: 'd', uid: 1, days: 30 },
+  { kind: 'setTagIndexes', db: 'd', uid: 1, indexes: [{ name: 'i', tagId: 1, created }] },
   { kind: 'addVgroup', db: 'd', vgId: 9, replicas: [3] },
   { kind: 'beginVgroup', db: 'd', vgId: 9 },
   { kind: 'hideVgroup', db: 'd', vgId: 9 },

@@ -11,7 +11,7 @@ import {
 import type { TableName } from '../ast/name.ts';
 import type { SelectStatement } from '../ast/query.ts';
 import { isMarkedAt } from '../lexer/bound-mark.ts';
-import { AnyLettersLexer } from '../lexer/any-letters.ts';
+import { LenientLexer } from '../lexer/lenient-lexer.ts';
 import { Keyword, POSTGRES_RESERVED, fallsBackToName, isKeyword } from '../lexer/keyword.ts';
 import type { KeywordName } from '../lexer/keyword.ts';
 import { Lexer } from '../lexer/lexer.ts';
@@ -141,7 +141,7 @@ export class Cursor {
 
   private newLexer(sql: string): Lexer {
     if (this.postgres) return new PostgresLexer(sql);
-    return traitsOf(this.dialect).hasLenientSyntax ? new AnyLettersLexer(sql) : new Lexer(sql);
+    return traitsOf(this.dialect).hasLenientSyntax ? new LenientLexer(sql) : new Lexer(sql);
   }
 
   /** Moves to the next token. */

@@ -9,7 +9,7 @@ const FIRST_NON_ASCII = 0x80;
  * A lexer with the names of TDengine 3: they may have the letters of any script, as in `select v as
  * 电压`, and spell the keywords that it has dropped, such as `ctime`.
  */
-export class AnyLettersLexer extends Lexer {
+export class LenientLexer extends Lexer {
   override advance(): void {
     super.advance();
     const { text, start, end } = this;
