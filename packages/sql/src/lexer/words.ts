@@ -15,6 +15,7 @@ const contextual = [
   'asof',
   'async',
   'at',
+  'at_once',
   'auto',
   'backup',
   'backups',
@@ -44,6 +45,7 @@ const contextual = [
   'date',
   'default',
   'delete',
+  'delete_mark',
   'deletes',
   'dialect',
   'discard',
@@ -98,6 +100,7 @@ const contextual = [
   'level',
   'line',
   'maintenance',
+  'max_delay',
   'mb',
   'missing_history',
   'moves',
@@ -156,6 +159,7 @@ const contextual = [
   'subscribe',
   'subscriptions',
   'substring',
+  'subtable',
   'symmetric',
   'sysinfo',
   'system',
@@ -220,7 +224,6 @@ type ForeignWord =
   | 'program'
   | 'returning'
   | 'similar'
-  | 'subtable'
   | 'unsafe'
   | 'varying'
   | 'without';
