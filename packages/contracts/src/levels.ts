@@ -143,6 +143,8 @@ export const Level = {
   statementWarnings: 38,
   /** Integers of up to 32 bits have their whole range. Earlier releases may turn an extreme into NULL. */
   integerExtremes: 38,
+  /** A column of 64-bit integers can become DOUBLE. */
+  wideToDouble: 38,
   /** Dnodes report broken links and stalls, and leaders avoid them. */
   leaderFitness: 38,
   /** Caches are used only under a lease, so a rename can do without a silent dnode. */

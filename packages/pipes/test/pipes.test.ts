@@ -32,6 +32,28 @@ describe.concurrent('a pipe', () => {
     await sql(plant, 'drop pipe altered');
   });
 
+  test('follows a BIGINT that becomes DOUBLE', async () => {
+    await databases('rain');
+    await run(
+      plant,
+      'rain',
+      'create table n (ts timestamp, v bigint)',
+      `insert into n values (${T}, 0)`,
+      'create pipe rain from database rain to centre',
+    );
+    await same('select * from rain.n', 1);
+    await run(
+      plant,
+      'rain',
+      `insert into n values (${T + 1}, 1)`,
+      'alter table n modify column v double',
+      `insert into n values (${T + 2}, 0.4)`,
+    );
+    await same('select * from rain.n', 3);
+    expect(await verdicts('rain')).toMatchObject({ n: 'equal' });
+    await sql(plant, 'drop pipe rain');
+  });
+
   test('tells the extremes of integers from NULL', async () => {
     await databases('extremes');
     const insert = (ms: number): string =>

@@ -5,13 +5,14 @@
 import {
   COLUMNS_MAX,
   ROW_BYTES_MAX,
-  TAG_BYTES_MAX,
   SqlType,
   TAGS_MAX,
+  TAG_BYTES_MAX,
   declaredType,
   hasLength,
   rowBytes,
   widensExactly,
+  widensIfValuesFit,
   type Column,
 } from '@tdnode/common';
 import { printName } from './printer/name.ts';
@@ -61,11 +62,15 @@ export function growthAction(
   return `modify ${role} ${printColumns([{ ...wanted, name: own.name }])}`;
 }
 
-/** Matches columns and tags by name. It checks the limits too, so that no action runs unless all can. */
+/**
+ * Matches columns and tags by name. It checks the limits too, so that no action runs unless all can.
+ * With `mixesWideAndDouble`, a DOUBLE column takes 64-bit integers, and a column of those becomes
+ * DOUBLE. Values that this would round are refused later, by the write or by the action.
+ */
 export function planSchemaGrowth(
   target: TableShape,
   source: TableShape,
-  { widensNumbers = true } = {},
+  { widensNumbers = true, mixesWideAndDouble = false } = {},
 ): SchemaGrowth {
   const grown = { column: byName(target.columns), tag: byName(target.tags) };
   const actions: string[] = [];
@@ -76,7 +81,12 @@ export function planSchemaGrowth(
       if (grown[otherRole].has(name))
         return { conflict: `${role} ${name} is a ${otherRole} at the target` };
       const own = grown[role].get(name);
-      const action = growthAction(role, own, wanted);
+      const mayMix = mixesWideAndDouble && role === 'column' && own !== undefined;
+      if (mayMix && widensIfValuesFit(type, own.type)) continue;
+      const action =
+        mayMix && widensIfValuesFit(own.type, type)
+          ? `modify column ${printColumns([wanted])}`
+          : growthAction(role, own, wanted);
       const canWiden = widensNumbers && action !== undefined;
       if (own !== undefined && !holdsType(own.type, type) && !canWiden)
         return {

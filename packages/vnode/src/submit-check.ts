@@ -16,7 +16,7 @@ import {
   timeZone,
   isSqlType,
   isStateTableName,
-  widensExactly,
+  mayWiden,
   type DbOptions,
   type Precision,
   type SubmitGroup,
@@ -53,7 +53,7 @@ function checkColumns(schema: MetaSchema, group: SubmitGroup): void {
     const own = schema.typeOf[colId] ?? 0;
     if (own === type) continue;
     // The widening is on its way to this vnode, so the writer waits as it does during a split.
-    const isEarly = isSqlType(own) && widensExactly(own, type);
+    const isEarly = isSqlType(own) && mayWiden(own, type);
     const code = isEarly ? ErrorCode.TDB_TABLE_RECONFIGURE : ErrorCode.TDB_IVD_TB_SCHEMA_VERSION;
     throw new TaosError(code, undefined, {
       detail: `rows under schema version ${group.schemaVersion} of ${schema.name}, which has version ${schema.schema.version}`,

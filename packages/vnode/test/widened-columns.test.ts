@@ -3,7 +3,7 @@ import { ErrorCode, SqlType, assert } from '@tdnode/common';
 import { encodeChanges, type VnodeService } from '@tdnode/contracts';
 import { DirectServer, copyFiles, openWithTables, rowsOf } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 
 /** The extremes of each type, and values that need all its precision. */
 const VALUES = {
@@ -113,13 +113,82 @@ test('every other change of a number type is refused with its cause', async () =
     `create table t (ts timestamp, ${TYPES.map((type, i) => `c${i} ${type}`).join()})`,
   );
   const others = ['bool', 'timestamp', 'binary(30)'].map((to) => ({ from: 'int', to }));
-  for (const { from, to } of [...PAIRS.filter(({ isExact }) => !isExact), ...others])
+  const inexact = PAIRS.filter(
+    ({ from, to, isExact }) => !isExact && !(from.startsWith('bigint') && to === 'double'),
+  );
+  for (const { from, to } of [...inexact, ...others])
     await expect(
       server.sql(`alter table t modify column c${TYPES.indexOf(from)} ${to}`),
     ).rejects.toThrow('can only be widened');
   await expect(server.sql('alter table m modify column v float')).rejects.toMatchObject({
     detail: 'v is INT, and FLOAT would round some values; it can become BIGINT, DOUBLE',
   });
+});
+
+test.each([
+  ['bigint', '-9007199254740993', 'flush database d'],
+  ['bigint unsigned', '18446744073709551614', 'flush database d'],
+  ['bigint', '9007199254740993', 'select 1'],
+])('%s becomes DOUBLE once %s is deleted (%s)', async (type, large, storing) => {
+  const { server, fs, clock } = await open("cachemodel 'both'");
+  await server.sql(`create table w (ts timestamp, v ${type}) tags (g int)`);
+  // A long run has a block of its own, and short ones share one.
+  const sizes = [600, 3, 3];
+  for (const [g, size] of sizes.entries()) {
+    const rows = Array.from(
+      { length: size },
+      (_, i) => `(${NOW - i}, ${i === 0 ? large : i === 1 ? 'null' : i})`,
+    );
+    await server.sql(`insert into w${g} using w tags (${g}) values ${rows.join(' ')}`);
+  }
+  await server.sql('select last(v) from w group by g');
+  await server.sql(storing);
+  const alter = 'alter table w modify column v double';
+  await expect(server.sql(alter)).rejects.toMatchObject({
+    detail: expect.stringContaining(`v has the value ${large},`),
+  });
+  await server.sql(`delete from w where ts = ${NOW}`);
+  expect(await server.sql(alter)).toEqual([]);
+  await server.sql(`insert into w1 values (${NOW - 9}, 0.5)`);
+
+  const expectValues = async (one: DirectServer): Promise<void> => {
+    expect(await one.sql('select count(v), sum(v), max(v), last(v) from w group by g')).toEqual([
+      [598, 179_699, 599, 2, 0],
+      [2, 2.5, 2, 2, 1],
+      [1, 2, 2, 2, 2],
+    ]);
+    expect(await one.sql('select v from w1')).toEqual([[0.5], [2], [null]]);
+    expect(await one.sql(`select v from w0 where ts > ${NOW - 3}`)).toEqual([[2], [null]]);
+  };
+  await expectValues(server);
+  const restarted = await DirectServer.open(copyFiles(fs), clock);
+  onTestFinished(() => restarted.close());
+  await expectValues(restarted);
+  await server.sql('compact database d');
+  await expectValues(server);
+});
+
+test('an integer that is written while its column becomes DOUBLE is reported, and read as a double', async () => {
+  const { server } = await open("cachemodel 'both'");
+  await server.sql('create table w (ts timestamp, v bigint unsigned)');
+  const { mnode } = server.dnode.core.coordinatorOptions;
+  const execute = mnode.execute.bind(mnode);
+  vi.spyOn(mnode, 'execute').mockImplementationOnce(async (...request) => {
+    await server.sql(`insert into w values (${NOW}, 18446744073709551614) (${NOW - 1}, 1)`);
+    await server.sql('select last(v) from w');
+    return execute(...request);
+  });
+  const { coordinator } = server;
+  const alter = Buffer.from('alter table w modify column v double');
+  expect((await coordinator.execute(alter, { ...CLIENT, dialect: 3 })).warning).toContain(
+    'may have rounded',
+  );
+  await server.sql(`insert into w values (${NOW - 2}, 0.5)`);
+  for (const step of ['select 1', 'flush database d']) {
+    await server.sql(step);
+    expect(await server.sql('select v from w')).toEqual([[0.5], [1], [2 ** 64]]);
+    expect(await server.sql('select last(v) from w')).toEqual([[2 ** 64]]);
+  }
 });
 
 test('widening waits for the feature level', async () => {

@@ -195,6 +195,16 @@ export function isNumberType(type: SqlType): boolean {
   return family === 'signed' || family === 'unsigned' || family === 'float';
 }
 
+/** Whether `from` has 64-bit integers and `to` is DOUBLE, which holds those within ±2⁵³ exactly. */
+export function widensIfValuesFit(from: SqlType, to: SqlType): boolean {
+  return to === SqlType.DOUBLE && isNumberType(from) && isWideType(from);
+}
+
+/** Whether `modify column` can give a column of type `from` the type `to`. */
+export function mayWiden(from: SqlType, to: SqlType): boolean {
+  return widensExactly(from, to) || widensIfValuesFit(from, to);
+}
+
 /** Whether both are number types, and `to` is another one that holds every value of `from` exactly. */
 export function widensExactly(from: SqlType, to: SqlType): boolean {
   if (!isNumberType(from) || !isNumberType(to)) return false;

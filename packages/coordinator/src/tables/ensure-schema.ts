@@ -1,9 +1,16 @@
 /** Creates and grows supertables and normal tables. */
 import { TaosError, errorMessageOf } from '@tdnode/common';
 import { Level, type MnodeService, type Session, type TableMeta } from '@tdnode/contracts';
-import { planSchemaGrowth, printNewTable, printTableName, type TableShape } from '@tdnode/sql';
+import {
+  parseStatement,
+  planSchemaGrowth,
+  printNewTable,
+  printTableName,
+  type TableShape,
+} from '@tdnode/sql';
 import { isPermanent } from '../write/write-errors.ts';
 import type { TableScope } from './table-scope.ts';
+import { requireValuesFit, wideColumnOf } from './widen-to-double.ts';
 
 /** Other writers may be altering the same table. */
 const ALTER_ATTEMPTS = 4;
@@ -46,7 +53,8 @@ export async function compareSchema(
   if (time !== ownTime)
     return conflict(`its timestamp is named ${time}, but ${ownTime} at the target`);
   const widensNumbers = environment.featureLevel() >= Level.widenedColumns;
-  const growth = planSchemaGrowth(meta.schema, wanted, { widensNumbers });
+  const mixesWideAndDouble = environment.featureLevel() >= Level.wideToDouble;
+  const growth = planSchemaGrowth(meta.schema, wanted, { widensNumbers, mixesWideAndDouble });
   if ('conflict' in growth) return conflict(growth.conflict);
   const statements = growth.actions.map((action) => `alter table ${table} ${action}`);
   return statements.length === 0 ? { kind: 'fits', meta } : { kind: 'lacking', meta, statements };
@@ -65,12 +73,28 @@ export async function ensureSchema(
     if (state.kind !== 'lacking' || (meta === undefined && !creates)) return state;
     if (attempt === ALTER_ATTEMPTS) return { kind: 'conflict', meta, reason };
     for (const statement of state.statements) {
-      const refusal = await tryDdl(statement, scope.session, scope.environment.mnode);
+      const refusal =
+        (await valueRefusal(statement, scope)) ??
+        (await tryDdl(statement, scope.session, scope.environment.mnode));
       if (refusal === undefined) continue;
       // Another writer may have made this change first, so compare again.
       reason = `the target refuses it: ${refusal}`;
       break;
     }
+  }
+}
+
+/** Why stored values forbid a statement, if they do. */
+async function valueRefusal(
+  sql: string,
+  { session, environment, account }: TableScope,
+): Promise<string | undefined> {
+  try {
+    const wide = await wideColumnOf(parseStatement(sql, { dialect: 3 }), session, environment);
+    if (wide !== undefined) await requireValuesFit(wide, environment, account);
+    return undefined;
+  } catch (error) {
+    return permanentReason(error);
   }
 }
 

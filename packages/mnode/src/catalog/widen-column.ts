@@ -6,9 +6,10 @@ import {
   isFloatType,
   isNumberType,
   isUnsignedType,
+  mayWiden,
   typeName,
   typeWidth,
-  widensExactly,
+  widensIfValuesFit,
   type Column,
 } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
@@ -16,12 +17,15 @@ import type { ColumnDefinition } from '@tdnode/sql';
 import { requireLevel, type Context } from '../context.ts';
 import { declaredLength, typeOf, unknownType } from './column.ts';
 
-/** Returns a column with a wider number type or a greater length. Throws TSC_INVALID_OPERATION. */
+/**
+ * Returns a column with a wider number type or a greater length. Throws TSC_INVALID_OPERATION.
+ * Whether the stored values of a 64-bit column fit DOUBLE is for the coordinator to check.
+ */
 export function widened(context: Context, column: Column, definition: ColumnDefinition): Column {
   const type = typeOf(definition);
   if (type === undefined || !isNumberType(column.type)) return lengthened(column, definition);
-  if (!widensExactly(column.type, type)) {
-    const wider = Object.values(SqlType).filter((one) => widensExactly(column.type, one));
+  if (!mayWiden(column.type, type)) {
+    const wider = Object.values(SqlType).filter((one) => mayWiden(column.type, one));
     const remedy =
       wider.length > 0 ? `it can become ${wider.map(typeName).join(', ')}` : 'no type is wider';
     throw invalidOperation(
@@ -30,6 +34,8 @@ export function widened(context: Context, column: Column, definition: ColumnDefi
     );
   }
   requireLevel(context, Level.widenedColumns, 'widening a numeric column');
+  if (widensIfValuesFit(column.type, type))
+    requireLevel(context, Level.wideToDouble, `widening ${typeName(column.type)} to DOUBLE`);
   return { ...column, type, bytes: typeWidth(type) };
 }
 

@@ -1,7 +1,13 @@
 /** Counts and hashes the rows of time spans. */
-import { ValueHash, freeBatch, type Batch, type F64Vector } from '@tdnode/common';
+import {
+  ValueHash,
+  freeBatch,
+  mayWiden,
+  type Batch,
+  type F64Vector,
+  type SqlType,
+} from '@tdnode/common';
 import { sliceBatch, takeBatch } from '@tdnode/query';
-import { holdsType } from '@tdnode/sql';
 import type { TableReader } from '@tdnode/coordinator';
 import type { Layout, Span, SpanDigest } from '../protocol/calls.ts';
 
@@ -63,7 +69,7 @@ export async function digestSpans(
     const own = new Map(group.layout.columns.map((column) => [column.name, column]));
     // A number has the same hash in a wider column.
     const hasAll = layout.columns.every(
-      ({ name, type }) => own.has(name) && holdsType(own.get(name)!.type, type),
+      ({ name, type }) => own.has(name) && isSameOrWider(own.get(name)!.type, type),
     );
     if (!hasAll) continue;
     const columns = layout.columns.map(({ name }) => own.get(name)!);
@@ -110,4 +116,8 @@ function rowsAt(batch: Batch, wanted: Float64Array, present: Uint8Array): Batch 
     rows.push(row);
   });
   return takeBatch(batch, Uint32Array.from(rows));
+}
+
+function isSameOrWider(own: SqlType, sent: SqlType): boolean {
+  return own === sent || mayWiden(sent, own);
 }

@@ -15,7 +15,7 @@ import { lonePart, type StoredRun } from '../segment/table-runs.ts';
 import { DecodedPiece, type Piece } from './piece.ts';
 import type { ColumnStats, CursorSpec } from './scan.ts';
 import type { BlockScratch } from './scratch.ts';
-import { concatVectors, nullVector } from './vectors.ts';
+import { concatVectors, inType, nullVector } from './vectors.ts';
 
 /**
  * All rows of a block, with its statistics. Columns are decoded into the caller's scratch memory
@@ -49,8 +49,10 @@ export class BlockPiece implements Piece {
     const index = this.#indexOf(i);
     if (index < 0) return nullVector(this.#spec.types[i]!, this.rows, scratch.column(i));
     if (this.#spec.nullsOnly?.[i] === true) return this.#block.readNulls(index, scratch.column(i));
-    if (this.#isCached) return this.#block.cachedColumn(index);
-    return this.#block.readColumn(index, scratch.column(i), from, to);
+    const stored = this.#isCached
+      ? this.#block.cachedColumn(index)
+      : this.#block.readColumn(index, scratch.column(i), from, to);
+    return inType(stored, this.rows, this.#spec.types[i]!);
   }
 
   coded(i: number, scratch: BlockScratch): CodedColumn | undefined {
@@ -147,7 +149,8 @@ export class SharedRunPiece extends DecodedPiece implements Piece {
     const isCached =
       rows < UNCACHED_ROWS || this.tsFirst < this.#spec.from || this.tsLast > this.#spec.to;
     const vector = isCached ? block.cachedColumn(index) : block.readRun(index, begin, to);
-    return concatVectors([{ vector, from: begin, to }], rows, scratch.column(i));
+    const stored = concatVectors([{ vector, from: begin, to }], rows, scratch.column(i));
+    return inType(stored, rows, this.#spec.types[i]!);
   }
 
   /** Decodes only this run into `scratch`, if that is possible and faster. */

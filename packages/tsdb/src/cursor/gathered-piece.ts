@@ -11,7 +11,7 @@ import { DecodedPiece, type Piece } from './piece.ts';
 import { RunsOfBatch } from './runs-of-batch.ts';
 import type { CursorSpec } from './scan.ts';
 import type { BlockScratch } from './scratch.ts';
-import { concatVectors } from './vectors.ts';
+import { concatVectors, inType } from './vectors.ts';
 
 /** A quarter of the largest block still fits in a vector after this many rows. */
 const FULL_ROWS = 1024;
@@ -120,7 +120,7 @@ export class GatheredPiece extends DecodedPiece implements Piece {
         continue;
       }
       const vector = index < 0 ? allNull() : block.readRows(index, part.from, block.rows);
-      if (vector.kind !== 'f64') return this.#wideColumn(colId, scratch.column(i));
+      if (vector.kind !== 'f64') return this.#wideColumn(i, scratch.column(i));
       if (vector.nullCount !== 0) nullCount = -1;
       k = this.#copyParts(vector.data, k, out);
     }
@@ -138,11 +138,12 @@ export class GatheredPiece extends DecodedPiece implements Piece {
   }
 
   /** A column of which some block has integers beyond ±2⁵³. */
-  #wideColumn(colId: number, scratch: ColumnScratch): Vector {
+  #wideColumn(i: number, scratch: ColumnScratch): Vector {
+    const { colIds, types } = this.#spec;
     const slices = this.#parts.map(({ block, from, to }) => {
-      const index = block.columnIndex(colId);
-      const vector = index < 0 ? allNull() : block.cachedColumn(index);
-      return { vector, from, to };
+      const index = block.columnIndex(colIds[i]!);
+      const stored = index < 0 ? allNull() : block.cachedColumn(index);
+      return { vector: inType(stored, block.rows, types[i]!), from, to };
     });
     return concatVectors(slices, this.rows, scratch);
   }

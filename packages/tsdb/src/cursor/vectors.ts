@@ -2,8 +2,10 @@
 import {
   NULL_BIGINT,
   f64Vector,
+  isFloatType,
   isNullString,
   isStringType,
+  vectorValue,
   type I64Vector,
   type SqlType,
   type StrVector,
@@ -41,6 +43,18 @@ export function nullVector(type: SqlType, rows: number, scratch: ColumnScratch):
   const nulls = scratch.nulls(bits).fill(255, 0, bits);
   const offsets = scratch.offsets(rows).fill(0, 0, rows + 1);
   return { kind: 'str', offsets, nulls, bytes: scratch.bytes(0), nullCount: rows };
+}
+
+/**
+ * Returns the first `rows` stored values as a column of `type` has them. A column that has become
+ * DOUBLE may still have integers beyond ±2⁵³ in its blocks, such as those of deleted rows.
+ */
+export function inType(vector: Vector, rows: number, type: SqlType): Vector {
+  if (vector.kind !== 'i64' || !isFloatType(type)) return vector;
+  const data = Float64Array.from({ length: rows }, (_, row) =>
+    Number(vectorValue(vector, row) ?? NaN),
+  );
+  return f64Vector(data, vector.nullCount);
 }
 
 /** Rows [from, to) of a vector, as a view where that is possible. */

@@ -2,7 +2,7 @@
  * A table's columns according to its blocks. Healing must not rely on the schema in memory, which a
  * rollback may undo.
  */
-import { widensExactly } from '@tdnode/common';
+import { mayWiden } from '@tdnode/common';
 import { columnKinds, type ColumnKind } from '../segment/layouts.ts';
 import type { StoredRun } from '../segment/table-runs.ts';
 
@@ -13,8 +13,7 @@ export function storedColumns(runs: readonly StoredRun[]): readonly ColumnKind[]
   const columns = new Map<number, ColumnKind>();
   for (const column of layouts.flatMap(columnKinds)) {
     const known = columns.get(column.colId);
-    if (known === undefined || widensExactly(known.type, column.type))
-      columns.set(column.colId, column);
+    if (known === undefined || mayWiden(known.type, column.type)) columns.set(column.colId, column);
   }
   return [...columns.values()].toSorted((a, b) => a.colId - b.colId);
 }

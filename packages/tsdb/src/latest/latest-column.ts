@@ -1,4 +1,11 @@
-import { SqlType, TextSlots, f64Vector, type I64Vector, type Vector } from '@tdnode/common';
+import {
+  SqlType,
+  TextSlots,
+  f64Vector,
+  isFloatType,
+  type I64Vector,
+  type Vector,
+} from '@tdnode/common';
 import { nullBits } from '../cursor/vectors.ts';
 import { NO_SLOT, TidSlots } from '../tid-slots.ts';
 
@@ -50,6 +57,7 @@ export class LatestColumn {
   /** By slot: a number, or else `nullSince`. NaN for an integer that is in `#wide`. */
   #numbers: Float64Array = new Float64Array(0);
   #wide: BigInt64Array | undefined;
+  #isUnsigned = false;
   readonly #texts: TextSlots | undefined;
 
   constructor(isString: boolean) {
@@ -105,7 +113,8 @@ export class LatestColumn {
   }
 
   #wideValues(slots: Int32Array, rows: number, type: SqlType): Vector {
-    const unsigned = type === SqlType.UBIGINT;
+    const unsigned = this.#isUnsigned;
+    if (isFloatType(type)) return this.#roundedValues(slots, rows);
     const data = new BigInt64Array(rows).fill(nullBits(unsigned));
     for (let row = 0; row < rows; row++) {
       const slot = slots[row]!;
@@ -114,6 +123,17 @@ export class LatestColumn {
       data[row] = value === value ? BigInt(value) : this.#wide![slot]!;
     }
     return { kind: 'i64', data, unsigned, nullCount: -1 };
+  }
+
+  /** For a column that has become DOUBLE since it got a wide integer. */
+  #roundedValues(slots: Int32Array, rows: number): Vector {
+    const valueAt = (slot: number): number => {
+      if (slot === NO_VALUE) return NaN;
+      if (!Number.isNaN(this.#numbers[slot])) return this.#numbers[slot]!;
+      const bits = this.#wide![slot]!;
+      return Number(this.#isUnsigned ? BigInt.asUintN(64, bits) : bits);
+    };
+    return f64Vector(Float64Array.from(slots.subarray(0, rows), valueAt));
   }
 
   #setInteger(slot: number, { data, unsigned }: I64Vector, row: number): void {
@@ -128,6 +148,7 @@ export class LatestColumn {
       this.#wide = wide;
     }
     this.#wide[slot] = bits;
+    this.#isUnsigned = unsigned;
   }
 
   #slotOf(tid: number, time: number): number {

@@ -4,13 +4,14 @@
  * sequence of runs (`run-list.ts`).
  */
 import {
+  NULL_BOOL,
+  NULL_UTINYINT,
   SqlType,
   f64Vector,
+  isFloatType,
   isStringType,
   isWideType,
   typeWidth,
-  NULL_BOOL,
-  NULL_UTINYINT,
   type StrVector,
   type Vector,
 } from '@tdnode/common';
@@ -24,6 +25,7 @@ import {
   widenFloat32,
   widenInt16,
   widenInt32,
+  widenInt64,
   widenInt8,
   widenUint16,
   widenUint32,
@@ -86,7 +88,8 @@ export function gatherColumn(
       layout = pool.layoutId(group);
       index = column.indexOf[layout]!;
       if (index >= 0) type = arrayType(pool.layout(layout), index);
-      if (isWideType(type)) return gatherWide(pool, range, column, rows, scratch);
+      if (isWideType(type) && !isFloatType(column.type))
+        return gatherWide(pool, range, column, rows, scratch);
       width = typeWidth(type);
     }
     if (index < 0) {
@@ -129,9 +132,10 @@ function widen(
       return widenUint32(views.u32, at, count, target, to);
     case SqlType.FLOAT:
       return widenFloat32(views.f32, at, count, target, to);
-    case SqlType.DOUBLE:
     case SqlType.BIGINT:
     case SqlType.UBIGINT:
+      return widenInt64(views.i64, at, count, target, to, type === SqlType.UBIGINT);
+    case SqlType.DOUBLE:
     case SqlType.TIMESTAMP:
     case SqlType.BINARY:
     case SqlType.NCHAR:

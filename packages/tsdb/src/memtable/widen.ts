@@ -98,6 +98,23 @@ export function widenUint32(
   return to + count;
 }
 
+/** Converts the 64-bit integers of a column that has become DOUBLE. */
+export function widenInt64(
+  source: BigInt64Array,
+  at: number,
+  count: number,
+  target: Float64Array,
+  to: number,
+  unsigned: boolean,
+): number {
+  const missing = unsigned ? -1n : -(2n ** 63n);
+  for (let i = 0; i < count; i++) {
+    const bits = source[at + i]!;
+    target[to + i] = bits === missing ? NaN : Number(unsigned ? BigInt.asUintN(64, bits) : bits);
+  }
+  return to + count;
+}
+
 /** Widens FLOAT values, whose NULL is already NaN. */
 export function widenFloat32(
   source: Float32Array,

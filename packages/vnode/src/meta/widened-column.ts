@@ -1,4 +1,4 @@
-import { widensExactly, type Column, type SqlType } from '@tdnode/common';
+import { mayWiden, type Column, type SqlType } from '@tdnode/common';
 import type { MetaSchema } from './meta.ts';
 
 /** Finds a column that is wider than a reader expects, and so may have values that the reader cannot hold. */
@@ -8,7 +8,7 @@ export function findWidenedColumn(
 ): Column | undefined {
   for (const { colId, type } of expected) {
     const own = (typeOf[colId] || type) as SqlType;
-    if (own !== type && widensExactly(type, own))
+    if (own !== type && mayWiden(type, own))
       return schema.columns.find((column) => column.colId === colId);
   }
   return undefined;

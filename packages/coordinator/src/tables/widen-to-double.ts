@@ -1,0 +1,106 @@
+/**
+ * A column of 64-bit integers may become DOUBLE only if that changes no stored value. The mnode
+ * cannot read rows, so this is checked before it gets the statement.
+ */
+import {
+  SqlType,
+  invalidOperation,
+  timeZone,
+  vectorValue,
+  widensIfValuesFit,
+  type Account,
+} from '@tdnode/common';
+import type { Session } from '@tdnode/contracts';
+import {
+  parseStatement,
+  printName,
+  printTableName,
+  type SelectStatement,
+  type Statement,
+} from '@tdnode/sql';
+import { mnodeFor } from '../access/user-tables.ts';
+import { executeSelect, type SelectEnvironment } from '../select/select.ts';
+
+/** A column that a statement makes DOUBLE. */
+export interface WideColumn {
+  readonly db: string;
+  readonly table: string;
+  readonly column: string;
+}
+
+/** The 64-bit column that a statement would make DOUBLE. Undefined for any other statement, and one that the mnode will refuse. */
+export async function wideColumnOf(
+  statement: Statement,
+  session: Session,
+  { mnode }: SelectEnvironment,
+): Promise<WideColumn | undefined> {
+  if (statement.kind !== 'alterTable' || statement.action.kind !== 'modifyColumn') return undefined;
+  const { db = session.db, name: table } = statement.table;
+  const [definition] = statement.action.columns;
+  if (db === undefined || definition?.type !== 'double') return undefined;
+  // The outcome of the check must not tell anything of rows that the user may not change.
+  const found = await mnodeFor(mnode, session.user, 'write').lookUp(db, [table]);
+  const meta = found?.tables[0];
+  if (meta === undefined || meta.kind === 'child' || meta.permitted !== undefined) return undefined;
+  const column = meta.schema.columns.find(({ name }) => name === definition.name);
+  const isWide = column !== undefined && widensIfValuesFit(column.type, SqlType.DOUBLE);
+  return isWide ? { db, table, column: column.name } : undefined;
+}
+
+/** Throws TSC_INVALID_OPERATION if DOUBLE could round a stored value. */
+export async function requireValuesFit(
+  wide: WideColumn,
+  environment: SelectEnvironment,
+  account: Account,
+): Promise<void> {
+  const large = await largeValueOf(wide, environment, account);
+  if (large === undefined) return;
+  throw invalidOperation(
+    'column type can only be widened',
+    `${wide.column} has the value ${large}, and DOUBLE is exact only up to ±${Number.MAX_SAFE_INTEGER}`,
+  );
+}
+
+/** Run after the change, it tells of a value that was written between the check and the change. */
+export async function roundingWarning(
+  wide: WideColumn,
+  environment: SelectEnvironment,
+  account: Account,
+): Promise<string | undefined> {
+  const large = await largeValueOf(wide, environment, account);
+  if (large === undefined) return undefined;
+  return `${wide.column} got the value ${large} while its type was changed, which may have rounded it`;
+}
+
+/** It includes expired rows, which a longer `keep` would bring back. */
+async function largeValueOf(
+  { db, table, column }: WideColumn,
+  environment: SelectEnvironment,
+  account: Account,
+): Promise<number | bigint | undefined> {
+  const name = printName(column);
+  const sql = `select min(${name}), max(${name}) from ${printTableName({ db, name: table })}`;
+  const session = {
+    user: 'root',
+    db,
+    dialect: 3,
+    timezone: 'UTC',
+    missingHistory: 'warning',
+  } as const;
+  const { batches } = await executeSelect(
+    parseStatement(sql, { dialect: 3 }) as SelectStatement,
+    { ...session, zone: timeZone('UTC') },
+    { ...environment, readsExpired: true, usableRollups: [] },
+    account,
+  );
+  let large: number | bigint | undefined;
+  for await (const { rows, columns } of batches) {
+    const extremes =
+      rows === 0 ? [] : columns.map((vector) => vectorValue(vector, 0) as number | bigint | null);
+    large ??=
+      extremes.find((value) => Math.abs(Number(value)) > Number.MAX_SAFE_INTEGER) ?? undefined;
+  }
+  // A cancelled query ends like a complete one.
+  account.throwIfAborted();
+  return large;
+}
