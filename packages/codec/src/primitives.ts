@@ -57,13 +57,20 @@ export const bool = leaf<boolean>(
   (reader) => reader.u8() === 1,
 );
 
+const encoder = new TextEncoder();
+
+/** The console encodes messages too, and browsers have no `Buffer`. */
+function requireBytes(value: string, maxBytes: number): void {
+  const { length } = encoder.encode(value);
+  if (length > maxBytes) throw malformed(`a string of ${length} bytes`);
+}
+
 /** A length, then at most `maxBytes` of UTF-8. */
 export function text(maxBytes: number): Shape<string> {
   return leaf(
     `text(${maxBytes})`,
     (writer, value) => {
-      if (value.length * 3 > maxBytes && Buffer.byteLength(value) > maxBytes)
-        throw malformed(`a string of ${Buffer.byteLength(value)} bytes`);
+      if (value.length * 3 > maxBytes) requireBytes(value, maxBytes);
       writer.string(value);
     },
     (reader) => {

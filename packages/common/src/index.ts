@@ -154,7 +154,6 @@ export type { NameList } from './names/name-map.ts';
 export { tableKey } from './names/table-key.ts';
 export {
   MISSING_HISTORY_HEADER,
-  REFUSE_EXPIRED_HINT,
   parseMissingHistory,
   type MissingHistory,
 } from './errors/missing-history.ts';

@@ -1,5 +1,5 @@
 /** Rows that are older than their supertable's `keep`, and second points at one time. */
-import { ErrorCode, MS_PER_DAY, REFUSE_EXPIRED_HINT } from '@tdnode/common';
+import { MS_PER_DAY } from '@tdnode/common';
 import { openWithTables } from '@tdnode/testcluster';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
@@ -43,13 +43,10 @@ test('an insert stores them with a warning, which follows the keep', async () =>
   });
 });
 
-test("the importer's hint, and missing_history, refuse the whole statement", async () => {
+test('missing_history refuses the whole statement', async () => {
   const { server } = await open();
   await server.sql('alter stable m keep 30');
   const insert = `insert into a (ts, v) ${ROWS}`;
-  await expect(server.sql(`${insert} ${REFUSE_EXPIRED_HINT}`)).rejects.toMatchObject({
-    code: ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE,
-  });
   await server.sql('alter user root missing_history error');
   await expect(server.sql(insert)).rejects.toThrow('history is missing');
   expect(await server.sql('select ts from a')).toEqual([]);

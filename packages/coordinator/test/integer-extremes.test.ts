@@ -1,5 +1,5 @@
 /** Integers of up to 32 bits have their whole range. The oracle is a twin whose columns have 64 bits. */
-import { REFUSE_EXPIRED_HINT, errorMessageOf, type SqlDialect } from '@tdnode/common';
+import { errorMessageOf, type SqlDialect } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 import { DirectServer, copyFiles } from '@tdnode/testcluster';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
@@ -157,9 +157,8 @@ test.each(TYPES)(
     for (const sql of statementsOf(extreme + Math.sign(extreme)))
       expect(await refusal(sql), sql).toContain('overflow');
     for (const sql of statementsOf(extreme)) await run(sql);
-    await run(`insert into t values (${NOW + 2}, ${extreme}) ${REFUSE_EXPIRED_HINT}`, 2);
 
-    expect(await rowsOf(`select count(v), count(*) from m where k = ${extreme}`)).toEqual([[3, 4]]);
+    expect(await rowsOf(`select count(v), count(*) from m where k = ${extreme}`)).toEqual([[2, 3]]);
     expect(await rowsOf(`select distinct v, k, cast(${extreme} as ${type}) from t`)).toEqual([
       [extreme, extreme, extreme],
     ]);

@@ -47,6 +47,8 @@ export interface ImportOptions {
   readonly ignore?: readonly string[];
   /** Whether a row replaces the values of a stored one with its time. Default: as `update` says. */
   readonly overwrite?: boolean;
+  /** What a fraction does to an integer column of an existing table. Default: makes it DOUBLE. */
+  readonly fractions?: 'widen' | 'round' | 'refuse';
   readonly max_errors?: number;
   /** How many times its size a compressed file may expand to. */
   readonly max_expansion?: number;
@@ -98,6 +100,7 @@ const parsers: Parsers = {
   units: (text) => new Map(list(text).map(nameAndUnit)),
   ignore: list,
   overwrite: yesOrNo,
+  fractions: oneOf('widen', 'round', 'refuse'),
   max_errors: count,
   max_expansion: count,
 };

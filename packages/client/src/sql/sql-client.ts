@@ -14,18 +14,23 @@ import {
   MAX_SQL_BYTES,
   MAX_SQL_REQUEST_BYTES,
   REFUSED_ROWS_HEADER,
+  ROW_IMPORT_PATH,
   ROW_OVERWRITE_PATH,
   ROW_WRITE_PATH,
   SQL_BOUND_PATH,
   SQL_HELLO_PATH,
   SQL_PATH,
   boundSqlRequest,
+  rowImport,
   rowWrite,
+  rowsImported,
   sqlHello,
   sqlRequest,
   sqlWelcome,
   type BoundValues,
+  type RowImport,
   type RowWrite,
+  type RowsImported,
   type RowsWritten,
   type SqlCallResult,
   type SqlConnection,
@@ -237,6 +242,23 @@ export class SqlClient {
     return this.#retry(settings, async (endPoint) =>
       readWritten(await this.#transport.post(endPoint, request)),
     );
+  }
+
+  /** Writes the rows of a file. Resolves with undefined if the dnode is of a release before 0.5.0. */
+  importRows(rows: RowImport, settings: RetrySettings = {}): Promise<RowsImported | undefined> {
+    const request = {
+      path: ROW_IMPORT_PATH,
+      body: encode(rowImport, rows),
+      signal: settings.signal,
+    };
+    return this.#retry(settings, async (endPoint) => {
+      try {
+        return decode(rowsImported, await bytesOf(await this.#transport.post(endPoint, request)));
+      } catch (error) {
+        if (isUnknownPath(error)) return undefined;
+        throw error;
+      }
+    });
   }
 
   /**

@@ -19,10 +19,3 @@ export function parseMissingHistory(text: string): MissingHistory {
     `missing_history '${text}' must be warning or error`,
   );
 }
-
-/**
- * At the very end of an INSERT, it says that the rows are those of a file. Their integers then have
- * the whole range in any dialect. A row that is older than its supertable's `keep` fails the
- * statement, like one that is older than its database's. Releases before 0.5.0 skip it.
- */
-export const REFUSE_EXPIRED_HINT = '/*+ refuse_expired */';

@@ -1,6 +1,13 @@
 /** Connects the importer to a file in the browser and to the REST API. */
-import { parseImportOptions, type ImportJob } from '@tdnode/importer';
-import { serverErrorOf } from './server-error.ts';
+import { decode, encode } from '@tdnode/codec';
+import { ROW_IMPORT_PATH, failureShape, rowImport, rowsImported } from '@tdnode/contracts';
+import {
+  parseImportOptions,
+  type ImportJob,
+  type ImportOutcome,
+  type ImportedRows,
+} from '@tdnode/importer';
+import { ServerError, serverErrorOf } from './server-error.ts';
 import type { Session } from './session.ts';
 import { queryAllRows, runSql } from './sql.ts';
 
@@ -13,8 +20,9 @@ export interface ImportRequest {
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** Below the smallest `maxSQLLength` that a server can have. */
-const MAX_SQL_BYTES = 65_000;
+/** Even with text of three bytes per character, this is below the 1 MiB that proxies allow by default. */
+const WRITE_BYTES = 1 << 18;
+const BINARY_TYPE = 'application/octet-stream';
 const CHUNK_BYTES = 1 << 18;
 
 /** Reads a file in pieces small enough to keep the page responsive. */
@@ -49,18 +57,34 @@ export function importJob(
     target: { db, name: table },
     options: parseImportOptions({ ...options, create: 'yes' }),
     zone: session.zone,
-    maxSqlBytes: MAX_SQL_BYTES,
+    nowMs: Date.now(),
+    maxWriteBytes: WRITE_BYTES,
     signal,
     database: {
       query: (sql) => queryAllRows(session, sql, signal),
-      async execute(sql, insert) {
-        const answer = await runSql(session, sql + (insert?.hint ?? ''), { dialect: 2, signal });
-        const { warning = '' } = answer;
-        if (warning !== '') insert?.onWarning(warning);
-        return answer.kind === 'affected' ? answer.rows : 0;
-      },
+      execute: async (sql) => void (await runSql(session, sql, { dialect: 2, signal })),
+      write: (rows) => writeRows(session, rows, signal),
     },
   };
+}
+
+async function writeRows(
+  session: Session,
+  rows: ImportedRows,
+  signal: AbortSignal,
+): Promise<ImportOutcome> {
+  const answer = await fetch(ROW_IMPORT_PATH, {
+    method: 'POST',
+    headers: { Authorization: session.authorization, 'Content-Type': BINARY_TYPE },
+    body: encode(rowImport, rows) as Uint8Array<ArrayBuffer>,
+    signal,
+  });
+  // The port itself refuses a login in JSON, and a proxy may send anything.
+  if (answer.headers.get('Content-Type') !== BINARY_TYPE) throw await serverErrorOf(answer);
+  const body = new Uint8Array(await answer.arrayBuffer());
+  if (answer.ok) return decode(rowsImported, body);
+  const { code, text, detail = '' } = decode(failureShape, body);
+  throw new ServerError(code, text, detail);
 }
 
 /** Writes points of line protocol; throws the server's reason. */

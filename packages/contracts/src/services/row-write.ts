@@ -1,8 +1,10 @@
 /** Typed rows for named tables: how prepared statements and tools write without SQL text. */
 import {
+  blob,
   bool,
   count,
   list,
+  oneOf,
   optional,
   struct,
   text,
@@ -29,6 +31,8 @@ import { batchOf, name, precision, tagValue } from '../values.ts';
 export const ROW_WRITE_PATH = '/rpc/sql/write';
 /** The same with the rule `overwrite`. Releases before 0.4.0 do not serve it. */
 export const ROW_OVERWRITE_PATH = '/rpc/sql/overwrite';
+/** Takes `rowImport` and returns `rowsImported`. Releases before 0.5.0 do not serve it. */
+export const ROW_IMPORT_PATH = '/rpc/sql/import';
 
 /** The request header for `RowWrite.isChildrenOnly`. Releases before 0.4.0 ignore it. */
 export const CHILDREN_ONLY_HEADER = 'x-taos-children-only';
@@ -116,11 +120,24 @@ export interface RowWrite<Tag = TagValue>
   readonly isChildrenOnly?: boolean;
   /** Whether the result has `refusedRows`. */
   readonly listsRefused?: boolean;
+  /** Also refuses the rows that are older than their supertable's `keep`, and returns `imported`. */
+  readonly isImport?: boolean;
   /** For a pipe, the id of the database that the rows come from. The write ends once they are final. */
   readonly copiedFrom?: number;
   /** Default: `insert`. For any other, the caller must have checked `Level.corrections`. */
   readonly mode?: SubmitMode;
 }
+
+/** Rows of a file. Those that are valid are stored, and the result gives a reason for each other. */
+export const rowImport = struct({
+  set: rowSet,
+  rule: optional(oneOf('ignore', 'overwrite')),
+  /** See `RowSet.isByTags`. */
+  isByTags: bool,
+  /** By column, a byte for each row: 1 if it omits the value. Empty for a column that no row omits. */
+  omitted: list(blob(MAX_ROW_WRITE_BYTES), COLUMNS_MAX),
+});
+export type RowImport = TypeOf<typeof rowImport>;
 
 /** A row that was not stored. */
 const refusal = struct({
@@ -130,6 +147,19 @@ const refusal = struct({
   reason: text(4096),
 });
 export type RowRefusal = TypeOf<typeof refusal>;
+
+/** What became of the rows of an import. */
+export const rowsImported = struct({
+  /** All rows that were not stored, by their positions in the batch, from 0. */
+  refusals: list(
+    struct({ reason: text(4096), rows: list(count, MAX_ROW_WRITE_BYTES) }),
+    MAX_ROW_WRITE_BYTES,
+  ),
+  /** The other rows whose timestamps existed, and were kept. Undefined if vnodes cannot count them yet. */
+  discarded: optional(count),
+  warning: optional(text(4096)),
+});
+export type RowsImported = TypeOf<typeof rowsImported>;
 
 /** The result of a write. Each row is in exactly one of the three counts. */
 export const rowsWritten = struct({
@@ -147,6 +177,8 @@ export const rowsWritten = struct({
   warning: transient<string>(),
   /** If asked for, the positions of all expired and rejected rows, ascending and from 1. */
   refusedRows: transient<readonly number[]>(),
+  /** See `RowWrite.isImport`. */
+  imported: transient<Pick<RowsImported, 'refusals' | 'discarded'>>(),
 });
 export type RowsWritten = TypeOf<typeof rowsWritten>;
 

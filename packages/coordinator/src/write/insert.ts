@@ -4,7 +4,7 @@
  * the error says how many rows are stored.
  */
 import { levelNotReached } from '@tdnode/codec';
-import { REFUSE_EXPIRED_HINT, type Clock, type TaosError, type TimeZone } from '@tdnode/common';
+import type { Clock, TaosError, TimeZone } from '@tdnode/common';
 import { Level, type MnodeService, type Session, type VnodeService } from '@tdnode/contracts';
 import { InsertParser, type InsertContext } from '@tdnode/sql';
 import type { CatalogCache } from '../catalog/catalog-cache.ts';
@@ -80,7 +80,7 @@ class InsertSource implements WriteSource<Inserted> {
     this.#session = session;
     this.#mayWrite = mayWrite;
     this.#nowMs = environment.clock.now();
-    this.oldRows = new OldRows(environment, session, () => hasImportHint(sql));
+    this.oldRows = new OldRows(environment, session);
   }
 
   next({ storedTables, storedRows }: Progress): readonly VgroupSubmit[] | Promise<void> {
@@ -125,18 +125,11 @@ class InsertSource implements WriteSource<Inserted> {
       zone,
       dialect,
       nullErases: dialect !== 2 && this.#hasRules,
-      takesExtremes: this.#hasExtremes && (dialect !== 2 || hasImportHint(this.#sql)),
+      takesExtremes: this.#hasExtremes && dialect !== 2,
       nowMs: this.#nowMs,
       mayWrite,
       skippedTables,
       findSeries: expected?.findSeries,
     };
   }
-}
-
-function hasImportHint(sql: Uint8Array): boolean {
-  const start = sql.length - REFUSE_EXPIRED_HINT.length;
-  for (let i = 0; i < REFUSE_EXPIRED_HINT.length; i++)
-    if (sql[start + i] !== REFUSE_EXPIRED_HINT.charCodeAt(i)) return false;
-  return true;
 }

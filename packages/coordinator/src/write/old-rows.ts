@@ -1,8 +1,6 @@
 import {
   Account,
-  ErrorCode,
   MS_PER_DAY,
-  TaosError,
   newOwner,
   readSubmit,
   someSubmitGroup,
@@ -35,19 +33,12 @@ const YOUNG_DAYS = 1;
 export class OldRows {
   readonly #environment: OldRowEnvironment;
   readonly #session: Session;
-  readonly #refusesExpired: () => boolean;
   #expiredWarning: string | undefined;
   #lateWarning: string | undefined;
 
-  /** `refusesExpired` tells whether a supertable's `keep` is to fail the write as a database's does. */
-  constructor(
-    environment: OldRowEnvironment,
-    session: Session,
-    refusesExpired = (): boolean => false,
-  ) {
+  constructor(environment: OldRowEnvironment, session: Session) {
     this.#environment = environment;
     this.#session = session;
-    this.#refusesExpired = refusesExpired;
   }
 
   /** Whether these payloads need `inspect`. */
@@ -74,8 +65,6 @@ export class OldRows {
       }),
     );
     const expired = await this.#findExpired(groups);
-    if (expired !== undefined && this.#refusesExpired())
-      throw new TaosError(ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE, undefined, { detail: expired });
     const late = await this.#findLate(groups);
     // A retry has only the rows that are not stored yet, so the first warning of a kind stays.
     if (expired !== undefined)

@@ -19,6 +19,7 @@ import {
   MAX_ROW_WRITE_BYTES,
   MAX_SQL_REQUEST_BYTES,
   REFUSED_ROWS_HEADER,
+  ROW_IMPORT_PATH,
   ROW_OVERWRITE_PATH,
   ROW_WRITE_PATH,
   SQL_BOUND_PATH,
@@ -27,7 +28,9 @@ import {
   boundSqlRequest,
   failureOf,
   failureShape,
+  rowImport,
   rowWrite,
+  rowsImported,
   rowsWritten,
   rowsWrittenWithList,
   sqlHead,
@@ -36,6 +39,7 @@ import {
   sqlWelcome,
   type BoundValues,
   type LoginClient,
+  type RowImport,
   type RowWrite,
   type RowsWritten,
   type SqlCallResult,
@@ -105,6 +109,7 @@ export const SQL_CALLS: ReadonlyMap<string, SqlHandler> = new Map([
   [SQL_BOUND_PATH, guarded((call) => serveSql(call, (body) => decode(boundSqlRequest, body)))],
   [ROW_WRITE_PATH, guarded((call) => serveWrite(call, undefined))],
   [ROW_OVERWRITE_PATH, guarded((call) => serveWrite(call, 'overwrite'))],
+  [ROW_IMPORT_PATH, guarded(serveImport)],
   [SQL_HELLO_PATH, guarded(serveHello)],
 ]);
 
@@ -218,6 +223,30 @@ async function serveWrite(
       : encode(rowsWrittenWithList, { written, refusedRows });
   response.writeHead(200, { ...headersOf(written), 'content-length': body.length });
   response.end(body);
+}
+
+async function serveImport({ response, service, logIn, withBody }: SqlCall): Promise<void> {
+  const gone = abortOnClose(response);
+  const { user } = await logIn();
+  const { imported, warning } = await withBody({ user, maxBytes: MAX_ROW_WRITE_BYTES }, (body) =>
+    service.writeRows(writeOf(decode(rowImport, body)), { user, signal: gone.signal }),
+  );
+  const body = encode(rowsImported, { ...imported!, ...(warning !== undefined && { warning }) });
+  response.writeHead(200, { ...BINARY, 'content-length': body.length });
+  response.end(body);
+}
+
+function writeOf({ set, rule, isByTags, omitted }: RowImport): RowWrite {
+  const hasOmitted = omitted.some(({ length }) => length > 0);
+  const isOmitted = (column: number, row: number): boolean => omitted[column]?.[row] === 1;
+  return {
+    sets: [{ ...set, isByTags, ...(hasOmitted && { isOmitted }) }],
+    rule,
+    isPartial: true,
+    isImport: true,
+    isChildrenOnly: true,
+    countsDiscarded: true,
+  };
 }
 
 function headersOf({

@@ -99,7 +99,7 @@ export class FileOpener {
       const input = new TextInput(bytes, options.encoding);
       const text = await input.sample(SAMPLE_LENGTH, options.skip ?? 0);
       if (options.separator === undefined && isJson(text))
-        return await JsonFile.open(input, text, this.#jsonKeys, options);
+        return await JsonFile.open(input, text, this.#jsonKeys);
       return new CsvFile(input, text, options, this.#expectedWidth);
     } catch (error) {
       await bytes.close();

@@ -1,4 +1,5 @@
 /** Names a new child table. The name must not change between releases: it also chooses among tables with equal tags. */
+import { fnv1a64 } from '../read/names.ts';
 
 const MAX_READABLE = 80;
 
@@ -16,11 +17,4 @@ export function childTableName(
     .replaceAll(/^_|_$/g, '');
   const prefix = /^[a-z]/.test(readable) ? readable : `t${readable}`;
   return `${prefix}_${fnv1a64(JSON.stringify([supertable, sorted]))}`;
-}
-
-function fnv1a64(text: string): string {
-  let hash = 0xcbf29ce484222325n;
-  for (const byte of new TextEncoder().encode(text))
-    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);
-  return hash.toString(16).padStart(16, '0');
 }

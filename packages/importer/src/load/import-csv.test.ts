@@ -1,7 +1,7 @@
 /** Real-world CSV files, imported into a fake server that records the statements. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { describe, expect, test } from 'vitest';
-import { load, setUp, type Setup } from '../testing/fake-import.ts';
+import { NOW_MS, load, setUp, type Setup } from '../testing/fake-import.ts';
 import { childTableName } from './child-name.ts';
 import { importCsv, previewCsv } from './import-csv.ts';
 import { RepeatFinder } from './repeat-finder.ts';
@@ -80,7 +80,7 @@ test('times in other zones, units and precisions', async () => {
   expect(await rows(`${T}.123456789`, { precision: 'ns' })).toBe(`(${MS + 123}456789,1,'a')`);
   expect(await rows('1969-12-31 23:59:59.000001', { precision: 'us' })).toBe("(-999999,1,'a')");
   expect(await rows('1000', { precision: 'us' })).toBe("(1000,1,'a')");
-  expect(await rows('now+1s', {})).toBe("(now+1s,1,'a')");
+  expect(await rows('now+1s', {})).toBe(`(${NOW_MS + 1000},1,'a')`);
   expect(await rows('45304.25', { options: { time_unit: 'excel' } })).toBe(
     `(${Date.UTC(2024, 0, 13, 6)},1,'a')`,
   );

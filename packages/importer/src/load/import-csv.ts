@@ -1,15 +1,18 @@
 /** Imports a file of any format into a table, or previews that. Bad rows are refused one by one; their valid neighbours are written. */
-import type { Binding, FileColumn } from '../plan/file-columns.ts';
+import { SqlType, varbinaryText } from '@tdnode/common';
+import type { PlannedColumn } from '../plan/column-converters.ts';
+import { usedColumns, type Binding, type FileColumn } from '../plan/file-columns.ts';
 import { planImport, type ImportJob, type ImportPlan } from '../plan/import-plan.ts';
-import type { CsvRecord } from '../read/record-reader.ts';
+import { optionsOf } from '../plan/table-schema.ts';
+import { unusedMillisecondNotes } from '../plan/time-parts.ts';
 import { rowsOf } from '../read/table-file.ts';
-import { NULL } from '../values/converters.ts';
+import type { Value } from '../values/converters.ts';
 import { BatchWriter } from './batch-writer.ts';
-import { literalOf, type Row } from './row-converter.ts';
+import { ColumnWidener } from './column-widener.ts';
+import { valueColumns, type Row } from './row-converter.ts';
 import { RowSequencer } from './row-sequencer.ts';
 import { Tally, type RefusedRow } from './tally.ts';
 import { timeSummaryOf, timeText, type TimeSummary } from './time-summary.ts';
-import { optionsOf } from '../plan/table-schema.ts';
 
 /** The outcome of an import. Unless it stopped early, read = written + discarded + repeated + refused. */
 export interface ImportSummary {
@@ -35,7 +38,7 @@ export interface ImportSummary {
 export interface ImportPreview extends ImportSummary {
   readonly fileColumns: readonly FileColumn[];
   readonly columns: readonly Binding[];
-  /** The statements that would create the database and the table. */
+  /** The statements that would create the database and the table, or widen a column. */
   readonly statements: readonly string[];
   /** Whether the counts cover the whole file. */
   readonly isWhole: boolean;
@@ -43,21 +46,32 @@ export interface ImportPreview extends ImportSummary {
   readonly rows: readonly (readonly (string | null)[])[];
 }
 
+/** One pass over the rows of a file that has some. */
+interface Pass {
+  readonly job: ImportJob;
+  readonly plan: ImportPlan;
+  readonly tally: Tally;
+  readonly sequencer: RowSequencer;
+  readonly widener: ColumnWidener;
+}
+
 const DEFAULT_MAX_ERRORS = 1000;
 const PREVIEW_ROWS = 8;
+
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** Throws ImportError or the server's error only before any row is sent; later failures are in the summary. */
 export async function importCsv(job: ImportJob): Promise<ImportSummary> {
   const plan = await planImport(job);
   const tally = new Tally(job.options.max_errors ?? DEFAULT_MAX_ERRORS);
   try {
-    if (plan.columns.length === 0) return summaryOf(job, plan, tally);
+    if (plan.columns.length === 0) return summaryOf(plan, tally);
     for (const sql of plan.statements) await job.database.execute(sql);
-    const sequencer = new RowSequencer(plan, job, tally);
+    const pass = passOver(job, plan, tally, false);
     const keepsFirst = (await optionsOf(job.database, job.target.db))?.update === 0;
-    const writer = new BatchWriter(job, keepsFirst, tally);
-    const failure = await writeRows(job, plan, sequencer, writer, tally);
-    const summary = summaryOf(job, plan, tally, sequencer);
+    const writer = new BatchWriter(job, plan, keepsFirst, tally);
+    const failure = await writeRows(pass, writer);
+    const summary = summaryOf(plan, tally, pass);
     return failure === undefined
       ? summary
       : { ...summary, stopped: { ...failure, afterLine: writer.doneLine } };
@@ -66,28 +80,49 @@ export async function importCsv(job: ImportJob): Promise<ImportSummary> {
   }
 }
 
-async function writeRows(
-  { signal, onProgress }: ImportJob,
-  { file }: ImportPlan,
-  sequencer: RowSequencer,
-  writer: BatchWriter,
-  tally: Tally,
-): Promise<{ readonly error: unknown } | undefined> {
-  const write = async (rows: readonly Row[]): Promise<void> => {
-    for (const row of rows) if (!writer.add(row)) await writer.flush(row);
-  };
-  try {
-    for await (const records of rowsOf(file)) {
-      signal?.throwIfAborted();
-      await write(sequencer.push(records));
-      onProgress?.({ phase: 'write', bytes: file.bytesRead, rows: tally.read });
+function passOver(job: ImportJob, plan: ImportPlan, tally: Tally, isPreview: boolean): Pass {
+  const sequencer = new RowSequencer(plan, job, tally);
+  return { job, plan, tally, sequencer, widener: new ColumnWidener(job, plan, isPreview) };
+}
+
+/** Yields the valid rows among about the first `maxRows`, and counts the others. */
+async function* validRows(
+  { job, plan: { file }, tally, sequencer, widener }: Pass,
+  phase: 'check' | 'write',
+  maxRows = Infinity,
+): AsyncGenerator<readonly Row[]> {
+  for await (const records of rowsOf(file)) {
+    job.signal?.throwIfAborted();
+    for (const record of records) {
+      const row = sequencer.convert(record);
+      if (row === undefined) continue;
+      const refusal = widener.concerns(row) ? await widener.widenFor(row) : undefined;
+      if (refusal === undefined) sequencer.add(row);
+      else tally.refuse(row.line, refusal.reason);
     }
-    await write(sequencer.flush(false));
+    yield sequencer.take();
+    job.onProgress?.({ phase, bytes: file.bytesRead, rows: tally.read });
+    if (tally.read >= maxRows) break;
+  }
+  yield sequencer.flush(!file.isAtEnd);
+}
+
+async function writeRows(
+  pass: Pass,
+  writer: BatchWriter,
+): Promise<{ readonly error: unknown } | undefined> {
+  try {
+    for await (const rows of validRows(pass, 'write')) {
+      for (const row of rows) {
+        writer.add(row);
+        if (writer.isFull) await writer.flush();
+      }
+    }
     await writer.flush();
     await writer.drain();
     return undefined;
   } catch (error) {
-    // The counts must include the statement in flight; if that fails too, its error is the earlier one.
+    // The counts must include the batch in flight; if that fails too, its error is the earlier one.
     return writer.drain().then(
       () => ({ error }),
       (earlier: unknown) => ({ error: earlier }),
@@ -98,81 +133,67 @@ async function writeRows(
 /** Analyzes about the first `maxRows` rows and writes nothing. Limits that only the server knows are not checked. */
 export async function previewCsv(job: ImportJob, maxRows: number): Promise<ImportPreview> {
   const plan = await planImport(job, maxRows);
-  const { file, fileColumns, columns, statements } = plan;
+  const { file, fileColumns, columns } = plan;
   const tally = new Tally(Infinity);
   const firstRows: Row[] = [];
-  const sequencer = columns.length === 0 ? undefined : new RowSequencer(plan, job, tally);
-  const count = (rows: readonly Row[] = []): void => {
-    for (const { isRepeat, line } of rows)
-      tally.accept(1, isRepeat ? 1 : 0, isRepeat ? line : undefined);
-    firstRows.push(...rows.slice(0, PREVIEW_ROWS - firstRows.length));
-  };
+  const pass = columns.length === 0 ? undefined : passOver(job, plan, tally, true);
   try {
-    for await (const records of rowsOf(file)) {
-      job.signal?.throwIfAborted();
-      count(sequencer?.push(records));
-      job.onProgress?.({ phase: 'check', bytes: file.bytesRead, rows: tally.read });
-      if (tally.read >= maxRows && !file.isAtEnd) break;
+    for await (const rows of pass === undefined ? [] : validRows(pass, 'check', maxRows)) {
+      for (const { isRepeat, line } of rows)
+        tally.accept(1, isRepeat ? 1 : 0, isRepeat ? line : undefined);
+      firstRows.push(...rows.slice(0, PREVIEW_ROWS - firstRows.length));
     }
-    count(sequencer?.flush(!file.isAtEnd));
   } finally {
     await file.close();
   }
-  // Showing a row converts it again, so the converters' counts are taken first.
-  const summary = summaryOf(job, plan, tally, sequencer);
-  const rows = file.sample.flatMap((record) => {
-    const row = firstRows.find(({ line }) => line === record.line);
-    return row === undefined ? [] : [shownRow(job, plan, record, row)];
-  });
+  const rows = firstRows
+    .sort((a, b) => a.line - b.line)
+    .map((row) => columns.map((column) => shownValue(job, plan, column, row)));
+  const statements = [...plan.statements, ...(pass?.widener.statements ?? [])];
+  const summary = summaryOf(plan, tally, pass);
   return { ...summary, fileColumns, columns, rows, statements, isWhole: file.isAtEnd };
 }
 
-function shownRow(
+function shownValue(
   { zone }: ImportJob,
-  { columns, precision }: ImportPlan,
-  { fields }: CsvRecord,
+  plan: ImportPlan,
+  column: PlannedColumn,
   row: Row,
-): (string | null)[] {
-  return columns.map((column) => {
-    const literal = column.role === 'time' ? row.time : literalOf(column, fields);
-    if (literal === NULL || typeof literal !== 'string') return null;
-    if (column.type.includes('(') || column.type === 'json') return fields[column.source.index]!;
-    return column.type === 'timestamp'
-      ? timeText(literal, precision, zone, row.shiftMs > 0)
-      : literal;
-  });
+): string | null {
+  const value = valueIn(row, column, plan);
+  if (value === null) return null;
+  if (value instanceof Uint8Array)
+    return column.sqlType === SqlType.VARBINARY ? varbinaryText(value) : decoder.decode(value);
+  if (column.sqlType === SqlType.TIMESTAMP)
+    return timeText(value as number | bigint, plan.precision, zone, row.shiftMs > 0);
+  return String(column.sqlType === SqlType.BOOL ? value !== 0 : value);
 }
 
-function summaryOf(
-  job: ImportJob,
+function valueIn(
+  { time, values, destination }: Row,
+  column: PlannedColumn,
   plan: ImportPlan,
-  tally: Tally,
-  sequencer?: RowSequencer,
-): ImportSummary {
-  const { read, written, discarded, repeated, refused, refusedRows, firstRepeatedLine } = tally;
-  const notes = [...plan.file.notes(read), ...plan.notes, ...(sequencer?.notes ?? [])];
-  for (const {
-    name,
-    type,
-    role,
-    converter: { missing = 0, reduced = 0, atClockChange = 0 },
-  } of plan.columns) {
-    if (atClockChange > 0 && role !== 'time')
-      notes.push(
-        `column ${name}: ${atClockChange} time(s) that a change of clocks repeats or skips were read with the offset before the change`,
-      );
-    if (missing > 0)
-      notes.push(`column ${name}: ${missing} value(s) such as n/a or NaN became NULL`);
-    const change =
-      type === 'timestamp'
-        ? `cut to the database's precision, ${plan.precision}`
-        : 'rounded to integers';
-    if (reduced > 0) notes.push(`column ${name}: ${reduced} value(s) were ${change}`);
+): Value {
+  switch (column.role) {
+    case 'time':
+      return time;
+    case 'column':
+      return values[valueColumns(plan).indexOf(column)] ?? null;
+    case 'tag':
+      return destination.tags[plan.columns.filter(({ role }) => role === 'tag').indexOf(column)]!;
+    case 'tbname':
+      return destination.name;
   }
-  if (tally.isUncounted)
-    notes.push('until the server is upgraded, rows that update 0 discards are counted as written');
-  if (tally.warning !== undefined) notes.push(tally.warning);
-  const time = sequencer && timeSummaryOf(plan, sequencer, job.zone);
+}
+
+function summaryOf(plan: ImportPlan, tally: Tally, pass?: Pass): ImportSummary {
+  const { read, written, discarded, repeated, refused, refusedRows, firstRepeatedLine } = tally;
+  const notes = [
+    ...plan.file.notes(read),
+    ...plan.notes,
+    ...(pass === undefined ? [] : notesOf(pass)),
+  ];
+  const time = pass && timeSummaryOf(plan, pass.sequencer, pass.job.zone);
   return {
     read,
     written,
@@ -184,4 +205,28 @@ function summaryOf(
     time,
     notes,
   };
+}
+
+function notesOf({ job, plan, tally, sequencer, widener }: Pass): string[] {
+  const notes = [...sequencer.notes, ...widener.notes, ...plan.columns.flatMap(conversionNotes)];
+  if (tally.repeated > 0) {
+    const time = plan.columns.find(({ role }) => role === 'time')!;
+    notes.push(...unusedMillisecondNotes(time, usedColumns(plan.fileColumns, job.options)));
+  }
+  if (tally.isUncounted)
+    notes.push('until the server is upgraded, rows that update 0 discards are counted as written');
+  if (tally.warning !== undefined) notes.push(tally.warning);
+  return notes;
+}
+
+function conversionNotes({ name, role, converter }: PlannedColumn): string[] {
+  const { missing = 0, reduced = 0, reduction, atClockChange = 0 } = converter;
+  const notes: string[] = [];
+  if (atClockChange > 0 && role !== 'time')
+    notes.push(
+      `column ${name}: ${atClockChange} time(s) that a change of clocks repeats or skips were read with the offset before the change`,
+    );
+  if (missing > 0) notes.push(`column ${name}: ${missing} value(s) such as n/a or NaN became NULL`);
+  if (reduced > 0) notes.push(`column ${name}: ${reduced} value(s) were ${reduction}`);
+  return notes;
 }

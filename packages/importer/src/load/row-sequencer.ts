@@ -3,12 +3,15 @@ import type { CsvRecord } from '../read/record-reader.ts';
 import { resolveRun } from '../time/repeated-hour.ts';
 import type { TimeConverter } from '../time/time-converter.ts';
 import { offsetText } from '../time/time-reading.ts';
-import { RowConverter, detached, type Destination, type Row } from './row-converter.ts';
+import type { Destination } from './destinations.ts';
+import { detached } from './record-values.ts';
+import { RowConverter, type Row } from './row-converter.ts';
 import type { Tally } from './tally.ts';
 
-/** The memory for waiting rows, and what one takes beside its text. */
+/** The memory for waiting rows, and what one takes beside its values. */
 const MAX_HELD_BYTES = 64 << 20;
 const ROW_BYTES = 200;
+const VALUE_BYTES = 16;
 
 /**
  * Turns records into rows with their final times. Rows in an hour that occurs twice wait for their
@@ -39,14 +42,17 @@ export class RowSequencer {
     this.#mayShift = options.skipped_hour === 'shift';
   }
 
-  /** Returns the rows that are ready, and counts those read and refused. Throws ImportError if too many are refused. */
-  push(records: readonly CsvRecord[]): Row[] {
-    for (const record of records) {
-      this.#tally.read++;
-      const row = this.#converter.convert(record);
-      if ('reason' in row) this.#tally.refuse(record.line, row.reason);
-      else this.#add(row);
-    }
+  /** Counts a record as read. Returns its row, or counts it as refused. Throws ImportError if too many are. */
+  convert(record: CsvRecord): Row | undefined {
+    this.#tally.read++;
+    const row = this.#converter.convert(record);
+    if (!('reason' in row)) return row;
+    this.#tally.refuse(record.line, row.reason);
+    return undefined;
+  }
+
+  /** Returns the added rows that are ready. */
+  take(): Row[] {
     if (this.#heldBytes > MAX_HELD_BYTES) return this.flush(true);
     return this.#ready.splice(0);
   }
@@ -67,14 +73,15 @@ export class RowSequencer {
       notes.push(`${byDefault} ${twice} were read with repeated_hour='${this.#defaultPass}'`);
     if (shifted > 0)
       notes.push(`${shifted} row(s) in the hour that clocks skip were moved forward`);
-    if (!this.#converter.repeats.isExact)
+    if (!this.#converter.destinations.repeats.isExact)
       notes.push(
         'the file is too large and unordered to find every repeated timestamp; some may be counted as written',
       );
     return notes;
   }
 
-  #add(row: Row): void {
+  /** Takes the converted rows in their order. Throws ImportError if too many are refused. */
+  add(row: Row): void {
     const { destination, shiftMs } = row;
     if (shiftMs < 0) {
       if (!this.#mayShift) return this.#refuse(row);
@@ -84,10 +91,10 @@ export class RowSequencer {
     const isInRun = run !== undefined && Math.abs(row.ms - run[0]!.ms) < shiftMs;
     if (run !== undefined && !isInRun) this.#release(run, exactMs(row), false);
     if (shiftMs <= 0) return this.#emit(row);
-    row.values = detached(row.values);
+    row.values = row.values.map((value) => (typeof value === 'string' ? detached(value) : value));
     if (isInRun) run.push(row);
     else this.#held.set(destination, [row]);
-    this.#heldBytes += row.values.length + ROW_BYTES;
+    this.#heldBytes += bytesOf(row);
     this.#heldSince = Math.min(this.#heldSince, row.line);
   }
 
@@ -96,7 +103,7 @@ export class RowSequencer {
     const times = rows.map(exactMs);
     const resolved = resolveRun({ times, shiftMs, before: destination.order, after, isPartial });
     for (const [i, row] of rows.entries()) {
-      this.#heldBytes -= row.values.length + ROW_BYTES;
+      this.#heldBytes -= bytesOf(row);
       if (resolved === undefined && this.#defaultPass === undefined) {
         this.#refuse(row);
         continue;
@@ -104,7 +111,7 @@ export class RowSequencer {
       this.#counts[resolved === undefined ? 'byDefault' : 'byOrder']++;
       if (resolved === undefined ? this.#defaultPass === 'second' : resolved[i] !== times[i]) {
         row.ms += shiftMs;
-        row.time = this.#time.literalAt(row.ms, row.nanos);
+        row.time = this.#time.ticksAt(row.ms, row.nanos);
       }
       this.#emit(row);
     }
@@ -116,8 +123,7 @@ export class RowSequencer {
     const { destination, ms, nanos } = row;
     row.doneLine = Math.min(row.line, this.#heldSince - 1);
     this.#ready.push(row);
-    if (Number.isNaN(ms)) return;
-    row.isRepeat = this.#converter.repeats.isRepeat(destination.seen, ms, nanos);
+    row.isRepeat = this.#converter.destinations.repeats.isRepeat(destination.seen, ms, nanos);
     destination.order.add(exactMs(row));
     if (this.first === undefined || isBefore(row, this.first)) this.first = row;
     if (this.last === undefined || isBefore(this.last, row)) this.last = row;
@@ -136,6 +142,14 @@ export class RowSequencer {
       `${local} ${problem}, or an offset such as timezone='${offsetText(zone, ms + shiftMs)}' if the clock has no summer time`,
     );
   }
+}
+
+/** About the memory that a waiting row takes. */
+function bytesOf({ values }: Row): number {
+  let bytes = ROW_BYTES + VALUE_BYTES * values.length;
+  for (const value of values)
+    if (typeof value === 'string' || value instanceof Uint8Array) bytes += value.length;
+  return bytes;
 }
 
 function exactMs({ ms, nanos }: Row): number {

@@ -41,14 +41,14 @@ export function timeSummaryOf(
   };
 }
 
-/** Formats a timestamp's literal. `now` and numbers beyond the calendar stay as they are. */
+/** Formats a time. Numbers beyond the calendar stay as they are. */
 export function timeText(
-  literal: string,
+  ticks: number | bigint,
   precision: Precision,
   zone: TimeZone,
   hasOffset: boolean,
 ): string {
-  if (!(Math.abs(Number(literal)) < (precision === 'ms' ? 8e15 : 8e18))) return literal;
+  if (!(Math.abs(Number(ticks)) < (precision === 'ms' ? 8e15 : 8e18))) return String(ticks);
   const style = hasOffset ? 'rfc3339' : 'local';
-  return formatTimestamp(BigInt(literal), precision, zone, style).replace('T', ' ');
+  return formatTimestamp(BigInt(ticks), precision, zone, style).replace('T', ' ');
 }

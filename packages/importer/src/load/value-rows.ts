@@ -15,10 +15,11 @@ import { detectDialect } from '../read/dialect.ts';
 import { looseName } from '../read/names.ts';
 import { BROKEN_REASON, RecordReader, type CsvRecord } from '../read/record-reader.ts';
 import { ColumnProfile } from '../values/column-profile.ts';
-import { converterFor, isNumericType } from '../values/converter-for.ts';
-import { NULL } from '../values/converters.ts';
+import { converterFor, isNumericType, sqlTypeOf } from '../values/converter-for.ts';
+import { isBad } from '../values/converters.ts';
 import { fieldKind } from '../values/field-kind.ts';
 import { isMissing } from '../values/numbers.ts';
+import { literalOf } from '../write/literal.ts';
 
 /** How the values are read. */
 export interface ValueRowsContext {
@@ -74,15 +75,18 @@ export function readValueRows(
     separator: dialect.separator,
     zone,
   };
+  // The columns are given, and SQL rounds too.
+  const fractions = options.fractions === 'refuse' ? 'refuse' : 'round';
   const converters = columns.map((column, i) =>
-    converterFor({ ...column, profile: profiles[i]! }, context),
+    converterFor({ ...column, profile: profiles[i]!, fractions }, context),
   );
+  const types = columns.map(({ type }) => sqlTypeOf(type));
   const rows = records.map(({ fields, line }) =>
     converters.map((converter, i) => {
       const field = fields[sources[i]!]!;
-      const literal = field === null ? NULL : converter.convert(field);
-      if (typeof literal === 'string') return literal;
-      throw new ImportError(`line ${line}: column ${columns[i]!.name}: ${literal.reason}`);
+      const value = field === null ? null : converter.convert(field);
+      if (!isBad(value)) return literalOf(value, types[i]!);
+      throw new ImportError(`line ${line}: column ${columns[i]!.name}: ${value.reason}`);
     }),
   );
   return { rows, notes };

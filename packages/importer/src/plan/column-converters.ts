@@ -1,16 +1,20 @@
 /** Gathers what a file shows about each of its bound columns, and chooses their converters. */
+import type { SqlType } from '@tdnode/common';
+import { shown } from '../import-error.ts';
 import { titleOf } from '../read/layout.ts';
 import type { TableFile } from '../read/table-file.ts';
 import { mentionsZone, zoneInHeading } from '../time/header-hints.ts';
 import type { TimeConverter } from '../time/time-converter.ts';
 import type { ColumnEvidence, TimeContext } from '../time/time-reading.ts';
 import { ColumnProfile } from '../values/column-profile.ts';
-import { converterFor, isNumericType } from '../values/converter-for.ts';
+import { converterFor, isNumericType, sqlTypeOf } from '../values/converter-for.ts';
 import type { Converter } from '../values/converters.ts';
+import type { FractionRule } from '../values/number-converter.ts';
 import { fieldOf, hasWidth, partsOf, type Binding } from './file-columns.ts';
 
 /** A column of the table, with the converter for its fields. */
 export interface PlannedColumn extends Binding {
+  readonly sqlType: SqlType;
   readonly converter: Converter;
 }
 
@@ -18,7 +22,7 @@ export interface PlannedColumn extends Binding {
 export function withConverters(
   bindings: readonly Binding[],
   file: TableFile,
-  given: TimeContext,
+  given: TimeContext & { readonly isNewTable: boolean },
 ): PlannedColumn[] {
   const evidence = bindings.map((binding) => evidenceOf(binding, file));
   const context = {
@@ -37,10 +41,32 @@ export function withConverters(
   };
   const columns = bindings.map((binding, i) => ({
     ...binding,
-    converter: converterFor(evidence[i]!, context),
+    sqlType: sqlTypeOf(binding.type),
+    converter: converterFor(
+      { ...evidence[i]!, fractions: fractionRuleOf(binding, given) },
+      context,
+    ),
   }));
-  given.notes.push(...zoneColumnNotes(columns));
+  given.notes.push(...zoneColumnNotes(columns), ...columns.flatMap(mixedDateNotes));
   return columns;
+}
+
+function fractionRuleOf(
+  { role }: Binding,
+  { options, isNewTable }: TimeContext & { readonly isNewTable: boolean },
+): FractionRule {
+  const { fractions = 'widen' } = options;
+  // A tag cannot be widened. In a new table, only the option `types` gives fractions an integer column.
+  return fractions === 'widen' && (role === 'tag' || isNewTable) ? 'refuse' : fractions;
+}
+
+/** A spreadsheet turns the dates that fit its own order of day and month into cells, and leaves the others as text. */
+function mixedDateNotes({ name, type, source: { profile } }: Binding): string[] {
+  const { storedTimes, firstDateText: example } = profile;
+  if (type !== 'timestamp' || storedTimes === 0 || example === undefined) return [];
+  return [
+    `column ${name} has both date cells and text, such as ${shown(example.text)} in line ${example.line}; check that the spreadsheet has not swapped day and month in the cells`,
+  ];
 }
 
 function evidenceOf(
@@ -48,7 +74,7 @@ function evidenceOf(
   { layout, sample, hasSqlLiterals = false }: TableFile,
 ): ColumnEvidence & Pick<Binding, 'type'> {
   const { name, type, source, pattern } = binding;
-  const parts = partsOf(binding);
+  const parts = partsOf({ ...binding, milliseconds: undefined });
   let joined: ColumnProfile | undefined;
   if (parts.length > 1 || pattern !== undefined) {
     joined = new ColumnProfile();

@@ -1,6 +1,6 @@
 /** Chooses the type of a new column. It holds the file's values unchanged, or a note says so. */
 import { shown } from '../import-error.ts';
-import type { ImportOptions } from '../options.ts';
+import type { Decimal, ImportOptions } from '../options.ts';
 import { orderInHeading } from '../time/header-hints.ts';
 import type { ColumnProfile, DeclaredType } from '../values/column-profile.ts';
 import { quantityOf } from '../values/units.ts';
@@ -31,10 +31,10 @@ export function declaredType(column: FileColumn, declared: DeclaredType, notes: 
   }
 }
 
-/** The first type that fits all values of a column. */
+/** The first type that fits all values of a column. `decimal` is the mark of the whole file, if it has one. */
 export function guessType(
   column: FileColumn,
-  isTag: boolean,
+  { isTag, decimal }: { readonly isTag: boolean; readonly decimal: Decimal | undefined },
   options: ImportOptions,
   notes: string[],
 ): string {
@@ -71,6 +71,14 @@ export function guessType(
     return string;
   }
   if (profile.hasLeadingZero) return string;
+  // Beside decimal commas, the point in `1.200` groups thousands.
+  const changed = decimal === ',' ? undefined : profile.numberStrings.changed;
+  if (changed !== undefined) {
+    notes.push(
+      `column ${name} is stored as text because line ${changed.line} has the string ${shown(changed.text)}, which a number would change; types='${name} double' stores numbers`,
+    );
+    return string;
+  }
   if (profile.integers === values) return integerType(column, notes);
   if (isTag) return string;
   if (profile.largestInteger > Number.MAX_SAFE_INTEGER)

@@ -1,7 +1,6 @@
 /** Matches the columns of a file to those of an existing table: by name where the header allows it, else by position. */
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
-import { looseName, withoutUnit } from '../read/names.ts';
 import type { TableFile } from '../read/table-file.ts';
 import { isTimeName } from '../values/field-kind.ts';
 import {
@@ -11,6 +10,7 @@ import {
   type Binding,
   type FileColumn,
 } from './file-columns.ts';
+import { isOtherHeading, lostHeadingNotes, matchNames } from './match-names.ts';
 import type { TableColumn, TableSchema } from './table-schema.ts';
 import { findTime, type TimeChoice } from './time-columns.ts';
 import { halfOfDay } from './time-parts.ts';
@@ -47,7 +47,7 @@ export function matchColumns(all: readonly FileColumn[], context: MatchContext):
   const nameSource =
     isSupertable && !slots.includes(TBNAME) ? tbnameColumn(columns, options) : undefined;
   // A column may name the child table and also be one of its tags.
-  if (nameSource !== undefined && slotNamed(slots, nameSource) === undefined)
+  if (nameSource !== undefined && matchNames([nameSource], slots).size === 0)
     columns = columns.filter((column) => column !== nameSource);
   const bindings = match(columns, slots, context);
   if (nameSource !== undefined) bindings.push({ ...TBNAME, source: nameSource });
@@ -95,28 +95,32 @@ function match(
 ): Binding[] {
   const { listed, options, notes } = context;
   const named = matchNames(used, slots);
+  notes.push(...lostHeadingNotes(named));
   const columns = withoutSurplus(used, slots, named, notes);
   const timeSlot = slots.find(({ role }) => role === 'time');
   const namedTime = [...named].find(([, slot]) => slot === timeSlot)?.[0];
   const time = timeAmong(columns, slots, named, namedTime, context);
   if (namedTime === undefined) notes.push(...(time?.notes ?? []));
-  const lesserParts = [time?.suffix, ...(time?.others ?? [])];
+  const lesserParts = [time?.suffix, time?.milliseconds, ...(time?.others ?? [])];
   const rest = columns.filter(
     (column) => column !== time?.clock && (!lesserParts.includes(column) || named.has(column)),
   );
   const bind = (slot: Slot, source: FileColumn): Binding => {
     if (slot !== timeSlot) return { ...slot, source };
-    const { others, pattern, hasBareHour } = time ?? {};
-    if (others !== undefined) return { ...slot, source, others, pattern, hasBareHour };
+    const { others, pattern, hasBareHour, milliseconds } = time ?? {};
+    if (others !== undefined)
+      return { ...slot, source, others, pattern, hasBareHour, milliseconds };
     // AM or PM belongs to the time even if the table also has a column for it.
     const suffix = time?.suffix ?? halfOfDay(time?.clock ?? source, columns);
-    return { ...slot, source, clock: time?.clock, suffix };
+    return { ...slot, source, clock: time?.clock, suffix, milliseconds };
   };
   if (time !== undefined && timeSlot !== undefined) {
     if (namedTime !== undefined) named.delete(namedTime);
     named.set(time.source, timeSlot);
   }
-  const misplaced = rest.find((column, i) => named.has(column) && named.get(column) !== slots[i]);
+  const misplaced = rest.find((column, i) =>
+    named.has(column) ? named.get(column) !== slots[i] : isOtherHeading(column, slots[i]),
+  );
   if (
     hasOrder(context) &&
     rest.length === slots.length &&
@@ -181,38 +185,6 @@ function timeAmong(
   return namedTime === undefined || time?.source === namedTime || time?.clock === namedTime
     ? time
     : undefined;
-}
-
-/** Exact names first, so that `Temp` and `temp` may both exist. */
-function matchNames(columns: readonly FileColumn[], slots: readonly Slot[]): Map<FileColumn, Slot> {
-  const named = new Map<FileColumn, Slot>();
-  for (const column of columns) {
-    const slot = slots.find(({ name }) => name === column.heading);
-    if (slot !== undefined && ![...named.values()].includes(slot)) named.set(column, slot);
-  }
-  for (const column of columns) {
-    if (named.has(column)) continue;
-    const taken = new Set(named.values());
-    const slot = slotNamed(
-      slots.filter((one) => !taken.has(one)),
-      column,
-    );
-    if (slot !== undefined) named.set(column, slot);
-  }
-  return named;
-}
-
-/** `Temp (°C)` matches `temp_c` and `temp`. */
-function slotNamed(slots: readonly Slot[], { heading, name }: FileColumn): Slot | undefined {
-  if (heading === '') return undefined;
-  const exact = slots.find((slot) => slot.name === name);
-  if (exact !== undefined) return exact;
-  for (const spelling of [heading, withoutUnit(heading)].map(looseName)) {
-    const slot =
-      spelling === '' ? undefined : slots.find((one) => looseName(one.name) === spelling);
-    if (slot !== undefined) return slot;
-  }
-  return undefined;
 }
 
 /** Leaves out what only the exporting program needs: a separator at the end of each line, and unnamed row numbers. */

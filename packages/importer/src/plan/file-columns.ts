@@ -1,7 +1,7 @@
 /** The columns of a file: their names and profiles, and their bindings to a table. */
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
-import { looseName, sqlName, withoutUnit } from '../read/names.ts';
+import { distinctName, looseName, signedName, sqlName, withoutUnit } from '../read/names.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
 import type { TableFile } from '../read/table-file.ts';
 import { ColumnProfile } from '../values/column-profile.ts';
@@ -15,6 +15,8 @@ export interface FileColumn {
   readonly heading: string;
   /** Unique and usable in SQL; `c0`, `c1`, … without a header. */
   readonly name: string;
+  /** Its name up to release 0.4.0, which dropped signs and numbered equal names by their order. */
+  readonly formerName: string;
   readonly profile: ColumnProfile;
 }
 
@@ -37,6 +39,8 @@ export interface TimeSource {
   readonly pattern?: TimePattern | undefined;
   /** `others` has the hour as a number, and perhaps the minute and the second. */
   readonly hasBareHour?: boolean | undefined;
+  /** Milliseconds that are added to the time. */
+  readonly milliseconds?: FileColumn | undefined;
 }
 
 /** The columns of a file, with empty profiles. Throws ImportError. */
@@ -44,16 +48,19 @@ export function fileColumns(
   { layout: { header, width, units: unitLines }, types }: TableFile,
   { units }: ImportOptions,
 ): FileColumn[] {
-  const taken = new Set<string>();
-  const columns = Array.from({ length: width }, (_, index) => {
+  const headings = Array.from({ length: width }, (_, index) => {
     const text = header?.fields[index] ?? '';
-    const heading = (index === 0 ? text.replace(/^#+/, '') : text).trim();
-    const base = sqlName(heading) || `c${index}`;
-    let name = base;
-    for (let i = 2; taken.has(name); i++) name = `${base}_${i}`;
-    taken.add(name);
-    return { index, heading, name, profile: new ColumnProfile(types?.[index]) };
+    return (index === 0 ? text.replace(/^#+/, '') : text).trim();
   });
+  const names = numbered(namesOf(headings));
+  const formerNames = numbered(headings.map(sqlName));
+  const columns = headings.map((heading, index) => ({
+    index,
+    heading,
+    name: names[index]!,
+    formerName: formerNames[index]!,
+    profile: new ColumnProfile(types?.[index]),
+  }));
   for (const [name, unit] of units ?? []) {
     const { index, heading, profile } = columnNamed(columns, name, 'units');
     const labels = [heading, ...unitLines.map(({ fields }) => `(${fields[index] ?? ''})`)];
@@ -63,6 +70,32 @@ export function fileColumns(
       .find((stated) => stated !== undefined && stated !== unit);
   }
   return columns;
+}
+
+/** Different headings get different names, whatever their order. */
+function namesOf(headings: readonly string[]): string[] {
+  const names = headings.map(signedName);
+  const firstHeadings = new Map<string, string>();
+  const shared = new Set<string>();
+  for (const [i, name] of names.entries()) {
+    if (!firstHeadings.has(name)) firstHeadings.set(name, headings[i]!);
+    else if (firstHeadings.get(name) !== headings[i]) shared.add(name);
+  }
+  return names.map((name, i) =>
+    shared.has(name) && name !== headings[i] ? distinctName(headings[i]!) : name,
+  );
+}
+
+/** Only their positions can tell apart columns with the same heading, or with none. */
+function numbered(names: readonly string[]): string[] {
+  const taken = new Set<string>();
+  return names.map((given, index) => {
+    const base = given || `c${index}`;
+    let name = base;
+    for (let i = 2; taken.has(name); i++) name = `${base}_${i}`;
+    taken.add(name);
+    return name;
+  });
 }
 
 /** Whether a record has a field for each column, and no value beyond them. */
@@ -76,7 +109,8 @@ export function hasWidth({ fields, isBroken }: CsvRecord, width: number): boolea
 export function profileRows(columns: readonly FileColumn[], rows: readonly CsvRecord[]): void {
   for (const row of rows) {
     if (!hasWidth(row, columns.length)) continue;
-    for (const { index, profile } of columns) profile.add(row.fields[index]!, row.line);
+    for (const { index, profile } of columns)
+      profile.add(row.fields[index]!, row.line, row.storedAs?.[index]);
   }
 }
 
@@ -88,7 +122,10 @@ export function columnNamed(
 ): FileColumn {
   const found =
     columns.find((column) => column.name === name) ??
-    columns.find((column) => column.heading === name || looseName(column.name) === looseName(name));
+    columns.find((column) => column.heading === name) ??
+    columns.find((column) => looseName(column.name) === looseName(signedName(name))) ??
+    columns.find((column) => column.formerName === name) ??
+    columns.find((column) => looseName(column.formerName) === looseName(name));
   if (found !== undefined) return found;
   const withUnit = columns.filter(
     ({ heading }) => looseName(withoutUnit(heading)) === looseName(name),
@@ -120,8 +157,9 @@ export function tbnameColumn(
 }
 
 /** The columns from which a value is joined. */
-export function partsOf({ source, clock, suffix, others = [] }: TimeSource): FileColumn[] {
-  return [source, clock, suffix, ...others].filter((column) => column !== undefined);
+export function partsOf(time: TimeSource): FileColumn[] {
+  const { source, clock, suffix, others = [], milliseconds } = time;
+  return [source, clock, suffix, ...others, milliseconds].filter((column) => column !== undefined);
 }
 
 /** A row's value. A missing part of a time becomes `?`, which makes it invalid. */

@@ -22,6 +22,7 @@ import {
   describeTable,
   isMissingTable,
   optionsOf,
+  qualifiedName,
   quoteName,
   type Database,
   type TableName,
@@ -52,8 +53,10 @@ export interface ImportJob extends FileBytes {
   readonly database: Database;
   /** The session's zone: that of times for which neither the file nor an option names one, and of those shown. */
   readonly zone: TimeZone;
-  /** The longest statement to send. */
-  readonly maxSqlBytes: number;
+  /** The time of `now` in the file. */
+  readonly nowMs: number;
+  /** About the largest request to send. */
+  readonly maxWriteBytes: number;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: ImportProgress) => void) | undefined;
 }
@@ -113,6 +116,8 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
     }
     const precision = dbPrecision ?? precisionFor(bindings, options);
     const statements = schema === undefined ? [createStatement(target, bindings)] : [];
+    if (target.using !== undefined)
+      statements.push(`create table if not exists ${qualifiedName(target)} ${target.using.sql}`);
     if (dbPrecision === undefined)
       statements.unshift(
         `create database if not exists ${quoteName(target.db)} keep ${KEEP_DAYS} precision '${precision}'`,
@@ -122,7 +127,14 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
       file,
       precision,
       statements,
-      columns: withConverters(bindings, file, { options, precision, notes, zone: job.zone }),
+      columns: withConverters(bindings, file, {
+        options,
+        precision,
+        notes,
+        zone: job.zone,
+        nowMs: job.nowMs,
+        isNewTable: schema === undefined,
+      }),
     };
   } catch (error) {
     await file.close();

@@ -4,6 +4,7 @@ import { encodingError } from '../bytes/text-input.ts';
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import type { TableFile } from '../read/table-file.ts';
+import { majority } from '../values/column-format.ts';
 import { isTimeName } from '../values/field-kind.ts';
 import { declaredType, guessType } from './column-type.ts';
 import {
@@ -55,9 +56,10 @@ export function deriveColumns(
   const timeName =
     hasOwnName || columns.some(({ name }) => name === 'ts') ? time.source.name : 'ts';
   const bindings: Binding[] = [{ name: timeName, type: 'timestamp', role: 'time', ...time }];
+  const decimal = options.decimal ?? majority(columns.map(({ profile }) => profile));
   const typeOf = (source: FileColumn, isTag: boolean): string => {
     if (source.profile.unit !== undefined) return 'double';
-    if (declared === undefined) return guessType(source, isTag, options, notes);
+    if (declared === undefined) return guessType(source, { isTag, decimal }, options, notes);
     return declaredType(source, declared[source.index]!, notes);
   };
   for (const source of columns) {

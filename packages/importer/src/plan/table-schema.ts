@@ -1,17 +1,51 @@
 /** The importer's interface to a server, and reading of table schemas. */
-import { ErrorCode, type DbOptions, type Precision } from '@tdnode/common';
+import {
+  ErrorCode,
+  type Batch,
+  type DbOptions,
+  type DuplicateRule,
+  type Precision,
+  type SqlType,
+  type TagValue,
+} from '@tdnode/common';
 
-/** What the importer's inserts need besides their text. */
-export interface InsertOptions {
-  /** A comment that must follow the text. */
-  readonly hint: string;
-  readonly onWarning: (warning: string) => void;
+/** Rows as typed columns. The server's `rowImport` describes the fields. */
+export interface ImportedRows {
+  readonly set: {
+    readonly db: string;
+    readonly supertable?: string;
+    readonly tagNames?: readonly string[];
+    readonly precision: Precision;
+    /** The timestamp comes first. */
+    readonly columns: readonly { readonly name: string; readonly type: SqlType }[];
+    readonly tables: readonly {
+      readonly name: string;
+      readonly rows: number;
+      readonly tags: readonly TagValue[];
+    }[];
+    readonly batch: Batch;
+  };
+  readonly rule?: DuplicateRule;
+  readonly isByTags: boolean;
+  readonly omitted: readonly Uint8Array[];
+  /** For an older server: the types of `tagNames`, and whether the database has `update 0`. */
+  readonly tagTypes: readonly SqlType[];
+  readonly keepsFirst: boolean;
+}
+
+/** What became of such rows; see the server's `rowsImported`. */
+export interface ImportOutcome {
+  readonly refusals: readonly { readonly reason: string; readonly rows: readonly number[] }[];
+  readonly discarded?: number | undefined;
+  readonly warning?: string | undefined;
 }
 
 /** A connection. Errors have TDengine's `code` and may have a `detail`. */
 export interface Database {
-  /** Runs a statement that changes something; resolves with the affected rows. */
-  execute(sql: string, insert?: InsertOptions): Promise<number>;
+  /** Runs a statement that creates or alters something. */
+  execute(sql: string): Promise<void>;
+  /** Stores the valid rows. */
+  write(rows: ImportedRows): Promise<ImportOutcome>;
   /** Runs a small query; resolves with its rows by column name. */
   query(sql: string): Promise<readonly Readonly<Record<string, unknown>>[]>;
 }
@@ -48,6 +82,14 @@ export function qualifiedName({ db, name }: TableName): string {
 /** The code of a server's error. */
 export function errorCodeOf(error: unknown): unknown {
   return (error as { readonly code?: unknown } | undefined)?.code;
+}
+
+/** The cause of a server's error, without the words that all errors of its code have. */
+export function causeOf(error: unknown): string {
+  const { message, detail = '' } = error as Error & { readonly detail?: string };
+  const text = message.replace(/^invalid (?:SQL|operation): /, '');
+  if (detail === '') return text;
+  return text === 'Syntax error in SQL' ? detail.replace(/, row 1$/, '') : `${text}: ${detail}`;
 }
 
 /** The options of a database; undefined if the user sees none of that name. */

@@ -23,6 +23,9 @@ export const PART_NAMES = {
   MI: /^(?:minute|分钟?)(?:$| ?[([])/i,
   SS: /^(?:second|sec|sekunde|秒)(?:$| ?[([])/i,
 };
+/** A column that may have the milliseconds of a time, such as `ms`, `Millitm` or `time_msec`. */
+export const MILLISECONDS_NAME =
+  /^(?:(?:time|ts|zeit)[ _]?)?[([]?(?:ms|msecs?|millis?|millitm|milli ?se[ck](?:onds?|unden?|s)?|毫秒)[)\]]?$/i;
 
 /** How surely a name denotes the time of each row: `_start`, `start_time`, `sample_time`, `time`. */
 export const Certainty = { none: 0, weak: 1, likely: 2, plain: 3 } as const;

@@ -3,8 +3,8 @@ import { ImportError, shown } from '../import-error.ts';
 import type { CsvRecord } from '../read/record-reader.ts';
 import { parseDate } from '../values/dates.ts';
 import { TimePattern } from '../values/time-pattern.ts';
-import { fieldOf, type FileColumn, type TimeSource } from './file-columns.ts';
-import { PART_NAMES, clockNaming } from './time-names.ts';
+import { fieldOf, partsOf, type FileColumn, type TimeSource } from './file-columns.ts';
+import { MILLISECONDS_NAME, PART_NAMES, clockNaming } from './time-names.ts';
 
 /** A date, a time of day, and AM or PM or an offset. */
 const MAX_JOINED = 3;
@@ -20,6 +20,11 @@ export function listedTime(
   all: readonly FileColumn[],
   pattern: TimePattern | undefined,
 ): TimeSource {
+  const milliseconds = listed.slice(1).find(isMilliseconds);
+  if (pattern === undefined && milliseconds !== undefined) {
+    const rest = listed.filter((column) => column !== milliseconds);
+    return { ...listedTime(rest, all, undefined), milliseconds };
+  }
   const [source, ...others] = listed as [FileColumn, ...FileColumn[]];
   if (pattern !== undefined) return { source, others, pattern };
   const numbers = timeInNumbers(listed);
@@ -128,6 +133,21 @@ export function unusedClockNotes(date: FileColumn, columns: readonly FileColumn[
   const needsPattern = byValues === undefined && !isHour(clock);
   const remedy = `time='${date.name},${clock.name}'${needsPattern ? ' and time_format' : ''}`;
   return [`column ${clock.name} is not read as the time of day; if it is, set ${remedy}`];
+}
+
+/** Names a column that may have the milliseconds of a time that repeats without them. */
+export function unusedMillisecondNotes(time: TimeSource, columns: readonly FileColumn[]): string[] {
+  const column = columns.find(isMilliseconds);
+  if (column === undefined || partsOf(time).includes(column)) return [];
+  const names = [...partsOf(time), column].map(({ name }) => name).join();
+  return [
+    `times repeat, and column ${column.name} is not part of them; if it has their milliseconds, set time='${names}'`,
+  ];
+}
+
+function isMilliseconds(column: FileColumn): boolean {
+  const { heading, profile } = column;
+  return MILLISECONDS_NAME.test(heading) && hasIntegers(column) && profile.maxBytes <= 3;
 }
 
 /** The columns whose values could complete a date: the nearest first, and of two as near, the later. */

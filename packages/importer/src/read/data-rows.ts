@@ -4,7 +4,7 @@ import type { ImportOptions } from '../options.ts';
 import { zoneInTitle } from '../time/header-hints.ts';
 import { HeaderColumns, firstLayout } from './later-headers.ts';
 import { isComment, isEmptyRecord, isValue, titleOf, type Layout } from './layout.ts';
-import { brokenRecord, emptyFields, type CsvRecord } from './record-reader.ts';
+import { brokenRecord, absentRecord, type CsvRecord } from './record-reader.ts';
 
 /** The rows under a header whose columns are not the layout's. */
 interface Section {
@@ -114,17 +114,19 @@ export class DataRows {
         line,
         `${fields.length} field(s) instead of the ${width} of line ${header.line}`,
       );
-    const arranged = emptyFields(this.layout.width);
+    const arranged = absentRecord(this.layout.width, line);
     for (const [i, field] of fields.entries()) {
       const column = columns[i];
-      if (column !== undefined) arranged[column] = field;
-      else if (field !== null)
+      if (column !== undefined) {
+        arranged.fields[column] = field;
+        arranged.storedAs[column] = record.storedAs?.[i];
+      } else if (field !== null)
         return brokenRecord(
           line,
           `the header in line ${header.line} has the new column ${shown(header.fields[i] ?? '')}; import its rows with skip=${header.line - 1}`,
         );
     }
-    return { fields: arranged, line, isBroken: false };
+    return arranged;
   }
 }
 

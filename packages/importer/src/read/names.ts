@@ -12,6 +12,32 @@ export function sqlName(heading: string): string {
   return characters.join('');
 }
 
+/** A sign that is part of a name, as in `A+`, `-A` or `P- (kW)`. */
+const SIGN = /(?<=[\p{L}\p{N}])[+\-−](?![\p{L}\p{N}])|^[+\-−](?=\p{L})/gu;
+
+/** Like `sqlName`, but with words for signs, since `A+` and `A-` are different readings. */
+export function signedName(heading: string): string {
+  const spelled = heading.replaceAll(SIGN, (sign) => (sign === '+' ? ' plus ' : ' minus '));
+  return sqlName(spelled === heading ? heading : spelled.trim());
+}
+
+const SUFFIX_DIGITS = 4;
+
+/** A name for a heading whose usual one is also that of another. It depends only on the heading. */
+export function distinctName(heading: string): string {
+  const name = Array.from(signedName(heading).replace(/_$/, ''));
+  while (utf8Length(name.join('')) >= MAX_NAME_BYTES - SUFFIX_DIGITS) name.pop();
+  return `${name.join('')}_${fnv1a64(heading).slice(-SUFFIX_DIGITS)}`;
+}
+
+/** A hash as 16 hexadecimal digits. Names of tables and columns have it, so it must not change. */
+export function fnv1a64(text: string): string {
+  let hash = 0xcbf29ce484222325n;
+  for (const byte of new TextEncoder().encode(text))
+    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);
+  return hash.toString(16).padStart(16, '0');
+}
+
 /** A name without regard to case, spacing and punctuation. */
 export function looseName(name: string): string {
   return sqlName(name).replaceAll('_', '');

@@ -4,10 +4,18 @@ import { ImportError } from '../import-error.ts';
 import { unescapeFormula } from '../write/field.ts';
 import { BROKEN_QUOTES, QuoteNormalizer, type Dialect } from './quote-styles.ts';
 
+/**
+ * What a file states that a field is. A `number` has a decimal point, whatever the text beside it
+ * has. An `absent` field is NULL, except that it never erases a stored value.
+ */
+export type StoredAs = 'absent' | 'text' | 'number' | 'time';
+
 /** One row of a file. */
 export interface CsvRecord {
   /** Unquoted fields are trimmed; those that are empty or the word NULL are null. */
   readonly fields: readonly (string | null)[];
+  /** By field. CSV states nothing, so its fields are read by their spelling. */
+  readonly storedAs?: readonly (StoredAs | undefined)[];
   /** The line on which it begins, from 1. */
   readonly line: number;
   /** The fields are incomplete. */
@@ -29,11 +37,20 @@ export function brokenRecord(line: number, problem: string): CsvRecord {
   return { fields: [], line, isBroken: true, problem };
 }
 
-/** The fields of a row of NULLs. */
-export function emptyFields(width: number): (string | null)[] {
-  const fields: null[] = [];
-  while (fields.length < width) fields.push(null);
-  return fields;
+/** A record whose fields are still to be set. */
+export interface OpenRecord extends CsvRecord {
+  readonly fields: (string | null)[];
+  readonly storedAs: (StoredAs | undefined)[];
+}
+
+/** A row in which all fields are absent. */
+export function absentRecord(width: number, line: number): OpenRecord {
+  const record: OpenRecord = { fields: [], storedAs: [], line, isBroken: false };
+  for (let i = 0; i < width; i++) {
+    record.fields.push(null);
+    record.storedAs.push('absent');
+  }
+  return record;
 }
 
 /** Reads text that may be split anywhere. Blank lines are left out. */

@@ -1,5 +1,4 @@
-/** What the reader of each format gives the importer: rows of exact text. */
-import type { ImportOptions } from '../options.ts';
+/** What the reader of each format gives the importer: rows of exactly spelled fields, with their stated kinds. */
 import type { DeclaredType } from '../values/column-profile.ts';
 import type { Layout } from './layout.ts';
 import type { CsvRecord } from './record-reader.ts';
@@ -41,9 +40,4 @@ export interface TableFile {
 export async function* rowsOf(file: TableFile): AsyncGenerator<readonly CsvRecord[]> {
   yield file.sample;
   while (!file.isAtEnd) yield await file.next();
-}
-
-/** A value that the file stores as a number, written like the numbers in its text. */
-export function numberField(literal: string, { decimal }: ImportOptions): string {
-  return decimal === ',' ? literal.replace('.', ',') : literal;
 }

@@ -1,9 +1,13 @@
-/** Imports into a fake server that records the statements. */
+/** Imports into a fake server that records the statements, and the rows as an older server gets them. */
 import { gunzipSync } from 'node:zlib';
 import { ErrorCode, TaosError, timeZone } from '@tdnode/common';
 import { importCsv, type ImportSummary } from '../load/import-csv.ts';
 import { parseImportOptions } from '../options.ts';
 import type { ImportJob } from '../plan/import-plan.ts';
+import { insertRows } from '../write/older-server.ts';
+
+/** The time of `now` in a file. */
+export const NOW_MS = Date.UTC(2024, 5, 1);
 
 const PLAIN = 'ts timestamp,v double,s nchar 20';
 
@@ -28,6 +32,11 @@ export function setUp(
   const { schema = PLAIN, options = {}, precision = 'ms', maxSqlBytes = 1e6 } = setup;
   const statements: string[] = [];
   const bytes = Buffer.from(data);
+  const run = async (sql: string): Promise<{ rows: number }> => {
+    setup.onInsert?.(sql);
+    statements.push(sql.replaceAll('`', ''));
+    return { rows: Infinity };
+  };
   const job: ImportJob = {
     async *open() {
       for (let at = 0; at < bytes.length; at += 4099) yield bytes.subarray(at, at + 4099);
@@ -47,10 +56,12 @@ export function setUp(
     target: { db: 'd', name: 't', columns: setup.columns },
     options: parseImportOptions(schema === null ? { create: 'yes', ...options } : options),
     zone: timeZone(setup.zone ?? 'UTC'),
-    maxSqlBytes,
+    nowMs: NOW_MS,
+    maxWriteBytes: maxSqlBytes / 2,
     database: {
       async query(sql) {
         if (sql === 'show databases') return [{ name: 'd', precision }];
+        if (sql.startsWith('select')) return [];
         if (sql.startsWith('show')) return [{ name: 't' }];
         if (schema === null) throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME);
         return schema.split(',').map((column) => {
@@ -58,11 +69,8 @@ export function setUp(
           return { name, type, width, note };
         });
       },
-      async execute(sql) {
-        setup.onInsert?.(sql);
-        statements.push(sql.replaceAll('`', ''));
-        return Infinity;
-      },
+      execute: async (sql) => void (await run(sql)),
+      write: (rows) => insertRows(rows, run, maxSqlBytes),
     },
   };
   return { job, statements };

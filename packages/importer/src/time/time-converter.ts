@@ -1,7 +1,20 @@
-import { clockShiftMs, localToUtcMs, type Precision } from '@tdnode/common';
+import {
+  SqlType,
+  clockShiftMs,
+  durationTicks,
+  holdsNumber,
+  localToUtcMs,
+  type Precision,
+} from '@tdnode/common';
 import { shown } from '../import-error.ts';
 import type { TimeUnit } from '../options.ts';
-import { NULL, type BadValue, type Converter } from '../values/converters.ts';
+import {
+  isBad,
+  narrowed,
+  type BadValue,
+  type Converter,
+  type Value,
+} from '../values/converters.ts';
 import {
   NOW,
   evidentOrder,
@@ -14,16 +27,20 @@ import {
 import { SQL_NUMBER, isMissing } from '../values/numbers.ts';
 import { excelMs } from '../values/time-fields.ts';
 import type { TimePattern } from '../values/time-pattern.ts';
+import { KnownHour } from './known-hour.ts';
 import { ambiguousDateReason, type FORMAT_NAMES, type TimeReading } from './time-reading.ts';
 
 const DIGITS = { s: 0, ms: 3, us: 6, ns: 9 } as const;
 
-/** Converts the fields of a TIMESTAMP column. A local time at a change of clocks is read as in SQL, and reported in `shiftMs`. */
+/**
+ * Converts the fields of a TIMESTAMP column to ticks, or to SQL if the zone or `now` is left to the
+ * server. A local time at a change of clocks is read as in SQL, and reported in `shiftMs`.
+ */
 export class TimeConverter implements Converter {
   reduced = 0;
   missing = 0;
   atClockChange = 0;
-  /** The time converted last: milliseconds (NaN for `now`), nanoseconds within them, and its `clockShiftMs`. */
+  /** The time converted last: milliseconds, nanoseconds within them, and its `clockShiftMs`. */
   ms = NaN;
   nanos = 0;
   shiftMs = 0;
@@ -32,21 +49,71 @@ export class TimeConverter implements Converter {
   hasUsedZone = false;
   readonly reading: TimeReading;
   readonly #precision: Precision;
+  readonly #nowMs: number | undefined;
+  readonly #hour = new KnownHour();
 
-  constructor(reading: TimeReading, precision: Precision) {
+  constructor(reading: TimeReading, precision: Precision, nowMs?: number) {
     this.reading = reading;
     this.#precision = precision;
+    this.#nowMs = nowMs;
   }
 
-  convert(field: string): string | BadValue {
+  get reduction(): string {
+    return `cut to the database's precision, ${this.#precision}`;
+  }
+
+  convert(field: string): Value | BadValue {
+    const ms = this.#hour.read(field);
+    if (!Number.isNaN(ms)) {
+      this.ms = ms;
+      this.nanos = 0;
+      this.shiftMs = 0;
+      return this.#inRange(this.ticksAt(ms, 0), field);
+    }
+    const ticks = this.#read(field);
+    if (typeof ticks !== 'string' && this.reading.pattern === undefined)
+      this.#hour.learn(field, this.#plainMs);
+    return this.#inRange(ticks, field);
+  }
+
+  /** Reads a time in ISO 8601 without counting it; NaN if it is invalid, or at a change of clocks. */
+  readonly #plainMs = (text: string): number => {
+    const date = parseDate(text, 'ymd');
+    const { zone } = this.reading;
+    if (date === undefined) return NaN;
+    if (date.offsetMs !== undefined) return date.localMs - date.offsetMs;
+    const isPlain = zone !== undefined && clockShiftMs(zone, date.localMs) === 0;
+    return isPlain ? localToUtcMs(zone, date.localMs) : NaN;
+  };
+
+  #inRange(ticks: Value | BadValue, field: string): Value | BadValue {
+    if (typeof ticks !== 'bigint' || holdsNumber(SqlType.TIMESTAMP, ticks, 'identical'))
+      return ticks;
+    return { reason: `${shown(field)} is outside the range of precision '${this.#precision}'` };
+  }
+
+  /** Moves the time that was converted last, and returns its ticks. */
+  addMs(ms: number): number | bigint {
+    this.ms += ms;
+    return this.ticksAt(this.ms, this.nanos);
+  }
+
+  /** An instant in the database's precision. */
+  ticksAt(ms: number, nanos: number): number | bigint {
+    if (this.#precision === 'ms') return ms;
+    const ticks = BigInt(ms) * 1_000_000n + BigInt(nanos);
+    return narrowed(this.#precision === 'ns' ? ticks : ticks / 1000n);
+  }
+
+  #read(field: string): Value | BadValue {
     const text = field.trim();
     const { unit, orders, hasPeriods, pattern } = this.reading;
     this.shiftMs = 0;
     if (pattern !== undefined) return this.#fromPattern(text, pattern);
     if (unit !== 'date' && /^[+-]?\d+(?:[.,]\d+)?$/.test(text)) {
-      const literal = this.#fromNumber(text, unit);
-      if (typeof literal === 'string') this.example ??= { text, format: unit };
-      return literal;
+      const ticks = this.#fromNumber(text, unit);
+      if (!isBad(ticks)) this.example ??= { text, format: unit };
+      return ticks;
     }
     const isOrdered = needsOrder(text);
     const date = isOrdered ? dateUnder(orders, text) : parseDate(text, 'ymd');
@@ -58,14 +125,7 @@ export class TimeConverter implements Converter {
     return this.#fromDate(date);
   }
 
-  /** The literal of an instant, in the database's precision. */
-  literalAt(ms: number, nanos: number): string {
-    if (this.#precision === 'ms') return String(ms);
-    const ticks = BigInt(ms) * 1_000_000n + BigInt(nanos);
-    return String(this.#precision === 'ns' ? ticks : ticks / 1000n);
-  }
-
-  #fromPattern(text: string, pattern: TimePattern): string | BadValue {
+  #fromPattern(text: string, pattern: TimePattern): Value | BadValue {
     const date = parseDate(pattern.rewrite(text) ?? '', 'ymd');
     if (date === undefined)
       return {
@@ -75,18 +135,27 @@ export class TimeConverter implements Converter {
     return this.#fromDate(date);
   }
 
-  #fromWord(text: string): string | BadValue {
-    this.ms = NaN;
+  #fromWord(text: string): Value | BadValue {
     if (NOW.test(text)) {
       this.example ??= { text, format: 'now' };
-      return text;
+      return this.#nowMs === undefined ? text : this.#fromNow(text, this.#nowMs);
     }
     if (!isMissing(text)) return { reason: notATime(text) };
     if (text !== '') this.missing++;
-    return NULL;
+    return null;
   }
 
-  #fromNumber(text: string, unit: TimeUnit): string | BadValue {
+  #fromNow(text: string, nowMs: number): Value | BadValue {
+    const [, sign, amount = '0', unit = 'a'] = /([+-])\s*(\d+)([a-z])$/i.exec(text) ?? [];
+    const length = durationTicks(1, unit.toLowerCase(), 'ns');
+    if (Number.isNaN(length))
+      return { reason: `${shown(text)} needs one of the units b, u, a, s, m, h, d and w` };
+    const offset = BigInt(amount) * BigInt(length);
+    const nanoseconds = BigInt(Math.floor(nowMs)) * 1_000_000n + (sign === '-' ? -offset : offset);
+    return this.#fromNumber(String(nanoseconds), 'ns');
+  }
+
+  #fromNumber(text: string, unit: TimeUnit): Value | BadValue {
     const [whole = '', fraction = ''] = text.split(/[.,]/);
     if (unit === 'excel') {
       const ms = excelMs(Number(`${whole}.${fraction}`), this.reading.countsFrom1904);
@@ -101,7 +170,7 @@ export class TimeConverter implements Converter {
     if (unit === 'ms' && this.#precision === 'ms' && fraction === '' && whole.length < 16) {
       this.ms = Number(whole);
       this.nanos = 0;
-      return whole;
+      return this.ms + 0;
     }
     if (fraction !== '' && unit !== 's' && whole.replace('-', '').length < 9)
       return {
@@ -116,10 +185,10 @@ export class TimeConverter implements Converter {
     const rest = ((ticks % perMs) + perMs) % perMs;
     this.ms = Number((ticks - rest) / perMs);
     this.nanos = Number(rest) * 10 ** (9 - DIGITS[this.#precision]);
-    return String(ticks);
+    return narrowed(ticks);
   }
 
-  #fromDate({ localMs, fraction, offsetMs, mayBePeriod }: DateTime): string {
+  #fromDate({ localMs, fraction, offsetMs, mayBePeriod }: DateTime): Value {
     const { zone, hasPeriods, isDaily } = this.reading;
     const digits = DIGITS[this.#precision];
     if (fraction.length > digits && /[1-9]/.test(fraction.slice(digits))) this.reduced++;
@@ -137,7 +206,7 @@ export class TimeConverter implements Converter {
     }
     this.ms = secondMs + Number(kept.slice(0, 3));
     this.nanos = digits === 3 ? 0 : Number(kept.slice(3).padEnd(6, '0'));
-    return this.literalAt(this.ms, this.nanos);
+    return this.ticksAt(this.ms, this.nanos);
   }
 }
 

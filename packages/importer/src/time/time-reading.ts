@@ -36,6 +36,8 @@ export interface TimeContext {
   readonly precision: Precision;
   /** The session's zone; undefined leaves local times to the server. */
   readonly zone: TimeZone | undefined;
+  /** The time of `now`; undefined leaves that to the server. */
+  readonly nowMs?: number;
   /** The lines above the data, apart from the header. */
   readonly titles?: readonly string[];
   /** Some column of local times names no zone, so the option `timezone` is meant for that one. */

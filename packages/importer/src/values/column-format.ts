@@ -19,13 +19,31 @@ export function ambiguousNumberReason(text: string): string {
   return `${shown(text)} is ambiguous: set decimal=',' if the comma is the decimal mark, or decimal='.' if it groups thousands`;
 }
 
-/** The decimal mark of a column; undefined while no value shows it. Throws ImportError if it matters and is unknown. */
-export function decimalOf(
+/** How the numbers of a column are read. */
+export interface DecimalMark {
+  /** Undefined while no value shows it. */
+  readonly decimal: Decimal | undefined;
+  /** Whether a number that plainly has the other mark is refused. */
+  readonly isStrict: boolean;
+}
+
+/** Throws ImportError if the mark matters and is unknown. */
+export function decimalMarkOf(
+  profile: ColumnProfile,
+  name: string,
+  context: FormatContext,
+): DecimalMark {
+  const { options, separator } = context;
+  // The strings of JSON or of a workbook may come from several sources.
+  const isStrict = options.decimal !== undefined || separator !== undefined;
+  return { decimal: decimalOf(profile, name, context), isStrict };
+}
+
+function decimalOf(
   profile: ColumnProfile,
   name: string,
   { options, separator, numeric, notes }: FormatContext,
 ): Decimal | undefined {
-  if (separator === undefined) return options.decimal ?? checkStoredNumbers(profile, name);
   const own = options.decimal ?? majority([profile]);
   if (own !== undefined) return own;
   const ofFile = majority(numeric);
@@ -45,16 +63,8 @@ export function decimalOf(
   return '.';
 }
 
-/** Stored numbers have a point whatever the text beside them has, so each value must show its own mark. */
-function checkStoredNumbers(profile: ColumnProfile, name: string): undefined {
-  const example = profile.ambiguousNumber;
-  if (example !== undefined && (example.text.includes(',') || majority([profile]) === ','))
-    throw new ImportError(
-      `line ${example.line}, column ${name}: ${ambiguousNumberReason(example.text)}`,
-    );
-}
-
-function majority(profiles: readonly ColumnProfile[]): Decimal | undefined {
+/** The decimal mark that most values of these columns show, if any do. */
+export function majority(profiles: readonly ColumnProfile[]): Decimal | undefined {
   const lead = profiles.reduce((sum, one) => sum + one.pointNumbers - one.commaNumbers, 0);
   return lead === 0 ? undefined : lead > 0 ? '.' : ',';
 }

@@ -1,6 +1,7 @@
 /** What the values of one column of a file have in common. Memory is constant, so a profile can cover a whole file. */
 import type { Example } from '../import-error.ts';
 import type { TimeUnit } from '../options.ts';
+import type { StoredAs } from '../read/record-reader.ts';
 import { DateOrderEvidence, PeriodEvidence } from './date-evidence.ts';
 import {
   COMPACT_DATE,
@@ -12,6 +13,7 @@ import {
   type DateTime,
 } from './dates.ts';
 import { DistinctShare } from './distinct-share.ts';
+import { NumberStrings } from './number-strings.ts';
 import { SQL_NUMBER, fitsDouble, infinityLiteral, isMissing, numberLiteral } from './numbers.ts';
 import { isMarkedNumber, quantityOf } from './units.ts';
 
@@ -36,6 +38,7 @@ const EPOCH_UNITS: ReadonlyMap<number, TimeUnit> = new Map([
 const MAX_INT64 = 2n ** 63n - 1n;
 const SAFE_DIGITS = 15;
 const PROVEN_TEXT = 1000;
+const SHORT_TEXT = 32;
 const ONE_PM_MS = 13 * 3_600_000;
 const IP_ADDRESS = /^\d+(?:\.\d+){3}$/;
 
@@ -84,6 +87,10 @@ export class ColumnProfile {
   unit: string | undefined;
   /** With `unit`: another one that the file states for its bare numbers. */
   statedUnit: string | undefined;
+  /** The times that the file stores as such, and the first date beside them that is text. */
+  storedTimes = 0;
+  firstDateText: Example | undefined;
+  readonly numberStrings = new NumberStrings();
   readonly dateOrder = new DateOrderEvidence();
   readonly periods = new PeriodEvidence();
   readonly #unitCounts = new Map<TimeUnit, number>();
@@ -97,7 +104,7 @@ export class ColumnProfile {
     this.#isDecimal = declared === 'decimal';
   }
 
-  add(field: string | null, line: number): void {
+  add(field: string | null, line: number, storedAs?: StoredAs): void {
     if (field === null) return;
     if (field.length * 3 > this.maxBytes)
       this.maxBytes = Math.max(this.maxBytes, utf8Length(field));
@@ -117,7 +124,7 @@ export class ColumnProfile {
     )
       return;
     if (/\p{Nd}/u.test(text)) {
-      if (this.#addNumber(text, line) || this.#addDate(text, line)) return;
+      if (this.#addNumber(text, line, storedAs) || this.#addDate(text, line, storedAs)) return;
       const clock = parseTimeOfDay(text);
       if (clock !== undefined) {
         this.timesOfDay++;
@@ -166,13 +173,15 @@ export class ColumnProfile {
     return this.hasClock && !this.#hasCompleteClock;
   }
 
-  #addNumber(text: string, line: number): boolean {
+  #addNumber(text: string, line: number, storedAs: StoredAs | undefined): boolean {
     const isPlain = SQL_NUMBER.test(text);
-    const isDigits = isPlain && !text.includes('.');
+    if (isPlain && storedAs === 'text') this.numberStrings.add(text, line);
+    // These are the same number under either decimal mark.
+    const isNeutral = isPlain && (storedAs === 'number' || !text.includes('.'));
     const point = isPlain ? text : numberLiteral(text, '.');
     // With a decimal comma, a point can only group thousands.
     const mayHaveComma = isPlain ? /\.\d{3}$/.test(text) : !IP_ADDRESS.test(text);
-    const comma = isDigits ? text : mayHaveComma ? numberLiteral(text, ',') : undefined;
+    const comma = isNeutral ? text : mayHaveComma ? numberLiteral(text, ',') : undefined;
     const literal = point ?? comma;
     if (literal === undefined) return false;
     this.#distinct.add(Number(literal));
@@ -198,10 +207,12 @@ export class ColumnProfile {
     return true;
   }
 
-  #addDate(text: string, line: number): boolean {
+  #addDate(text: string, line: number, storedAs: StoredAs | undefined): boolean {
     const date = needsOrder(text) ? this.dateOrder.add(text, line) : parseDate(text, 'ymd');
     if (date === undefined) return false;
     this.dates++;
+    if (storedAs === 'time') this.storedTimes++;
+    else this.firstDateText ??= { text, line };
     this.lastLocalMs = date.localMs;
     this.#addClock(date, text, line);
     this.firstText ??= { text, line };
@@ -232,7 +243,8 @@ export class ColumnProfile {
 /** Returns the length of a string in UTF-8 bytes. */
 export function utf8Length(text: string): number {
   let bytes = text.length;
-  if (!/\P{ASCII}/u.test(text)) return bytes;
+  // For a short text, the loop is faster than this test.
+  if (bytes > SHORT_TEXT && !/\P{ASCII}/u.test(text)) return bytes;
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
     if (code >= 0x80) bytes += code < 0x800 || (code >= 0xd800 && code < 0xe000) ? 1 : 2;

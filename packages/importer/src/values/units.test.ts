@@ -12,7 +12,7 @@ test.each([
   ['21,5℃', '°C', '21.5'],
   ['45 %', '%', '45'],
   ['3 m³/h', 'm3/h', '3'],
-  ['1.5e3', 'W', '1.5e3'],
+  ['1.5e3', 'W', '1500'],
 ])('%s in %s is %s', async (field, unit, literal) => {
   const { rows, statements } = await load(fileOf(field), {
     schema: null,

@@ -3,7 +3,7 @@
  * another dnode; tests use stubs.
  */
 import type { SqlDialect } from '@tdnode/common';
-import type { SqlCallResult } from '@tdnode/contracts';
+import type { RowImport, RowsImported, SqlCallResult } from '@tdnode/contracts';
 
 /** How one statement runs. */
 export interface StatementSettings {
@@ -18,5 +18,10 @@ export interface Server {
   readonly db: string | undefined;
   /** Runs a statement; throws TaosError. Aborting the signal also cancels it on the server. */
   execute(sql: string, settings: StatementSettings): Promise<SqlCallResult>;
+  /** Stores the valid rows of a file. Resolves with undefined if the dnode takes only SQL for that. */
+  importRows(
+    rows: RowImport,
+    settings: Pick<StatementSettings, 'signal'>,
+  ): Promise<RowsImported | undefined>;
   close(): Promise<void>;
 }

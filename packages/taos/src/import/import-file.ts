@@ -4,6 +4,7 @@ import { ErrorCode, TaosError, type Clock, type TimeZone } from '@tdnode/common'
 import {
   ImportError,
   importCsv,
+  insertRows,
   parseImportOptions,
   previewCsv,
   type Database,
@@ -29,6 +30,9 @@ export interface ImportContext {
   readonly isDryRun?: boolean;
   readonly signal: AbortSignal;
 }
+
+/** Enough for many rows of each table in a file of a thousand devices. */
+const WRITE_BYTES = 1 << 20;
 
 /** Imports one file and prints how its times were read, its notes and losses. Throws TaosError if it stopped or any row was refused. */
 export async function importFile(
@@ -58,17 +62,18 @@ export async function importFile(
 }
 
 async function run(source: FileSource, context: ImportContext): Promise<ImportSummary> {
-  const { server, screen, clock, zone, maxSqlBytes, signal } = context;
+  const { server, screen, clock, zone, signal } = context;
   const options = parseImportOptions({ encoding: context.encoding ?? '', ...source.options });
   const file = await localFile(fullPath(source.path));
   const progress = new ProgressLine(screen, clock, source.path, file.ranges?.size ?? 0);
-  const database = databaseOf(server, signal);
+  const database = databaseOf(context);
   try {
     const job: ImportJob = {
       ...file,
       options,
       zone,
-      maxSqlBytes,
+      nowMs: clock.now(),
+      maxWriteBytes: WRITE_BYTES,
       signal,
       target: parseTarget(source.target, await currentDatabase(server, database)),
       database,
@@ -93,12 +98,21 @@ async function currentDatabase(server: Server, database: Database): Promise<stri
   return typeof name === 'string' ? name : server.db;
 }
 
-function databaseOf(server: Server, signal: AbortSignal): Database {
+function databaseOf({ server, signal, maxSqlBytes }: ImportContext): Database {
+  let takesRows = true;
+  const insert = async (sql: string): Promise<{ rows: number; warning?: string | undefined }> => {
+    const result = await server.execute(sql, { dialect: 2, signal });
+    return { rows: result.kind === 'affected' ? result.rows : 0, warning: result.warning };
+  };
   return {
-    async execute(sql, insert) {
-      const result = await server.execute(sql + (insert?.hint ?? ''), { dialect: 2, signal });
-      if (result.warning !== undefined) insert?.onWarning(result.warning);
-      return result.kind === 'affected' ? result.rows : 0;
+    async execute(sql) {
+      await server.execute(sql, { dialect: 2, signal });
+    },
+    async write(rows) {
+      const outcome = takesRows ? await server.importRows(rows, { signal }) : undefined;
+      if (outcome !== undefined) return outcome;
+      takesRows = false;
+      return insertRows(rows, insert, maxSqlBytes);
     },
     async query(sql) {
       const { columns, rows } = await collectRows(

@@ -22,6 +22,11 @@ export class FakeServer implements Server {
     return this.#respond(sql, settings.signal);
   }
 
+  /** Like a dnode of an earlier release, so that rows arrive as statements. */
+  async importRows(): Promise<undefined> {
+    return undefined;
+  }
+
   async close(): Promise<void> {}
 }
 

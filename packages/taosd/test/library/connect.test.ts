@@ -370,7 +370,7 @@ test('a token over TLS has the rights of its user, until it is dropped', async (
   );
 });
 
-test.each(['', '/write', '/overwrite', '/hello'])(
+test.each(['', '/write', '/overwrite', '/import', '/hello'])(
   '/rpc/sql%s obeys the rules of the REST port',
   async (call) => {
     const answerTo = async (

@@ -182,7 +182,7 @@ test('the server refuses single rows; a user who may only write can import', asy
     '-psecret',
   );
   expect(err).toMatch(
-    /4 row\(s\) read, 2 written, 0 repeated, 2 refused\n  line 3: Timestamp data out of range.*\n  line 4: tinyint data overflow/,
+    /4 row\(s\) read, 2 written, 0 repeated, 2 refused\n  line 3: Timestamp data out of range.*\n  line 4: .*overflows TINYINT/,
   );
   expect(status).toBe(1);
   expect(await rows('select v from short.t')).toEqual([[1], [4]]);

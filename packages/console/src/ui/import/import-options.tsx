@@ -29,6 +29,7 @@ const SUGGESTIONS: Readonly<Record<string, readonly string[]>> = {
   escape: ['none', 'backslash'],
   formulas: ['keep', 'unescape'],
   overwrite: ['yes', 'no'],
+  fractions: ['widen', 'round', 'refuse'],
   max_errors: [],
   max_expansion: [],
 };

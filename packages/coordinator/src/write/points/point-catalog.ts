@@ -26,6 +26,7 @@ import {
 } from '../../tables/series-tables.ts';
 import type { SeriesTables } from '../rows/row-order.ts';
 import { tryDdl } from '../../tables/ensure-schema.ts';
+import { usefulDaysOf } from '../rows/expired-rows.ts';
 import type { KnownSeries } from './known-series.ts';
 import type { PointDatabase } from './point-database.ts';
 import type { NewSeries } from './schema-growth.ts';
@@ -148,10 +149,8 @@ export class PointCatalog {
   }
 
   /** The age in days up to which a supertable's rows are of use. */
-  async usefulDays(schemaUid: number): Promise<number> {
-    const { mnode, featureLevel } = this.#environment;
-    if (featureLevel() < Level.expiredWrites) return Infinity;
-    return mnode.feed.usefulDays({ db: this.#db, schemaUid });
+  usefulDays(schemaUid: number): Promise<number> {
+    return usefulDaysOf(this.#environment, { db: this.#db, schemaUid });
   }
 
   get featureLevel(): number {

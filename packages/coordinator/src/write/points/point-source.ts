@@ -14,11 +14,11 @@ import {
 import type { DbMeta } from '@tdnode/contracts';
 import { printTableName } from '@tdnode/sql';
 import { RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
+import { ExpiredRows } from '../rows/expired-rows.ts';
 import type { Payloads } from '../rows/payloads.ts';
 import type { Progress, WriteSource } from '../run-write.ts';
 import type { VgroupSubmit } from '../submission.ts';
 import { isStale } from '../write-errors.ts';
-import { ExpiredPoints } from './expired-points.ts';
 import type { KnownSeries } from './known-series.ts';
 import type { PointBatch, PointRows, Refusal } from './point-batch.ts';
 import type { PointCatalog } from './point-catalog.ts';
@@ -53,7 +53,7 @@ export class PointSource implements WriteSource<PointsWritten> {
   readonly #read: ReadPoints;
   readonly #account: Account;
   readonly #nowMs: number;
-  readonly #expired: ExpiredPoints;
+  readonly #expired: ExpiredRows;
   #batch: PointBatch | undefined;
   #hasMargin = false;
   #hasLookedUpAll = false;
@@ -74,7 +74,7 @@ export class PointSource implements WriteSource<PointsWritten> {
     this.#payloads = payloads;
     this.#read = read;
     this.#nowMs = nowMs;
-    this.#expired = new ExpiredPoints(nowMs);
+    this.#expired = new ExpiredRows(nowMs);
   }
 
   next({ storedTables }: Progress): readonly VgroupSubmit[] | Promise<void> {

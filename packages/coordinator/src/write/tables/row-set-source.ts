@@ -22,6 +22,7 @@ import {
   type RowSet,
   type RowSetTable,
   type RowWrite,
+  type RowsImported,
   type RowsWritten,
 } from '@tdnode/contracts';
 import type { ChildTable, InsertNeeds, TableSchema } from '@tdnode/sql';
@@ -30,6 +31,7 @@ import type { TableLoader } from '../../catalog/table-loader.ts';
 import { ExpectedTags } from '../expected-tags.ts';
 import type { OldRows } from '../old-rows.ts';
 import { EXPIRED, RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
+import { ExpiredRows } from '../rows/expired-rows.ts';
 import { MeasurementRows } from '../rows/measurement-rows.ts';
 import type { Payloads } from '../rows/payloads.ts';
 import { WriteMemory } from '../rows/write-memory.ts';
@@ -55,6 +57,8 @@ export interface RowSetEnvironment {
   readonly zone: TimeZone;
   /** Undefined for a copy, which has the rows of its original whatever their age. */
   readonly oldRows: OldRows | undefined;
+  /** The age in days up to which a supertable's rows are of use. */
+  readonly usefulDays: (table: { db: string; schemaUid: number }) => Promise<number>;
   /** Stops the write before its rows are sent. */
   readonly signal: StopSignal | undefined;
 }
@@ -73,6 +77,8 @@ interface Targets {
 export class RowSetSource implements WriteSource<RowsWritten> {
   readonly #write: RowWrite<TagInput>;
   readonly #environment: RowSetEnvironment;
+  /** For an import. */
+  readonly #expired: ExpiredRows | undefined;
   #hasMargin = false;
   readonly #ranges = new WeakMap<MeasurementRows, CopiedRange[]>();
   /** By table uid: the rows that `ignore` discards because the write itself repeats their timestamps. */
@@ -82,6 +88,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
   constructor(write: RowWrite<TagInput>, environment: RowSetEnvironment) {
     this.#write = write;
     this.#environment = environment;
+    this.#expired = write.isImport === true ? new ExpiredRows(environment.nowMs) : undefined;
   }
 
   get oldRows(): OldRows | undefined {
@@ -97,7 +104,10 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       const expected = new ExpectedTags(this.#environment);
       const found = this.#findTables(expected);
       if (!('uids' in found)) return loader.load(found);
-      return expected.addTo(this.#encode(this.#copy(found, memory), found, storedTables));
+      const groups = this.#copy(found, memory);
+      const withExpired = this.#expired?.unknown(groups.values());
+      if (withExpired !== undefined) return this.#lookUpUsefulDays(withExpired);
+      return expected.addTo(this.#encode(groups, found, storedTables));
     } catch (error) {
       // Reject instead of throwing, so that a mismatch with a cached schema is retried with a fresh
       // one.
@@ -119,8 +129,17 @@ export class RowSetSource implements WriteSource<RowsWritten> {
   result({ discardedRows }: Progress): RowsWritten {
     let discarded = discardedRows;
     for (const rows of this.#repeats.values()) discarded += rows;
-    const result = discarded === 0 ? this.#result : { ...this.#result, discarded };
+    let result = discarded === 0 ? this.#result : { ...this.#result, discarded };
+    if (result.imported !== undefined && this.#environment.duplicates.countsDiscarded === true)
+      result = { ...result, imported: { ...result.imported, discarded } };
     return this.oldRows?.addTo(result) ?? result;
+  }
+
+  #lookUpUsefulDays(schemaUids: readonly number[]): Promise<void> {
+    const { cache, usefulDays } = this.#environment;
+    return this.#expired!.lookUp(schemaUids, (schemaUid) =>
+      usefulDays({ db: cache.limitedSchemas.get(schemaUid)!.table.db, schemaUid }),
+    );
   }
 
   #findTables(finder: Pick<CatalogCache, 'findSeries'>): Targets | InsertNeeds {
@@ -203,7 +222,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
         count += own;
         if (count === 0) continue;
         if (!bindings.has(schema)) bindings.set(schema, bindColumns(set, schema.schema, name));
-        if (!groups.has(schema)) groups.set(schema, emptyRows(name, schema, memory));
+        if (!groups.has(schema)) groups.set(schema, this.#emptyRows(name, schema, memory));
         const rows = groups.get(schema)!;
         for (let i = 0; i < own; i++) rows.add(series - 1, line++);
         // Consecutive tables of one schema are copied together.
@@ -222,6 +241,21 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       }
     }
     return groups;
+  }
+
+  #emptyRows(
+    name: string,
+    { schema, schemaUid }: TableSchema,
+    memory: WriteMemory,
+  ): MeasurementRows {
+    const rows = new MeasurementRows(name, memory);
+    rows.begin({
+      schema,
+      schemaUid,
+      keepDays: this.#environment.cache.limitedSchemas.get(schemaUid)?.table.keepDays,
+      fields: new Map(schema.columns.slice(1).map((column) => [column.name, column])),
+    });
+    return rows;
   }
 
   #encode(
@@ -247,10 +281,13 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       );
       if (!this.#write.isPartial)
         requireNoRefusal(rows, targets, ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE);
+      this.#expired?.refuse(rows);
     }
     this.#result = tally(groups.values(), targets);
     if (this.#write.listsRefused === true && this.#result.expired + this.#result.refused > 0)
       this.#result = { ...this.#result, refusedRows: refusedRowsOf(groups.values()) };
+    if (this.#write.isImport === true)
+      this.#result = { ...this.#result, imported: { refusals: byReason(groups.values()) } };
     // Without a NULL, merging has the same result, and the vnode need not look for stored rows.
     const nullErases = duplicates.nullErases === true && [...groups.values()].some(hasNull);
     payloads.begin();
@@ -279,20 +316,6 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     if (rule !== 'overwrite') return { precision, update, rule };
     return { precision, update, rule, omitted: omittedValuesOf(rows, this.#ranges.get(rows)!) };
   }
-}
-
-function emptyRows(
-  name: string,
-  { schema, schemaUid }: TableSchema,
-  memory: WriteMemory,
-): MeasurementRows {
-  const rows = new MeasurementRows(name, memory);
-  rows.begin({
-    schema,
-    schemaUid,
-    fields: new Map(schema.columns.slice(1).map((column) => [column.name, column])),
-  });
-  return rows;
 }
 
 function requireNoRefusal(
@@ -325,4 +348,19 @@ function refusedRowsOf(groups: Iterable<MeasurementRows>): number[] {
   for (const { refused, lines } of groups)
     for (const row of refused.keys()) positions.push(lines[row]!);
   return positions.sort((a, b) => a - b);
+}
+
+function byReason(groups: Iterable<MeasurementRows>): RowsImported['refusals'] {
+  const positions = new Map<string, number[]>();
+  for (const { refused, lines } of groups) {
+    for (const [row, reason] of refused) {
+      if (!positions.has(reason)) positions.set(reason, []);
+      positions.get(reason)!.push(lines[row]! - 1);
+    }
+  }
+  // The words for Telegraf would puzzle the author of a file.
+  return Array.from(positions, ([reason, rows]) => ({
+    reason: reason.replace(EXPIRED, 'Timestamp data out of range'),
+    rows,
+  }));
 }

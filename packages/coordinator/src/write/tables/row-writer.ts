@@ -15,6 +15,7 @@ import { Level, type RowWrite, type RowsWritten, type Session } from '@tdnode/co
 import type { InsertEnvironment } from '../insert.ts';
 import { TableLoader } from '../../catalog/table-loader.ts';
 import { OldRows } from '../old-rows.ts';
+import { usefulDaysOf } from '../rows/expired-rows.ts';
 import type { Payloads } from '../rows/payloads.ts';
 import { runWrite } from '../run-write.ts';
 import type { TagInput } from './bind-columns.ts';
@@ -61,6 +62,7 @@ export class RowWriter {
       duplicates: hasRules ? write : {},
       nowMs: clock.now(),
       zone: timeZone(session.timezone),
+      usefulDays: (table) => usefulDaysOf(this.#options, table),
       signal,
     });
     try {

@@ -32,7 +32,7 @@ test('numbers keep their digits, objects become columns, and arrays text', async
   const { statements, rows } = await load(file, { schema: null, precision: 'ns' });
   expect(statements[0]).toContain('(time timestamp, n bigint, f double, a binary(32), at_ok bool)');
   expect(rows).toBe(
-    `(${MS}000001,9007199254740993,2.0,'[9007199254740993]',NULL)(${MS}000002,NULL,NULL,NULL,true)`,
+    `(${MS}000001,9007199254740993,2,'[9007199254740993]',NULL)(${MS}000002,NULL,NULL,NULL,true)`,
   );
 });
 
@@ -87,4 +87,20 @@ test('other shapes of JSON are named', async () => {
 test('CSV may have JSON in its title or its first field', async () => {
   expect((await load(`{"device":"a"}\nts,v,s\n${MS},1,a\n`)).rows).toBe(`(${MS},1,'a')`);
   expect((await load(`{"a":1};${MS}\n`, { columns: ['s', 'ts'] })).rows).toBe(`(${MS},'{"a":1}')`);
+});
+
+test.each([
+  [['21.5', '7'], 'double'],
+  [['20.0', '20.25', '1e-05'], 'double'],
+  [['21.50', '22.75'], 'double'],
+  [['9007199254740993'], 'bigint'],
+  [['1.1', '1.10'], 'binary(16)'],
+  [['1.10', '1.10'], 'binary(16)'],
+  [['12E3'], 'binary(16)'],
+  [['+49123'], 'binary(16)'],
+])('the strings %j make a column of type %s', async (strings, type) => {
+  const lines = strings.map((v, i) => JSON.stringify({ ts: 1_700_000_000 + i, v }));
+  const { statements, notes } = await load(lines.join('\n'), { schema: null });
+  expect(statements[0]).toContain(`v ${type})`);
+  expect(notes.join().includes('which a number would change')).toBe(type.startsWith('binary'));
 });

@@ -2,18 +2,23 @@ import { hasInvalidBytes } from '@tdnode/common';
 import type * as LosslessJson from 'lossless-json';
 import { encodingError, type TextInput } from '../../bytes/text-input.ts';
 import { ImportError, shown } from '../../import-error.ts';
-import type { ImportOptions } from '../../options.ts';
 import { layoutOfNames, type Layout } from '../../read/layout.ts';
-import { brokenRecord, emptyFields, type CsvRecord } from '../../read/record-reader.ts';
-import { numberField, type TableFile } from '../../read/table-file.ts';
+import {
+  absentRecord,
+  brokenRecord,
+  type CsvRecord,
+  type StoredAs,
+} from '../../read/record-reader.ts';
+import type { TableFile } from '../../read/table-file.ts';
 import type { JsonKey, JsonKeys } from './json-keys.ts';
 import { JsonSplitter, type JsonText } from './json-splitter.ts';
 
-/** A parsed object: its values other than null, and their keys. */
+/** A parsed object: its keys, and their fields. */
 interface Members {
   readonly line: number;
   readonly keys: JsonKey[];
-  readonly values: string[];
+  readonly fields: (string | null)[];
+  readonly storedAs: (StoredAs | undefined)[];
 }
 
 /** A row takes a field for every key of the file, however few it has itself. */
@@ -27,22 +32,14 @@ export class JsonFile implements TableFile {
   readonly #json: typeof LosslessJson;
   readonly #input: TextInput;
   readonly #keys: JsonKeys;
-  readonly #options: ImportOptions;
   readonly #splitter: JsonSplitter;
   #parsed: (Members | CsvRecord)[];
   #lastLine = 0;
 
-  private constructor(
-    json: typeof LosslessJson,
-    input: TextInput,
-    text: string,
-    keys: JsonKeys,
-    options: ImportOptions,
-  ) {
+  private constructor(json: typeof LosslessJson, input: TextInput, text: string, keys: JsonKeys) {
     this.#json = json;
     this.#input = input;
     this.#keys = keys;
-    this.#options = options;
     this.#splitter = new JsonSplitter(text, input.firstLine);
     this.#parsed = this.#parseAll(text);
     this.layout = layoutOfNames(keys.assignColumns());
@@ -53,13 +50,8 @@ export class JsonFile implements TableFile {
   }
 
   /** `text` is the beginning of `input`. Throws ImportError. */
-  static async open(
-    input: TextInput,
-    text: string,
-    keys: JsonKeys,
-    options: ImportOptions,
-  ): Promise<JsonFile> {
-    return new JsonFile(await import('lossless-json'), input, text, keys, options);
+  static async open(input: TextInput, text: string, keys: JsonKeys): Promise<JsonFile> {
+    return new JsonFile(await import('lossless-json'), input, text, keys);
   }
 
   get bytesRead(): number {
@@ -103,7 +95,7 @@ export class JsonFile implements TableFile {
         line,
         `${shown(text)} is not a JSON object such as {"time": …, "value": …}`,
       );
-    const members: Members = { line, keys: [], values: [] };
+    const members: Members = { line, keys: [], fields: [], storedAs: [] };
     try {
       this.#collect(this.#json.parse(withQuotedWords(text)) as object, this.#keys.root, members);
       return members;
@@ -119,41 +111,54 @@ export class JsonFile implements TableFile {
     for (const name of Object.keys(object)) {
       const key = this.#keys.member(parent, name);
       const value = (object as Record<string, unknown>)[name];
-      if (value === null) continue;
-      let field: string;
-      if (typeof value === 'string') field = value;
+      if (value === null) this.#addNull(key, members);
+      else if (typeof value === 'string') addField(members, key, value, 'text');
       else if (value instanceof this.#json.LosslessNumber)
-        field = numberField(value.value, this.#options);
+        addField(members, key, value.value, 'number');
       else if (typeof value !== 'object' || Array.isArray(value) || key.isWhole)
-        field = this.#json.stringify(value)!;
-      else {
-        this.#collect(value, key, members);
-        continue;
-      }
-      key.hasValue = true;
-      members.keys.push(key);
-      members.values.push(field);
+        addField(members, key, this.#json.stringify(value)!, undefined);
+      else this.#collect(value, key, members);
     }
+  }
+
+  /** A null in place of an object is a null in each of its members. */
+  #addNull(key: JsonKey, members: Members): void {
+    addField(members, key, null, undefined);
+    for (const member of key.members.values()) this.#addNull(member, members);
   }
 
   #takeBatch(): CsvRecord[] {
     const rows = this.#parsed.splice(0, Math.ceil(MAX_BATCH_FIELDS / this.layout.width));
-    return rows.map((row) => ('fields' in row ? row : this.#recordOf(row)));
+    return rows.map((row) => ('keys' in row ? this.#recordOf(row) : row));
   }
 
-  #recordOf({ line, keys, values }: Members): CsvRecord {
-    const fields = emptyFields(this.layout.width);
+  #recordOf({ line, keys, fields, storedAs }: Members): CsvRecord {
+    const record = absentRecord(this.layout.width, line);
     for (let i = 0; i < keys.length; i++) {
       const { column, path } = keys[i]!;
-      if (column === undefined)
+      if (column !== undefined) {
+        record.fields[column] = fields[i]!;
+        record.storedAs[column] = storedAs[i];
+      } else if (fields[i] !== null)
         return brokenRecord(
           line,
           `the first rows lack the key ${shown(path)}; a pipe is not searched for keys, so save it to a file`,
         );
-      fields[column] = values[i]!;
     }
-    return { fields, line, isBroken: false };
+    return record;
   }
+}
+
+function addField(
+  members: Members,
+  key: JsonKey,
+  field: string | null,
+  storedAs: StoredAs | undefined,
+): void {
+  key.hasValue ||= field !== null;
+  members.keys.push(key);
+  members.fields.push(field);
+  members.storedAs.push(storedAs);
 }
 
 /** Python writes NaN and Infinity without quotes, which JSON does not allow. */

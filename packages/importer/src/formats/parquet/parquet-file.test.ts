@@ -25,7 +25,7 @@ async function parquetOf(select: string, options = 'compression snappy'): Promis
 }
 
 const TS = "timestamptz '1970-01-01 00:00:01+00' as ts";
-const MANY = `select make_timestamp_ns(1700000000000000001 + i * 999999937) as ts, hash(i) as u,
+const MANY = `select make_timestamp_ns(1700000000000000001 + i * 999999937) as ts, hash(i) >> 1 as u,
   if(i % 7 = 0, null, i - 9007199254743000) as n, (i / 8 - 99)::decimal(20, 3) as d,
   if(i % 5 = 0, null, {s: nullif('é' || i % 3, 'é1')}) as g from range(4500) t(i)`;
 
@@ -36,7 +36,7 @@ test.each([
   'parquet_version v2',
 ])('row groups with %s', async (option) => {
   const expected = await duckdb.runAndReadAll(
-    `select concat('(', epoch_ns(ts), ',', u, ',', coalesce(n::text, 'NULL'), ',', d, ',', coalesce('''' || g.s || '''', 'NULL'), ')') from (${MANY})`,
+    `select concat('(', epoch_ns(ts), ',', u, ',', coalesce(n::text, 'NULL'), ',', rtrim(rtrim(d::text, '0'), '.'), ',', coalesce('''' || g.s || '''', 'NULL'), ')') from (${MANY})`,
   );
   const { rows } = await load(await parquetOf(MANY, `${option}, row_group_size 2048`), {
     schema: 'ts timestamp,u bigint,n bigint,d double,g_s binary 8',
@@ -57,7 +57,7 @@ test.each([
   ["'-inf'::float", 'float', "'-Infinity'"],
   ["'nan'::double", 'double', 'NULL'],
   ['-0.07::decimal(4, 2)', 'double', '-0.07'],
-  ['1.234::decimal(38, 20)', 'double', '1.23400000000000000000'],
+  ['1.234::decimal(38, 20)', 'double', '1.234'],
   ['1234567890123456.78::decimal(18, 2)', 'binary(32)', "'1234567890123456.78'"],
   ["'1.10'", 'binary(16)', "'1.10'"],
   ["' null\ufffd'", 'binary(16)', "' null\ufffd'"],

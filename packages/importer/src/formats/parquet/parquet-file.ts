@@ -4,7 +4,7 @@ import { ImportError, damagedFile, shown } from '../../import-error.ts';
 import type { ImportOptions } from '../../options.ts';
 import { layoutOfNames, type Layout } from '../../read/layout.ts';
 import { looseName } from '../../read/names.ts';
-import type { CsvRecord } from '../../read/record-reader.ts';
+import type { CsvRecord, StoredAs } from '../../read/record-reader.ts';
 import { MAX_COLUMNS, SAMPLE_LENGTH, type TableFile } from '../../read/table-file.ts';
 import type { DeclaredType } from '../../values/column-profile.ts';
 import { unsupportedKind, valueReader, type ValueReader } from './parquet-values.ts';
@@ -14,6 +14,17 @@ interface Column {
   readonly name: string;
   readonly source?: { readonly stored: ParquetColumn; readonly values: ValueReader };
 }
+
+const STORED_AS: Readonly<Record<DeclaredType, StoredAs>> = {
+  bool: 'text',
+  integer: 'number',
+  float: 'number',
+  double: 'number',
+  decimal: 'number',
+  timestamp: 'time',
+  text: 'text',
+  bytes: 'text',
+};
 
 const FORMAT = 'Parquet file';
 /** Memory holds one row group as it is stored, and one decoded page of each column. */
@@ -29,6 +40,7 @@ export class ParquetFile implements TableFile {
   sample: readonly CsvRecord[] = [];
   readonly #reader: ParquetReader;
   readonly #columns: readonly Column[];
+  readonly #storedAs: readonly StoredAs[];
   readonly #size: number;
   readonly #rows: number;
   #rowsRead = 0;
@@ -48,6 +60,7 @@ export class ParquetFile implements TableFile {
     this.#size = size;
     this.#rows = groups.reduce((sum, { rows }) => sum + rows, 0);
     this.#columns = columnsOf(reader, options);
+    this.#storedAs = this.types.map((type) => STORED_AS[type]);
     this.layout = layoutOfNames(this.#columns.map(({ name }) => name));
   }
 
@@ -92,7 +105,7 @@ export class ParquetFile implements TableFile {
         while (this.#rowsRead === this.#groupEnd) await this.#openGroup();
         const fields = this.#cursors.map((cursor) => cursor?.next() ?? null);
         for (const field of fields) length += (field?.length ?? 0) + 1;
-        records.push({ fields, line: ++this.#rowsRead, isBroken: false });
+        records.push({ fields, storedAs: this.#storedAs, line: ++this.#rowsRead, isBroken: false });
       }
     } catch (error) {
       throw damagedFile(FORMAT, error);
@@ -144,7 +157,7 @@ function columnsOf(reader: ParquetReader, options: ImportOptions): Column[] {
       // A struct or a map has several stored columns, which are ignored as one.
       if (columns.at(-1)?.name !== outerName) columns.push({ name: outerName });
     } else if (kind === undefined)
-      columns.push({ name: stored.name, source: { stored, values: valueReader(stored, options) } });
+      columns.push({ name: stored.name, source: { stored, values: valueReader(stored) } });
     else
       throw new ImportError(
         `column ${shown(outerName)} holds ${kind}, which a table cannot store; skip it with ignore='${outerName}'`,

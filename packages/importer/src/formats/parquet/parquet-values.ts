@@ -1,8 +1,6 @@
 /** Writes the values of each Parquet type as exact text. */
 import { shortestFloat, varbinaryText } from '@tdnode/common';
 import { isSameCell, type ParquetColumn } from '@tdnode/parquet';
-import type { ImportOptions } from '../../options.ts';
-import { numberField } from '../../read/table-file.ts';
 import type { DeclaredType } from '../../values/column-profile.ts';
 import { clockField, dateField } from '../../values/time-fields.ts';
 
@@ -34,23 +32,23 @@ export function unsupportedKind({ path: [, ...fields] }: ParquetColumn): string 
 }
 
 /** Older writers give only a converted type, which the logical type has replaced. */
-export function valueReader({ element }: ParquetColumn, options: ImportOptions): ValueReader {
+export function valueReader({ element }: ParquetColumn): ValueReader {
   const { type, logical_type: logical, converted_type: converted } = element;
   if (logical?.type === 'TIMESTAMP')
     return timestamps(UNIT_DIGITS[logical.unit], logical.isAdjustedToUTC);
   if (logical?.type === 'TIME') return timesOfDay(UNIT_DIGITS[logical.unit]);
-  if (logical?.type === 'DECIMAL') return decimals(logical.scale, options);
+  if (logical?.type === 'DECIMAL') return decimals(logical.scale);
   const annotation = logical?.type ?? converted;
   if (annotation === 'TIMESTAMP_MILLIS') return timestamps(UNIT_DIGITS.MILLIS, true);
   if (annotation === 'TIMESTAMP_MICROS') return timestamps(UNIT_DIGITS.MICROS, true);
   if (annotation === 'TIME_MILLIS') return timesOfDay(UNIT_DIGITS.MILLIS);
   if (annotation === 'TIME_MICROS') return timesOfDay(UNIT_DIGITS.MICROS);
-  if (annotation === 'DECIMAL') return decimals(element.scale ?? 0, options);
+  if (annotation === 'DECIMAL') return decimals(element.scale ?? 0);
   if (annotation === 'DATE')
     return { type: 'timestamp', fieldOf: (days) => dateField(days as number) };
   if (annotation === 'UUID') return { type: 'text', fieldOf: String };
-  if (annotation === 'FLOAT16' || type === 'FLOAT') return floats('float', shortestFloat, options);
-  if (type === 'DOUBLE') return floats('double', String, options);
+  if (annotation === 'FLOAT16' || type === 'FLOAT') return floats('float', shortestFloat);
+  if (type === 'DOUBLE') return floats('double', String);
   // The timestamp of Spark and Hive.
   if (type === 'INT96') return timestamps(UNIT_DIGITS.NANOS, true);
   if (type === 'BOOLEAN') return { type: 'bool', fieldOf: String };
@@ -77,19 +75,14 @@ function timesOfDay(digits: number): ValueReader {
   return { type: 'text', fieldOf: (ticks) => clockField(Number(ticks), digits) };
 }
 
-function floats(
-  type: DeclaredType,
-  shortest: (value: number) => string,
-  options: ImportOptions,
-): ValueReader {
+function floats(type: DeclaredType, shortest: (value: number) => string): ValueReader {
   return {
     type,
-    fieldOf: (value) =>
-      numberField(Object.is(value, -0) ? '-0.0' : shortest(value as number), options),
+    fieldOf: (value) => (Object.is(value, -0) ? '-0.0' : shortest(value as number)),
   };
 }
 
-function decimals(scale: number, options: ImportOptions): ValueReader {
+function decimals(scale: number): ValueReader {
   if (scale < 0 || scale > MAX_DECIMAL_DIGITS) throw new Error(`a decimal has the scale ${scale}`);
   return {
     type: scale === 0 ? 'integer' : 'decimal',
@@ -101,7 +94,7 @@ function decimals(scale: number, options: ImportOptions): ValueReader {
       const digits = String(unscaled)
         .slice(sign.length)
         .padStart(scale + 1, '0');
-      return numberField(`${sign}${digits.slice(0, -scale)}.${digits.slice(-scale)}`, options);
+      return `${sign}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
     },
   };
 }

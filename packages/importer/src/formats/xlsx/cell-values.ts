@@ -7,6 +7,16 @@ import { clockField, dateField, excelMs } from '../../values/time-fields.ts';
 /** What a format shows a number as. `clock` is a time of day without its date. */
 export type NumberKind = 'number' | 'date' | 'clock' | 'duration';
 
+/** How a cell shows its number. */
+export interface NumberFormat {
+  readonly kind: NumberKind;
+  /** Whether a time has digits after the second. */
+  readonly showsFraction: boolean;
+}
+
+/** The format of a cell without a style. */
+export const GENERAL: NumberFormat = { kind: 'number', showsFraction: false };
+
 /** The formats that have only an id. Those from 27 to 36 and from 50 are East Asian. */
 const BUILT_IN: readonly (readonly [from: number, to: number, kind: NumberKind])[] = [
   [14, 17, 'date'],
@@ -25,10 +35,18 @@ const BUILT_IN: readonly (readonly [from: number, to: number, kind: NumberKind])
 /** Excel counts 29 February 1900, which did not exist. */
 const FALSE_LEAP_DAY = 60;
 const MS_DIGITS = 3;
+/** The id of the format `mm:ss.0`. */
+const TENTHS = 47;
 
-/** The kind of a format that the workbook does not define. */
-export function builtInKind(id: number): NumberKind {
-  return BUILT_IN.find(([from, to]) => id >= from && id <= to)?.[2] ?? 'number';
+/** A format that the workbook does not define. */
+export function builtInFormat(id: number): NumberFormat {
+  const kind = BUILT_IN.find(([from, to]) => id >= from && id <= to)?.[2] ?? 'number';
+  return { kind, showsFraction: id === TENTHS };
+}
+
+/** Reads a format that the workbook defines. */
+export function formatOfCode(code: string): NumberFormat {
+  return { kind: kindOfFormat(code), showsFraction: /s\]?\\?[.,]0/i.test(code) };
 }
 
 /** The kind of a format such as `dd/mm/yyyy` or `0.0 "kWh"`. */

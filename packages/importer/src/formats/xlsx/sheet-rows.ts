@@ -1,8 +1,9 @@
 import { ImportError, shown } from '../../import-error.ts';
 import type { ImportOptions } from '../../options.ts';
-import type { CsvRecord } from '../../read/record-reader.ts';
-import { MAX_COLUMNS, numberField } from '../../read/table-file.ts';
-import { RichText, timeField, unescaped } from './cell-values.ts';
+import type { OpenRecord, StoredAs } from '../../read/record-reader.ts';
+import { MAX_COLUMNS } from '../../read/table-file.ts';
+import { GENERAL, RichText, timeField, unescaped } from './cell-values.ts';
+import { ShownTimes } from './shown-times.ts';
 import type { Workbook } from './workbook.ts';
 import type { Attributes, XmlHandler } from './xml-part.ts';
 
@@ -12,7 +13,9 @@ const LETTERS = 26;
 /** Turns the XML of a sheet into records. Each ends at its last value, and empty rows are left out. */
 export class SheetRows implements XmlHandler {
   /** The complete rows, which the caller removes. */
-  readonly records: CsvRecord[] = [];
+  readonly records: OpenRecord[] = [];
+  /** The caller must settle these before it removes rows. */
+  readonly times: ShownTimes;
   /** The fields of the longest row so far. */
   width = 0;
   /** The characters of all values so far. */
@@ -27,6 +30,7 @@ export class SheetRows implements XmlHandler {
   #isInData = false;
   #line = 0;
   #fields: (string | null)[] = [];
+  #storedAs: (StoredAs | undefined)[] = [];
   #column = -1;
   #cell: Attributes = {};
   #value = '';
@@ -35,6 +39,7 @@ export class SheetRows implements XmlHandler {
   constructor(workbook: Workbook, options: ImportOptions) {
     this.#workbook = workbook;
     this.#options = options;
+    this.times = new ShownTimes(workbook.countsFrom1904);
   }
 
   open(element: string, attributes: () => Attributes): void {
@@ -62,6 +67,7 @@ export class SheetRows implements XmlHandler {
     if (!(line > this.#line)) throw new Error(`row ${line} follows row ${this.#line}`);
     this.#line = line;
     this.#fields = [];
+    this.#storedAs = [];
     this.#column = -1;
   }
 
@@ -70,7 +76,7 @@ export class SheetRows implements XmlHandler {
     if (fields.length === 0 || this.#line <= (this.#options.skip ?? 0)) return;
     this.width = Math.max(this.width, fields.length);
     for (const field of fields) this.characters += field?.length ?? 0;
-    this.records.push({ fields, line: this.#line, isBroken: false });
+    this.records.push({ fields, storedAs: this.#storedAs, line: this.#line, isBroken: false });
   }
 
   #startCell(cell: Attributes): void {
@@ -82,23 +88,22 @@ export class SheetRows implements XmlHandler {
   }
 
   #endCell(): void {
-    const field = this.#inline.take() || this.#storedValue();
+    const inline = this.#inline.take();
+    const isNumber = inline === '' && this.#value !== '' && (this.#cell['t'] ?? 'n') === 'n';
+    if (isNumber && Number.isFinite(Number(this.#value))) return this.#setNumber(this.#value);
+    const field = inline || this.#storedText();
     if (field === '') {
       // The result of a formula may be the empty string.
       if (this.#hasFormula && this.#cell['t'] !== 'str') this.uncalculated++;
       return;
     }
-    if (this.#column >= MAX_COLUMNS)
-      throw new ImportError(`line ${this.#line} has more than ${MAX_COLUMNS} columns`);
-    while (this.#fields.length < this.#column) this.#fields.push(null);
-    this.#fields[this.#column] = field;
+    this.#setField(field, 'text');
   }
 
-  #storedValue(): string {
+  #storedText(): string {
     const value = this.#value;
-    const { t: type = 'n', s: style = '0' } = this.#cell;
+    const { t: type } = this.#cell;
     if (value === '') return '';
-    if (type === 'n') return this.#number(value, Number(style));
     if (type === 'b') return String(value === '1' || value === 'true');
     // A formula's string, an error such as #DIV/0!, or a date in ISO 8601.
     if (type !== 's') return unescaped(value);
@@ -107,14 +112,25 @@ export class SheetRows implements XmlHandler {
     return shared;
   }
 
-  #number(text: string, style: number): string {
-    const { kinds, countsFrom1904 } = this.#workbook;
-    const kind = kinds[style] ?? 'number';
+  #setNumber(text: string): void {
+    const { formats, countsFrom1904 } = this.#workbook;
+    const { kind, showsFraction } = formats[Number(this.#cell['s'] ?? 0)] ?? GENERAL;
     const value = Number(text);
-    if (!Number.isFinite(value)) return text;
-    if (kind !== 'number') return timeField(value, kind, countsFrom1904);
     // Excel writes 21.1 as 21.100000000000001. Other programs write integers that no double holds.
-    return /^-?\d+$/.test(text) ? text : numberField(String(value), this.#options);
+    if (kind === 'number')
+      return this.#setField(/^-?\d+$/.test(text) ? text : String(value), 'number');
+    this.#setField(timeField(value, kind, countsFrom1904), 'time');
+    const isSkipped = this.#line <= (this.#options.skip ?? 0);
+    if (!showsFraction && !isSkipped)
+      this.times.add({ fields: this.#fields, column: this.#column, days: value, kind });
+  }
+
+  #setField(field: string, storedAs: StoredAs): void {
+    if (this.#column >= MAX_COLUMNS)
+      throw new ImportError(`line ${this.#line} has more than ${MAX_COLUMNS} columns`);
+    while (this.#fields.length < this.#column) this.#fields.push(null);
+    this.#fields[this.#column] = field;
+    this.#storedAs[this.#column] = storedAs;
   }
 
   #addMerged(range: string): void {

@@ -1,7 +1,7 @@
 /** Reads what the sheets of a workbook share: their list, the strings, the formats and the date system. */
 import type { ZipArchive } from '../../bytes/zip-archive.ts';
 import { ImportError } from '../../import-error.ts';
-import { RichText, builtInKind, kindOfFormat, type NumberKind } from './cell-values.ts';
+import { RichText, builtInFormat, formatOfCode, type NumberFormat } from './cell-values.ts';
 import { localName, openPart, xmlText, type Attributes, type XmlHandler } from './xml-part.ts';
 
 /** A sheet of cells. */
@@ -17,7 +17,7 @@ export interface Workbook {
   readonly sheets: readonly Sheet[];
   readonly strings: readonly string[];
   /** By the index of a cell's style. */
-  readonly kinds: readonly NumberKind[];
+  readonly formats: readonly NumberFormat[];
   readonly countsFrom1904: boolean;
 }
 
@@ -57,8 +57,8 @@ export async function readWorkbook(archive: ZipArchive): Promise<Workbook> {
   if (sheets.length === 0)
     throw new ImportError('the file is an Office document without a sheet of cells');
   const strings = await readStrings(archive, partOfType(links, 'sharedStrings'));
-  const kinds = await readKinds(archive, partOfType(links, 'styles'));
-  return { sheets, strings, kinds, countsFrom1904 };
+  const formats = await readFormats(archive, partOfType(links, 'styles'));
+  return { sheets, strings, formats, countsFrom1904 };
 }
 
 async function readPart(archive: ZipArchive, name: string, handler: XmlHandler): Promise<void> {
@@ -118,9 +118,9 @@ async function readStrings(archive: ZipArchive, part: string | undefined): Promi
   return strings;
 }
 
-async function readKinds(archive: ZipArchive, part: string | undefined): Promise<NumberKind[]> {
+async function readFormats(archive: ZipArchive, part: string | undefined): Promise<NumberFormat[]> {
   if (part === undefined) return [];
-  const defined = new Map<number, NumberKind>();
+  const defined = new Map<number, NumberFormat>();
   const formatIds: number[] = [];
   // Other lists have elements of the same names, for named styles and conditional formats.
   let list: string | undefined;
@@ -129,12 +129,12 @@ async function readKinds(archive: ZipArchive, part: string | undefined): Promise
       if (element === 'numFmts' || element === 'cellXfs') list = element;
       const { numFmtId = '0', formatCode = '' } = attributes();
       if (list === 'numFmts' && element === 'numFmt')
-        defined.set(Number(numFmtId), kindOfFormat(xmlText(formatCode)));
+        defined.set(Number(numFmtId), formatOfCode(xmlText(formatCode)));
       if (list === 'cellXfs' && element === 'xf') formatIds.push(Number(numFmtId));
     },
     close(element) {
       if (element === list) list = undefined;
     },
   });
-  return formatIds.map((id) => defined.get(id) ?? builtInKind(id));
+  return formatIds.map((id) => defined.get(id) ?? builtInFormat(id));
 }

@@ -80,8 +80,45 @@ test('shared strings keep their runs, entities and escapes', async () => {
 
 test('text with decimal commas does not change the stored numbers beside it', async () => {
   const file = await workbookOf({ a: HEADER + row(1, '1,5') + row(2, 1.234) });
-  await expect(load(file)).rejects.toThrow('is ambiguous');
-  expect((await load(file, { options: { decimal: ',' } })).rows).toBe('(1,1.5,NULL)(2,1.234,NULL)');
+  for (const options of [{}, { decimal: ',' }])
+    expect((await load(file, { options })).rows).toBe('(1,1.5,NULL)(2,1.234,NULL)');
+});
+
+test('text with a point follows the decimal commas of other columns, as in CSV', async () => {
+  const file = await workbookOf({
+    a: row('ts', 'a', 'n') + row(MS, '21,5', '1.200') + row(MS + 1, '1.234,25', 7),
+  });
+  expect((await load(file, { schema: null })).rows).toBe(`(${MS},21.5,1200)(${MS + 1},1234.25,7)`);
+  const unclear = await workbookOf({ a: HEADER + row(1, '1,200') + row(2, 1.5) });
+  await expect(load(unclear)).rejects.toThrow('is ambiguous');
+});
+
+const HOUR = 3_600_000;
+/** Excel's day number of a time. */
+const daysOf = (ms: number): number => ms / (24 * HOUR) + 25_569;
+
+test.each<[string, number | string, number[], number[]]>([
+  ['noise is rounded away', 22, [-3, HOUR + 3, 2 * HOUR - 288], [0, HOUR, 2 * HOUR]],
+  ['seconds stay although minutes are shown', 22, [20_003, HOUR], [20_000, HOUR]],
+  ['a format with fractions keeps them', 'yyyy-mm-dd hh:mm:ss.000', [-3, HOUR], [-3, HOUR]],
+  ['readings within a second stay apart', 22, [100, 600, 700, 1100], [100, 600, 700, 1100]],
+  ['so do those a millisecond apart', 22, [0, 1, 2], [0, 1, 2]],
+])('times: %s', async (_, format, stored, expected) => {
+  const cells = stored.map((ms) => row(styled(daysOf(MS + ms)), 1, 'a'));
+  const { rows, notes } = await load(
+    await workbookOf({ a: HEADER + cells.join('') }, { formats: [format] }),
+  );
+  expect(rows).toBe(expected.map((ms) => `(${MS + ms},1,'a')`).join(''));
+  expect(notes.join().includes('rounded to the second')).toBe(String(stored) !== String(expected));
+});
+
+test('date cells beside dates that are text are pointed out', async () => {
+  const file = await workbookOf({
+    a: HEADER + row(styled(daysOf(MS)), 1, 'a') + row('13-05-2026', 2, 'a'),
+  });
+  expect((await load(file)).notes).toContainEqual(
+    expect.stringContaining('both date cells and text, such as "13-05-2026" in line 3'),
+  );
 });
 
 test('other sheets are named, and can be chosen', async () => {

@@ -83,9 +83,13 @@ export class XlsxFile implements TableFile {
   }
 
   notes(): string[] {
-    const { uncalculated, merged } = this.#cells;
+    const { uncalculated, merged, times } = this.#cells;
     const notes = this.#rows.notes();
     if (this.selection !== undefined) notes.push(this.selection);
+    if (times.rounded > 0)
+      notes.push(
+        `${times.rounded} time(s) were rounded to the second, since their format shows no fraction of it`,
+      );
     if (uncalculated > 0)
       notes.push(
         `${uncalculated} formula(s) have no stored result and became NULL; a spreadsheet stores it when it saves the file`,
@@ -104,13 +108,14 @@ export class XlsxFile implements TableFile {
   /** Removes the margin, and gives the rows one length. */
   #takeRecords(): CsvRecord[] {
     const margin = this.#margin;
-    const { records, width } = this.#cells;
-    return records.splice(0).map(({ fields: cells, line }) => {
+    const { records, width, times } = this.#cells;
+    times.settle();
+    return records.splice(0).map(({ fields: cells, storedAs, line }) => {
       if (cells.findIndex((cell) => cell !== null) < margin)
         return brokenRecord(line, 'it has a value to the left of the table');
       const fields = cells.slice(margin);
       while (fields.length < width - margin) fields.push(null);
-      return { fields, line, isBroken: false };
+      return { fields, storedAs: storedAs.slice(margin), line, isBroken: false };
     });
   }
 }

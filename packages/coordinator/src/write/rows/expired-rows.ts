@@ -1,15 +1,24 @@
 import { MS_PER_DAY } from '@tdnode/common';
-import { EXPIRED } from '../rows/check-rows.ts';
-import type { PointRows } from './point-batch.ts';
+import { Level, type MnodeService } from '@tdnode/contracts';
+import { EXPIRED } from './check-rows.ts';
+import type { MeasurementRows } from './measurement-rows.ts';
 
 /** Asks the mnode for the age in days up to which a supertable's rows are of use. */
 export type AskUsefulDays = (schemaUid: number) => Promise<number>;
 
+/** The age in days up to which a supertable's rows are of use. */
+export async function usefulDaysOf(
+  { mnode, featureLevel }: { readonly mnode: MnodeService; readonly featureLevel: () => number },
+  table: { readonly db: string; readonly schemaUid: number },
+): Promise<number> {
+  return featureLevel() < Level.expiredWrites ? Infinity : mnode.feed.usefulDays(table);
+}
+
 /**
- * Refuses the points of one request that are older than their supertable's `keep`, unless a rollup
- * or a continuous query reads them. Their protocols have no warnings, and store the other points.
+ * Refuses the rows of one request that are older than their supertable's `keep`, unless a rollup
+ * or a continuous query reads them. It serves points and files, whose other rows are stored.
  */
-export class ExpiredPoints {
+export class ExpiredRows {
   readonly #nowMs: number;
   /** By schema uid. */
   #usefulDays: Map<number, number> | undefined;
@@ -18,8 +27,8 @@ export class ExpiredPoints {
     this.#nowMs = nowMs;
   }
 
-  /** The uids of the supertables that have expired points, and that `lookUp` has yet to be given. */
-  unknown(measurements: readonly PointRows[]): number[] | undefined {
+  /** The uids of the supertables that have expired rows, and that `lookUp` has yet to be given. */
+  unknown(measurements: Iterable<MeasurementRows>): number[] | undefined {
     let uids: number[] | undefined;
     for (const rows of measurements) {
       const { keepDays, schemaUid } = rows.stored!;
@@ -34,7 +43,7 @@ export class ExpiredPoints {
     await Promise.all(schemaUids.map(async (uid) => usefulDays.set(uid, await ask(uid))));
   }
 
-  refuse(rows: PointRows): void {
+  refuse(rows: MeasurementRows): void {
     const days = this.#usefulDays?.get(rows.stored!.schemaUid);
     if (days === undefined) return;
     const oldest = this.#secondsAgo(days);
@@ -49,7 +58,7 @@ export class ExpiredPoints {
   }
 }
 
-function hasRowBefore({ rows, seconds }: PointRows, oldest: number): boolean {
+function hasRowBefore({ rows, seconds }: MeasurementRows, oldest: number): boolean {
   for (let row = 0; row < rows; row++) if (seconds[row]! < oldest) return true;
   return false;
 }
