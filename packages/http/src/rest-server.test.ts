@@ -188,3 +188,16 @@ test('a statement beyond maxSQLLength is 537, one of that length is not', async 
   const fitting = await sendRequest('x'.repeat(options.maxSqlLength));
   expect(JSON.parse(fitting.body.toString()).code).toBe(534);
 });
+
+test('an error has its cause in the body if the request names a dialect', async () => {
+  const request = {
+    headers: { Authorization: basic },
+    path: '/rest/sql?dialect=3',
+    method: 'POST',
+  };
+  const { body } = await sendRequest('x'.repeat(1_100_000), request);
+  expect(JSON.parse(body.toString())).toMatchObject({
+    code: 537,
+    detail: expect.stringContaining('maxSQLLength is'),
+  });
+});

@@ -6,7 +6,7 @@ import { JSON_TYPE, errorResponse, errorResponse3 } from '../formats/json/envelo
 import { UnsupportedEncodingError } from '../requests/request-body.ts';
 import { asExpected, type FormatSettings } from './response-format.ts';
 
-/** Maximum characters of a detail in `X-Taos-Detail`, before escaping. */
+/** Maximum characters of a detail, before escaping. */
 const MAX_DETAIL = 512;
 
 /** Returns the headers for a response of this content type, as a flat list of names and values. */
@@ -40,7 +40,17 @@ export function sendError(reply: FastifyReply, error: TaosError): void {
   const detail = detailOf(error);
   if (detail !== '')
     reply.headers({ 'X-Taos-Detail': detail, 'Access-Control-Expose-Headers': 'X-Taos-Detail' });
-  sendJson(reply.code(statusOf(error)), errorResponse(error));
+  sendJson(
+    reply.code(statusOf(error)),
+    errorResponse(error, bodyDetailOf(error, reply.request.url)),
+  );
+}
+
+/** TDengine 2.1's error bodies are recorded byte for byte, so only a request that names a dialect gets more. */
+function bodyDetailOf({ detail }: TaosError, url: string): string | undefined {
+  return detail === undefined || !/[?&]dialect=/u.test(url)
+    ? undefined
+    : cutText(detail, MAX_DETAIL);
 }
 
 function statusOf(error: TaosError): number {

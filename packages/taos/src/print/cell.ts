@@ -96,8 +96,11 @@ export function isRightAligned(type: SqlType, isNull: boolean): boolean {
   }
 }
 
-/** Where a value is printed: a table, the lines of `\G`, or a file that may be imported again. */
-export type Purpose = 'table' | 'line' | 'file';
+/**
+ * Where a value is printed: a table that scripts may parse, one on a terminal, the lines of `\G`, or
+ * a file that may be imported again.
+ */
+export type Purpose = 'table' | 'terminal' | 'line' | 'file';
 
 /** Formats one value of a result column; returns undefined for NULL. */
 export type CellReader = (vector: Vector, row: number) => string | undefined;
@@ -143,15 +146,24 @@ function numberText(type: SqlType, purpose: Purpose): (value: number) => string 
   }
 }
 
+/** Whether so many decimal places show fewer than three of a number's digits. */
+function isTiny(value: number, digits: number): boolean {
+  return Math.abs(value) < 10 ** (2 - digits);
+}
+
 function floatText(value: number, purpose: Purpose): string {
   if (purpose === 'file') return exact(value, FLOAT_DIGITS, true);
   if (purpose === 'line') return fixed(value, FLOAT_DIGITS);
+  if (purpose === 'terminal' && isTiny(value, FLOAT_DIGITS))
+    return exact(value, FLOAT_DIGITS, true);
   return fixedWithin(value, FLOAT_DIGITS, FLOAT_WIDTH);
 }
 
 function doubleText(value: number, purpose: Purpose): string {
   if (purpose === 'file') return exact(value, DOUBLE_DIGITS, false);
   if (purpose === 'line') return fixed(value, DOUBLE_DIGITS);
+  if (purpose === 'terminal' && isTiny(value, DOUBLE_DIGITS))
+    return exact(value, DOUBLE_DIGITS, false);
   return fixedWithin(value, DOUBLE_DIGITS, DOUBLE_WIDTH);
 }
 

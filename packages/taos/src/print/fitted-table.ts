@@ -34,7 +34,7 @@ export class FittedTable implements RowPrinter {
 
   constructor(columns: readonly ResultColumn[], precision: Precision, style: Style, room: Room) {
     this.#columns = columns;
-    this.#readers = columns.map((column) => cellReader(column, precision, style, 'table'));
+    this.#readers = columns.map((column) => cellReader(column, precision, style, 'terminal'));
     this.#room = room;
     this.#widest = columns.map(() => 0);
   }

@@ -15,4 +15,6 @@ export const helpText = `Statements end with ; and may span several lines.
 Keys: Tab completes keywords, databases, tables and columns. Up and Down browse the history entries that start
 with the typed text; Ctrl-R searches it. Ctrl-C cancels the statement or clears the line; Ctrl-D on an empty line exits.
 
+The manual is in the folder docs of the installation.
+
 `;

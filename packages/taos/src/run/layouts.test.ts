@@ -135,3 +135,12 @@ test('the lines of a table are equally wide, and within the terminal', async () 
   );
   await fc.assert(cases, { seed: 3, numRuns: 30 });
 });
+
+test('a terminal shows the digits of a tiny number, and a pipe gets the places of 2.1', async () => {
+  const columns = [{ name: 'v', type: SqlType.FLOAT, bytes: 4 }];
+  const result = rowsOf(columns, [
+    { rows: 2, columns: [f64Vector(Float64Array.of(0.000_001_2, 0))] },
+  ]);
+  expect(await printed('select * from t', result, 80)).toMatch(/ 0\.0000012 \|\n +0\.00000 \|/u);
+  expect(await printed('select * from t', result)).not.toContain('0.0000012');
+});

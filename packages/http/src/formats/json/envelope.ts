@@ -44,10 +44,10 @@ function affectedSuffix(warning: string | undefined): string {
   return warning === undefined ? ']],"rows":1}' : `]${resultSuffix(1, false, warning)}`;
 }
 
-/** An error response. As in 2.1.2, double quotes in `desc` become single quotes. */
-export function errorResponse(error: TaosError): string {
-  const text = error.message.replaceAll('"', "'");
-  return `{"status":"error","code":${error.code},"desc":${JSON.stringify(text)}}`;
+/** An error response. As in 2.1.2, double quotes in `desc` become single quotes, so the cause has a member of its own. */
+export function errorResponse(error: TaosError, detail?: string): string {
+  const desc = error.message.replaceAll('"', "'");
+  return JSON.stringify({ status: 'error', code: error.code, desc, detail });
 }
 
 /** The response to login and OPTIONS requests. */
