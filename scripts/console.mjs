@@ -25,9 +25,10 @@ function sharedModules(root) {
       page.onResolve({ filter: /^console:placement$/ }, () => ({
         path: path.join(root, 'packages/mnode/dist/allocate/placement.js'),
       }));
-      // The page uses only pure modules of `common` and `sql`. The others, and the libraries that
-      // they import, are dropped as unused.
-      const shared = ['common', 'sql'].map((name) => path.join(root, 'packages', name, 'dist'));
+      // The page uses only pure modules of these packages. The others, and the libraries that they
+      // import, are dropped as unused.
+      const packages = ['codec', 'common', 'contracts', 'sql'];
+      const shared = packages.map((name) => path.join(root, 'packages', name, 'dist'));
       page.onResolve({ filter: /./ }, ({ path: name, resolveDir }) => {
         if (!shared.some((folder) => resolveDir.startsWith(folder))) return undefined;
         if (name.startsWith('@tdnode/')) return undefined;

@@ -121,3 +121,26 @@ test('CSV quotes only where needed', () => {
   const text = [...csvOf(table({ 'a,b': ['x"y', null] }), undefined)].join('');
   expect(text).toBe('"a,b"\r\n"x""y"\r\n\r\n');
 });
+
+test('numbers without a time become bars from 0, on a scale for each column', () => {
+  expect(
+    shapeOf(table({ city: ['a', 'b', null], v: [30, -10, null], n: [0, 0, Infinity] })),
+  ).toMatchObject({
+    kind: 'bars',
+    names: ['v', 'n'],
+    rows: [
+      { label: 'a', bars: [{ text: '30', start: 0.25, length: 0.75 }, { length: 0 }] },
+      { label: 'b', bars: [{ text: '-10', start: 0, length: 0.25 }, { length: 0 }] },
+      { label: 'NULL', bars: [undefined, { length: 0 }] },
+    ],
+  });
+});
+
+test('without keys, the first column names the bars, of which only the first are drawn', () => {
+  const ids = Array.from({ length: 150 }, (_, i) => i);
+  expect(shapeOf(table({ id: ids, v: ids }))).toMatchObject({
+    keyNames: ['id'],
+    names: ['v'],
+    omitted: 50,
+  });
+});

@@ -1,8 +1,9 @@
 /**
- * Chooses the chart for a result: a single number is shown as such, and a timestamp with numeric
- * columns as lines, split by the key columns. Long lines are downsampled without losing peaks or
- * gaps. Pure.
+ * Chooses the chart for a result: a single number is shown as such, a timestamp with numeric columns
+ * as lines, split by the key columns, and other numbers as bars. Long lines are downsampled without
+ * losing peaks or gaps. Pure.
  */
+import { barsOf, type Bars } from './bar-shape.ts';
 import { keysOf } from './chart-keys.ts';
 import type { Column, Table } from './table.ts';
 import type { TimeSpan } from './time-range.ts';
@@ -37,6 +38,7 @@ export interface Lines {
 
 export type Shape =
   | { readonly kind: 'number'; readonly name: string; readonly text: string }
+  | Bars
   | Lines;
 
 /** Rows with equal keys, in time order. */
@@ -61,8 +63,10 @@ const NANOS_PER_MS = 1e6;
 export function chartKindOf({ columns, rows }: Table, span?: TimeSpan): Shape['kind'] | undefined {
   if (!columns.some(({ kind }) => kind === 'number')) return undefined;
   if (rows === 1 && columns.length === 1) return 'number';
+  if (!columns.some(({ kind }) => kind === 'time'))
+    return rows > 1 && columns.length > 1 ? 'bars' : undefined;
   const minRows = span === undefined ? 2 : 1;
-  return rows >= minRows && columns.some(({ kind }) => kind === 'time') ? 'lines' : undefined;
+  return rows >= minRows ? 'lines' : undefined;
 }
 
 /** Returns the chart for a result, or undefined if none fits. Its times cover the rows and `span`. */
@@ -75,6 +79,7 @@ export function shapeOf(
   const chart = chartKindOf(table, span);
   if (chart === 'number')
     return { kind: chart, name: columns[0]!.name, text: columns[0]!.textAt(0) || 'NULL' };
+  if (chart === 'bars') return barsOf(table, keys);
   const numbers = columns.filter(({ kind }, i) => kind === 'number' && !keys.includes(i));
   if (chart === undefined || numbers.length === 0) return undefined;
   const time = columns.find(({ kind }) => kind === 'time')!;

@@ -20,7 +20,10 @@ User:      ${user}`,
 def sql(text):
     user = base64.b64encode(b'${user}:…').decode()
     request = urllib.request.Request('${origin}/rest/sql', text.encode(), {'Authorization': 'Basic ' + user})
-    return json.load(urllib.request.urlopen(request))['data']
+    answer = json.load(urllib.request.urlopen(request))
+    if answer.get('truncated'):
+        raise RuntimeError('the result has more rows than restfulRowLimit')
+    return answer['data']
 
 print(sql('show databases'))`,
     Java: `// taos-jdbcdriver 2.0.x

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { consumerGroupsOf, continuousQueriesOf, lagOf } from './streams.ts';
+import { consumerGroupsOf, continuousQueriesOf, lagOf, rollupOf } from './streams.ts';
 import type { Row } from './table.ts';
 
 test('continuous queries are joined by id, and those in trouble come first', () => {
@@ -38,4 +38,13 @@ test('the lag of a group is summed per topic, and a vgroup without a leader is n
     ['b', { writes: 9, unknown: [] }],
     ['a', { writes: 1, unknown: [3] }],
   ]);
+});
+
+test.each([
+  ['d.$tsma$hourly', 'd.hourly'],
+  ['d.`$tsma$hourly`', 'd.hourly'],
+  ['d.hourly', undefined],
+  ['d.$prices', undefined],
+])('the query of %s computes the rollup %s', (table, rollup) => {
+  expect(rollupOf({ table_name: table })).toBe(rollup);
 });

@@ -1,4 +1,5 @@
 /** The listings of continuous queries and consumer groups, prepared for display. Pure. */
+import { isStateTableName, rollupNameOf } from '@tdnode/common';
 import type { Row } from './table.ts';
 
 /** Adds the columns of `show streams` to `show cluster streams`. Failing queries come first, then those that lag most. */
@@ -11,6 +12,13 @@ export function continuousQueriesOf(health: readonly Row[], definitions: readonl
         Number(b['status'] === 'failing') - Number(a['status'] === 'failing') ||
         Number(b['lag_ms']) - Number(a['lag_ms']),
     );
+}
+
+/** The rollup, as `db.name`, whose states a row of `show cluster streams` computes. Undefined for a user's query. */
+export function rollupOf(row: Row): string | undefined {
+  // A name with a `$` is printed in backquotes, or as it is.
+  const [, db, table = ''] = /^(.*?)\.`?(\$.*?)`?$/su.exec(String(row['table_name'])) ?? [];
+  return isStateTableName(table) ? `${db}.${rollupNameOf(table)}` : undefined;
 }
 
 /** How far a group has read a topic. */

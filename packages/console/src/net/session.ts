@@ -14,12 +14,14 @@ export interface Session {
   readonly zone: TimeZone;
   /** The zone of clients that name none; undefined if the browser does not know it. */
   readonly serverZone: TimeZone | undefined;
+  /** Whether neither the user nor the cluster has chosen a dialect other than the default, 2. */
+  readonly lacksDialect?: boolean;
   /** On the Query page, the database of the last `use`. */
   readonly db?: string | undefined;
 }
 
 /** A session in storage. Older consoles stored no zones. */
-interface SavedSession extends Pick<Session, 'user' | 'authorization'> {
+interface SavedSession extends Pick<Session, 'user' | 'authorization' | 'lacksDialect'> {
   readonly zone?: string;
   readonly serverZone?: string | undefined;
 }
@@ -42,12 +44,35 @@ export function usesDefaultPassword({ authorization }: Session): boolean {
   return authorization === authorizationOf(ROOT_USER, DEFAULT_PASSWORD);
 }
 
-function selectZone(authorization: string, tz: string): Promise<Response> {
-  return fetch(`/rest/sqlutc?${new URLSearchParams({ tz, response_format: '2' })}`, {
+function post(
+  authorization: string,
+  sql: string,
+  parameters: Readonly<Record<string, string>>,
+): Promise<Response> {
+  return fetch(`/rest/sqlutc?${new URLSearchParams({ ...parameters, response_format: '2' })}`, {
     method: 'POST',
     headers: { Authorization: authorization },
-    body: 'select timezone()',
+    body: sql,
   });
+}
+
+function selectZone(authorization: string, tz: string): Promise<Response> {
+  return post(authorization, 'select timezone()', { tz });
+}
+
+/** False if the server does not tell. The editor then runs in the dialect that the server chooses. */
+async function lacksDialect(user: string, authorization: string): Promise<boolean> {
+  const rowsOf = async (sql: string): Promise<readonly (readonly unknown[])[]> => {
+    const response = await post(authorization, sql, { dialect: '2' });
+    return response.ok ? ((await response.json()) as { readonly data: unknown[][] }).data : [];
+  };
+  const [users, settings] = await Promise.all([
+    rowsOf('show users full'),
+    rowsOf('show cluster settings'),
+  ]);
+  const own = users.find(([name]) => name === user)?.at(-1);
+  const [, value, , origin] = settings.find(([name]) => name === 'sqlDialect') ?? [];
+  return own === 'default' && value === '2' && origin === 'default';
 }
 
 /**
@@ -67,6 +92,7 @@ export async function logIn(user: string, password: string): Promise<Session> {
     authorization,
     zone: isKnown ? wanted : (serverZone ?? timeZone('UTC')),
     serverZone,
+    lacksDialect: await lacksDialect(user, authorization),
   };
 }
 

@@ -109,7 +109,12 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
         <DropNotices session={session}>
           <Pages page={page} live={live} session={session} />
         </DropNotices>
-        {page !== 'query' && <footer class="release">{live.state?.here['dnode']?.release}</footer>}
+        {page !== 'query' && (
+          <footer class="release">
+            <span>{live.state?.here['dnode']?.release}</span>
+            <span>{words.manual}</span>
+          </footer>
+        )}
         {action !== undefined && (
           <ActionDialog key={action} action={action} session={session} onClose={closeAction} />
         )}

@@ -47,6 +47,7 @@ export const en = {
     others: 'Other zones',
   },
   skip: 'Skip to content',
+  manual: 'The manual is in the folder docs of the installation.',
   ...faultsEn,
   ...startEn,
   connection: {
@@ -248,7 +249,9 @@ export const en = {
     copy: 'Copy',
     copied: 'Copied',
     exporting: (rows: string) => `Cancel export (${rows} rows)`,
-    noChart: 'A chart needs several rows with a time and a number, or a single number.',
+    noChart: 'A chart needs a single number, or several rows with a number and a time or a name.',
+    moreBars: (drawn: number, all: string) => `Only the first ${drawn} of ${all} rows are drawn.`,
+    barsBy: 'Name the bars by',
     moreLines: (drawn: number, all: string) => `Only the first ${drawn} of ${all} lines are drawn.`,
     hiddenRows: (rows: string) =>
       `Not drawn: ${counted(rows, 'row')} with the time of another row in the same line. Choose or select a column that tells them apart.`,

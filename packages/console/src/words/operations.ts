@@ -5,6 +5,7 @@ export const operationsEn = {
   alerts: {
     active: 'Firing and pending',
     noneActive: 'Nothing is firing.',
+    noTarget: 'Notifies nobody: set alertTarget in taos.cfg.',
     rules: 'Rules',
     noRules:
       'No rules yet. Write a query on the Query page and press “Create alert”. For example: `select tbname, last(amps) as amps from sample.meters group by tbname having last(amps) > 40`',
@@ -95,6 +96,7 @@ export const operationsEn = {
     lag: 'Lag',
     lastRun: 'Last run',
     lastError: (time: string, error: string) => `Last error, ${time}: ${error}`,
+    rollup: (name: string) => `${name} (rollup)`,
     end: 'End',
     endTitle: (table: string) => `End the continuous query of ${table}`,
     endHelp: 'The query is removed permanently. Its table and the rows in it stay.',
@@ -145,6 +147,7 @@ export const operationsZh: typeof operationsEn = {
   alerts: {
     active: '触发中和待触发',
     noneActive: '没有触发中的告警。',
+    noTarget: '不会通知任何人：请在 taos.cfg 中设置 alertTarget。',
     rules: '规则',
     noRules:
       '还没有规则。在“查询”页写好查询后点击“创建告警”。例如：`select tbname, last(amps) as amps from sample.meters group by tbname having last(amps) > 40`',
@@ -236,6 +239,7 @@ export const operationsZh: typeof operationsEn = {
     lastError: (time, error) => `最近的错误（${time}）：${error}`,
     end: '终止',
     endTitle: (table) => `终止 ${table} 的连续查询`,
+    rollup: (name) => `${name}（预聚合）`,
     endHelp: '该查询将被永久删除，目标表及其数据会保留。',
   },
   topics: {

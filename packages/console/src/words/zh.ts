@@ -39,6 +39,7 @@ export const zh: Words = {
     others: '其他时区',
   },
   skip: '跳到内容',
+  manual: '手册位于安装目录的 docs 文件夹中。',
   ...faultsZh,
   ...startZh,
   connection: {
@@ -218,7 +219,9 @@ export const zh: Words = {
     copy: '复制',
     copied: '已复制',
     exporting: (rows) => `取消导出（${rows} 行）`,
-    noChart: '图表需要多行带时间和数值的数据，或只有一个数值。',
+    noChart: '图表需要一个数值，或多行带数值以及时间或名称的数据。',
+    moreBars: (drawn, all) => `只绘制了 ${all} 行中的前 ${drawn} 行。`,
+    barsBy: '条形名称依据',
     moreLines: (drawn, all) => `共 ${all} 条线，只绘制前 ${drawn} 条。`,
     hiddenRows: (rows) =>
       `有 ${rows} 行与同一条线上的其他行时间相同，未绘制。请勾选或查询能区分它们的列。`,

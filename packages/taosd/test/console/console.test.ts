@@ -95,7 +95,7 @@ test('statements run, results are charted, and errors show their position', asyn
   expect(await page.locator('.cm-lintRange-error').innerText()).toBe('vv');
 });
 
-test('the editor runs in the chosen dialect, which is remembered', async () => {
+test('the editor starts in dialect 3, and remembers another choice', async () => {
   await sql(cluster.first, 'create table d.notes (ts timestamp, note binary(9))');
   await sql(cluster.first, String.raw`insert into d.notes values (1700000000000, 'in2\x')`);
   const page = await open({ timezoneId: 'UTC' }, '/#query');
@@ -104,17 +104,30 @@ test('the editor runs in the chosen dialect, which is remembered', async () => {
   await ask(page, probe);
   await page
     .getByRole('grid')
-    .getByText(String.raw`in2\x\y`)
+    .getByText(String.raw`in2\xy`)
     .waitFor();
-  await page.getByLabel('SQL dialect').selectOption('Dialect 3');
+  await page.getByLabel('SQL dialect').selectOption('Default dialect');
   await ask(page, probe);
   await page
     .getByRole('grid')
-    .getByText(String.raw`in2\xy`)
+    .getByText(String.raw`in2\x\y`)
     .waitFor();
   await page.getByRole('grid').getByText('2023-11-14 22:13:20.000').waitFor();
   await page.reload();
-  expect(await page.getByLabel('SQL dialect').inputValue()).toBe('3');
+  expect(await page.getByLabel('SQL dialect').inputValue()).toBe('');
+});
+
+test('numbers without a time are bars, and the table cuts none of their digits', async () => {
+  const page = await open({}, '/#query');
+  await logIn(page);
+  await ask(
+    page,
+    "select 'north' as site, 600 / 41 as kw, 1 as n union all select 'south', -7.0, 2",
+  );
+  const cell = page.getByRole('gridcell', { name: '14.634146341463415' });
+  expect(await cell.evaluate((one) => one.scrollWidth - one.clientWidth)).toBe(0);
+  await page.getByText('Chart', { exact: true }).click();
+  expect(await page.getByRole('row', { name: 'south' }).locator('.bar').count()).toBe(2);
 });
 
 test('a chart zooms to a dragged time range, and back', async () => {
@@ -574,9 +587,18 @@ test('alert rules and what is firing are listed as text', async () => {
         sql: 'select 1',
         status: 'failing',
         firing: 0,
+        targets: '',
         last_error: HOSTILE,
       },
-      { ...rule, alert_name: 'hot', sql: HOSTILE, status: 'firing', firing: 1, last_error: null },
+      {
+        ...rule,
+        alert_name: 'hot',
+        sql: HOSTILE,
+        status: 'firing',
+        firing: 1,
+        targets: 'ops',
+        last_error: null,
+      },
     ],
     'show alert states': [{ alert_name: 'hot', labels, state: 'firing', value: '{"v":81}' }],
   };
@@ -596,6 +618,7 @@ test('alert rules and what is firing are listed as text', async () => {
     return page.getByRole('group', { name: list }).getByRole('cell').allTextContents();
   };
   const facts = 'every 10 seconds, fires after 1 minute · d · root';
+  const untold = 'Notifies nobody: set alertTarget in taos.cfg.';
   expect(await cells('Firing and pending')).toEqual([
     'hot',
     'Firing',
@@ -605,8 +628,8 @@ test('alert rules and what is firing are listed as text', async () => {
   ]);
   expect(await cells('Rules')).toEqual(
     [
-      ['hot', 'Firing', `${HOSTILE}${facts}`, '1', '0', '–'],
-      ['a', 'Failing', `select 1${facts}${HOSTILE}`, '0', '0', '–'],
+      ['hot', 'Firing', `${HOSTILE}${facts} · → ops`, '1', '0', '–'],
+      ['a', 'Failing', `select 1${facts}${untold}${HOSTILE}`, '0', '0', '–'],
     ].flat(),
   );
   expect(await page.locator('main img').count()).toBe(0);

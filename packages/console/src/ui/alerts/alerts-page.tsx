@@ -110,6 +110,7 @@ function Rule({ rule }: { readonly rule: Row }) {
   return (
     <>
       <Statement sql={rule['sql']} facts={facts} />
+      {!rule['targets'] && <p class="hint">{alerts.noTarget}</p>}
       {Boolean(rule['last_error']) && <p class="trouble">{rule['last_error']}</p>}
     </>
   );

@@ -8,14 +8,9 @@ import { BOOL, type Table } from '../../model/table.ts';
 import type { TimeSpan } from '../../model/time-range.ts';
 import { useWords } from '../../words/choose.ts';
 import { useIsDark } from '../preferences.tsx';
+import { BarChart } from './bar-chart.tsx';
+import { SOLID_LINES, colourOf } from './chart-colours.ts';
 import type { RangeControl } from './use-time-range.ts';
-
-/** One colour per line: the style sheet's database hues, then lighter ones for dashed lines. */
-const HUES = [200, 42, 295, 150, 350, 255, 100, 20];
-const COLOURS = [
-  ...HUES.map((hue, i) => `oklch(${i === HUES.length - 1 ? '0.55 0.03' : '0.62 0.14'} ${hue})`),
-  ...HUES.map((hue) => `oklch(0.73 0.17 ${hue + 20})`),
-];
 
 /**
  * Draws a result as a chart. Dragging zooms in and a double click zooms out, changing the shared
@@ -38,6 +33,7 @@ export function Chart({
   const words = useWords();
   const shape = useMemo(() => shapeOf(table, keys, span), [table, keys, span]);
   if (shape === undefined) return <p class="no-chart hint">{words.query.noChart}</p>;
+  if (shape.kind === 'bars') return <BarChart shape={shape} />;
   if (shape.kind === 'number')
     return (
       <p class="big-number">
@@ -76,10 +72,6 @@ const [RIGHT, LEFT] = [1 as uPlot.Axis.Side, 3 as uPlot.Axis.Side];
 /** Axis width: the ticks, plus an estimate per character of the longest label. */
 const [TICK_PIXELS, CHARACTER_PIXELS] = [20, 7];
 const LABEL_CHARACTERS = 28;
-
-function colourOf(line: number): string {
-  return COLOURS[line % COLOURS.length]!;
-}
 
 /** Axes alternate between left and right, and only the first has a grid. Each of several is labelled, and coloured if it has one line. */
 function axisOptions(axes: readonly ValueAxis[], base: uPlot.Axis): uPlot.Axis[] {
@@ -143,7 +135,7 @@ function seriesOptions(
         size: 4,
         filter: times.length < FEW_TIMES ? null : isolatedPoints(values),
       },
-      ...(i >= HUES.length && { dash: [6, 3] }),
+      ...(i >= SOLID_LINES && { dash: [6, 3] }),
       ...(bools.has(column) && { paths: uPlot.paths.stepped!({ align: 1 }) }),
     })),
   ];
@@ -184,7 +176,7 @@ function Plot({ table, shape, range }: PlotProps) {
         padding: [null, axes.length === 1 ? PIXELS_PER_TIME / 2.5 : null, null, null],
         axes: [timeAxis(shape, axis), ...axisOptions(axes, axis)],
         legend: {
-          markers: { dash: (_, i) => (i > HUES.length ? 'dashed' : 'solid') },
+          markers: { dash: (_, i) => (i > SOLID_LINES ? 'dashed' : 'solid') },
           mount: (_, made) => legend.current!.replaceChildren(made),
         },
         cursor: {

@@ -1,6 +1,7 @@
 /** The SQL dialect of the editor's statements, which the browser remembers. */
 import { dialectName, dialectNamed, type SqlDialect } from '@tdnode/common';
 import { useState } from 'preact/hooks';
+import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 
 /** The chosen dialect, and how to change it. */
@@ -13,10 +14,10 @@ export interface DialectState {
 const KEY = 'tdnode-dialect';
 const DIALECTS = [2, 3, 33] as const;
 
-/** The choice is shared by all tabs. */
-export function useDialect(): DialectState {
+/** The choice is shared by all tabs. Where none has been made at all, it starts as the manual's, dialect 3. */
+export function useDialect({ lacksDialect = false }: Session): DialectState {
   const [chosen, setChosen] = useState<SqlDialect | undefined>(() =>
-    dialectNamed(localStorage.getItem(KEY) ?? ''),
+    dialectNamed(localStorage.getItem(KEY) ?? (lacksDialect ? '3' : '')),
   );
   const choose = (dialect: SqlDialect | undefined): void => {
     localStorage.setItem(KEY, String(dialect ?? ''));

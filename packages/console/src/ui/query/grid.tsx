@@ -13,17 +13,21 @@ const ROW_PX = 28;
  */
 const MAX_HEIGHT_PX = 8_000_000;
 const SPARE_ROWS = 6;
-const CHAR_PX = 8;
-const [MIN_WIDTH_PX, MAX_WIDTH_PX] = [64, 420];
+/** Widths are in digits of the grid's font. */
+const [MIN_WIDTH, MAX_WIDTH] = [4, 48];
 /** The last column hides no other, so it may be wider. */
-const MAX_LAST_WIDTH_PX = 8000;
+const MAX_LAST_WIDTH = 1000;
+/** A cell's padding. */
+const CELL_PX = 24;
+/** The digits of a table may be a little wider than the unit `ch`. */
+const DIGIT_CH = 1.08;
 const SAMPLED_ROWS = 200;
 
 /**
  * Estimates a column's width from rows sampled across the table, so that it stays constant while
  * scrolling.
  */
-function widthOf(column: Column, rows: number, isLast: boolean): number {
+function widthOf(column: Column, rows: number, isLast: boolean): string {
   let longest = lengthOf(column.name);
   const samples = Math.min(rows, SAMPLED_ROWS);
   // A time must never lose its offset to an ellipsis, even if no sample has one.
@@ -35,10 +39,8 @@ function widthOf(column: Column, rows: number, isLast: boolean): number {
       longest,
       lengthOf(column.textAt(Math.floor((i * rows) / samples) - 1, withOffset)),
     );
-  return Math.min(
-    isLast ? MAX_LAST_WIDTH_PX : MAX_WIDTH_PX,
-    Math.max(MIN_WIDTH_PX, longest * CHAR_PX + 26),
-  );
+  const digits = Math.min(isLast ? MAX_LAST_WIDTH : MAX_WIDTH, Math.max(MIN_WIDTH, longest));
+  return `calc(${Math.ceil(digits * DIGIT_CH)}ch + ${CELL_PX}px)`;
 }
 
 /** East Asian characters count twice. */
@@ -59,8 +61,7 @@ export function Grid({
   const [view, setView] = useState({ top: 0, height: 400 });
   const { columns, rows } = table;
   const template = useMemo(
-    () =>
-      columns.map((column, i) => `${widthOf(column, rows, i === columns.length - 1)}px`).join(' '),
+    () => columns.map((column, i) => widthOf(column, rows, i === columns.length - 1)).join(' '),
     [table],
   );
   useLayoutEffect(() => {

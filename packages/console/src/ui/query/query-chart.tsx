@@ -1,5 +1,6 @@
 import { useMemo, useState } from 'preact/hooks';
 import { keyCandidatesOf, keysOf } from '../../model/chart-keys.ts';
+import { chartKindOf } from '../../model/chart-shape.ts';
 import { tablesReadBy } from '../../model/parse.ts';
 import type { Table } from '../../model/table.ts';
 import type { TimeSpan } from '../../model/time-range.ts';
@@ -53,7 +54,7 @@ export function QueryChart({ session, table, sql, span, range }: Props) {
       {tags.errorMessage !== '' && <p class="trouble">{query.noTags(tags.errorMessage)}</p>}
       {candidates.length > 0 && (
         <fieldset class="chart-keys">
-          <legend>{query.linesBy}</legend>
+          <legend>{chartKindOf(table, span) === 'bars' ? query.barsBy : query.linesBy}</legend>
           {candidates.map((key) => (
             <label key={key}>
               <input type="checkbox" checked={keys.includes(key)} onChange={() => toggle(key)} />

@@ -75,7 +75,7 @@ export function QueryPage({ live, session, isShown, sample }: Props) {
   const editors = useRef(new Map<number, Editor>());
   const range = useTimeRange();
   const [editorSession, onUse] = useEditorSession(session);
-  const dialect = useDialect();
+  const dialect = useDialect(session);
   const names = Object.keys(live.state?.databases ?? {}).join('\n');
   const dbs = useMemo(() => (names === '' ? [] : names.split('\n')), [names]);
   const { changes } = useDrops();

@@ -1,4 +1,4 @@
-import { continuousQueriesOf } from '../../model/streams.ts';
+import { continuousQueriesOf, rollupOf } from '../../model/streams.ts';
 import type { Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { queryRows } from '../../net/sql.ts';
@@ -30,21 +30,35 @@ export function ContinuousQueries({ session }: { readonly session: Session }) {
     isDangerous: true,
     onDone: listing.reload,
   });
+  const nameOf = (row: Row): string => {
+    const rollup = rollupOf(row);
+    return rollup === undefined ? String(row['table_name']) : streams.rollup(rollup);
+  };
   const columns: ListColumn<Row>[] = [
-    { header: streams.table, cell: (row) => row['table_name'] },
+    { header: streams.table, cell: (row) => nameOf(row) },
     { header: streams.status, cell: (row) => <Status row={row} /> },
     {
       header: 'SQL',
       cell: (row) => (
         <>
-          <Statement sql={row['sql']} facts={[row['stream_name'], row['user'], row['end_point']]} />
+          {rollupOf(row) === undefined && (
+            <Statement
+              sql={row['sql']}
+              facts={[row['stream_name'], row['user'], row['end_point']]}
+            />
+          )}
           <LastError row={row} session={session} />
         </>
       ),
     },
     { header: streams.lag, cell: lagText, isNumber: true },
     timeColumn(streams.lastRun, 'exec time', session),
-    { header: '', cell: (row) => <ActionButton action={end(row)} label={streams.end} /> },
+    // Only `drop tsma` ends the query of a rollup.
+    {
+      header: '',
+      cell: (row) =>
+        rollupOf(row) === undefined && <ActionButton action={end(row)} label={streams.end} />,
+    },
   ];
   return (
     <LongList
