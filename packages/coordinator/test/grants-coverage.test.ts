@@ -4,7 +4,8 @@
  * fails here until it has a case.
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { connect } from '@tdnode/client';
+import { SqlClient, connect } from '@tdnode/client';
+import { SqlType, f64Vector } from '@tdnode/common';
 import { parseStatement } from '@tdnode/sql';
 import { startDnode } from '@tdnode/testcluster';
 import { WITH_POSTGRES, endPoint } from '@tdnode/testkit';
@@ -351,6 +352,22 @@ const writeRows: Write = async (login, db, host, seconds) => {
   await Promise.allSettled([writer.close()]);
 };
 
+const importRows: Write = async (login, db, host, seconds) => {
+  if (login === root) await root.run(`use ${db}`, CREATE_P.replace(' p ', ` ${db}.p `));
+  const { user: name, password } = login;
+  const client = new SqlClient({ endPoint: endPoint(dnode), user: name, password, dialect: 3 });
+  const set = {
+    db,
+    supertable: 'p',
+    columns: [{ name: 'ts', type: SqlType.TIMESTAMP }],
+    tables: [{ name: host, rows: 1, tags: [Buffer.from(host)] }],
+    batch: { rows: 1, columns: [f64Vector(Float64Array.of(seconds * 1000))] },
+  };
+  // The stored rows are the test.
+  await Promise.allSettled([client.importRows({ set, isByTags: true, omitted: [] })]);
+  await client.close();
+};
+
 /** The routes that store points, by a pattern of their paths. Each call writes one for a host. */
 const WRITES: readonly (readonly [RegExp, Write])[] = [
   [/^(\/influxdb\/v1)?\/write$/u, posting((db) => `/write?db=${db}`, line)],
@@ -395,6 +412,7 @@ const WRITES: readonly (readonly [RegExp, Write])[] = [
       }),
   ],
   [/^\/rpc\/sql\/(over)?write$/u, writeRows],
+  [/^\/rpc\/sql\/import$/u, importRows],
 ];
 
 const bodyOf = async (reply: Promise<{ text: string }>) => (await reply).text;

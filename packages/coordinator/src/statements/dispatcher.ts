@@ -1,6 +1,12 @@
-import { syntaxError } from '@tdnode/common';
+import { Account, newOwner, syntaxError, withWarnings } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
-import { isCreateStored, parseStatement, type Statement, type Show } from '@tdnode/sql';
+import {
+  isCreateStored,
+  parseStatement,
+  type AlterTable,
+  type Show,
+  type Statement,
+} from '@tdnode/sql';
 import { planAlert } from '../alerts/plan-alert.ts';
 import { awaitJob } from './await-job.ts';
 import { PartialFailure } from './partial-failure.ts';
@@ -21,6 +27,7 @@ import { checkNewView, describeView } from '../views/view-statements.ts';
 import type { CoordinatorOptions } from '../coordinator-options.ts';
 import type { Queries } from '../select/queries.ts';
 import { type Sessions, clientOf, type ZonedSession } from '../sessions/sessions.ts';
+import { requireValuesFit, roundingWarning, wideColumnOf } from '../tables/widen-to-double.ts';
 import type { Writes } from '../write/writes.ts';
 
 /** The parts of a coordinator that statements use. */
@@ -109,6 +116,8 @@ export class Dispatcher {
       case 'createView':
         await checkNewView(statement, text, session, environment);
         return this.#executeOnMnode(statement, text, session, context);
+      case 'alterTable':
+        return this.#alterTable(statement, text, session, context);
       case 'describe':
         return this.#executeOnMnode(statement, text, session, context).catch((error: unknown) =>
           describeView(statement, error, session, environment),
@@ -130,7 +139,6 @@ export class Dispatcher {
       case 'alterCluster':
       case 'alterDnode':
       case 'alterRollup':
-      case 'alterTable':
       case 'alterInflow':
       case 'alterToken':
       case 'alterSource':
@@ -212,6 +220,25 @@ export class Dispatcher {
     if (!splitsVgroups) return adminResult(finished);
     const { warning } = result;
     return { kind: 'affected', rows: 0, ...(warning !== undefined && { warning }) };
+  }
+
+  async #alterTable(
+    statement: AlterTable,
+    text: string,
+    session: Session,
+    context: RequestContext,
+  ): Promise<SqlResult> {
+    const { environment } = this.#parts;
+    const wide = await wideColumnOf(statement, session, environment);
+    if (wide === undefined) return this.#executeOnMnode(statement, text, session, context);
+    const account = new Account(environment.pool, newOwner(session.user));
+    try {
+      await requireValuesFit(wide, environment, account);
+      const result = await this.#executeOnMnode(statement, text, session, context);
+      return withWarnings(result, [await roundingWarning(wide, environment, account)]);
+    } finally {
+      account.close();
+    }
   }
 
   async #show(
