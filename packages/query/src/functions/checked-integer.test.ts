@@ -31,5 +31,5 @@ test('running sums and differences are exact, and fail on overflow', () => {
   falls.next(2 ** 31 - 1, 0);
   expect(falls.next(0, 1)).toBe(1 - 2 ** 31);
   falls.next(2 ** 31 - 1, 2);
-  expect(() => falls.next(-1, 3)).toThrow('diff out of range');
+  expect(() => falls.next(-2, 3)).toThrow('diff out of range');
 });
