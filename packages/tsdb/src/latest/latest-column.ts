@@ -1,5 +1,5 @@
 import {
-  SqlType,
+  type SqlType,
   TextSlots,
   f64Vector,
   isFloatType,
