@@ -3,6 +3,7 @@ import { dialectName, dialectNamed, type SqlDialect } from '@tdnode/common';
 import { useState } from 'preact/hooks';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
+import { storedStatements } from './stored-statements.ts';
 
 /** The chosen dialect, and how to change it. */
 export interface DialectState {
@@ -13,12 +14,21 @@ export interface DialectState {
 
 const KEY = 'tdnode-dialect';
 const DIALECTS = [2, 3, 33] as const;
+/** Stored while nothing has been chosen in this browser. */
+const UNCHOSEN = 'unchosen';
 
-/** The choice is shared by all tabs. Where none has been made at all, it starts as the manual's, dialect 3. */
-export function useDialect({ lacksDialect = false }: Session): DialectState {
-  const [chosen, setChosen] = useState<SqlDialect | undefined>(() =>
-    dialectNamed(localStorage.getItem(KEY) ?? (lacksDialect ? '3' : '')),
-  );
+/** Where no dialect has been chosen at all, the editor starts in the manual's, dialect 3. */
+function storedDialect({ lacksDialect = false }: Session): SqlDialect | undefined {
+  // Statements that an older console saved were written for the default dialect.
+  const stored =
+    localStorage.getItem(KEY) ?? (storedStatements('saved').length > 0 ? '' : UNCHOSEN);
+  localStorage.setItem(KEY, stored);
+  return stored === UNCHOSEN && lacksDialect ? 3 : dialectNamed(stored);
+}
+
+/** The choice is shared by all tabs. */
+export function useDialect(session: Session): DialectState {
+  const [chosen, setChosen] = useState(() => storedDialect(session));
   const choose = (dialect: SqlDialect | undefined): void => {
     localStorage.setItem(KEY, String(dialect ?? ''));
     setChosen(dialect);
