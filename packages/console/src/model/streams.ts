@@ -16,9 +16,11 @@ export function continuousQueriesOf(health: readonly Row[], definitions: readonl
 
 /** The rollup, as `db.name`, whose states a row of `show cluster streams` computes. Undefined for a user's query. */
 export function rollupOf(row: Row): string | undefined {
+  const name = String(row['table_name']);
+  const dot = name.search(/\.`?\$/u);
   // A name with a `$` is printed in backquotes, or as it is.
-  const [, db, table = ''] = /^(.*?)\.`?(\$.*?)`?$/su.exec(String(row['table_name'])) ?? [];
-  return isStateTableName(table) ? `${db}.${rollupNameOf(table)}` : undefined;
+  const table = name.slice(dot + 1).replaceAll('`', '');
+  return isStateTableName(table) ? `${name.slice(0, dot)}.${rollupNameOf(table)}` : undefined;
 }
 
 /** How far a group has read a topic. */
