@@ -50,6 +50,21 @@ test("the cluster's version of a statement stays", async () => {
   expect((await read(folder)).printed).toMatch(/topic news exists with another text.*v > 5/u);
 });
 
+test('an alert rule that was paused comes back paused', async () => {
+  const rule = 'every 1m as select v from d.n where v > 9';
+  await run(
+    `create alert \`Old one\` ${rule}`,
+    `create alert hot ${rule}`,
+    'pause alert `Old one`',
+  );
+  const folder = await dump('d');
+  await run('drop database d');
+  expect((await read(folder)).problems).toEqual([]);
+  const rules = await objectsOf(dnode, 'show alerts');
+  const isPaused = rules.map(({ alert_name, status }) => [alert_name, status === 'paused']);
+  expect(Object.fromEntries(isPaused)).toEqual({ 'Old one': true, hot: false });
+});
+
 test('a name that another database has taken is a problem', async () => {
   await run(TOPIC);
   const folder = await dump('d');

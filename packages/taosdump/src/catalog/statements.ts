@@ -18,6 +18,10 @@ export async function listStatements(catalog: CatalogReader): Promise<StatementL
   const sources = rows.some(({ kind }) => kind === 'source')
     ? await catalog.rows('show sources')
     : [];
+  const rules = rows.some(({ kind }) => kind === 'alert') ? await catalog.rows('show alerts') : [];
+  const paused = new Set(
+    rules.filter(({ status }) => status === 'paused').map((rule) => rule['alert_name']),
+  );
   const statements = rows.map((row) => ({
     kind: row['kind'] as StatementDef['kind'],
     name: String(row['name']),
@@ -30,6 +34,7 @@ export async function listStatements(catalog: CatalogReader): Promise<StatementL
     dialect: Number(row['dialect']) as SqlDialect,
     created: Number(row['create_time']),
     ...(row['kind'] === 'source' && clientOf(sources.find(({ name }) => name === row['name']))),
+    ...(row['kind'] === 'alert' && paused.has(row['name']) && { isPaused: true }),
   }));
   return { statements, isOldServer: false };
 }

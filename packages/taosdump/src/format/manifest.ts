@@ -87,6 +87,8 @@ export interface StatementDef
   readonly ownerMayRun?: boolean;
   /** The client id of a source. */
   readonly client?: string;
+  /** Only for an alert rule. Sources and pipes are always restored paused. */
+  readonly isPaused?: boolean;
 }
 
 /** A continuous query in a dump up to release 0.2.0. */

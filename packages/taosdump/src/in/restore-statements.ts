@@ -7,6 +7,7 @@ import {
   describeStored,
   isTransferKind,
   parseStored,
+  printName,
   printOrigin,
   printStreamHead,
   printTableName,
@@ -122,6 +123,8 @@ async function restoreOne(
     if (wanted.ownerMayRun === false) return `its owner ${user} was not allowed to run it`;
     await create(undefined);
   }
+  if (wanted.isPaused === true)
+    await target.client.execute(`pause alert ${printName(wanted.name)}`);
   return undefined;
 }
 
