@@ -1,7 +1,8 @@
 /** The interfaces that write by tags, and a seeded mix of their writes with changes of tags and tables. */
+import { SqlClient } from '@tdnode/client';
 import { seededRandom, timeZone } from '@tdnode/common';
 import { importCsv, parseImportOptions } from '@tdnode/importer';
-import { sql, isFull, type ServerClient } from '@tdnode/testkit';
+import { endPoint, sql, isFull, type ServerClient } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { WireClient } from '../../postgres/test/wire-client.ts';
 import { ProtocolClient, type Reply } from './protocol-client.ts';
@@ -77,6 +78,7 @@ function otlp({ server, db, tag, readings }: Write): Promise<void> {
 
 export async function csv({ server, db, tag, readings }: Write): Promise<void> {
   const rows = readings.map(({ room, value }) => `${msOf(value)},${room},7,${value}`);
+  const client = new SqlClient({ endPoint: endPoint(server), user: 'root', password: 'taosdata' });
   const summary = await importCsv({
     async *open() {
       yield Buffer.from([`ts,${tag},floor,value`, ...rows].join('\n'));
@@ -84,16 +86,18 @@ export async function csv({ server, db, tag, readings }: Write): Promise<void> {
     target: { db, name: 'm' },
     options: parseImportOptions({}),
     zone: timeZone('UTC'),
-    maxSqlBytes: 65_000,
+    nowMs: Date.now(),
+    maxWriteBytes: 65_000,
     database: {
       async query(text) {
         const { head, data, desc } = await server.sql(text);
         if (data === undefined) throw new Error(desc);
         return data.map((row) => Object.fromEntries(head!.map((name, i) => [name, row[i]])));
       },
-      execute: async (text) => Number((await sql(server, text))[0]![0]),
+      execute: async (text) => void (await sql(server, text)),
+      write: async (imported) => (await client.importRows(imported))!,
     },
-  });
+  }).finally(() => client.close());
   expect(summary.stopped).toBeUndefined();
 }
 

@@ -192,7 +192,7 @@ test('a preview shows rows and reasons on every HTTP thread, and stores nothing'
     payload,
     rows: [{ ...row, columns: { v: 1, w: '9007199254740993' } }, { columns: { v: 3e9 } }],
     reason:
-      'row 2: field "v" takes -2147483647 to 2147483647, not 3000000000 (1 of 2 rows rejected)',
+      'row 2: field "v" takes -2147483648 to 2147483647, not 3000000000 (1 of 2 rows rejected)',
   };
   expect(await preview('db=d&seconds=2')).toEqual({ messages: [], warning: null });
   let isDone = false;
