@@ -12,8 +12,10 @@ const ROWS = 30_000;
 /** 30 MB, which is more than sockets buffer. */
 const LONG = "select v, repeat('x', 1000) from d.t";
 
+// Both dnodes and the client share one thread, which these results keep busy. With the default
+// timeout, a dnode takes the other for lost after 1.2 s without an answer.
 const cluster = new LocalCluster({
-  settings: { ...WITH_POSTGRES, numOfMnodes: 1, restfulRowLimit: ROWS },
+  settings: { ...WITH_POSTGRES, numOfMnodes: 1, electionTimeout: 10_000, restfulRowLimit: ROWS },
 });
 let front: LocalDnode;
 let back: LocalDnode;
