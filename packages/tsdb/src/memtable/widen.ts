@@ -3,6 +3,7 @@
  * All read `count` values from index `at` of `source`, write from index `to` of `target`, and return the
  * index after the last one written.
  */
+import { nullBits } from '../cursor/vectors.ts';
 
 /** Above this many values, a native copy pays for the view that it needs. */
 const BULK_ROWS = 64;
@@ -107,7 +108,7 @@ export function widenInt64(
   to: number,
   unsigned: boolean,
 ): number {
-  const missing = unsigned ? -1n : -(2n ** 63n);
+  const missing = nullBits(unsigned);
   for (let i = 0; i < count; i++) {
     const bits = source[at + i]!;
     target[to + i] = bits === missing ? NaN : Number(unsigned ? BigInt.asUintN(64, bits) : bits);
