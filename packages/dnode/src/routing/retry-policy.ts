@@ -12,7 +12,7 @@ export interface FailedAttempt {
   readonly isIdempotent: boolean;
   /** Whether this dnode is shutting down. */
   readonly isClosed: boolean;
-  /** Whether the cluster has no other dnode and the metadata lists no replica elsewhere. */
+  /** Whether the call went to the cluster's only dnode, and the metadata lists no replica elsewhere. */
   readonly isOnlyDnode: boolean;
   /** Whether the next backoff delay would end after the call's deadline. */
   readonly isExpired: boolean;

@@ -72,7 +72,7 @@ function routerOf(
     featureLevel: () => level,
     slaveQuery: false,
   });
-  return { router, asked };
+  return { router, asked, map };
 }
 
 test('a local vnode is called directly, and a remote one at its first replica', async () => {
@@ -183,6 +183,20 @@ test('an unknown vgroup fails once every reachable dnode has been asked', async 
     code: ErrorCode.VND_INVALID_VGROUP_ID,
   });
 });
+
+test.each([new TaosError(ErrorCode.VND_IS_DROPPING), lost(true)])(
+  'a read that fails on a dnode that has been dropped since goes to the last one: %s',
+  async (error) => {
+    const replicas = [2];
+    const { router, asked, map } = routerOf({ 2: [error] }, [replicas]);
+    const read = router.vnodes.stats({ vgId: VG });
+    const only = [{ dnodeId: 1, endPoint: 'h1:6030' }];
+    map.update(only, only);
+    replicas[0] = 1;
+    await read;
+    expect(asked).toEqual([2, 1]);
+  },
+);
 
 test('a vgroup missing from its only dnode fails immediately, and the error names the remedies', async () => {
   const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);

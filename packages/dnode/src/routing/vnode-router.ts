@@ -326,7 +326,7 @@ export class VnodeRouter {
 
   #describeFailure(search: Search, error: unknown): FailedAttempt {
     const { vgId, dnodeId, failed } = search;
-    const { clock, map, placements } = this.#options;
+    const { clock, map, placements, self } = this.#options;
     const leader = error instanceof RedirectError ? this.#idOf(error.where) : undefined;
     return {
       error,
@@ -334,7 +334,8 @@ export class VnodeRouter {
       redirectTo: leader === dnodeId ? undefined : leader,
       isIdempotent: search.isIdempotent,
       isClosed: this.#isClosed,
-      isOnlyDnode: map.isAlone && this.#isOnlyHere(vgId),
+      // The dnode that failed may have been dropped since, after it had handed the vnode over.
+      isOnlyDnode: dnodeId === self() && map.isAlone && this.#isOnlyHere(vgId),
       isExpired: clock.monotonic() + backoffMs(BACKOFF, search.round) > search.deadline,
       replicas: placements.replicasOf(vgId),
       placement: 'cached',
