@@ -185,6 +185,8 @@ export const Level = {
   recordedDialect: 38,
   /** Streams with a trigger, with other windows than intervals, or with keys, columns, tags and table names of their own. */
   streamForms: 38,
+  /** A move keeps the vnode that it has replaced until the reads that run there have ended. */
+  runningReads: 38,
 } as const;
 
 /** The highest level that this build supports. */

@@ -21,7 +21,7 @@ export interface MnodeConfig {
   /** taos.cfg `dropGrace`: how long a drop can be undone; 0 makes drops irreversible. */
   readonly dropGraceMs: number;
   /**
-   * taos.cfg `splitGrace`: how long a vgroup keeps the tables that a split has moved to another.
+   * taos.cfg `splitGrace`: how long running queries can read what a split or a move has taken away.
    */
   readonly splitGraceMs: number;
   /** taos.cfg `feedKeep` and `feedMaxSize`. */

@@ -4,6 +4,7 @@
  */
 import { count, maybe, nothing, struct, union, variant, type TypeOf } from '@tdnode/codec';
 import { call, service } from '../call.ts';
+import { Level } from '../levels.ts';
 import type { Service } from '../service.ts';
 import { vgId } from '../values.ts';
 import { vnodeConfig } from './vnode-config.ts';
@@ -48,6 +49,13 @@ export const commandCalls = service('dnode', {
   }),
   /** Returns the vnode's current status report entry, or undefined if there is no such vnode. */
   vnodeReport: call({ ...options, request: struct({ vgId }), response: maybe(vnodeReport) }),
+  /** Counts the queries and other streams that read the vnode; 0 if it does not exist. */
+  runningReads: call({
+    ...options,
+    since: Level.runningReads,
+    request: struct({ vgId }),
+    response: count,
+  }),
 });
 
 export type DnodeCommands = Service<typeof commandCalls>;

@@ -32,6 +32,8 @@ interface Progress {
   wait: string | undefined;
   /** Whether a verified replica had all rows of the source when that was removed. */
   isSourceRedundant: boolean;
+  /** When the source was first found to be no member any more, in monotonic ms. */
+  sourceLeftAt?: number;
 }
 
 /**
@@ -134,9 +136,31 @@ export class MoveDriver {
       }
       if (isRemovingSource)
         progress.isSourceRedundant = judgeRemainingCopies(vgroup).kind === 'verified';
+      const isEnding = step.kind === 'setMove' && step.move === undefined;
+      if (isEnding && (await this.#isSourceStillRead(vgId as VgId, vgroup))) {
+        progress.wait = `queries still read the old vnode on dnode ${move.source}`;
+        return;
+      }
       await this.#executeStep(place, leader.dnodeId, step);
       progress.wait = undefined;
     }
+  }
+
+  /**
+   * Whether the vnode that a move has replaced must stay for the reads that began there. A query
+   * that has returned rows cannot continue on another replica once a write has changed them. No new
+   * read starts on a replica that is no member, so the wait ends, at the latest after `splitGrace`.
+   */
+  async #isSourceStillRead(vgId: VgId, { move, members }: MovingVgroup): Promise<boolean> {
+    const { clock, commands, config } = this.#context;
+    if (levelInForce(this.#view.state) < Level.runningReads) return false;
+    if (move.source === 0 || memberOn(members, move.source) !== undefined) return false;
+    // A sick dnode might never answer, and a full one needs the space now.
+    if (!canStore(this.#view, move.source)) return false;
+    const progress = this.#progressOf(move);
+    progress.sourceLeftAt ??= clock.monotonic();
+    if (clock.monotonic() - progress.sourceLeftAt >= config.splitGraceMs) return false;
+    return (await commands(move.source).runningReads({ vgId })) > 0;
   }
 
   #moveOf(vgId: number): Move | undefined {

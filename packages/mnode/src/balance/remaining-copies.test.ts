@@ -7,6 +7,7 @@ const HALF_READ = { isComplete: false, percent: 50 };
 const READ = { isComplete: true, percent: 100 };
 const REPAIRING = { files: ['tsdb/1-1.seg'], count: 1, isBeyondRepair: false };
 const BEYOND_REPAIR = { ...REPAIRING, isBeyondRepair: true };
+const DISK = { folder: '/d', reason: '', totalBytes: 9e12, freeBytes: 8e12, errors: 0, probeMs: 1 };
 
 /** One vgroup among three dnodes, whose verifications do not end by themselves. */
 async function open(replica: number, level = BUILD_LEVEL): Promise<ClusterHarness> {
@@ -105,3 +106,24 @@ test.each([1, 2])(
     expect(counts(harness)).toEqual({ replicas: replica, kept: 0, verifications: 0 });
   },
 );
+
+test.each([
+  { level: BUILD_LEVEL, disk: 'ok', replicas: 2 },
+  { level: BUILD_LEVEL, disk: 'full', replicas: 1 },
+  { level: Level.runningReads - 1, disk: 'ok', replicas: 1 },
+] as const)('a replica that queries still read: %j', async ({ level, disk, replicas }) => {
+  const harness = await open(2, level);
+  for (const dnode of harness.cluster.dnodes) dnode.runningReads = 1;
+  await harness.sql('alter database d replica 1');
+  await report(harness, READ);
+  const { voters } = harness.cluster.vgroups.get(2)!.members;
+  expect(voters).toHaveLength(1);
+  for (const dnode of harness.cluster.dnodes)
+    if (dnode.dnodeId !== voters[0]) dnode.disks = [{ ...DISK, state: disk }];
+  await harness.restartMnode();
+  await harness.run(5);
+  expect(counts(harness)).toMatchObject({ replicas });
+  for (const dnode of harness.cluster.dnodes) dnode.runningReads = 0;
+  await harness.run(2);
+  expect(counts(harness)).toMatchObject({ replicas: 1 });
+});

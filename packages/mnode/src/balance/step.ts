@@ -5,8 +5,8 @@
  * crash.
  *
  * The sequence is: add a learner on the target, let it catch up, promote it, verify a remaining
- * replica, transfer leadership away from the source, remove the source, drop its vnode. The vgroup
- * serves throughout.
+ * replica, transfer leadership away from the source, remove the source, and drop its vnode once no
+ * query reads it. The vgroup serves throughout.
  *
  * A replica that is lost after it became a member may have voted, so it is never recreated under
  * the same id. It is removed, and the next move gives the dnode a new incarnation.

@@ -80,7 +80,10 @@ export function repairCommands(
       const wasHere = vgId > 1 && vgId < view.state.nextVgId && view.building?.has(vgId) !== true;
       if (wasHere && !mayBeLostVgroup(view.state, vgId)) commands.push({ kind: 'drop', vgId });
     } else if (!holdersOf(place.vgroup).includes(dnodeId)) {
-      if (isOutside(view, place.vgroup, dnodeId)) commands.push({ kind: 'drop', vgId });
+      // A move drops its source itself, after the queries that still read it.
+      const isSource = place.vgroup.move?.source === dnodeId;
+      if (!isSource && isOutside(view, place.vgroup, dnodeId))
+        commands.push({ kind: 'drop', vgId });
     } else if (needsConfig(vnode, place.db.name, hashOf(place))) {
       commands.push({ kind: 'alter', config: configOf(place) });
     }

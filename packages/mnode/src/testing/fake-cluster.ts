@@ -82,6 +82,8 @@ export class FakeDnode {
   /** What its replicas report when they verify their files, and how often they began to. */
   verification: VerificationReport = { isComplete: true, percent: 100 };
   verifications = 0;
+  /** How many queries read each of its vnodes. */
+  runningReads = 0;
 
   constructor(endPoint: string) {
     this.endPoint = endPoint;
@@ -132,6 +134,7 @@ export class FakeCluster {
       dropVnode: ({ vgId }) => only(() => this.dropVnode(id, vgId)),
       changeMembers: ({ vgId, change }) => only(() => this.changeMembers(id, vgId, change)),
       vnodeReport: ({ vgId }) => only(() => this.vnodeReport(id, vgId)),
+      runningReads: () => only(async () => this.#reach(id).runningReads),
     };
   }
 

@@ -169,6 +169,11 @@ export class EngineClient {
     await this.#engine(vgId).call('changeMembers', { vgId, change });
   }
 
+  /** Counts the queries and other streams that read a vnode. */
+  runningReads(vgId: VgId): Promise<number> {
+    return this.#engine(vgId).call('runningReads', { vgId });
+  }
+
   /** Sets the dnode id. Vnodes stay closed until it is known. */
   identify(dnodeId: number): void {
     for (const engine of this.#engines) engine.identify(dnodeId);

@@ -278,6 +278,7 @@ export class Engine {
       alter: (config) => this.#alter(config),
       drop: ({ vgId }) => this.#drop(vgId),
       changeMembers: ({ vgId, change }) => this.#replication.change(this.#slots.get(vgId), change),
+      runningReads: ({ vgId }) => this.#runner.countOn(vgId),
       flushNow: ({ vgId }) => this.#slots.get(vgId).flush(),
       handOver: () => this.#replication.handOver(),
       ping: () => {},
@@ -677,9 +678,12 @@ export class Engine {
   #drop(vgId: VgId): void {
     if (!this.#slots.has(vgId)) return;
     const vnode = this.#slots.find(vgId);
-    this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_IS_DROPPING)));
-    vnode?.waiting.reject(new TaosError(ErrorCode.VND_IS_DROPPING));
-    this.#delayed.reject(vgId, new TaosError(ErrorCode.VND_IS_DROPPING));
+    const dropped = new TaosError(ErrorCode.VND_IS_DROPPING, undefined, {
+      detail: `the vnode of vgroup ${vgId} was dropped, or moved to another dnode, while the statement used it`,
+    });
+    this.#runner.abort(vgId, toWire(dropped));
+    vnode?.waiting.reject(dropped);
+    this.#delayed.reject(vgId, dropped);
     this.#replication.sendOutput();
     this.#slots.delete(vgId);
     try {

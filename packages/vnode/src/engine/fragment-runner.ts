@@ -186,6 +186,11 @@ export class FragmentRunner {
       if (head.id % MAX_REQUESTERS === requester) this.cancel(head.id);
   }
 
+  /** Counts a vnode's streams that run, or whose last batches wait for their readers. */
+  countOn(vgId: number): number {
+    return [...this.#streams.values()].filter(({ head }) => head.vgId === vgId).length;
+  }
+
   /** Fails all fragments on a vnode that is being dropped, closed or reopened. */
   abort(vgId: number, error: WireError): void {
     for (const { head, state } of this.#streams.values())

@@ -19,7 +19,7 @@ export const backupParameters = {
     0,
     86_400,
     'server clusterWide strict',
-    'How long a vgroup keeps the tables that a split has moved, for queries that began earlier. A query that runs longer fails.',
+    'How long a running query can still read the tables that a split has moved, or a vnode that has moved to another dnode. A query that runs longer fails.',
     's',
   ),
   backupTarget: text(
