@@ -2,7 +2,7 @@
 import { ManualRest } from '@tdnode/testcluster';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readExamples } from './sql-examples.ts';
+import { guideRow, readExamples } from './sql-examples.ts';
 
 const PAGES = [
   'query/cookbook.md',
@@ -10,9 +10,6 @@ const PAGES = [
   'automate/rollups.md',
   'automate/continuous-queries.md',
 ];
-
-/** The page prints local times as dialect 2 does. */
-const RFC_3339 = /(\d{4}-\d\d-\d\d)T([\d:.]+)(?:Z|[+-]\d\d:\d\d)/g;
 
 const runs = PAGES.flatMap((page) => [2, 3].map((sqlDialect) => ({ page, sqlDialect })));
 
@@ -28,7 +25,7 @@ describe.each(runs)('$page in dialect $sqlDialect', ({ page, sqlDialect }) => {
       if (isDelayed) await server.advance(1000);
       const got = await server.sql(sql, url);
       expect(got.status, JSON.stringify(got)).toBe('succ');
-      const rows = got.data!.map((row) => JSON.stringify(row).replaceAll(RFC_3339, '$1 $2'));
+      const rows = got.data!.map(guideRow);
       if (answer.length > 0 || /^(select|with) /.test(sql)) expect(rows).toEqual(answer);
     };
     await (isDelayed ? until(check) : check());

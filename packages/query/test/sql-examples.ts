@@ -14,6 +14,12 @@ export interface Example {
 
 const FOLDER = path.resolve(import.meta.dirname, '../../../docs');
 const DEFAULT_URL = '/rest/sql';
+const RFC_3339 = /(\d{4}-\d\d-\d\d)T([\d:.]+)(?:Z|[+-]\d\d:\d\d)/g;
+
+/** Returns a row as a guide shows it: with the local times that the shell prints in every dialect. */
+export function guideRow(row: unknown): string {
+  return JSON.stringify(row).replaceAll(RFC_3339, '$1 $2');
+}
 
 /** Statements end with a semicolon at the end of a line. */
 export function readExamples(page: string): Example[] {

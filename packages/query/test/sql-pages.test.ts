@@ -1,26 +1,41 @@
 /** The examples of the pages under docs, in order, on an empty server. */
 import { ManualRest } from '@tdnode/testcluster';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readExamples } from './sql-examples.ts';
+import { guideRow, readExamples } from './sql-examples.ts';
 
 /** The pages of a group share their sample data. */
-const PAGE_GROUPS = [
+const GUIDE_GROUPS = [
   ['start/data-model.md'],
   ['write/insert.md'],
   ['write/corrections.md'],
   ['query/select.md', 'query/windows.md', 'query/joins.md'],
   ['query/views.md'],
   ['automate/topics.md'],
-  ['reference/statements.md'],
-  ['reference/types.md'],
-  ['reference/database-options.md'],
-  ['reference/differences.md'],
 ];
 
-describe.for(PAGE_GROUPS)('%s', (pages) => {
+const REFERENCE_PAGES = [
+  'reference/statements.md',
+  'reference/types.md',
+  'reference/database-options.md',
+  'reference/differences.md',
+];
+
+/** A guide is written for dialect 3, and must also hold for a reader whose server has the default. */
+const runs = [
+  ...GUIDE_GROUPS.flatMap((pages) =>
+    [2, 3].map((sqlDialect) => ({ pages, sqlDialect, format: guideRow })),
+  ),
+  ...REFERENCE_PAGES.map((page) => ({
+    pages: [page],
+    sqlDialect: 2,
+    format: (row: unknown) => JSON.stringify(row),
+  })),
+];
+
+describe.each(runs)('$pages in dialect $sqlDialect', ({ pages, sqlDialect, format }) => {
   let server: ManualRest;
   beforeAll(async () => {
-    server = await ManualRest.open();
+    server = await ManualRest.open({ sqlDialect });
   });
   afterAll(() => server.close());
 
@@ -32,7 +47,7 @@ describe.for(PAGE_GROUPS)('%s', (pages) => {
       return;
     }
     expect(got).toMatchObject({ status: 'succ' });
-    const rows = got.data?.map((row) => JSON.stringify(row)).sort();
+    const rows = got.data?.map(format).sort();
     if (answer.length > 0) expect(rows).toEqual([...answer].sort());
   });
 });
