@@ -150,7 +150,7 @@ export const clusterParameters = {
     0,
     1,
     'server clusterWide strict',
-    '1: with balance 1, a large or busy database without the option vgroups is split, so that more dnodes and cores work on it. A cluster that was upgraded from 0.4.0 or earlier starts with 0.',
+    '1: with balance 1, a large or busy database without the option vgroups is split, so that more dnodes and cores work on it. An upgraded cluster may start with 0.',
   ),
   newUserPrivilege: choice(
     ['write', 'read', 'none'],

@@ -210,7 +210,7 @@ export const logParameters = {
     34,
     255,
     'server',
-    'The highest feature level that this dnode reports. With the level of the previous release (35 for 0.2.0, 36 for 0.3.0), an upgraded cluster keeps its old formats and still admits that release. It does not lower a level that the cluster has reached. 34 means 35.',
+    'The highest feature level that this dnode reports. With the level of an earlier release, an upgraded cluster keeps its old formats and still admits that release. It does not lower a level that the cluster has reached. 34 means 35.',
   ),
   logStdout: int8(
     0,

@@ -255,7 +255,7 @@ export const serviceParameters = {
   postgresResults: choice(
     ['postgres', '0.3'],
     'server clusterWide',
-    "The results of operators, casts and functions for PostgreSQL's clients. postgres: those of PostgreSQL. 0.3: those of release 0.3.0, with which an upgraded cluster starts.",
+    "The results of operators, casts and functions for PostgreSQL's clients. postgres: those of PostgreSQL. 0.3: the results that an upgraded cluster may have kept.",
   ),
   httpMaxThreads: int32(
     2,
