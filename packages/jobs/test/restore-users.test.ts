@@ -105,7 +105,7 @@ test('a grant does not pass to a restored tag that had its name', async () => {
   await run("create user bob pass 'x' privilege none", 'grant read on d.m with g = 1 to bob');
   const renames = ['alter stable m rename tag h old', 'alter stable m rename tag g h'];
   await run('backup database d', ...renames, 'drop database d', 'restore database d');
-  expect(await refusal('select v from m', 'bob')).toBe('there is no table m');
+  expect(await refusal('select v from m', 'bob')).toBe('there is no table d.m');
   expect(String(await run('show privileges for bob'))).toContain('not in force');
   await run(...renames);
   expect(await server.sql('select v from m', 'bob')).toEqual([[1]]);

@@ -54,7 +54,8 @@ export function obstacleTo(view: PlannedView, dnodeId: number): Obstacle | undef
   const left = dnodesWithDiskSpace(view).filter(({ id }) => id !== dnodeId).length;
   const drained = balanceDnodes(view).find(({ id, isDrained }) => isDrained && id !== dnodeId);
   const remedy = drained === undefined ? 'add one' : `undrain dnode ${drained.id}, add one`;
-  const message = `${vgroupsOf(view, stuck)} need ${needed} dnodes, but only ${left} others are online with free disk space: ${remedy}, or lower replica`;
+  const verb = stuck.length === 1 ? 'needs' : 'need';
+  const message = `${vgroupsOf(view, stuck)} ${verb} ${needed} dnodes, but only ${left} others are online with free disk space: ${remedy}, or lower replica`;
   return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, message };
 }
 

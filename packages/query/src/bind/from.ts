@@ -56,11 +56,14 @@ export function bindTable(
   demand?: Demand,
 ): Relation<ScanNode> {
   const table = environment.table(from.db, from.name, from.readers);
-  if (table === undefined)
+  if (table === undefined) {
+    // The database is named, since a wrong one in a URL is the likelier mistake.
+    const db = from.db ?? environment.db;
     throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
-      detail: `there is no table ${from.db === undefined ? '' : `${from.db}.`}${from.name}`,
+      detail: `there is no table ${db === undefined ? '' : `${db}.`}${from.name}`,
       position: from.start,
     });
+  }
   const sources = new Map<Expr, Source>();
   const member = tableMember(table, from.alias, sources, demand);
   const node: ScanNode = {
