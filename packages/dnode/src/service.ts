@@ -765,7 +765,7 @@ export class Dnode {
           : own.changeMembers(request),
       vnodeReport: async (request) =>
         Number(request.vgId) === MNODE_VGID ? this.#host.reports()[0] : own.vnodeReport(request),
-      runningReads: (request) => own.runningReads(request),
+      retireVnode: (request) => own.retireVnode(request),
     };
   }
 

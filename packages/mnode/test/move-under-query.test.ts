@@ -10,12 +10,14 @@ const ROWS = 30_000;
 const ROWS_PER_STATEMENT = 1000;
 const VGROUP = 2;
 const WAITING = 'queries still read the old vnode on dnode 2';
+/** With room in `tempDir`, a paused query would read its vnode to the end. */
+const SETTINGS = { numOfMnodes: 1, balance: 0, electionTimeout: 10_000, maxTmpDirGB: 0 };
 
 /** Two dnodes, of which the second has the only vnode. */
 async function open(settings = {}) {
   const cluster = await startCluster({
     dnodes: 2,
-    settings: { numOfMnodes: 1, balance: 0, electionTimeout: 10_000, ...settings },
+    settings: { ...SETTINGS, ...settings },
   });
   const [first, second] = cluster.dnodes as [LocalDnode, LocalDnode];
   await sql(first, 'create database d');
@@ -26,7 +28,7 @@ async function open(settings = {}) {
     const rows = times.map((time) => `(${time},'${String(time).padEnd(400, 'x')}')`);
     await sql(first, `insert into d.t values ${rows.join('')}`);
   }
-  return { first, second };
+  return { cluster, first, second };
 }
 
 /**
@@ -60,10 +62,11 @@ async function moveWait(dnode: LocalDnode): Promise<unknown> {
 const hasVnode = (dnode: LocalDnode): boolean => dnode.fs.exists(`/data/vnode/vnode${VGROUP}`);
 
 test('a move waits for a query, while writes and other queries go on', async () => {
-  const { first, second } = await open();
+  const { cluster, first, second } = await open();
   const finish = await beginQuery(second);
   await sql(first, `alter dnode 2 balance "vnode:${VGROUP}-dnode:1"`);
   await until(async () => (await moveWait(first)) === WAITING);
+  await cluster.advance(10_000);
   await sql(second, `insert into d.t values (${BEGIN - 1}, 'early')`);
   expect(await sql(second, 'select count(*) from d.t')).toEqual([[ROWS + 1]]);
   expect(hasVnode(second)).toBe(true);

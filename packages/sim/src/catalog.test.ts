@@ -212,7 +212,7 @@ class World {
         dropVnode: ({ vgId }) => everywhere((service) => service.drop(vgId)),
         changeMembers: async () => {},
         vnodeReport: async () => undefined,
-        runningReads: async () => 0,
+        retireVnode: async () => 0,
       }),
       images: () => this.#images(run, placed),
       config: {

@@ -140,6 +140,7 @@ export class Vnode {
   readonly #flusher = new Flusher(this);
   #syncDue = Infinity;
   #writtenRows = 0;
+  #isRetired = false;
 
   /** Opens the vnode in `folder` and replays its WAL. Throws CorruptionError or a disk error. */
   static open(services: VnodeServices, folder: string, config: VnodeConfig): Vnode {
@@ -340,10 +341,16 @@ export class Vnode {
    */
   readiness(atLeast: number | undefined, arrivedAt?: number): 'ready' | 'soon' | 'no' {
     const { replica } = this;
+    if (this.#isRetired) return 'no';
     if (replica.role === 'master') return replica.hasLease(arrivedAt) ? 'ready' : 'soon';
     if (atLeast === undefined || replica.failure !== undefined) return 'no';
     if (replica.isReadable && this.appliedVersion >= atLeast) return 'ready';
     return replica.role === 'slave' || replica.role === 'syncing' ? 'soon' : 'no';
+  }
+
+  /** Refuses new reads from now on, because the vnode has left its vgroup and will be dropped. */
+  retire(): void {
+    this.#isRetired = true;
   }
 
   /** Whether the clocks of the other dnodes agree with this one's. */

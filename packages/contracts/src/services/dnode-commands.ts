@@ -49,8 +49,11 @@ export const commandCalls = service('dnode', {
   }),
   /** Returns the vnode's current status report entry, or undefined if there is no such vnode. */
   vnodeReport: call({ ...options, request: struct({ vgId }), response: maybe(vnodeReport) }),
-  /** Counts the queries and other streams that read the vnode; 0 if it does not exist. */
-  runningReads: call({
+  /**
+   * Makes a replica that is no member any more refuse new reads. Returns the number of queries and
+   * other streams that still read it; 0 if it does not exist.
+   */
+  retireVnode: call({
     ...options,
     since: Level.runningReads,
     request: struct({ vgId }),

@@ -73,7 +73,7 @@ export class VnodeExecutor {
     dropVnode: ({ vgId }) => this.#drop(vgId),
     changeMembers: ({ vgId, change }) => this.#engines.changeMembers(vgId, change),
     vnodeReport: ({ vgId }) => this.#report(vgId),
-    runningReads: async ({ vgId }) => (this.has(vgId) ? this.#engines.runningReads(vgId) : 0),
+    retireVnode: async ({ vgId }) => (this.has(vgId) ? this.#engines.retire(vgId) : 0),
   };
   readonly images: ImageService;
   readonly #engines: EngineClient;

@@ -137,7 +137,8 @@ export class MoveDriver {
       if (isRemovingSource)
         progress.isSourceRedundant = judgeRemainingCopies(vgroup).kind === 'verified';
       const isEnding = step.kind === 'setMove' && step.move === undefined;
-      if (isEnding && (await this.#isSourceStillRead(vgId as VgId, vgroup))) {
+      const isSourceStillRead = isEnding && (await this.#retireSource(vgId as VgId, vgroup));
+      if (isSourceStillRead) {
         progress.wait = `queries still read the old vnode on dnode ${move.source}`;
         return;
       }
@@ -147,11 +148,11 @@ export class MoveDriver {
   }
 
   /**
-   * Whether the vnode that a move has replaced must stay for the reads that began there. A query
-   * that has returned rows cannot continue on another replica once a write has changed them. No new
-   * read starts on a replica that is no member, so the wait ends, at the latest after `splitGrace`.
+   * Closes the vnode that a move has replaced to new reads, and returns whether it must stay for
+   * those that run, which have `splitGrace`. A query that has returned rows cannot continue on
+   * another replica once a write has changed them.
    */
-  async #isSourceStillRead(vgId: VgId, { move, members }: MovingVgroup): Promise<boolean> {
+  async #retireSource(vgId: VgId, { move, members }: MovingVgroup): Promise<boolean> {
     const { clock, commands, config } = this.#context;
     if (levelInForce(this.#view.state) < Level.runningReads) return false;
     if (move.source === 0 || memberOn(members, move.source) !== undefined) return false;
@@ -160,7 +161,7 @@ export class MoveDriver {
     const progress = this.#progressOf(move);
     progress.sourceLeftAt ??= clock.monotonic();
     if (clock.monotonic() - progress.sourceLeftAt >= config.splitGraceMs) return false;
-    return (await commands(move.source).runningReads({ vgId })) > 0;
+    return (await commands(move.source).retireVnode({ vgId })) > 0;
   }
 
   #moveOf(vgId: number): Move | undefined {

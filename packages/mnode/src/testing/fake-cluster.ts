@@ -134,7 +134,7 @@ export class FakeCluster {
       dropVnode: ({ vgId }) => only(() => this.dropVnode(id, vgId)),
       changeMembers: ({ vgId, change }) => only(() => this.changeMembers(id, vgId, change)),
       vnodeReport: ({ vgId }) => only(() => this.vnodeReport(id, vgId)),
-      runningReads: () => only(async () => this.#reach(id).runningReads),
+      retireVnode: () => only(async () => this.#reach(id).runningReads),
     };
   }
 

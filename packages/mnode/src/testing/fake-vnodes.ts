@@ -55,7 +55,7 @@ export class FakeVnodes implements VnodeService {
     },
     changeMembers: async () => {},
     vnodeReport: async () => undefined,
-    runningReads: async () => 0,
+    retireVnode: async () => 0,
   };
   readonly query = readsNothing;
   readonly feed = readsNothing;

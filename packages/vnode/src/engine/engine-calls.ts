@@ -38,7 +38,7 @@ export interface EngineCalls extends Omit<VnodeMethods, StreamMethod>, ImageServ
   alter(config: VnodeConfig): Promise<void>;
   drop(request: { readonly vgId: VgId }): Promise<void>;
   changeMembers(request: { readonly vgId: VgId; readonly change: MemberChange }): Promise<void>;
-  runningReads(request: { readonly vgId: VgId }): Promise<number>;
+  retire(request: { readonly vgId: VgId }): Promise<number>;
   flushNow(request: { readonly vgId: VgId }): Promise<void>;
   statsChanges(request: undefined): Promise<StatsChanges>;
   handOver(request: undefined): Promise<void>;

@@ -169,9 +169,9 @@ export class EngineClient {
     await this.#engine(vgId).call('changeMembers', { vgId, change });
   }
 
-  /** Counts the queries and other streams that read a vnode. */
-  runningReads(vgId: VgId): Promise<number> {
-    return this.#engine(vgId).call('runningReads', { vgId });
+  /** Makes a vnode refuse new reads, and returns the number of streams that still read it. */
+  retire(vgId: VgId): Promise<number> {
+    return this.#engine(vgId).call('retire', { vgId });
   }
 
   /** Sets the dnode id. Vnodes stay closed until it is known. */

@@ -8,6 +8,7 @@ import {
   systemClock,
   type VgId,
 } from '@tdnode/common';
+import { RedirectError } from '@tdnode/contracts';
 import type { Scan } from '@tdnode/query';
 import {
   FaultyFileSystem,
@@ -173,6 +174,21 @@ test('a stalled reader pauses its fragment, and a cancelled one ends it', async 
   await expect(valuesOf(client, {}, 3 as VgId)).rejects.toMatchObject({
     code: ErrorCode.VND_INVALID_VGROUP_ID,
   });
+  await client.close();
+});
+
+test('a retired vnode finishes its queries, and refuses new ones', async () => {
+  const client = await start(newDisk());
+  await client.create(metersConfig());
+  const query = () => iterate(client.vnodes.query({ vgId: two, fragment: { count: 1000 } }));
+  const running = query();
+  await running.next();
+  expect(await client.retire(two)).toBe(1);
+  await expect(query().next()).rejects.toBeInstanceOf(RedirectError);
+  let batches = 1;
+  while ((await running.next()).done !== true) batches++;
+  expect(batches).toBe(1000);
+  expect(await client.retire(two)).toBe(0);
   await client.close();
 });
 

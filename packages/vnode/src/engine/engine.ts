@@ -278,7 +278,10 @@ export class Engine {
       alter: (config) => this.#alter(config),
       drop: ({ vgId }) => this.#drop(vgId),
       changeMembers: ({ vgId, change }) => this.#replication.change(this.#slots.get(vgId), change),
-      runningReads: ({ vgId }) => this.#runner.countOn(vgId),
+      retire: ({ vgId }) => {
+        this.#slots.find(vgId)?.retire();
+        return this.#runner.countOn(vgId);
+      },
       flushNow: ({ vgId }) => this.#slots.get(vgId).flush(),
       handOver: () => this.#replication.handOver(),
       ping: () => {},
