@@ -11,6 +11,7 @@ import { requireLogins, type Authenticator } from './auth/authentication.ts';
 import { decorateRequests } from './decorators.ts';
 import { restErrorHandler } from './responses/error-handler.ts';
 import { noticeResponse } from './formats/json/envelope.ts';
+import type { RecordSql } from './requests/record-sql.ts';
 import { routingUrl } from './requests/request-url.ts';
 import type { FormatSettings } from './responses/response-format.ts';
 import { sendJson } from './responses/responses.ts';
@@ -22,6 +23,7 @@ export interface AppOptions {
   readonly intake: Intake;
   readonly logger: Logger;
   readonly results: () => FormatSettings;
+  readonly recordSql: RecordSql | undefined;
 }
 
 const NO_QUERY = Object.freeze({});
@@ -46,6 +48,7 @@ export function buildApp(createApp: typeof fastify, options: AppOptions): Fastif
   // Clients send any Content-Type, also malformed ones, which fastify's body parsing refuses.
   for (const method of METHODS_WITH_BODY)
     app.addHttpMethod(method, { hasBody: false, overrideExisting: true });
+  app.decorate('recordSql', options.recordSql);
   decorateRequests(app, options.intake);
   requireLogins(app, options.authenticator);
   app.setErrorHandler(restErrorHandler(options.logger));

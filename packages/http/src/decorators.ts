@@ -4,10 +4,16 @@ import { hostOf, type Login } from '@tdnode/rpc';
 import type { RequestContext } from '@tdnode/coordinator';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { ClientContext, type StatementSettings } from './requests/client-context.ts';
+import type { RecordSql } from './requests/record-sql.ts';
 import { RequestBody } from './requests/request-body.ts';
 import { pathOf, searchParamsOf } from './requests/request-url.ts';
 
 declare module 'fastify' {
+  interface FastifyInstance {
+    /** Undefined unless statements are logged. */
+    readonly recordSql: RecordSql | undefined;
+  }
+
   interface FastifyRequest {
     /** As sent: still percent-encoded. */
     readonly path: string;

@@ -110,6 +110,12 @@ test('recorded statements show no password and are bounded', async () => {
   expect(recordedSql.at(-1)).toMatch(/^user:root sql:insert x{4089}$/u);
 });
 
+test("the queries of Grafana's panels are recorded", async () => {
+  const body = JSON.stringify([{ refId: 'A', sql: 'insert panel' }]);
+  await sendRequest(body, { path: '/grafana/query' });
+  expect(recordedSql.at(-1)).toBe('user:root sql:insert panel');
+});
+
 test('401 names the scheme, and a bug is 500', async () => {
   expect((await sendRequest('insert', { headers: {} })).headers['www-authenticate']).toBe('Basic');
   const browser = await sendRequest('insert', { headers: { Accept: 'text/html,*/*' } });

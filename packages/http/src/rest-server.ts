@@ -13,6 +13,7 @@ import { RestApi, type RestApiOptions } from './routes/rest-api.ts';
 import { RestRequest } from './requests/rest-request.ts';
 import { RestResponse } from './connections/rest-response.ts';
 import { LazyApp } from './lazy-app.ts';
+import { sqlRecorder } from './requests/record-sql.ts';
 import { WebSockets } from './web-sockets/web-sockets.ts';
 import { SubscribeApi, type SubscribeOptions } from './subscribe/subscribe-api.ts';
 import { TlsGate, type RestTls } from './connections/tls-gate.ts';
@@ -105,6 +106,7 @@ export class RestServer {
       authenticator,
       options.service,
       options.results,
+      sqlRecorder(options),
     );
     this.#server.on('upgrade', (request, socket, head) =>
       this.#sockets.upgrade(request, socket, head),
@@ -191,6 +193,7 @@ function createApp(authenticator: Authenticator, options: RestOptions): LazyApp 
   const api = new RestApi(options, authenticator);
   const plugins = [api.plugin, ...routes, healthRoutes(isReady, options.isHealthy)];
   if (metrics !== undefined) plugins.push(metricsRoute(metrics));
-  const { results } = options;
-  return new LazyApp({ plugins, authenticator, intake: options.service, logger, results });
+  const { results, service: intake } = options;
+  const recordSql = sqlRecorder(options);
+  return new LazyApp({ plugins, authenticator, intake, logger, results, recordSql });
 }

@@ -255,6 +255,7 @@ export class TaosSession implements WebSocketListener {
   async #query(sql: Uint8Array, values?: readonly BoundValue[]): Promise<Members> {
     const login = this.#requireLogin();
     const { timezone } = login;
+    this.#peer.recordSql?.(login.user, sql);
     refuseSubscribe(sql); // connectors fetch a result to its end
     const result = await this.#services.data.execute(
       sql,

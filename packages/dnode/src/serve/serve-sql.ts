@@ -99,6 +99,8 @@ interface SqlCall {
   ) => Promise<T>;
   /** Whether the whole body has arrived, so that the connection can serve another request. */
   readonly isReceived: () => boolean;
+  /** Logs a statement, without its bound values. Undefined if the port logs none. */
+  readonly recordSql?: ((user: string, sql: Uint8Array) => void) | undefined;
 }
 
 type SqlHandler = (call: SqlCall) => Promise<void>;
@@ -136,7 +138,7 @@ export function serveSqlClients(server: RpcServer, service: SqlBackend): void {
 }
 
 async function serveSql(
-  { request, response, service, logIn, withBody }: SqlCall,
+  { request, response, service, logIn, withBody, recordSql }: SqlCall,
   read: (body: Uint8Array) => { request: TypeOf<typeof sqlRequest>; values?: BoundValues },
 ): Promise<void> {
   const gone = abortOnClose(response);
@@ -146,6 +148,7 @@ async function serveSql(
   const answer = await withBody({ user, maxBytes: MAX_SQL_REQUEST_BYTES }, (body) => {
     const { request: statement, values } = read(body);
     const { sql, db, timezone, connection, dialect } = statement;
+    recordSql?.(user, sql);
     const chosen = request.headers[MISSING_HISTORY_HEADER];
     return service.execute(
       sql,

@@ -16,7 +16,7 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import { encodeToken } from '@tdnode/rpc';
-import { recordedText, type SqlResult, type SqlService } from '@tdnode/coordinator';
+import type { SqlResult, SqlService } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest, RouteHandler } from 'fastify';
 import { acceptsGzip } from '../requests/accept.ts';
 import { asTaosError, commonHeaders, sendJson } from '../responses/responses.ts';
@@ -67,8 +67,6 @@ export interface RestApiOptions {
 
 /** The default `stallTimeoutMs`, equal to the request timeout. */
 export const STALL_TIMEOUT_MS = 120_000;
-/** Bytes of a statement that go to the log. */
-export const MAX_RECORDED_BYTES = 4096;
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'TRACE'];
 
 /** The routes of the API, which keep nothing between requests but buffers. */
@@ -101,13 +99,13 @@ export class RestApi {
   };
 
   async #runSql(request: FastifyRequest, reply: FastifyReply, form: TimeForm): Promise<void> {
-    const { service, recordSql, results } = this.#options;
+    const { service, results } = this.#options;
     const { responseFormat: choice, compatibility = TDENGINE_2 } = results();
     const { raw } = request;
     const db = raw.url === '/rest/sql' ? undefined : argumentsOf(request.path, 1)[0];
     const sql = await request.payload.read();
     this.#checkLength(sql);
-    if (recordSql === true) this.#record(request.user, sql);
+    request.server.recordSql?.(request.user, sql);
     refuseSubscribe(sql);
     const responseFormat = responseFormatOf(raw, choice);
     const { dialect, zone } = sqlParametersOf(raw.url);
@@ -141,6 +139,7 @@ export class RestApi {
   async #queryPanels(request: FastifyRequest, reply: FastifyReply): Promise<void> {
     const { service, results } = this.#options;
     const queries = readPanelQueries(await request.payload.read());
+    for (const { sql } of queries) request.server.recordSql?.(request.user, Buffer.from(sql));
     const context = reply.sqlContext(sqlParametersOf(request.url));
     sendJson(reply, await runPanelQueries(queries, service, context, results().rowLimit));
   }
@@ -202,11 +201,6 @@ export class RestApi {
     const isToken = tokenOwner(login.password) !== undefined;
     const token = isToken ? login.password : encodeToken(login.user, login.password);
     sendJson(reply, noticeResponse(token));
-  }
-
-  #record(user: string, sql: Buffer): void {
-    const text = recordedText(sql, MAX_RECORDED_BYTES);
-    this.#options.logger.info('HTP', `user:${user} sql:${text}`);
   }
 }
 

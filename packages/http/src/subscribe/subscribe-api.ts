@@ -1,12 +1,12 @@
 /** The route `/rest/subscribe`, and the streams that it has open. Page: docs/connect/subscribe.md. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { loginOf, watchLogin } from '@tdnode/rpc';
-import { recordedText, type DataService } from '@tdnode/coordinator';
+import type { DataService } from '@tdnode/coordinator';
 import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify';
 import { sendLive } from '../responses/live-reply.ts';
 import { corsHeaders } from '../responses/responses.ts';
 import { argumentsOf, withSubpaths } from '../requests/request-url.ts';
-import { MAX_RECORDED_BYTES, STALL_TIMEOUT_MS, type RestApiOptions } from '../routes/rest-api.ts';
+import { STALL_TIMEOUT_MS, type RestApiOptions } from '../routes/rest-api.ts';
 import { timesOf } from '../results/negotiation.ts';
 import { sqlParametersOf } from '../requests/sql-parameters.ts';
 import { LiveStream } from './live-stream.ts';
@@ -70,16 +70,12 @@ export class SubscribeApi {
   }
 
   async #parametersOf(request: FastifyRequest): Promise<StreamParameters> {
-    const { logger, recordSql } = this.#options;
     const body = (await request.payload.read()).toString();
     const lastEventId = request.headers['last-event-id']?.toString();
     const parameters = streamParametersOf(request.searchParams, body, lastEventId);
-    if (recordSql === true) {
-      const { source } = parameters;
-      const sql = `subscribe ${'sql' in source ? source.sql : `topic ${source.topic}`}`;
-      const text = recordedText(Buffer.from(sql), MAX_RECORDED_BYTES);
-      logger.info('HTP', `user:${request.user} sql:${text}`);
-    }
+    const { source } = parameters;
+    const sql = `subscribe ${'sql' in source ? source.sql : `topic ${source.topic}`}`;
+    request.server.recordSql?.(request.user, Buffer.from(sql));
     return parameters;
   }
 

@@ -1,4 +1,5 @@
 /** How a package declares the WebSockets that it serves on the REST port. */
+import type { RecordSql } from '../requests/record-sql.ts';
 import type { SqlParameters } from '../requests/sql-parameters.ts';
 
 /** A path that accepts WebSocket connections. */
@@ -13,6 +14,8 @@ export interface WebSocketRoute {
 /** The other end of a WebSocket. */
 export interface WebSocketPeer {
   readonly clientAddress: string;
+  /** Undefined unless statements are logged. */
+  readonly recordSql?: RecordSql | undefined;
   /**
    * Sends a message. Resolves when the socket has accepted it, which gives the sender
    * back-pressure.

@@ -6,6 +6,7 @@ import { WebSocketServer, type WebSocket } from 'ws';
 import type { Authenticator } from '../auth/authentication.ts';
 import { LoginBudget } from './login-budget.ts';
 import { MessageGate } from './message-gate.ts';
+import type { RecordSql } from '../requests/record-sql.ts';
 import { sqlParametersOf } from '../requests/sql-parameters.ts';
 import { asExpected, type FormatSettings } from '../responses/response-format.ts';
 import type { WebSocketPeer, WebSocketRoute } from './web-route.ts';
@@ -25,6 +26,7 @@ export class WebSockets {
   readonly #routes: readonly WebSocketRoute[];
   readonly #authenticator: Authenticator;
   readonly #intake: Intake;
+  readonly #recordSql: RecordSql | undefined;
   readonly #settings: () => FormatSettings;
   readonly #beforeLogin = new LoginBudget();
   readonly #server = new WebSocketServer({ noServer: true });
@@ -34,7 +36,9 @@ export class WebSockets {
     authenticator: Authenticator,
     intake: Intake,
     settings: () => FormatSettings,
+    recordSql: RecordSql | undefined,
   ) {
+    this.#recordSql = recordSql;
     this.#settings = settings;
     this.#routes = routes;
     this.#authenticator = authenticator;
@@ -82,6 +86,7 @@ export class WebSockets {
     ).unref();
     const peer: WebSocketPeer = {
       clientAddress: hostOf(request.socket),
+      recordSql: this.#recordSql,
       send: (message) =>
         new Promise((resolve) => {
           client.send(message, () => resolve()); // a disconnect is reported through 'close'

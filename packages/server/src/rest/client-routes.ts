@@ -22,6 +22,7 @@ export function clientRoutes(service: SqlBackend): FastifyPluginAsync {
             logIn: async () => login!,
             withBody: async (_limits, use) => use(body),
             isReceived: () => true,
+            recordSql: app.recordSql,
           });
         } finally {
           payload.release();

@@ -189,7 +189,7 @@ export const serviceParameters = {
     0,
     1,
     'server',
-    '1: statements received over REST are logged, without passwords. The log then grows with the load.',
+    '1: statements received over REST, WebSocket or connect() are logged, without passwords or bound values. The log then grows with the load.',
   ),
   telegrafUseFieldNum: int8(
     0,
