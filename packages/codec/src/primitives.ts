@@ -1,4 +1,5 @@
 /** Shapes of numbers, strings and bytes. Numbers are little-endian, and lengths are unsigned LEB128. */
+import { utf8Length } from '@tdnode/common';
 import { leaf, malformed, mapped, mergeLevels, type Shape } from './shape.ts';
 
 /** No value, and no bytes. */
@@ -57,11 +58,8 @@ export const bool = leaf<boolean>(
   (reader) => reader.u8() === 1,
 );
 
-const encoder = new TextEncoder();
-
-/** The console encodes messages too, and browsers have no `Buffer`. */
 function requireBytes(value: string, maxBytes: number): void {
-  const { length } = encoder.encode(value);
+  const length = utf8Length(value);
   if (length > maxBytes) throw malformed(`a string of ${length} bytes`);
 }
 

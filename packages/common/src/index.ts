@@ -320,6 +320,7 @@ export type { DataDirLine } from './config/load.ts';
 export { electionTicksOf, leaderSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';
 export { cutText } from './text/cut-text.ts';
 export { parseShallowJson, replaceJsonNumbers } from './text/json-text.ts';
+export { utf8Length } from './text/utf8-length.ts';
 export { exactText } from './text/exact-text.ts';
 export { isOutOfDescriptors, isOutOfSpace } from './disks/disk-errors.ts';
 export { DiskHealth } from './disks/disk-health.ts';

@@ -1,5 +1,5 @@
 /** The names that headings give their columns. */
-import { utf8Length } from '../values/column-profile.ts';
+import { utf8Length } from '@tdnode/common';
 
 const MAX_NAME_BYTES = 60;
 

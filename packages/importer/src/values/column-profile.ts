@@ -1,4 +1,5 @@
 /** What the values of one column of a file have in common. Memory is constant, so a profile can cover a whole file. */
+import { utf8Length } from '@tdnode/common';
 import type { Example } from '../import-error.ts';
 import type { TimeUnit } from '../options.ts';
 import type { StoredAs } from '../read/record-reader.ts';
@@ -38,7 +39,6 @@ const EPOCH_UNITS: ReadonlyMap<number, TimeUnit> = new Map([
 const MAX_INT64 = 2n ** 63n - 1n;
 const SAFE_DIGITS = 15;
 const PROVEN_TEXT = 1000;
-const SHORT_TEXT = 32;
 const ONE_PM_MS = 13 * 3_600_000;
 const IP_ADDRESS = /^\d+(?:\.\d+){3}$/;
 
@@ -238,16 +238,4 @@ export class ColumnProfile {
       ? 'bigint unsigned'
       : undefined;
   }
-}
-
-/** Returns the length of a string in UTF-8 bytes. */
-export function utf8Length(text: string): number {
-  let bytes = text.length;
-  // For a short text, the loop is faster than this test.
-  if (bytes > SHORT_TEXT && !/\P{ASCII}/u.test(text)) return bytes;
-  for (let i = 0; i < text.length; i++) {
-    const code = text.charCodeAt(i);
-    if (code >= 0x80) bytes += code < 0x800 || (code >= 0xd800 && code < 0xe000) ? 1 : 2;
-  }
-  return bytes;
 }

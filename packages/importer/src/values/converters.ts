@@ -1,8 +1,7 @@
 /** Converts fields to the values of their column, exactly or not at all. */
-import { INVALID_HEX, jsonTagOf, varbinaryOf } from '@tdnode/common';
+import { utf8Length, INVALID_HEX, jsonTagOf, varbinaryOf } from '@tdnode/common';
 import { shown } from '../import-error.ts';
 import type { StoredAs } from '../read/record-reader.ts';
-import { utf8Length } from './column-profile.ts';
 
 /** A value for a table. A time is ticks since 1970, a BOOL is 0 or 1, and a bigint is beyond ±2⁵³. */
 export type Value = null | number | bigint | string | Uint8Array;

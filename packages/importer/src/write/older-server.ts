@@ -2,7 +2,7 @@
  * Sends typed rows as INSERT statements, to a dnode of a release before 0.5.0. Such a dnode refuses
  * a whole statement for one row, so a statement is halved until its bad rows stand alone.
  */
-import { ErrorCode, vectorValue } from '@tdnode/common';
+import { utf8Length, ErrorCode, vectorValue } from '@tdnode/common';
 import { ImportError } from '../import-error.ts';
 import {
   causeOf,
@@ -12,7 +12,6 @@ import {
   type ImportOutcome,
   type ImportedRows,
 } from '../plan/table-schema.ts';
-import { utf8Length } from '../values/column-profile.ts';
 import { literalOf, stringLiteral } from './literal.ts';
 
 /** Runs an insert in dialect 2. */
