@@ -134,8 +134,8 @@ function numberText(type: SqlType, purpose: Purpose): (value: number) => string 
       // Files get 0 and 1, which every version can insert.
       return (value) => (purpose === 'file' ? String(value) : value === 0 ? 'false' : 'true');
     case 'float':
-      if (type === SqlType.FLOAT) return (value) => floatText(Math.fround(value), purpose);
-      return (value) => doubleText(value, purpose);
+      if (type === SqlType.FLOAT) return (value) => floatText(Math.fround(value), true, purpose);
+      return (value) => floatText(value, false, purpose);
     case 'signed':
     case 'unsigned':
     case 'timestamp':
@@ -151,20 +151,12 @@ function isTiny(value: number, digits: number): boolean {
   return Math.abs(value) < 10 ** (2 - digits);
 }
 
-function floatText(value: number, purpose: Purpose): string {
-  if (purpose === 'file') return exact(value, FLOAT_DIGITS, true);
-  if (purpose === 'line') return fixed(value, FLOAT_DIGITS);
-  if (purpose === 'terminal' && isTiny(value, FLOAT_DIGITS))
-    return exact(value, FLOAT_DIGITS, true);
-  return fixedWithin(value, FLOAT_DIGITS, FLOAT_WIDTH);
-}
-
-function doubleText(value: number, purpose: Purpose): string {
-  if (purpose === 'file') return exact(value, DOUBLE_DIGITS, false);
-  if (purpose === 'line') return fixed(value, DOUBLE_DIGITS);
-  if (purpose === 'terminal' && isTiny(value, DOUBLE_DIGITS))
-    return exact(value, DOUBLE_DIGITS, false);
-  return fixedWithin(value, DOUBLE_DIGITS, DOUBLE_WIDTH);
+function floatText(value: number, isSingle: boolean, purpose: Purpose): string {
+  const digits = isSingle ? FLOAT_DIGITS : DOUBLE_DIGITS;
+  const isExact = purpose === 'file' || (purpose === 'terminal' && isTiny(value, digits));
+  if (isExact) return exact(value, digits, isSingle);
+  if (purpose === 'line') return fixed(value, digits);
+  return fixedWithin(value, digits, isSingle ? FLOAT_WIDTH : DOUBLE_WIDTH);
 }
 
 /** Formats a 64-bit value; the reserved sentinels are NULL. */
