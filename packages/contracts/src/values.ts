@@ -47,9 +47,26 @@ import {
 import { Level } from './levels.ts';
 
 const MAX_RESULT_COLUMNS = 4_500;
+const MAX_NAME_BYTES = 256;
 
 /** The name of a database, table, column or user, in a message. */
-export const name = text(256);
+export const name = text(MAX_NAME_BYTES);
+
+/**
+ * The name of a database or table that a client asks for, which may have any length. One that does
+ * not fit is cut. It is then still too long to exist, so the receiver answers as for the whole name.
+ */
+export const soughtName: Shape<string> = {
+  ...name,
+  write: (writer, value, level) => name.write(writer, cutToFit(value), level),
+};
+
+function cutToFit(value: string): string {
+  if (value.length * 3 <= MAX_NAME_BYTES) return value;
+  const { read } = new TextEncoder().encodeInto(value, new Uint8Array(MAX_NAME_BYTES));
+  return value.slice(0, read);
+}
+
 /** `fqdn:port`. */
 export const endPoint = text(256);
 /** A vgroup's id, in a message. */

@@ -48,6 +48,7 @@ import {
   resultColumns,
   schema,
   sessionDialect,
+  soughtName,
   sqlDialect,
   tagValue,
   tagValues,
@@ -64,7 +65,7 @@ const MAX_LIST_BYTES = MAX_LARGE_BYTES * 4;
 const session = struct({
   user: name,
   /** The database of unqualified names. */
-  db: maybe(name),
+  db: maybe(soughtName),
   /** An IANA name or a POSIX form, for literals and printed times. */
   timezone: text(256),
   /** The dialect that the statement was written for. */
@@ -306,9 +307,13 @@ export const catalogCalls = service('mnode', {
     isIdempotent: true,
   }),
   user: call({ request: struct({ name }), response: userMeta, isIdempotent: true }),
-  database: call({ request: struct({ name }), response: maybe(dbMeta), isIdempotent: true }),
+  database: call({
+    request: struct({ name: soughtName }),
+    response: maybe(dbMeta),
+    isIdempotent: true,
+  }),
   tables: call({
-    request: struct({ db: name, names: list(name, MAX_NAMES) }),
+    request: struct({ db: soughtName, names: list(soughtName, MAX_NAMES) }),
     response: list(maybe(tableMetaShape), MAX_NAMES),
     isIdempotent: true,
     maxBytes: MAX_LIST_BYTES,
@@ -317,8 +322,8 @@ export const catalogCalls = service('mnode', {
   lookUp: call({
     since: Level.lookUp,
     request: struct({
-      db: name,
-      names: list(name, MAX_NAMES),
+      db: soughtName,
+      names: list(soughtName, MAX_NAMES),
       user: since(Level.tableGrants, tableUser),
     }),
     response: maybe(lookedUp),

@@ -1,5 +1,5 @@
 /** The catalog as one user may see it. */
-import { ErrorCode, TABLE_NAME_MAX, TaosError, requireAccess } from '@tdnode/common';
+import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
 import type { DbMeta, MnodeService, TableMeta, UserMeta } from '@tdnode/contracts';
 import { mnodeFor } from '../access/user-tables.ts';
 import type { CatalogCache } from './catalog-cache.ts';
@@ -31,7 +31,7 @@ export class Catalog {
    */
   async database(name: string): Promise<DbMeta | undefined> {
     const mnode = this.#mnodeOf(await this.#requireAccess(name));
-    return isWithinNameLimit(name) ? mnode.database(name) : undefined;
+    return mnode.database(name);
   }
 
   /** Like `database`, but throws MND_DB_NOT_SELECTED if there is no such database. */
@@ -66,8 +66,7 @@ export class Catalog {
       const cached = names.map((name) => cachedTarget(cache, db, name));
       if (cached.every((target) => target !== undefined)) return cached;
     }
-    if (!isWithinNameLimit(db)) throw noDatabase(db);
-    const loaded = await loadTargets(mnode, cache, db, names.filter(isWithinNameLimit));
+    const loaded = await loadTargets(mnode, cache, db, names);
     if (loaded === undefined) throw noDatabase(db);
     return loaded;
   }
@@ -78,8 +77,7 @@ export class Catalog {
    */
   async tables(db: string, names: readonly string[]): Promise<TableMeta[]> {
     const mnode = this.#mnodeOf(await this.#requireAccess(db));
-    const valid = names.filter(isWithinNameLimit);
-    const tables = valid.length === 0 ? [] : await mnode.tables(db, valid);
+    const tables = names.length === 0 ? [] : await mnode.tables(db, names);
     return tables.filter((table) => table !== undefined);
   }
 
@@ -98,12 +96,4 @@ function noDatabase(name: string): TaosError {
   return new TaosError(ErrorCode.MND_DB_NOT_SELECTED, undefined, {
     detail: `database not found: ${name}`,
   });
-}
-
-/**
- * Whether the name is short enough to exist. A longer one could not even be sent to an mnode on
- * another dnode.
- */
-function isWithinNameLimit(name: string): boolean {
-  return Buffer.byteLength(name) <= TABLE_NAME_MAX;
 }
