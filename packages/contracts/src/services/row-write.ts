@@ -118,6 +118,8 @@ export interface RowWrite<Tag = TagValue>
   readonly sets: readonly RowSet<Tag>[];
   /** Whether an existing table must belong to the `supertable` of its set. */
   readonly isChildrenOnly?: boolean;
+  /** Whether a new table needs a name that SQL can write. Existing tables may have any. */
+  readonly checksNewNames?: boolean;
   /** Whether the result has `refusedRows`. */
   readonly listsRefused?: boolean;
   /** Also refuses the rows that are older than their supertable's `keep`, and returns `imported`. */

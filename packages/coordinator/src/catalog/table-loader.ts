@@ -72,6 +72,11 @@ export class TableLoader {
     });
   }
 
+  /** Loads a table if it exists, and returns whether it does. */
+  exists(table: { readonly db: string; readonly name: string }): Promise<boolean> {
+    return this.#fetch([table]);
+  }
+
   async #create(children: readonly ChildTable[]): Promise<void> {
     const { db, supertable: name, supertableSchema } = children[0]!;
     const supertable = taggedSupertable(name, supertableSchema.schemaUid, supertableSchema.schema);

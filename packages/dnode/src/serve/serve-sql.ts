@@ -212,12 +212,15 @@ async function serveWrite(
   const { user } = await logIn();
   const isChildrenOnly = request.headers[CHILDREN_ONLY_HEADER] === '1';
   const listsRefused = request.headers[REFUSED_ROWS_HEADER] === '1';
-  const written = await withBody({ user, maxBytes: MAX_ROW_WRITE_BYTES }, (body) =>
-    service.writeRows(
-      { ...decode(rowWrite, body), rule, isChildrenOnly, listsRefused, countsDiscarded: true },
+  const written = await withBody({ user, maxBytes: MAX_ROW_WRITE_BYTES }, (body) => {
+    const write = decode(rowWrite, body);
+    // taosdump creates tables in writes without rows, and must restore whatever names a dump has.
+    const checksNewNames = write.sets.some(({ batch }) => batch.rows > 0);
+    return service.writeRows(
+      { ...write, rule, isChildrenOnly, listsRefused, checksNewNames, countsDiscarded: true },
       { user, signal: gone.signal },
-    ),
-  );
+    );
+  });
   const { refusedRows } = written;
   if (refusedRows !== undefined) response.setHeader(REFUSED_ROWS_HEADER, '1');
   const body =
@@ -248,6 +251,7 @@ function writeOf({ set, rule, isByTags, omitted }: RowImport): RowWrite {
     isPartial: true,
     isImport: true,
     isChildrenOnly: true,
+    checksNewNames: true,
     countsDiscarded: true,
   };
 }

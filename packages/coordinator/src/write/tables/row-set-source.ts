@@ -25,7 +25,12 @@ import {
   type RowsImported,
   type RowsWritten,
 } from '@tdnode/contracts';
-import type { ChildTable, InsertNeeds, TableSchema } from '@tdnode/sql';
+import {
+  isValidQuotedName,
+  type ChildTable,
+  type InsertNeeds,
+  type TableSchema,
+} from '@tdnode/sql';
 import { storedName, type CatalogCache } from '../../catalog/catalog-cache.ts';
 import type { TableLoader } from '../../catalog/table-loader.ts';
 import { ExpectedTags } from '../expected-tags.ts';
@@ -96,14 +101,14 @@ export class RowSetSource implements WriteSource<RowsWritten> {
   }
 
   next({ storedTables }: Progress): readonly VgroupSubmit[] | Promise<void> {
-    const { loader, account, signal } = this.#environment;
+    const { account, signal } = this.#environment;
     signal?.throwIfAborted();
     const memory = new WriteMemory();
     memory.account = account;
     try {
       const expected = new ExpectedTags(this.#environment);
       const found = this.#findTables(expected);
-      if (!('uids' in found)) return loader.load(found);
+      if (!('uids' in found)) return this.#load(found);
       const groups = this.#copy(found, memory);
       const withExpired = this.#expired?.unknown(groups.values());
       if (withExpired !== undefined) return this.#lookUpUsefulDays(withExpired);
@@ -133,6 +138,20 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     if (result.imported !== undefined && this.#environment.duplicates.countsDiscarded === true)
       result = { ...result, imported: { ...result.imported, discarded } };
     return this.oldRows?.addTo(result) ?? result;
+  }
+
+  async #load(needs: InsertNeeds): Promise<void> {
+    const { loader } = this.#environment;
+    const { children, series = [] } = needs;
+    const checked = this.#write.checksNewNames === true ? [...children, ...series] : [];
+    for (const table of checked) {
+      if (isValidQuotedName(Buffer.from(table.name)) || (await loader.exists(table))) continue;
+      throw invalidOperation(
+        'invalid table name',
+        `the name of a new table cannot be empty or have control characters: ${JSON.stringify(table.name)}`,
+      );
+    }
+    await loader.load(needs);
   }
 
   #lookUpUsefulDays(schemaUids: readonly number[]): Promise<void> {
