@@ -16,6 +16,7 @@ import type {
 } from '../logical/nodes.ts';
 import { findFunction } from '../functions/table.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
+import { rowAtMode } from './cols.ts';
 import type { BoundCall } from './context.ts';
 import { bareInvalid, MIXED_UP } from './refuse.ts';
 
@@ -122,8 +123,7 @@ export class Aggregation {
 
   /** The call for a column beside `mode(counted)`. */
   #atMode(counted: Expr, { field, expr }: Named): AggregateCall {
-    const ascending = [counted, this.#exprs.boolean(false)];
-    const input = this.#exprs.call('row value', [counted, expr, ...ascending]);
+    const input = rowAtMode(this.#exprs, counted, expr);
     return { field, name: 'value at mode', input, parameters: [expr.type], carries: false };
   }
 

@@ -1,6 +1,8 @@
 import { invalidOperation } from '@tdnode/common';
 import type { Call } from '@tdnode/sql';
 import { valueAtFirst, valueAtLast, valueAtLeast } from '../functions/row-value.ts';
+import { valueAtMode } from '../functions/value-at-mode.ts';
+import type { Expr, Exprs } from '../logical/expr.ts';
 import { typeOf } from '../scalar/value-types.ts';
 import { bindAggregateCall } from './aggregate-call.ts';
 import type { BoundCall, Site } from './context.ts';
@@ -41,14 +43,27 @@ export function bindCols({ args, filter, within, ignoresNulls }: Call, site: Sit
       const input = exprs.call('row value', [selected, value, ...keys]);
       return { definition: valueAtLeast, input, parameters, result };
     }
+    case 'mode':
+      return {
+        definition: valueAtMode,
+        input: rowAtMode(exprs, selected, value),
+        parameters,
+        result,
+      };
     default:
       return refuse();
   }
 }
 
+/** The input of `value at mode`: `value`, with the `counted` expression as its only sort key. */
+export function rowAtMode(exprs: Exprs, counted: Expr, value: Expr): Expr {
+  const ascending = [counted, exprs.boolean(false)];
+  return exprs.call('row value', [counted, value, ...ascending]);
+}
+
 function refuse(): never {
   throw invalidOperation(
     'invalid parameters',
-    'usage: cols(max(v), value, ...) over a table, with min, max, first, last or last_row; within an expression it takes one value',
+    'usage: cols(max(v), value, ...) over a table, with min, max, first, last, last_row or mode; within an expression it takes one value',
   );
 }
