@@ -1,5 +1,5 @@
 export type { FileBytes } from './bytes/byte-stream.ts';
-export { binaryFormatOf } from './bytes/signatures.ts';
+export { openContent } from './formats/file-content.ts';
 export { isJson } from './formats/json/json-splitter.ts';
 export { ImportError } from './import-error.ts';
 export { childTableName } from './load/child-name.ts';

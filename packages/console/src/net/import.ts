@@ -3,10 +3,12 @@ import { decode, encode } from '@tdnode/codec';
 import { ROW_IMPORT_PATH, failureShape, rowImport, rowsImported } from '@tdnode/contracts';
 import {
   parseImportOptions,
+  type FileBytes,
   type ImportJob,
   type ImportOutcome,
   type ImportedRows,
 } from '@tdnode/importer';
+import { gunzip } from './gunzip.ts';
 import { ServerError, serverErrorOf } from './server-error.ts';
 import type { Session } from './session.ts';
 import { queryAllRows, runSql } from './sql.ts';
@@ -26,22 +28,18 @@ const BINARY_TYPE = 'application/octet-stream';
 const CHUNK_BYTES = 1 << 18;
 
 /** Reads a file in pieces small enough to keep the page responsive. */
-export async function* chunksOf(data: Blob): AsyncGenerator<Uint8Array> {
+async function* chunksOf(data: Blob): AsyncGenerator<Uint8Array> {
   for (let from = 0; from < data.size; from += CHUNK_BYTES)
     yield new Uint8Array(await data.slice(from, from + CHUNK_BYTES).arrayBuffer());
 }
 
-async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const source = chunks[Symbol.asyncIterator]();
-  const input = new ReadableStream<BufferSource>({
-    async pull(controller) {
-      const chunk = await source.next();
-      if (chunk.done === true) controller.close();
-      else controller.enqueue(chunk.value as Uint8Array<ArrayBuffer>);
-    },
-  });
-  const reader = input.pipeThrough(new DecompressionStream('gzip')).getReader();
-  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) yield chunk.value;
+/** The file, as the importer reads it. */
+function fileBytesOf(data: Blob): FileBytes {
+  return {
+    open: () => chunksOf(data),
+    ranges: { size: data.size, read: (from, to) => data.slice(from, to).arrayBuffer() },
+    gunzip: (chunks) => gunzip(chunks, (from, to) => chunksOf(data.slice(from, to))),
+  };
 }
 
 /** Throws ImportError for a bad option. */
@@ -51,9 +49,7 @@ export function importJob(
   signal: AbortSignal,
 ): ImportJob {
   return {
-    open: () => chunksOf(data),
-    ranges: { size: data.size, read: (from, to) => data.slice(from, to).arrayBuffer() },
-    gunzip,
+    ...fileBytesOf(data),
     target: { db, name: table },
     options: parseImportOptions({ ...options, create: 'yes' }),
     zone: session.zone,

@@ -50,6 +50,16 @@ export class ByteStream {
     return chunk;
   }
 
+  /** Yields the remaining chunks, and closes the stream when the loop ends. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
+    try {
+      for (let chunk = await this.next(); chunk !== undefined; chunk = await this.next())
+        yield chunk;
+    } finally {
+      await this.close();
+    }
+  }
+
   async close(): Promise<void> {
     await this.#chunks.return?.();
   }

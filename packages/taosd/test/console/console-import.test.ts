@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { sql, AWKWARD_COLUMNS, AWKWARD_ROWS } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { row, workbookOf } from '../../../importer/src/testing/workbooks.ts';
+import { row, workbookOf, zipOf } from '../../../importer/src/testing/workbooks.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import { CHROMIUM, HOSTILE, ask, logIn, useBrowser } from './console-harness.ts';
 
@@ -75,6 +75,7 @@ test('each format loads its library under the policy of the page', async (contex
     // It also looks like line protocol.
     lines: Buffer.from(JSON.stringify({ s, ts })),
     packed: gzipSync(`ts,s\n${ts},${s}`),
+    joined: Buffer.concat([gzipSync('ts,s\n'), gzipSync(`${ts},${s}`)]),
     workbook: await workbookOf({ a: row('ts', 's') + row(ts, s) }),
   };
   const folder = mkdtempSync(path.join(tmpdir(), 'formats-'));
@@ -99,11 +100,32 @@ test('each format loads its library under the policy of the page', async (contex
     await page.getByText('1 rows written').waitFor();
     expect(await sql(cluster.first, `select s from d.${name} where ts = ${ts}`)).toEqual([[s]]);
   }
-  const joined = Buffer.concat([files['packed']!, files['packed']!]);
+  const cut = Buffer.concat([files['packed']!.subarray(0, -1), files['packed']!]);
   await page
     .locator('input[type=file]')
-    .setInputFiles({ name: 'joined', mimeType: 'text/plain', buffer: joined });
+    .setInputFiles({ name: 'cut', mimeType: 'text/plain', buffer: cut });
   await page.getByText('the gzip file cannot be read').waitFor();
+});
+
+test('line protocol may be compressed', async () => {
+  const page = await open({}, '/#import');
+  await logIn(page);
+  await page.getByRole('combobox', { name: 'Database' }).fill('d');
+  const now = Date.now();
+  const point = (value: number): string => `unpacked v=${value} ${now + value}\n`;
+  const files = [
+    Buffer.concat([gzipSync(point(1)), gzipSync(point(2))]),
+    Buffer.from(await zipOf({ points: point(3) + point(4) })),
+  ];
+  for (const [i, buffer] of files.entries()) {
+    await page
+      .locator('input[type=file]')
+      .setInputFiles({ name: `points${i}`, mimeType: 'text/plain', buffer });
+    await page.getByText('2 rows written').waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Write' }).click();
+    await page.getByText('2 rows written').waitFor();
+  }
+  expect(await sql(cluster.first, 'select v from d.unpacked')).toEqual([[1], [2], [3], [4]]);
 });
 
 test("times are read in the session's zone, and other data starts afresh", async () => {

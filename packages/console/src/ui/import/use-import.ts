@@ -1,9 +1,10 @@
 /** Runs an import and tracks its progress. */
-import { importCsv, type ImportSummary } from '@tdnode/importer';
+import { assert } from '@tdnode/common';
+import { importCsv, openContent, type ImportSummary } from '@tdnode/importer';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { pointBatches } from '../../model/line-protocol.ts';
 import { errorMessageOf } from '../../net/server-error.ts';
-import { chunksOf, importJob, writeLines, type ImportRequest } from '../../net/import.ts';
+import { importJob, writeLines, type ImportRequest } from '../../net/import.ts';
 import type { Session } from '../../net/session.ts';
 
 /** The state of the last import. */
@@ -43,21 +44,19 @@ export function useImport(session: Session): {
     let written = 0;
     show(0, 0);
     try {
+      const job = importJob(session, request, signal);
       if (precision !== undefined) {
-        let length = 0;
-        for await (const lines of pointBatches(
-          chunksOf(request.data),
-          request.options['encoding'] || undefined,
-        )) {
+        const content = await openContent(job, job.options);
+        assert(content.kind === 'text', 'the preview has found line protocol');
+        for await (const lines of pointBatches(content.bytes, job.options.encoding)) {
           await writeLines(session, request.db, precision, lines, signal);
           written += lines.length;
-          length += lines.reduce((sum, line) => sum + line.length + 1, 0);
-          show(length, written);
+          show(content.bytes.position, written);
         }
         return setState({ kind: 'ended', written });
       }
       const summary = await importCsv({
-        ...importJob(session, request, signal),
+        ...job,
         onProgress: ({ phase, bytes, rows }) => show(bytes, rows, phase === 'scan'),
       });
       const failure = summary.stopped && errorMessageOf(summary.stopped.error);

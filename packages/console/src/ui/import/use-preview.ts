@@ -1,6 +1,12 @@
 /** Analyzes the beginning of the data whenever it, the target, the zone or an option changes. */
 import { TextStreamDecoder } from '@tdnode/common';
-import { binaryFormatOf, isJson, previewCsv, type ImportPreview } from '@tdnode/importer';
+import {
+  isJson,
+  openContent,
+  previewCsv,
+  type ImportJob,
+  type ImportPreview,
+} from '@tdnode/importer';
 import { useEffect, useState } from 'preact/hooks';
 import {
   isLineProtocol,
@@ -9,7 +15,7 @@ import {
   type PointTimes,
 } from '../../model/line-protocol.ts';
 import { errorMessageOf } from '../../net/server-error.ts';
-import { chunksOf, importJob, type ImportRequest } from '../../net/import.ts';
+import { importJob, type ImportRequest } from '../../net/import.ts';
 import type { Session } from '../../net/session.ts';
 
 /** The result of analyzing the data. */
@@ -59,16 +65,27 @@ async function analyze(
   if (request.data.size === 0) return { kind: 'nothing' };
   try {
     const job = importJob(session, request, signal);
-    const head = new Uint8Array(await request.data.slice(0, HEAD_BYTES).arrayBuffer());
-    const decoder = new TextStreamDecoder({ encoding: job.options.encoding, marksInvalid: true });
-    const text = binaryFormatOf(head) === undefined ? decoder.push(head) : '';
-    if (isLineProtocol(text) && !isJson(text)) {
-      for await (const lines of pointBatches(chunksOf(request.data), job.options.encoding))
-        return { kind: 'lines', times: pointTimes(lines, job.options.time_unit) };
-    }
+    const times = await lineProtocolTimes(job);
+    if (times !== undefined) return { kind: 'lines', times };
     const target = { ...job.target, name: request.table || 'imported' };
     return { kind: 'table', table: await previewCsv({ ...job, target }, PREVIEWED_ROWS) };
   } catch (error) {
     return { kind: 'invalid', reason: errorMessageOf(error) };
+  }
+}
+
+/** Undefined unless the data is line protocol, which may be compressed. */
+async function lineProtocolTimes(job: ImportJob): Promise<PointTimes | undefined> {
+  const content = await openContent(job, job.options);
+  if (content.kind !== 'text') return undefined;
+  const { encoding, time_unit: unit } = job.options;
+  try {
+    const head = await content.bytes.peek(HEAD_BYTES);
+    const text = new TextStreamDecoder({ encoding, marksInvalid: true }).push(head);
+    if (!isLineProtocol(text) || isJson(text)) return undefined;
+    const first = await pointBatches(content.bytes, encoding).next();
+    return first.done === true ? undefined : pointTimes(first.value, unit);
+  } finally {
+    await content.bytes.close();
   }
 }
