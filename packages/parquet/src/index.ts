@@ -1,5 +1,5 @@
 export { cellsOf, isSameCell } from './cell.ts';
 export type { Cell, Cells, ColumnDef } from './cell.ts';
 export { ParquetReader } from './reader.ts';
-export type { ByteRanges, Page, ParquetColumn, RowGroupInfo } from './reader.ts';
+export type { ByteRanges, Page, ParquetColumn, ReaderOptions, RowGroupInfo } from './reader.ts';
 export { ParquetWriter, ROWS_PER_GROUP } from './writer.ts';

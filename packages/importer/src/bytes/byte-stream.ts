@@ -1,5 +1,5 @@
 /** The bytes of a file: how the caller supplies them, and one pass over them. */
-import type { ByteRanges } from '@tdnode/parquet';
+import type { ByteRanges, ReaderOptions } from '@tdnode/parquet';
 
 /** What Node.js and browsers do differently to read a file. */
 export interface FileBytes {
@@ -9,6 +9,8 @@ export interface FileBytes {
   readonly ranges?: ByteRanges | undefined;
   /** Decompresses gzip, and reads only a few chunks ahead. Without it, gzip is refused. */
   readonly gunzip?: (chunks: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>;
+  /** Decompressors of Parquet pages, to use instead of those written in JavaScript. */
+  readonly pageCodecs?: ReaderOptions['codecs'];
 }
 
 /** Chunks of bytes, of which the first can be examined before they are read. */

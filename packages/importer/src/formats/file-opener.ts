@@ -56,7 +56,7 @@ export class FileOpener {
       case 'workbook':
         return XlsxFile.open(content.archive, this.#options, this.#expectedWidth);
       case 'Parquet':
-        return ParquetFile.open(content.ranges, this.#options);
+        return ParquetFile.open(content.ranges, this.#options, this.#file.pageCodecs);
     }
   }
 

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
-import { createGunzip } from 'node:zlib';
+import { brotliDecompressSync, createGunzip } from 'node:zlib';
 import { ImportError, type FileBytes } from '@tdnode/importer';
 
 /** As in a stream from a file. */
@@ -24,6 +24,7 @@ export async function localFile(path: string): Promise<FileBytes> {
       ? { size, read: (from, to) => readRange(path, from, Math.min(to, size)) }
       : undefined,
     gunzip,
+    pageCodecs: { BROTLI: brotliPage },
   };
 }
 
@@ -47,4 +48,17 @@ function gunzip(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const output = createGunzip({ chunkSize: CHUNK_BYTES });
   const input = Readable.from(chunks, { highWaterMark: 1 });
   return input.on('error', (error) => output.destroy(error)).pipe(output);
+}
+
+/**
+ * Stops at the `size` in the page's header, which the importer has checked against its limits. The
+ * decoder in JavaScript would go on, and then return zeros.
+ */
+function brotliPage(input: Uint8Array, size: number): Uint8Array {
+  try {
+    return brotliDecompressSync(input, { maxOutputLength: Math.max(1, size) });
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    throw new Error('a page is longer than its header says', { cause: error });
+  }
 }

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, expect, test } from 'vitest';
-import { load } from '../../testing/fake-import.ts';
+import { importCsv } from '../../load/import-csv.ts';
+import { load, setUp } from '../../testing/fake-import.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'parquet-'));
 const instance = await DuckDBInstance.create(':memory:', {
@@ -107,4 +108,14 @@ test('a file that is cut off, or expands too far, is refused', async () => {
   );
   await expect(load(file)).rejects.toThrow('max_expansion');
   await expect(load(file.subarray(0, -1))).rejects.toThrow('cut off or damaged');
+});
+
+test("the caller's decompressors replace the library's", async () => {
+  const { job } = setUp(await parquetOf(`select ${TS}`, 'compression brotli'));
+  const refuse = (): never => {
+    throw new Error('the page is refused');
+  };
+  await expect(importCsv({ ...job, pageCodecs: { BROTLI: refuse } })).rejects.toThrow(
+    'damaged: the page is refused',
+  );
 });

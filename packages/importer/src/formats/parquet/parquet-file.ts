@@ -1,4 +1,10 @@
-import { ParquetReader, type ByteRanges, type Page, type ParquetColumn } from '@tdnode/parquet';
+import {
+  ParquetReader,
+  type ByteRanges,
+  type Page,
+  type ParquetColumn,
+  type ReaderOptions,
+} from '@tdnode/parquet';
 import { checkExpansion } from '../../bytes/expansion.ts';
 import { ImportError, damagedFile, shown } from '../../import-error.ts';
 import type { ImportOptions } from '../../options.ts';
@@ -65,10 +71,15 @@ export class ParquetFile implements TableFile {
   }
 
   /** Reads the footer and the first rows. Throws ImportError. */
-  static async open(ranges: ByteRanges, options: ImportOptions): Promise<ParquetFile> {
+  static async open(
+    ranges: ByteRanges,
+    options: ImportOptions,
+    codecs: ReaderOptions['codecs'] = {},
+  ): Promise<ParquetFile> {
     try {
       let expandedBytes = 0;
       const reader: ParquetReader = await ParquetReader.open(ranges, {
+        codecs,
         checkPage(values, bytes) {
           // The footer may understate the sizes.
           expandedBytes += bytes;
