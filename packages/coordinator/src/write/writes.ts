@@ -1,5 +1,5 @@
-import { allows, mayAccess, type Right, type StopSignal } from '@tdnode/common';
-import type { RowWrite, RowsWritten, Session, UserMeta } from '@tdnode/contracts';
+import { allows, isStateTableName, mayAccess, type Right, type StopSignal } from '@tdnode/common';
+import type { RowSet, RowWrite, RowsWritten, Session, UserMeta } from '@tdnode/contracts';
 import { rightToInsert, ruleOfInsert } from '@tdnode/sql';
 import { mayWriteAll, writeCheckOf } from '../access/rights.ts';
 import type { CoordinatorOptions } from '../coordinator-options.ts';
@@ -142,9 +142,18 @@ export class Writes {
   ): Promise<RowsWritten> {
     const { mnode } = this.#options;
     const user = mnode.peekUser?.(session.user) ?? (await mnode.user(session.user));
-    const { sets, rule, mode = 'insert' } = write;
-    const right = mode === 'insert' ? rightToInsert(rule) : 'write';
-    const { rows } = this.#checkedWriters(user, right, new Set(sets.map(({ db }) => db)));
+    const databases = new Set(write.sets.map(({ db }) => db));
+    const { rows } = this.#checkedWriters(user, rightToWrite(write), databases);
     return rows.write(write, session, signal);
   }
+}
+
+/** A rollup's states stand for stored rows, so adding one can change those in a result. */
+function rightToWrite({ sets, rule, mode = 'insert' }: RowWrite<TagInput>): WriteRight {
+  if (mode !== 'insert' || sets.some(hasStates)) return 'write';
+  return rightToInsert(rule);
+}
+
+function hasStates({ supertable = '', tables }: RowSet<TagInput>): boolean {
+  return isStateTableName(supertable) || tables.some(({ name }) => isStateTableName(name));
 }
