@@ -16,6 +16,7 @@ export type { FromMerge } from './merge/protocol.ts';
 export { MergeService } from './merge/merge-service.ts';
 export { MergeThreads } from './merge/merge-threads.ts';
 export { RunningWork } from './sessions/running-work.ts';
+export { contextWith } from './sessions/sessions.ts';
 export { CurrentDatabases } from './sessions/current-databases.ts';
 export type { DatabaseChoice } from './sessions/current-databases.ts';
 export type { StatementEvent } from './sessions/observe.ts';

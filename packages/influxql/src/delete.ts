@@ -1,6 +1,6 @@
 /** Runs `delete` and `drop series`. */
 import { printTableName } from '@tdnode/sql';
-import { firstColumnStrings } from '@tdnode/coordinator';
+import { contextWith, firstColumnStrings } from '@tdnode/coordinator';
 import { allOf, NEVER, whereClause } from './compile/condition.ts';
 import { rangeSql, tickOf } from './compile/timeline.ts';
 import { measurementsOf } from './measurements.ts';
@@ -19,7 +19,7 @@ export async function runDelete(
   session: QuerySession,
 ): Promise<void> {
   const { data, nowMs } = session;
-  const context = { ...session.context, dialect: 3 as const };
+  const context = contextWith(session.context, { dialect: 3 });
   const named = sources.filter((source) => source.kind !== 'query');
   if (named.length < sources.length) throw new InfluxQueryError('cannot delete from a subquery');
   const clock = { nowMs, zone: undefined };

@@ -1,5 +1,6 @@
 /** Runs a select as SQL, one measurement after the other. */
 import { timeZone } from '@tdnode/common';
+import { contextWith } from '@tdnode/coordinator';
 import { compileSelect } from './compile/select.ts';
 import { shownName } from './names.ts';
 import { measurementsIn, resolveSelect } from './resolve.ts';
@@ -22,17 +23,12 @@ export async function* runSelect(
   const time = select.items.find(({ expression }) => isTime(expression))?.alias ?? 'time';
   const columns = [time, ...resolved.columns.map(({ name }) => name)];
   const tags = resolved.groupTags.map(shownName);
-  const { user, password, signal, clientAddress } = context;
-  const login = { user, password, signal, clientAddress, pathDb: undefined };
+  const sqlContext = contextWith(context, { dialect: 3, timezone: zone?.name ?? 'UTC' });
   let warning: string | undefined;
   for (const name of select.isDescending ? names.reverse() : names) {
     const compiled = compileSelect(resolved, name, { nowMs, zone }, session.patterns);
     if (compiled === undefined) continue;
-    const result = await data.query(compiled.sql, {
-      ...login,
-      dialect: 3,
-      timezone: zone?.name ?? 'UTC',
-    });
+    const result = await data.query(compiled.sql, sqlContext);
     yield* seriesParts(result, compiled, { name, tags, columns, epoch, zone });
     warning ??= result.warning;
   }

@@ -1,6 +1,6 @@
 /** Runs `show …` statements, which list metadata of databases and measurements. */
 import { printName, printTableName } from '@tdnode/sql';
-import { firstColumnStrings, writeSeriesKey } from '@tdnode/coordinator';
+import { contextWith, firstColumnStrings, writeSeriesKey } from '@tdnode/coordinator';
 import { NEVER, whereClause } from './compile/condition.ts';
 import {
   measurementsOf,
@@ -198,7 +198,7 @@ async function tagRows(
   const rowsOfTags = statement.what === 'series' ? 'tags' : 'distinct';
   const result = await session.data.query(
     `select ${rowsOfTags} ${selected} from ${printTableName(table)}${whereClause([condition])}`,
-    { ...session.context, dialect: 3 },
+    contextWith(session.context, { dialect: 3 }),
   );
   const rows: (string | undefined)[][] = [];
   for await (const { rows: count, columns } of result.batches) {

@@ -114,3 +114,12 @@ test('a duration is rounded up, and never shortens the keep of a database that e
   expect(JSON.stringify(await run('show retention policies on brief'))).toContain('"48h0m0s"');
   expect((await run('create database months with duration 6m')).error).toContain('at least 1h');
 });
+
+test.each(['show tag values with key = host', 'show series', 'drop series from mem'])(
+  '%s is listed with the address of its client',
+  async (text) => {
+    expect(await run(text)).not.toHaveProperty('error');
+    const addresses = (await sql(dnode, 'show connections')).map((row) => row[4]);
+    expect(new Set(addresses)).toEqual(new Set(['127.0.0.1']));
+  },
+);

@@ -62,10 +62,10 @@ export class Sessions {
 }
 
 /** A spread alone would lose the properties that an HTTP request computes on demand. */
-export function contextWith(
+export function contextWith<const Changes extends Partial<RequestContext>>(
   context: RequestContext,
-  changes: Partial<RequestContext>,
-): RequestContext {
+  changes: Changes,
+): RequestContext & Changes {
   const { signal, timeoutSeconds, clientAddress, socket } = context;
   return { ...context, signal, timeoutSeconds, clientAddress, socket, ...changes };
 }
