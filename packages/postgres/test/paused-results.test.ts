@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { ErrorCode } from '@tdnode/common';
 import { LocalCluster, type LocalDnode } from '@tdnode/testcluster';
-import { until, sql, WITH_POSTGRES } from '@tdnode/testkit';
+import { until, sql, NO_FAILOVER, WITH_POSTGRES } from '@tdnode/testkit';
 import { Client, Query, type QueryConfig } from 'pg';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { SocketClient } from '../../websocket/test/websocket-client.ts';
@@ -12,10 +12,8 @@ const ROWS = 30_000;
 /** 30 MB, which is more than sockets buffer. */
 const LONG = "select v, repeat('x', 1000) from d.t";
 
-// Both dnodes and the client share one thread, which these results keep busy. With the default
-// timeout, a dnode takes the other for lost after 1.2 s without an answer.
 const cluster = new LocalCluster({
-  settings: { ...WITH_POSTGRES, numOfMnodes: 1, electionTimeout: 10_000, restfulRowLimit: ROWS },
+  settings: { ...WITH_POSTGRES, ...NO_FAILOVER, numOfMnodes: 1, restfulRowLimit: ROWS },
 });
 let front: LocalDnode;
 let back: LocalDnode;

@@ -12,6 +12,7 @@ export { ManualClock } from './clocks/manual-clock.ts';
 export type { TestClock } from './clocks/test-clock.ts';
 export {
   ServerClient,
+  NO_FAILOVER,
   WITH_POSTGRES,
   endPoint,
   objectsOf,

@@ -14,6 +14,12 @@ export interface SqlResponse {
 /** Settings that open `ServerClient.postgresPort`. */
 export const WITH_POSTGRES = { postgresHost: '127.0.0.1' };
 
+/**
+ * Settings for a cluster that a test keeps busy, and in which no host fails. By default, a dnode
+ * whose event loop is starved for 1.2 s counts as lost, which fails the statements that use it.
+ */
+export const NO_FAILOVER = { electionTimeout: 10_000 };
+
 /** Sends one statement as root. */
 export async function postSql(
   url: string,

@@ -1,6 +1,6 @@
 /** Whatever succeeds alone has the same result in a random mix, under the smallest memory limit. */
 import { seededRandom } from '@tdnode/common';
-import { until, WITH_POSTGRES, isFull, skipUnless } from '@tdnode/testkit';
+import { until, NO_FAILOVER, WITH_POSTGRES, isFull, skipUnless } from '@tdnode/testkit';
 import { beforeEach, expect, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
 import type { Server } from '../harness.ts';
@@ -21,6 +21,7 @@ const SETTINGS = {
   minTablesPerVnode: 4,
   tableIncStepPerVnode: 4,
   maxVgroupsPerDb: 2,
+  ...NO_FAILOVER,
 };
 
 /** The results of the requests, each run alone. */

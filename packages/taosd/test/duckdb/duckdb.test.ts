@@ -5,7 +5,7 @@
  */
 import { fileURLToPath } from 'node:url';
 import { DuckDBInstance, DuckDBTimestampValue, type DuckDBConnection } from '@duckdb/node-api';
-import { sql, isFull, type SqlResponse } from '@tdnode/testkit';
+import { sql, isFull, NO_FAILOVER, type SqlResponse } from '@tdnode/testkit';
 import { Agent, request } from 'undici';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
@@ -31,6 +31,7 @@ const settings = {
   tableIncStepPerVnode: 4,
   restfulRowLimit: 1_000_000,
   queryTimeout: 20,
+  ...NO_FAILOVER,
 };
 const program = fileURLToPath(new URL('taosd-no-opt', import.meta.url));
 const [single, triple] = [new TestCluster(settings, program), new TestCluster(settings, program)];
