@@ -19,11 +19,15 @@ export function* readVnode(
   runFragment: RunFragment,
 ): Generator<Uint8Array | undefined> {
   if (vnode.openError !== undefined) throw vnode.openError;
+  const { tables } = vnode.meta;
+  const scan = tables.beginScan();
   try {
     yield* framesOf(vnode, read, runFragment);
   } catch (error) {
     vnode.healer.noteError(error);
     throw error;
+  } finally {
+    tables.endScan(scan);
   }
 }
 

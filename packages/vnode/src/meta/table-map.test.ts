@@ -69,3 +69,28 @@ test('dropped tables leave less than a byte each, and never show the name of ano
   expect([100, 150, 100_000].map((tid) => nameIn(map, tid))).toEqual(['t100', '', 't100000']);
   expect(nameIn(before, 150)).toBe('t150');
 });
+
+test('a dropped table keeps its name and tags until the scans from before its drop have ended', () => {
+  const map = new TableMap();
+  const add = (uid) =>
+    map.add({ uid, schema: 1, name: encoder.encode(`t${uid}`), tags: encoder.encode(`g${uid}`) });
+  const textOf = (tid) => Buffer.concat([map.name(tid), map.tags(tid)]).toString();
+  const range = (from, length) => Array.from({ length }, (_, i) => add(from + i));
+  const [early, late] = [range(1, 1000), range(1001, 10)];
+
+  const first = map.beginScan();
+  map.removeAll(early);
+  const second = map.beginScan();
+  for (const tid of late) map.remove(tid);
+  // Enough garbage for several compactions.
+  const live = add(5000);
+  for (let i = 0; i < 1000; i++) map.setTags(live, new Uint8Array(100));
+  expect([7, 1007].map((tid) => textOf(tid))).toEqual(['t7g7', 't1007g1007']);
+  expect([map.has(7), map.find(7), map.size]).toEqual([false, 0, 1]);
+
+  map.endScan(first);
+  expect([map.name(7).length, textOf(1007)]).toEqual([0, 't1007g1007']);
+  map.endScan(second);
+  map.remove(live);
+  expect(map.name(1007)).toHaveLength(0);
+});

@@ -1,5 +1,6 @@
 import { NO_SLOT, TidSlots } from '@tdnode/tsdb';
 import { ByteArena, startInChunk } from './byte-arena.ts';
+import { RunningScans } from './running-scans.ts';
 
 /** Tables by tid, unaffected by later changes. */
 export type TableView = Pick<TableMap, 'end' | 'size' | 'has' | 'uid' | 'schema' | 'name' | 'tags'>;
@@ -15,8 +16,8 @@ const NO_TAGS = Uint8Array.of(0);
  *
  * Invariants:
  * - Tids are dense from 1 and never reused.
- * - A dropped table has schema 0, and keeps its slot until the arena is compacted. A running scan
- *   that asks for it after that gets an empty name and no tags.
+ * - A dropped table has schema 0. It keeps its name and tags until the scans that began before its
+ *   drop have ended, and loses its slot when the arena is next compacted.
  * - The hash table holds exactly the live tables.
  */
 export class TableMap {
@@ -33,6 +34,7 @@ export class TableMap {
   #usedBuckets = 0;
   #arena = new ByteArena();
   #garbage = 0;
+  readonly #scans = new RunningScans();
 
   /** One more than the highest assigned tid. */
   get end(): number {
@@ -159,6 +161,17 @@ export class TableMap {
     return copy;
   }
 
+  /** Keeps the name and tags of every table that is live now. Returns the number to pass to `endScan`. */
+  beginScan(): number {
+    return this.#scans.begin();
+  }
+
+  endScan(scan: number): void {
+    const before = this.#garbage;
+    this.#scans.end(scan, this.#countAsGarbage);
+    if (this.#garbage > before) this.#compactIfWasteful();
+  }
+
   /** Raises `end`. The skipped tids belonged to dropped tables. */
   skipTo(end: number): void {
     this.#end = Math.max(this.#end, end);
@@ -169,7 +182,7 @@ export class TableMap {
     this.#garbage += this.#tagsLength[slot]!;
     this.#tagsAt[slot] = this.#arena.add(tags);
     this.#tagsLength[slot] = tags.length;
-    if (this.#garbage * 2 > this.#arena.end) this.#compact();
+    this.#compactIfWasteful();
   }
 
   setName(tid: number, name: Uint8Array): void {
@@ -185,7 +198,7 @@ export class TableMap {
   removeAll(tids: readonly number[]): void {
     for (const tid of tids) this.#markDropped(tid);
     this.#rebuild();
-    if (this.#garbage * 2 > this.#arena.end) this.#compact();
+    this.#compactIfWasteful();
   }
 
   remove(tid: number): void {
@@ -194,15 +207,19 @@ export class TableMap {
     while (this.#buckets[bucket] !== tid) bucket = (bucket + 1) & mask;
     this.#buckets[bucket] = TOMBSTONE;
     this.#markDropped(tid);
-    if (this.#garbage * 2 > this.#arena.end) this.#compact();
+    this.#compactIfWasteful();
   }
 
   #markDropped(tid: number): void {
-    const slot = this.#slots.of(tid);
-    this.#schema[slot] = 0;
+    this.#schema[this.#slots.of(tid)] = 0;
     this.#live--;
-    this.#garbage += this.#nameLength[slot]! + this.#tagsLength[slot]!;
+    if (!this.#scans.hold(tid)) this.#countAsGarbage(tid);
   }
+
+  readonly #countAsGarbage = (tid: number): void => {
+    const slot = this.#slots.of(tid);
+    this.#garbage += this.#nameLength[slot]! + this.#tagsLength[slot]!;
+  };
 
   #place(tid: number): void {
     const mask = this.#buckets.length - 1;
@@ -236,15 +253,18 @@ export class TableMap {
     });
   }
 
-  /** Copies the names and tags of live tables into a new arena, and frees the others' slots. */
-  #compact(): void {
+  /** Copies the names and tags of live and held tables into a new arena, and frees the others' slots. */
+  #compactIfWasteful(): void {
     const old = this.#arena;
+    if (this.#garbage * 2 <= old.end) return;
+    const isHeld = new Uint8Array(this.#slots.end);
+    this.#scans.forEachHeld((tid) => (isHeld[this.#slots.of(tid)] = 1));
     this.#arena = new ByteArena();
     this.#garbage = 0;
     this.#tagsAt[NO_SLOT] = this.#arena.add(NO_TAGS);
     this.#tagsLength[NO_SLOT] = NO_TAGS.length;
     this.#slots.forEach((tid, slot) => {
-      if (this.#schema[slot] === 0) {
+      if (this.#schema[slot] === 0 && isHeld[slot] === 0) {
         this.#slots.remove(tid);
         return;
       }

@@ -1,0 +1,46 @@
+/** Tables that were dropped while the scans up to `lastScan` had begun. */
+interface HeldTables {
+  readonly lastScan: number;
+  readonly tids: number[];
+}
+
+/**
+ * Knows which dropped tables a running scan may still ask for: those dropped after it began. Later
+ * scans do not hold them, so a steady flow of queries keeps none for ever.
+ */
+export class RunningScans {
+  /** The numbers of the scans, in ascending order. */
+  readonly #running = new Set<number>();
+  #lastScan = 0;
+  /** By ascending `lastScan`. */
+  readonly #held: HeldTables[] = [];
+
+  /** Returns the number to pass to `end`. */
+  begin(): number {
+    this.#running.add(++this.#lastScan);
+    return this.#lastScan;
+  }
+
+  /** Ends a scan, and calls `release` for each table that no other scan holds. */
+  end(scan: number, release: (tid: number) => void): void {
+    this.#running.delete(scan);
+    if (this.#held.length === 0) return;
+    const [oldest = Infinity] = this.#running;
+    while (this.#held.length > 0 && this.#held[0]!.lastScan < oldest)
+      for (const tid of this.#held.shift()!.tids) release(tid);
+  }
+
+  /** Holds a table that is being dropped. Returns false if no scan is running. */
+  hold(tid: number): boolean {
+    if (this.#running.size === 0) return false;
+    const newest = this.#held.at(-1);
+    if (newest?.lastScan === this.#lastScan) newest.tids.push(tid);
+    else this.#held.push({ lastScan: this.#lastScan, tids: [tid] });
+    return true;
+  }
+
+  /** Calls `visit` for each table that is held. */
+  forEachHeld(visit: (tid: number) => void): void {
+    for (const { tids } of this.#held) for (const tid of tids) visit(tid);
+  }
+}
