@@ -102,6 +102,53 @@ test.each([
   expect(await values()).toEqual([1, 4, 5, 6]);
 });
 
+/** A coordinator that runs `event` between its select and the lookup of the child table `a`. */
+function beforeLookup(server: DirectServer, event: () => Promise<unknown>) {
+  const { mnode } = server.dnode.core.coordinatorOptions;
+  const tables = async (db: string, names: readonly string[]) => {
+    if (names.includes('a')) await event();
+    return mnode.tables(db, names);
+  };
+  const intercepted = new Proxy(mnode, {
+    get(target, name) {
+      const member = Reflect.get(target, name);
+      if (name === 'tables') return tables;
+      return typeof member === 'function' ? member.bind(target) : member;
+    },
+  });
+  return { coordinator: server.newCoordinator({ mnode: intercepted }) };
+}
+
+async function swapNames(server: DirectServer): Promise<void> {
+  for (const names of ['a rename to t', 'b rename to a', 't rename to b'])
+    await server.sql(`alter table ${names}`);
+}
+
+test.each([
+  ['delete from m where g = 1', ['2 1']],
+  ['delete from m where g = 1 and v = 1', ['2 1']],
+  ['update m set v = 7 where g = 1', ['1 7', '2 1']],
+  ['update m set g = 7 where g = 1', ['2 1', '7 1']],
+])('%s changes the right one of two tables that swap names', async (text, left) => {
+  const { server } = await open();
+  await server.sql('delete from m where true');
+  await server.sql(`insert into a (ts, v) values (${T}, 1) b (ts, v) values (${T}, 1)`);
+  let swapping: Promise<void> | undefined;
+  const correcting = beforeLookup(server, () => (swapping ??= swapNames(server)));
+  expect(await countOf(correcting, text)).toBe(1);
+  const rows = await server.sql('select g, v from m order by g');
+  expect(rows.map((row) => row.join(' '))).toEqual(left);
+});
+
+test('an update changes nothing while its tables keep swapping names', async () => {
+  const { server, values } = await open();
+  const correcting = beforeLookup(server, () => swapNames(server));
+  await expect(countOf(correcting, 'update m set v = 0 where true')).rejects.toMatchObject({
+    detail: expect.stringContaining('was dropped or renamed meanwhile'),
+  });
+  expect(await values()).toEqual([1, 2, 3, 4, 5, 6]);
+});
+
 test.each([
   ['delete from m where ts > $T', [1, 4]],
   ['delete from m where g > 0 and ts > $T', [1, 4]],

@@ -19,6 +19,7 @@ import { columnsRead, splitCondition } from './conditions.ts';
 import { correctRows } from './correct-rows.ts';
 import { selectFrom, type Correction } from './correction.ts';
 import { requireWholeWindows } from './rollup-windows.ts';
+import { readWithStableNames, type RequireStableNames } from './stable-names.ts';
 
 const ALL_TIMES: TimeRange = { from: Number.MIN_SAFE_INTEGER, to: Number.MAX_SAFE_INTEGER };
 
@@ -40,8 +41,8 @@ export async function executeDelete(deletion: Correction): Promise<number> {
   await requireWholeWindows(range, deletion);
   const hasHiddenTables = table.kind === 'stable' && table.permitted !== undefined;
   if (tables === undefined && !hasHiddenTables) return deleteRange(range, deletion);
-  const targets = await retryAfterSplit(deletion.environment.clock, () =>
-    findTargets(tables ?? ALL_TABLES, deletion),
+  const targets = await readWithStableNames(deletion, (requireStable) =>
+    findTargets(tables ?? ALL_TABLES, deletion, requireStable),
   );
   return range.from > range.to ? 0 : deleteFromTables(targets, range, deletion);
 }
@@ -91,7 +92,11 @@ async function undoableAccess(
  * queries that both test the tags: a table that is dropped and created again meanwhile either fails
  * the second test or has another uid.
  */
-async function findTargets(condition: Expression, deletion: Correction): Promise<Target[]> {
+async function findTargets(
+  condition: Expression,
+  deletion: Correction,
+  requireStable: RequireStableNames,
+): Promise<Target[]> {
   const { table: supertable, environment } = deletion;
   const targets = new Map<string, Target>();
   for await (const batch of query({ ...deletion, where: condition }, 'distinct tbname'))
@@ -103,6 +108,7 @@ async function findTargets(condition: Expression, deletion: Correction): Promise
       const target = targets.get(name);
       if (target !== undefined) target.rows = Number(vectorValue(batch.columns[1]!, row));
     });
+  requireStable(targets.keys());
   return [...targets.values()].filter(({ rows }) => rows > 0);
 }
 

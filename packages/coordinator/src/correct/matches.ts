@@ -2,7 +2,6 @@
  * Reads everything that a statement will change before it changes anything. So the statement never
  * sees its own changes, and a value that does not fit fails it with nothing changed.
  */
-import { retryAfterSplit } from '@tdnode/client';
 import {
   BATCH_BYTES,
   MAX_BATCH_ROWS,
@@ -26,6 +25,7 @@ import { afterProgress } from '../statements/partial-failure.ts';
 import { tableGone, type TableRef } from '../tables/send-changes.ts';
 import { assignedVector } from './assigned-vector.ts';
 import { readingEnvironment, type Correction } from './correction.ts';
+import { readWithStableNames, type RequireStableNames } from './stable-names.ts';
 
 /** More matches than this move to a temporary file. */
 const MEMORY_BYTES = 16 * 1024 * 1024;
@@ -61,8 +61,8 @@ export async function applyToMatches(
 ): Promise<number> {
   // The count reveals values, so the write right is not enough.
   await requireRights(query.select, correction.session, correction.environment.mnode);
-  const { store, total, vgIds } = await retryAfterSplit(correction.environment.clock, () =>
-    storeMatches(correction, query),
+  const { store, total, vgIds } = await readWithStableNames(correction, (requireStable) =>
+    storeMatches(correction, query, requireStable),
   );
   let changed = 0;
   const onChanged = (count: number): void => {
@@ -83,6 +83,7 @@ export async function applyToMatches(
 async function storeMatches(
   correction: Correction,
   query: MatchQuery,
+  requireStable: RequireStableNames,
 ): Promise<{ store: RowStore; total: number; vgIds: Set<number> }> {
   const { environment, account } = correction;
   const disk = environment.merges?.disk;
@@ -95,7 +96,7 @@ async function storeMatches(
   const vgIds = new Set<number>();
   let total = 0;
   try {
-    for await (const matches of readMatches(correction, query)) {
+    for await (const matches of readMatches(correction, query, requireStable)) {
       await query.check?.(matches);
       addVgroups(vgIds, matches);
       store.add(matches);
@@ -117,6 +118,7 @@ function addVgroups(vgIds: Set<number>, { rows, columns }: Batch): void {
 export async function* readMatches(
   correction: Correction,
   { select, assigned }: MatchQuery,
+  requireStable?: RequireStableNames,
 ): AsyncGenerator<Batch> {
   const { session, environment, account } = correction;
   const { precision } = correction.planEnvironment;
@@ -132,7 +134,8 @@ export async function* readMatches(
       const target = assigned[at - firstAssigned]!;
       return assignedVector(vector, rows, { source, target }, context);
     });
-    yield { rows, columns: [...(await placesOf(correction, batch)), ...values] };
+    const places = await placesOf(correction, batch, requireStable);
+    yield { rows, columns: [...places, ...values] };
   }
   account.throwIfAborted(); // a cancelled query ends like a complete one
 }
@@ -173,12 +176,14 @@ async function* joined(
 async function placesOf(
   { table, environment }: Correction,
   { rows, columns }: Batch,
+  requireStable: RequireStableNames | undefined,
 ): Promise<[uids: F64Vector, vgIds: F64Vector]> {
   const keys = columns.slice(0, 1);
   const starts: number[] = [];
   for (let row = 0; row < rows; row = sameRowsEnd(keys, row, rows)) starts.push(row);
   const names = starts.map((row) => exactText(vectorValue(keys[0]!, row) as Uint8Array));
   const metas = await environment.mnode.tables(table.db, names);
+  requireStable?.(names);
   const uids = new Float64Array(rows);
   const vgIds = new Float64Array(rows);
   for (const [run, meta] of metas.entries()) {
