@@ -29,8 +29,10 @@ export interface MnodeConfig {
   /** The current names of the alert targets, brokers or pipe targets. */
   readonly remoteNames: (parameter: RemoteParameter) => readonly string[];
   readonly backup: BackupConfig;
-  /** Root's password in a cluster that this mnode creates, and taos.cfg `maxFeatureLevel`. */
-  readonly firstLogin?: { readonly password: string; readonly maxFeatureLevel: number };
+  /** Root's password in a cluster that this mnode creates. */
+  readonly firstPassword?: string;
+  /** taos.cfg `maxFeatureLevel`. If omitted, a new cluster begins at the base level. */
+  readonly maxFeatureLevel?: number;
   /** This build's version, in the format that dnodes report. */
   readonly version: string;
 }

@@ -355,19 +355,20 @@ class LocalMnode implements Mnode {
   }
 
   async #createCluster(): Promise<void> {
-    const { sdb, clock, dnode, logger } = this.#context;
+    const { sdb, clock, dnode, logger, config, cluster } = this.#context;
     const created = clock.now();
-    // A SCRAM verifier cannot be derived later, except that of the default password.
-    if ((this.#context.config.firstLogin?.maxFeatureLevel ?? 0) >= Level.scram)
-      await sdb.propose([{ kind: 'setFeatureLevel', level: Level.scram }]);
+    // Root's SCRAM verifier cannot be derived later, and a cluster without settings counts as
+    // upgraded. So both are part of the first change, which needs their level.
+    const level = Math.min(config.maxFeatureLevel ?? Level.base, Level.clusterSettings);
+    if (level > Level.base) await sdb.propose([{ kind: 'setFeatureLevel', level }]);
     const users = await firstUsers(this.#context, created);
     await sdb.propose([
       { kind: 'cluster', id: randomUUID(), created },
       { kind: 'putDnode', dnode: foundingDnode(dnode, created) },
       { kind: 'putMnode', mnode: { dnodeId: dnode.id, created, life: 0 } },
       ...users.map((user) => ({ kind: 'putUser' as const, user })),
+      ...cluster.settings.foundingRecords(),
     ]);
-    this.#context.cluster.settings.isNewCluster = true;
     logger.info('MND', `created a new cluster, ${sdb.state.clusterId}`);
   }
 

@@ -53,7 +53,8 @@ export function mnodeConfig(config: Config, remotes = new ReloadableRemotes(conf
         dropGrace: config.dropGrace,
       },
     },
-    ...(password !== '' && { firstLogin: { password, maxFeatureLevel: config.maxFeatureLevel } }),
+    ...(password !== '' && { firstPassword: password }),
+    maxFeatureLevel: config.maxFeatureLevel,
     version: config.version,
   };
 }

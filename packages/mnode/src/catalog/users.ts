@@ -54,7 +54,7 @@ const internalUsers: readonly string[] = ['_root', 'monitor'];
  */
 export async function firstUsers(context: Context, created: number): Promise<UserState[]> {
   const none = { salt: new Uint8Array(0), hash: new Uint8Array(0) };
-  const password = context.config.firstLogin?.password ?? DEFAULT_PASSWORD;
+  const password = context.config.firstPassword ?? DEFAULT_PASSWORD;
   const problem = passwordProblem(password);
   if (problem !== undefined)
     throw invalidOperation('invalid password', `TDNODE_ROOT_PASSWORD is invalid: ${problem}`);

@@ -24,8 +24,6 @@ const VALUES_AFTER_UPGRADE: ReadonlyMap<string, string> = new Map([
  * An overridable setting is stored only from a statement until its reset.
  */
 export class SettingsKeeper {
-  /** Set by the leader that founds the cluster. Any other that finds no settings was upgraded. */
-  isNewCluster = false;
   readonly #context: KeeperContext;
   /** The last report of each dnode in this term. */
   readonly #reports = new Map<number, SettingsReport>();
@@ -35,6 +33,13 @@ export class SettingsKeeper {
 
   constructor(context: KeeperContext) {
     this.#context = context;
+  }
+
+  /** The settings of a new cluster, if its level allows them. A cluster without any was upgraded. */
+  foundingRecords(): SdbRecord[] {
+    const { sdb, dnode, settingsHost } = this.#context;
+    if (settingsHost === undefined || levelInForce(sdb.state) < Level.clusterSettings) return [];
+    return [this.recordOf(settingsHost.file.map((setting) => fromFile(setting, dnode.id)))];
   }
 
   /** Starts a leadership term. A single server applies its edited file here, before it serves. */
@@ -69,9 +74,7 @@ export class SettingsKeeper {
     const canOverride = levelInForce(sdb.state) >= Level.clientDefaults;
     const unstored = (canOverride ? (settingsHost?.file ?? []) : [])
       .filter(({ name }) => isOverridable(name) && !stored.some((one) => one.name === name))
-      .map(({ name, value }): StoredSetting => {
-        return { name, value, origin: 'taos.cfg', fileValue: value, fileOwner: dnode.id };
-      });
+      .map((setting) => fromFile(setting, dnode.id));
     return [...stored, ...unstored];
   }
 
@@ -151,7 +154,7 @@ export class SettingsKeeper {
         continue;
       }
       if (stored?.fileValue === value) continue;
-      const kept = this.isNewCluster ? undefined : VALUES_AFTER_UPGRADE.get(name);
+      const kept = VALUES_AFTER_UPGRADE.get(name);
       if (stored === undefined && kept !== undefined) {
         edits.push({ name, value: kept, origin: 'upgrade', ...own });
         continue;
@@ -161,4 +164,9 @@ export class SettingsKeeper {
     }
     return edits;
   }
+}
+
+/** A setting as the taos.cfg of a dnode has it. */
+function fromFile({ name, value }: SettingsReport['file'][number], dnodeId: number): StoredSetting {
+  return { name, value, origin: 'taos.cfg', fileValue: value, fileOwner: dnodeId };
 }

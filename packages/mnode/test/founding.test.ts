@@ -1,0 +1,26 @@
+/** The first start of a cluster, which a crash can cut short at any step. */
+import { DirectServer, copyFiles } from '@tdnode/testcluster';
+import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+
+async function settingsOn(fs): Promise<unknown[][]> {
+  const server = await DirectServer.open(fs, new ManualClock());
+  try {
+    return await server.sql('show cluster settings');
+  } finally {
+    await server.close();
+  }
+}
+
+test('a new cluster is never taken for an upgraded one', async () => {
+  const disk = new MemoryFileSystem();
+  const watched = new FaultyFileSystem(disk);
+  const crashes: MemoryFileSystem[] = [];
+  watched.onOperation = (operation, path) => {
+    if (operation === 'write' && path.includes('/mnode/wal/')) crashes.push(copyFiles(disk));
+  };
+  const settings = await settingsOn(watched);
+  expect(settings).toContainEqual(expect.arrayContaining(['postgresResults', 'postgres']));
+  expect(crashes.length).toBeGreaterThan(2);
+  for (const crashed of crashes) expect(await settingsOn(crashed)).toEqual(settings);
+});
