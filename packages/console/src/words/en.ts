@@ -299,7 +299,7 @@ export const en = {
     noQueries: 'No queries are running.',
     kill: 'Kill query',
     slow: 'Slowest queries of the last day',
-    noSlow: 'None took longer than a second.',
+    noSlow: 'None was slow.',
     statements: 'Statements through this dnode, last 30 seconds',
     noStatements: 'None yet.',
     all: 'statements/s here',

@@ -266,7 +266,7 @@ export const zh: Words = {
     noQueries: '当前没有耗时的查询。',
     kill: '终止查询',
     slow: '最近一天最慢的查询',
-    noSlow: '没有超过一秒的查询。',
+    noSlow: '没有慢查询。',
     statements: '经过此 dnode 的语句（最近 30 秒）',
     noStatements: '暂时没有。',
     all: '语句/秒（此节点）',
