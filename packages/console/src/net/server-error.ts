@@ -1,4 +1,5 @@
 /** Error responses of the server. */
+import { ErrorCode } from '@tdnode/common';
 
 /** An error response: TDengine's code and message, and TDnode's detail. */
 export class ServerError extends Error {
@@ -23,6 +24,21 @@ const AUTH_ERROR_CODES: ReadonlySet<number> = new Set([3, 0x0350, 4357]);
 /** Whether the user has to log in again. */
 export function isAuthError(error: unknown): boolean {
   return error instanceof ServerError && AUTH_ERROR_CODES.has(error.code);
+}
+
+const MISSING_TABLE_CODES: ReadonlySet<number> = new Set([
+  ErrorCode.MND_DB_NOT_SELECTED,
+  ErrorCode.MND_INVALID_TABLE_NAME,
+]);
+
+/** The result of reading one of the server's own tables, which has nothing until it is created. */
+export async function emptyUntilCreated<T>(reading: Promise<T[]>): Promise<T[]> {
+  try {
+    return await reading;
+  } catch (error) {
+    if (error instanceof ServerError && MISSING_TABLE_CODES.has(error.code)) return [];
+    throw error;
+  }
 }
 
 /** Parses a response whose status is not 200. */

@@ -1,8 +1,7 @@
 /** Requests about MQTT sources. See docs/write/mqtt.md. */
-import { ErrorCode } from '@tdnode/common';
 import { quoteText } from '../model/quote.ts';
 import type { Row } from '../model/table.ts';
-import { ServerError, serverErrorOf } from './server-error.ts';
+import { emptyUntilCreated, serverErrorOf } from './server-error.ts';
 import type { Session } from './session.ts';
 import { queryRows } from './sql.ts';
 
@@ -31,12 +30,6 @@ export interface SourcePreview {
   readonly warning: string | null;
 }
 
-/** The errors of a query on the table of rejections before any source has created it. */
-const NO_TABLE: readonly number[] = [
-  ErrorCode.MND_DB_NOT_SELECTED,
-  ErrorCode.MND_INVALID_TABLE_NAME,
-];
-
 /** Tries a `create source` on the next five messages within `seconds`. Throws ServerError. */
 export async function previewSource(
   session: Session,
@@ -55,16 +48,11 @@ export async function previewSource(
 }
 
 /** The last 100 messages that a source could not store, newest first. */
-export async function rejectedMessages(
+export function rejectedMessages(
   session: Session,
   source: string,
   signal: AbortSignal,
 ): Promise<Row[]> {
   const sql = `select ts, mqtt_topic, payload, bytes, reason from mqtt_log.rejected where source = ${quoteText(source)} order by ts desc limit 100`;
-  try {
-    return await queryRows(session, sql, { signal });
-  } catch (error) {
-    if (error instanceof ServerError && NO_TABLE.includes(error.code)) return [];
-    throw error;
-  }
+  return emptyUntilCreated(queryRows(session, sql, { signal }));
 }

@@ -1,6 +1,8 @@
 /** The strings of the Import page. */
 import { FORMAT_NAMES } from '@tdnode/importer';
 
+const rowsText = (rows: string): string => (rows === '1' ? '1 row' : `${rows} rows`);
+
 export const importEn = {
   data: 'Data',
   placeholder:
@@ -10,8 +12,8 @@ export const importEn = {
   table: 'Table',
   write: 'Write',
   stop: 'Stop',
-  done: (rows: string) => `${rows} rows written.`,
-  failed: (rows: string, why: string) => `Stopped after ${rows} rows: ${why}`,
+  done: (rows: string) => `${rowsText(rows)} written.`,
+  failed: (rows: string, why: string) => `Stopped after ${rowsText(rows)}: ${why}`,
   counts: (read: string, repeated: string, refused: string) =>
     ` Read: ${read}, repeated: ${repeated}, refused: ${refused}.`,
   scanning: (rows: string) => `Detecting types: ${rows} rows`,
@@ -37,11 +39,11 @@ export const importEn = {
   sampled: (rows: string) => `Only the first ${rows} rows were examined. `,
   partial: (rows: string) => `Of the first ${rows} rows, `,
   found: (rows: string, bad: string) =>
-    `${rows} rows can be written.${bad === '0' ? '' : ` Lines that cannot: ${bad}.`}`,
+    `${rowsText(rows)} can be written.${bad === '0' ? '' : ` Lines that cannot: ${bad}.`}`,
   discarded: (rows: string) =>
-    `${rows} rows were discarded because the table has their times already. To replace the stored values, set the option overwrite to yes and write again.`,
+    `${rowsText(rows)} ${rows === '1' ? 'was' : 'were'} discarded because the table has those times already. To replace the stored values, set the option overwrite to yes and write again.`,
   repeated: (rows: string) =>
-    `${rows} rows have the same time as an earlier row, and a table keeps only one. If the file has several devices, import it into a new table and mark the columns that identify them as tags.`,
+    `${rowsText(rows)} ${rows === '1' ? 'has' : 'have'} the same time as an earlier row, and a table keeps only one. If the file has several devices, import it into a new table and mark the columns that identify them as tags.`,
   line: (line: number, reason: string) => `Line ${line}: ${reason}`,
   preview: 'First rows',
   programs: 'From a program',

@@ -52,7 +52,7 @@ test('a file with devices gets tags and types from the preview', async () => {
     .setInputFiles({ name: 'm.csv', mimeType: 'text/csv', buffer });
   await page.getByText('line 2 is not valid UTF-8').waitFor();
   await page.locator('input[name=encoding]').fill('windows-1252');
-  await page.getByText('1 rows have the same time').waitFor();
+  await page.getByText('1 row has the same time').waitFor();
   await page.getByLabel('Type of v').fill('float');
   await page.getByLabel('Type of v').blur();
   await page.getByLabel('gerät is a tag').check();
@@ -95,9 +95,9 @@ test('each format loads its library under the policy of the page', async (contex
     await page
       .locator('input[type=file]')
       .setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(bytes) });
-    await page.getByText('1 rows written').waitFor({ state: 'detached' });
+    await page.getByText('1 row written').waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Write' }).click();
-    await page.getByText('1 rows written').waitFor();
+    await page.getByText('1 row written').waitFor();
     expect(await sql(cluster.first, `select s from d.${name} where ts = ${ts}`)).toEqual([[s]]);
   }
   const cut = Buffer.concat([files['packed']!.subarray(0, -1), files['packed']!]);
@@ -153,7 +153,7 @@ test("times are read in the session's zone, and other data starts afresh", async
   await data.fill('cpu,host=a v=1 447072\n');
   await page.getByText('Choose their precision').waitFor();
   expect(await write.isDisabled()).toBe(true);
-  expect(await page.getByText('rows written').count()).toBe(0);
+  expect(await page.getByText(/rows? written/u).count()).toBe(0);
   expect(await page.locator('input[name=tags]').inputValue()).toBe('');
   await page.getByRole('combobox', { name: 'Precision' }).selectOption('ms');
   await page.getByText('First time: 1970-01-01 08:07:27.072+08:00').waitFor();
@@ -161,7 +161,7 @@ test("times are read in the session's zone, and other data starts afresh", async
   await data.fill('cpu,host=a v=1 1609459200\n');
   await page.getByText('First time: 2021-01-01 08:00:00.000+08:00').waitFor();
   await write.click();
-  await page.getByText('1 rows written').waitFor();
+  await page.getByText('1 row written').waitFor();
   expect(await countAtNewYear('cpu')).toEqual([[1]]);
 });
 
@@ -190,7 +190,7 @@ test.for([10_000, 3])(
       .locator('input[type=file]')
       .setInputFiles({ name: 'b.csv', mimeType: 'text/csv', buffer });
     await page.getByRole('button', { name: 'Write' }).click();
-    await page.getByText('rows written').waitFor();
+    await page.getByText(/rows? written/u).waitFor();
     const exported = async (table: string): Promise<string> => {
       const headers = { authorization: `Basic ${btoa('root:taosdata')}`, accept: 'text/csv' };
       return (

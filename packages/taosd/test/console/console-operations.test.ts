@@ -267,6 +267,16 @@ test("the server's history is charted, and a failed query shows its error", asyn
   await page.locator('.server-charts').getByText('out of order').waitFor();
 });
 
+test('the health page shows no error before the monitor has created its tables', async (context) => {
+  const fresh = await startTaosd({ monitor: 0 });
+  context.onTestFinished(() => fresh.dispose());
+  await sql(fresh, 'create database log');
+  const page = await visit('health', fresh);
+  await page.getByText('None was slow.').waitFor();
+  await page.locator('.server-charts').getByText('Too few samples for this time range').waitFor();
+  expect(await page.getByText('Table does not exist').count()).toBe(0);
+});
+
 test('a topic whose table was dropped says so', async () => {
   await run(
     'create database lost',

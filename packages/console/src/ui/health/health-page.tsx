@@ -3,11 +3,13 @@ import { bytesText, countText, durationText, shortCount } from '../../model/form
 import { ratesOf, type KindRate } from '../../model/statement-rates.ts';
 import type { Row } from '../../model/table.ts';
 import { timeCell } from '../../model/time-text.ts';
+import { emptyUntilCreated } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
+import { queryRows } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 import { useOpenAction } from '../action.tsx';
 import { Availability } from '../cluster/availability.tsx';
-import { List, useRows, type ListColumn } from '../list.tsx';
+import { List, useListing, useRows, type ListColumn, type LoadedListing } from '../list.tsx';
 import { staleSince, useLiveListing, type Live } from '../use-cluster.ts';
 import { MemoryList } from './memory-list.tsx';
 import { ServerCharts } from './server-charts.tsx';
@@ -154,9 +156,18 @@ function Connections({ session }: { readonly session: Session }) {
   return <List title={health.connections} listing={listing} columns={columns} empty="–" />;
 }
 
+/** The monitor creates the tables of `log` a moment after the database. */
+function useLogRows(session: Session, sql: string): LoadedListing<Row> {
+  return useListing(
+    (signal) => emptyUntilCreated(queryRows(session, sql, { signal })),
+    [session, sql],
+    SLOW_POLL_MS,
+  );
+}
+
 function Slow({ session }: { readonly session: Session }) {
   const { health } = useWords();
-  const listing = useRows(session, SLOW_SQL, SLOW_POLL_MS);
+  const listing = useLogRows(session, SLOW_SQL);
   const columns: ListColumn<Row>[] = [
     {
       header: health.time,
@@ -172,7 +183,7 @@ function Slow({ session }: { readonly session: Session }) {
 
 function Events({ session }: { readonly session: Session }) {
   const { health } = useWords();
-  const listing = useRows(session, EVENT_SQL, SLOW_POLL_MS);
+  const listing = useLogRows(session, EVENT_SQL);
   const levels: Readonly<Record<string, string>> = health.levels;
   const columns: ListColumn<Row>[] = [
     { header: health.when, cell: (row) => timeCell(row['ts'], session.zone, { digits: 3 }) },

@@ -1,5 +1,6 @@
 import type { Table } from '../../model/table.ts';
 import { endsOf, withRange, type TimeRange, type TimeSpan } from '../../model/time-range.ts';
+import { emptyUntilCreated } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
 import { queryRows, runSql } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
@@ -87,7 +88,7 @@ function Charts({
   const { serverCharts } = useWords();
   const { range } = control;
   const listing = useListing(
-    (signal) => loadCharts(session, range, signal),
+    (signal) => emptyUntilCreated(loadCharts(session, range, signal)),
     [session, range],
     EVERY_MS,
   );
