@@ -147,13 +147,10 @@ export const QUICK_PLANTS: readonly Plant[] = [
   'a damaged copy is the source of a snapshot',
 ];
 
-/**
- * The bugs that 200 seeds do not find, because they need a log divergence that elections rarely
- * produce.
- */
+/** The bugs that no test searches for, because they need a log divergence that elections rarely produce. */
 const OPEN_PLANTS: readonly Plant[] = ['a follower acknowledges unmatched entries'];
 
-/** The bugs that 200 seeds find. */
+/** The bugs that the simulation must find. */
 export const FOUND_PLANTS = PLANTS.filter((plant) => !OPEN_PLANTS.includes(plant));
 
 /** The source replacement that injects a bug. */

@@ -11,8 +11,11 @@ import { SeedError, runSeed, type SeedReport } from './run-seed.ts';
 const isFull = process.env['TDNODE_FULL'] === '1';
 const SEEDS = isFull ? 2000 : 100;
 const SEEDS_PER_TEST = 100;
-/** A planted bug must be found within this many seeds. */
-const PLANT_SEEDS = 200;
+/**
+ * A planted bug must be found within this many seeds. Some show in only one seed of a hundred, and
+ * any change to the simulation gives each seed another history, so this leaves a wide margin.
+ */
+const PLANT_SEEDS = 1000;
 /** Generous, for a busy machine. No test waits for real time. */
 const TIMEOUT_MS = 600_000;
 
