@@ -105,8 +105,8 @@ const PLANTED = {
   },
   'a follower serves uncommitted entries': {
     file: 'sync/src/driver/replica.ts',
-    from: "(this.#role === 'master' || this.applied <= this.commit)",
-    to: 'true',
+    from: 'this.#core.isReadable && this.applied <= this.commit',
+    to: 'this.#core.isReadable',
   },
   'the WAL is not synced in the background': {
     file: 'sync/src/driver/replica.ts',
@@ -134,7 +134,7 @@ const PLANTED = {
 export type Plant = keyof typeof PLANTED;
 
 /** The names of all planted bugs. */
-const PLANTS = Object.keys(PLANTED) as readonly Plant[];
+export const PLANTS = Object.keys(PLANTED) as readonly Plant[];
 
 /** The bugs that a few seeds find. */
 export const QUICK_PLANTS: readonly Plant[] = [
