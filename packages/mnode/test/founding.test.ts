@@ -2,6 +2,7 @@
 import { DirectServer, copyFiles } from '@tdnode/testcluster';
 import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
+import { readLoneCluster } from '../src/index.ts';
 
 async function settingsOn(fs): Promise<unknown[][]> {
   const server = await DirectServer.open(fs, new ManualClock());
@@ -23,4 +24,10 @@ test('a new cluster is never taken for an upgraded one', async () => {
   expect(settings).toContainEqual(expect.arrayContaining(['postgresResults', 'postgres']));
   expect(crashes.length).toBeGreaterThan(2);
   for (const crashed of crashes) expect(await settingsOn(crashed)).toEqual(settings);
+});
+
+test('a new cluster has no user data, so its dnode may leave it for another', async () => {
+  const disk = new MemoryFileSystem();
+  await settingsOn(disk);
+  expect(readLoneCluster(disk, '/data/mnode')).toMatchObject({ userData: undefined });
 });

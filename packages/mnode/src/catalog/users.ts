@@ -58,9 +58,12 @@ export async function firstUsers(context: Context, created: number): Promise<Use
   const problem = passwordProblem(password);
   if (problem !== undefined)
     throw invalidOperation('invalid password', `TDNODE_ROOT_PASSWORD is invalid: ${problem}`);
-  const hash = await hashPassword(password);
+  const { salt, hash, verifier } = await hashPassword(password);
+  // A verifier shows that someone has chosen a password, and so that the cluster is in use.
+  const isChosen = context.config.firstPassword !== undefined;
+  const root = { name: ROOT_USER, privilege: 'super', created } as const;
   return [
-    withPassword(context, { name: ROOT_USER, privilege: 'super', created }, hash),
+    withPassword(context, root, { salt, hash, ...(isChosen && { verifier }) }),
     ...internalUsers.map((name): UserState => ({ name, privilege: 'writable', ...none, created })),
   ];
 }
