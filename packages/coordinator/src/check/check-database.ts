@@ -1,6 +1,7 @@
 /** `check database d`: compares the replicas of every vgroup and returns one row per replica. */
-import { ErrorCode, SqlType, TaosError } from '@tdnode/common';
+import { SqlType } from '@tdnode/common';
 import type { MnodeService, ReplicaDigest } from '@tdnode/contracts';
+import { followingMoves, type LocatedVgroup } from '../catalog/following-moves.ts';
 import type { SqlResult } from '../sql-service.ts';
 import { tabulate, type TabulatedColumn } from '../select/tabulate.ts';
 import { compareReplicas, type CompareEnvironment, type ReplicaCheck } from './compare-replicas.ts';
@@ -27,19 +28,20 @@ const COLUMNS: readonly TabulatedColumn<ReplicaCheck>[] = [
 
 /** Runs the statement. A replica that fails is a row of the result, not an error. */
 export async function checkDatabase(
-  name: string,
+  vgroups: readonly LocatedVgroup[],
   mnode: Pick<MnodeService, 'database'>,
   environment: CompareEnvironment,
 ): Promise<SqlResult> {
-  const db = await mnode.database(name);
-  if (db === undefined)
-    throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
-      detail: `there is no database '${name}'`,
-    });
   const checks: ReplicaCheck[] = [];
-  const queue = db.vgroups.values();
+  const queue = vgroups.values();
   const work = async (): Promise<void> => {
-    for (const vgroup of queue) checks.push(...(await compareReplicas(vgroup, environment)));
+    for (const vgroup of queue) {
+      const own = await followingMoves(vgroup, mnode, {
+        run: (current) => compareReplicas(current, environment),
+        hasFailure: (verdicts) => verdicts.some(({ status }) => status === 'unavailable'),
+      });
+      checks.push(...own);
+    }
   };
   await Promise.all(Array.from({ length: CONCURRENT_VGROUPS }, work));
   checks.sort((a, b) => a.vgId - b.vgId || a.dnodeId - b.dnodeId);

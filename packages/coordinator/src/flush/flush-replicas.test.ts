@@ -10,6 +10,8 @@ import { expect, test } from 'vitest';
 import { flushReplicas } from './flush-replicas.ts';
 
 const MINUTE = 60_000;
+const vgroups = [{ db: 'd', vgId: 2 as VgId, replicas: [1, 2] }];
+const mnode = { database: async () => ({ vgroups }) };
 
 /** Skips the pauses between polls. */
 class HastyClock extends ManualClock {
@@ -32,10 +34,13 @@ async function compact(
       return progressAt(++minutes);
     },
   } as unknown as VnodeService;
-  const vgroups = [{ vgId: 2 as VgId, replicas: [1, 2] }];
-  const error = await flushReplicas(vgroups, { vnodes, clock, signal, compacts: true }).catch(
-    (thrown: unknown) => thrown,
-  );
+  const error = await flushReplicas(vgroups, {
+    mnode,
+    vnodes,
+    clock,
+    signal,
+    compacts: true,
+  }).catch((thrown: unknown) => thrown);
   return { minutes, error };
 }
 
@@ -87,8 +92,15 @@ test.each([
       return { kind: 'done' };
     },
   } as unknown as VnodeService;
-  const environment = { vnodes, clock, signal: new StopController(), compacts: true, skipsOffline };
-  const result = await flushReplicas([{ vgId: 2 as VgId, replicas: [1, 2] }], environment).then(
+  const environment = {
+    mnode,
+    vnodes,
+    clock,
+    signal: new StopController(),
+    compacts: true,
+    skipsOffline,
+  };
+  const result = await flushReplicas(vgroups, environment).then(
     () => 'done',
     (error: TaosError) => error.detail,
   );

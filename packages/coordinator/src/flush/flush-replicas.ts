@@ -9,8 +9,10 @@ import {
   encodeChanges,
   type FlushProgress,
   type FlushRequest,
+  type MnodeService,
   type VgroupMeta,
 } from '@tdnode/contracts';
+import { followingMoves, type LocatedVgroup } from '../catalog/following-moves.ts';
 import type { CompareEnvironment } from '../check/compare-replicas.ts';
 
 /** Vgroups that are flushed at the same time. */
@@ -36,6 +38,7 @@ const SLOWEST_BYTES_PER_MS = 1000;
 
 /** The dependencies of a flush, and whether a compaction follows it. */
 export interface FlushEnvironment extends CompareEnvironment {
+  readonly mnode: Pick<MnodeService, 'database'>;
   readonly compacts: boolean;
   /**
    * Whether an unreachable replica is ignored, provided that another replica of its vgroup is
@@ -52,7 +55,7 @@ class UnresponsiveReplica extends TaosError {}
  * names the first failure and counts the rest.
  */
 export async function flushReplicas(
-  vgroups: readonly VgroupMeta[],
+  vgroups: readonly LocatedVgroup[],
   environment: FlushEnvironment,
 ): Promise<void> {
   const failures: TaosError[] = [];
@@ -60,7 +63,11 @@ export async function flushReplicas(
   const work = async (): Promise<void> => {
     for (const vgroup of queue) {
       environment.signal.throwIfAborted();
-      failures.push(...(await flushVgroup(vgroup, environment)));
+      const own = await followingMoves(vgroup, environment.mnode, {
+        run: (current) => flushVgroup(current, environment),
+        hasFailure: (errors) => errors.length > 0,
+      });
+      failures.push(...own);
     }
   };
   await Promise.all(Array.from({ length: CONCURRENT_VGROUPS }, work));

@@ -1,16 +1,17 @@
-/** Finds the vgroups that `flush` and `compact` name, with their replicas. */
+/** Finds the vgroups that `flush`, `compact` and `check` name, with their replicas. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { MnodeService, Session, VgroupMeta } from '@tdnode/contracts';
+import type { MnodeService, Session } from '@tdnode/contracts';
 import type { Literal } from '@tdnode/sql';
+import type { LocatedVgroup } from '../catalog/following-moves.ts';
 import { shown } from '../system/system-table.ts';
 
 /** Throws if there is no such database. */
 export async function vgroupsOfDatabase(
   name: string,
   mnode: Pick<MnodeService, 'database'>,
-): Promise<readonly VgroupMeta[]> {
+): Promise<readonly LocatedVgroup[]> {
   const db = await mnode.database(name);
-  if (db !== undefined) return db.vgroups;
+  if (db !== undefined) return db.vgroups.map((vgroup) => ({ ...vgroup, db: name }));
   throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
     detail: `there is no database '${name}'`,
   });
@@ -21,12 +22,12 @@ export async function vgroupsById(
   ids: readonly Literal[],
   mnode: MnodeService,
   session: Session,
-): Promise<readonly VgroupMeta[]> {
+): Promise<readonly LocatedVgroup[]> {
   const wanted = new Set(ids.map(({ text }) => Number(text)));
   const databases = new Set<string>();
   for await (const rows of shown({ mnode, session }, 'show cluster vnodes'))
     for (const { vnode, db } of rows) if (wanted.has(Number(vnode))) databases.add(String(db));
-  const found = new Map<number, VgroupMeta>();
+  const found = new Map<number, LocatedVgroup>();
   for (const name of databases)
     for (const vgroup of await vgroupsOfDatabase(name, mnode))
       if (wanted.has(vgroup.vgId)) found.set(vgroup.vgId, vgroup);

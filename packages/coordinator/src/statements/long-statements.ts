@@ -72,11 +72,20 @@ export async function executeLongStatement(
       // For compatibility with released versions, `compact vnodes` succeeds while a follower is
       // down.
       const skipsOffline = statement.kind === 'compactVnodes';
-      await flushReplicas(vgroups, { vnodes, clock, signal: account, compacts, skipsOffline });
+      await flushReplicas(vgroups, {
+        mnode,
+        vnodes,
+        clock,
+        signal: account,
+        compacts,
+        skipsOffline,
+      });
       return { kind: 'affected', rows: 0 };
     }
-    case 'checkDatabase':
-      return checkDatabase(statement.name, mnode, { vnodes, clock, signal: account });
+    case 'checkDatabase': {
+      const vgroups = await vgroupsOfDatabase(statement.name, mnode);
+      return checkDatabase(vgroups, mnode, { vnodes, clock, signal: account });
+    }
     case 'checkPipe':
       if ((await mnode.user(session.user)).privilege !== 'super')
         throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
