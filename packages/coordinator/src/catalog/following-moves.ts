@@ -27,8 +27,10 @@ export async function followingMoves<Outcome>(
     const outcome = await run(vgroup);
     if (!hasFailure(outcome) || attempt === MAX_ATTEMPTS) return outcome;
     const current = await lookUp(first, mnode);
-    if (current === undefined || vgroup.replicas.every((id) => current.replicas.includes(id)))
-      return outcome;
+    // A dropped vgroup, or one that cannot be looked up, has no other replicas to try.
+    if (current === undefined) return outcome;
+    // If no replica has left, the failure is not that of a move.
+    if (vgroup.replicas.every((id) => current.replicas.includes(id))) return outcome;
     vgroup = current;
   }
 }

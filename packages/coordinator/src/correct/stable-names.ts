@@ -43,7 +43,9 @@ async function untilStable<T>(
       try {
         return await attempt(requireStable);
       } catch (error) {
-        if (error !== refusal || attempts === MAX_ATTEMPTS) throw error;
+        if (error !== refusal) throw error;
+        // Names that keep changing fail the statement, which has changed nothing yet.
+        if (attempts === MAX_ATTEMPTS) throw error;
         changed.clear();
       }
     }

@@ -166,6 +166,7 @@ export class TableMap {
     return this.#scans.begin();
   }
 
+  /** Frees the dropped tables that only this scan has kept, if a compaction is worth it. */
   endScan(scan: number): void {
     const before = this.#garbage;
     this.#scans.end(scan, this.#countAsGarbage);
