@@ -187,6 +187,10 @@ export const Level = {
   streamForms: 38,
   /** A move keeps the vnode that it has replaced until the reads that run there have ended. */
   runningReads: 38,
+
+  // Release 0.6.0
+  /** Aggregates' states tell infinities, NaN and large integers apart from no value. */
+  exactStates: 39,
 } as const;
 
 /** The highest level that this build supports. */
