@@ -4,9 +4,9 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { reservePorts } from '@tdnode/launch';
-import { until } from '@tdnode/testkit';
+import { until, isResponding } from '@tdnode/testkit';
 import { expect, inject, onTestFinished } from 'vitest';
-import { isResponding, type Server } from '../test/harness.ts';
+import { type Server } from '../test/harness.ts';
 import { debianIn } from './downloads.ts';
 import type { Snippet } from './pages.ts';
 

@@ -21,12 +21,13 @@ import {
   ownProgram,
   reservePorts,
   type PortBlock,
+  type Settings,
 } from '@tdnode/launch';
 import { ServerClient } from '@tdnode/testkit';
 import { newLogDir, readLog } from './logs.ts';
 import { threadSettings } from './thread-settings.ts';
 
-export type Settings = Readonly<Record<string, string | number>>;
+export type { Settings };
 
 /** A client's view of a server that has a folder. */
 export class Server extends ServerClient {
@@ -198,12 +199,4 @@ export async function startTaosd(settings: Settings = {}): Promise<Taosd> {
   const taosd = await newTaosd(settings);
   await taosd.startOnFreePorts();
   return taosd;
-}
-
-/** Whether a GET succeeds. Returns false if the connection fails. */
-export function isResponding(url: string): Promise<boolean> {
-  return fetch(url).then(
-    ({ ok }) => ok,
-    () => false,
-  );
 }

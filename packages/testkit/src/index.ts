@@ -7,6 +7,7 @@ export { pageDump } from './page-dump.ts';
 export { assertNothingOpen } from './leaks.ts';
 export { useRealHashes } from './cheap-hashes.ts';
 export { closeAfterFile } from './leftovers.ts';
+export { temporaryFolder } from './temporary-folder.ts';
 export { FastClock } from './clocks/fast-clock.ts';
 export { ManualClock } from './clocks/manual-clock.ts';
 export type { TestClock } from './clocks/test-clock.ts';
@@ -15,6 +16,7 @@ export {
   NO_FAILOVER,
   WITH_POSTGRES,
   endPoint,
+  isResponding,
   objectsOf,
   postSql,
   refusal,

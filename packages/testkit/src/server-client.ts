@@ -105,3 +105,11 @@ export async function objectsOf(
   if (data === undefined) throw new Error(`${text}: ${desc}`);
   return data.map((row) => Object.fromEntries(head.map((name, i) => [name, row[i]])));
 }
+
+/** Whether a GET succeeds. Returns false if the connection fails. */
+export function isResponding(url: string): Promise<boolean> {
+  return fetch(url).then(
+    ({ ok }) => ok,
+    () => false,
+  );
+}

@@ -7,10 +7,10 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { pause, until, sql, isFull, expectEqualReplicas } from '@tdnode/testkit';
+import { pause, until, sql, isFull, expectEqualReplicas, isResponding } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { TestCluster } from '../cluster-harness.ts';
-import { isResponding, type Taosd } from '../harness.ts';
+import { type Taosd } from '../harness.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const DAY_MS = 86_400_000;

@@ -1,10 +1,10 @@
 /** Ordinary mistakes that must not leave a second cluster behind, or cost data. */
 import { readdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { until, endPoint, refusal, sql } from '@tdnode/testkit';
+import { until, endPoint, refusal, sql, isResponding } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { clusterOf } from '../cluster-harness.ts';
-import { isResponding, type Taosd } from '../harness.ts';
+import { type Taosd } from '../harness.ts';
 import { waitForLog } from '../logs.ts';
 
 const isReady = (dnode: Taosd) => isResponding(`${dnode.rest}/-/ready`);

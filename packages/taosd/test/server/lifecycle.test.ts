@@ -1,6 +1,6 @@
 /** Startup, shutdown and startup errors of real processes, as seen from a terminal. */
 import { spawn } from 'node:child_process';
-import { appendFileSync, chmodSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, chmodSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -47,6 +47,11 @@ test.each(['SIGTERM', 'SIGINT'] as const)(
     expect((await taosd.sql('select count(*) from d.t')).data).toEqual([[1]]);
   },
 );
+
+test('only its owner can read the generated cluster secret', async () => {
+  const { dataDir } = keep(await startTaosd());
+  expect(statSync(path.join(dataDir, 'dnode/secret.json')).mode & 0o777).toBe(0o600);
+});
 
 test('a second taosd on the same data reports it and exits', async () => {
   const taosd = keep(await startTaosd());

@@ -37,6 +37,9 @@ test('three replicas lose their leader, and REST, taos and taosdump still return
   };
   expect(await sql(survivor, 'select * from d.meters')).toHaveLength(20_000);
   expect(await tool('taos', '-s', 'select * from d.meters')).toContain('20000 row(s)');
+  // The shell loads its Parquet libraries only on first use.
+  const copy = "select * from d.d0 >> d0.parquet; insert into d.d0 file 'd0.parquet'";
+  expect(await tool('taos', '--strict', '-s', copy)).toContain('of 2000 row(s)');
   await tool('taosdump', '-o', 'dump', '-D', 'd');
   await sql(survivor, 'drop database d');
   await leader.start();

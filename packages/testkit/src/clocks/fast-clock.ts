@@ -13,10 +13,17 @@ const idleMs = (): number => performance.eventLoopUtilization().idle;
 
 /** A clock that shows the real time at first, and gains on it whenever the process only waits. */
 export class FastClock extends TestClock {
+  readonly #idleSpeed: number;
   #aheadMs = 0;
   /** The process's idle time that is already in `#aheadMs`. */
   #countedIdleMs = idleMs();
   #alarm: { readonly dueAt: number; readonly timeout: NodeJS.Timeout } | undefined;
+
+  /** At a speed of 1, it keeps the time of the other programs that a test starts. */
+  constructor({ idleSpeed = IDLE_SPEED } = {}) {
+    super();
+    this.#idleSpeed = idleSpeed;
+  }
 
   now(): number {
     return Math.floor(Date.now() + this.#aheadMs);
@@ -49,13 +56,13 @@ export class FastClock extends TestClock {
     clearTimeout(this.#alarm?.timeout);
     // What was idle before a timer was set must not shorten that timer.
     this.#countedIdleMs = idleMs();
-    const realMs = (dueAt - this.monotonic()) / IDLE_SPEED;
+    const realMs = (dueAt - this.monotonic()) / this.#idleSpeed;
     this.#alarm = { dueAt, timeout: setTimeout(() => this.#ring(), Math.max(1, realMs)).unref() };
   }
 
   #ring(): void {
     this.#alarm = undefined;
-    const gainedMs = (idleMs() - this.#countedIdleMs) * (IDLE_SPEED - 1);
+    const gainedMs = (idleMs() - this.#countedIdleMs) * (this.#idleSpeed - 1);
     // Never past a timer, so that none sees a pause that did not happen.
     const untilDueMs = Math.max(0, this.nextDueAt - this.monotonic());
     this.advance(Math.min(gainedMs, untilDueMs));

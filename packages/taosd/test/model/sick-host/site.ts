@@ -1,8 +1,8 @@
 import { waitAtMost } from '@tdnode/common';
-import { pause, until, type SqlResponse } from '@tdnode/testkit';
+import { pause, until, type SqlResponse, isResponding } from '@tdnode/testkit';
 import { expect, onTestFinished } from 'vitest';
 import { TestCluster } from '../../cluster-harness.ts';
-import { isResponding, type Taosd } from '../../harness.ts';
+import { type Taosd } from '../../harness.ts';
 
 /** Ends waits during a fault, before a dnode with a hung disk exits and so becomes a dead one. */
 export const FAULT_LIMIT_MS = 60_000;

@@ -2,21 +2,17 @@
  * Many small tables of two supertables, whose rows share blocks, through late and repeated rows, deletes, drops, schema changes, a
  * crash, a new replica, damage and compaction. After each step, aggregates over the fleet equal those of a plain model.
  */
-import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
-import path from 'node:path';
+import { LocalCluster, waitForLog, type LocalDnode } from '@tdnode/testcluster';
 import { until, sql, expectEqualReplicas } from '@tdnode/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
-import { waitForLog } from '../logs.ts';
+import { beforeAll, expect, test } from 'vitest';
 
 const DEVICES = 600;
 const SITES = 7;
 const HOUR = 3_600_000;
 const T0 = 1_700_006_400_000;
 
-const cluster = new TestCluster({ maxVgroupsPerDb: 1 });
-let first: Taosd;
+const cluster = new LocalCluster({ settings: { maxVgroupsPerDb: 1 } });
+let first: LocalDnode;
 /** The value of each device by hour. */
 const model = new Map(
   Array.from({ length: DEVICES }, (_, device) => [device, new Map<number, number>()]),
@@ -33,7 +29,6 @@ beforeAll(async () => {
   );
   await sql(first, `create table ${tables.join(' ')}`);
 });
-afterAll(() => cluster.dispose());
 
 async function write(hours: readonly number[], offset: number, every = 1): Promise<void> {
   const parts = [...model]
@@ -82,11 +77,10 @@ async function expectModel(): Promise<void> {
   expect(await sql(first, 'select last_row(v) from f.d300')).toEqual([own.at(-1)]);
 }
 
-function segments({ dataDir }: Taosd): string[] {
-  const files = readdirSync(dataDir, { recursive: true, encoding: 'utf8' });
-  return files
-    .filter((file) => /tsdb\/[^/]*\.seg$/u.test(file))
-    .map((file) => path.join(dataDir, file));
+function segments({ fs }: LocalDnode): string[] {
+  const folder = '/data/vnode/vnode2/tsdb';
+  const names = fs.list(folder).filter((name) => name.endsWith('.seg'));
+  return names.toSorted().map((name) => `${folder}/${name}`);
 }
 
 test('rows in memory and in several files of a partition, some late and some replaced', async () => {
@@ -119,8 +113,8 @@ test('deletes, drops and schema changes, then a crash', async () => {
   await sql(first, 'alter table f.m add column w float');
   await write(hours(30, 34), 0);
   await expectModel();
-  await first.stop('SIGKILL');
-  await first.start();
+  await first.kill();
+  await first.startServing();
   await until(async () => (await first.sql('select count(*) from f.m')).status === 'succ');
   await expectModel();
 });
@@ -129,7 +123,7 @@ test('compaction leaves one small file per partition', async () => {
   await sql(first, 'compact database f');
   await expectModel();
   await until(() => Promise.resolve(segments(first).length === 2));
-  const bytes = segments(first).reduce((sum, file) => sum + statSync(file).size, 0);
+  const bytes = segments(first).reduce((sum, file) => sum + first.fs.readFile(file).length, 0);
   expect(bytes / (2 * DEVICES * 33)).toBeLessThan(4);
 });
 
@@ -139,10 +133,10 @@ test('a new replica gets a snapshot, and restores the tables of a damaged shared
   await until(async () => (await sql(first, 'show f.vgroups'))[0]!.includes('slave'));
   await first.stop();
   const [file] = segments(first);
-  const bytes = readFileSync(file!);
-  for (let at = 16; at < 1200; at += 8) bytes[at]! ^= 1;
-  writeFileSync(file!, bytes);
-  await first.start();
+  first.fs.damage(file!, (bytes) => {
+    for (let at = 16; at < 1200; at += 8) bytes[at]! ^= 1;
+  });
+  await first.startServing();
   await until(async () => (await first.sql('select sum(v) from f.m')).status === 'succ');
   await expectModel();
   await expectEqualReplicas(first, 'f');

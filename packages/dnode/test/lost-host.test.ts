@@ -2,28 +2,27 @@
  * Permanent loss of one of two hosts, with unreplicated data: errors name what is missing, a dump
  * saves the rest, and the lost vgroups can be abandoned.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { until, endPoint, sql } from '@tdnode/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
-import { startTool } from '../run-tool.ts';
+import { LocalCluster, type LocalDnode } from '@tdnode/testcluster';
+import { until, endPoint, sql, temporaryFolder } from '@tdnode/testkit';
+import { beforeAll, expect, test } from 'vitest';
+import { attemptTool } from '../../cli/test/local-tools.ts';
 
 const TABLES = 16;
 
-const folder = mkdtempSync(path.join(tmpdir(), 'lost-host-'));
-const cluster = new TestCluster({
-  numOfMnodes: 1,
-  mnodeEqualVnodeNum: 0,
-  minTablesPerVnode: 4,
-  tableIncStepPerVnode: 4,
-  maxVgroupsPerDb: 4,
-  monitor: 0,
+const folder = temporaryFolder('lost-host');
+const cluster = new LocalCluster({
+  settings: {
+    numOfMnodes: 1,
+    mnodeEqualVnodeNum: 0,
+    minTablesPerVnode: 4,
+    tableIncStepPerVnode: 4,
+    maxVgroupsPerDb: 4,
+  },
 });
-let first: Taosd;
-let lost: Taosd;
+let first: LocalDnode;
+let lost: LocalDnode;
 /** Vgroups of the lost host. */
 let gone: number[] = [];
 
@@ -40,11 +39,7 @@ beforeAll(async () => {
   gone = vgroups.filter((row) => row[4] === 2).map(([vgId]) => Number(vgId));
   expect(gone.length).toBeGreaterThan(0);
   expect(gone.length).toBeLessThan(vgroups.length);
-  await lost.stop('SIGKILL');
-});
-afterAll(async () => {
-  await cluster.dispose();
-  rmSync(folder, { recursive: true });
+  await lost.kill();
 });
 
 /** Returns the names of the surviving child tables. */
@@ -70,7 +65,7 @@ test('surviving tables can be read by name, and a dump saves them and reports wh
     [names.length],
   ]);
   const words = ['-h', 'localhost', '-P', String(first.port), '-o', 'left', 'd'];
-  const { status, out, err } = await startTool('taosdump', words, folder).result;
+  const { status, out, err } = await attemptTool('taosdump', words, folder);
   expect([status, err]).toEqual([2, expect.stringContaining(`on ${endPoint(lost)}`)]);
   for (const vgId of gone) expect(err).toContain(`of d in vgroup ${vgId}`);
   expect(out).toContain(`# total row count:          ${names.length}`);

@@ -1,31 +1,23 @@
-/** A real dataDir that is lost is rebuilt from the other replicas, and can be put back. */
-import { existsSync, renameSync, rmSync } from 'node:fs';
-import path from 'node:path';
+/** A dataDir that is lost is rebuilt from the other replicas, and can be put back. */
+import { startCluster } from '@tdnode/testcluster';
 import { until, sql, expectEqualReplicas } from '@tdnode/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
+import { beforeAll, expect, test } from 'vitest';
 
 /** With a secret in taos.cfg an emptied host comes back without another `create dnode`. */
-const cluster = new TestCluster({ clusterSecret: 'of-this-test' });
-let second: Taosd;
-let third: Taosd;
+const cluster = await startCluster({ dnodes: 3, settings: { clusterSecret: 'of-this-test' } });
+const second = cluster.dnodes[1]!;
 
 beforeAll(async () => {
-  await cluster.join();
-  second = await cluster.join();
-  third = await cluster.join();
   await sql(cluster.first, 'create database d replica 3 quorum 2');
   await sql(cluster.first, 'create table d.t (ts timestamp, v int)');
 });
-afterAll(() => cluster.dispose());
 
 /** Resolves when all three replicas are in sync, including that of dnode 2. */
 async function untilFilled(): Promise<void> {
   await until(async () => {
     const [row = []] = await sql(cluster.first, 'show d.vgroups');
     const roles = [5, 7, 9].map((i) => row[i]).toSorted();
-    const isThere = existsSync(path.join(second.dataDir, `vnode/vnode${String(row[0])}`));
+    const isThere = second.fs.exists(`/data/vnode/vnode${String(row[0])}`);
     return isThere && roles.join() === 'master,slave,slave';
   });
 }
@@ -44,14 +36,14 @@ test('a host that lost a sole copy is refilled, and the copy serves again when i
   await sql(second, 'insert into sole.t values (now, 7)');
   await sql(second, 'create table d.later (ts timestamp, v int)');
   const [vgId, , , , dnodeId] = (await sql(second, 'show sole.vgroups'))[0]!;
-  const host = [cluster.first, second, third][Number(dnodeId) - 1]!;
+  const host = cluster.dnodes[Number(dnodeId) - 1]!;
   const untilRefilled = async () => {
     await untilFilled();
     await untilMnodesFollow();
   };
-  await host.stop('SIGKILL');
-  renameSync(host.dataDir, `${host.dataDir}-away`);
-  await host.start();
+  await host.kill();
+  host.fs.rename('/data', '/away');
+  await host.startServing();
   const reasons = async () => (await host.sql('show dnodes')).data?.flat() ?? [];
   await until(async () => (await reasons()).includes(`vgroup ${String(vgId)} is lost`));
   await untilRefilled();
@@ -59,10 +51,10 @@ test('a host that lost a sole copy is refilled, and the copy serves again when i
   for (const statement of ['select * from sole.t', 'insert into sole.t values (now, 9)'])
     expect((await host.sql(statement)).status).toBe('error');
 
-  await host.stop('SIGKILL');
-  rmSync(host.dataDir, { recursive: true });
-  renameSync(`${host.dataDir}-away`, host.dataDir);
-  await host.start();
+  await host.kill();
+  host.fs.removeFolder('/data');
+  host.fs.rename('/away', '/data');
+  await host.startServing();
   expect(await sql(host, 'select v from d.later')).toEqual([[8]]);
   expect(await sql(host, 'select v from sole.t')).toEqual([[7]]);
   await until(async () => !(await reasons()).includes(`vgroup ${String(vgId)} is lost`));

@@ -17,23 +17,23 @@ import {
   type Vector,
 } from '@tdnode/common';
 import { printLiteral } from '@tdnode/sql';
-import type { Server } from '../harness.ts';
-import type { ProtocolClient } from '../../../protocols/test/protocol-client.ts';
-import type { ShellUser } from '../shell-harness.ts';
+import type { LocalDnode } from '@tdnode/testcluster';
+import type { LocalShell } from '../../../taos/test/local-shell.ts';
 import {
   bindMessage,
   type Bound,
   type SocketClient,
 } from '../../../websocket/test/websocket-client.ts';
+import type { ProtocolClient } from '../protocol-client.ts';
 import { bytesOf, type Column, type Row, type Value } from './values.ts';
 
 /** The server, its clients, and the database of one run with its current columns. */
 export interface Bench {
-  readonly taosd: Server;
+  readonly dnode: LocalDnode;
   readonly http: ProtocolClient;
   readonly rpc: SqlClient;
   readonly socket: SocketClient;
-  readonly shell: ShellUser;
+  readonly shell: LocalShell;
   readonly db: string;
   readonly precision: Precision;
   readonly columns: readonly Column[];
@@ -123,20 +123,20 @@ export const writePaths: Readonly<Record<string, WritePath>> = {
   insert: {
     // Dialect 2 refuses these, like TDengine 2.1.
     canSpell: (value, { type }) => typeof value !== 'bigint' || !isExtreme(type, Number(value)),
-    write: (rows, { taosd, db, columns }, way) =>
+    write: (rows, { dnode, db, columns }, way) =>
       countOf(rows, async (row) => {
         const target = `${db}.t_${way} using ${db}.s (way) tags ('${way}') (ts, ${namesOf(columns)})`;
         return (
-          (await taosd.sql(`insert into ${target} values (${literalsOf(row, columns)})`)).status ===
+          (await dnode.sql(`insert into ${target} values (${literalsOf(row, columns)})`)).status ===
           'succ'
         );
       }),
   },
   supertable_insert: {
-    write: (rows, { taosd, db, columns }, way) =>
+    write: (rows, { dnode, db, columns }, way) =>
       countOf(rows, async (row) => {
         const sql = `insert into ${db}.s (way, tbname, ts, ${namesOf(columns)}) values ('${way}', 't_${way}', ${literalsOf(row, columns)})`;
-        return (await taosd.sql(sql, '/rest/sql?dialect=3')).status === 'succ';
+        return (await dnode.sql(sql, '/rest/sql?dialect=3')).status === 'succ';
       }),
   },
   line_protocol: {

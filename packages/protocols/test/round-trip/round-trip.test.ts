@@ -5,17 +5,17 @@
  */
 import { SqlClient } from '@tdnode/client';
 import { SqlType, isStringType, sqlTypes, ticksPerSecond } from '@tdnode/common';
+import { startDnode } from '@tdnode/testcluster';
 import { isFull } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ProtocolClient } from '../../../protocols/test/protocol-client.ts';
+import { LocalShell } from '../../../taos/test/local-shell.ts';
+import { SocketClient } from '../../../websocket/test/websocket-client.ts';
+import { ProtocolClient } from '../protocol-client.ts';
+import { readTyped, readPaths } from './read-paths.ts';
 import { creationOf, readTags, tagWritePaths, tagReadPaths } from './tags.ts';
 import { anyColumn, anyValue, definitionOf, fits, stored } from './values.ts';
 import { writePaths } from './write-paths.ts';
-import { readTyped, readPaths } from './read-paths.ts';
-import { taosd } from '../shared-server.ts';
-import { ShellUser } from '../shell-harness.ts';
-import { SocketClient } from '../../../websocket/test/websocket-client.ts';
 
 const [FIRST_SEED, SEEDS] = (process.env['TDNODE_ROUND_TRIP_SEEDS'] ?? (isFull ? '1,3' : '1,1'))
   .split(',')
@@ -23,17 +23,17 @@ const [FIRST_SEED, SEEDS] = (process.env['TDNODE_ROUND_TRIP_SEEDS'] ?? (isFull ?
 const ROWS_PER_WAY = 16;
 const NAMES = ['a', 'select', 'Temp C', '电压', 'b', 'c', 'd', 'e'];
 
+const dnode = await startDnode();
 let clients;
 beforeAll(async () => {
   const login = { user: 'root', password: 'taosdata' };
-  const socket = await SocketClient.open(taosd.rest);
+  const socket = await SocketClient.open(dnode.rest);
   await socket.request('conn', login);
-  const rpc = new SqlClient({ endPoint: `localhost:${taosd.port}`, ...login });
-  clients = { taosd, socket, rpc, http: new ProtocolClient(taosd), shell: new ShellUser(taosd) };
+  const rpc = new SqlClient({ endPoint: `localhost:${dnode.port}`, ...login });
+  clients = { dnode, socket, rpc, http: new ProtocolClient(dnode), shell: new LocalShell(dnode) };
 });
 afterAll(async () => {
   clients.socket.close();
-  clients.shell.dispose();
   await clients.rpc.close();
 });
 

@@ -1,22 +1,15 @@
-/**
- * `SqlClient`, the shell's transport, against the serverPort of a real taosd. All cases share one
- * server.
- */
+/** `SqlClient`, the shell's transport, against the serverPort of one dnode. */
 import { SqlClient, type SqlClientOptions } from '@tdnode/client';
 import { ErrorCode, SqlType, type Batch } from '@tdnode/common';
 import type { SqlCallResult } from '@tdnode/contracts';
+import { startDnode } from '@tdnode/testcluster';
 import { until } from '@tdnode/testkit';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from '../harness.ts';
+import { afterEach, expect, test } from 'vitest';
 
 const ROWS = 100_000;
 const START_MS = Date.UTC(2021, 0, 1);
 
-let taosd: Taosd;
-beforeAll(async () => {
-  taosd = await startTaosd();
-});
-afterAll(() => taosd.dispose());
+const dnode = await startDnode();
 
 const closing: SqlClient[] = [];
 afterEach(async () => {
@@ -24,7 +17,7 @@ afterEach(async () => {
 });
 
 function shell(options: Partial<SqlClientOptions> = {}): SqlClient {
-  const endPoint = `localhost:${taosd.port}`;
+  const endPoint = `localhost:${dnode.port}`;
   const made = new SqlClient({ endPoint, user: 'root', password: 'taosdata', ...options });
   closing.push(made);
   return made;
@@ -54,13 +47,13 @@ test('a connection has its own current database, independent of REST', async () 
   await client.execute('create database two');
   await client.execute('use one');
   await client.execute('create table t (ts timestamp, v int)');
-  await taosd.sql('use two');
+  await dnode.sql('use two');
   expect(await client.execute('insert into t values (now, 7)')).toEqual({
     kind: 'affected',
     rows: 1,
   });
   expect(await firstColumn(client, 'select v from t')).toEqual([7]);
-  expect((await taosd.sql('select v from t')).status).toBe('error');
+  expect((await dnode.sql('select v from t')).status).toBe('error');
   await expect(client.execute('use three')).rejects.toMatchObject({ code: 899 });
   expect(client.db).toBe('one');
 });
@@ -116,7 +109,7 @@ test('a large result arrives in batches; the connection is listed, and an abando
   expect(batches.reduce((sum, { rows }) => sum + rows, 0)).toBe(ROWS);
   expect(Math.max(...batches.map(({ rows }) => rows))).toBeLessThanOrEqual(4096);
 
-  const [listed] = (await taosd.sql('show connections')).data!.filter(
+  const [listed] = (await dnode.sql('show connections')).data!.filter(
     (row) => row[2] === 'taosdump',
   );
   expect(listed).toMatchObject({ 1: 'root', 3: process.pid });
@@ -126,9 +119,9 @@ test('a large result arrives in batches; the connection is listed, and an abando
   const answer = await client.execute('select ts, v from t', { signal: giveUp.signal });
   giveUp.abort();
   await expect(batchesOf(answer)).rejects.toMatchObject({ code: ErrorCode.TSC_QUERY_CANCELLED });
-  await until(async () => (await taosd.sql('show queries')).rows === 0);
+  await until(async () => (await dnode.sql('show queries')).rows === 0);
 
   await client.close();
-  const after = (await taosd.sql('show connections')).data!;
+  const after = (await dnode.sql('show connections')).data!;
   expect(after.filter((row) => row[2] === 'taosdump')).toEqual([]);
 });

@@ -1,7 +1,7 @@
-/** The results recorded from TDengine 3.3.6, against a real taosd with `compatibleWith 3.3`. */
+/** The results recorded from TDengine 3.3.6, against a dnode with `compatibleWith 3.3`. */
 import { readFileSync } from 'node:fs';
-import { expect, onTestFinished, test } from 'vitest';
-import { startTaosd, type Taosd } from '../harness.ts';
+import { startDnode, type LocalDnode } from '@tdnode/testcluster';
+import { expect, test } from 'vitest';
 
 type Row = readonly unknown[];
 
@@ -25,7 +25,7 @@ interface Response3 {
 }
 
 function read(name: string): string {
-  const folder = new URL('../../../../conformance/tdengine-3.3/', import.meta.url);
+  const folder = new URL('../../../conformance/tdengine-3.3/', import.meta.url);
   return readFileSync(new URL(name, folder), 'utf8');
 }
 
@@ -54,10 +54,10 @@ function hasSameRows(wanted: readonly Row[], got: readonly Row[]): boolean {
 }
 
 /** How the server's response differs from the recorded one; undefined if it does not. */
-async function differenceOf(taosd: Taosd, record: Recorded): Promise<string | undefined> {
+async function differenceOf(dnode: LocalDnode, record: Recorded): Promise<string | undefined> {
   const { names, types, data } = record.expect;
   const path = record.db === '' ? '/rest/sql' : `/rest/sql/${record.db}`;
-  const got = (await taosd.sql(record.sql, `${path}?response_format=3`)) as unknown as Response3;
+  const got = (await dnode.sql(record.sql, `${path}?response_format=3`)) as unknown as Response3;
   if (got.code !== 0) return got.desc;
   const [gotNames, gotTypes] = [0, 1].map((at) => got.column_meta.map((meta) => meta[at]).join());
   if (names !== undefined && names.join() !== gotNames) return `names ${gotNames}`;
@@ -66,13 +66,11 @@ async function differenceOf(taosd: Taosd, record: Recorded): Promise<string | un
 }
 
 test('every statement that is not disputed returns the recorded result', async () => {
-  // The harness asks in format 2 whether the server is ready.
-  const settings = { compatibleWith: 3.3, restfulDialect: 2, timezone: 'Asia/Shanghai' };
-  const taosd = await startTaosd(settings);
-  onTestFinished(() => taosd.dispose());
+  const settings = { compatibleWith: 3.3, timezone: 'Asia/Shanghai' };
+  const dnode = await startDnode(settings);
   const failures = new Map<string, string>();
   for (const record of records) {
-    const difference = await differenceOf(taosd, record);
+    const difference = await differenceOf(dnode, record);
     if (difference !== undefined) failures.set(record.id, `${record.sql}: ${difference}`);
   }
   expect([...failures].filter(([id]) => !listed.includes(id))).toEqual([]);

@@ -1,18 +1,15 @@
-/** Damaged replicas as clients and operators see them: two real dnodes, of which only the leader serves reads. */
-import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
-import path from 'node:path';
+/** Damaged replicas as clients and operators see them: two dnodes, of which only the leader serves reads. */
+import { LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { until, sql } from '@tdnode/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
+import { beforeAll, expect, test } from 'vitest';
 
 /** More than fit into the first batches of a result. */
 const ROWS = 60_000;
 const PER_INSERT = 20_000;
 const START = 1_600_000_000_000;
 
-const cluster = new TestCluster({ slaveQuery: 0, scrubRate: 0 });
-const dnodes: Taosd[] = [];
+const cluster = new LocalCluster({ settings: { slaveQuery: 0, scrubRate: 0 } });
+const dnodes: LocalDnode[] = [];
 
 async function untilInSync(): Promise<void> {
   await until(async () => {
@@ -27,33 +24,34 @@ async function untilInSync(): Promise<void> {
 }
 
 /** The segment files of a dnode, largest first. */
-function segmentsOf({ dataDir }: Taosd): string[] {
-  const folder = path.join(dataDir, 'vnode/vnode2/tsdb');
-  return readdirSync(folder)
+function segmentsOf({ fs }: LocalDnode): string[] {
+  const folder = '/data/vnode/vnode2/tsdb';
+  return fs
+    .list(folder)
     .filter((name) => name.endsWith('.seg'))
-    .map((name) => path.join(folder, name))
-    .toSorted((a, b) => statSync(b).size - statSync(a).size);
+    .map((name) => `${folder}/${name}`)
+    .toSorted((a, b) => fs.readFile(b).length - fs.readFile(a).length);
 }
 
-async function restart(signal: NodeJS.Signals, whileStopped = (): void => {}): Promise<void> {
-  await Promise.all(dnodes.map((dnode) => dnode.stop(signal)));
+async function restart(end: 'stop' | 'kill', whileStopped = (): void => {}): Promise<void> {
+  await Promise.all(dnodes.map((dnode) => dnode[end]()));
   whileStopped();
-  await Promise.all(dnodes.map((dnode) => dnode.start()));
+  await Promise.all(dnodes.map((dnode) => dnode.startServing()));
   await untilInSync();
 }
 
 /** Changes one byte of each dnode's segment, at a share of its size. */
 async function damageSegments(shares: readonly number[]): Promise<void> {
   // A stop flushes only what the replica knows to be synced on both.
-  while (dnodes.some((dnode) => segmentsOf(dnode).length === 0)) await restart('SIGTERM');
+  while (dnodes.some((dnode) => segmentsOf(dnode).length === 0)) await restart('stop');
   // A graceful stop may trim the leader's WAL beyond the follower's. The follower would then get a
   // snapshot, which replaces its damaged file before any query reads it.
-  await restart('SIGKILL', () => {
+  await restart('kill', () => {
     for (const [i, dnode] of dnodes.entries()) {
       const file = segmentsOf(dnode)[0]!;
-      const bytes = readFileSync(file);
-      bytes[Math.floor(bytes.length * shares[i]!)]! ^= 1;
-      writeFileSync(file, bytes);
+      dnode.fs.damage(file, (bytes) => {
+        bytes[Math.floor(bytes.length * shares[i]!)]! ^= 1;
+      });
     }
   });
 }
@@ -74,7 +72,6 @@ beforeAll(async () => {
     await sql(cluster.first, `insert into d.t values ${values}`);
   }
 });
-afterAll(() => cluster.dispose());
 
 test('a result that meets a different bad block on each replica is complete, and both heal', async () => {
   await damageSegments([0.8, 0.9]);

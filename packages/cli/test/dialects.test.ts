@@ -1,23 +1,19 @@
 /** The tools on a server whose default is dialect 3. */
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, expect, test } from 'vitest';
-import { PROBE, SETTINGS, T, openDialectClient } from '../../../coordinator/test/dialect-client.ts';
-import { startTaosd } from '../harness.ts';
-import { runTool, startTool } from '../run-tool.ts';
+import { startDnode } from '@tdnode/testcluster';
+import { temporaryFolder } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import { PROBE, SETTINGS, T, openDialectClient } from '../../coordinator/test/dialect-client.ts';
+import { attemptTool, runTool, type ToolName } from './local-tools.ts';
 
-const folder = fs.mkdtempSync(path.join(tmpdir(), 'dialects-'));
-const taosd = await startTaosd(SETTINGS);
-afterAll(async () => {
-  await taosd.dispose();
-  fs.rmSync(folder, { recursive: true });
-});
+const folder = temporaryFolder('dialects');
+const dnode = await startDnode(SETTINGS);
 const { post, run, runIn, dialectAt, updateOf, createSums, expectSums } =
-  await openDialectClient(taosd);
+  await openDialectClient(dnode);
 
-const connection = () => ['-h', 'localhost', '-P', String(taosd.port)];
-const tool = (name: string, ...words: string[]) =>
+const connection = () => ['-h', 'localhost', '-P', String(dnode.port)];
+const tool = (name: ToolName, ...words: string[]) =>
   runTool(name, [...connection(), ...words], folder);
 
 test('the shell has a flag and a command; its importer and dump files stay in dialect 2', async () => {
@@ -35,7 +31,7 @@ test('the shell has a flag and a command; its importer and dump files stay in di
   expect(out.match(/^ *(111|222)/gm)!.map(Number)).toEqual([222, 111, 111, 222, 111]);
   expect(await run('select note from imported.t')).toEqual([['c:\\temp']]);
   expect([await updateOf('dumped'), await updateOf('imported')]).toEqual([0, 0]);
-  const bad = await startTool('taos', [...connection(), '-s', 'set dialect 4'], folder).result;
+  const bad = await attemptTool('taos', [...connection(), '-s', 'set dialect 4'], folder);
   expect(bad.err).toContain("'4' is not an SQL dialect");
 });
 
@@ -63,7 +59,7 @@ test('continuous queries and users keep their dialect over a dump and a restore'
   await run("create user kept pass 'p' dialect 2");
   await runIn(2, 'create database unmerged');
   await tool('taosdump', '-A', '-o', 'all');
-  await tool('taosdump', '--rest', taosd.rest, '-o', 'rest', 'd');
+  await tool('taosdump', '--rest', dnode.rest, '-o', 'rest', 'd');
   for (const sql of [
     'drop database live',
     'drop database d',
@@ -73,7 +69,7 @@ test('continuous queries and users keep their dialect over a dump and a restore'
     await run(sql);
   await tool('taosdump', '-i', 'all');
   await tool('taosdump', '-i', 'rest', '--verify');
-  await expectSums(Date.now());
+  await expectSums(dnode.clock.now());
   expect(await dialectAt('/rest/sql', 'kept:p')).toBe(2);
   expect([await updateOf('d'), await updateOf('unmerged')]).toEqual([2, 0]);
 });

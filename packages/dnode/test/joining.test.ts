@@ -1,49 +1,47 @@
 /**
- * A cluster without a configured secret, on real processes. A secret is generated at the first
+ * A cluster without a configured secret. A secret is generated at the first
  * start and reaches only dnodes added by `create dnode`. A host that lost its disk and a cluster
  * from an older release get one without manual key handling. Outsiders in these tests know
  * everything but the secret.
  */
-import { readFileSync, rmSync, statSync } from 'node:fs';
-import path from 'node:path';
 import { MnodeClient } from '@tdnode/client';
-import { systemClock, systemRandom } from '@tdnode/common';
+import { systemRandom } from '@tdnode/common';
 import { greet, requestJoin } from '@tdnode/contracts';
 import { Authenticator, RpcClient, deriveClusterKeys } from '@tdnode/rpc';
+import { startCluster, waitForLog, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { until, endPoint, sql, expectEqualReplicas } from '@tdnode/testkit';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
-import { waitForLog } from '../logs.ts';
+import { beforeEach, expect, test } from 'vitest';
 
-let cluster = new TestCluster();
-beforeEach(() => {
-  cluster = new TestCluster();
+let cluster: LocalCluster;
+beforeEach(async () => {
+  cluster = await startCluster({ dnodes: 0 });
 });
-afterEach(() => cluster.dispose());
 
-const secretFile = (dnode: Taosd): string => path.join(dnode.dataDir, 'dnode/secret.json');
+const SECRET_FILE = '/data/dnode/secret.json';
 
-function secretOf(dnode: Taosd): { readonly secret: string; readonly stage: string } {
-  return JSON.parse(readFileSync(secretFile(dnode), 'utf8')) as { secret: string; stage: string };
+function secretOf(dnode: LocalDnode): { readonly secret: string; readonly stage: string } {
+  return JSON.parse(Buffer.from(dnode.fs.readFile(SECRET_FILE)).toString()) as {
+    secret: string;
+    stage: string;
+  };
 }
 
 /** Sends an RPC as an outsider that signs with the given secret. */
-async function takeOver(dnode: Taosd, secret: string): Promise<unknown> {
+async function takeOver(dnode: LocalDnode, secret: string): Promise<unknown> {
   const { rpc } = deriveClusterKeys(secret);
   const me = { endPoint: 'evil:6030', clusterId: '' };
   const open = new RpcClient({
-    auth: new Authenticator(() => [], { ...me, clusterId: () => '' }, systemClock),
-    clock: systemClock,
+    auth: new Authenticator(() => [], { ...me, clusterId: () => '' }, cluster.clock),
+    clock: cluster.clock,
   });
   const { clusterId } = await open.call(endPoint(dnode), greet, me);
   await open.close();
-  const auth = new Authenticator(() => [rpc], { ...me, clusterId: () => clusterId }, systemClock);
-  const client = new RpcClient({ auth, clock: systemClock });
+  const auth = new Authenticator(() => [rpc], { ...me, clusterId: () => clusterId }, cluster.clock);
+  const client = new RpcClient({ auth, clock: cluster.clock });
   const mnode = new MnodeClient({
     client,
     mnodes: () => [endPoint(dnode)],
-    clock: systemClock,
+    clock: cluster.clock,
     random: systemRandom,
   });
   const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
@@ -53,21 +51,21 @@ async function takeOver(dnode: Taosd, secret: string): Promise<unknown> {
   return answer;
 }
 
-test('the first start generates a random secret that only its owner can read, and the public secret is refused', async () => {
+test('the first start generates a random secret, and the public secret is refused', async () => {
   const first = await cluster.join();
   expect(secretOf(first).secret).toMatch(/^[\w-]{32}$/u);
-  expect(statSync(secretFile(first)).mode & 0o777).toBe(0o600);
   expect(await takeOver(first, 'tdnode')).toMatchObject({ code: 3 });
   expect(await sql(first, 'show users')).toHaveLength(3);
 
   expect(await takeOver(first, secretOf(first).secret)).toMatchObject({ kind: 'affected' }); // the right secret does work
-  expect(await first.finalLog()).not.toContain(secretOf(first).secret);
+  await first.stop();
+  expect(first.log.text).not.toContain(secretOf(first).secret);
 });
 
 test('create dnode delivers the secret to that endpoint, and both logs show the same fingerprint', async () => {
   const first = await cluster.join();
   const second = await cluster.add();
-  second.launch();
+  await second.start();
   await waitForLog(second, `unknown dnode '${endPoint(second)}'`);
   expect((await second.sql('show databases')).code).toBe(828);
   await sql(first, `create dnode '${endPoint(second)}'`);
@@ -84,10 +82,10 @@ test('create dnode delivers the secret to that endpoint, and both logs show the 
 test('a host that lost its disk waits until it is created again', async () => {
   const first = await cluster.join({ numOfMnodes: 1 });
   const second = await cluster.join({ numOfMnodes: 1 });
-  await second.stop('SIGKILL');
-  rmSync(second.dataDir, { recursive: true });
+  await second.kill();
+  second.fs.removeFolder('/data');
   await until(async () => (await cluster.stateOf(second))?.status === 'offline');
-  second.launch();
+  await second.start();
   const message = `run create dnode '${endPoint(second)}' again`;
   await waitForLog(second, message);
   await sql(first, `create dnode '${endPoint(second)}'`);
@@ -98,8 +96,8 @@ test('a host that lost its disk waits until it is created again', async () => {
 test('a join request under the name of a member gets nothing', async () => {
   const first = await cluster.join();
   const second = await cluster.join();
-  const auth = new Authenticator(() => [], { clusterId: () => '', endPoint: '' }, systemClock);
-  const client = new RpcClient({ auth, clock: systemClock });
+  const auth = new Authenticator(() => [], { clusterId: () => '', endPoint: '' }, cluster.clock);
+  const client = new RpcClient({ auth, clock: cluster.clock });
   const claimed = { endPoint: endPoint(second), clusterId: '' };
   const answer = await client.call(endPoint(first), requestJoin, claimed);
   expect(answer.detail).toBe('dnode 2 of that name is online');
@@ -113,18 +111,13 @@ test('a cluster that used the public secret replaces it and keeps serving', asyn
   await sql(first!, 'create database d replica 3');
   await sql(first!, 'create table d.t (ts timestamp, v int)');
   for (const dnode of dnodes) await dnode.stop();
-  for (const dnode of dnodes) rmSync(secretFile(dnode)); // as in the data folder of an older release
-  await Promise.all(dnodes.slice(0, 2).map((dnode) => dnode.start()));
+  for (const dnode of dnodes) dnode.fs.unlink(SECRET_FILE); // as in the data folder of an older release
+  await Promise.all(dnodes.slice(0, 2).map((dnode) => dnode.startServing()));
   await until(async () => (await first!.sql('insert into d.t values (now, 1)')).status === 'succ');
   await waitForLog(dnodes.slice(0, 2), 'it is replaced when dnode 3');
-  await dnodes[2]!.start();
-  const isOver = (dnode: Taosd): boolean => {
-    try {
-      return secretOf(dnode).stage === 'only';
-    } catch {
-      return false; // not there yet
-    }
-  };
+  await dnodes[2]!.startServing();
+  const isOver = (dnode: LocalDnode): boolean =>
+    dnode.fs.exists(SECRET_FILE) && secretOf(dnode).stage === 'only';
   await until(async () => dnodes.every(isOver));
   expect(new Set(dnodes.map((dnode) => secretOf(dnode).secret)).size).toBe(1);
   for (const dnode of dnodes) {

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { SqlType, f64Vector, stringText, varbinaryText, vectorValue } from '@tdnode/common';
 import { printLiteral } from '@tdnode/sql';
 import { expect } from 'vitest';
-import { runTool } from '../run-tool.ts';
+import { runTool } from '../../../cli/test/local-tools.ts';
 import { bindMessage } from '../../../websocket/test/websocket-client.ts';
 import { bytesOf } from './values.ts';
 import type { Bench } from './write-paths.ts';
@@ -24,8 +24,8 @@ type TagWritePath = (tag: string, id: number, bench: TagBench) => Promise<boolea
 const TIME = 1_700_000_000_000;
 const literalOf = (text: string): string => printLiteral({ form: 'string', text });
 
-async function succeed({ taosd }: TagBench, ...statements: string[]): Promise<boolean> {
-  for (const sql of statements) if ((await taosd.sql(sql)).status !== 'succ') return false;
+async function succeed({ dnode }: TagBench, ...statements: string[]): Promise<boolean> {
+  for (const sql of statements) if ((await dnode.sql(sql)).status !== 'succ') return false;
   return true;
 }
 
@@ -170,9 +170,9 @@ export const tagReadPaths: Readonly<Record<string, (bench: TagBench) => Promise<
     return readTags({ ...bench, db: `${db}_copy` });
   },
   'a dump, restored into new tables and into one without a tag': async (bench) => {
-    const { taosd, http, shell, db } = bench;
+    const { dnode, http, shell, db } = bench;
     const folder = mkdtempSync(path.join(shell.home, 'dump-'));
-    const server = ['-h', 'localhost', '-P', String(taosd.port)];
+    const server = ['-h', 'localhost', '-P', String(dnode.port)];
     await runTool('taosdump', [...server, '-o', folder, db, 's'], shell.home);
     await http.sql(
       `drop table ${db}.s`,

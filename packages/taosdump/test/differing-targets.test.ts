@@ -1,42 +1,38 @@
 /** Restores into databases that differ from the dump: each value arrives exactly, or the restore refuses and says why. */
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { SqlClient } from '@tdnode/client';
 import { SqlType, f64Vector } from '@tdnode/common';
-import { sql } from '@tdnode/testkit';
+import { startDnode } from '@tdnode/testcluster';
+import { sql, temporaryFolder } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { runTool, startTool } from '../run-tool.ts';
-import { taosd } from '../shared-server.ts';
+import { attemptTool, runTool } from '../../cli/test/local-tools.ts';
 
 const T = 1_700_000_000_000;
 const DAY = 86_400_000;
 
-const folder = fs.mkdtempSync(path.join(tmpdir(), 'restore-'));
+const dnode = await startDnode();
+const folder = temporaryFolder('restore');
 
 let client: SqlClient;
 beforeAll(() => {
   client = new SqlClient({
-    endPoint: `localhost:${taosd.port}`,
+    endPoint: `localhost:${dnode.port}`,
     user: 'root',
     password: 'taosdata',
   });
 });
-afterAll(async () => {
-  await client.close();
+afterAll(() => client.close());
 
-  fs.rmSync(folder, { recursive: true });
-});
-
-const wordsOf = (line: string) => ['-h', 'localhost', '-P', String(taosd.port), ...line.split(' ')];
+const wordsOf = (line: string) => ['-h', 'localhost', '-P', String(dnode.port), ...line.split(' ')];
 const dump = (line: string) => runTool('taosdump', wordsOf(line), folder);
-const attempt = (line: string) => startTool('taosdump', wordsOf(line), folder).result;
+const attempt = (line: string) => attemptTool('taosdump', wordsOf(line), folder);
 const inFolder = (file: string) => path.join(folder, file);
 
 /** Runs statements, and returns the rows of the last with timestamps as ticks. */
 async function run(...statements: string[]) {
-  for (const statement of statements.slice(0, -1)) await sql(taosd, statement);
-  const { data, desc } = await taosd.sql(statements.at(-1)!, '/rest/sqlt');
+  for (const statement of statements.slice(0, -1)) await sql(dnode, statement);
+  const { data, desc } = await dnode.sql(statements.at(-1)!, '/rest/sqlt');
   if (data === undefined) throw new Error(`${statements.at(-1)}: ${desc}`);
   return data;
 }

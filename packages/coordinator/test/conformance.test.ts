@@ -1,11 +1,11 @@
 /**
- * The conformance corpus against a real taosd: every statement except those whose recorded result
+ * The conformance corpus against one dnode: every statement except those whose recorded result
  * is wrong (`conformance/disputed.json`). It is repeated with data in files and over many vnodes.
  */
+import { startDnode, type LocalDnode } from '@tdnode/testcluster';
 import { sql, isFull } from '@tdnode/testkit';
-import { expect, onTestFinished, test } from 'vitest';
-import { readAreas, readDisputed, replay } from '../../../coordinator/test/corpus.ts';
-import { startTaosd, type Taosd } from '../harness.ts';
+import { expect, test } from 'vitest';
+import { readAreas, readDisputed, replay } from './corpus.ts';
 
 /** Their results name or count vgroups, so they depend on the placement settings. */
 const PLACEMENT_DEPENDENT = new Set([
@@ -19,11 +19,6 @@ const PLACEMENT_DEPENDENT = new Set([
 const areas = readAreas();
 const defaultAreas = [...areas.values()].filter((area) => area.group === 'default');
 const disputed = readDisputed();
-async function server(settings: Record<string, number> = {}): Promise<Taosd> {
-  const taosd = await startTaosd(settings);
-  onTestFinished(() => taosd.dispose());
-  return taosd;
-}
 
 /** Returns the unexpected failures. */
 function wrong(failed: Map<string, string>, excepted: ReadonlySet<string> = new Set()): string[] {
@@ -33,11 +28,11 @@ function wrong(failed: Map<string, string>, excepted: ReadonlySet<string> = new 
 }
 
 test('every statement returns the recorded result', async () => {
-  const taosd = await server();
+  const dnode = await startDnode();
   const failures: string[] = [];
   const needless: string[] = [];
   for (const area of defaultAreas) {
-    const { passed, failed } = await replay(taosd, area);
+    const { passed, failed } = await replay(dnode, area);
     failures.push(...wrong(failed));
     needless.push(...[...passed].filter((id) => disputed.has(id)));
   }
@@ -48,20 +43,20 @@ test('every statement returns the recorded result', async () => {
 for (const area of areas.values()) {
   if (area.group === 'default') continue;
   test(`${area.name} with its own settings`, async () => {
-    const taosd = await server(area.config);
-    const { failed } = await replay(taosd, area);
+    const dnode = await startDnode(area.config);
+    const { failed } = await replay(dnode, area);
     expect(wrong(failed).join('\n')).toBe('');
   });
 }
 
-async function flush(taosd: Taosd): Promise<void> {
-  for (const [name] of await sql(taosd, 'show databases'))
-    await sql(taosd, `flush database \`${String(name)}\``);
+async function flush(dnode: LocalDnode): Promise<void> {
+  for (const [name] of await sql(dnode, 'show databases'))
+    await sql(dnode, `flush database \`${String(name)}\``);
 }
 
-async function restart(taosd: Taosd): Promise<void> {
-  await taosd.stop();
-  await taosd.start();
+async function restart(dnode: LocalDnode): Promise<void> {
+  await dnode.stop();
+  await dnode.startServing();
 }
 
 const MANY_VNODES = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 8 };
@@ -75,10 +70,10 @@ test.each([
       ]
     : []),
 ])('results are the same $name', async ({ settings, options }) => {
-  const taosd = await server(settings);
+  const dnode = await startDnode(settings);
   const failures: string[] = [];
   for (const area of defaultAreas) {
-    const { failed } = await replay(taosd, area, options);
+    const { failed } = await replay(dnode, area, options);
     failures.push(...wrong(failed, settings === MANY_VNODES ? PLACEMENT_DEPENDENT : undefined));
   }
   expect(failures.join('\n')).toBe('');

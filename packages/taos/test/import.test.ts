@@ -1,18 +1,19 @@
-/** Files on a real server: every export imports back, many devices, scripts in other encodings, and TDengine's dumps. */
+/** Files through the shell: every export imports back, many devices, scripts in other encodings, and TDengine's dumps. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '@tdnode/testkit';
 import { DuckDBInstance } from '@duckdb/node-api';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { taosd } from '../shared-server.ts';
-import { ShellUser } from '../shell-harness.ts';
-import { runTool } from '../run-tool.ts';
+import { startDnode } from '@tdnode/testcluster';
+import { AWKWARD_COLUMNS, AWKWARD_ROWS } from '@tdnode/testkit';
+import { beforeAll, expect, test } from 'vitest';
+import { runTool } from '../../cli/test/local-tools.ts';
+import { LocalShell } from './local-shell.ts';
 
-const user = new ShellUser(taosd);
+const dnode = await startDnode();
+const user = new LocalShell(dnode);
 
 async function post(sql: string, accept = 'application/json', route = 'sqlt'): Promise<string> {
-  const response = await fetch(`http://localhost:${taosd.port + 11}/rest/${route}`, {
+  const response = await fetch(`${dnode.rest}/rest/${route}`, {
     method: 'POST',
     body: sql,
     headers: { authorization: `Basic ${btoa('root:taosdata')}`, accept },
@@ -33,7 +34,6 @@ const GBK = [0xb9, 0xf8, 0xc2, 0xaf];
 beforeAll(async () => {
   await post('create database csv keep 36500');
 });
-afterAll(() => user.dispose());
 
 test.each(['ms', 'ns'])(
   'what the shell and REST export imports back exactly, in %s',
@@ -280,7 +280,7 @@ test('duplicates of stored rows are reported as discarded, or overwrite them', a
   const dump = path.join(user.home, 'fixed');
   mkdirSync(dump);
   const taosdump = (...words: string[]) =>
-    runTool('taosdump', ['-h', 'localhost', '-P', String(taosd.port), ...words], user.home);
+    runTool('taosdump', ['-h', 'localhost', '-P', String(dnode.port), ...words], user.home);
   await taosdump('-o', dump, 'csv', 'fixed');
   const file = save('fixed.csv', 'ts,v\n2024-01-31T08:00:00Z,9\n2024-01-31T09:00:00Z,1\n');
   const said = JSON.stringify(

@@ -1,43 +1,37 @@
 /** Features of SQL through taosdump and the shell, on a dnode that is not the mnode leader. */
-import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { sql, until } from '@tdnode/testkit';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { createOddNames, expectOddNames } from '../../../coordinator/test/odd-names.ts';
-import { createViews, expectOwnViews } from '../../../mnode/test/nested-views.ts';
-import { expectFilled, fill } from '../../../mnode/test/optioned-tables.ts';
-import { createNanosecondRows, expectEveryDigit } from '../../../query/test/nanosecond-rows.ts';
-import { createRollups, expectRollupsGoOn } from '../../../streams/test/outliving-rollups.ts';
+import { startCluster } from '@tdnode/testcluster';
+import { sql, until, temporaryFolder } from '@tdnode/testkit';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { runTool, type ToolName, type ToolResult } from '../../cli/test/local-tools.ts';
+import { createOddNames, expectOddNames } from '../../coordinator/test/odd-names.ts';
+import { createViews, expectOwnViews } from '../../mnode/test/nested-views.ts';
+import { expectFilled, fill } from '../../mnode/test/optioned-tables.ts';
+import { createNanosecondRows, expectEveryDigit } from '../../query/test/nanosecond-rows.ts';
+import { createRollups, expectRollupsGoOn } from '../../streams/test/outliving-rollups.ts';
 import {
   STREAM_DELAYS,
   createTables,
   expectWhole,
   startWriter,
-} from '../../../streams/test/windows.ts';
-import { TestCluster } from '../cluster-harness.ts';
-import type { Taosd } from '../harness.ts';
-import { runTool, type ToolResult } from '../run-tool.ts';
-import { ShellUser } from '../shell-harness.ts';
+} from '../../streams/test/windows.ts';
+import { LocalShell } from '../../taos/test/local-shell.ts';
 
-const cluster = new TestCluster(STREAM_DELAYS);
-let taosd: Taosd;
+const { dnodes } = await startCluster({ dnodes: 2, settings: STREAM_DELAYS });
+const dnode = dnodes[1]!;
 let folder: string;
 
-beforeAll(async () => {
-  await cluster.join();
-  taosd = await cluster.join();
-});
 beforeEach(() => {
-  folder = mkdtempSync(path.join(taosd.dir, 'dumps-'));
+  folder = temporaryFolder('dumps');
 });
 afterEach(async () => {
-  for (const [name] of await sql(taosd, 'show databases'))
-    await sql(taosd, `drop database \`${String(name)}\``);
+  for (const [name] of await sql(dnode, 'show databases'))
+    await sql(dnode, `drop database \`${String(name)}\``);
 });
-afterAll(() => cluster.dispose());
 
-function tool(name: string, ...words: string[]): Promise<ToolResult> {
-  return runTool(name, ['-h', 'localhost', '-P', String(taosd.port), ...words], folder);
+function tool(name: ToolName, ...words: string[]): Promise<ToolResult> {
+  return runTool(name, ['-h', 'localhost', '-P', String(dnode.port), ...words], folder);
 }
 
 function dump(line: string): Promise<ToolResult> {
@@ -45,45 +39,45 @@ function dump(line: string): Promise<ToolResult> {
 }
 
 async function run(...texts: string[]): Promise<void> {
-  for (const text of texts) await sql(taosd, text);
+  for (const text of texts) await sql(dnode, text);
 }
 
 test('the shell prints nine digits of a time, and a dump keeps them', async () => {
-  await createNanosecondRows(taosd);
+  await createNanosecondRows(dnode);
   expect((await tool('taos', '-s', 'select * from n.t1')).out).toContain(
     '2021-01-01 00:00:00.000000008',
   );
   const sums = 'select count(*), sum(v), first(ts), last(ts), last(at) from n.st';
-  const before = await sql(taosd, sums);
+  const before = await sql(dnode, sums);
   await dump('-o out n');
   await run('drop database n');
   await dump('-i out');
-  expect(await sql(taosd, sums)).toEqual(before);
-  await expectEveryDigit(taosd);
+  expect(await sql(dnode, sums)).toEqual(before);
+  await expectEveryDigit(dnode);
 });
 
 test('a dump of quoted names stays in its folder, and is restored as it was', async () => {
-  await createOddNames(taosd);
+  await createOddNames(dnode);
   await dump('-o out iot-data');
   expect(readdirSync(path.join(folder, 'out', 'iot-data', 'stable'))).toEqual(['Wetter%2EKöln']);
   expect(existsSync(path.join(folder, 'out', 'iot-data', 'normal', 'values.parquet'))).toBe(true);
   await run('drop database `iot-data`');
   await dump('-i out');
   await dump('-i out --verify');
-  await expectOddNames(taosd);
+  await expectOddNames(dnode);
 });
 
 test('a dump has comments, expiry and TIMESTAMP tags', async () => {
-  await fill(taosd, 'u');
+  await fill(dnode, 'u');
   await dump('-D u -o dump');
   await dump('-i dump --rename u=u2');
-  await expectFilled(taosd, 'u2');
+  await expectFilled(dnode, 'u2');
   await run('alter table u2.a set tag built = null', "alter table u2.n comment ''");
   await dump('-i dump --rename u=u2');
-  await expectFilled(taosd, 'u2');
-  await dump(`--rest ${taosd.rest} -D u -o rest`);
+  await expectFilled(dnode, 'u2');
+  await dump(`--rest ${dnode.rest} -D u -o rest`);
   await dump('-i rest --rename u=u3');
-  await expectFilled(taosd, 'u3');
+  await expectFilled(dnode, 'u3');
   expect((await tool('taos', '-s', 'show table tags from u.m')).out).toContain('00.123456789');
 });
 
@@ -94,11 +88,10 @@ test('the shell copies a supertable, and a dump has a later delete and renames',
     'create table d.m (ts timestamp, v int) tags (g int)',
     "insert into d.source (tbname, g, ts, v) values ('a', 1, now, 1) ('b', 2, now, 2) ('c', 3, now, 4)",
   );
-  const shell = new ShellUser(taosd);
+  const shell = new LocalShell(dnode);
   const script =
     "insert into d.m (tbname, g, ts, v)\nselect concat(tbname, '2'), g, ts, v as file from d.source;";
   const { out } = await shell.run([], script);
-  shell.dispose();
   expect(out).toContain('3 row(s)');
   await run(
     'delete from d.m where g = 2',
@@ -108,58 +101,58 @@ test('the shell copies a supertable, and a dump has a later delete and renames',
   await dump('-o dump d');
   await run('drop database d');
   await dump('-i dump');
-  expect(await sql(taosd, 'select h, w from d.m order by h')).toEqual([
+  expect(await sql(dnode, 'select h, w from d.m order by h')).toEqual([
     [1, 1],
     [3, 4],
   ]);
 });
 
 test('a nanosecond query resumes after its last row when dumped and restored', async () => {
-  await createTables(taosd, "precision 'ns'");
+  await createTables(dnode, "precision 'ns'");
   const select = 'select count(*), sum(v), last(v) from m interval(500a) fill(null)';
-  expect(await taosd.sql(`create table w as ${select}`, '/rest/sql/d')).toMatchObject({ rows: 1 });
+  expect(await dnode.sql(`create table w as ${select}`, '/rest/sql/d')).toMatchObject({ rows: 1 });
   const parts = 'select max(v) from d.m partition by tbname interval(500a)';
-  await sql(taosd, `create table d.parts as ${parts}`);
-  const count = async (): Promise<number> => (await sql(taosd, 'select * from d.w')).length;
-  const writer = startWriter([taosd]);
+  await sql(dnode, `create table d.parts as ${parts}`);
+  const count = async (): Promise<number> => (await sql(dnode, 'select * from d.w')).length;
+  const writer = startWriter([dnode]);
   await until(async () => (await count()) >= 3);
   await writer.stop();
   await until(async () => (await count()) >= 6);
-  await expectWhole(taosd, 500, 'count(*), sum(v), last(v)');
+  await expectWhole(dnode, 500, 'count(*), sum(v), last(v)');
   await dump('-o out d');
-  await sql(taosd, 'drop database d');
+  await sql(dnode, 'drop database d');
   await dump('-i out');
-  const streams = await sql(taosd, 'show streams');
+  const streams = await sql(dnode, 'show streams');
   expect(streams.map((stream) => [stream[2], stream[7]])).toEqual([
     ['d.w', select],
     ['d.parts', parts],
   ]);
-  expect(await sql(taosd, 'select count(tbname) from d.parts')).toEqual([[3]]);
+  expect(await sql(dnode, 'select count(tbname) from d.parts')).toEqual([[3]]);
   const restored = await count();
   expect(restored).toBeGreaterThanOrEqual(6);
   await until(async () => (await count()) >= restored + 3);
-  await expectWhole(taosd, 500, 'count(*), sum(v), last(v)');
+  await expectWhole(dnode, 500, 'count(*), sum(v), last(v)');
 });
 
 test('a restored dump has views that read the copy', async () => {
-  await createViews(taosd);
+  await createViews(dnode);
   await dump('-o dump d');
   await run('drop database d');
   expect((await dump('-i dump --rename d=dumped')).err).toContain(
     'view dumped.broken cannot be read: there is no table dumped.gone',
   );
-  expect(await sql(taosd, 'show alerts')).toHaveLength(1);
-  await expectOwnViews(taosd, ['dumped']);
+  expect(await sql(dnode, 'show alerts')).toHaveLength(1);
+  await expectOwnViews(dnode, ['dumped']);
 });
 
 test('a restored dump has the states of expired rows', async () => {
-  await createRollups(taosd);
+  await createRollups(dnode);
   expect((await dump('-o dump d')).out).not.toContain('lacks');
   await run('drop database d');
   // The second time, it finds everything in place.
   for (let i = 0; i < 2; i++)
     expect((await dump('-i dump --rename d=dumped')).err).not.toContain('rollup');
-  await expectRollupsGoOn(taosd, ['dumped']);
+  await expectRollupsGoOn(dnode, ['dumped']);
   await run('create tsma century on dumped.m function(min(v)) interval(100y) keep 40000');
   expect((await dump('-o open dumped')).out).toContain('rollup dumped.century has not stored');
 });

@@ -3,16 +3,14 @@
  * cases run on one dnode and odd ones on three. Case n is made from the seed n alone;
  * `TDNODE_SEED` is the first case and `TDNODE_CASES` their number.
  */
-import { fileURLToPath } from 'node:url';
 import { DuckDBInstance, DuckDBTimestampValue, type DuckDBConnection } from '@duckdb/node-api';
+import { LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql, isFull, NO_FAILOVER, type SqlResponse } from '@tdnode/testkit';
 import { Agent, request } from 'undici';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from '../cluster-harness.ts';
 import { difference, type Row } from './compare.ts';
 import { makeDataSet, type DataSet } from './data.ts';
 import { makeCase, type Case } from './query.ts';
-import type { Taosd } from '../harness.ts';
 
 const FIRST = Number(process.env['TDNODE_SEED'] ?? 0);
 const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500));
@@ -23,9 +21,7 @@ const AT_ONCE = 4;
 const MUST_FIT = / over \(|median\(|string_agg|session\(|_window|\(distinct /;
 const SHOWN_FAILURES = Number(process.env['TDNODE_SHOWN'] ?? 20);
 
-// One engine thread each: every thread compiles the same code anew.
 const settings = {
-  numOfThreadsPerCore: 0,
   maxVgroupsPerDb: 3,
   minTablesPerVnode: 4,
   tableIncStepPerVnode: 4,
@@ -33,10 +29,9 @@ const settings = {
   queryTimeout: 20,
   ...NO_FAILOVER,
 };
-const program = fileURLToPath(new URL('taosd-no-opt', import.meta.url));
-const [single, triple] = [new TestCluster(settings, program), new TestCluster(settings, program)];
+const [single, triple] = [new LocalCluster({ settings }), new LocalCluster({ settings })];
 /** Large cases and joins also run here, one at a time. They spill, and even small joins are arranged by size. */
-const cramped = new TestCluster({ ...settings, queryBufferSize: 2 }, program);
+const cramped = new LocalCluster({ settings: { ...settings, queryBufferSize: 2 } });
 const clusters = [single, triple, cramped];
 const dispatcher = new Agent();
 let instance: DuckDBInstance;
@@ -56,7 +51,7 @@ beforeAll(async () => {
   for (const cluster of [...clusters, triple, triple]) await cluster.join();
 });
 afterAll(async () => {
-  await Promise.all([dispatcher.close(), ...clusters.map((cluster) => cluster.dispose())]);
+  await dispatcher.close();
   for (const duck of connections) duck.closeSync();
   instance.closeSync();
 });
@@ -73,7 +68,7 @@ async function duckRows(duck: DuckDBConnection, text: string): Promise<Row[]> {
 
 /** Returns the rows, or the error message. */
 async function tdnodeRows(
-  dnode: Taosd,
+  dnode: LocalDnode,
   db: string,
   td: string,
   { dialect, columns }: Case,

@@ -1,21 +1,20 @@
 /** Alerts to a real Alertmanager, which passes them on to a webhook. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { reservePorts } from '@tdnode/launch';
-import { until, sql, skipUnless } from '@tdnode/testkit';
+import { startDnode } from '@tdnode/testcluster';
+import { until, sql, skipUnless, temporaryFolder, FastClock, isResponding } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { isResponding, startTaosd } from '../harness.ts';
-import { MockWebhook, targetLines } from '../../../alerts/test/mock-webhook.ts';
+import { MockWebhook, targetLines } from './mock-webhook.ts';
 
 const PROGRAM = 'prometheus-alertmanager';
 const hasAlertmanager = spawnSync(PROGRAM, ['--version']).status === 0;
 
 /** Starts an Alertmanager on loopback that routes everything to `receiver`; returns its URL. */
 async function startAlertmanager(receiver: MockWebhook): Promise<string> {
-  const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-alertmanager-'));
+  const dir = temporaryFolder('alertmanager');
   const ports = await reservePorts();
   const config = {
     route: { receiver: 'mock', group_by: ['alertname'], group_wait: '0s', group_interval: '1s' },
@@ -35,7 +34,6 @@ async function startAlertmanager(receiver: MockWebhook): Promise<string> {
     child.kill('SIGKILL');
     await exited;
     ports.release();
-    rmSync(dir, { recursive: true, force: true });
   });
   const url = `http://127.0.0.1:${ports.port}`;
   await until(() => isResponding(`${url}/-/ready`));
@@ -51,8 +49,10 @@ test('Alertmanager gets a firing alert, its repetitions and its end', async (con
     `ops alertmanager ${url}/`,
     `chat webhook http://${direct.host}/`,
   );
-  const dnode = await startTaosd({ alertTarget, alertResendInterval: 1 });
-  onTestFinished(() => dnode.dispose());
+  const dnode = await startDnode(
+    { alertTarget, alertResendInterval: 1 },
+    new FastClock({ idleSpeed: 1 }),
+  );
   const active = async (): Promise<{ readonly endsAt: string }[]> =>
     (await (await fetch(`${url}/api/v2/alerts`)).json()) as { endsAt: string }[];
 

@@ -6,7 +6,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { SqlType, sqlTypes, ticksPerSecond, vectorValue, varbinaryText } from '@tdnode/common';
 import { expect } from 'vitest';
-import { runTool } from '../run-tool.ts';
+import { runTool } from '../../../cli/test/local-tools.ts';
 import { definitionOf, stored, type Column, type Value } from './values.ts';
 import type { Bench } from './write-paths.ts';
 
@@ -128,9 +128,9 @@ export const readPaths: Readonly<Record<string, ReadPath>> = {
   },
   'a dump, restored into another column order and a finer precision': {
     read: async (bench) => {
-      const { taosd, http, shell, db, columns } = bench;
+      const { dnode, http, shell, db, columns } = bench;
       const folder = mkdtempSync(path.join(shell.home, 'dump-'));
-      const server = ['-h', 'localhost', '-P', String(taosd.port)];
+      const server = ['-h', 'localhost', '-P', String(dnode.port)];
       await runTool('taosdump', [...server, '-o', folder, db, 's'], shell.home);
       const fewer = { ...bench, columns: columns.slice(1) };
       await http.sql(

@@ -1,27 +1,23 @@
 /** `taosdump --rest`, against TDnode's REST API and against a proxy that gives it the faults of TDengine 2.1's. */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { SqlType, isFloatType } from '@tdnode/common';
-import { sql } from '@tdnode/testkit';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { startTaosd, type Taosd } from '../harness.ts';
-import { runTool, startTool } from '../run-tool.ts';
+import { startDnode } from '@tdnode/testcluster';
+import { sql, temporaryFolder } from '@tdnode/testkit';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { attemptTool, runTool } from '../../cli/test/local-tools.ts';
 
 const T = 1_700_000_000_000_000;
 const ROW_LIMIT = 20;
 
-const folder = mkdtempSync(path.join(tmpdir(), 'dump-rest-'));
-let taosd: Taosd;
+const folder = temporaryFolder('dump-rest');
+const dnode = await startDnode({ restfulRowLimit: ROW_LIMIT });
 const dump = (line: string) =>
-  runTool('taosdump', ['-h', 'localhost', '-P', String(taosd.port), ...line.split(' ')], folder);
+  runTool('taosdump', ['-h', 'localhost', '-P', String(dnode.port), ...line.split(' ')], folder);
 
 beforeAll(async () => {
-  taosd = await startTaosd({ restfulRowLimit: ROW_LIMIT });
   const children = Array.from(
     { length: 45 },
     (_, i) => `old.dev_${i} using old.s tags (${i}, '北京\\t${i}')`,
@@ -40,12 +36,8 @@ beforeAll(async () => {
     String.raw`insert into old.dev_44 values (-5, null, null, -9223372036854775807, 18446744073709551614, 'a\t"b"\n\\n', -1)`,
     `insert into old.first values (-1, 5e-324) (1, 0) (2, ${Math.PI}) (3, -1.23e-17) (${T}, ${Number.MAX_VALUE}) old.z_last values (${T}, 2)`,
   ])
-    await sql(taosd, statement);
+    await sql(dnode, statement);
   await dump('-o exact old');
-});
-afterAll(async () => {
-  await taosd.dispose();
-  rmSync(folder, { recursive: true });
 });
 
 /** Prints FLOAT with 5 decimals and DOUBLE with 9. */
@@ -75,7 +67,7 @@ async function startProxy(rewrite: (statement: string) => string): Promise<strin
     void text(request).then(async (statement) => {
       const headers = { authorization: request.headers.authorization! };
       const body = rewrite(statement);
-      const answer = await fetch(taosd.rest + request.url, { method: 'POST', headers, body });
+      const answer = await fetch(dnode.rest + request.url, { method: 'POST', headers, body });
       const json = withRoundedFloats(await answer.text())
         .replace('"code":0,', '')
         .replace(',"truncated":true', '');
@@ -88,7 +80,7 @@ async function startProxy(rewrite: (statement: string) => string): Promise<strin
 }
 
 test.each([
-  ['TDnode', () => taosd.rest],
+  ['TDnode', () => dnode.rest],
   ['TDengine', () => startProxy((statement) => statement)],
   ['no_offset', () => startProxy((statement) => statement.replace(/ offset \d+$/, ''))],
 ])('every table and row is read beyond restfulRowLimit: %s', async (name, start) => {
@@ -105,13 +97,13 @@ test('the selected tags that may be rounded are counted, also by a resumed dump'
     'create table geo.s (ts timestamp, v int) tags (f float, d double)',
     'create table geo.a using geo.s tags (1.5, 1.5) geo.b using geo.s tags (220.1, 0) geo.c using geo.s tags (1, 1)',
   ])
-    await sql(taosd, statement);
+    await sql(dnode, statement);
   let isBroken = true;
   const proxy = await startProxy((statement) =>
     isBroken ? statement.replace('select *', 'wrong') : statement,
   );
   const line = `--rest ${proxy} -o geo geo a b`;
-  expect((await startTool('taosdump', line.split(' '), folder).result).status).toBe(1);
+  expect((await attemptTool('taosdump', line.split(' '), folder)).status).toBe(1);
   isBroken = false;
   const { out } = await dump(line);
   expect(out).toContain('tag f of geo.s: 1 value(s) may be rounded\ntag d of geo.s: 2 value(s)');
@@ -128,14 +120,14 @@ test('--move dumps, restores and compares in one command', async () => {
 
 test('tables and times may be chosen', async () => {
   const { out } = await dump(
-    `--rest ${taosd.rest}/rest/sql -o some -S ${T + 3} -E ${T + 50} old dev_7 dev_44`,
+    `--rest ${dnode.rest}/rest/sql -o some -S ${T + 3} -E ${T + 50} old dev_7 dev_44`,
   );
   expect(out).toMatch(/table count: +2\n# total row count: +48\n/);
 });
 
 test('a result that ends early, a wrong password and another service fail the dump', async () => {
   const failure = async (...words: string[]) => {
-    const { status, err } = await startTool('taosdump', [...words, 'old', 'dev_7'], folder).result;
+    const { status, err } = await attemptTool('taosdump', [...words, 'old', 'dev_7'], folder);
     expect(status).toBe(1);
     return err;
   };
@@ -145,10 +137,10 @@ test('a result that ends early, a wrong password and another service fail the du
   expect(await failure('--rest', broken, '-o', 'short')).toContain(
     `the server returned ${ROW_LIMIT} of the 65 rows of old.dev_7`,
   );
-  expect(await failure('--rest', taosd.rest, '-o', 'denied', '-p', 'wrong')).toMatch(
+  expect(await failure('--rest', dnode.rest, '-o', 'denied', '-p', 'wrong')).toMatch(
     /authentication failure/i,
   );
-  expect(await failure('--rest', `http://127.0.0.1:${taosd.port}`, '-o', 'other')).toContain(
+  expect(await failure('--rest', `http://127.0.0.1:${dnode.port}`, '-o', 'other')).toContain(
     'did not answer "show databases" as TDengine 2 does',
   );
 });
