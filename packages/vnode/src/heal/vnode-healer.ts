@@ -245,7 +245,7 @@ export class VnodeHealer implements RefillMachine {
     this.#verifyMeta();
     if (this.#isMetaCorrupt) return undefined;
     const version = store.flushedVersion;
-    const undoFiles = reader === 'replica' ? { undo: undo.files.pin(version) } : {};
+    const undoFiles = reader === 'replica' ? { undo: undo.pin(version) } : {};
     const pinned = { version, segments: store.pinSegments(), ...undoFiles };
     return openSnapshot({ fs: this.#fs, folder: this.#folder, ...pinned });
   }

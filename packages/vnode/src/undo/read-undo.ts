@@ -1,5 +1,5 @@
 /** Serves `vnode.undoRows`: one page of the rows in a statement's undo files. */
-import { ErrorCode, TaosError, dnodeOf, type Batch, type FileSystem } from '@tdnode/common';
+import { ErrorCode, TaosError, assert, dnodeOf, type Batch, type FileSystem } from '@tdnode/common';
 import type { UndoPage, UndoPosition, UndoRows } from '@tdnode/contracts';
 import { ColumnBuilder } from '@tdnode/query';
 import { decodeManifest, type StoreView } from '@tdnode/tsdb';
@@ -24,7 +24,11 @@ interface FramePart {
   readonly rest: Pick<UndoPosition, 'range' | 'from'> | undefined;
 }
 
-/** Throws CorruptionError, and TaosError if the position is not in this replica's files. */
+/**
+ * Throws CorruptionError, and TaosError if the position is not in this replica's files.
+ *
+ * Invariant: a page's `next` lies beyond its own position, so a reader gets each row once, and ends.
+ */
 export function readUndoRows(
   vnode: Vnode,
   fs: FileSystem,
@@ -69,6 +73,8 @@ function pageOf(
 ): UndoRows {
   const { batch, tables, rest } =
     frame.kind === 'rows' ? copiedRows(frame) : linkedRows(vnode, undoId, frame, position);
+  const advances = rest === undefined || rest.range > position.range || rest.from > position.from;
+  assert(advances, 'a page of undo rows must advance its position');
   const { version, schemaUid, columns } = frame;
   return {
     kind: 'rows',

@@ -1,4 +1,4 @@
-import { BATCH_BYTES, MAX_BATCH_ROWS, type Batch, type SqlType } from '@tdnode/common';
+import { BATCH_BYTES, MAX_BATCH_ROWS, assert, type Batch, type SqlType } from '@tdnode/common';
 import { ColumnBuilder } from '@tdnode/query';
 import type { ScanBlock } from '@tdnode/tsdb';
 
@@ -13,7 +13,11 @@ export interface TableRun {
   rows: number;
 }
 
-/** Gathers the rows of several tables into a batch whose first column is the timestamp. */
+/**
+ * Gathers the rows of several tables into a batch whose first column is the timestamp.
+ *
+ * Invariant: all columns have the same number of rows, which is at most the capacity.
+ */
 export class RowCollector {
   readonly #builders: readonly ColumnBuilder[];
   readonly #capacity: number;
@@ -52,6 +56,7 @@ export class RowCollector {
 
   /** Adds one row to a batch that is not full: the `width` values of a block's row, then any new ones. */
   addRow(uid: number, time: number, sources: readonly RowSource[], width: number): void {
+    assert(this.rows < this.#capacity, 'a full batch must be taken before it gets a row');
     const builders = this.#builders;
     let column = 0;
     builders[column++]!.appendNumber(time);
@@ -62,6 +67,8 @@ export class RowCollector {
 
   /** Returns the batch, and starts another. */
   take(): { readonly batch: Batch; readonly tables: TableRun[] } {
+    const isEven = this.#builders.every(({ rows }) => rows === this.rows);
+    assert(isEven, 'each column must have a value for each row');
     const batch = { rows: this.rows, columns: this.#builders.map((one) => one.finish()) };
     const tables = this.#tables;
     this.#tables = [];

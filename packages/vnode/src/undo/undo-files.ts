@@ -3,7 +3,7 @@
  * is needed to list, trim and transfer them, so opening the folder reads no file.
  */
 import { crc32 } from 'node:zlib';
-import { CorruptionError, type FileSystem } from '@tdnode/common';
+import { CorruptionError, assert, type FileSystem } from '@tdnode/common';
 import type { SegmentEntry } from '@tdnode/tsdb';
 import type { PinnedFile } from '../replication/snapshot.ts';
 
@@ -31,19 +31,31 @@ interface StatementFiles {
   readonly links: Map<string, number>;
 }
 
+/** The files that belong to a snapshot. They stay on disk until `release`, which may be repeated. */
+export interface PinnedUndoFiles {
+  readonly files: readonly PinnedFile[];
+  readonly release: () => void;
+}
+
 /** The name of a statement's link to a segment file. */
 export function linkName(undoId: number, { seq, info }: SegmentEntry): string {
   return `${undoId}-${seq}-${info.crc}.seg`;
 }
 
-/** Lists, appends to and removes the files. Its methods throw I/O errors. */
+/**
+ * Lists, appends to and removes the files. Its methods throw I/O errors.
+ *
+ * Invariants: a statement's frames are in WAL order, and those of one record are in one file, so a
+ * flush divides no file. A statement gets links only while it has an unsealed file, whose
+ * seal makes them durable.
+ */
 export class UndoFiles {
   readonly dir: string;
   readonly #fs: FileSystem;
   readonly #vnodeFolder: string;
   readonly #statements = new Map<number, StatementFiles>();
   /** The open snapshots. While there are any, removed files wait in `#removed`. */
-  #pins = 0;
+  readonly #pins = new Set<PinnedUndoFiles>();
   readonly #removed = new Set<string>();
 
   constructor(fs: FileSystem, vnodeFolder: string) {
@@ -85,11 +97,24 @@ export class UndoFiles {
     return this.#statements.get(undoId)?.files ?? [];
   }
 
+  /** Whether a statement's last file has yet to be sealed. */
+  hasUnsealed(undoId: number): boolean {
+    return this.filesOf(undoId).at(-1)?.unsealedBytes !== undefined;
+  }
+
+  /** The name of a statement's file or link that has disappeared from the disk, if any. */
+  missingFileOf(undoId: number): string | undefined {
+    return this.#namesOf(undoId).find((name) => !this.#fs.exists(`${this.dir}/${name}`));
+  }
+
   /** Appends bytes of the WAL record `version` to a statement's unsealed file, which it may create. */
   append(undoId: number, version: number, bytes: Uint8Array): void {
     const { files } = this.#statementOf(undoId);
-    const isNew = files.at(-1)?.unsealedBytes === undefined;
+    const lastVersion = files.at(-1)?.last ?? 0;
+    assert(version >= lastVersion, 'undo frames must be appended in WAL order');
+    const isNew = !this.hasUnsealed(undoId);
     if (isNew) {
+      assert(version > lastVersion, 'a record must get no undo frames after its seal');
       this.#fs.makeFolder(this.dir);
       const name = `${undoId}-${version}.open`;
       files.push({ first: version, last: version, crc: 0, name, unsealedBytes: 0 });
@@ -109,6 +134,7 @@ export class UndoFiles {
 
   /** Gives a statement a link to a segment file. Returns false if the file system has no hard links. */
   link(undoId: number, entry: SegmentEntry, path: string): boolean {
+    assert(this.hasUnsealed(undoId), 'a link must belong to an unsealed undo file');
     const { links } = this.#statementOf(undoId);
     const name = linkName(undoId, entry);
     if (links.has(name)) return true;
@@ -150,32 +176,29 @@ export class UndoFiles {
   /** Removes all files of these statements. */
   remove(undoIds: readonly number[]): void {
     for (const id of undoIds) {
-      const { files, links } = this.#statementOf(id);
+      for (const name of this.#namesOf(id)) this.#removed.add(name);
       this.#statements.delete(id);
-      for (const name of [...files.map((file) => file.name), ...links.keys()])
-        this.#removed.add(name);
     }
     this.#unlinkRemoved();
   }
 
-  /** The files that belong to a snapshot of `version`. They stay on disk until `release`. */
-  pin(version: number): { readonly files: PinnedFile[]; readonly release: () => void } {
+  /** Pins the files of the records up to the flushed `version`. */
+  pin(version: number): PinnedUndoFiles {
     const pinned: PinnedFile[] = [];
-    for (const [id, { files, links }] of this.#statements) {
+    for (const { files, links } of this.#statements.values()) {
       const flushed = files.filter((file) => file.unsealedBytes === undefined);
       const covered = flushed.filter(({ last }) => last <= version);
       if (covered.length === 0) continue;
       const all = [...covered.map(({ name, crc }) => [name, crc] as const), ...links];
-      // A file that has disappeared must not keep the vnode from being copied.
-      if (all.some(([name]) => !this.#fs.exists(`${this.dir}/${name}`))) this.remove([id]);
-      else pinned.push(...all.map(([name, crc]) => this.#pinned(name, crc)));
+      pinned.push(...all.map(([name, crc]) => this.#pinned(name, crc)));
     }
-    this.#pins++;
     const release = (): void => {
-      this.#pins--;
+      this.#pins.delete(pin);
       this.#unlinkRemoved();
     };
-    return { files: pinned, release };
+    const pin = { files: pinned, release };
+    this.#pins.add(pin);
+    return pin;
   }
 
   /** There may be thousands, so none is held open. */
@@ -200,6 +223,11 @@ export class UndoFiles {
     }
   }
 
+  #namesOf(undoId: number): string[] {
+    const links = this.#statements.get(undoId)?.links.keys() ?? [];
+    return [...this.filesOf(undoId).map(({ name }) => name), ...links];
+  }
+
   #statementOf(undoId: number): StatementFiles {
     let statement = this.#statements.get(undoId);
     if (statement === undefined) {
@@ -210,7 +238,7 @@ export class UndoFiles {
   }
 
   #unlinkRemoved(): void {
-    if (this.#pins > 0) return;
+    if (this.#pins.size > 0) return;
     this.#unlink(this.#removed);
     this.#removed.clear();
   }
