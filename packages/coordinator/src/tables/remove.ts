@@ -1,5 +1,5 @@
 /** Deletes rows and drops tables, and tells the pipes and the audit log. */
-import { isStoredNanoseconds, ticksOfStored } from '@tdnode/common';
+import { assert, isStoredNanoseconds, ticksOfStored } from '@tdnode/common';
 import {
   Level,
   type Change,
@@ -36,6 +36,9 @@ export async function deleteRanges<Edit extends TableRanges>(
 ): Promise<void> {
   const edits = all.filter(({ ranges }) => ranges.length > 0);
   if (edits.length === 0) return;
+  // A vnode saves only the first range of a record, and cannot refuse one that is logged.
+  if (scope.keepDeleted !== undefined)
+    assert(haveOneRange(edits), 'a delete that can be undone must have one range');
   const hasRetractions = scope.environment.featureLevel() >= Level.retractions;
   const changesOf = ({ table: { uid }, ranges, isRetraction = false }: Edit): Change[] => {
     const mark = isRetraction && hasRetractions ? { isRetraction } : {};
@@ -111,6 +114,11 @@ async function announceDelete(
   } finally {
     if (ended.length > 0) await mnode.feed.recordDelete({ deletion, ended });
   }
+}
+
+function haveOneRange(edits: readonly TableRanges[]): boolean {
+  const { from, to } = edits[0]!.ranges[0]!;
+  return edits.every(({ ranges }) => ranges.every((one) => one.from === from && one.to === to));
 }
 
 function enclosingRange(edits: readonly TableRanges[]): TimeRange {

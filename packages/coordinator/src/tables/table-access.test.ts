@@ -70,3 +70,13 @@ test.each([
   await access.setTags(Array.from({ length: 400 }, (_, uid) => ({ table: tableIn(2, uid), tags })));
   expect(records.map(([, uids]) => uids.length)).toEqual(sizes);
 });
+
+test('a delete that can be undone must have one range for all tables', async () => {
+  const { access, records } = await open();
+  const undoable = access.keeping({ kind: 'keepDeleted', undoId: 1, rollups: [] });
+  const other = { table: tableIn(2, 12), ranges: [{ from: 0, to: 1 }] };
+  await expect(undoable.deleteRanges([...DELETES, other])).rejects.toThrow('must have one range');
+  expect(records).toEqual([]);
+  await undoable.deleteRanges(DELETES);
+  expect(records).toHaveLength(2);
+});

@@ -1,5 +1,5 @@
 /** Reads the rows of a change from the undo logs of its database. */
-import type { Batch, Column, F64Vector, VgId } from '@tdnode/common';
+import { assert, type Batch, type Column, type F64Vector, type VgId } from '@tdnode/common';
 import type { TableMeta, UndoPosition, UndoRows } from '@tdnode/contracts';
 import { takeBatch } from '@tdnode/query';
 import { currentTables, type UndoRun } from './undo-run.ts';
@@ -7,7 +7,12 @@ import { currentTables, type UndoRun } from './undo-run.ts';
 /** The pause while a vnode is still writing the rows. */
 const RETRY_MS = 20;
 
-/** Earlier rows of tables that still exist, and have one schema. */
+/**
+ * Earlier rows of tables that still exist, and have one schema.
+ *
+ * Invariants: the tables' counts add up to the rows of `before`. It has one vector for each of
+ * `columns`, and `after` has the same shape and times.
+ */
 export interface EarlierRows {
   readonly vgId: VgId;
   /** The WAL record that changed them. */
@@ -65,18 +70,25 @@ async function withCurrentTables(
     } else if (page.schemaUid === change.schemaUid) counts.dropped += rows;
     first += rows;
   }
-  if (tables.length === 0) return undefined;
   const { batch } = page;
+  assert(first === batch.rows, 'each row of an undo page must belong to one of its tables');
+  if (tables.length === 0) return undefined;
   const { rows, columns: vectors } =
     kept.length === batch.rows ? batch : takeBatch(batch, Uint32Array.from(kept));
   const saved = new Map(page.columns.map(({ colId }, at) => [colId, at]));
   const columns = tables[0]!.meta.schema.columns.filter(({ colId }) => saved.has(colId));
+  assert(columns[0]?.colId === page.columns[0]!.colId, 'undo rows must begin with their timestamp');
   const valuesFrom = (shift: number): Batch => ({
     rows,
     columns: columns.map(({ colId }, i) => vectors[i === 0 ? 0 : saved.get(colId)! + shift]!),
   });
   const hasNewValues = vectors.length > saved.size;
-  const after = hasNewValues ? valuesFrom(saved.size - 1) : undefined;
+  const newValues = hasNewValues ? saved.size - 1 : 0;
+  assert(
+    vectors.length === saved.size + newValues,
+    'an undo page must have all new values or none',
+  );
+  const after = hasNewValues ? valuesFrom(newValues) : undefined;
   return { vgId, version: page.version, tables, columns, before: valuesFrom(0), after };
 }
 

@@ -1,5 +1,12 @@
 /** Decides which rows an undone `update` still reaches, and what they become. Pure. */
-import { isSameValue, vectorValue, type Batch, type Column, type Vector } from '@tdnode/common';
+import {
+  assert,
+  isSameValue,
+  vectorValue,
+  type Batch,
+  type Column,
+  type Vector,
+} from '@tdnode/common';
 import { ColumnBuilder, takeBatch } from '@tdnode/query';
 import { MatchColumn } from '../correct/matches.ts';
 import { timesOf, type EarlierRows } from './earlier-rows.ts';
@@ -13,12 +20,14 @@ export class EarlierValues {
   readonly #rowsByTable = new Map<number, Map<number, number>>();
 
   constructor(rows: EarlierRows, columns: readonly Column[]) {
+    const { before, after } = rows;
+    assert(after !== undefined, 'the undo rows of an update must have its new values');
     this.#columns = columns;
     const positions = new Map(rows.columns.map(({ colId }, at) => [colId, at]));
     this.#saved = columns.map(({ colId }) => {
       const at = positions.get(colId);
       if (at === undefined) return undefined;
-      return { before: rows.before.columns[at]!, after: rows.after!.columns[at]! };
+      return { before: before.columns[at]!, after: after.columns[at]! };
     });
     const times = timesOf(rows);
     let row = 0;
@@ -35,6 +44,7 @@ export class EarlierValues {
    */
   revert(matches: Batch, keys: { uids: Float64Array; times: Float64Array }): Batch {
     const current = matches.columns.slice(MatchColumn.values + 1);
+    assert(current.length === this.#columns.length, 'a match must have a value for each column');
     const builders = this.#columns.map(({ type }) => new ColumnBuilder(matches.rows, type));
     const reverted: number[] = [];
     for (let row = 0; row < matches.rows; row++) {

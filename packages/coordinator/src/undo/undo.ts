@@ -23,7 +23,14 @@ import { openUpdateUndo } from './undo-update.ts';
 type RowsEffect = Extract<UndoEffect, { kind: 'rows' }>;
 type Target = { readonly db: string; readonly name: string };
 
-/** Checks the rights and runs the statement. The result counts rows or, for tags, tables. Throws TaosError. */
+/**
+ * Checks the rights and runs the statement. The result counts rows or, for tags, tables. Throws TaosError.
+ *
+ * Invariants:
+ * - A value that was written after the change stays, so an undo can be run again.
+ * - Tables are found by uid and columns by id, so a later one of the same name gets nothing.
+ * - The change stays listed unless all that was found is back in its own tables, and no loss is known.
+ */
 export async function executeUndo(
   statement: Undo,
   session: ZonedSession,
