@@ -2,6 +2,7 @@
 import { BUILD_LEVEL, Level, versionWithLevel, type VerificationReport } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
+import { judgeRemainingCopies, type Copies } from './remaining-copies.ts';
 
 const HALF_READ = { isComplete: false, percent: 50 };
 const READ = { isComplete: true, percent: 100 };
@@ -127,3 +128,65 @@ test.each([
   await harness.run(2);
   expect(counts(harness)).toMatchObject({ replicas: 1 });
 });
+
+const SERVING = { role: 'slave' };
+const QUARANTINED = { ...SERVING, damage: 'a file is corrupt' };
+
+/** Dnode 1 gives up its replica, and the one on dnode 2 remains and has read all its files. */
+const USUAL = {
+  source: SERVING,
+  sourceDnode: 'usable',
+  remaining: SERVING,
+  target: 0,
+  verification: READ,
+  canVerify: true,
+};
+
+test.each([
+  ['both replicas are sound', 'verified', {}],
+  ['the source is offline', 'unverified', { source: undefined, sourceDnode: 'offline' }],
+  ['the source is quarantined', 'unverified', { source: QUARANTINED }],
+  ['the other is the leader', 'verified', { remaining: { role: 'master' } }],
+  ['the other is catching up', 'wait', { remaining: { role: 'syncing' } }],
+  ['the other is offline', 'wait', { remaining: undefined }],
+  ['the other is quarantined', 'wait', { remaining: QUARANTINED }],
+  ['the other has not begun to verify', 'wait', { verification: undefined }],
+  ['the other has just been copied', 'verified', { verification: undefined, target: 2 }],
+  ['the other cannot verify', 'unverified', { canVerify: false }],
+  ['the other reports damage', 'wait', { remaining: { ...SERVING, damaged: REPAIRING } }],
+  [
+    'the other is beyond repair',
+    'unverified',
+    { verification: { ...READ, damaged: BEYOND_REPAIR } },
+  ],
+])('if %s, the verdict is %s', (_, kind, changed) => {
+  expect(verdictOf(changed)).toBe(kind);
+});
+
+test.each([
+  [undefined, 'usable', 'unverified'],
+  [undefined, 'gone', 'unverified'],
+  [undefined, 'offline', 'wait'],
+  [QUARANTINED, 'usable', 'wait'],
+])(
+  'a verification is awaited only if the source may return: %j on a dnode that is %s',
+  (source, sourceDnode, kind) => {
+    expect(verdictOf({ source, sourceDnode, verification: HALF_READ })).toBe(kind);
+  },
+);
+
+function verdictOf(changed: object): string {
+  const { source, sourceDnode, remaining, target, verification, canVerify } = {
+    ...USUAL,
+    ...changed,
+  };
+  const copies = {
+    move: { source: 1, target },
+    members: { voters: [1, 2] },
+    verifications: canVerify ? new Map([[2, verification]]) : undefined,
+    isUsable: (id) => id === 2 || sourceDnode === 'usable',
+    isGone: (id) => id === 1 && sourceDnode === 'gone',
+    vnode: (id) => (id === 1 ? source : remaining),
+  } as Copies;
+  return judgeRemainingCopies(copies).kind;
+}

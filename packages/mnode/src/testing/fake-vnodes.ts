@@ -3,16 +3,29 @@
  * vnodes, it refuses gaps in the change sequence.
  */
 import { crc32 } from 'node:zlib';
-import { ErrorCode, TaosError, type Schema, type TagValue, type VgId } from '@tdnode/common';
 import {
+  ErrorCode,
+  SqlType,
+  TaosError,
+  encodeBatch,
+  type Schema,
+  type TagValue,
+  type VgId,
+} from '@tdnode/common';
+import {
+  NO_TAG_HASH,
   decodeChanges,
   imageCalls,
   implement,
   type Change,
+  type Condition,
   type DnodeCommands,
   type FlushProgress,
   type ImageService,
+  type QueryRequest,
   type RequestOf,
+  type ResponseStream,
+  type TableMatch,
   type VnodeCatalog,
   type VnodeConfig,
   type VnodeService,
@@ -21,7 +34,11 @@ import {
   type WriteResult,
   type vnodeCalls,
 } from '@tdnode/contracts';
+import { ColumnBuilder, filterOfTable } from '@tdnode/query';
 import type { JobService } from '../job-service.ts';
+
+/** The mnode only compares a table's hash with `NO_TAG_HASH`. */
+const SOME_TAG_HASH = 1;
 
 interface FakeTable {
   readonly tid: number;
@@ -57,7 +74,6 @@ export class FakeVnodes implements VnodeService {
     vnodeReport: async () => undefined,
     retireVnode: async () => 0,
   };
-  readonly query = readsNothing;
   readonly feed = readsNothing;
   readonly digest = readsNothing;
   readonly vnodes = new Map<number, FakeVnode>();
@@ -93,8 +109,31 @@ export class FakeVnodes implements VnodeService {
     throw new Error('fake vnodes have no index of tags');
   }
 
-  async matchTables(): Promise<Uint32Array> {
-    throw new Error('fake vnodes test no conditions');
+  async matchTables({ vgId, condition, tables }: TableMatch): Promise<Uint32Array> {
+    this.#mayServe();
+    return Uint32Array.from(tables, ({ uid, newTags }) => {
+      const table = this.#vnode(vgId).tables.get(uid);
+      if (table === undefined) return NO_TAG_HASH;
+      const tags = new Map(table.tags);
+      for (const { colId, value } of newTags) tags.set(colId, value);
+      return meets(condition, { ...table, tags }) ? SOME_TAG_HASH : NO_TAG_HASH;
+    });
+  }
+
+  /** Answers only the query for the names of the child tables that meet a condition. */
+  query(request: QueryRequest): ResponseStream {
+    return Object.assign(this.#childNames(request), { cancel: () => {} });
+  }
+
+  async *#childNames({ vgId, fragment }: QueryRequest): AsyncGenerator<Uint8Array> {
+    if (fragment.kind !== 'tags' || fragment.tables.kind !== 'children') readsNothing();
+    this.#mayServe();
+    const { tables } = this.#vnode(vgId);
+    const names = new ColumnBuilder(tables.size, SqlType.BINARY);
+    for (const table of tables.values())
+      if (table.schemaUid === fragment.tables.stableUid && meets(fragment.filter!, table))
+        names.appendValue(Buffer.from(table.name), 1);
+    yield encodeBatch({ rows: names.rows, columns: [names.finish()] });
   }
 
   async hasLeftCondition(): Promise<boolean> {
@@ -208,6 +247,11 @@ export class FakeVnodes implements VnodeService {
   }
 }
 
+function meets(condition: Condition, { tid, name, tags }: FakeTable): boolean {
+  const tag = (colId: number): TagValue => tags.get(colId) ?? null;
+  return filterOfTable(condition, { uid: 0, tid, name, tag }) === true;
+}
+
 function readsNothing(): never {
   throw new Error('the mnode reads no rows');
 }
@@ -274,15 +318,15 @@ function apply(vnode: FakeVnode, change: Change): void {
     case 'release':
     case 'purgeMoved':
     case 'placement':
-      return; // these decide which tables queries see; tests read them from `log`
+    case 'trimUndoLog':
+    case 'keepColumns':
+      return; // these decide which tables and rows can be read; tests read them from `log`
     case 'deleteRows':
     case 'copy':
     case 'seal':
     case 'once':
     case 'corrected':
     case 'keepDeleted':
-    case 'trimUndoLog':
-    case 'keepColumns':
     case 'setExpiry':
     case 'trackRemovals':
       throw new Error(`the mnode sends no ${change.kind}`);

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import { DELETED, SampleCatalog } from '../testing/sample-catalog.ts';
+
+const UPDATED = { ...DELETED, verb: 'update' } as const;
+
+test.each([
+  ['column v', ['putSchema', 'keepColumns']],
+  ['tag site', ['putSchema']],
+])('the %s returns to its place and id, by the changes %j', async (what, kinds) => {
+  const catalog = await SampleCatalog.open();
+  const { columns, tags } = (await catalog.table('s')).schema;
+  const id = await catalog.change(`alter table s drop ${what}`);
+  const sent = await catalog.sentTo(2, () => catalog.run(`undo ${id}`));
+  expect(sent.map(({ kind }) => kind)).toEqual(kinds);
+  expect((await catalog.table('s')).schema).toMatchObject({ columns, tags });
+  expect(await catalog.changeIds()).toEqual([]);
+});
+
+test('a column whose name is taken returns under another', async () => {
+  const catalog = await SampleCatalog.open();
+  const id = await catalog.change('alter table s drop column v');
+  await catalog.run('alter table s add column v int', `undo ${id} as old`);
+  const { columns } = (await catalog.table('s')).schema;
+  expect(columns.map(({ name }) => name)).toEqual(['ts', 'old', 'w', 'v']);
+});
+
+test.each([
+  [['alter table s add column v int'], '', 'the name v is in use'],
+  [[], 'as site', 'the name site is in use'],
+  [[], `as ${'x'.repeat(70)}`, 'xxx'],
+  [[], 'into copy', 'returns to its own table'],
+  [['drop table s'], '', 'table s is dropped; undrop it first'],
+])(
+  'after %j, an undo "%s" is refused, and the change stays',
+  async (statements, clause, detail) => {
+    const catalog = await SampleCatalog.open();
+    const id = await catalog.change('alter table s drop column v');
+    await catalog.run(...statements);
+    await expect(catalog.run(`undo ${id} ${clause}`)).rejects.toMatchObject({
+      detail: expect.stringContaining(detail),
+    });
+    expect(await catalog.changeIds()).toContain(id);
+  },
+);
+
+test.each([
+  ['column v', true],
+  ['tag site', false],
+])('the undo of the %s warns of later updates of its table: %s', async (what, warns) => {
+  const catalog = await SampleCatalog.open();
+  await catalog.begin(UPDATED);
+  const id = await catalog.change(`alter table s drop ${what}`);
+  const later = await catalog.begin(UPDATED);
+  await catalog.begin(DELETED);
+  await catalog.begin(UPDATED, 'o1');
+  const { warning } = await catalog.execute(`undo ${id}`);
+  expect(warning).toEqual(warns ? expect.stringContaining(`changes (${later})`) : undefined);
+});
