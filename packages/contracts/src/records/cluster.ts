@@ -92,7 +92,6 @@ const mnode = mapped(
 
 /** Ids in `[from, to)`. */
 const idRange = struct({ from: u32, to: u32 });
-export type IdRange = TypeOf<typeof idRange>;
 
 /** Ids that may be in use without the metadata's knowledge after a takeover. */
 const skippedIds = struct({

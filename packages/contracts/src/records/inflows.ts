@@ -46,7 +46,6 @@ export type InflowScope = TypeOf<typeof inflowScope>;
 
 /** A recent request of a running pipe. `at` is in ms since 1970. */
 const contact = struct({ at: f64, user: string, host: string, tag });
-export type InflowContact = TypeOf<typeof contact>;
 
 /** Identifies an inflow in its database. */
 export interface InflowSender {

@@ -20,7 +20,6 @@ const state = struct({
   /** Windows that begin before this stored time lack it. */
   from: advisory(Level.rollupCoverage, f64),
 });
-export type RollupStateMeta = TypeOf<typeof state>;
 
 /** The shape of a `RollupBase`. */
 export const rollupBase = struct({

@@ -113,7 +113,6 @@ export const NO_STREAM_PROGRESS: StreamProgress = {
 };
 
 const run = struct({ uid: f64, ...progress });
-export type StreamRun = TypeOf<typeof run>;
 
 /** What a dnode reports of the continuous queries that it runs. */
 export const streamsReport = struct({
@@ -121,7 +120,6 @@ export const streamsReport = struct({
   hash: f64,
   runs: list(run, MAX_STREAMS),
 });
-export type StreamsReport = TypeOf<typeof streamsReport>;
 
 /**
  * A checksum of a dnode's queries, so that the mnode sends them only when they have changed. Release
