@@ -62,6 +62,16 @@ export type {
   StrVector,
   Vector,
 } from './block/vector.ts';
+export type {
+  BatchRuns,
+  BlockCursor,
+  ColumnStats,
+  LatestRows,
+  RunBatch,
+  ScanBlock,
+  TextTest,
+  ValueRange,
+} from './block/scan-block.ts';
 export { TextSlots } from './block/text-slots.ts';
 export { decodeBatch, decodeOwnBatch, encodeBatch } from './block/batch-codec.ts';
 export { ValueHash } from './block/value-hash.ts';

@@ -1,5 +1,24 @@
-import type { Batch, CodedColumn, SqlType, TagValue, Vector } from '@tdnode/common';
+import type {
+  Batch,
+  BlockCursor,
+  LatestRows,
+  RunBatch,
+  SqlType,
+  TagValue,
+  Vector,
+} from '@tdnode/common';
 import type { FeedPosition, TimeRange } from '@tdnode/contracts';
+
+export type {
+  BatchRuns,
+  BlockCursor,
+  ColumnStats,
+  LatestRows,
+  RunBatch,
+  ScanBlock,
+  TextTest,
+  ValueRange,
+} from '@tdnode/common';
 
 export interface ScanTable {
   readonly uid: number;
@@ -40,119 +59,10 @@ export interface ScanSpec {
   readonly readsExpired?: boolean;
 }
 
-/**
- * Statistics of one column of a block, available without decoding. They exist only for numeric
- * columns whose values and sum are exact doubles. `first` and `last` are the values of the first
- * and last row, valid only if `nullCount` is 0. `min`, `max` and `sum` ignore NULL, and are
- * meaningless if all rows are NULL.
- */
-export interface ColumnStats {
-  readonly nullCount: number;
-  readonly sum: number;
-  readonly min: number;
-  readonly max: number;
-  readonly first: number;
-  readonly last: number;
-}
-
-/** A closed range of values; its ends may be infinite. */
-export interface ValueRange {
-  readonly low: number;
-  readonly high: number;
-}
-
-/** A predicate on the string `bytes[from, to)`. It must be deterministic. */
-export type TextTest = (bytes: Uint8Array, from: number, to: number) => boolean;
-
-export interface ScanBlock {
-  readonly rows: number;
-  /** Time of the first and the last row. */
-  readonly tsFirst: number;
-  readonly tsLast: number;
-  /**
-   * Ticks between consecutive rows, if constant throughout the block. 0 or absent if irregular or
-   * unknown.
-   */
-  readonly stride?: number;
-  /** Times of the rows, ascending, at least `rows` long; decoded on demand. */
-  ts(): Float64Array;
-  /** Column `colIds[i]` of the spec, decoded on demand. */
-  column(i: number): Vector;
-  /** Column `colIds[i]` as a dictionary and codes, if that is cheaper than `column`. */
-  coded?(i: number): CodedColumn | undefined;
-  /**
-   * Tests numeric column `colIds[i]` against the inclusive `range` without decoding it: sets bit
-   * `row & 31` of `bits[row >> 5]` for rows in the range, and clears it for the others. Returns
-   * false if that is not cheaper than decoding.
-   */
-  test?(i: number, range: ValueRange, bits: Int32Array): boolean;
-  /**
-   * Returns true only if no row of column `colIds[i]` equals `text`. It searches the encoded bytes,
-   * which is faster than comparing values.
-   */
-  lacks?(i: number, text: Uint8Array): boolean;
-  /**
-   * Sets `mask[row]` to 1 for rows whose string in column `colIds[i]` passes `isWanted`, and to 0
-   * for the others and NULL. Returns false if that is not cheaper than decoding.
-   */
-  mark?(i: number, isWanted: TextTest, mask: Uint8Array): boolean;
-  /**
-   * Sums column `colIds[i]`, which must have only non-NULL integers: `into[k]` gets the sum of rows
-   * `[bounds[k], bounds[k + 1])`, for each k below `count`. Returns false if that is not possible
-   * or not cheaper than decoding.
-   */
-  sums?(i: number, bounds: Int32Array, count: number, into: Float64Array): boolean;
-  /** Statistics of column `colIds[i]` over all rows of the block, or undefined where they don't exist. */
-  stats(i: number): ColumnStats | undefined;
-}
-
-export interface BlockCursor {
-  next(): ScanBlock | undefined;
-  close(): void;
-}
-
-/**
- * Runs of a batch, ascending by row. A run is rows of one table, ascending in time. Only the first
- * `count` entries are valid.
- */
-export interface BatchRuns {
-  readonly count: number;
-  /** The table's position in the list that the scan was given. */
-  readonly table: readonly number[];
-  /** Rows `[from, to)` of the block, and the times of the first and the last. */
-  readonly from: readonly number[];
-  readonly to: readonly number[];
-  readonly tsFirst: readonly number[];
-  readonly tsLast: readonly number[];
-  /** The whole number of ticks between a run's rows. 0 if it varies or is unknown. */
-  readonly stride: readonly number[];
-}
-
-/** Rows of many tables in one block. */
-export interface RunBatch {
-  /**
-   * Its times ascend only within a run, `tsFirst` and `tsLast` are the extremes, and its
-   * statistics' `first` and `last` mean nothing.
-   */
-  readonly block: ScanBlock;
-  /** Whether the runs cover all rows of the block. */
-  readonly isWhole: boolean;
-  /** The runs of the requested rows. Call it at most once. */
-  runs(): BatchRuns;
-}
-
 /** The columns and the time range of which the latest values are wanted. */
 export interface LatestSpec extends Pick<ScanSpec, 'colIds' | 'columns' | 'from' | 'to'> {
   /** For each of `colIds`, whether the newest value that is not NULL is wanted, instead of the newest row's. */
   readonly skipsNulls: readonly boolean[];
-}
-
-/** The latest values of some tables, one row each. */
-export interface LatestRows {
-  /** The time of the newest row in the range. -Infinity if there is none, and NaN if the table must be read. */
-  readonly times: Float64Array;
-  /** Each value with its time, which is NaN for NULL. */
-  readonly columns: readonly { readonly times: Float64Array; readonly values: Vector }[];
 }
 
 /** Tables that all differ in some keys, in the order of those. */

@@ -5,19 +5,13 @@
  * Unscaling is monotonic, so a range of values maps to a range of stored integers. Each bound is
  * estimated, then corrected by unscaling the neighbouring integers.
  */
-import { SqlType, isStringType } from '@tdnode/common';
+import { SqlType, isStringType, type ValueRange } from '@tdnode/common';
 import { ownChunk } from '@tdnode/kernels';
 import type { AlignedBytes } from './aligned-bytes.ts';
 import type { ColumnShape } from './column-decoder.ts';
 import { COLUMN_HEADER, Encoding, FLAG_DEFLATED, FLAG_INT64, FLAG_NULLS } from './column-format.ts';
 import { unscaler } from './decimals.ts';
 import { Distances } from './distances.ts';
-
-/** A closed range of values; its ends may be infinite. */
-export interface ValueRange {
-  readonly low: number;
-  readonly high: number;
-}
 
 /**
  * Larger bounds fall back to decoding, because many adjacent integers may unscale to the same

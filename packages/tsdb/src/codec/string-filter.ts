@@ -1,5 +1,5 @@
 /** Evaluates string filters on an encoded column without building a vector. */
-import { isStringType, type StrVector } from '@tdnode/common';
+import { isStringType, type StrVector, type TextTest } from '@tdnode/common';
 import { align8, type AlignedBytes } from './aligned-bytes.ts';
 import type { ColumnLocation, ColumnShape } from './column-decoder.ts';
 import { COLUMN_HEADER, Encoding, FLAG_NULLS } from './column-format.ts';
@@ -25,9 +25,6 @@ export function lacksString(
 function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, length);
 }
-
-/** Whether the string `bytes[from, to)` matches. Must be a pure function of those bytes. */
-export type StringPredicate = (bytes: Uint8Array, from: number, to: number) => boolean;
 
 /**
  * Reads only the NULLs of a string column; all strings in the result are empty. `place` locates the
@@ -59,7 +56,7 @@ let numbers = new Int32Array(4096);
 export function markStrings(
   { source, at }: ColumnLocation,
   { type, rows }: Pick<ColumnShape, 'type' | 'rows'>,
-  isWanted: StringPredicate,
+  isWanted: TextTest,
   mask: Uint8Array,
 ): boolean {
   if (!isStringType(type)) return false;
@@ -94,7 +91,7 @@ function markValues(
   source: AlignedBytes,
   at: number,
   count: number,
-  isWanted: StringPredicate,
+  isWanted: TextTest,
   mask: Uint8Array,
 ): number {
   if (numbers.length < count) numbers = new Int32Array(count);

@@ -2,9 +2,14 @@
  * The two kinds of block that a cursor returns: a whole piece, or row ranges assembled from pieces.
  * A piece is a range of rows from one file or memtable (`piece.ts`).
  */
-import { f64Vector, type CodedColumn, type SqlType, type Vector } from '@tdnode/common';
-import type { ValueRange } from '../codec/column-range.ts';
-import type { StringPredicate } from '../codec/string-filter.ts';
+import {
+  f64Vector,
+  type CodedColumn,
+  type SqlType,
+  type Vector,
+  type TextTest,
+  type ValueRange,
+} from '@tdnode/common';
 import type { ColumnKind } from '../segment/layouts.ts';
 import type { OpenPiece } from './lane-head.ts';
 import { timestampGroupEnds, foldTimes, foldValues } from './duplicates.ts';
@@ -78,7 +83,7 @@ export class PieceBlock implements ScanBlock {
     return this.#colIds[i] !== TIME_COL_ID && this.#open.lacks(i, text);
   }
 
-  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
+  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
     return this.#colIds[i] !== TIME_COL_ID && this.#open.mark(i, isWanted, mask);
   }
 
@@ -172,7 +177,7 @@ export class RunsBlock implements ScanBlock {
     return [...pieces].every((open) => open.lacks(i, text));
   }
 
-  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
+  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
     if (this.rows < this.#runRows || this.#spec.colIds[i] === TIME_COL_ID) return false;
     // Runs of two pieces may interleave, so evaluate each piece once instead of once per run.
     const known = new Map<OpenPiece, Uint8Array>();

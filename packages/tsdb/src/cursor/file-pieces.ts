@@ -2,12 +2,16 @@
  * Rows of a file as pieces, the units that a cursor merges: a whole block, or one table's rows (a
  * run) in a block that several tables share.
  */
-import { f64Vector, type CodedColumn, type Vector } from '@tdnode/common';
-import type { ValueRange } from '../codec/column-range.ts';
+import {
+  f64Vector,
+  type CodedColumn,
+  type Vector,
+  type TextTest,
+  type ValueRange,
+} from '@tdnode/common';
 import type { ColumnScratch } from '../codec/column-scratch.ts';
 import type { RowRanges } from '../codec/column-sums.ts';
 import type { RunPart } from '../codec/run-reader.ts';
-import type { StringPredicate } from '../codec/string-filter.ts';
 import { fillRegular, strideOf } from '../segment/regular-times.ts';
 import type { BlockStats } from '../segment/segment-types.ts';
 import { TIMES, type StoredBlock } from '../segment/stored-block.ts';
@@ -70,7 +74,7 @@ export class BlockPiece implements Piece {
     return index < 0 || this.#block.lacksString(index, text);
   }
 
-  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
+  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
     const index = this.#indexOf(i);
     return index >= 0 && this.#block.markStrings(index, isWanted, mask);
   }

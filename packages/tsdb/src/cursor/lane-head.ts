@@ -3,9 +3,13 @@
  * of a file or memtable that do not overlap in time (`piece.ts`). The merge decodes a piece's
  * timestamps only when it has to split the piece.
  */
-import { firstRegularRow, type CodedColumn, type Vector } from '@tdnode/common';
-import type { ValueRange } from '../codec/column-range.ts';
-import type { StringPredicate } from '../codec/string-filter.ts';
+import {
+  firstRegularRow,
+  type CodedColumn,
+  type Vector,
+  type TextTest,
+  type ValueRange,
+} from '@tdnode/common';
 import type { RowRanges } from '../codec/column-sums.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import { copyFloat64 } from '../memtable/widen.ts';
@@ -92,7 +96,7 @@ export class OpenPiece {
   }
 
   /** As `ScanBlock.mark`. Returns false if the column is already decoded. */
-  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
+  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
     return this.#columns[i] === undefined && this.piece.mark(i, isWanted, mask);
   }
 

@@ -6,10 +6,8 @@
  * in scan direction. A table's lanes are ordered oldest first, and that order resolves duplicate
  * timestamps.
  */
-import type { CodedColumn, Vector } from '@tdnode/common';
+import type { CodedColumn, Vector, TextTest, ValueRange } from '@tdnode/common';
 import type { BlockScratch } from './scratch.ts';
-import type { ValueRange } from '../codec/column-range.ts';
-import type { StringPredicate } from '../codec/string-filter.ts';
 import type { RowRanges } from '../codec/column-sums.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { ColumnStats } from './scan.ts';
@@ -35,7 +33,7 @@ export interface Piece {
   /** As in `ScanBlock`. */
   lacks(i: number, text: Uint8Array): boolean;
   /** As in `ScanBlock`. */
-  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean;
+  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean;
   /** As in `ScanBlock`, but the ranges may start at an offset. */
   sums(i: number, ranges: RowRanges, into: Float64Array): boolean;
   stats(i: number): ColumnStats | undefined;

@@ -3,9 +3,7 @@
  * rows in pieces of up to a block's worth. The rows are given as runs, each consecutive rows of one
  * submit group.
  */
-import type { Vector } from '@tdnode/common';
-import type { ValueRange } from '../codec/column-range.ts';
-import type { StringPredicate } from '../codec/string-filter.ts';
+import type { Vector, TextTest, ValueRange } from '@tdnode/common';
 import type { ColumnStats, CursorSpec } from '../cursor/scan.ts';
 import type { BlockScratch } from '../cursor/scratch.ts';
 import { gatherColumn, gatherTs } from './gather.ts';
@@ -61,7 +59,7 @@ class MemPiece implements MemoryPiece {
     return testRuns(pool, this.range, columns[i]!, values, bits);
   }
 
-  mark(i: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
+  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
     const { pool, columns } = this.#source;
     return markRuns(pool, this.range, columns[i]!, isWanted, mask);
   }

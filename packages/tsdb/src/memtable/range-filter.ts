@@ -4,8 +4,15 @@
  * One function per type is generated on first use, as in `codec/packers.ts`, because a loop that
  * has seen several array types is three times slower.
  */
-import { SqlType, isExtreme, isStringType, isWideType, sqlTypes, typeWidth } from '@tdnode/common';
-import type { ValueRange } from '../codec/column-range.ts';
+import {
+  SqlType,
+  isExtreme,
+  isStringType,
+  isWideType,
+  sqlTypes,
+  typeWidth,
+  type ValueRange,
+} from '@tdnode/common';
 import { compileFunction } from '../compile-function.ts';
 import type { GatherColumn } from './gather.ts';
 import { arrayType, type BufferViews, type GroupPool } from './group-pool.ts';

@@ -1,6 +1,5 @@
 /** Evaluates a string filter directly on a memtable's buffers. */
-import { isStringType } from '@tdnode/common';
-import type { StringPredicate } from '../codec/string-filter.ts';
+import { isStringType, type TextTest } from '@tdnode/common';
 import { rowFrom, rowTo, locateStrings, type GatherColumn } from './gather.ts';
 import type { GroupPool } from './group-pool.ts';
 import type { RunRange } from './run-list.ts';
@@ -13,7 +12,7 @@ export function markRuns(
   pool: GroupPool,
   range: RunRange,
   { type, indexOf }: GatherColumn,
-  isWanted: StringPredicate,
+  isWanted: TextTest,
   mask: Uint8Array,
 ): boolean {
   if (!isStringType(type)) return false;

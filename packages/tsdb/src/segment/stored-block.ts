@@ -3,7 +3,7 @@
  * rows (a run) of each of several tables, ascending by tid.
  */
 import { CorruptionError, SqlType, f64Vector } from '@tdnode/common';
-import type { CodedColumn, Vector } from '@tdnode/common';
+import type { CodedColumn, Vector, TextTest, ValueRange } from '@tdnode/common';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
 import {
   decodeCoded,
@@ -15,16 +15,11 @@ import {
 } from '../codec/column-decoder.ts';
 import type { ColumnLocation } from '../codec/column-decoder.ts';
 import { UnknownEncoding } from '../codec/column-format.ts';
-import { testColumn, type ValueRange } from '../codec/column-range.ts';
+import { testColumn } from '../codec/column-range.ts';
 import { ColumnScratch } from '../codec/column-scratch.ts';
 import { sumColumn, type RowRanges } from '../codec/column-sums.ts';
 import { hasRunReader, type RunReader } from '../codec/run-reader.ts';
-import {
-  lacksString,
-  markStrings,
-  readStringNulls,
-  type StringPredicate,
-} from '../codec/string-filter.ts';
+import { lacksString, markStrings, readStringNulls } from '../codec/string-filter.ts';
 import type { BlockFetcher } from './block-fetcher.ts';
 import { readStats, type RecordViews } from './block-records.ts';
 import { findColumn, type Layout } from './layouts.ts';
@@ -270,7 +265,7 @@ export class StoredBlock {
   }
 
   /** Marks the rows whose string matches. Returns false if this is not a string column. */
-  markStrings(column: number, isWanted: StringPredicate, mask: Uint8Array): boolean {
+  markStrings(column: number, isWanted: TextTest, mask: Uint8Array): boolean {
     const shape = { type: this.#type(column), rows: this.rows };
     return markStrings(this.#locateInflated(column), shape, isWanted, mask);
   }
