@@ -65,7 +65,7 @@ export class SampleCatalog {
   /** `u` has only the `grants`, which are written like `read on d.s; write on d.a1`. */
   static async open(grants = '', dropGraceMs = GRACE_MS): Promise<SampleCatalog> {
     const placement = { ...oneTableEach.placement, maxVgroupsPerDb: 2 };
-    const cluster = { ...defaultMnodeConfig.cluster, balance: false };
+    const cluster = { ...defaultMnodeConfig.cluster, balance: 0 };
     const harness = await ClusterHarness.open(1, { placement, cluster, dropGraceMs });
     harness.first.version = versionWithLevel(defaultMnodeConfig.version, BUILD_LEVEL);
     await harness.run(1);
