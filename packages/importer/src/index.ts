@@ -14,6 +14,5 @@ export { RFC_4180 } from './read/quote-styles.ts';
 export { RecordReader } from './read/record-reader.ts';
 export { zoneInHeading } from './time/header-hints.ts';
 export { FORMAT_NAMES } from './time/time-reading.ts';
-export { csvField, needsQuotes, singleQuotedField, spreadsheetField } from './write/field.ts';
-export { stringLiteral } from './write/literal.ts';
+export { csvField, needsQuotes, spreadsheetField } from './write/field.ts';
 export { insertRows } from './write/older-server.ts';

@@ -3,6 +3,7 @@
  * row per dnode and interval), `log` (events) and `slowquery`. `acct` exists but stays empty, as in
  * the community build. `dn_activity` is TDnode's own. Timestamps are microseconds.
  */
+import { quoteEscaped } from '@tdnode/sql';
 import type { Activity } from './activity.ts';
 import type { DnodeSample } from './sample.ts';
 
@@ -126,5 +127,5 @@ function quoted(text: string, maxBytes: number): string {
     if (bytes > maxBytes) break;
     fitting += character;
   }
-  return `'${fitting.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
+  return quoteEscaped(fitting);
 }

@@ -93,7 +93,7 @@ test('statements are counted in the row, and slow ones are stored with their tex
   const written = await bench.interval();
   expect(written[0]).toMatch(/, 2, 1, 1\)$/);
   expect(written[2]).toBe(
-    "insert into log.slowquery values (1600000030000000, 'root', 1600000000000000, 3500250, 'select it\\'s')",
+    "insert into log.slowquery values (1600000030000000, 'root', 1600000000000000, 3500250, 'select it''s')",
   );
   expect(bench.warnings).toEqual(["slow: 3.500 s, user root: select it's"]);
   await bench.monitor.close();

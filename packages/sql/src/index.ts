@@ -42,7 +42,7 @@ export {
   splitScript,
   type Masked,
 } from './lexer/mask.ts';
-export { dequoteName, quoteName } from './lexer/quoted.ts';
+export { dequoteName, quoteEscaped, quoteName } from './lexer/quoted.ts';
 export { printStatement } from './printer/statement.ts';
 export { printStreamHead, printTrigger } from './printer/table.ts';
 export { millisecondsOf } from './lexer/duration.ts';

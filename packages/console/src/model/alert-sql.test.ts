@@ -29,7 +29,7 @@ test('names and texts are quoted', () => {
   expect(createAlertSql('select 1', values).split('\n')).toEqual([
     'create alert `a`` b` every 1s for 5m',
     "labels (severity '\\\\')",
-    "annotations (summary 'it\\'s')",
+    "annotations (summary 'it''s')",
     'notify ops, `select`, `x;`',
     'as select 1',
   ]);

@@ -4,7 +4,7 @@ import { freeName, renameSql, restoreSql } from './restore.ts';
 test.each([
   [{ until: ' ', keep: '' }, ''],
   [{ until: '2026-12-24 14:04:59 ', keep: ' 365' }, " until '2026-12-24 14:04:59' keep 365"],
-  [{ until: "x' --", keep: '1 --' }, " until 'x\\' --' keep '1 --'"],
+  [{ until: "x' --", keep: '1 --' }, " until 'x'' --' keep '1 --'"],
 ])('the options %j', (values, clauses) => {
   expect(restoreSql('cluster', 'id', values)).toBe(`restore cluster from 'id'${clauses} async`);
 });

@@ -16,5 +16,12 @@ export function childTableName(
     .slice(0, MAX_READABLE)
     .replaceAll(/^_|_$/g, '');
   const prefix = /^[a-z]/.test(readable) ? readable : `t${readable}`;
-  return `${prefix}_${fnv1a64(JSON.stringify([supertable, sorted]))}`;
+  const hashed = sorted.map(([name, literal]) => [name, hashedForm(literal)]);
+  return `${prefix}_${fnv1a64(JSON.stringify([supertable, hashed]))}`;
+}
+
+/** In the hash, a quote within a string follows a backslash instead of being doubled. */
+function hashedForm(literal: string): string {
+  if (!literal.startsWith("'")) return literal;
+  return `'${literal.slice(1, -1).replaceAll("''", "\\'")}'`;
 }

@@ -1,5 +1,6 @@
 /** Makes an integer column DOUBLE when the file has its first fraction, so that nothing is rounded. */
 import { typeName } from '@tdnode/common';
+import { quoteEscaped, quoteName } from '@tdnode/sql';
 import type { PlannedColumn } from '../plan/column-converters.ts';
 import type { ImportJob, ImportPlan } from '../plan/import-plan.ts';
 import {
@@ -7,12 +8,10 @@ import {
   describeTable,
   errorCodeOf,
   qualifiedName,
-  quoteName,
   type TableName,
 } from '../plan/table-schema.ts';
 import type { BadValue } from '../values/converters.ts';
 import { NumberConverter } from '../values/number-converter.ts';
-import { stringLiteral } from '../write/literal.ts';
 import { valueColumns, type Row } from './row-converter.ts';
 
 /** A column that still has integers, and its position in a row's values. */
@@ -85,7 +84,7 @@ export class ColumnWidener {
     const { database, target } = this.#job;
     if (target.using !== undefined) return target.using.supertable;
     const [row] = await database.query(
-      `select stable_name from information_schema.ins_tables where db_name = ${stringLiteral(target.db)} and table_name = ${stringLiteral(target.name)}`,
+      `select stable_name from information_schema.ins_tables where db_name = ${quoteEscaped(target.db)} and table_name = ${quoteEscaped(target.name)}`,
     );
     const supertable = row?.['stable_name'];
     return typeof supertable === 'string' && supertable !== ''

@@ -3,6 +3,7 @@
  * columns.
  */
 import type { Precision, TimeZone } from '@tdnode/common';
+import { quoteName } from '@tdnode/sql';
 import type { FileBytes } from '../bytes/byte-stream.ts';
 import { FileOpener, unusedOptionNotes } from '../formats/file-opener.ts';
 import { ImportError } from '../import-error.ts';
@@ -23,7 +24,6 @@ import {
   isMissingTable,
   optionsOf,
   qualifiedName,
-  quoteName,
   type Database,
   type TableName,
   type TableSchema,

@@ -1,5 +1,6 @@
 /** Derives a table from the profile of a whole file. */
 import { hasInvalidBytes, type Precision } from '@tdnode/common';
+import { quoteName } from '@tdnode/sql';
 import { encodingError } from '../bytes/text-input.ts';
 import { ImportError, shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
@@ -15,7 +16,7 @@ import {
   type Binding,
   type FileColumn,
 } from './file-columns.ts';
-import { qualifiedName, quoteName, type TableName } from './table-schema.ts';
+import { qualifiedName, type TableName } from './table-schema.ts';
 import { findTime } from './time-columns.ts';
 
 const MIN_STRING_BYTES = 16;

@@ -8,6 +8,7 @@ import {
   type SqlType,
   type TagValue,
 } from '@tdnode/common';
+import { quoteName } from '@tdnode/sql';
 
 /** Rows as typed columns. The server's `rowImport` describes the fields. */
 export interface ImportedRows {
@@ -67,11 +68,6 @@ export interface TableColumn {
 export interface TableSchema {
   readonly columns: readonly TableColumn[];
   readonly tags: readonly TableColumn[];
-}
-
-/** Quotes a name with backticks, so that SQL reads it verbatim. */
-export function quoteName(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
 }
 
 /** `db.table` in SQL. */

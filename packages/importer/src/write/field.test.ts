@@ -1,9 +1,10 @@
 /** Whatever a writer quotes, the reader returns unchanged, however the text is split. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { quoteEscaped } from '@tdnode/sql';
 import { RFC_4180 } from '../read/quote-styles.ts';
 import { RecordReader } from '../read/record-reader.ts';
-import { csvField, needsQuotes, singleQuotedField, spreadsheetField } from './field.ts';
+import { csvField, needsQuotes, spreadsheetField } from './field.ts';
 
 const unit = fc.constantFrom(
   ...`'"\\,;\n\r\t =+-@#a中\u00a0\u3000\ufeff\u2003`,
@@ -16,7 +17,7 @@ const text = fc.string({ unit, maxLength: 5 });
 test.each([
   ['programs', csvField, false],
   ['spreadsheets', spreadsheetField, true],
-  ['the shell', (value) => (value === null ? 'NULL' : singleQuotedField(value)), false],
+  ['the shell', (value) => (value === null ? 'NULL' : quoteEscaped(value)), false],
 ] as [string, (value: string | null) => string, boolean][])(
   'round trip for %s',
   (_, write, hasEscapedFormulas) => {

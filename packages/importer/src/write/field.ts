@@ -25,11 +25,6 @@ export function unescapeFormula(text: string): string {
   return text.startsWith("'") && FORMULA.test(text) ? text.slice(1) : text;
 }
 
-/** A field as the shell's `>>` writes it: an SQL string in single quotes. */
-export function singleQuotedField(text: string): string {
-  return `'${text.replaceAll(/['\\]/g, '$&$&')}'`;
-}
-
 /** Text in double quotes, with its own doubled. */
 export function doubleQuoted(text: string): string {
   return `"${text.replaceAll('"', '""')}"`;

@@ -3,16 +3,16 @@
  * a whole statement for one row, so a statement is halved until its bad rows stand alone.
  */
 import { utf8Length, ErrorCode, vectorValue } from '@tdnode/common';
+import { quoteEscaped, quoteName } from '@tdnode/sql';
 import { ImportError } from '../import-error.ts';
 import {
   causeOf,
   errorCodeOf,
   qualifiedName,
-  quoteName,
   type ImportOutcome,
   type ImportedRows,
 } from '../plan/table-schema.ts';
-import { literalOf, stringLiteral } from './literal.ts';
+import { literalOf } from './literal.ts';
 
 /** Runs an insert in dialect 2. */
 export type RunInsert = (
@@ -79,7 +79,7 @@ function* sqlRowsOf({ set, isByTags, omitted, tagTypes }: ImportedRows): Generat
       // Unlike USING, this form refuses a name that belongs to a table outside the supertable.
       target = qualifiedName({ db, name: supertable });
       firstNames = ['tbname', ...tagList];
-      firstValues = [stringLiteral(name), ...literals];
+      firstValues = [quoteEscaped(name), ...literals];
     }
     for (const end = position + rows; position < end; position++) {
       const names = [...firstNames!];

@@ -1,8 +1,9 @@
 /** Groups rows by their tags, under the name that a new table gets, as in the CSV importer. */
 import { SqlType, isStringType, vectorValue, type Column, type Vector } from '@tdnode/common';
-import { childTableName, stringLiteral } from '@tdnode/importer';
+import { childTableName } from '@tdnode/importer';
 import { stringVector } from '@tdnode/query';
 import { literalOfValue } from '@tdnode/coordinator';
+import { quoteEscaped } from '@tdnode/sql';
 
 /** A tag, and its value in each row. */
 export interface TagValues {
@@ -26,7 +27,7 @@ export function* childNames(
       key += ',';
       if (value === null) continue;
       const { text } = literalOfValue(value, tag.type, SqlType.BINARY);
-      const literal = isStringType(tag.type) ? stringLiteral(text) : text;
+      const literal = isStringType(tag.type) ? quoteEscaped(text) : text;
       literals.push([tag.name, literal]);
       key += literal;
     }

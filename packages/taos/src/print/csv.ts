@@ -13,7 +13,8 @@ import {
   type Precision,
 } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
-import { csvField, singleQuotedField } from '@tdnode/importer';
+import { csvField } from '@tdnode/importer';
+import { quoteEscaped } from '@tdnode/sql';
 import { NULL_TEXT, cellReader, timeReader, type CellReader, type Style } from './cell.ts';
 import type { RowPrinter } from './table.ts';
 
@@ -31,7 +32,7 @@ export function csvPrinter(
     if (!isTime && !isStringType(column.type)) return read;
     return (vector, row) => {
       const text = read(vector, row);
-      return text === undefined ? undefined : singleQuotedField(text);
+      return text === undefined ? undefined : quoteEscaped(text);
     };
   });
   return {
