@@ -1,60 +1,88 @@
-import { gunzipSync, gzipSync } from 'node:zlib';
-import { afterAll, expect, test, vi } from 'vitest';
+/** The files are written by Node.js' zlib. */
+import { createHash } from 'node:crypto';
+import { constants, gzipSync } from 'node:zlib';
+import { expect, test } from 'vitest';
 import { gunzip } from '../src/net/gunzip.ts';
 
-/** Takes exactly one member, as browsers do and Node.js 20 does not. Its output comes in two chunks. */
-class OneMemberStream extends TransformStream<Uint8Array, Uint8Array> {
-  constructor() {
-    const input: Uint8Array[] = [];
-    super({
-      transform: (chunk) => void input.push(chunk),
-      flush(controller) {
-        const stored = Buffer.concat(input);
-        const content = gunzipSync(stored);
-        const lastMemberLength = stored.readUInt32LE(stored.length - 4);
-        if (lastMemberLength !== content.length) throw new TypeError('junk after the end');
-        controller.enqueue(content.subarray(0, 2));
-        controller.enqueue(content.subarray(2));
-      },
-    });
-  }
+const TEXT = Buffer.from(Array.from({ length: 40 }, (_, i) => `${i},${i * i}\n`).join(''));
+const NOISE = createHash('shake128', { outputLength: 300_000 }).digest();
+const MEMBER = gzipSync(TEXT);
+const [HEADER_BYTES, TRAILER_BYTES] = [10, 8];
+const [FLAGS_AT, HAS_EXTRA, HAS_NAME] = [3, 4, 8];
+
+async function* chunksOf(file: Buffer, chunkBytes: number): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < file.length; at += chunkBytes) yield file.subarray(at, at + chunkBytes);
 }
 
-const NativeStream = DecompressionStream;
-afterAll(() => void vi.unstubAllGlobals());
-
-async function contentOf(file: Buffer, chunkBytes: number): Promise<Buffer> {
-  async function* read(from: number, to: number): AsyncGenerator<Uint8Array> {
-    for (let at = from; at < to; at += chunkBytes)
-      yield file.subarray(at, Math.min(to, at + chunkBytes));
-  }
+async function contentOf(members: Uint8Array[], chunkBytes = 100): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of gunzip(read(0, file.length), read)) chunks.push(chunk);
+  for await (const chunk of gunzip(chunksOf(Buffer.concat(members), chunkBytes)))
+    chunks.push(chunk);
   return Buffer.concat(chunks);
 }
 
+/** `MEMBER` with an optional field in its header. */
+function withField(flag: number, field: Buffer): Buffer {
+  const header = MEMBER.subarray(0, HEADER_BYTES).with(FLAGS_AT, flag);
+  return Buffer.concat([header, field, MEMBER.subarray(HEADER_BYTES)]);
+}
+
 test.each([1, 7, 9, 10, 1000])('members are joined, in chunks of %i bytes', async (chunkBytes) => {
-  vi.stubGlobal('DecompressionStream', OneMemberStream);
-  const file = Buffer.concat(['first\n', '', 'second\n', 'third'].map((text) => gzipSync(text)));
-  expect(String(await contentOf(file, chunkBytes))).toBe('first\nsecond\nthird');
+  const named = withField(HAS_NAME, Buffer.from('rows.csv\0'));
+  const members = [
+    gzipSync('first'),
+    gzipSync(''),
+    named,
+    gzipSync('last', { level: 0 }),
+    gzipSync(''),
+  ];
+  expect(String(await contentOf(members, chunkBytes))).toBe(`first${String(TEXT)}last`);
 });
 
-test('data that looks like a header is neither lost nor repeated', async () => {
-  vi.stubGlobal('DecompressionStream', NativeStream);
-  const text = Buffer.from('0123456789'.repeat(5000));
-  const content = Buffer.concat([text, gzipSync('a'), text, gzipSync('b'), text]);
-  const file = Buffer.concat([gzipSync(content, { level: 0 }), gzipSync('end')]);
-  const expected = Buffer.concat([content, Buffer.from('end')]);
-  expect((await contentOf(file, 8192)).equals(expected)).toBe(true);
+test.each([
+  { level: 0 },
+  { level: 9 },
+  { strategy: constants.Z_HUFFMAN_ONLY },
+  { strategy: constants.Z_FIXED },
+])('long members, with data that looks like a header, are read whole: %j', async (options) => {
+  const content = Buffer.concat([NOISE, MEMBER, Buffer.alloc(600_000), Buffer.alloc(99_999, TEXT)]);
+  const member = gzipSync(content, options);
+  const read = await contentOf([member, member], 100_000);
+  expect(read.equals(Buffer.concat([content, content]))).toBe(true);
 });
 
-test('a cut or changed member fails, wherever it is', async () => {
-  vi.stubGlobal('DecompressionStream', OneMemberStream);
-  const good = gzipSync('some text');
-  const changed = Buffer.from(good);
-  changed[good.length - 5]! ^= 1;
-  for (const bad of [changed, good.subarray(0, -1)]) {
-    await expect(contentOf(Buffer.concat([bad, good]), 16)).rejects.toThrow();
-    await expect(contentOf(Buffer.concat([good, bad]), 16)).rejects.toThrow();
+test('a header may have the longest extra field, but no endless name', async () => {
+  const extra = withField(HAS_EXTRA, Buffer.alloc(2 + 0xffff, 0xff));
+  expect(await contentOf([MEMBER, extra], 5000)).toEqual(Buffer.concat([TEXT, TEXT]));
+  const endless = withField(HAS_NAME, Buffer.alloc(200_000, 'x'));
+  await expect(contentOf([endless], 5000)).rejects.toThrow('a header is too long');
+});
+
+test('a file that is cut anywhere fails, also if a member is appended to its data', async () => {
+  for (let length = 1; length < MEMBER.length; length++) {
+    const cut = MEMBER.subarray(0, length);
+    const appended = length < HEADER_BYTES ? [] : [[cut, MEMBER]];
+    for (const members of [[cut], [MEMBER, cut], ...appended])
+      await expect(contentOf(members), `${length} bytes`).rejects.toThrow();
   }
+});
+
+test('a changed byte never changes the content, and fails if it is in a trailer', async () => {
+  for (const [at, byte] of MEMBER.entries()) {
+    const changed = MEMBER.with(at, byte ^ 1);
+    const harmless = at < MEMBER.length - TRAILER_BYTES ? [String(TEXT).repeat(2)] : [];
+    for (const members of [
+      [changed, MEMBER],
+      [MEMBER, changed],
+    ]) {
+      const outcome = await contentOf(members).then(String, () => 'failed');
+      expect(['failed', ...harmless], `byte ${at}`).toContain(outcome);
+    }
+  }
+});
+
+test('a chunk that expands a thousandfold is decoded only as it is read', async () => {
+  const file = gzipSync(Buffer.alloc(12_000_000));
+  const first = await gunzip(chunksOf(file, file.length)).next();
+  expect(first.value.length).toBeLessThan(9_000_000);
 });

@@ -38,7 +38,7 @@ function fileBytesOf(data: Blob): FileBytes {
   return {
     open: () => chunksOf(data),
     ranges: { size: data.size, read: (from, to) => data.slice(from, to).arrayBuffer() },
-    gunzip: (chunks) => gunzip(chunks, (from, to) => chunksOf(data.slice(from, to))),
+    gunzip,
   };
 }
 
