@@ -34,6 +34,7 @@ const END_TO_END = [
 ];
 /** Tests of a feature on a whole server, which `@tdnode/testcluster` runs in their own process. */
 const FEATURES = 'packages/*/test/**/*.test.ts';
+const DUCKDB = 'packages/query/test/duckdb/*.test.ts';
 const testsIn = (folder: string): string => `packages/taosd/test/${folder}/**/*.test.ts`;
 
 /** In-process tests that search or sweep for more than a few seconds. */
@@ -83,11 +84,18 @@ const ISOLATED = readdirSync(`${root}/packages`, { withFileTypes: true })
   .filter((file) => file.endsWith('.test.ts') && !LONG.includes(file))
   .filter((file) => NEEDS_ISOLATION.test(readFileSync(`${root}/${file}`, 'utf8')));
 
-/** The folders of end-to-end tests that are projects of their own. All others make up `e2e`. */
-const OWN_PROJECTS = ['smoke', 'packaging', 'bench'];
+/** The folders of end-to-end tests that are projects of their own. All others make up `e2e` and `slow`. */
+const OWN_PROJECTS = ['smoke', 'releases', 'packaging', 'bench'];
+
+/**
+ * The project `slow`: end-to-end tests that only the full run has. A costly file belongs here unless
+ * it tests kills, failovers, sick disks or the upgrade, or is the smoke test of a program or the console.
+ */
+const FULL_ONLY = ['server/corpus'].map((name) => `packages/taosd/test/${name}.test.ts`);
 
 /** Files that may take a minute or more. Without timings, Vitest starts the largest first, and many of these are small. */
-const SLOW = /\/packages\/(?:sim|taosd\/test\/(?:duckdb|hosts|model|packaging|releases))\//u;
+const SLOW =
+  /\/packages\/(?:sim|query\/test\/duckdb|taosd\/test\/(?:hosts|model|packaging|releases))\//u;
 
 /** Starts the slow files first, so that no core is idle while the last of them ends. */
 class SlowFirst extends BaseSequencer {
@@ -99,18 +107,21 @@ class SlowFirst extends BaseSequencer {
   }
 }
 
+/** The first setup file, so that it measures the hooks of the others too. */
+const NOTE_COST = 'packages/testkit/src/note-cost.ts';
+
 // The limits end what hangs; a busy machine may take minutes for half a minute's work.
 const inProcess = {
   ...NATIVE,
   testTimeout: 300_000,
   hookTimeout: 300_000,
-  setupFiles: ['packages/testkit/src/setup.ts'],
+  setupFiles: [NOTE_COST, 'packages/testkit/src/setup.ts'],
 };
 const endToEnd = {
   ...NATIVE,
   testTimeout: 600_000,
   hookTimeout: 900_000,
-  setupFiles: ['packages/taosd/test/keep-failed-logs.ts'],
+  setupFiles: [NOTE_COST, 'packages/taosd/test/keep-failed-logs.ts'],
   globalSetup: ['packages/taosd/test/start-shared-server.ts'],
 };
 
@@ -118,7 +129,7 @@ const consoleProject = {
   plugins: [consoleModules],
   resolve,
   ssr: { resolve },
-  test: { name: 'console', include: [CONSOLE], isolate: false },
+  test: { name: 'console', include: [CONSOLE], setupFiles: [NOTE_COST], isolate: false },
 };
 
 const nodeProjects = [
@@ -131,8 +142,21 @@ const nodeProjects = [
   },
   { name: 'isolated', include: ISOLATED, exclude: [CONSOLE], ...inProcess },
   { name: 'long', include: LONG, ...inProcess, isolate: false },
-  { name: 'features', include: [FEATURES], exclude: END_TO_END, ...inProcess, isolate: false },
-  { name: 'e2e', include: END_TO_END, exclude: OWN_PROJECTS.map(testsIn), ...endToEnd },
+  {
+    name: 'features',
+    include: [FEATURES],
+    exclude: [...END_TO_END, DUCKDB],
+    ...inProcess,
+    isolate: false,
+  },
+  { name: 'duckdb', include: [DUCKDB], ...inProcess },
+  {
+    name: 'e2e',
+    include: END_TO_END,
+    exclude: [...OWN_PROJECTS.map(testsIn), ...FULL_ONLY],
+    ...endToEnd,
+  },
+  { name: 'slow', include: FULL_ONLY, ...endToEnd },
   ...OWN_PROJECTS.map((name) => ({ name, include: [testsIn(name)], ...endToEnd })),
   {
     // Real client programs, which come from the registries.
@@ -157,7 +181,7 @@ export default defineConfig({
       ],
       reporter: ['text-summary', 'html'],
     },
-    // scripts/test.mjs says which projects make up which tier.
+    // scripts/tiers.mjs says which projects make up which tier.
     projects: [consoleProject, ...nodeProjects.map((test) => ({ test }))],
   },
 });

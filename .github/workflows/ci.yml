@@ -15,18 +15,17 @@ concurrency:
   group: ${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
-env:
-  # Scheduled and manual runs are full ones. Only they test the package, the service and the downloaded clients.
-  TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'full' || '' }}
-
 jobs:
   test:
-    name: Node.js ${{ matrix.node }}
+    name: Node.js ${{ matrix.node }} ${{ matrix.part }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 300 || 90 }}
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
+        node: [20, 22, 24, 26]
+        # Scheduled and manual runs are full ones, with a job for each part. Only they test the package, the service and the downloaded clients.
+        part: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '["features","searches","duckdb","processes","releases","slow","packaging","clients","timed"]' || '[""]') }}
         include:
           - { node: 20, workers: 1 }
           - { node: 22, workers: 1 }
@@ -51,11 +50,11 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run "$TIER"
+      - run: .ci/run ${{ matrix.part && 'full' }} ${{ matrix.part }}
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v6
         with:
-          name: logs-node-${{ matrix.node }}
+          name: logs-node-${{ matrix.node }}-${{ matrix.part || 'change' }}
           path: var/test-logs
 
   image:
