@@ -478,7 +478,7 @@ export class Vnode {
       memoryBytes: stats.memoryBytes,
       fileBytes: stats.fileBytes,
       lastChange: this.meta.lastChange,
-      logRecords: this.replica.lastVersion - this.replica.firstVersion + 1,
+      logRecords: this.replica.lastVersion - this.replica.firstRetainedVersion + 1,
       commits: stats.flushes,
       duplicates: this.duplicates.counts,
       usage: {

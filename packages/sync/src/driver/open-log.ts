@@ -50,6 +50,10 @@ export interface OpenedLog {
  *   and another term may reuse that version.
  * - A single-replica group saves metadata only when the term or config changes (see `StateFile`),
  *   so the last saved term and config also apply at its flushed version.
+ *
+ * Raft's log starts after the oldest metadata from which the WAL continues. The WAL may begin
+ * earlier, at a version whose preceding term is unknown. Those records are flushed, so Raft can do
+ * without them, but they stay readable for the change feed and the archive.
  */
 export function openLog(options: OpenLogOptions): OpenedLog {
   const { fs, folder, machine } = options;

@@ -534,9 +534,17 @@ export class Replica {
     return this.#log.log.syncedVersion;
   }
 
-  /** The oldest version in the log. */
+  /** The oldest version that Raft can send, which needs the term and the config before it. */
   get firstVersion(): number {
     return this.#log.firstVersion;
+  }
+
+  /**
+   * The oldest version that `copyFinal` can return. After a restart it may lie below `firstVersion`,
+   * because the state file need not describe the start of the WAL (see `openLog`).
+   */
+  get firstRetainedVersion(): number {
+    return this.#log.log.firstVersion;
   }
 
   /** Term of a version in [firstVersion - 1, lastVersion]. */

@@ -15,7 +15,8 @@ import {
  *
  * No peer depends on the metadata of a single-replica group. If new metadata differs from the last
  * saved metadata only in its version, saving it is deferred until the next save, and `openLog`
- * reconstructs it after a crash. Such a replica therefore writes this file once per term.
+ * reconstructs that of the flushed version. Such a replica therefore writes this file once per term,
+ * and the saved start of its log may be outdated.
  */
 export class StateFile {
   readonly #fs: FileSystem;

@@ -138,3 +138,41 @@ test('the states of a rollup are outdated by later rows and deletes, and all of 
   host.change(HIDE, REVEAL);
   expect(changedSince(host.vnode.appliedVersion)).toBeUndefined();
 });
+
+test.each([0, 1, 2, 3])(
+  'after %i trims of the WAL, every position that was given out outlasts flushes and restarts',
+  (trims) => {
+    const host = new SoleVnode({}, { segmentBytes: 300 });
+    for (let at = 0; at < trims; at++) {
+      host.insert({ at, v: 1 });
+      host.vnode.flush();
+    }
+    host.configure({ feedKeep: { ms: 3_600_000, bytes: 1e6 } });
+    const positions: object[] = [{ from: OLDEST_OFFSET }];
+    const readAll = () => positions.map((position) => read(host, position));
+    for (let at = 10; at < 14; at++) {
+      const { next, history } = read(host, { selection: { kind: 'bounds' }, from: Infinity });
+      positions.push({ from: next, history });
+      host.insert({ at, v: 1 }, { uid: B, at, v: 1 });
+      if (at !== 11) host.vnode.flush();
+      const expected = readAll().map(({ first, rows }) => ({ status: 'ok', first, rows }));
+      expect(expected.at(-1).rows).toHaveLength(2);
+      host.restart();
+      expect(readAll()).toMatchObject(expected);
+    }
+  },
+);
+
+test('a WAL that was trimmed by age keeps the rest after a restart, and is trimmed further', () => {
+  const host = new SoleVnode({}, { segmentBytes: 1 });
+  host.configure({ feedKeep: { ms: 2500, bytes: 1e6 } });
+  const written: number[] = [];
+  for (let at = 0; at < 12; at++) {
+    host.clock.advance(1000);
+    host.insert({ at, v: 1 });
+    written.push(host.vnode.appliedVersion);
+    host.vnode.flush();
+    if (at % 3 === 0) host.restart();
+    if (at >= 3) expect(host.vnode.log.first).toBe(written.at(-3));
+  }
+});

@@ -16,7 +16,7 @@ export type Proof = Pick<FeedHistory, 'time' | 'checksum'>;
 /** The parts of a vnode that `RecordProofs` uses. */
 export interface ProofHost {
   readonly log: Pick<RetainedLog, 'copy'>;
-  readonly replica: Pick<Replica, 'firstVersion' | 'lastVersion' | 'logTimes'>;
+  readonly replica: Pick<Replica, 'firstRetainedVersion' | 'lastVersion' | 'logTimes'>;
 }
 
 /**
@@ -80,10 +80,10 @@ export class RecordProofs {
    * there; the segment's first record is then no newer than its header.
    */
   #timeOfRemoved(version: number): number {
-    const { firstVersion, lastVersion, logTimes } = this.#host.replica;
-    if (version !== firstVersion - 1) return 0;
+    const { firstRetainedVersion: first, lastVersion, logTimes } = this.#host.replica;
+    if (version !== first - 1) return 0;
     const { timeBefore } = logTimes;
-    const isExact = lastVersion < firstVersion || (this.#of(firstVersion)?.time ?? 0) > timeBefore;
+    const isExact = lastVersion < first || (this.#of(first)?.time ?? 0) > timeBefore;
     return isExact ? timeBefore : 0;
   }
 }

@@ -16,7 +16,7 @@ function replicaOf(from: number, config: { feedKeep?: FeedKeep } = { feedKeep: K
   for (let version = 1; version <= 100; version++) log.append(1, new Uint8Array(68).fill(version));
   log.dropBefore(from);
   const replica = {
-    get firstVersion() {
+    get firstRetainedVersion() {
       return log.firstVersion;
     },
     logTimes: log,

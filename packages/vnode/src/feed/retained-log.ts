@@ -40,7 +40,7 @@ export interface RetentionHost {
   readonly pins: { readonly logFrom: number };
   readonly replica: Pick<
     Replica,
-    'firstVersion' | 'logTimes' | 'logPieces' | 'copyFinal' | 'copyFinalUpTo'
+    'firstRetainedVersion' | 'logTimes' | 'logPieces' | 'copyFinal' | 'copyFinalUpTo'
   >;
 }
 
@@ -69,7 +69,7 @@ export class RetainedLog {
 
   /** The oldest version that can be read. */
   get first(): number {
-    return this.#copied()[0]?.firstVersion ?? this.#host.replica.firstVersion;
+    return this.#copied()[0]?.firstVersion ?? this.#host.replica.firstRetainedVersion;
   }
 
   get range(): LogRange {
@@ -186,11 +186,11 @@ export class RetainedLog {
   }
 
   #copied(): readonly LogPiece[] {
-    return this.#earlier.before(this.#host.replica.firstVersion);
+    return this.#earlier.before(this.#host.replica.firstRetainedVersion);
   }
 
   #copiedWith(version: number): LogPiece | undefined {
-    if (version >= this.#host.replica.firstVersion) return undefined;
+    if (version >= this.#host.replica.firstRetainedVersion) return undefined;
     return this.#copied().find(
       (piece) => piece.firstVersion <= version && version <= piece.lastVersion,
     );
