@@ -34,7 +34,7 @@ test.each([
   ['# serverPort 1', 'serverPort', 6030],
   ['minimalDataDirGB .5', 'minimalDataDirGB', 0.5],
   ['queryBufferSize -1', 'queryBufferSize', -1],
-  ['dataDir /d 2', 'dataDir', '/d'],
+  ['dataDir /d 0', 'dataDir', '/d'],
   ['dataDir = /srv/taos', 'dataDir', '/srv/taos'],
   ['dataDir="/srv/my #1" 0 1', 'dataDir', '/srv/my #1'],
   ['keep =365# a year', 'keep', 365],
@@ -91,6 +91,14 @@ test('an unknown name is a warning with the nearest known one', () => {
 test.each(['dataDir', 'logDir', 'listenHost'])('a %s that is too long is an error', (name) => {
   expect(load(`${name} ${'x'.repeat(300)}`).problems).toMatchObject([
     { level: 'error', name, text: expect.stringContaining('bytes are allowed') },
+  ]);
+});
+
+test.each(['1', '2', '1 0', '2 1'])('dataDir /cold %s is used, and is no tier', (suffix) => {
+  const { dataDirs, problems } = load(`dataDir /hot 0 1\ndataDir /cold ${suffix}`);
+  expect(dataDirs.map(({ folder }) => folder)).toEqual(['/hot', '/cold']);
+  expect(problems).toMatchObject([
+    { level: 'warning', line: 2, text: expect.stringContaining(`level ${suffix[0]} is no tier`) },
   ]);
 });
 

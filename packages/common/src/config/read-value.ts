@@ -77,7 +77,16 @@ function readText(name: ParameterName, row: TextParameter, { words, isCut }: Con
     return { value, ...warning('typographic quotes are part of the value; quote with " or @') };
   if (row.type === 'folder' && /^~|\$/u.test(value))
     return { value, ...warning('~ and $ are not expanded, they are part of the name') };
+  const [level = '0'] = rest;
+  if (name === 'dataDir' && level !== '0') return { value, ...noTier(level) };
   return { value };
+}
+
+/** In TDengine, a disk above level 0 gets only old rows, so it may be a slow one. */
+function noTier(level: string): Reading {
+  return warning(
+    `level ${level} is no tier: like any other, this disk gets whole vnodes, with their WAL and newest rows, and no rows move to it as they age; write level 0 if it is fast enough for that`,
+  );
 }
 
 function readNumber(name: ParameterName, row: NumberParameter, words: readonly string[]): Reading {
