@@ -3,12 +3,16 @@ import type { DurationUnit } from '../ast/query.ts';
 import { integerDuration } from '../lexer/duration.ts';
 import { isDigit, isNameByte, skipBlanks } from './token.ts';
 
-/** Reads an offset such as `+ 1s` after a time. */
-export function readDuration(
-  sql: Uint8Array,
-  pos: number,
-  end: number,
-): { readonly amount: number; readonly unit: string; readonly next: number } | undefined {
+/** What follows the sign after a time: a duration, or the reason why it is none. */
+export type TimeOffset =
+  | { readonly amount: number; readonly unit: string; readonly reason?: undefined }
+  | { readonly reason: string };
+
+/** `next` is the position after the offset. */
+type ReadOffset = TimeOffset & { readonly next: number };
+
+/** Reads an offset such as `+ 1s` after a time. Returns undefined if no sign follows. */
+export function readDuration(sql: Uint8Array, pos: number, end: number): ReadOffset | undefined {
   let at = skipBlanks(sql, pos, end);
   const sign = at < end ? sql[at]! : 0;
   if (sign !== PLUS && sign !== MINUS) return undefined;
@@ -16,25 +20,38 @@ export function readDuration(
   let amount = 0;
   const start = at;
   for (; at < end && isDigit(sql[at]!); at++) amount = amount * 10 + sql[at]! - DIGIT_0;
-  if (at > start && sql[at] === POINT)
-    return readFraction(sql, start, end, sign === MINUS ? -1 : 1);
-  const isWhole = at > start && at + 1 < end && !isNameByte(sql[at + 1]!);
-  const unit = isWhole ? String.fromCharCode(sql[at]! | LOWER_CASE) : '';
+  if (at === start) return malformed(sql, start, end);
+  if (sql[at] === POINT) return readFraction(sql, start, end, sign === MINUS ? -1 : 1);
+  const hasOneLetter = at + 1 < end && isNameByte(sql[at]!) && !isNameByte(sql[at + 1]!);
+  if (!hasOneLetter) return malformed(sql, start, end);
+  const unit = String.fromCharCode(sql[at]! | LOWER_CASE);
   return { amount: sign === MINUS ? -amount : amount, unit, next: at + 1 };
 }
 
 /** Reads a fractional duration such as `0.5s` as an integer number of a smaller unit. */
-function readFraction(
-  sql: Uint8Array,
-  start: number,
-  end: number,
-  sign: 1 | -1,
-): ReturnType<typeof readDuration> {
-  const text = latin1.decode(sql.subarray(start, Math.min(end, start + MAX_DURATION)));
-  const [all = '', number = '', letter = ''] = /^(\d+\.\d+)([buasmhdw])\b/i.exec(text) ?? [];
+function readFraction(sql: Uint8Array, start: number, end: number, sign: 1 | -1): ReadOffset {
+  const text = wordAt(sql, start, end);
+  const [all, number = '', letter = ''] = /^(\d+\.\d+)([buasmhdw])\b/i.exec(text) ?? [];
+  if (all === undefined) return malformed(sql, start, end);
+  const next = start + all.length;
   const whole = integerDuration(number, letter.toLowerCase() as DurationUnit);
-  if (whole === undefined) return { amount: 0, unit: '', next: start + Math.max(1, all.length) };
-  return { amount: sign * whole.amount, unit: whole.unit, next: start + all.length };
+  if (whole === undefined)
+    return { reason: `the timestamp offset '${all}' has a fraction of a nanosecond`, next };
+  return { amount: sign * whole.amount, unit: whole.unit, next };
+}
+
+function malformed(sql: Uint8Array, start: number, end: number): ReadOffset {
+  const word = wordAt(sql, start, end);
+  return {
+    reason: `the timestamp offset '${word}' needs a number and one of the units b, u, a, s, m, h, d and w`,
+    next: start + word.length,
+  };
+}
+
+/** The letters, digits and points from `start` on. */
+function wordAt(sql: Uint8Array, start: number, end: number): string {
+  const text = latin1.decode(sql.subarray(start, Math.min(end, start + MAX_DURATION)));
+  return /^[\w.]*/.exec(text)![0];
 }
 
 const latin1 = new TextDecoder('latin1');

@@ -32,7 +32,7 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import type { Literal } from '../ast/name.ts';
-import { readDuration } from './duration-reader.ts';
+import { readDuration, type TimeOffset } from './duration-reader.ts';
 import { LiteralBytes } from './literal-bytes.ts';
 import { isClock, skipBlanks, TokenKind, TokenReader } from './token.ts';
 
@@ -366,11 +366,8 @@ export function takesDuration(kind: TokenKind, dialect: SqlDialect): boolean {
 }
 
 /** Adds a signed duration to a time. */
-export function addDuration(
-  time: TagValue,
-  signed: { readonly amount: number; readonly unit: string },
-  context: ValueContext,
-): Converted {
+export function addDuration(time: TagValue, signed: TimeOffset, context: ValueContext): Converted {
+  if (signed.reason !== undefined) return { reason: signed.reason };
   const ticks = durationTicks(signed.amount, signed.unit, context.precision);
   if (ticks !== ticks)
     return { reason: `'${signed.unit}' is not a valid unit for a timestamp offset in an insert` };
