@@ -3,6 +3,7 @@
  * since that would detach every view of it. Pages that were never touched are not resident.
  */
 import { WASM_BASE64 } from '../build/wasm.js';
+import { isAddressSpaceLimited } from './address-limit.ts';
 import { CHUNK_VALUES, MINI_BLOCK } from './chunk.ts';
 
 const PAGE_BYTES = 65_536;
@@ -63,7 +64,7 @@ let instance: Instance | null | undefined;
 
 /**
  * Starts the instance at the first call. Returns undefined on a processor without vector
- * instructions, such as a virtual one without SSE4.1, and in a process with too few addresses.
+ * instructions, such as a virtual one without SSE4.1, and in a process with limited addresses.
  */
 export function ownInstance(): Instance | undefined {
   if (instance === undefined) instance = instantiate();
@@ -89,6 +90,9 @@ export function returnVector(vector: Float64Array): void {
 }
 
 function instantiate(): Instance | null {
+  // V8 reserves up to 10 GiB of addresses around each thread's memory. Even if they are free now,
+  // a later thread or heap may need them, and V8 ends the process when it finds none.
+  if (isAddressSpaceLimited()) return null;
   const bytes = Buffer.from(WASM_BASE64, 'base64');
   if (typeof WebAssembly === 'undefined' || !WebAssembly.validate(bytes)) return null;
   let end = 0;
@@ -107,7 +111,7 @@ function instantiate(): Instance | null {
   try {
     memory = new WebAssembly.Memory({ initial: pages, maximum: pages });
   } catch (error) {
-    // V8 reserves gigabytes of addresses around a memory, which `ulimit -v` may forbid.
+    // The system may lack the addresses without reporting a limit.
     if (error instanceof RangeError) return null;
     throw error;
   }
