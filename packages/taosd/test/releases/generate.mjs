@@ -2,13 +2,13 @@
 // Writes the fixtures of upgrade.test.ts with the programs of a release.
 //
 //   mkdir <build> && git archive <commit> | tar -x -C <build> && (cd <build> && npm install)
-//   node packages/taosd/test/releases/generate.mjs <build> <commit> [scenario ...]
+//   node --import ./scripts/typescript/register.mjs packages/taosd/test/releases/generate.mjs <build> <commit> [scenario ...]
 //
 // Each scenario becomes <commit>/<scenario>.tar.br beside this file. An archive holds the data folders (dnode1, dnode2, ...)
 // or a dump, and expected.json: the dnodes' ports, and queries with the rows that the release returned.
 // The scenario `features` needs 0.2.0 or later, `transfers` 0.3.0 and `corrections` 0.4.0; the last two also need mosquitto.
-// Their archives also hold a backup target.
-// Generating needs Node.js 24, and 212 ports on loopback from PORT or 9030; the test runs on any ports.
+// Their archives also hold a backup target. `undos` needs 0.5.0.
+// Generating needs 212 ports on loopback from PORT or 9030; the test runs on any ports.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
@@ -30,11 +30,14 @@ import {
   QUERIES,
   SETTINGS,
   TRANSFER_QUERIES,
+  UNDO_QUERIES,
+  agedRowOf,
   correctionStatementsOf,
   featureStatementsOf,
   pendingStatementsOf,
   statementsOf,
   transferStatementsOf,
+  undoStatementsOf,
   unreadRowOf,
 } from './workload.mjs';
 
@@ -62,6 +65,7 @@ const SCENARIOS = {
     queries: CORRECTION_QUERIES,
     settings: { zone: 'rack1' },
   },
+  undos: { count: 1, signal: 'SIGKILL', write: generateUndos },
 };
 
 const [build, release, ...chosen] = process.argv.slice(2);
@@ -237,10 +241,10 @@ async function generate(name, root, dnodes) {
   archive(name, root, folders, { ports: dnodes.map(({ port }) => port), answers });
 }
 
-/** Has the consumer group `readers` read and commit all rows of a topic. */
-async function consume(dnode, topic) {
+/** Has the consumer group `readers` read and commit all `count` rows of a topic. */
+async function consume(dnode, topic, count) {
   const consumer = await TmqClient.subscribe(dnode, { group: 'readers', topics: [topic] });
-  for (let rows = 0; rows < CONSUMED_ROWS;) rows += (await consumer.poll()).length;
+  for (let rows = 0; rows < count;) rows += (await consumer.poll()).length;
   await consumer.commit();
   await consumer.unsubscribe();
   consumer.close();
@@ -268,7 +272,7 @@ async function generateFeatures(name, root, [dnode]) {
     let last;
     for (const statement of featureStatementsOf(round)) last = await dnode.rows(statement);
     accessTokens.push(JSON.parse(last)[0][0]);
-    await consume(dnode, `rows${round}`);
+    await consume(dnode, `rows${round}`, CONSUMED_ROWS);
     resumeTokens.push(await resumeToken(dnode, `rows${round}`));
     await dnode.rows(unreadRowOf(round));
   }
@@ -352,6 +356,51 @@ async function generateWithTransfers(name, root, [dnode]) {
   } finally {
     broker.kill();
   }
+}
+
+/**
+ * Leaves a topic with a flushed row that no reader has read, and returns a resume token. Its WAL is
+ * trimmed twice first, so that the replica's state file does not describe the start of that WAL.
+ */
+async function leaveUnreadRow(dnode, round) {
+  const db = `aged${round}`;
+  await dnode.rows(`create database ${db} keep 36500 cache 1 blocks 3`);
+  await dnode.rows(`create table ${db}.t (ts timestamp, v int)`);
+  const [[vgId]] = JSON.parse(await dnode.rows(`show ${db}.vgroups`));
+  const oldestSegment = () => fs.readdirSync(path.join(dnode.dataDir, `vnode/vnode${vgId}/wal`))[0];
+  for (const v of [1, 2]) {
+    await dnode.rows(agedRowOf(round, v));
+    const before = oldestSegment();
+    await dnode.rows(`flush database ${db}`);
+    await until('the WAL is trimmed', () => oldestSegment() !== before);
+  }
+  await dnode.rows(`create topic ${db} as select v from ${db}.t`);
+  await dnode.rows(agedRowOf(round, 3));
+  await consume(dnode, db, 1);
+  const token = await resumeToken(dnode, db);
+  await dnode.rows(agedRowOf(round, 4));
+  await dnode.rows(`flush database ${db}`);
+  return token;
+}
+
+/** The rounds are stored as in `generateFeatures`. */
+async function generateUndos(name, root, [dnode]) {
+  const [resumeTokens, accessTokens] = [[], []];
+  for (const round of [0, 1]) {
+    await dnode.stop('SIGTERM');
+    await dnode.start();
+    let last;
+    for (const statement of undoStatementsOf(round))
+      last = await dnode.rows(statement, '?dialect=3');
+    accessTokens.push(JSON.parse(last)[0][0]);
+    resumeTokens.push(await leaveUnreadRow(dnode, round));
+    for (const results of ['totals', 'visits'])
+      await untilRows(dnode, `select sum(v) from shared${round}.${results}`, '[[26]]');
+  }
+  const answers = await record(dnode, UNDO_QUERIES);
+  await dnode.stop(SCENARIOS[name].signal);
+  const expected = { ports: [dnode.port], answers, resumeTokens, accessTokens, time: Date.now() };
+  archive(name, root, [dnode.name], expected);
 }
 
 for (const name of chosen.length > 0 ? chosen : Object.keys(SCENARIOS)) {

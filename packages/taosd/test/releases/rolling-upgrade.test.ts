@@ -32,6 +32,7 @@ import { pipeToken } from '../../../pipes/test/pipe-harness.ts';
 
 /** The newest is first, and is the only one without `isFull`. */
 const RELEASES = [
+  { version: '0.5.0', commit: 'd958229f', level: 38 },
   { version: '0.4.0', commit: '67a186d2', level: 37 },
   { version: '0.3.0', commit: '9f864d55', level: 36 },
   { version: '0.2.0', commit: 'ca3587d0', level: 35 },
@@ -217,10 +218,9 @@ test.for(isFull ? RELEASES : RELEASES.slice(0, 1))(
     expect(values).toMatchObject({ balance: '0', backupWal: '1', backupWalInterval: '1' });
     // No file sets them, and their defaults are for new clusters.
     const differing = settings.filter(([, , , , differsOn]) => differsOn !== '');
-    const kept = level < Level.postgresDialect ? { postgresResults: '0.3' } : {};
     expect(Object.fromEntries(differing.map(([name, value]) => [name, value]))).toEqual({
-      autoSplit: '0',
-      ...kept,
+      ...(level < Level.spreading && { autoSplit: '0' }),
+      ...(level < Level.postgresDialect && { postgresResults: '0.3' }),
     });
     const before = variables.filter(([name]) => String(name) in values);
     expect(await sql(third, 'show variables')).toEqual(expect.arrayContaining(before));

@@ -43,6 +43,7 @@ const scenariosOf = (release: string): string[] => [
   ...(isFull || release === 'f8880bc' ? ['single-killed'] : []),
   ...(isFull ? ['single-stopped', 'two-stopped'] : []),
 ];
+const SEGMENT_FORMAT_OFFSET = 8;
 const DATABASES = ['millis', 'micros', 'nanos', 'events'];
 /** As in releases/workload.mjs. */
 const SETTINGS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
@@ -57,7 +58,7 @@ interface Fixture {
   readonly ports: readonly number[];
   /** The rows of each query, as JSON text. */
   readonly answers: Readonly<Record<string, string>>;
-  /** For the scenario `features`: when it was written, and the tokens of each round. */
+  /** For `features` and `undos`: when it was written, and the tokens of each round. */
   readonly time: number;
   readonly resumeTokens: readonly string[];
   readonly accessTokens: readonly string[];
@@ -154,11 +155,11 @@ async function expectUsers(dnode: Taosd): Promise<void> {
   }
 }
 
-/** The format numbers of the files of that name in a fixture. */
-function formatsOf({ folder }: Fixture, name: string): number[] {
+/** The format numbers of the files in a fixture whose names have that ending. */
+function formatsOf({ folder }: Fixture, ending: string, offset = 4): number[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((file) => path.basename(file) === name && !file.includes('_bak'))
-    .map((file) => readFileSync(path.join(folder, file)).readUInt32LE(4));
+    .filter((file) => file.endsWith(ending) && !file.includes('_bak'))
+    .map((file) => readFileSync(path.join(folder, file)).readUInt32LE(offset));
 }
 
 test('the fixtures hold every released format of replica state and manifest', () => {
@@ -228,6 +229,23 @@ const valuesOf = async (dnode: Taosd, table: string): Promise<unknown[]> =>
 const releasesWith = (scenario: string): string[] =>
   releases.filter((release) => existsSync(path.join(RELEASES, release, `${scenario}.tar.br`)));
 
+/** The consumer group and the resume token each continue with the one row that they had not read. */
+async function expectUnread(
+  dnode: Taosd,
+  topic: string,
+  resume: string,
+  value: number,
+): Promise<void> {
+  const consumer = await TmqClient.subscribe(dnode, { group: 'readers', topics: [topic] });
+  const polled: unknown[] = [];
+  await until(async () => polled.push(...(await consumer.poll()).map(({ values }) => values)) > 0);
+  consumer.close();
+  expect(polled).toEqual([[value]]);
+  const stream = await HttpStream.open(dnode.rest, { topic, resume });
+  expect(await stream.rows(1)).toEqual([[value]]);
+  stream.close();
+}
+
 describe.each(releasesWith('features'))('release %s', (release) => {
   const firstRows = [0, 1, 2, 3, 4, 5, 6, 7];
   const lastRows = [...firstRows, ...firstRows.map((v) => v + 100), 200].filter(
@@ -250,20 +268,7 @@ describe.each(releasesWith('features'))('release %s', (release) => {
 
     for (const round of [0, 1]) {
       const [db, topic] = [`f${round}`, `rows${round}`];
-      // Each reader continues with the one row that it had not read.
-      const consumer = await TmqClient.subscribe(dnode, { group: 'readers', topics: [topic] });
-      const polled: unknown[] = [];
-      await until(
-        async () => polled.push(...(await consumer.poll()).map(({ values }) => values)) > 0,
-      );
-      consumer.close();
-      expect(polled).toEqual([[200]]);
-      const stream = await HttpStream.open(dnode.rest, {
-        topic,
-        resume: fixture.resumeTokens[round]!,
-      });
-      expect(await stream.rows(1)).toEqual([[200]]);
-      stream.close();
+      await expectUnread(dnode, topic, fixture.resumeTokens[round]!, 200);
 
       const login = `viewer${round}:${fixture.accessTokens[round]}`;
       expect(await send(dnode, `select v from ${db}.j`, login)).toContain('"succ"');
@@ -450,5 +455,73 @@ describe.each(releasesWith('corrections'))('release %s', (release) => {
         expect(await sql(dnode, `select sum(v) from ${db}.power`)).toEqual([[90]]),
       );
     }
+  });
+});
+
+/** Undoes a round's changes as they are listed, from the newest to the oldest. */
+async function expectUndone(dnode: Taosd, db: string): Promise<void> {
+  const dropped = await objectsOf(dnode, 'show dropped');
+  const changes = dropped.filter((change) => String(change.sql).includes(db));
+  expect(changes).toHaveLength(7);
+  for (const { id } of changes) await sql(dnode, `undo ${Number(id)}`);
+  expect(await sql(dnode, `select v, note, g, site from ${db}.m`)).toEqual(
+    [1, 2, 3, 4].map((v) => [v, `n${v}`, 1, 'north']),
+  );
+  expect(await sql(dnode, `select sum(c99) from ${db}.wide`)).toEqual([[15_000]]);
+}
+
+/** Writes a late row with a round's limited token, which its grants, view and streams must follow. */
+async function expectTenant(dnode: Taosd, round: number, token: string): Promise<void> {
+  const db = `shared${round}`;
+  const [user, device] = [`tenant${round}:tenant-${round}`, `tenant${round}:${token}`];
+  const insert = (table: string, login: string): Promise<string> =>
+    send(dnode, `insert into ${db}.${table} values ('2024-01-01T00:30:00Z', 2)`, login);
+  const read = async (table: string, login = user): Promise<unknown> =>
+    JSON.parse(await send(dnode, `select v from ${db}.${table} order by v`, login)).data?.flat();
+  expect([await read('m'), await read('others')]).toEqual([
+    [1, 11],
+    [2, 12],
+  ]);
+  expect([await read('totals'), await read('m', device)]).toEqual([undefined, undefined]);
+
+  const east = `t2 using ${db}.m tags (2, 'east')`;
+  await insert('t1', user);
+  await insert(east, device);
+  expect(await valuesOf(dnode, `${db}.m`)).toEqual([1, 2, 11, 12]);
+  await insert('t0', device);
+  await insert(east, user);
+  expect([await read('m'), await read('others')]).toEqual([[1, 2, 11], [12]]);
+  await untilValues(dnode, `${db}.totals`, [2, 14, 14]);
+  expect(await valuesOf(dnode, `${db}.total_east`)).toEqual([2]);
+  // The late row joins the two sessions of its table.
+  await untilValues(dnode, `${db}.visits`, [2, 2, 12, 14]);
+}
+
+describe.each(releasesWith('undos'))('release %s', (release) => {
+  test('its pending undos, grants by tag, named streams, extremes and unread rows work', async () => {
+    const fixture = unpack(release, 'undos');
+    expect(formatsOf(fixture, '.seg', SEGMENT_FORMAT_OFFSET)).toContain(3);
+    const cluster = newCluster({ maxFirstStreamCompDelay: 1000, maxStreamCompDelay: 100 });
+    await install(fixture, cluster);
+    const dnode = cluster.first;
+    await startAt(dnode, fixture.time);
+    const expectRecorded = async (): Promise<void> => {
+      for (const [query, rows] of Object.entries(fixture.answers))
+        expect(await rowsOf(dnode, query), query).toBe(rows);
+    };
+    await expectRecorded();
+    for (const db of ['exact0', 'exact1', 'slips0', 'slips1']) {
+      await sql(dnode, `flush database ${db}`);
+      await sql(dnode, `compact database ${db}`);
+    }
+    await expectRecorded();
+
+    await Promise.all(
+      [0, 1].map(async (round) => {
+        await expectUnread(dnode, `aged${round}`, fixture.resumeTokens[round]!, 4);
+        await expectUndone(dnode, `slips${round}`);
+        await expectTenant(dnode, round, fixture.accessTokens[round]!);
+      }),
+    );
   });
 });

@@ -295,3 +295,98 @@ export const CORRECTION_QUERIES = [
   "select ts, source, payload, reason from mqtt_log.rejected where mqtt_topic like '%pump' order by ts",
   'show statements',
 ];
+
+/** The values that earlier releases reserve for NULL, by type. */
+const INTEGER_EXTREMES = {
+  tinyint: -128,
+  smallint: -32_768,
+  int: -(2 ** 31),
+  'tinyint unsigned': 255,
+  'smallint unsigned': 65_535,
+  'int unsigned': 2 ** 32 - 1,
+};
+
+/** Leaves one pending change of each kind. */
+function* undoableStatements(db) {
+  yield `create database ${db} keep 36500 cache 1 blocks 3`;
+  yield `create table ${db}.m (ts timestamp, v int, note varchar(8)) tags (g int, site varchar(8))`;
+  for (const v of [1, 2, 3, 4])
+    yield `insert into ${db}.t using ${db}.m tags (1, 'north') values (${START_MS + v}, ${v}, 'n${v}')`;
+  // After its first million values, a delete keeps whole files instead of rows.
+  const columns = range(100).map((i) => `c${i} int`);
+  yield `create table ${db}.wide (ts timestamp, ${columns.join()})`;
+  for (const part of range(15)) {
+    const rows = range(1000).map((i) => `(${START_MS + part * 1000 + i}${',1'.repeat(100)})`);
+    yield `insert into ${db}.wide values ${rows.join('')}`;
+  }
+  yield `flush database ${db}`;
+  yield `delete from ${db}.wide where ts > ${START_MS}`;
+  yield `delete from ${db}.m where ts <= ${START_MS + 1}`;
+  yield `delete from ${db}.m where v = 2`;
+  yield `update ${db}.m set v = 30 where v = 3`;
+  yield `update ${db}.m set g = 2 where g = 1`;
+  yield `alter stable ${db}.m drop column note`;
+  yield `alter stable ${db}.m drop tag site`;
+}
+
+/** Grants by tag, a view with a subquery, and named streams. The last statement returns a token. */
+function* tenantStatements(db, round) {
+  yield `create database ${db} keep 36500 cache 1 blocks 3`;
+  yield `create table ${db}.m (ts timestamp, v int) tags (g int, site varchar(8))`;
+  for (const [i, site] of ['North', 'south'].entries())
+    yield `insert into ${db}.t${i} using ${db}.m tags (${i}, '${site}') values (${START_MS}, ${i + 1}) (${START_MS + HOUR_MS}, ${i + 11})`;
+  yield `create view ${db}.others as select v from ${db}.m where v not in (select v from ${db}.m -- it's one site\n where site = 'North')`;
+  yield `create stream by_site${round} trigger at_once fill_history 1 into ${db}.totals (t, v) tags (place varchar(8)) subtable(concat('total_', place)) as select _wstart, sum(v) from ${db}.m partition by site as place interval(1d)`;
+  yield `create stream visits${round} trigger max_delay 5s fill_history 1 into ${db}.visits as select _wstart, sum(v) as v from ${db}.m partition by tbname session(ts, 40m)`;
+  yield `create index sites${round} on ${db}.m (site)`;
+  yield `create user tenant${round} pass 'tenant-${round}' privilege none`;
+  yield `alter user tenant${round} dialect 3.3`;
+  yield `grant read on ${db}.m with site = 'North' to tenant${round}`;
+  yield `grant read on ${db}.others to tenant${round}`;
+  yield `grant insert on ${db}.m with site in ('North', 'east') to tenant${round}`;
+  yield `create token device${round} from user tenant${round} for insert on ${db}.m with g = 0`;
+}
+
+/** Irregular nanoseconds, which segment format 3 encodes, and extremes in files, tags and the WAL. */
+function* exactStatements(db) {
+  const fields = (prefix) =>
+    Object.keys(INTEGER_EXTREMES).map((type, i) => `${prefix}${i} ${type}`);
+  const extremes = Object.values(INTEGER_EXTREMES);
+  const cells = [extremes, extremes.map(() => 'null'), extremes.map(() => 1)];
+  const row = (i) =>
+    `(${BigInt(START_MS) * 1_000_000n + BigInt(i ** 3 + i)}, ${cells[i % 3].join()})`;
+  yield `create database ${db} precision 'ns' keep 36500 cache 1 blocks 3`;
+  yield `create table ${db}.m (ts timestamp, ${fields('c').join()}) tags (${fields('g').join()})`;
+  yield `insert into ${db}.t using ${db}.m tags (${extremes.join()}) values ${range(300).map(row).join('')}`;
+  yield `flush database ${db}`;
+  yield `insert into ${db}.t values ${row(300)}`;
+}
+
+/** The statements of round 0 or 1 for what is stored since 0.5.0, in dialect 3. The last returns a token. */
+export function* undoStatementsOf(round) {
+  yield* undoableStatements(`slips${round}`);
+  yield* exactStatements(`exact${round}`);
+  yield* tenantStatements(`shared${round}`, round);
+}
+
+/** A row for the table whose WAL is trimmed before it gets a topic. */
+export const agedRowOf = (round, v) => `insert into aged${round}.t values (${START_MS + v}, ${v})`;
+
+/** Queries on those objects whose results do not depend on the time. */
+export const UNDO_QUERIES = [
+  ...[0, 1].flatMap((round) => [
+    `select * from slips${round}.m`,
+    `select count(*) from slips${round}.wide`,
+    `select * from exact${round}.m`,
+    `select count(c0), min(c0), min(c1), sum(c2), max(c3), max(c4), max(c5) from exact${round}.m`,
+    `select last_row(*) from exact${round}.t`,
+    `select count(*) from exact${round}.m where c0 = -128 and g5 = 4294967295`,
+    `select v from shared${round}.others order by v`,
+    `select tbname, * from shared${round}.totals order by v`,
+    `select tbname, * from shared${round}.visits order by v`,
+    `show indexes from shared${round}.m`,
+    `show create user tenant${round}`,
+  ]),
+  'show user privileges',
+  'show dropped',
+];
