@@ -22,6 +22,7 @@ export {
   partsOf,
   someExpression,
 } from './ast/map-parts.ts';
+export * as build from './build.ts';
 export { MAX_CACHED_LENGTH, TreeShapes } from './parse-cache/shapes.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream, rightToInsert } from './access/accesses-of.ts';
@@ -72,7 +73,7 @@ export type { InsertName } from './insert/name-token.ts';
 export type { ChildTable, InsertCatalog, InsertNeeds, TableSchema } from './insert/catalog.ts';
 export { isPreparedInsert, parsePreparedInsert } from './prepared/prepared-insert.ts';
 export type { PreparedInsert } from './prepared/prepared-insert.ts';
-export { boundNumberText } from './ast/bound.ts';
+export { asLiterals, boundNumberText } from './ast/bound.ts';
 export { withoutMarks } from './lexer/bound-mark.ts';
 export {
   boundTableName,

@@ -2,12 +2,13 @@
 import { invalidOperation, isTextType, type Column } from '@tdnode/common';
 import type { PlanTable } from '@tdnode/query';
 import {
+  asLiterals,
+  build,
   conjunctsOf,
   mapParts,
   partsOf,
   printExpression,
   someExpression,
-  withoutMarks,
   type Expression,
 } from '@tdnode/sql';
 
@@ -27,7 +28,10 @@ export function splitCondition(where: Expression, table: PlanTable): SplitCondit
     const hasOnlyTags = names.length > 0 && names.every((name) => isTagName(name, table));
     (hasOnlyTags && !hasSubquery(part) && table.kind === 'stable' ? tables : rows).push(part);
   }
-  return { tables: allOf(tables), rows: allOf(rows) };
+  return {
+    tables: tables.length === 0 ? undefined : build.allOf(tables),
+    rows: rows.length === 0 ? undefined : build.allOf(rows),
+  };
 }
 
 /** Whether a name has one value for a whole table. */
@@ -53,7 +57,7 @@ function hasSubquery(condition: Expression): boolean {
 export function narrowedForStrings(condition: Expression, table: PlanTable): Expression {
   const asStrings = withoutNumbersForStrings(condition, table);
   const isSame = printExpression(asStrings) === printExpression(condition);
-  return isSame ? condition : allOf([condition, asStrings])!;
+  return isSame ? condition : build.allOf([condition, asStrings]);
 }
 
 /** Throws if a string is compared with a number in another way than by `=` or `in`. */
@@ -75,30 +79,15 @@ function withoutNumbersForStrings(condition: Expression, table: PlanTable): Expr
     return mapParts(condition, (part) => withoutNumbersForStrings(part, table));
   if (condition.kind !== 'in' && (condition.kind !== 'binary' || condition.op !== '='))
     throw refused(
-      `${withoutMarks(printExpression(condition))} compares a string with a number; quote the number or cast the string`,
+      `${printExpression(asLiterals(condition))} compares a string with a number; quote the number or cast the string`,
     );
-  return mapParts(condition, (part) =>
-    isNumber(part)
-      ? {
-          kind: 'string',
-          value: withoutMarks(printExpression(part)),
-          start: part.start,
-          end: part.end,
-        }
-      : part,
-  );
+  return mapParts(condition, (part) => (isNumber(part) ? numberAsString(part) : part));
 }
 
-/**
- * Joins the parts with `and`. The tree is balanced, as the parser builds it, so that recursion over
- * it stays shallow.
- */
-function allOf(parts: readonly Expression[]): Expression | undefined {
-  if (parts.length <= 1) return parts[0];
-  const half = parts.length >> 1;
-  const left = allOf(parts.slice(0, half))!;
-  const right = allOf(parts.slice(half))!;
-  return { kind: 'binary', op: 'and', left, right, start: left.start, end: right.end };
+/** The string of a number's signs and digits. A bound number has those that its client sent. */
+export function numberAsString(number: Expression): Expression {
+  const { start, end } = number;
+  return { kind: 'string', value: printExpression(asLiterals(number)), start, end };
 }
 
 /** The columns and tags that an expression names outside its subqueries. */

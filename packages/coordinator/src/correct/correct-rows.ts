@@ -1,8 +1,8 @@
 import { levelNotReached } from '@tdnode/codec';
 import type { Column } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
-import { printExpression, printName, type Expression } from '@tdnode/sql';
-import { selectFrom, type Correction } from './correction.ts';
+import { build, type Expression } from '@tdnode/sql';
+import { selectFrom, timeColumnOf, type Correction } from './correction.ts';
 import { applyToMatches, readMatches, type MatchQuery } from './matches.ts';
 import { reportUnreachedWindows } from './rollup-windows.ts';
 import { withSteps, type StepSource } from './send-steps.ts';
@@ -16,22 +16,21 @@ export async function correctRows(
   read: readonly Column[],
   values: ReadonlyMap<Column, Expression> = new Map(),
 ): Promise<number> {
-  const { environment, table, query, undo } = correction;
+  const { environment, query, undo } = correction;
   if (environment.featureLevel() < Level.corrections) throw levelNotReached(Level.corrections);
   await reportUnreachedWindows(correction);
   const isUpdate = values.size > 0;
   const assigned = [...values.keys()];
-  const stored = [table.schema.columns[0]!, ...read].map(({ name }) => printName(name));
-  const computed = Array.from(values.values(), (value) => printExpression(value));
-  const items = ['tbname', ...stored, ...computed].join(', ');
-  const matchQuery = (conditions = ''): MatchQuery => ({
-    select: selectFrom(correction, items, conditions),
+  const stored = [timeColumnOf(correction), ...build.columns(read)];
+  const items = [build.TBNAME, ...stored, ...values.values()];
+  const matchQuery = (where?: Expression): MatchQuery => ({
+    select: selectFrom(correction, items, { where }),
     assigned,
   });
   const source: StepSource = {
     layout: { read, assigned },
     mode: isUpdate ? 'replace' : 'erase',
-    read: (conditions) => readMatches(correction, matchQuery(conditions)),
+    read: (condition) => readMatches(correction, matchQuery(condition)),
   };
   return withSteps(correction, source, (send) =>
     applyToMatches(correction, matchQuery(), {

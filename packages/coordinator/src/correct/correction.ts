@@ -2,15 +2,14 @@
 import { POSTGRES_0_3_DIALECT, clockAsOf, traitsOf, type Account } from '@tdnode/common';
 import { storedTable, type PlanTable } from '@tdnode/query';
 import {
-  printExpression,
-  printTableName,
+  build,
+  conjunctsOf,
   type Delete,
   type Expression,
   type SelectStatement,
   type Update,
 } from '@tdnode/sql';
 import { findExactNames, type MarkExactNames } from '../catalog/exact-names.ts';
-import { parseSelect } from '../select/parse-select.ts';
 import {
   planEnvironmentOf,
   type ResolvedSelect,
@@ -58,7 +57,7 @@ export async function openCorrection(
   const { table: name, where } = statement;
   const nowMs = shared.clock.now();
   const clock = clockAsOf(nowMs, shared.clock);
-  const all = parseSelect(`select * from ${printTableName(name)}`);
+  const all = build.selectAll(name);
   const changed = { ...name, rights: ['write'] } as const;
   const planEnvironment = await planEnvironmentOf(all, session, { ...shared, clock, changed });
   const table = storedTable(name, planEnvironment);
@@ -69,7 +68,7 @@ export async function openCorrection(
   return {
     table,
     where: comparesStringsAsNumbers ? narrowedForStrings(where, table) : where,
-    markExactNames: await findExactNames(readsOf(statement, all), session, shared.mnode),
+    markExactNames: await findExactNames(readsOf(statement), session, shared.mnode),
     session,
     environment,
     planEnvironment,
@@ -81,12 +80,11 @@ export async function openCorrection(
   };
 }
 
-/** Gives the select of `all` rows the statement's condition and new values. */
-function readsOf(statement: Delete | Update, all: SelectStatement): SelectStatement {
-  const branch = all.branches[0]!;
+/** A select of the statement's new values, with its condition. */
+function readsOf(statement: Delete | Update): SelectStatement {
   const assignments = statement.kind === 'update' ? statement.assignments : [];
-  const items = assignments.map(({ expression }) => ({ ...branch.items[0]!, expression }));
-  return { ...all, branches: [{ ...branch, items, where: statement.where }] };
+  const values = assignments.map(({ expression }) => expression);
+  return build.select(values, build.table(statement.table), { where: statement.where });
 }
 
 /** The environment of a select that reveals values, and so finds only tables that the user may also read. */
@@ -94,13 +92,18 @@ export function readingEnvironment({ environment, table }: Correction): SelectEn
   return { ...environment, changed: { ...table, rights: ['read', 'write'] } };
 }
 
-/** A select on the statement's table. `rest` follows the condition. */
+/** A select of the statement's rows. A `where` among the clauses narrows the statement's own. */
 export function selectFrom(
-  { table, where, markExactNames }: Correction,
-  items: string,
-  rest = '',
+  correction: Correction,
+  items: readonly Expression[],
+  clauses: build.Clauses = {},
 ): SelectStatement {
-  const from = printTableName(table);
-  const sql = `select ${items} from ${from} where (${printExpression(where)}) ${rest}`;
-  return markExactNames(parseSelect(sql));
+  const where = build.allOf([correction.where, ...conjunctsOf(clauses.where)]);
+  const select = build.select(items, build.table(correction.table), { ...clauses, where });
+  return correction.markExactNames(select);
+}
+
+/** The timestamp of the statement's table. */
+export function timeColumnOf({ table }: Correction): Expression {
+  return build.column(table.schema.columns[0]!.name);
 }

@@ -8,7 +8,7 @@ import { retryAfterSplit } from '@tdnode/client';
 import { vectorValue, type Batch, type VgId } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import { cutoffOf, deletedRange } from '@tdnode/query';
-import type { Expression } from '@tdnode/sql';
+import { build, type Expression } from '@tdnode/sql';
 import { rollupsOfSchema } from '../history/stored-states.ts';
 import { readScalarNumber } from '../select/scalar-query.ts';
 import { executeSelect } from '../select/select.ts';
@@ -23,7 +23,7 @@ import { readWithStableNames, type RequireStableNames } from './stable-names.ts'
 
 const ALL_TIMES: TimeRange = { from: Number.MIN_SAFE_INTEGER, to: Number.MAX_SAFE_INTEGER };
 
-const ALL_TABLES: Expression = { kind: 'bool', value: true, start: 0, end: 0 };
+const ALL_TABLES = build.bool(true);
 
 /** A child table and the number of its rows in the range. */
 interface Target {
@@ -52,7 +52,7 @@ async function deleteRange({ from, to }: TimeRange, deletion: Correction): Promi
   if (from > to) return 0;
   const { table, planEnvironment, undo } = deletion;
   const counted = await retryAfterSplit(deletion.environment.clock, () =>
-    readScalarNumber(query(withExpired(deletion), 'count(*)')),
+    readScalarNumber(query(withExpired(deletion), [build.COUNT_ALL])),
   );
   const rows = counted ?? 0;
   const vgIds = table.kind === 'stable' ? planEnvironment.vgroups(table.db) : [table.vgId];
@@ -99,10 +99,13 @@ async function findTargets(
 ): Promise<Target[]> {
   const { table: supertable, environment } = deletion;
   const targets = new Map<string, Target>();
-  for await (const batch of query({ ...deletion, where: condition }, 'distinct tbname'))
+  const names = query({ ...deletion, where: condition }, [build.TBNAME], { distinct: true });
+  for await (const batch of names)
     for (const meta of await environment.mnode.tables(supertable.db, namesOf(batch)))
       if (meta?.schemaUid === supertable.uid) targets.set(meta.name, { table: meta, rows: 0 });
-  const counts = query(withExpired(deletion), 'tbname, count(*)', 'partition by tbname');
+  const counts = query(withExpired(deletion), [build.TBNAME, build.COUNT_ALL], {
+    partitionBy: [build.TBNAME],
+  });
   for await (const batch of counts)
     namesOf(batch).forEach((name, row) => {
       const target = targets.get(name);
@@ -141,9 +144,13 @@ function withExpired(deletion: Correction): Correction {
 }
 
 /** Runs a select on the statement's table. It reveals no values, so the write right is enough. */
-async function* query(deletion: Correction, items: string, rest = ''): AsyncGenerator<Batch> {
+async function* query(
+  deletion: Correction,
+  items: readonly Expression[],
+  clauses?: build.Clauses,
+): AsyncGenerator<Batch> {
   const { session, environment, account } = deletion;
-  const select = selectFrom(deletion, items, rest);
+  const select = selectFrom(deletion, items, clauses);
   yield* (await executeSelect(select, session, environment, account)).batches;
   account.throwIfAborted(); // a cancelled query ends like a complete one
 }

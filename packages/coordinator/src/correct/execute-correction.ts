@@ -1,6 +1,6 @@
 /** Runs or explains a `delete` or an `update`, and tells the client of its slips and how to undo it. */
 import { TaosError, withWarnings } from '@tdnode/common';
-import type { Delete, Update } from '@tdnode/sql';
+import { build, type Delete, type Update } from '@tdnode/sql';
 import { requireRights } from '../access/rights.ts';
 import { executeExplain } from '../select/select.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
@@ -52,7 +52,7 @@ export async function explainCorrection(
 ): Promise<SqlResult> {
   const correction = await openCorrection(statement, session, run);
   const { environment, account } = correction;
-  const select = selectFrom(correction, '*');
+  const select = selectFrom(correction, [build.STAR]);
   await requireRights(select, session, environment.mnode);
   const explain = { kind: 'explain', analyze: false, select, start: 0, end: 0 } as const;
   const plan = await executeExplain(explain, session, readingEnvironment(correction), account);

@@ -16,11 +16,11 @@ import {
 } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
 import { concatBatches, takeBatch } from '@tdnode/query';
-import { printExpression, printName } from '@tdnode/sql';
+import { build, type Expression } from '@tdnode/sql';
 import { tableGone, type TableRef } from '../tables/send-changes.ts';
 import { failureOf } from '../write/write-errors.ts';
 import { cutIntoSteps, encodeStep, rowKeys, type RowLayout, type Step } from './correction-step.ts';
-import type { Correction } from './correction.ts';
+import { timeColumnOf, type Correction } from './correction.ts';
 import { matchedTable, type ApplyMatches } from './matches.ts';
 
 const BACKOFF = { firstMs: 1, maxMs: 200 };
@@ -49,8 +49,8 @@ const idleIds: StepId[] = [];
 export interface StepSource {
   readonly layout: RowLayout;
   readonly mode: 'replace' | 'erase';
-  /** Reads the matches again, with further conditions that begin with `and`. */
-  readonly read: (conditions: string) => AsyncIterable<Batch>;
+  /** Reads the matches again, as far as they also pass this condition. */
+  readonly read: (condition: Expression) => AsyncIterable<Batch>;
 }
 
 /** Runs `work` with a function that applies batches of matches, one after another. */
@@ -155,21 +155,14 @@ class StepSender {
     if (gone !== undefined) throw tableGone(db, gone.name);
   }
 
-  /** Further conditions that all rows of a step pass, and few others. */
-  #around({ times, order }: Step, tables: readonly TableRef[]): string {
+  /** A condition that all rows of a step pass, and few others. */
+  #around({ times, order }: Step, tables: readonly TableRef[]): Expression {
     const own = Array.from(order, (row) => times[row]!);
     const from = ticksOfStored(Math.min(...own));
     const to = ticksOfStored(Math.max(...own));
-    const range = `and ${this.#timeColumn} between ${from} and ${to}`;
+    const range = build.between(timeColumnOf(this.#correction), from, to);
     if (this.#correction.table.kind !== 'stable') return range;
-    const literals = tables.map(({ name: value }) =>
-      printExpression({ kind: 'string', value, start: 0, end: 0 }),
-    );
-    return `${range} and tbname in (${literals.join(', ')})`;
-  }
-
-  get #timeColumn(): string {
-    return printName(this.#correction.table.schema.columns[0]!.name);
+    return build.allOf([range, build.inTables(tables.map(({ name }) => name))]);
   }
 
   #steps(matches: Batch): Iterable<Step> {

@@ -8,10 +8,10 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import {
+  asLiterals,
   expressionsOf,
   partsOf,
   printExpression,
-  withoutMarks,
   type Delete,
   type Expression,
   type Update,
@@ -96,7 +96,7 @@ function offsetSlip(
   const isDaysInSeconds = ms % SECONDS_PER_DAY === 0 && ms % MS_PER_DAY !== 0;
   const isMeant = ms >= MS_PER_DAY || (ms % MS_PER_MINUTE === 0 && !isDaysInSeconds);
   if (ticks === 0 || isMeant) return undefined;
-  return `in ${withoutMarks(printExpression(sum))}, the number is read as ${ticks} ${name}, and other units need a letter, as in ${ticks}s or ${ticks}d`;
+  return `in ${printExpression(asLiterals(sum))}, the number is read as ${ticks} ${name}, and other units need a letter, as in ${ticks}s or ${ticks}d`;
 }
 
 function boundSlip(bound: Expression, { precision, zone }: SlipContext): string | undefined {
@@ -111,7 +111,7 @@ function boundSlip(bound: Expression, { precision, zone }: SlipContext): string 
     ms < YEAR_9999_MS
       ? `'${formatTimestamp(BigInt(Math.round(ticks)), precision, zone)}'`
       : 'a time after the year 9999';
-  return `the bound ${withoutMarks(printExpression(bound))} is read as ${name} since 1970, which is ${time}`;
+  return `the bound ${printExpression(asLiterals(bound))} is read as ${name} since 1970, which is ${time}`;
 }
 
 function isTime(expression: Expression, context: SlipContext): boolean {

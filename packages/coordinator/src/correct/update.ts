@@ -14,9 +14,10 @@ import {
 } from '@tdnode/common';
 import { NO_TAG_HASH } from '@tdnode/contracts';
 import {
+  asLiterals,
+  build,
   conjunctsOf,
   printExpression,
-  printName,
   someExpression,
   type Expression,
   type Update,
@@ -25,7 +26,7 @@ import { planOnly } from '../select/select.ts';
 import type { TableTags } from '../tables/table-access.ts';
 import { convertTag } from '../write/rows/conversion.ts';
 import { failureOf } from '../write/write-errors.ts';
-import { isTagName, namesIn } from './conditions.ts';
+import { isTagName, namesIn, numberAsString } from './conditions.ts';
 import { correctRows } from './correct-rows.ts';
 import { selectFrom, type Correction } from './correction.ts';
 import { MatchColumn, applyToMatches, matchedTable } from './matches.ts';
@@ -92,7 +93,7 @@ function withAssignmentCast({ type }: Column, operand: Expression): Expression {
 
 /** Refuses the slips that are valid expressions, and keeps a number for a string as it was written. */
 function checkedValue({ name, type }: Column, value: Expression): Expression {
-  const text = printExpression(value);
+  const text = printExpression(asLiterals(value));
   if (conjunctsOf(value).slice(1).some(looksLikeAssignment))
     throw refused(
       `${name} would get the truth of "${text}"; separate assignments by commas, or use case`,
@@ -106,7 +107,7 @@ function checkedValue({ name, type }: Column, value: Expression): Expression {
   if (isArithmetic && type === SqlType.TIMESTAMP)
     throw refused(`${name} = ${text} is arithmetic; write a date in quotes`);
   if (isArithmetic || !isTextType(type)) return value;
-  return { kind: 'string', value: text, start: value.start, end: value.end };
+  return numberAsString(value);
 }
 
 function looksLikeAssignment(part: Expression): boolean {
@@ -121,13 +122,12 @@ async function requireValuesOfOneRow(values: NewValues, correction: Correction):
   const { session, environment, account } = correction;
   for (const [{ name }, operand] of values) {
     if (!someExpression(operand, ({ kind }) => kind === 'call' || kind === 'star')) continue;
-    const where = { kind: 'isNull', operand, negated: false, start: 0, end: 0 } as const;
-    const select = selectFrom({ ...correction, where }, 'count(*)');
+    const select = selectFrom({ ...correction, where: build.isNull(operand) }, [build.COUNT_ALL]);
     const error = await failureOf(planOnly(select, session, environment, account));
     if (error === undefined) continue;
     if (error.code !== ErrorCode.TSC_INVALID_OPERATION) throw error;
     throw refused(
-      `${name} = ${printExpression(operand)} cannot be computed from one row: ${error.detail ?? error.message}`,
+      `${name} = ${printExpression(asLiterals(operand))} cannot be computed from one row: ${error.detail ?? error.message}`,
     );
   }
 }
@@ -142,9 +142,8 @@ function updateTags(values: NewValues, correction: Correction): Promise<number> 
       `a tag belongs to a whole table, so it cannot depend on ${other}, which is no tag`,
     );
   const assigned = [...values.keys()];
-  const computed = Array.from(values.values(), (value) => printExpression(value));
-  const items = [...assigned.map(({ name }) => printName(name)), ...computed].join(', ');
-  const select = selectFrom(correction, `tags tbname, ${items}`);
+  const items = [build.TBNAME, ...build.columns(assigned), ...values.values()];
+  const select = selectFrom(correction, items, { tagsOnly: true });
   return applyToMatches(
     correction,
     { select, assigned, check: (matches) => requireStillWritable(correction, assigned, matches) },

@@ -7,6 +7,7 @@
  */
 import { invalidOperation } from '@tdnode/common';
 import { asBound } from '../ast/bound.ts';
+import { balanced } from '../ast/junction.ts';
 import type { BinaryOperator, Comparison, Expression, Subquery } from '../ast/query.ts';
 import { Keyword, fallsBackToName } from '../lexer/keyword.ts';
 import { lowerOutsideQuotes, patternOf } from '../lexer/quoted.ts';
@@ -95,7 +96,7 @@ function parseLogical(
     end = operand.end;
   }
   cursor.setHeight(height + Math.ceil(Math.log2(operands.length)));
-  return { ...balance(op, operands, 0, operands.length), start: first.start, end };
+  return { ...balanced(op, operands), start: first.start, end };
 }
 
 /** Appends the operands of a chain of `op`, or the expression itself if it is not one. */
@@ -110,18 +111,6 @@ function collectOperands(
     collectOperands(expression.right, op, into);
   }
   return into;
-}
-
-/** `operands[from, to)` joined by `op`, with the larger half on the left. */
-function balance(
-  op: 'and' | 'or',
-  operands: readonly Expression[],
-  from: number,
-  to: number,
-): Expression {
-  if (to - from === 1) return operands[from]!;
-  const middle = (from + to + 1) >>> 1;
-  return binary(op, balance(op, operands, from, middle), balance(op, operands, middle, to));
 }
 
 /** comparison ::= operation (('<' | '<=' | '>' | '>=') operation)* */
