@@ -13,7 +13,7 @@ import {
 } from '@tdnode/common';
 import { sessionOfStored, type AlertRule } from '@tdnode/contracts';
 import { alertKey, type AlertStore } from '@tdnode/mnode';
-import { parseStatement, type CreateAlert } from '@tdnode/sql';
+import { parseStored, type CreateAlert } from '@tdnode/sql';
 import type { Coordinator } from '@tdnode/coordinator';
 import { activeSeries } from './core/active-series.ts';
 import { evaluationTime, slotOf } from './core/schedule.ts';
@@ -172,8 +172,8 @@ export class Evaluator {
   }
 }
 
-function statementOf({ sql, dialect }: AlertRule): CreateAlert {
-  const statement = parseStatement(sql, { dialect });
+function statementOf(rule: AlertRule): CreateAlert {
+  const statement = parseStored(rule);
   assert(statement.kind === 'createAlert', 'a rule is stored as its create alert statement');
   return statement;
 }

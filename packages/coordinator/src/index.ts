@@ -73,12 +73,7 @@ export {
   startOffsets,
 } from './feed/feed-requests.ts';
 export { NOT_READ, endOffsets, vgroupsOf } from './feed/table-offsets.ts';
-export {
-  scalarSelect,
-  readScalarNumber,
-  readScalarTime,
-  storedTime,
-} from './select/scalar-query.ts';
+export { readScalarNumber, readScalarTime, storedTime } from './select/scalar-query.ts';
 export { pickRows } from './select/pick-rows.ts';
 export { requireStreamRights } from './access/rights.ts';
 export { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select/select.ts';

@@ -26,10 +26,12 @@ export * as build from './build.ts';
 export { MAX_CACHED_LENGTH, TreeShapes } from './parse-cache/shapes.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream, rightToInsert } from './access/accesses-of.ts';
+export { columnNamesOf, soleCondition } from './access/columns-of.ts';
 export { SYSTEM_DATABASES, skipsRollups, tableUseKey, tablesOf } from './access/tables-of.ts';
 export { filterText, sourcePaths, templateParts } from './parser/source.ts';
 export { printCreateSource } from './printer/source.ts';
 export { isCreateStored, parseStatement } from './parser/statement.ts';
+export { parseExpressionText, parsePrintedTableName } from './parser/parts.ts';
 export { canFollow } from './parser/can-follow.ts';
 export { SQL_WORDS } from './lexer/words.ts';
 export { atSubquery } from './parser/lookahead.ts';
@@ -53,13 +55,7 @@ export * from './schema-growth.ts';
 export { InsertParser } from './insert/insert-parser.ts';
 export type { InsertContext } from './insert/insert-parser.ts';
 export { isInsertSelect, ruleOfInsert } from './insert/insert-select.ts';
-export {
-  awaitsSelect,
-  hasEnclosedJoin,
-  namesIn,
-  outlineOf,
-  soleCondition,
-} from './parser/outline.ts';
+export { awaitsSelect, hasEnclosedJoin, outlineOf } from './parser/outline.ts';
 export {
   addDuration,
   convertInserted,
@@ -74,7 +70,6 @@ export type { ChildTable, InsertCatalog, InsertNeeds, TableSchema } from './inse
 export { isPreparedInsert, parsePreparedInsert } from './prepared/prepared-insert.ts';
 export type { PreparedInsert } from './prepared/prepared-insert.ts';
 export { asLiterals, boundNumberText } from './ast/bound.ts';
-export { withoutMarks } from './lexer/bound-mark.ts';
 export {
   boundTableName,
   findExactTables,

@@ -10,9 +10,9 @@ import {
 } from '@tdnode/common';
 import type { Session, TableMeta } from '@tdnode/contracts';
 import {
-  parseStatement,
-  printName,
-  printTableName,
+  build,
+  conjunctsOf,
+  type Comparison,
   type Expression,
   type SelectStatement,
 } from '@tdnode/sql';
@@ -20,7 +20,6 @@ import {
   executeSelect,
   readScalarNumber,
   readScalarTime,
-  scalarSelect,
   storedTime,
   type SelectEnvironment,
 } from '@tdnode/coordinator';
@@ -28,9 +27,6 @@ import { tableAt, type TaggedTable, type WindowRange } from './result-batch.ts';
 
 /** The dialect of the statements that are generated for a continuous query, whatever its own is. */
 export const GENERATED_DIALECT: SqlDialect = 2;
-
-const NO_SPAN = { start: 0, end: 0 } as const;
-const TBNAME: Expression = { kind: 'column', table: undefined, name: 'tbname', ...NO_SPAN };
 
 /** The session and cluster that a query reads with. */
 export interface Reader {
@@ -95,11 +91,8 @@ export async function firstTimesByTable(
   }
   const first = firstTimeSelect(select);
   const branch = first.branches[0]!;
-  const items = [
-    ...branch.items,
-    { expression: TBNAME, alias: undefined, text: 'tbname', ...NO_SPAN },
-  ];
-  const each = { ...first, branches: [{ ...branch, items, partitionBy: [TBNAME] }] };
+  const items = [...branch.items, build.item(build.TBNAME)];
+  const each = { ...first, branches: [{ ...branch, items, partitionBy: [build.TBNAME] }] };
   const times = new Map<string, number>();
   for await (const batch of readBatches(each, reader, signal))
     for (let row = 0; row < batch.rows; row++) {
@@ -112,23 +105,16 @@ export async function firstTimesByTable(
 function firstTimeSelect({ branches: [branch] }: SelectStatement, only?: string): SelectStatement {
   const [source] = branch?.from ?? [];
   assert(branch !== undefined && source?.kind === 'table', 'a continuous query reads one table');
-  const select = scalarSelect({ name: 'first', column: '_c0' }, source, branch.where, branch);
+  const select = build.select([build.call('first', build.column('_c0'))], source, {
+    where: branch.where,
+  });
   return only === undefined ? select : withTables(select, [only]);
 }
 
 /** Restricts a select of a supertable to the child tables of exactly these names. */
 export function withTables(select: SelectStatement, names: readonly string[]): SelectStatement {
   const branch = select.branches[0]!;
-  const items = names.map((value): Expression => ({
-    kind: 'string',
-    value,
-    isValue: true,
-    isExactName: true,
-    ...NO_SPAN,
-  }));
-  const left: Expression = { kind: 'in', operand: TBNAME, items, ...NO_SPAN };
-  const right = branch.where;
-  const where: Expression = right ? { kind: 'binary', op: 'and', left, right, ...NO_SPAN } : left;
+  const where = build.allOf([build.inTables(names), ...conjunctsOf(branch.where)]);
   return { ...select, branches: [{ ...branch, where }] };
 }
 
@@ -145,13 +131,11 @@ export async function timesAround(
 ): Promise<{ readonly before: TimesByTable; readonly after: TimesByTable }> {
   const time = timeOf(table);
   const isSupertable = table.kind === 'stable';
-  const read = async (item: string, where: string, limit: string): Promise<TimesByTable> => {
+  const read = async (item: Expression, clauses: build.Clauses): Promise<TimesByTable> => {
+    const byTable = { ...clauses, partitionBy: [build.TBNAME] };
     const select = isSupertable
-      ? withTables(
-          selectFrom(table, `${item}, tbname`, `${where} partition by tbname ${limit}`),
-          children,
-        )
-      : selectFrom(table, item, `${where} ${limit}`);
+      ? withTables(selectFrom(table, [item, build.TBNAME], byTable), children)
+      : selectFrom(table, [item], clauses);
     const times: TimesByTable = new Map();
     for await (const batch of readStandard(select, reader, signal))
       for (let row = 0; row < batch.rows; row++) {
@@ -162,8 +146,8 @@ export async function timesAround(
     return times;
   };
   return {
-    before: await read(`last(${time})`, `where ${time} < ${ticksOfStored(from)}`, ''),
-    after: await read(time, `where ${time} >= ${ticksOfStored(end)}`, 'limit 2'),
+    before: await read(build.call('last', time), { where: timeIs(table, '<', from) }),
+    after: await read(time, { where: timeIs(table, '>=', end), limit: build.limit(2) }),
   };
 }
 
@@ -176,8 +160,12 @@ export function timeAfterRows(
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const time = timeOf(table);
-  const clauses = `${whereBetween(table, range)} order by ${time} limit 1 offset ${rows}`;
-  return readScalarTime(readStandard(selectFrom(table, time, clauses), reader, signal));
+  const select = selectFrom(table, [time], {
+    ...whereBetween(table, range),
+    orderBy: [build.order(time, 'asc')],
+    limit: build.limit(1, rows),
+  });
+  return readScalarTime(readStandard(select, reader, signal));
 }
 
 /** Like `readGenerated`, for a select that needs the limits and the order of dialect 3. */
@@ -197,7 +185,7 @@ export function lastTime(
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const time = timeOf(table);
-  const select = selectFrom(table, `last(${time})`, `where ${time} <= ${ticksOfStored(now)}`);
+  const select = selectFrom(table, [build.call('last', time)], { where: timeIs(table, '<=', now) });
   return readScalarTime(readGenerated(select, reader, signal));
 }
 
@@ -208,7 +196,11 @@ export function firstTimeBetween(
   reader: Reader,
   signal: AbortSignal,
 ): Promise<number | undefined> {
-  const select = selectFrom(table, `first(${timeOf(table)})`, whereBetween(table, range));
+  const select = selectFrom(
+    table,
+    [build.call('first', timeOf(table))],
+    whereBetween(table, range),
+  );
   return readScalarTime(readGenerated(select, reader, signal));
 }
 
@@ -219,7 +211,7 @@ export async function countBetween(
   reader: Reader,
   signal: AbortSignal,
 ): Promise<number> {
-  const select = selectFrom(table, 'count(*)', whereBetween(table, range));
+  const select = selectFrom(table, [build.COUNT_ALL], whereBetween(table, range));
   return (await readScalarNumber(readGenerated(select, reader, signal))) ?? 0;
 }
 
@@ -229,14 +221,17 @@ export function rowsBetween(
   columns: readonly { readonly name: string }[],
   range: WindowRange,
 ): SelectStatement {
-  const names = columns.map(({ name }) => printName(name));
-  if (table.kind === 'stable') names.push('tbname');
-  return selectFrom(table, names.join(), whereBetween(table, range));
+  const items = build.columns(columns);
+  if (table.kind === 'stable') items.push(build.TBNAME);
+  return selectFrom(table, items, whereBetween(table, range));
 }
 
-function whereBetween(table: TableMeta, { from, end }: WindowRange): string {
-  const time = timeOf(table);
-  return `where ${time} >= ${ticksOfStored(from)} and ${time} < ${ticksOfStored(end)}`;
+function whereBetween(table: TableMeta, { from, end }: WindowRange): build.Clauses {
+  return { where: build.allOf([timeIs(table, '>=', from), timeIs(table, '<', end)]) };
+}
+
+function timeIs(table: TableMeta, op: Comparison, time: number): Expression {
+  return build.binary(timeOf(table), op, build.integer(ticksOfStored(time)));
 }
 
 /** Streams all child tables of a supertable with their values of these tags, a batch at a time. */
@@ -246,17 +241,19 @@ export async function* readTags(
   reader: Reader,
   signal: AbortSignal,
 ): AsyncGenerator<TaggedTable[]> {
-  const names = ['tbname', ...tags.map(({ name }) => printName(name))];
-  for await (const batch of readGenerated(selectFrom(supertable, names.join(), ''), reader, signal))
+  const select = selectFrom(supertable, [build.TBNAME, ...build.columns(tags)]);
+  for await (const batch of readGenerated(select, reader, signal))
     yield Array.from({ length: batch.rows }, (_, row) => tableAt(batch, 0, row));
 }
 
-function timeOf({ schema }: TableMeta): string {
-  return printName(schema.columns[0]!.name);
+function timeOf({ schema }: TableMeta): Expression {
+  return build.column(schema.columns[0]!.name);
 }
 
-function selectFrom(table: TableMeta, items: string, where: string): SelectStatement {
-  const statement = parseStatement(`select ${items} from ${printTableName(table)} ${where}`);
-  assert(statement.kind === 'select', 'this is a select');
-  return statement;
+function selectFrom(
+  table: TableMeta,
+  items: readonly Expression[],
+  clauses?: build.Clauses,
+): SelectStatement {
+  return build.select(items, build.table(table), clauses);
 }

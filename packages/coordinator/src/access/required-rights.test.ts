@@ -3,7 +3,6 @@ import { ErrorCode, TaosError, tokenText } from '@tdnode/common';
 import { NO_STREAM_OWNER } from '@tdnode/contracts';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
-import { parseSelect } from '../select/parse-select.ts';
 import {
   mayRead,
   requirePassword,
@@ -73,13 +72,13 @@ test.each([
   ['select * from b.t', false],
   ['select * from t union all select * from c.t', false],
 ])('a cached user may run %s: %s', (text, isAllowed) => {
-  expect(mayRead(USER, parseSelect(text), 'a')).toBe(isAllowed);
-  expect(mayRead(undefined, parseSelect(text), 'a')).toBe(false);
+  expect(mayRead(USER, parseStatement(text, { dialect: 2 }), 'a')).toBe(isAllowed);
+  expect(mayRead(undefined, parseStatement(text, { dialect: 2 }), 'a')).toBe(false);
 });
 
 test('writing everywhere is not reading', () => {
   const writer = { ...USER, grants: [{ db: '*', read: false, write: true }] };
-  expect(mayRead(writer, parseSelect('select * from t'), 'a')).toBe(false);
+  expect(mayRead(writer, parseStatement('select * from t', { dialect: 2 }), 'a')).toBe(false);
 });
 
 test.each([
@@ -101,7 +100,7 @@ test.each([
   [{ user: 'unknown' }, ErrorCode.MND_NOT_READY],
 ])('a continuous query from a into b, changed by %j, gives %i', async (change, code) => {
   const stream = { user: 'u', db: 'b', sessionDb: 'a', ...change } as never;
-  const select = parseSelect('select count(*) from t interval(1m)');
+  const select = parseStatement('select count(*) from t interval(1m)', { dialect: 2 });
   expect(await codeOf(() => requireStreamRights(stream, select, mnodeWith()))).toBe(code);
 });
 

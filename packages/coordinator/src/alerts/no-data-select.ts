@@ -2,13 +2,12 @@
 import { invalidOperation, type Schema } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
 import {
+  build,
   millisecondsOf,
-  parseStatement,
   partsOf,
   printExpression,
-  printName,
-  printTableName,
   type Expression,
+  type FromTable,
   type NoDataSource,
   type SelectStatement,
 } from '@tdnode/sql';
@@ -17,12 +16,11 @@ import { requireRights } from '../access/rights.ts';
 
 /**
  * Returns a select of `tbname`, all tags and `last_seen`, with a row for each table that is empty
- * or whose newest row is older than `silence` (the `for` duration). `text` is the statement that
- * the `no data` clause was parsed from. Checks the user's read right. Throws TaosError.
+ * or whose newest row is older than `silence` (the `for` duration). Checks the user's read right.
+ * Throws TaosError.
  */
 export async function noDataSelect(
   { table, where, silence }: NoDataSource,
-  text: string,
   session: Session,
   mnode: MnodeService,
 ): Promise<SelectStatement> {
@@ -32,23 +30,37 @@ export async function noDataSelect(
       'invalid alert duration',
       `no data for ${printExpression(silence)}: expected a positive number of whole milliseconds, not months or years`,
     );
-  const parse = (sql: string): SelectStatement =>
-    parseStatement(sql, { dialect: session.dialect }) as SelectStatement;
-  const name = printTableName(table);
-  await requireRights(parse(`select * from ${name}`), session, mnode);
+  await requireRights(build.selectAll(table), session, mnode);
   const { schema } = await requireTable(table, session, mnode);
   if (where !== undefined) requireTagsOnly(where.condition, schema);
-  const from = where === undefined ? name : `${name} where ${text.slice(where.start, where.end)}`;
-  const keys = ['tbname', ...schema.tags.map((tag) => printName(tag.name))];
-  const time = printName(schema.columns[0]!.name);
-  const items = keys.map((key, i) => `listed.k${i} as ${key}`);
-  return parse(
-    `select ${items.join(', ')}, seen.newest as last_seen
-     from (select tags ${keys.map((key, i) => `${key} as k${i}`).join(', ')} from ${from}) listed
-     left join (select tbname as k0, last_row(${time}) as newest from ${from} partition by tbname) seen
-     on listed.k0 = seen.k0
-     where seen.newest is null or seen.newest < now - ${silenceMs}a`,
+  return silentTables(build.table(table), schema, where?.condition, silenceMs);
+}
+
+/** Joins all tables with the times of their last rows. Keys are numbered, since a tag may have any name. */
+function silentTables(
+  from: FromTable,
+  { columns, tags }: Schema,
+  where: Expression | undefined,
+  silenceMs: number,
+): SelectStatement {
+  const names = ['tbname', ...tags.map(({ name }) => name)];
+  const keys = names.map((name, i) => build.item(build.column(name), `k${i}`));
+  const listed = build.select(keys, from, { where, tagsOnly: true });
+
+  const lastTime = build.item(build.call('last_row', build.column(columns[0]!.name)), 'newest');
+  const seen = build.select([keys[0]!, lastTime], from, { where, partitionBy: [build.TBNAME] });
+
+  const isSameTable = build.binary(build.column('k0', 'listed'), '=', build.column('k0', 'seen'));
+  const joined = build.leftJoin(
+    build.subquery(listed, 'listed'),
+    build.subquery(seen, 'seen'),
+    isSameTable,
   );
+  const newest = build.column('newest', 'seen');
+  const cutoff = build.binary(build.NOW, '-', build.duration(silenceMs, 'a'));
+  const isSilent = build.binary(build.isNull(newest), 'or', build.binary(newest, '<', cutoff));
+  const items = names.map((name, i) => build.item(build.column(`k${i}`, 'listed'), name));
+  return build.select([...items, build.item(newest, 'last_seen')], joined, { where: isSilent });
 }
 
 /**

@@ -36,20 +36,18 @@ export interface AlertRows {
 }
 
 /**
- * Checks the user's read rights and plans the query. `text` is the statement that `source` is part
- * of. Result columns that identify a row, such as tags, become the alert's labels, and the others
- * its values. Throws TaosError.
+ * Checks the user's read rights and plans the query. Result columns that identify a row, such as
+ * tags, become the alert's labels, and the others its values. Throws TaosError.
  */
 export async function planAlert(
   source: AlertSource,
-  text: string,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
 ): Promise<AlertPlan> {
   const { mnode } = environment;
   await mnode.user(session.user); // a query without tables needs no rights, but its user must exist
   const select =
-    source.what === 'select' ? source.select : await noDataSelect(source, text, session, mnode);
+    source.what === 'select' ? source.select : await noDataSelect(source, session, mnode);
   await requireRights(select, session, mnode);
   const { statement, planEnvironment } = await resolveSelect(select, session, environment);
   const columnNames = planSelect(statement, planEnvironment).columns.map(({ name }) => name);

@@ -21,7 +21,7 @@ export async function queryAlert(
 ): Promise<AlertRows> {
   const { user, dialect, timezone } = creator;
   const session = { ...creator, zone: timeZone(timezone) };
-  const { select, columnNames, columns } = await planAlert(source, text, session, environment);
+  const { select, columnNames, columns } = await planAlert(source, session, environment);
   signal.throwIfAborted();
   const context = { user, password: '', pathDb: undefined, dialect, signal, clientAddress: '' };
   const result = await queries.execute(select, text, session, context);

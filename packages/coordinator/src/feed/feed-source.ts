@@ -35,15 +35,7 @@ import {
   withTicks,
   type QueryPlan,
 } from '@tdnode/query';
-import {
-  parseStatement,
-  parseStored,
-  printExpression,
-  printName,
-  printTableName,
-  type SelectStatement,
-  type TopicSource,
-} from '@tdnode/sql';
+import { build, parseStored, type SelectStatement, type TopicSource } from '@tdnode/sql';
 import { mnodeFor } from '../access/user-tables.ts';
 import { refuseView } from '../catalog/require-table.ts';
 import { planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
@@ -104,8 +96,7 @@ export async function planSource(
     source.what === 'stable' ? source.table : subscribedTable(source.select),
     environment,
   );
-  const select =
-    source.what === 'select' ? source.select : supertableSelect(source, table, session);
+  const select = source.what === 'select' ? source.select : supertableSelect(source, table);
   const clock = clockAsOf(now, environment.clock);
   const zoned = { ...session, zone: timeZone(session.timezone) };
   const planEnvironment = await planEnvironmentOf(select, zoned, {
@@ -170,21 +161,14 @@ export async function tableOf(
 function supertableSelect(
   { where }: Extract<TopicSource, { what: 'stable' }>,
   table: TableMeta,
-  { dialect }: Session,
 ): SelectStatement {
   if (table.kind !== 'stable')
     throw invalidOperation(
       'invalid query of a subscription',
       `${table.name} is not a supertable; use as select`,
     );
-  const columns = table.schema.columns.map(({ name }) => printName(name)).join(', ');
-  const condition = where === undefined ? '' : ` where ${printExpression(where)}`;
-  const select = parseStatement(
-    `select ${columns}, tbname from ${printTableName(table)}${condition}`,
-    { dialect },
-  );
-  assert(select.kind === 'select', 'this is a select');
-  return select;
+  const items = [...build.columns(table.schema.columns), build.TBNAME];
+  return build.select(items, build.table(table), { where });
 }
 
 async function databaseSource(db: string, { mnode }: SelectEnvironment): Promise<FeedSource> {

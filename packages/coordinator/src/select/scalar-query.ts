@@ -1,55 +1,8 @@
-/**
- * Builds internal queries of the form `select f(column) from t where …`, and reads their single
- * value.
- */
+/** Reads the single value of a query such as `select f(column) from t where …`. */
 import { ErrorCode, TaosError, storedNanoseconds, vectorValue } from '@tdnode/common';
 import type { Batch, Vector } from '@tdnode/common';
-import type { Expression, SelectStatement, Span, TableName } from '@tdnode/sql';
 
 type ResultBatches = AsyncIterable<Batch> | Iterable<Batch>;
-
-/**
- * Builds the syntax tree of a select with one function call. An undefined `column` means `f(*)`.
- */
-export function scalarSelect(
-  call: { readonly name: string; readonly column: string | undefined },
-  table: Pick<TableName, 'db' | 'name'> & { readonly alias?: string | undefined },
-  where: Expression | undefined,
-  span: Span,
-): SelectStatement {
-  const { start, end } = span;
-  const argument: Expression =
-    call.column === undefined
-      ? { kind: 'star', table: undefined, start, end }
-      : { kind: 'column', table: undefined, name: call.column, start, end };
-  const expression: Expression = { kind: 'call', name: call.name, args: [argument], start, end };
-  const item = { expression, alias: undefined, text: call.name, start, end };
-  const { db, name, alias } = table;
-  return {
-    kind: 'select',
-    start,
-    end,
-    branches: [
-      {
-        distinct: false,
-        items: [item],
-        from: [{ kind: 'table', db, name, alias, start, end }],
-        where,
-        window: undefined,
-        sliding: undefined,
-        fill: undefined,
-        groupBy: [],
-        partitionBy: [],
-        having: undefined,
-        orderBy: [],
-        slimit: undefined,
-        limit: undefined,
-        start,
-        end,
-      },
-    ],
-  };
-}
 
 /**
  * The timestamp in the first column of the first row, converted by `storedTime`. Undefined if there

@@ -2,7 +2,7 @@ import { Account, newOwner, syntaxError, withWarnings } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
 import {
   isCreateStored,
-  parseStatement,
+  parseStored,
   type AlterTable,
   type Show,
   type Statement,
@@ -64,7 +64,7 @@ export class Dispatcher {
       const older = textForOlderDnodes(statement, session, this.#options.featureLevel());
       if (older !== undefined)
         return this.execute(
-          parseStatement(older, { dialect: 3 }),
+          parseStored({ sql: older, dialect: 3, sessionDb: session.db }),
           older,
           { ...session, dialect: 3 },
           context,
@@ -111,7 +111,7 @@ export class Dispatcher {
         );
         return this.#executeOnMnode(statement, text, session, context);
       case 'createAlert':
-        await planAlert(statement.source, text, session, environment);
+        await planAlert(statement.source, session, environment);
         return this.#executeOnMnode(statement, text, session, context);
       case 'createView':
         await checkNewView(statement, text, session, environment);

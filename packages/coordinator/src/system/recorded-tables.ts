@@ -4,7 +4,7 @@
  */
 import { SqlType, typeWidth } from '@tdnode/common';
 import { Level, STORED_SQL_BYTES, STREAM_ERROR_CHARACTERS } from '@tdnode/contracts';
-import { parseStatement, type SelectStatement } from '@tdnode/sql';
+import { parsePrintedTableName } from '@tdnode/sql';
 import { catalogTables, withTableOption } from './catalog-tables.ts';
 import { clusterTables, performanceTables } from './cluster-tables.ts';
 import type { Cell, Row, Scan, SystemColumn, SystemTable } from './system-table.ts';
@@ -112,8 +112,8 @@ const TTLS = { list: 'ttls', from: 'ttl', column: 'ttl', level: Level.tableExpir
 
 /** `dest table` is written as in SQL. */
 function targetOf(table: Cell | undefined): Row {
-  const [from] = (parseStatement(`select * from ${table}`) as SelectStatement).branches[0]!.from;
-  return from?.kind === 'table' ? { target_db: from.db, target_table: from.name } : {};
+  const { db, name } = parsePrintedTableName(String(table));
+  return { target_db: db, target_table: name };
 }
 
 /** The trigger and the watermark in ms, from the `options` of `show cluster streams`. */

@@ -2,7 +2,7 @@ import { Account, SqlType } from '@tdnode/common';
 import { Level, type AdminResult, type Session } from '@tdnode/contracts';
 import { stringVector } from '@tdnode/query';
 import { expect, test } from 'vitest';
-import { parseSelect } from '../select/parse-select.ts';
+import { parseStatement } from '@tdnode/sql';
 import { readListing, type ListingEnvironment } from './system-databases.ts';
 
 const TABLES = 20_000;
@@ -31,7 +31,9 @@ async function read(rest: string, memoryBudgetBytes = 64 << 20) {
   const environment = { mnode, featureLevel: () => Level.base, memoryBudgetBytes };
   const listing = await readListing(
     { db: 'information_schema', name: 'ins_tables' },
-    parseSelect(`select * from ${rest.replaceAll('$', 'information_schema.ins_tables')}`),
+    parseStatement(`select * from ${rest.replaceAll('$', 'information_schema.ins_tables')}`, {
+      dialect: 2,
+    }),
     { user: 'root' } as Session,
     environment as unknown as ListingEnvironment,
     new Account(),

@@ -5,7 +5,7 @@
 import { traitsOf, type Account } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import { QueryMemory, type Listing } from '@tdnode/query';
-import { namesIn, printStatement, soleCondition, type SelectStatement } from '@tdnode/sql';
+import { columnNamesOf, soleCondition, type SelectStatement } from '@tdnode/sql';
 import { mnodeFor } from '../access/user-tables.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { addedPerformanceTables, addedTables } from './added-tables.ts';
@@ -70,8 +70,7 @@ export async function readListing(
   const table = recorded?.get(name) ?? DATABASES.get(db)?.get(name);
   if (table === undefined) return undefined;
   const { vnodes, views, featureLevel, memoryBudgetBytes, needsOnlyColumns } = environment;
-  const sql = printStatement(statement);
-  const used = namesIn(sql);
+  const used = columnNamesOf(statement);
   const needs = (column: string): boolean => used.has(column) || used.has('*');
   const memory = new QueryMemory(memoryBudgetBytes, account);
   const rows: Cell[][] = [];
@@ -80,7 +79,7 @@ export async function readListing(
   );
   const listed = columns.map(({ from: _from, fallback: _fallback, ...column }) => column);
   if (needsOnlyColumns) return { columns: listed, rows };
-  const narrowing = new Narrowing(soleCondition(sql));
+  const narrowing = new Narrowing(soleCondition(statement));
   const user = await environment.mnode.user(session.user);
   const mnodeWith: Scan['mnodeWith'] = (right) =>
     user.tableGrants === undefined

@@ -1,16 +1,10 @@
 /** Creates and grows supertables and normal tables. */
-import { TaosError, errorMessageOf } from '@tdnode/common';
+import { TaosError, errorMessageOf, widensIfValuesFit } from '@tdnode/common';
 import { Level, type MnodeService, type Session, type TableMeta } from '@tdnode/contracts';
-import {
-  parseStatement,
-  planSchemaGrowth,
-  printNewTable,
-  printTableName,
-  type TableShape,
-} from '@tdnode/sql';
+import { planSchemaGrowth, printNewTable, printTableName, type TableShape } from '@tdnode/sql';
 import { isPermanent } from '../write/write-errors.ts';
 import type { TableScope } from './table-scope.ts';
-import { requireValuesFit, wideColumnOf } from './widen-to-double.ts';
+import { mayBecomeDouble, requireValuesFit } from './widen-to-double.ts';
 
 /** Other writers may be altering the same table. */
 const ALTER_ATTEMPTS = 4;
@@ -72,30 +66,44 @@ export async function ensureSchema(
     const { meta } = state;
     if (state.kind !== 'lacking' || (meta === undefined && !creates)) return state;
     if (attempt === ALTER_ATTEMPTS) return { kind: 'conflict', meta, reason };
-    for (const statement of state.statements) {
-      const refusal =
-        (await valueRefusal(statement, scope)) ??
-        (await tryDdl(statement, scope.session, scope.environment.mnode));
-      if (refusal === undefined) continue;
-      // Another writer may have made this change first, so compare again.
-      reason = `the target refuses it: ${refusal}`;
-      break;
-    }
+    // After a refusal, another writer may have made the change first, so compare again.
+    const refusal =
+      (await valueRefusal(wanted, meta, scope)) ?? (await firstRefusal(state.statements, scope));
+    if (refusal !== undefined) reason = `the target refuses it: ${refusal}`;
   }
 }
 
-/** Why stored values forbid a statement, if they do. */
+/** Why stored values forbid making a 64-bit column DOUBLE, if that is wanted and they do. */
 async function valueRefusal(
-  sql: string,
-  { session, environment, account }: TableScope,
+  { name: table, shape }: WantedTable,
+  meta: TableMeta | undefined,
+  { db, session, environment, account }: TableScope,
 ): Promise<string | undefined> {
+  if (meta === undefined) return undefined;
+  const ownTypes = new Map(meta.schema.columns.map(({ name, type }) => [name, type]));
   try {
-    const wide = await wideColumnOf(parseStatement(sql, { dialect: 3 }), session, environment);
-    if (wide !== undefined) await requireValuesFit(wide, environment, account);
+    for (const { name: column, type } of shape(meta.schema).columns) {
+      if (!widensIfValuesFit(ownTypes.get(column) ?? type, type)) continue;
+      const wide = { db, table, column };
+      if (await mayBecomeDouble(wide, session, environment))
+        await requireValuesFit(wide, environment, account);
+    }
     return undefined;
   } catch (error) {
     return permanentReason(error);
   }
+}
+
+/** Runs the statements until the mnode refuses one, and returns its reason. */
+async function firstRefusal(
+  statements: readonly string[],
+  { session, environment }: TableScope,
+): Promise<string | undefined> {
+  for (const statement of statements) {
+    const refusal = await tryDdl(statement, session, environment.mnode);
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
 }
 
 /** Runs DDL, and returns the reason if the mnode refuses it. Temporary errors are thrown. */

@@ -11,13 +11,7 @@ import {
   type Account,
 } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
-import {
-  parseStatement,
-  printName,
-  printTableName,
-  type SelectStatement,
-  type Statement,
-} from '@tdnode/sql';
+import { build, type Statement } from '@tdnode/sql';
 import { mnodeFor } from '../access/user-tables.ts';
 import { executeSelect, type SelectEnvironment } from '../select/select.ts';
 
@@ -32,19 +26,28 @@ export interface WideColumn {
 export async function wideColumnOf(
   statement: Statement,
   session: Session,
-  { mnode }: SelectEnvironment,
+  environment: SelectEnvironment,
 ): Promise<WideColumn | undefined> {
   if (statement.kind !== 'alterTable' || statement.action.kind !== 'modifyColumn') return undefined;
   const { db = session.db, name: table } = statement.table;
   const [definition] = statement.action.columns;
   if (db === undefined || definition?.type !== 'double') return undefined;
+  const wide = { db, table, column: definition.name };
+  return (await mayBecomeDouble(wide, session, environment)) ? wide : undefined;
+}
+
+/** Whether it is a 64-bit column whose type the user may change. */
+export async function mayBecomeDouble(
+  { db, table, column }: WideColumn,
+  session: Session,
+  { mnode }: SelectEnvironment,
+): Promise<boolean> {
   // The outcome of the check must not tell anything of rows that the user may not change.
   const found = await mnodeFor(mnode, session.user, 'write').lookUp(db, [table]);
   const meta = found?.tables[0];
-  if (meta === undefined || meta.kind === 'child' || meta.permitted !== undefined) return undefined;
-  const column = meta.schema.columns.find(({ name }) => name === definition.name);
-  const isWide = column !== undefined && widensIfValuesFit(column.type, SqlType.DOUBLE);
-  return isWide ? { db, table, column: column.name } : undefined;
+  if (meta === undefined || meta.kind === 'child' || meta.permitted !== undefined) return false;
+  const stored = meta.schema.columns.find(({ name }) => name === column);
+  return stored !== undefined && widensIfValuesFit(stored.type, SqlType.DOUBLE);
 }
 
 /** Throws TSC_INVALID_OPERATION if DOUBLE could round a stored value. */
@@ -78,8 +81,7 @@ async function largeValueOf(
   environment: SelectEnvironment,
   account: Account,
 ): Promise<number | bigint | undefined> {
-  const name = printName(column);
-  const sql = `select min(${name}), max(${name}) from ${printTableName({ db, name: table })}`;
+  const items = ['min', 'max'].map((name) => build.call(name, build.column(column)));
   const session = {
     user: 'root',
     db,
@@ -88,7 +90,7 @@ async function largeValueOf(
     missingHistory: 'warning',
   } as const;
   const { batches } = await executeSelect(
-    parseStatement(sql, { dialect: 3 }) as SelectStatement,
+    build.select(items, build.table({ db, name: table })),
     { ...session, zone: timeZone('UTC') },
     { ...environment, readsExpired: true, usableRollups: [] },
     account,

@@ -1,10 +1,9 @@
 import { Account, ErrorCode, newOwner, timeZone } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
-import { printTableName, type SelectStatement } from '@tdnode/sql';
+import { build, type SelectStatement } from '@tdnode/sql';
 import { planInSlices } from '../merge/planning.ts';
 import { codeOf } from '../sessions/observe.ts';
-import { parseSelect } from '../select/parse-select.ts';
 import type { PlacedView } from '../select/look-up-select.ts';
 import { planOnly, resolveSelect, type SelectEnvironment } from '../select/select.ts';
 
@@ -39,7 +38,7 @@ async function plannedColumns(
   const session = { user, db, dialect, timezone, zone: timeZone(timezone) };
   const describing = { ...environment, described: view };
   const { statement, planEnvironment } = await resolveSelect(
-    { ...parseSelect(`select * from ${printTableName(view)}`), ...reader },
+    { ...build.selectAll(view), ...reader },
     session,
     describing,
     account,

@@ -2,15 +2,8 @@
 import { ErrorCode, SqlType, invalidOperation, typeName } from '@tdnode/common';
 import { checkStoredLength, type Session } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
-import {
-  expandedStar,
-  printStoredView,
-  printTableName,
-  type CreateView,
-  type Describe,
-} from '@tdnode/sql';
+import { build, expandedStar, printStoredView, type CreateView, type Describe } from '@tdnode/sql';
 import { codeOf } from '../sessions/observe.ts';
-import { parseSelect } from '../select/parse-select.ts';
 import { requireRights } from '../access/rights.ts';
 import { lookUpSelect } from '../select/look-up-select.ts';
 import type { SelectEnvironment } from '../select/select.ts';
@@ -42,7 +35,7 @@ export async function checkNewView(
   const view = { ...session, db, name, sql, sessionDb: session.db ?? '', isNew: true };
   if (origin !== undefined) {
     // What a restored view reads may come later, so only rights and nesting are checked.
-    const all = parseSelect(`select * from ${printTableName(view)}`);
+    const all = build.selectAll(view);
     await lookUpSelect(all, session, { ...environment, described: view });
     return;
   }

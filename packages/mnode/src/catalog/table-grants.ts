@@ -11,7 +11,7 @@ import {
   withoutRights,
 } from '@tdnode/common';
 import { checkStoredLength, type TableGrant, type UserState } from '@tdnode/contracts';
-import { printExpression, printTableName, withoutMarks, type RightsClause } from '@tdnode/sql';
+import { asLiterals, printExpression, printTableName, type RightsClause } from '@tdnode/sql';
 import { noSuchTable, stateOf, type Context } from '../context.ts';
 import { conditionOfGrant, tagIdsOf } from '../rights/grant-conditions.ts';
 import type { SdbState } from '../sdb/state.ts';
@@ -152,7 +152,7 @@ function isOn(grant: TableGrant, { db, table }: Pick<TableGrant, 'db' | 'table'>
 
 /** A bound value is stored as a literal, so that a revoke can name it either way. */
 function conditionText({ condition }: RightsClause): string {
-  return condition === undefined ? '' : withoutMarks(printExpression(condition));
+  return condition === undefined ? '' : printExpression(asLiterals(condition));
 }
 
 function nameOf({ db, table }: Pick<TableGrant, 'db' | 'table'>): string {

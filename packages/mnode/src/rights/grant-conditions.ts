@@ -5,11 +5,10 @@ import type { Condition, TableGrant } from '@tdnode/contracts';
 import { planGrantCondition } from '@tdnode/query';
 import {
   mapParts,
-  parseStatement,
+  parseExpressionText,
   printExpression,
   someExpression,
   type Expression,
-  type SelectStatement,
 } from '@tdnode/sql';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 
@@ -48,8 +47,8 @@ export function conditionOfGrant(
 
 /** The syntax tree of a grant's condition, which must not be empty. */
 export function parseCondition({ condition }: Pick<TableGrant, 'condition'>): Expression {
-  const select = parseStatement(`select * from t where ${condition}`) as SelectStatement;
-  return select.branches[0]!.where!;
+  // The text is printed from a tree, and dialect 2 leaves the backslashes of its patterns as they are.
+  return parseExpressionText(condition, { dialect: 2 });
 }
 
 /** The ids of the tags that a condition names, in the order of its text. */

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { ErrorCode, ROOT_USER, TaosError, invalidOperation } from '@tdnode/common';
 import type { TransferDefinition } from '@tdnode/contracts';
 import { readPoints, type Point } from '@tdnode/protocols';
-import { printLiteral } from '@tdnode/sql';
+import { build, printLiteral, printStatement, type Expression } from '@tdnode/sql';
 import type { DataService } from '@tdnode/coordinator';
 import { EXCERPT_BYTES } from '../message.ts';
 import { contextOf, selectRows, type Cell } from '../store/target.ts';
@@ -75,23 +75,32 @@ export class LogTables {
   }
 
   /** A missing table has no rows. */
-  async *select(items: string, table: LogTable, clauses = ''): AsyncGenerator<Cell[]> {
+  async *select(
+    items: readonly Expression[],
+    table: LogTable,
+    clauses?: build.Clauses,
+  ): AsyncGenerator<Cell[]> {
     if (!(await this.exists(table))) return;
     const target = { data: this.#data, db: DB, user: ROOT_USER };
-    yield* selectRows(target, `select ${items} from ${DB}.${this.#names[table]} ${clauses}`);
+    const from = build.table({ db: DB, name: this.#names[table] });
+    yield* selectRows(target, build.select(items, from, clauses));
   }
 
   /** The first row of `select`, with 0 for NULL; empty if there is none. */
-  async numbers(items: string, table: LogTable, clauses = ''): Promise<number[]> {
+  async numbers(
+    items: readonly Expression[],
+    table: LogTable,
+    clauses?: build.Clauses,
+  ): Promise<number[]> {
     for await (const row of this.select(items, table, clauses)) return row.map(Number);
     return [];
   }
 
   async delete(table: LogTable, fromUs: number, throughUs: number): Promise<void> {
     if (fromUs > throughUs || !(await this.exists(table))) return;
-    await this.#run(
-      `delete from ${DB}.${this.#names[table]} where ts >= ${fromUs} and ts <= ${throughUs}`,
-    );
+    const where = build.between(build.column('ts'), fromUs, throughUs);
+    const statement = build.deleteFrom({ db: DB, name: this.#names[table] }, where);
+    await this.#data.executeParsed(statement, printStatement(statement), contextOf(ROOT_USER));
   }
 
   async #create(replica: number, quorum: number): Promise<void> {

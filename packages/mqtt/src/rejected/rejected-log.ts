@@ -1,10 +1,15 @@
 import { cutText, type Clock } from '@tdnode/common';
 import type { SourceState } from '@tdnode/contracts';
 import type { Point } from '@tdnode/protocols';
+import { build } from '@tdnode/sql';
 import { PAYLOAD_BYTES_MAX, excerptOf, printable, type Message } from '../message.ts';
 import type { Fault } from '../store/write-messages.ts';
 import { partsOf, readParts, sizeOf, type KeptMessage } from './kept-message.ts';
 import type { LogTables } from './log-tables.ts';
+
+const TIME = build.column('ts');
+const SIZE = build.column('size');
+const NEWEST_FIRST = [build.order(TIME, 'desc')];
 
 /** The listed messages that are not kept are cut to this many before they are twice as many. */
 const SAMPLE_ROWS = 1000;
@@ -92,11 +97,10 @@ export class RejectedLog {
   async nextPage(): Promise<Page | undefined> {
     const texts: string[] = [];
     let [fromUs, throughUs, bytes] = [0, 0, 0];
-    const rows = this.#tables.select(
-      'ts, `size`, `part`',
-      'kept',
-      `where ts <= ${this.initial!.keptUs} order by ts`,
-    );
+    const rows = this.#tables.select([TIME, SIZE, build.column('part')], 'kept', {
+      where: build.binary(TIME, '<=', build.integer(this.initial!.keptUs)),
+      orderBy: [build.order(TIME, 'asc')],
+    });
     for await (const [time, size, part] of rows) {
       if (size !== null && bytes >= PAGE_BYTES) break;
       // Only the first part of a message has a size.
@@ -173,12 +177,12 @@ export class RejectedLog {
   async #read(): Promise<Tally> {
     const tables = this.#tables;
     const [savedUs = 0, counted = 0, savedOrder = 0] = await tables.numbers(
-      'ts, unresolved, order_id',
+      [TIME, build.column('unresolved'), build.column('order_id')],
       'tally',
-      'order by ts desc limit 1',
+      { orderBy: NEWEST_FIRST, limit: build.limit(1) },
     );
     const [kept = 0, keptBytes = 0, keptUs = 0] = await tables.numbers(
-      'count(`size`), sum(`size`), last(ts)',
+      [build.call('count', SIZE), build.call('sum', SIZE), build.call('last', TIME)],
       'kept',
     );
     // An order is not carried out again because its record has expired or was dropped.
@@ -204,11 +208,10 @@ export class RejectedLog {
   /** Bounds what the room does not: old tallies, and the list of the messages that found no room. */
   async #cut(): Promise<void> {
     const { keptUs, savedUs } = this.tally!;
-    const [oldUs = 0] = await this.#tables.numbers(
-      'ts',
-      'rejected',
-      `order by ts desc limit 1 offset ${SAMPLE_ROWS}`,
-    );
+    const [oldUs = 0] = await this.#tables.numbers([TIME], 'rejected', {
+      orderBy: NEWEST_FIRST,
+      limit: build.limit(1, SAMPLE_ROWS),
+    });
     await this.#tables.delete('rejected', keptUs + 1, oldUs);
     await this.#tables.delete('tally', 0, savedUs - 1);
     this.#addedRows = 0;

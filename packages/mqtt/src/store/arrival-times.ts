@@ -3,7 +3,7 @@
  * last, even if that is ahead of the clock. All times here are microseconds since 1970.
  */
 import { ticksPerSecond, type Precision } from '@tdnode/common';
-import { printName, printTableName } from '@tdnode/sql';
+import { build } from '@tdnode/sql';
 import type { Decoded, Row } from '../decode/row.ts';
 import type { Message } from '../message.ts';
 import { storedTimes } from './stored-times.ts';
@@ -124,10 +124,15 @@ export class ArrivalTimes {
     const [table] = await data.catalog(user).tables(db, [name]);
     if (table?.kind === 'stable') {
       const perMs = BigInt(ticksPerSecond(this.#precision) / 1000);
-      const ts = printName(table.schema.columns[0]!.name);
-      const range = `${ts} >= ${BigInt(fromMs) * perMs} and ${ts} <= now + ${LEAD_MS_MAX}a`;
-      const sql = `select tbname, last(${ts}), count(*) from ${printTableName({ db, name })} where ${range} group by tbname`;
-      for await (const [child, time, count] of selectRows(this.#target, sql)) {
+      const ts = build.column(table.schema.columns[0]!.name);
+      const latest = build.binary(build.NOW, '+', build.duration(LEAD_MS_MAX, 'a'));
+      const where = build.allOf([
+        build.binary(ts, '>=', build.integer(BigInt(fromMs) * perMs)),
+        build.binary(ts, '<=', latest),
+      ]);
+      const items = [build.TBNAME, build.call('last', ts), build.COUNT_ALL];
+      const select = build.select(items, build.table(table), { where, groupBy: [build.TBNAME] });
+      for await (const [child, time, count] of selectRows(this.#target, select)) {
         const ticks = BigInt(time ?? 0);
         const [from, last] = [fromMs * 1000, Number((ticks * 1000n) / perMs)];
         const filled = Number(count) * this.#step;

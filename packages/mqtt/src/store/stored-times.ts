@@ -1,5 +1,5 @@
 import { sqlTypes, ticksPerSecond, type Precision } from '@tdnode/common';
-import { printLiteral, printName, printTableName } from '@tdnode/sql';
+import { build, type Expression } from '@tdnode/sql';
 import type { Series } from '../decode/row.ts';
 import { selectRows, type Target } from './target.ts';
 
@@ -21,29 +21,36 @@ export async function storedTimes(
   if (table?.kind !== 'stable') return [];
   const { columns, tags } = table.schema;
   const perMs = BigInt(ticksPerSecond(precision) / 1000);
-  const ticks = (us: number): bigint => (BigInt(us) * perMs) / 1000n;
-  const quoted = (text: string): string => printLiteral({ form: 'string', text });
-  const ts = printName(columns[0]!.name);
+  const ticks = (us: number): Expression => build.integer((BigInt(us) * perMs) / 1000n);
+  const ts = build.column(columns[0]!.name);
   // Without a name, the table is the one with these tags, which SQL may have created.
   const conditions =
     key.table !== undefined
-      ? [`tbname = ${quoted(key.table)}`]
+      ? [build.inTables([key.table])]
       : key.tags.flatMap(([name, text]) => {
           const tag = tags.find((one) => one.name === name);
           if (tag === undefined) return [];
           const { family } = sqlTypes[tag.type];
-          if (family === 'string') return `${printName(name)} = ${quoted(text)}`;
+          if (family === 'string') return build.hasText(name, text);
           const isInteger =
             (family === 'signed' || family === 'unsigned') && /^\d{1,15}$/.test(text);
-          return isInteger ? `${printName(name)} = ${text}` : [];
+          return isInteger
+            ? build.binary(build.column(name), '=', build.integer(Number(text)))
+            : [];
         });
   const order = 'fromUs' in range ? 'asc' : 'desc';
   conditions.push(
-    'fromUs' in range ? `${ts} >= ${ticks(range.fromUs)}` : `${ts} < ${ticks(range.beforeUs)}`,
+    'fromUs' in range
+      ? build.binary(ts, '>=', ticks(range.fromUs))
+      : build.binary(ts, '<', ticks(range.beforeUs)),
   );
-  const sql = `select ${ts} from ${printTableName(table)} where ${conditions.join(' and ')} order by ${ts} ${order} limit ${range.limit}`;
+  const select = build.select([ts], build.table(table), {
+    where: build.allOf(conditions),
+    orderBy: [build.order(ts, order)],
+    limit: build.limit(range.limit),
+  });
   const times: number[] = [];
-  for await (const [time] of selectRows(target, sql))
+  for await (const [time] of selectRows(target, select))
     times.push(Number((BigInt(time!) * 1000n) / perMs));
   return times;
 }

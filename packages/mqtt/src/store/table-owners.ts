@@ -1,12 +1,6 @@
 import { sqlTypes, type Clock } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
-import {
-  printLiteral,
-  printName,
-  printTableName,
-  templateParts,
-  type CreateSource,
-} from '@tdnode/sql';
+import { build, templateParts, type CreateSource } from '@tdnode/sql';
 import { sentName } from '@tdnode/coordinator';
 import { flatName } from '../decode/columns.ts';
 import type { Decoded, Series } from '../decode/row.ts';
@@ -121,11 +115,11 @@ export class TableOwners {
 
   async #readTags(supertable: string, tables: readonly TableMeta[]): Promise<void> {
     const tags = tables[0]!.schema.tags.filter(({ type }) => COMPARED.has(sqlTypes[type].family));
-    const items = ['tbname', ...tags.map(({ name }) => printName(name))];
-    const names = tables.map(({ name }) => printLiteral({ form: 'string', text: name }));
-    const sql = `select ${items.join()} from ${printTableName({ db: this.#target.db, name: supertable })} where tbname in (${names.join()})`;
-    // In dialect 2, a select of tags has one row per table.
-    for await (const [table, ...values] of selectRows(this.#target, sql, 2)) {
+    const items = [build.TBNAME, ...build.columns(tags)];
+    const from = build.table({ db: this.#target.db, name: supertable });
+    const where = build.inTables(tables.map(({ name }) => name));
+    const select = build.select(items, from, { where, tagsOnly: true });
+    for await (const [table, ...values] of selectRows(this.#target, select)) {
       const owner: Owner = new Map();
       for (const [i, value] of values.entries())
         if (value !== null) owner.set(sentName(tags[i]!.name, 'tag'), value);

@@ -1,6 +1,7 @@
 /** A database, and the user whose rights apply there. */
-import { vectorValue, type SqlDialect } from '@tdnode/common';
+import { assert, vectorValue } from '@tdnode/common';
 import type { DataService, GeneratedSqlContext } from '@tdnode/coordinator';
+import { printStatement, type SelectStatement } from '@tdnode/sql';
 
 /** Where a source writes. */
 export interface Target {
@@ -27,11 +28,11 @@ export type Cell = string | number | bigint | null;
 /** The rows of a query. Throws TaosError. */
 export async function* selectRows(
   { data, user }: Target,
-  sql: string,
-  dialect: SqlDialect = 3,
+  select: SelectStatement,
 ): AsyncGenerator<Cell[]> {
-  const { batches } = await data.query(sql, { ...contextOf(user), dialect });
-  for await (const { rows, columns } of batches)
+  const result = await data.executeParsed(select, printStatement(select), contextOf(user));
+  assert(result.kind === 'rows', 'a select returns rows');
+  for await (const { rows, columns } of result.batches)
     for (let row = 0; row < rows; row++)
       yield columns.map((column) => {
         const value = vectorValue(column, row);

@@ -4,7 +4,7 @@
  */
 import { POSTGRES_DIALECT } from '@tdnode/common';
 import {
-  parseStatement,
+  parseExpressionText,
   printStatement,
   type Expression,
   type SelectStatement,
@@ -114,6 +114,5 @@ function translatePart(part: unknown, key: string, scope: Scope): unknown {
 }
 
 function parseTemplate(template: string): Expression {
-  const select = parseStatement(`select ${template}`, { postgres: { parameters: [] } });
-  return (select as SelectStatement).branches[0]!.items[0]!.expression;
+  return parseExpressionText(template, { postgres: { parameters: [] } });
 }

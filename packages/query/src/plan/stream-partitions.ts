@@ -1,10 +1,9 @@
 /** How a continuous query divides its results among child tables, and what names and tags these get. */
 import { invalidOperation, type Column } from '@tdnode/common';
 import {
-  Cursor,
   isColumn,
   mapParts,
-  parseExpression,
+  parseExpressionText,
   printExpression,
   type Expression,
   type StreamForm,
@@ -76,7 +75,7 @@ export function bindPartitions(
     copied?.map(({ name }) => ({ name, expression: columnNamed(name, branch) })) ??
     ownTags(form, scope);
   const text = options?.subtable;
-  const parsed = text === undefined ? undefined : parseExpression(new Cursor(text, { dialect }));
+  const parsed = text === undefined ? undefined : parseExpressionText(text, { dialect });
   const subtable = parsed && withKeys(parsed, form, scope);
   const added = (copied ?? []).filter(({ name }) => !written.some((key) => isColumn(key, name)));
   return {

@@ -1,6 +1,6 @@
 import { tableKey } from '@tdnode/common';
 import { expressionsOf, someExpression } from '../ast/map-parts.ts';
-import type { Expression, FromTable, SelectBranch, SelectStatement } from '../ast/query.ts';
+import type { Expression, FromTable, SelectStatement } from '../ast/query.ts';
 
 /** Their tables are the coordinator's, and are not in the catalog. */
 export const SYSTEM_DATABASES: readonly string[] = [
@@ -33,20 +33,19 @@ export function tablesOf(select: SelectStatement): NamedTable[] {
 
 /** Whether the select, or one within it, has the hint `skip_tsma()`. */
 export function skipsRollups(select: SelectStatement): boolean {
-  let skips = false;
-  walk(
-    select,
-    () => {},
-    (branch) => (skips ||= branch.skipsRollups === true),
-  );
-  return skips;
+  return [...selectsIn(select)].some(({ branches }) => branches.some((one) => one.skipsRollups));
 }
 
+/** The select and all those within it. */
+export function selectsIn(root: SelectStatement): ReadonlySet<SelectStatement> {
+  return walk(root, () => {});
+}
+
+/** Returns the selects that it has visited. */
 function walk(
   root: SelectStatement,
   onTable: (table: NamedTable) => void,
-  onBranch?: (branch: SelectBranch) => void,
-): void {
+): ReadonlySet<SelectStatement> {
   // A view or common table expression is in the tree at each use.
   const seen = new Set<SelectStatement>();
   const visitPart = (part: Expression): boolean => {
@@ -57,7 +56,6 @@ function walk(
     if (seen.has(select)) return;
     seen.add(select);
     for (const branch of select.branches) {
-      onBranch?.(branch);
       for (const item of branch.from) {
         if (item.kind === 'subquery') visit(item.select);
         else onTable(item);
@@ -67,4 +65,5 @@ function walk(
     for (const { expression } of select.tail?.orderBy ?? []) someExpression(expression, visitPart);
   };
   visit(root);
+  return seen;
 }

@@ -1,20 +1,12 @@
-/**
- * Facts about a statement that follow from its tokens alone. All functions but `soleCondition`
- * accept any text.
- */
-import type { Expression } from '../ast/query.ts';
+/** Facts about a statement that follow from its tokens alone. The functions accept any text. */
 import { isInsertSelect } from '../insert/insert-select.ts';
-import { Keyword, isKeyword } from '../lexer/keyword.ts';
+import { Keyword } from '../lexer/keyword.ts';
 import { Lexer } from '../lexer/lexer.ts';
-import { dequoteName } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
-import { Cursor } from './cursor.ts';
-import { parseExpression } from './expression.ts';
 
 interface Token {
   readonly kind: number;
   readonly text: string;
-  readonly end: number;
   /** The number of open parentheses before it. */
   readonly depth: number;
 }
@@ -25,7 +17,7 @@ function* tokensOf(sql: string): Generator<Token, undefined> {
   for (lexer.advance(); lexer.kind !== TokenKind.END; lexer.advance()) {
     const { kind, start, end } = lexer;
     if (kind === TokenKind.RIGHT_PAREN) depth--;
-    yield { kind, text: sql.slice(start, end), end, depth };
+    yield { kind, text: sql.slice(start, end), depth };
     if (kind === TokenKind.LEFT_PAREN) depth++;
   }
 }
@@ -58,26 +50,6 @@ export function awaitsSelect(sql: string): boolean {
   return lacksBody || ['union', 'except', 'intersect'].includes(words.at(-1)!);
 }
 
-/**
- * Every word of a query that may name a column or tag, and `*` if it stands for columns, as it does
- * everywhere but in `count(*)`.
- */
-export function namesIn(sql: string): ReadonlySet<string> {
-  const tokens = [...tokensOf(sql)];
-  const names = new Set<string>();
-  tokens.forEach(({ kind, text }, i) => {
-    const next = tokens[i + 1]?.kind;
-    if (kind === TokenKind.QUOTED_NAME) names.add(dequoteName(text));
-    else if ((kind === TokenKind.ID || isKeyword(kind)) && next !== TokenKind.LEFT_PAREN)
-      names.add(text.toLowerCase());
-    else if (text === '*' && tokens[i - 2]?.text.toLowerCase() !== 'count') {
-      if (next === TokenKind.RIGHT_PAREN || next === TokenKind.COMMA || next === Keyword.from)
-        names.add('*');
-    }
-  });
-  return names;
-}
-
 /** Whether the text has a join in parentheses of its own. */
 export function hasEnclosedJoin(sql: string): boolean {
   const isQueryAtDepth = [true];
@@ -87,23 +59,4 @@ export function hasEnclosedJoin(sql: string): boolean {
     if (kind === Keyword.join && isQueryAtDepth[depth] === false) return true;
   }
   return false;
-}
-
-/** `db . table as alias` */
-const TABLE_TOKENS = 5;
-
-/**
- * The `where` condition of a valid query that reads one table once, so that no row failing it can
- * affect the result. Undefined for joins, subqueries, set operations and CTEs.
- */
-export function soleCondition(sql: string): Expression | undefined {
-  const tokens = [...tokensOf(sql)];
-  if (tokens.findLastIndex(({ kind }) => kind === Keyword.select) !== 0) return undefined;
-  const outer = tokens.filter(({ depth }) => depth === 0);
-  const where = outer.findIndex(({ kind }) => kind === Keyword.where);
-  const from = outer.findLastIndex(({ kind }, i) => kind === Keyword.from && i < where);
-  const source = outer.slice(from + 1, where);
-  const isJoin = source.some(({ kind }) => kind === TokenKind.COMMA || kind === Keyword.join);
-  if (from < 0 || isJoin || source.length > TABLE_TOKENS) return undefined;
-  return parseExpression(new Cursor(sql.slice(outer[where]!.end)));
 }

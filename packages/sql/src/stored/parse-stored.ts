@@ -4,9 +4,9 @@ import type { SelectStatement } from '../ast/query.ts';
 import type { CreateRollup } from '../ast/rollup.ts';
 import type { CreateStored } from '../ast/statement.ts';
 import type { TransferKind } from '../ast/transfer.ts';
+import * as build from '../build.ts';
 import { isCreateStored, parseStatement } from '../parser/statement.ts';
-import { printName, printTableName } from '../printer/name.ts';
-import { printRollupFunction } from '../printer/rollup.ts';
+import { printName } from '../printer/name.ts';
 
 /** The kinds of stored statements, as `drop` names them. */
 export type StoredKind = 'stream' | 'tsma' | 'topic' | 'alert' | 'view' | TransferKind;
@@ -60,16 +60,16 @@ export function queryOfStored(statement: CreateStored): SelectStatement | undefi
   const { source } = statement;
   if (source.what === 'database') return undefined;
   if (source.what === 'select') return source.select;
-  const select = parseStatement('select * from t') as SelectStatement;
-  const from = [{ ...source.table, kind: 'table', alias: undefined } as const];
   const filter = 'where' in source ? source.where : undefined;
   const where = filter === undefined || 'kind' in filter ? filter : filter.condition;
-  return { ...select, branches: [{ ...select.branches[0]!, from, where }] };
+  return build.selectAll(source.table, where);
 }
 
 /** A recursive rollup has none: it needs only what its base needs. */
 function queryOfRollup({ functions, on }: CreateRollup): SelectStatement | undefined {
   if (functions === undefined) return undefined;
-  const items = functions.map(printRollupFunction).join(', ');
-  return parseStatement(`select ${items} from ${printTableName(on)}`) as SelectStatement;
+  const calls = functions.map(({ name, column }) =>
+    build.call(name, column === undefined ? build.STAR : build.column(column)),
+  );
+  return build.select(calls, build.table(on));
 }

@@ -1,6 +1,6 @@
 /** Lists a cluster's stored statements. */
 import { ErrorCode, TaosError, type SqlDialect } from '@tdnode/common';
-import { parseStatement, printName } from '@tdnode/sql';
+import { parsePrintedTableName, printName } from '@tdnode/sql';
 import type { StatementDef, StreamDef } from '../format/manifest.ts';
 import type { CatalogReader, CatalogRow } from './catalog-reader.ts';
 
@@ -51,9 +51,8 @@ async function listStreams(catalog: CatalogReader): Promise<StatementDef[]> {
   return streams.map((row) => {
     const table = String(row['dest table']);
     const own = details.find((one) => one['table_name'] === table) ?? {};
-    const described = parseStatement(`describe ${table}`);
     return statementOfStream({
-      db: (described.kind === 'describe' && described.table.db) || '',
+      db: parsePrintedTableName(table).db ?? '',
       table,
       sql: String(row['sql']),
       dialect: Number(own['dialect'] ?? 2) as SqlDialect,

@@ -1,7 +1,7 @@
 /** Spells what `release-0.3.ts` binds in dialect 3, so that dnodes of that release can run a stored statement. */
 import { invalidOperation, type TimeZone } from '@tdnode/common';
 import {
-  parseStatement,
+  build,
   printExpression,
   printStatement,
   type Binary,
@@ -16,19 +16,16 @@ import { typeNamed } from './casts.ts';
 import { isDate, isDateArithmetic } from './release-0.3.ts';
 
 const NS_PER_SECOND = 1_000_000_000n;
+const DAY = build.duration(1, 'd');
+const HALF_DAY = build.duration(12, 'h');
 const TIME_TYPES: ReadonlySet<string> = new Set(['date', 'timestamp', 'timestamptz']);
 
 /** Rewrites the expressions in any part of a syntax tree. Throws TaosError for an invalid literal. */
 export function inDialect3<T>(tree: T, zone: TimeZone): T {
   if (typeof tree !== 'object' || tree === null) return tree;
   if (Array.isArray(tree)) return tree.map((item: unknown) => inDialect3(item, zone)) as T;
-  const text = spelling(tree as unknown as Expression, zone);
-  if (text !== undefined) {
-    const { branches } = parseStatement(`select 1 from t where ${text}`, {
-      dialect: 3,
-    }) as SelectStatement;
-    return branches[0]!.where as T;
-  }
+  const spelled = spelling(tree as unknown as Expression, zone);
+  if (spelled !== undefined) return spelled as T;
   const members = Object.entries(tree).map(([key, value]) => [
     key,
     inDialect3(value as unknown, zone),
@@ -51,12 +48,12 @@ function withCurrentText(node: Printed): Printed {
 }
 
 /** Undefined if the node itself can stay. */
-function spelling(node: Expression, zone: TimeZone): string | undefined {
+function spelling(node: Expression, zone: TimeZone): Expression | undefined {
   if (node.kind === 'binary') return ofArithmetic(node, zone);
   return node.kind === 'cast' && node.isTry !== true ? ofCast(node, zone) : undefined;
 }
 
-function ofArithmetic(node: Binary, zone: TimeZone): string | undefined {
+function ofArithmetic(node: Binary, zone: TimeZone): Expression | undefined {
   const { op, left, right } = node;
   if (isDateArithmetic(node)) {
     // Without its type, it could be days or a time.
@@ -65,27 +62,31 @@ function ofArithmetic(node: Binary, zone: TimeZone): string | undefined {
         'invalid parameters',
         'during an upgrade, only a number or a date can be subtracted from a date',
       );
-    const [a, b] = [operandText(left, zone), operandText(right, zone)];
-    // A day has 23 to 25 hours.
-    return isDate(right)
-      ? `round((${a} ${op} ${b}) / 1d)::int`
-      : `date(${a} ${op} ${b} * 1d + 12h)`;
+    const [a, b] = [inDialect3(left, zone), inDialect3(right, zone)];
+    // A day has 23 to 25 hours, so the days are rounded, and the date is that of noon.
+    if (isDate(right)) {
+      const days = build.binary(build.binary(a, op, b), '/', DAY);
+      return build.cast(build.call('round', days), 'int');
+    }
+    const midnight = build.binary(a, op, build.binary(b, '*', DAY));
+    return build.call('date', build.binary(midnight, '+', HALF_DAY));
   }
   const interval = op === '+' || op === '-' ? writtenInterval(right) : undefined;
   if (interval === undefined || interval.months === 0) return undefined;
   const isForward = op === '+' ? interval.months > 0 : interval.months < 0;
-  const months = `${isForward ? '+' : '-'} ${Math.abs(interval.months)}n`;
-  return `${operandText(left, zone)} ${months} ${op} (${durationText(interval)})`;
+  const months = build.duration(Math.abs(interval.months), 'n');
+  const moved = build.binary(inDialect3(left, zone), isForward ? '+' : '-', months);
+  return build.binary(moved, op, durationOf(interval));
 }
 
-function ofCast(cast: Cast, zone: TimeZone): string | undefined {
+function ofCast(cast: Cast, zone: TimeZone): Expression | undefined {
   const { type, length, operand } = cast;
   if (type === 'numeric') {
-    const number = `${operandText(operand, zone)} + 0`;
-    return length === undefined ? number : `round(${number}, ${length})`;
+    const number = build.binary(inDialect3(operand, zone), '+', build.integer(0));
+    return length === undefined ? number : build.call('round', number, build.integer(length));
   }
   const interval = writtenInterval(cast);
-  if (interval?.months === 0) return durationText(interval);
+  if (interval?.months === 0) return durationOf(interval);
   if (operand.kind !== 'string' || (type !== 'bool' && !TIME_TYPES.has(type))) return undefined;
   // Dialect 3 reads these alike, also for years that nanoseconds cannot hold.
   if (/^\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d)?$/.test(operand.value)) return undefined;
@@ -95,12 +96,8 @@ function ofCast(cast: Cast, zone: TimeZone): string | undefined {
     isAsIn03: true,
   });
   return type === 'bool'
-    ? String(Boolean(value))
-    : `'${utcText(BigInt(value as number | bigint))}'::timestamp`;
-}
-
-function operandText(operand: Expression, zone: TimeZone): string {
-  return `(${printExpression(inDialect3(operand, zone))})`;
+    ? build.bool(Boolean(value))
+    : build.cast(build.string(utcText(BigInt(value as number | bigint))), 'timestamp');
 }
 
 function writtenInterval(node: Expression): Interval | undefined {
@@ -110,10 +107,10 @@ function writtenInterval(node: Expression): Interval | undefined {
 }
 
 /** Without its months. */
-function durationText({ days, micros }: Interval): string {
-  if (micros === 0) return `${days}d`;
+function durationOf({ days, micros }: Interval): Expression {
+  if (micros === 0) return build.duration(days, 'd');
   const length = days * US_PER_DAY + micros;
-  return length % 1000 === 0 ? `${length / 1000}a` : `${length}u`;
+  return length % 1000 === 0 ? build.duration(length / 1000, 'a') : build.duration(length, 'u');
 }
 
 function utcText(ns: bigint): string {
