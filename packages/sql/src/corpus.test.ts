@@ -4,7 +4,7 @@
  */
 import { TaosError } from '@tdnode/common';
 import { expect, test } from 'vitest';
-import { isInsert, readCorpus, withoutSpans } from '../test/corpus.ts';
+import { isInsert, readCorpus, withoutSpelling } from '../test/corpus.ts';
 import { parseStatement, printStatement } from './index.ts';
 
 /** The error code of parsing, or 0 on success. */
@@ -51,6 +51,6 @@ test('every parsed statement prints as SQL with the same tree', () => {
     const tree = parseStatement(sql);
     if (tree.kind === 'insert') continue;
     const printed = printStatement(tree);
-    expect(withoutSpans(parseStatement(printed)), printed).toEqual(withoutSpans(tree));
+    expect(withoutSpelling(parseStatement(printed)), printed).toEqual(withoutSpelling(tree));
   }
 });

@@ -7,7 +7,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { SqlType, TaosError, seededRandom, timeZone, type Column } from '@tdnode/common';
 import { expect, test } from 'vitest';
-import { isInsert, readCorpus, withoutSpans } from '../test/corpus.ts';
+import { isInsert, readCorpus, withoutSpelling } from '../test/corpus.ts';
 import { InsertParser, parseStatement, printStatement } from './index.ts';
 import type { InsertCatalog, TableSchema } from './index.ts';
 
@@ -112,7 +112,7 @@ test.each([0, 1, 2, 3, 4, 5, 6, 7])(
       const tree = tried(() => parseStatement(sql));
       if (tree === undefined || tree.kind === 'insert') return;
       const printed = printStatement(tree);
-      expect(withoutSpans(parseStatement(printed)), printed).toEqual(withoutSpans(tree));
+      expect(withoutSpelling(parseStatement(printed)), printed).toEqual(withoutSpelling(tree));
     });
   },
   TIMEOUT_MS,

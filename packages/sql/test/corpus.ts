@@ -62,7 +62,17 @@ export function isInsert(sql: string): boolean {
 export function withoutSpans(tree: Statement): unknown {
   return JSON.parse(
     JSON.stringify(tree, (key, value: unknown) =>
-      key === 'start' || key === 'end' ? undefined : value,
+      key === 'start' || key === 'end' || key === 'whereAt' ? undefined : value,
     ),
+  );
+}
+
+/** Like `withoutSpans`, and also without the source text of select items. */
+export function withoutSpelling(tree: Statement): unknown {
+  return JSON.parse(
+    JSON.stringify(withoutSpans(tree)),
+    function (this: object, key, value: unknown) {
+      return key === 'text' && 'expression' in this ? undefined : value;
+    },
   );
 }

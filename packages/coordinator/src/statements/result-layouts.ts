@@ -75,6 +75,8 @@ function layoutOf(statement: Statement, layouts: Layouts): Layout | undefined {
     const { what, db } = statement;
     return (db === undefined ? undefined : layouts[`db.${what}`]) ?? layouts[what];
   }
-  const mayBePing = statement.kind === 'select' && statement.branches[0]!.from.length === 0;
+  if (statement.kind !== 'select') return undefined;
+  const { from, items } = statement.branches[0]!;
+  const mayBePing = from.length === 0 && items[0]!.text === '1';
   return mayBePing && printStatement(statement) === 'select 1' ? layouts['select 1'] : undefined;
 }

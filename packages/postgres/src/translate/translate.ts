@@ -5,7 +5,6 @@
 import { POSTGRES_DIALECT } from '@tdnode/common';
 import {
   parseExpressionText,
-  printStatement,
   type Expression,
   type SelectStatement,
   type Statement,
@@ -65,7 +64,7 @@ class Translator implements Scope {
       this.#totals.hasMicroseconds ||= /\.\d{3,5}[1-9]/.test(node.operand.value);
     if (!('select' in expression)) return this.#totals.size.checkHeight(node);
     const select = translateSelect(expression.select, this).node;
-    return { ...(node as typeof expression), select, text: `(${printStatement(select)})` };
+    return { ...(node as typeof expression), select };
   }
 
   expand(template: string, args: readonly Expression[]): Expression {

@@ -95,7 +95,7 @@ export interface SelectItem extends Span {
   readonly expression: Expression;
   /** In the case that TDengine prints as the column name. */
   readonly alias: string | undefined;
-  /** The expression's source text, lower-cased: the column name if there is no alias. */
+  /** The expression's source text, lower-cased. It only names a column that has no alias. */
   readonly text: string;
 }
 
@@ -354,8 +354,6 @@ export interface FrameBound {
 export interface Subquery extends Span {
   readonly kind: 'subquery' | 'exists';
   readonly select: SelectStatement;
-  /** The select in its parentheses, in lower case outside of quotes. */
-  readonly text: string;
 }
 
 /** `operand op any (select …)`; `in` is `= any`. */
@@ -364,7 +362,6 @@ export interface InSubquery extends Span {
   readonly op: Comparison;
   readonly operand: Expression;
   readonly select: SelectStatement;
-  readonly text: string;
 }
 
 /** A sign, `~` or `not` before an operand. */

@@ -115,6 +115,15 @@ export function quote(text: string): string {
 }
 
 /**
+ * `pattern` as a token that `patternOf` reads back. There is none if it ends in a backslash, or has
+ * backslashes before both kinds of quotes.
+ */
+export function quotePattern(pattern: string): string | undefined {
+  const hasNoMark = hasEscaped(pattern, "'") && hasEscaped(pattern, '"');
+  return hasNoMark || hasEscaped(pattern, '') ? undefined : quote(pattern);
+}
+
+/**
  * Whether a backslash escapes `next` or, if `next` is empty, whether the text ends in an unpaired
  * backslash.
  */

@@ -45,7 +45,7 @@ export function parseCallClauses(cursor: Cursor, call: Call, parseExpression: Pa
   if (cursor.atClause('over')) {
     cursor.next();
     full = { ...full, over: parseOver(cursor, parsePart) };
-  } else if (cursor.atWord('over') && cursor.peek().kind === TokenKind.ID) {
+  } else if (cursor.atWord('over') && isName(cursor.peek())) {
     cursor.next();
     const over = { base: parseName(cursor), partitionBy: [], orderBy: [], frame: undefined };
     full = { ...full, over };
@@ -58,7 +58,7 @@ export function parseCallClauses(cursor: Cursor, call: Call, parseExpression: Pa
 export function parseOver(cursor: Cursor, parseExpression: Parse): Over {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   const atFrame = (): boolean => cursor.atWord('rows') || cursor.atWord('range');
-  const hasBase = cursor.kind === TokenKind.ID && !cursor.atWord('partition') && !atFrame();
+  const hasBase = isName(cursor) && !cursor.atWord('partition') && !atFrame();
   const base = hasBase ? parseName(cursor) : undefined;
   let partitionBy: readonly Expression[] = [];
   if (cursor.atWord('partition')) {
@@ -71,6 +71,10 @@ export function parseOver(cursor: Cursor, parseExpression: Parse): Over {
   const frame = atFrame() ? parseFrame(cursor, parseExpression) : undefined;
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
   return { base, partitionBy, orderBy, frame };
+}
+
+function isName({ kind }: { readonly kind: number }): boolean {
+  return kind === TokenKind.ID || kind === TokenKind.QUOTED_NAME;
 }
 
 /** frame ::= ('rows' | 'range') (bound | 'between' bound 'and' bound) */

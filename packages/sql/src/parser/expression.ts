@@ -8,9 +8,16 @@
 import { invalidOperation } from '@tdnode/common';
 import { asBound } from '../ast/bound.ts';
 import { balanced } from '../ast/junction.ts';
-import type { BinaryOperator, Comparison, Expression, Subquery } from '../ast/query.ts';
+import type {
+  BinaryOperator,
+  Comparison,
+  Expression,
+  NumberLiteral,
+  StringLiteral,
+  Subquery,
+} from '../ast/query.ts';
 import { Keyword, fallsBackToName } from '../lexer/keyword.ts';
-import { lowerOutsideQuotes, patternOf } from '../lexer/quoted.ts';
+import { patternOf } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import {
   callOf,
@@ -330,8 +337,7 @@ function parseRegex(cursor: Cursor, left: Expression, op: BinaryOperator): Expre
     return binary(op, left, parseComparison(cursor));
   const value = patternOf(cursor.text());
   cursor.height = 0;
-  cursor.next();
-  return binary(op, left, { kind: 'string', value, start, end });
+  return binary(op, left, takeLiteral(cursor, { kind: 'string', value, start, end }));
 }
 
 /** isNull ::= 'is' 'not'? ('null' | BOOL | 'distinct' 'from' comparison) */
@@ -371,8 +377,8 @@ function parseBetween(cursor: Cursor, operand: Expression): Expression {
 function parseIn(cursor: Cursor, operand: Expression): Expression {
   cursor.expectKeyword('in');
   if (atSubquery(cursor)) {
-    const { select, text, end } = parseSubquery(cursor);
-    return { kind: 'inSubquery', op: '=', operand, select, text, start: operand.start, end };
+    const { select, end } = parseSubquery(cursor);
+    return { kind: 'inSubquery', op: '=', operand, select, start: operand.start, end };
   }
   const items = parseArguments(cursor);
   return { kind: 'in', operand, items, start: operand.start, end: cursor.previousEnd };
@@ -397,8 +403,8 @@ function parseAny(cursor: Cursor, op: Comparison, operand: Expression): Expressi
   const { start } = operand;
   if (cursor.postgres && !atSubquery(cursor))
     return callOf(cursor, `any ${op}`, [operand, parseParens(cursor)], start);
-  const { select, text, end } = parseSubquery(cursor);
-  return { kind: 'inSubquery', op, operand, select, text, start, end };
+  const { select, end } = parseSubquery(cursor);
+  return { kind: 'inSubquery', op, operand, select, start, end };
 }
 
 /** subquery ::= '(' query ')' */
@@ -410,13 +416,7 @@ function parseSubquery(cursor: Cursor): Subquery {
   const select = cursor.parseSubquery(cursor);
   const end = cursor.previousEnd;
   cursor.height = 0;
-  return {
-    kind: 'subquery',
-    select,
-    text: lowerOutsideQuotes(cursor.slice(start, end)),
-    start,
-    end,
-  };
+  return { kind: 'subquery', select, start, end };
 }
 
 /** arguments ::= '(' (expression (',' expression)*)? ')' */
@@ -462,12 +462,8 @@ function parseCommonPrimary(cursor: Cursor): Expression {
     case TokenKind.FLOAT:
     case TokenKind.DURATION:
       return parseNumber(cursor);
-    case TokenKind.STRING: {
-      const string = { kind: 'string', value: cursor.stringValue(), start, end } as const;
-      const isBound = cursor.isBound();
-      cursor.next();
-      return isBound ? asBound(string) : string;
-    }
+    case TokenKind.STRING:
+      return takeLiteral(cursor, { kind: 'string', value: cursor.stringValue(), start, end });
     case TokenKind.BOOL: {
       const value = end - start === 4;
       cursor.next();
@@ -528,10 +524,14 @@ function parseNumber(cursor: Cursor): Expression {
   const { kind, start, end } = cursor;
   if (kind !== TokenKind.INTEGER && kind !== TokenKind.FLOAT) cursor.fail('a number');
   const form = kind === TokenKind.FLOAT ? 'float' : 'integer';
-  const number = { kind: 'number', form, text: cursor.text(), start, end } as const;
+  return takeLiteral(cursor, { kind: 'number', form, text: cursor.text(), start, end });
+}
+
+/** Consumes the token of a literal, which may be a bound value. */
+function takeLiteral(cursor: Cursor, literal: NumberLiteral | StringLiteral): Expression {
   const isBound = cursor.isBound();
   cursor.next();
-  return isBound ? asBound(number) : number;
+  return isBound ? asBound(literal) : literal;
 }
 
 /** reference ::= (ID | QUOTED_NAME) ('.' (name | '*'))?    call ::= ID '(' '*' ')' | ID arguments */

@@ -1,9 +1,8 @@
 /** Alert rules as SQL. */
 import type * as ast from '../ast/alert.ts';
-import { printExpression } from './expression.ts';
+import { printExpression, printSelect } from './expression.ts';
 import { printLiteral, printName, printTableName } from './name.ts';
 import { printOrigin } from './origin.ts';
-import { printSelect } from './select.ts';
 
 /** SQL of a statement about an alert rule. */
 export function printAlertStatement(statement: ast.AlertStatement): string {

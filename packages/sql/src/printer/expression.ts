@@ -7,14 +7,15 @@ import type {
   Call,
   Case,
   Expression,
-  FrameBound,
   NumberLiteral,
-  OrderItem,
-  Over,
+  SelectStatement,
+  StringLiteral,
 } from '../ast/query.ts';
 import { BOUND_MARK } from '../lexer/bound-mark.ts';
-import { quote, quoteEscaped } from '../lexer/quoted.ts';
+import { quoteEscaped, quoteName, quotePattern } from '../lexer/quoted.ts';
 import { printName } from './name.ts';
+import { printOrderBy, printOver } from './ordering.ts';
+import { printQuery } from './select.ts';
 
 /** Precedence levels, in the same order as in `parser/expression.ts`. */
 const Level = {
@@ -75,16 +76,22 @@ function printNumber({ text, sentAs, isBound }: NumberLiteral): string {
   return isPlain ? text : `cast(${text} as ${type})`;
 }
 
+function markOf({ isValue, isExactName }: StringLiteral): string {
+  return isValue && isExactName ? BOUND_MARK : '';
+}
+
+/** The select as SQL that parses to the same tree. */
+export function printSelect(select: SelectStatement): string {
+  return printQuery(select, printExpression);
+}
+
 /** The expression as SQL that parses to the same tree. */
 export function printExpression(expression: Expression): string {
   switch (expression.kind) {
     case 'number':
       return printNumber(expression);
     case 'string':
-      return (
-        (expression.isValue && expression.isExactName ? BOUND_MARK : '') +
-        quoteEscaped(expression.value)
-      );
+      return markOf(expression) + quoteEscaped(expression.value);
     case 'bool':
       return String(expression.value);
     case 'null':
@@ -95,15 +102,18 @@ export function printExpression(expression: Expression): string {
     case 'duration':
       return `${expression.amount}${expression.isCapitalM ? 'M' : expression.unit}`;
     case 'column':
-      return qualified(expression.db, qualified(expression.table, printName(expression.name)));
+      return qualified(
+        expression.db,
+        qualified(expression.table, printReferenceName(expression.name)),
+      );
     case 'star':
       return qualified(expression.db, qualified(expression.table, '*'));
     case 'call':
       return printCall(expression);
     case 'subquery':
-      return expression.text;
+      return `(${printSelect(expression.select)})`;
     case 'exists':
-      return `exists ${expression.text}`;
+      return `exists (${printSelect(expression.select)})`;
     case 'cast': {
       const { operand, type, length, isTry } = expression;
       return `${isTry ? 'try_' : ''}cast(${printExpression(operand)} as ${type}${length === undefined ? '' : `(${length})`})`;
@@ -129,35 +139,9 @@ function printCall(call: Call): string {
   const { name, distinct, ignoresNulls, within, filter, over } = call;
   const list = printArguments(call);
   let text = `${name}(${distinct ? 'distinct ' : ''}${list}${ignoresNulls ? ' ignore nulls' : ''})`;
-  if (within !== undefined)
-    text += ` within group (order by ${within.map((item) => printOrderItem(item)).join(', ')})`;
+  if (within !== undefined) text += ` within group (${printOrderBy(within, printExpression)})`;
   if (filter !== undefined) text += ` filter (where ${printExpression(filter)})`;
-  return over === undefined ? text : `${text} over ${printOver(over)}`;
-}
-
-/** The window of a window function, in parentheses. */
-export function printOver({ base, partitionBy, orderBy, frame }: Over): string {
-  const parts = base === undefined ? [] : [printName(base)];
-  if (partitionBy.length > 0) parts.push(`partition by ${printList(partitionBy)}`);
-  if (orderBy.length > 0)
-    parts.push(`order by ${orderBy.map((item) => printOrderItem(item)).join(', ')}`);
-  if (frame !== undefined)
-    parts.push(`${frame.unit} between ${printBound(frame.from)} and ${printBound(frame.to)}`);
-  return `(${parts.join(' ')})`;
-}
-
-function printBound({ side, offset }: FrameBound): string {
-  if (side === 'current') return 'current row';
-  return `${offset === undefined ? 'unbounded' : printExpression(offset)} ${side}`;
-}
-
-/** A sort key with its direction. */
-export function printOrderItem(
-  { expression, descending, nulls }: OrderItem,
-  printKey: (key: Expression) => string = printExpression,
-): string {
-  const text = descending ? `${printKey(expression)} desc` : printKey(expression);
-  return nulls === undefined ? text : `${text} nulls ${nulls}`;
+  return over === undefined ? text : `${text} over ${printOver(over, printExpression)}`;
 }
 
 function printCase({ subject, branches, otherwise }: Case): string {
@@ -170,13 +154,19 @@ function printCase({ subject, branches, otherwise }: Case): string {
   return `${parts.join(' ')} end`;
 }
 
-/** `a, b, …` */
-export function printList(expressions: readonly Expression[]): string {
+function printList(expressions: readonly Expression[]): string {
   return expressions.map(printExpression).join(', ');
 }
 
 function qualified(table: string | undefined, name: string): string {
-  return table === undefined ? name : `${printName(table)}.${name}`;
+  return table === undefined ? name : `${printReferenceName(table)}.${name}`;
+}
+
+/** Unreserved words that begin other syntax in some places where a column could stand. */
+const LEADING_WORDS: ReadonlySet<string> = new Set(['case', 'with', 'both', 'leading', 'trailing']);
+
+function printReferenceName(name: string): string {
+  return LEADING_WORDS.has(name) ? quoteName(name) : printName(name);
 }
 
 type Operation = Extract<
@@ -206,8 +196,8 @@ function printOperation(expression: Operation): string {
     case 'in':
       return `${printAt(expression.operand, Level.EQUALITY)} in (${printList(expression.items)})`;
     case 'inSubquery': {
-      const { operand, op, text } = expression;
-      return `${printAt(operand, levels[op])} ${op === '=' ? 'in' : `${op} any`} ${text}`;
+      const { operand, op, select } = expression;
+      return `${printAt(operand, levels[op])} ${op === '=' ? 'in' : `${op} any`} (${printSelect(select)})`;
     }
     case 'isNull': {
       const test = expression.negated ? 'is not null' : 'is null';
@@ -216,11 +206,17 @@ function printOperation(expression: Operation): string {
   }
 }
 
-/** Regular expressions have escapes of their own. */
 function printRight({ op, right }: Binary, level: number): string {
   const isRegex = op === 'match' || op === 'nmatch';
-  if (isRegex && right.kind === 'string') return quote(right.value);
-  return printAt(right, level);
+  if (isRegex && right.kind === 'string') {
+    const pattern = quotePattern(right.value);
+    if (pattern !== undefined) return markOf(right) + pattern;
+  }
+  const text = printAt(right, level);
+  // A string directly after `match` would be the whole pattern, with escapes of its own.
+  if (isRegex && /^['/]/u.test(text)) return `(${text})`;
+  // Before some tokens, `ilike` would be an alias.
+  return op === 'ilike' && !/^(?:['(]|(?!if\()\w+\()/u.test(text) ? `(${text})` : text;
 }
 
 /** Sets a nested sign apart, since `--` would begin a comment. */

@@ -1,9 +1,8 @@
 /** Topics, consumer groups, `drop stream`, `recalculate` and `subscribe` as SQL. */
 import type * as ast from '../ast/feed.ts';
-import { printExpression } from './expression.ts';
+import { printExpression, printSelect } from './expression.ts';
 import { printLiteral, printName, printTableName } from './name.ts';
 import { printOrigin } from './origin.ts';
-import { printSelect } from './select.ts';
 
 /** SQL of one of these statements. */
 export function printFeedStatement(statement: ast.FeedStatement): string {

@@ -1,107 +1,127 @@
-/**
- * Prints SELECT. A select item prints as its `text`, because that is also its column name, so code
- * that builds an item must keep `text` and `expression` consistent.
- */
+/** Prints the clauses of a select. */
 import type * as ast from '../ast/query.ts';
 import type { ColumnReference, DurationLiteral, Expression, WindowDuration } from '../ast/query.ts';
 import { isValidQuotedName } from '../insert/name-token.ts';
 import { isIdentifier } from '../lexer/identifier.ts';
-import { quote, quoteEscaped } from '../lexer/quoted.ts';
-import { printExpression, printList, printOrderItem, printOver } from './expression.ts';
+import { quote, quoteEscaped, quoteName } from '../lexer/quoted.ts';
 import { printName, printTableName, printWordName } from './name.ts';
+import { printOrderBy, printOver, type Print } from './ordering.ts';
 
 /** SQL of a select with all its branches. */
-export function printSelect({ branches, operators, tail }: ast.SelectStatement): string {
+export function printQuery(
+  { branches, operators, tail }: ast.SelectStatement,
+  print: Print,
+): string {
   const parts = branches.map((branch, i) => {
     const isEnclosed = branch.enclosed ?? (tail !== undefined && i === branches.length - 1);
-    const text = isEnclosed ? `(${printBranch(branch)})` : printBranch(branch);
+    const text = isEnclosed ? `(${printBranch(branch, print)})` : printBranch(branch, print);
     if (i === 0) return text;
     const { name, all } = operators?.[i - 1] ?? { name: 'union', all: true };
     return `${name}${all ? ' all' : ''} ${text}`;
   });
   const limit = tail?.limit && printLimit('limit', 'offset', tail.limit);
-  return joined([...parts, tail && printOrder(tail.orderBy), limit]);
+  return joined([...parts, tail && printOrder(tail.orderBy, print), limit]);
 }
 
 function joined(clauses: readonly (string | false | undefined)[]): string {
   return clauses.filter((clause) => typeof clause === 'string').join(' ');
 }
 
-function printBranch(branch: ast.SelectBranch): string {
+function printBranch(branch: ast.SelectBranch, print: Print): string {
+  const keys = (list: readonly Expression[]): string =>
+    list.map((key) => printKey(key, print)).join(', ');
   return joined([
     'select',
     branch.skipsRollups && '/*+ skip_tsma() */',
     branch.distinct && 'distinct',
-    branch.distinctOn && `distinct on (${branch.distinctOn.map(printKey).join(', ')})`,
+    branch.distinctOn && `distinct on (${keys(branch.distinctOn)})`,
     branch.tagsOnly && 'tags',
-    branch.items.map(printItem).join(', '),
-    branch.from.length > 0 && `from ${printFrom(branch.from)}`,
-    branch.where && `where ${printExpression(branch.where)}`,
-    branch.window && printWindow(branch.window),
-    branch.fill && printFill(branch.fill),
+    branch.items.map((item) => printItem(item, print)).join(', '),
+    branch.from.length > 0 && `from ${printFrom(branch.from, print)}`,
+    branch.where && `where ${print(branch.where)}`,
+    branch.window && printWindow(branch.window, print),
+    branch.fill && printFill(branch.fill, print),
     branch.sliding && `sliding(${printDuration(branch.sliding)})`,
-    branch.partitionBy.length > 0 && printPartition(branch),
-    branch.groupBy.length > 0 && `group by ${branch.groupBy.map(printKey).join(', ')}`,
-    branch.range && `range(${printList(branch.range)})`,
+    branch.partitionBy.length > 0 && printPartition(branch, print),
+    branch.groupBy.length > 0 && `group by ${keys(branch.groupBy)}`,
+    branch.range && `range(${branch.range.map(print).join(', ')})`,
     branch.every && `every(${printDuration(branch.every)})`,
-    printOrder(branch.orderBy),
-    branch.having && `having ${printExpression(branch.having)}`,
+    printOrder(branch.orderBy, print),
+    branch.having && `having ${print(branch.having)}`,
     branch.namedWindows &&
-      `window ${branch.namedWindows.map(({ name, over }) => `${printName(name)} as ${printOver(over)}`).join(', ')}`,
-    branch.qualify && `qualify ${printExpression(branch.qualify)}`,
+      `window ${branch.namedWindows.map(({ name, over }) => `${printName(name)} as ${printOver(over, print)}`).join(', ')}`,
+    branch.qualify && `qualify ${print(branch.qualify)}`,
     branch.slimit && printLimit('slimit', 'soffset', branch.slimit),
     branch.limit && printLimit('limit', 'offset', branch.limit),
   ]);
 }
 
-function printPartition({ partitionBy, partitionAliases }: ast.SelectBranch): string {
+function printPartition({ partitionBy, partitionAliases }: ast.SelectBranch, print: Print): string {
   const keys = partitionBy.map((key, at) => {
     const alias = partitionAliases?.[at];
-    return alias === undefined ? printKey(key) : `${printKey(key)} as ${printName(alias)}`;
+    return alias === undefined
+      ? printKey(key, print)
+      : `${printKey(key, print)} as ${printName(alias)}`;
   });
   return `partition by ${keys.join(', ')}`;
 }
 
-function printItem({ expression, text, alias }: ast.SelectItem): string {
-  const value = expression.kind === 'string' ? quoteEscaped(expression.value) : text;
+function printItem({ expression, text, alias }: ast.SelectItem, print: Print): string {
+  const printed = print(expression);
+  // Spaces mean nothing, but are a part of the column's name, so the item keeps its own.
+  const isRespaced = text !== printed && withoutSpaces(text) === withoutSpaces(printed);
+  const value = isRespaced ? text : printed;
   return alias === undefined ? value : `${value} as ${printAlias(alias)}`;
 }
 
+/** Those in strings and quoted names stay. */
+function withoutSpaces(sql: string): string {
+  return sql.replaceAll(/'[^']*'?|`[^`]*`?|\s+/gu, (part) => part.trim());
+}
+
 function printAlias(alias: string): string {
-  return isIdentifier(alias) && alias === alias.toLowerCase() ? alias : quote(alias);
+  if (isIdentifier(alias) && alias === alias.toLowerCase()) return alias;
+  // In a string, a backslash would hide the quote after it.
+  return alias.includes('\\') && isQuotable(alias) ? quoteName(alias) : quote(alias);
+}
+
+function isQuotable(name: string): boolean {
+  return isValidQuotedName(new TextEncoder().encode(name));
 }
 
 /** The join clause of the first item is the caller's. */
-function printFrom(items: readonly ast.FromItem[]): string {
-  let text = printSource(items[0]!);
+function printFrom(items: readonly ast.FromItem[], print: Print): string {
+  let text = printSource(items[0]!, print);
   for (let at = 1; at < items.length;) {
     const { join } = items[at]!;
     const count = join?.sources ?? 1;
     const operand =
-      count === 1 ? printSource(items[at]!) : `(${printFrom(items.slice(at, at + count))})`;
-    text += join === undefined ? `, ${operand}` : printJoin(join, operand);
+      count === 1
+        ? printSource(items[at]!, print)
+        : `(${printFrom(items.slice(at, at + count), print)})`;
+    text += join === undefined ? `, ${operand}` : printJoin(join, operand, print);
     at += count;
   }
   return text;
 }
 
-function printSource(item: ast.FromItem): string {
+function printSource(item: ast.FromItem, print: Print): string {
   return joined([
-    item.kind === 'table' ? printTableName(item) : `(${printSelect(item.select)})`,
+    item.kind === 'table' ? printTableName(item) : `(${printQuery(item.select, print)})`,
     item.alias !== undefined && `as ${printName(item.alias)}`,
     item.kind === 'subquery' && item.columns && printNames(item.columns),
   ]);
 }
 
-function printJoin(join: ast.JoinClause, source: string): string {
+function printJoin(join: ast.JoinClause, source: string, print: Print): string {
   const { side, mode, on, using, offsets, limit } = join;
   return ` ${joined([
     side !== 'inner' && side,
     mode,
     `join ${source}`,
-    on && `on ${printExpression(on)}`,
+    on && `on ${print(on)}`,
     using.length > 0 && `using ${printNames(using)}`,
-    offsets.length > 0 && `window_offset(${printList(offsets)})`,
+    offsets.length > 0 && `window_offset(${offsets.map(print).join(', ')})`,
     limit !== undefined && `jlimit ${limit}`,
   ])}`;
 }
@@ -110,7 +130,7 @@ function printNames(names: readonly string[]): string {
   return `(${names.map((name) => printName(name)).join(', ')})`;
 }
 
-function printWindow(window: ast.WindowClause): string {
+function printWindow(window: ast.WindowClause, print: Print): string {
   switch (window.kind) {
     case 'interval': {
       const offset = window.offset === undefined ? '' : `, ${printDuration(window.offset)}`;
@@ -119,9 +139,9 @@ function printWindow(window: ast.WindowClause): string {
     case 'session':
       return `session(${printReference(window.column)}, ${printDuration(window.gap)})`;
     case 'state':
-      return `state_window(${printKey(window.state)})${printTrueFor(window.trueFor)}`;
+      return `state_window(${printKey(window.state, print)})${printTrueFor(window.trueFor)}`;
     case 'event': {
-      const [opens, closes] = [window.opens, window.closes].map(printExpression);
+      const [opens, closes] = [window.opens, window.closes].map(print);
       return `event_window start with ${opens} end with ${closes}${printTrueFor(window.trueFor)}`;
     }
     case 'count':
@@ -137,28 +157,28 @@ function printDuration({ amount, unit }: WindowDuration): string {
   return `${amount}${unit}`;
 }
 
-function printFill({ mode, values }: ast.FillClause): string {
+function printFill({ mode, values }: ast.FillClause, print: Print): string {
   const name = mode === 'null' ? mode : printWordName(mode);
-  return values.length === 0 ? `fill(${name})` : `fill(${name}, ${printList(values)})`;
+  return values.length === 0 ? `fill(${name})` : `fill(${name}, ${values.map(print).join(', ')})`;
 }
 
 function printReference({ table, name }: ColumnReference): string {
   return printTableName({ db: table, name });
 }
 
-function printKey(expression: Expression): string {
-  if (expression.kind !== 'column') return printExpression(expression);
+function printKey(expression: Expression, print: Print): string {
+  // A bare literal would be a position or a name.
+  if (['number', 'string', 'bool', 'now'].includes(expression.kind))
+    return `(${print(expression)})`;
+  if (expression.kind !== 'column') return print(expression);
   if (expression.isPosition) return expression.name;
   // Only a string, as in `group by ''`, can spell such a name.
-  if (!isValidQuotedName(new TextEncoder().encode(expression.name)))
-    return quoteEscaped(expression.name);
-  return printExpression(expression);
+  if (!isQuotable(expression.name)) return quoteEscaped(expression.name);
+  return print(expression);
 }
 
-function printOrder(items: readonly ast.OrderItem[]): string | false {
-  return (
-    items.length > 0 && `order by ${items.map((item) => printOrderItem(item, printKey)).join(', ')}`
-  );
+function printOrder(items: readonly ast.OrderItem[], print: Print): string | false {
+  return items.length > 0 && printOrderBy(items, (key) => printKey(key, print));
 }
 
 function printLimit(word: string, offsetWord: string, { limit, offset }: ast.LimitClause): string {

@@ -4,12 +4,11 @@
 import type { InsertStatement, Statement } from '../ast/statement.ts';
 import { printAdminStatement, printDatabaseStatement } from './admin.ts';
 import { printAlertStatement } from './alert.ts';
-import { printExpression } from './expression.ts';
+import { printExpression, printSelect } from './expression.ts';
 import { printFeedStatement } from './feed.ts';
 import { printName, printTableName } from './name.ts';
 import { printOperation } from './operations.ts';
 import { printRollupStatement } from './rollup.ts';
-import { printSelect } from './select.ts';
 import { printTableStatement } from './table.ts';
 import { printIndexStatement } from './tag-index.ts';
 import { printInflowStatement } from './inflow.ts';

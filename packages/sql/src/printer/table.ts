@@ -11,7 +11,7 @@ import {
   printTableName,
 } from './name.ts';
 import { printOrigin } from './origin.ts';
-import { printSelect } from './select.ts';
+import { printSelect } from './expression.ts';
 
 interface NewTable {
   readonly ifNotExists?: boolean;

@@ -2,7 +2,7 @@
 import type * as ast from '../ast/view.ts';
 import { printName, printTableName } from './name.ts';
 import { printOrigin } from './origin.ts';
-import { printSelect } from './select.ts';
+import { printSelect } from './expression.ts';
 
 /** SQL of one of these statements. */
 export function printViewStatement(statement: ast.ViewStatement): string {

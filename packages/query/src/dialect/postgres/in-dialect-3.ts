@@ -1,14 +1,6 @@
 /** Spells what `release-0.3.ts` binds in dialect 3, so that dnodes of that release can run a stored statement. */
 import { invalidOperation, type TimeZone } from '@tdnode/common';
-import {
-  build,
-  printExpression,
-  printStatement,
-  type Binary,
-  type Cast,
-  type Expression,
-  type SelectStatement,
-} from '@tdnode/sql';
+import { build, type Binary, type Cast, type Expression } from '@tdnode/sql';
 import { readInterval } from '../../scalar/postgres/read-interval.ts';
 import { readValue } from '../../scalar/postgres/read-value.ts';
 import { US_PER_DAY, type Interval } from '../../types/interval.ts';
@@ -30,21 +22,7 @@ export function inDialect3<T>(tree: T, zone: TimeZone): T {
     key,
     inDialect3(value as unknown, zone),
   ]);
-  return withCurrentText(Object.fromEntries(members) as Printed) as T;
-}
-
-/** Select items and subqueries are printed from their `text`. */
-interface Printed {
-  readonly text?: string;
-  readonly expression?: Expression;
-  readonly select?: SelectStatement;
-}
-
-function withCurrentText(node: Printed): Printed {
-  const { text, expression, select } = node;
-  if (text === undefined) return node;
-  if (expression !== undefined) return { ...node, text: printExpression(expression) };
-  return select === undefined ? node : { ...node, text: `(${printStatement(select)})` };
+  return Object.fromEntries(members) as T;
 }
 
 /** Undefined if the node itself can stay. */
