@@ -88,7 +88,7 @@ test('a view keeps its name from points and from undrop', async () => {
 test('an alert rule has its labels and its needs through a view', async () => {
   const text = 'create alert r every 1m as select g, v from w where v > 1';
   await run(text);
-  const rule = parseStatement(text);
+  const rule = parseStatement(text, { dialect: 2 });
   if (rule.kind !== 'createAlert') throw new Error(rule.kind);
   const { columns, result } = await server.coordinator.queryAlert(
     { source: rule.source, text },

@@ -49,7 +49,7 @@ for (let from = 0; from < count; from += 1000) {
   statements.push(`create table ${entries.join(' ')}`);
 }
 let started = performance.now();
-for (const sql of statements) parseStatement(sql);
+for (const sql of statements) parseStatement(sql, { dialect: 2 });
 const parsing = performance.now() - started;
 const before = memory();
 started = performance.now();

@@ -190,7 +190,10 @@ class LeaderJobs implements JobService {
       try {
         requireAttemptLeft(stored);
         requireSuperRight(this.#context, session);
-        job = this.#jobOf(parseStatement(statement) as JobStatement, session);
+        job = this.#jobOf(
+          parseStatement(statement, { dialect: session.dialect }) as JobStatement,
+          session,
+        );
       } catch (error) {
         job = { databases: [], run: () => Promise.reject(error) };
       }

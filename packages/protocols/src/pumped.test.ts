@@ -96,7 +96,7 @@ test.each<[string, () => unknown]>([
   ['many InfluxQL groups', () => parseInfluxQl(`select a from b group by a${pump(',a', 300_000)}`)],
   [
     'an open quote in a comment',
-    () => parseStatement(`select a /* '${pump("\\'", 1_000_000)} */ + b from t`),
+    () => parseStatement(`select a /* '${pump("\\'", 1_000_000)} */ + b from t`, { dialect: 2 }),
   ],
   [
     'an OTLP member named toString',

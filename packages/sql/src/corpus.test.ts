@@ -10,7 +10,7 @@ import { parseStatement, printStatement } from './index.ts';
 /** The error code of parsing, or 0 on success. */
 function codeOf(sql: string): number {
   try {
-    parseStatement(sql);
+    parseStatement(sql, { dialect: 2 });
     return 0;
   } catch (error) {
     if (error instanceof TaosError) return error.code;
@@ -48,9 +48,11 @@ test('a statement that failed otherwise parses, or fails with the same code', ()
 test('every parsed statement prints as SQL with the same tree', () => {
   for (const { sql, code } of corpus) {
     if (code === 534 || codeOf(sql) !== 0) continue;
-    const tree = parseStatement(sql);
+    const tree = parseStatement(sql, { dialect: 2 });
     if (tree.kind === 'insert') continue;
     const printed = printStatement(tree);
-    expect(withoutSpelling(parseStatement(printed)), printed).toEqual(withoutSpelling(tree));
+    expect(withoutSpelling(parseStatement(printed, { dialect: 2 })), printed).toEqual(
+      withoutSpelling(tree),
+    );
   }
 });

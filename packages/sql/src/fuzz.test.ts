@@ -109,10 +109,12 @@ test.each([0, 1, 2, 3, 4, 5, 6, 7])(
   'statements, part %i',
   (part) => {
     runPart(part, selects, (sql) => {
-      const tree = tried(() => parseStatement(sql));
+      const tree = tried(() => parseStatement(sql, { dialect: 2 }));
       if (tree === undefined || tree.kind === 'insert') return;
       const printed = printStatement(tree);
-      expect(withoutSpelling(parseStatement(printed)), printed).toEqual(withoutSpelling(tree));
+      expect(withoutSpelling(parseStatement(printed, { dialect: 2 })), printed).toEqual(
+        withoutSpelling(tree),
+      );
     });
   },
   TIMEOUT_MS,

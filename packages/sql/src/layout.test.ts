@@ -183,7 +183,9 @@ const parsed = corpus.filter(({ sql }) => !isInsert(sql));
 
 test('the parser builds the same tree from every layout', () => {
   const random = seededRandom(1);
-  expect(parsed.flatMap((one) => differences(one, random, parseStatement))).toEqual([]);
+  expect(
+    parsed.flatMap((one) => differences(one, random, (sql) => parseStatement(sql, { dialect: 2 }))),
+  ).toEqual([]);
   expect(parsed.length).toBeGreaterThan(3000);
 });
 
@@ -191,14 +193,15 @@ test('the parse cache returns that tree too', () => {
   const random = seededRandom(2);
   const cache = new ParseCache();
   // A select is cached when it is seen twice, and served from the cache the third time.
-  const cached = (sql: string): Statement => [sql, sql, sql].map((one) => cache.parse(one))[2]!;
+  const cached = (sql: string): Statement =>
+    [sql, sql, sql].map((one) => cache.parse(one, { dialect: 2 }))[2]!;
   const selects = parsed.filter(({ sql, code }) => code === 0 && /^select/i.test(sql));
   const wrong = selects.flatMap((one) =>
     differences(
       one,
       random,
       cached,
-      outcomeOf(() => parseStatement(one.sql)),
+      outcomeOf(() => parseStatement(one.sql, { dialect: 2 })),
     ),
   );
   expect(wrong).toEqual([]);
@@ -216,7 +219,7 @@ test('the INSERT parser reads the same tags and rows from every layout', () => {
   for (const recorded of corpus) {
     const { sql, code } = recorded;
     if (!isInsert(sql)) {
-      if (code === 0 && /^create/i.test(sql)) catalog.learn(parseStatement(sql));
+      if (code === 0 && /^create/i.test(sql)) catalog.learn(parseStatement(sql, { dialect: 2 }));
       continue;
     }
     wrong.push(...differences(recorded, random, parse));

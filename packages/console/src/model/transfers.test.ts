@@ -25,7 +25,7 @@ test('what is typed into the forms stays text', () => {
     timeForm: 's',
     clauses: 'qos 0',
   });
-  expect(parseStatement(source)).toMatchObject({
+  expect(parseStatement(source, { dialect: 2 })).toMatchObject({
     name: AWKWARD,
     broker: 'hall',
     topic: [{ filter: AWKWARD }],
@@ -34,7 +34,7 @@ test('what is typed into the forms stays text', () => {
     qos: 0,
   });
   const pipe = { ...values, target: 'Centre', deletes: 'yes' };
-  expect(parseStatement(createPipeSql({ ...pipe, rate: '64' }))).toMatchObject({
+  expect(parseStatement(createPipeSql({ ...pipe, rate: '64' }), { dialect: 2 })).toMatchObject({
     source: { table },
     target: 'centre',
     targetDb: AWKWARD,
@@ -43,9 +43,9 @@ test('what is typed into the forms stays text', () => {
     withDeletes: true,
     rateKiB: 64,
   });
-  expect(() => parseStatement(createPipeSql({ ...pipe, rate: '1 -- MiB' }))).toThrow(
-    'Syntax error',
-  );
+  expect(() =>
+    parseStatement(createPipeSql({ ...pipe, rate: '1 -- MiB' }), { dialect: 2 }),
+  ).toThrow('Syntax error');
 });
 
 test('empty fields add no clause', () => {

@@ -46,7 +46,7 @@ test('an administrative statement is logged with its user and address, but no pa
     'show databases',
     'create table d.t (ts timestamp, a int)',
   ])
-    audit.recordStatement(parseStatement(sql), sql, client);
+    audit.recordStatement(parseStatement(sql, { dialect: 2 }), sql, client);
   expect(lines).toEqual([
     'user root at 10.0.0.5: create user u pass ***',
     'user root at 10.0.0.5: alter user u pass ***',
@@ -93,6 +93,10 @@ test.each([
   const lines: string[] = [];
   const logger = { ...silentLogger, info: (_: string, text: string) => void lines.push(text) };
   const client = { user: 'u', clientAddress: 'h' };
-  new Audit(logger, new ManualClock()).recordStatement(parseStatement(sql), sql, client);
+  new Audit(logger, new ManualClock()).recordStatement(
+    parseStatement(sql, { dialect: 2 }),
+    sql,
+    client,
+  );
   expect(lines).toEqual(isAudited ? [`user u at h: ${sql}`] : []);
 });

@@ -62,7 +62,7 @@ test.each([
   "alter cluster ARBITRATOR 'localhost:6042'",
 ])('%s is refused with a token', async (text) => {
   const codeWith = (password: string) =>
-    codeOf(() => requirePassword(parseStatement(text), password));
+    codeOf(() => requirePassword(parseStatement(text, { dialect: 2 }), password));
   expect(await codeWith(tokenText('root', new Uint8Array(24)))).toBe(REFUSED);
   expect(await codeWith('taosdata')).toBe(ALLOWED);
 });
@@ -87,7 +87,7 @@ test.each([
   ['information_schema.x, c.t', [], REFUSED],
   ['nosuch.t', [], REFUSED],
 ])('a select from %s, with the real databases %j, gives %i', async (from, databases, code) => {
-  const select = parseStatement(`select * from ${from}`);
+  const select = parseStatement(`select * from ${from}`, { dialect: 2 });
   expect(await codeOf(() => requireRights(select, SESSION, mnodeWith(databases)))).toBe(code);
 });
 

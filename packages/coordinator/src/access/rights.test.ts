@@ -15,7 +15,7 @@ test.each([
   "create dnode 'mallory:6030'",
   "alter dnode 2 endpoint 'mallory:6030'",
 ])('%s requires a password login', (sql) => {
-  const statement = parseStatement(sql);
+  const statement = parseStatement(sql, { dialect: 2 });
   expect(() => requirePassword(statement, token)).toThrow(
     expect.objectContaining({ code: ErrorCode.MND_NO_RIGHTS }),
   );
@@ -24,5 +24,5 @@ test.each([
 
 test.each(['create database d', 'alter dnode 2 debugFlag 143', "drop dnode 'h2:6030'"])(
   '%s is allowed with a token',
-  (sql) => expect(() => requirePassword(parseStatement(sql), token)).not.toThrow(),
+  (sql) => expect(() => requirePassword(parseStatement(sql, { dialect: 2 }), token)).not.toThrow(),
 );

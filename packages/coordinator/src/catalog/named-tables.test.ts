@@ -15,5 +15,5 @@ test.each<[string, readonly string[] | undefined]>([
   ["select * from s where tbname = 'a' union all select * from s", undefined],
   ["select * from (select * from s) where tbname = 'a'", undefined],
 ])('%s names %j', (sql, names) => {
-  expect(namedTables(parseStatement(sql) as SelectStatement)).toEqual(names);
+  expect(namedTables(parseStatement(sql, { dialect: 2 }) as SelectStatement)).toEqual(names);
 });

@@ -51,10 +51,13 @@ const environment = {
 } as unknown as PlanEnvironment;
 
 /** Selects the distinct values of two vnodes, in order. */
-const plan = planSelect(parseStatement('select distinct a from st') as SelectStatement, {
-  ...environment,
-  dialect: 2,
-});
+const plan = planSelect(
+  parseStatement('select distinct a from st', { dialect: 2 }) as SelectStatement,
+  {
+    ...environment,
+    dialect: 2,
+  },
+);
 
 /** Runs merge services on this thread, copying messages as between threads. */
 class Ports {
@@ -186,13 +189,16 @@ test.each([
   'with c as (select ts, a from d.st) select * from c x join c y on x.ts = y.ts',
   "select a from st where tbname like 'a%' union select 1 order by 1",
 ])('a merge thread makes the same plan of %s', async (sql) => {
-  const statement = parseStatement(sql) as SelectStatement;
+  const statement = parseStatement(sql, { dialect: 2 }) as SelectStatement;
   const made = await new World().merges.plan(planRequestOf(statement, environment), new Account());
   expect(made).toEqual(planSelect(statement, environment));
 });
 
 test('an error of planning on a merge thread reaches the caller', async () => {
-  const request = planRequestOf(parseStatement('select b from st') as SelectStatement, environment);
+  const request = planRequestOf(
+    parseStatement('select b from st', { dialect: 2 }) as SelectStatement,
+    environment,
+  );
   await expect(new World().merges.plan(request, new Account())).rejects.toThrow(/column name/);
 });
 
@@ -214,7 +220,7 @@ test.each([3, 1])(
     const { merges, ports } = new World();
     const pool = ResourcePool.of({ threads: threads * PAGE_BYTES });
     const request = planRequestOf(
-      parseStatement('select a from st') as SelectStatement,
+      parseStatement('select a from st', { dialect: 2 }) as SelectStatement,
       environment,
     );
     await Promise.all([1, 2, 3].map(() => merges.plan(request, new Account(pool))));
@@ -259,7 +265,11 @@ test('when one input of a join fails, the other closes its spill file', async ()
     },
   });
   const { owner } = new Account();
-  service.receive({ kind: 'run', plan: planSelect(parseStatement(sql), small), owner });
+  service.receive({
+    kind: 'run',
+    plan: planSelect(parseStatement(sql, { dialect: 2 }), small),
+    owner,
+  });
   await until(() => expect(opened).toEqual([0, 1]));
   const batch = { rows: BATCH_ROWS, columns: [f64Vector(new Float64Array(BATCH_ROWS))] };
   while (closes.length === 0) {

@@ -7,7 +7,9 @@ import { Decoder } from './decoder.ts';
 /** Each row as `supertable,tags fields time`, or its reason. */
 async function decode(clauses: string, sent: string | Buffer, topic = 'p/a'): Promise<string[]> {
   const rest = clauses.startsWith("'") ? clauses : `'p/{d}' into m ${clauses}`;
-  const source = parseStatement(`create source s from b topic ${rest}`) as CreateSource;
+  const source = parseStatement(`create source s from b topic ${rest}`, {
+    dialect: 2,
+  }) as CreateSource;
   const payload = Buffer.from(sent);
   const message = {
     id: 1,
@@ -159,7 +161,9 @@ test('Sparkplug is named', async () => {
 
 test('sources take turns to decode large messages', async () => {
   const pool = ResourcePool.of({ input: 1024 * 1024 });
-  const source = parseStatement("create source s from b topic '#' into m") as CreateSource;
+  const source = parseStatement("create source s from b topic '#' into m", {
+    dialect: 2,
+  }) as CreateSource;
   const payload = Buffer.from(JSON.stringify(Array.from({ length: 2000 }, (_, v) => ({ v }))));
   const message = {
     id: 1,

@@ -31,7 +31,7 @@ function worldOf(width: number, dialect: 2 | 3 = 3): World {
 
 function unitsOf(sql: string, width: number): number {
   const before = workDone();
-  planSelect(parseStatement(sql) as SelectStatement, environmentOf(worldOf(width)));
+  planSelect(parseStatement(sql, { dialect: 2 }) as SelectStatement, environmentOf(worldOf(width)));
   return workDone() - before;
 }
 

@@ -102,7 +102,7 @@ const environment = {
 };
 
 async function run(sql) {
-  const plan = planSelect(parseStatement(sql), environment);
+  const plan = planSelect(parseStatement(sql, { dialect: 2 }), environment);
   const stream = async function* (fragment) {
     for (const bytes of runFragment(fragment, scan)) if (bytes !== undefined) yield bytes;
   };

@@ -22,7 +22,7 @@ const world: World = {
 };
 
 function plan(sql: string): QueryPlan {
-  const statement = parseStatement(sql);
+  const statement = parseStatement(sql, { dialect: 2 });
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   return planSelect(statement, environmentOf(world));
 }

@@ -42,7 +42,7 @@ test.each([
 ])('%s', (sql) => {
   const environment = environmentOf(world);
   const plan = (): object => {
-    const statement = parseStatement(sql);
+    const statement = parseStatement(sql, { dialect: 2 });
     if (statement.kind !== 'select') throw new Error('a select is wanted');
     return planSelect(statement, environment);
   };

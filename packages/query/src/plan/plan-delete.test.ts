@@ -16,7 +16,7 @@ const environment = environmentOf({
 });
 
 function plan(sql: string) {
-  const statement = parseStatement(sql);
+  const statement = parseStatement(sql, { dialect: 2 });
   if (statement.kind !== 'delete') throw new Error('a delete is wanted');
   return deletedRange(statement.table, statement.where, environment);
 }
@@ -66,7 +66,7 @@ test('refuses an unknown table and an invalid time', () => {
 });
 
 test('a delete without where does not parse', () => {
-  expect(() => parseStatement('delete from t')).toThrow('Syntax error in SQL');
+  expect(() => parseStatement('delete from t', { dialect: 2 })).toThrow('Syntax error in SQL');
 });
 
 test.each(['2024-03-30', '2024/03/30', '30/03/2024', '2024-03'])(

@@ -17,7 +17,7 @@ const environment = environmentOf({
 });
 
 function planOf(sql: string): StreamPlan {
-  return planStream(parseStatement(sql) as SelectStatement, environment);
+  return planStream(parseStatement(sql, { dialect: 2 }) as SelectStatement, environment);
 }
 
 test('columns are named after the results, as TDengine names them', () => {

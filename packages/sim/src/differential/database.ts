@@ -86,7 +86,7 @@ export class Database {
 
   /** Runs a SELECT and returns its rows. */
   async query(sql: string): Promise<Value[][]> {
-    const statement = parseStatement(sql);
+    const statement = parseStatement(sql, { dialect: 2 });
     if (statement.kind !== 'select') throw new Error('a select is wanted');
     const plan = planSelect(statement, this.#environment);
     const vnodes = this.#vnodes;

@@ -32,10 +32,10 @@ test.each([
   ['compact database x', 'write x'],
   ['show databases', ''],
 ])('%s: %s', (sql, expected) => {
-  const accesses = accessesOf(parseStatement(sql), 'own');
+  const accesses = accessesOf(parseStatement(sql, { dialect: 2 }), 'own');
   expect(accesses.map(({ db, right }) => `${right} ${db || '*'}`).join(', ')).toBe(expected);
 });
 
 test('an unqualified name without a current database needs no rights, and is rejected later', () => {
-  expect(accessesOf(parseStatement('select * from t'), undefined)).toEqual([]);
+  expect(accessesOf(parseStatement('select * from t', { dialect: 2 }), undefined)).toEqual([]);
 });

@@ -159,13 +159,13 @@ test.each(words)('insert, create and alter read the tag %s alike', (word) => {
       })[0]!,
     }));
     const created = valueOr(() => {
-      const statement = parseStatement(`create table c using s tags (${word})`);
+      const statement = parseStatement(`create table c using s tags (${word})`, { dialect: 2 });
       const entry = statement.kind === 'createChildTables' ? statement.entries[0] : undefined;
       const [value, ...more] = entry!.tagValues;
       return more.length > 0 ? { reason: 'too many' } : convertLiteral(value!, tag(type, 16));
     });
     const altered = valueOr(() => {
-      const statement = parseStatement(`alter table c set tag t = ${word}`);
+      const statement = parseStatement(`alter table c set tag t = ${word}`, { dialect: 2 });
       const action = statement.kind === 'alterTable' ? statement.action : undefined;
       const value = action?.kind === 'setTag' ? action.values[0]?.value : undefined;
       return convertLiteral(value!, tag(type, 16));

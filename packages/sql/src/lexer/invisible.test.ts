@@ -3,7 +3,7 @@ import { parseStatement } from '../parser/statement.ts';
 
 function detailOf(sql: string): string | undefined {
   try {
-    parseStatement(sql);
+    parseStatement(sql, { dialect: 2 });
     return undefined;
   } catch (error) {
     return (error as { detail?: string }).detail;

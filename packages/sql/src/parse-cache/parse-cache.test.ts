@@ -33,11 +33,11 @@ test('every recorded select gives the same tree after its variants were cached',
     const other = withOthers(sql);
     for (const text of [other, other, sql, other, sql, sql])
       expect(
-        treeOf((one) => selects.parse(one), text),
+        treeOf((one) => selects.parse(one, { dialect: 2 }), text),
         text,
-      ).toEqual(treeOf(parseStatement, text));
-    if (treeOf(parseStatement, sql) instanceof Object) {
-      const statement = selects.parse(sql);
+      ).toEqual(treeOf((one) => parseStatement(one, { dialect: 2 }), text));
+    if (treeOf((one) => parseStatement(one, { dialect: 2 }), sql) instanceof Object) {
+      const statement = selects.parse(sql, { dialect: 2 });
       if (statement.kind === 'select' && statement.shape !== undefined) known++;
     }
   }
@@ -47,13 +47,13 @@ test('every recorded select gives the same tree after its variants were cached',
 test('selects that differ only in literals of where share a shape', () => {
   const selects = new ParseCache();
   const shapeOf = (sql: string): object | undefined => {
-    const statement = selects.parse(sql);
+    const statement = selects.parse(sql, { dialect: 2 });
     return statement.kind === 'select' ? statement.shape : undefined;
   };
   const ask = (name: string, from: number, rest: string): string =>
     `select max(a) from t where name = '${name}' and ts >= ${from} ${rest}`;
   expect(shapeOf(ask('a', 1, 'limit 5'))).toBeUndefined(); // the first occurrence is not cached
-  selects.parse(ask('b', 20, 'limit 5'));
+  selects.parse(ask('b', 20, 'limit 5'), { dialect: 2 });
   const shape = shapeOf(ask('c', 300, 'limit 5'));
   expect(shape).toBeDefined();
   expect(shapeOf(ask('', 0, 'limit 5'))).toBe(shape);
@@ -67,7 +67,7 @@ test('selects that differ only in literals of where share a shape', () => {
 
 test('tables that differ in trailing digits share a shape, unless a column is qualified', () => {
   const selects = new ParseCache();
-  const read = (sql: string): Statement => selects.parse(sql);
+  const read = (sql: string): Statement => selects.parse(sql, { dialect: 2 });
   for (const table of ['d1', 'd2', 'd10']) read(`select last(v1) from db.${table} where v1 > 1`);
   const other = read('select last(v1) from db.d1001 where v1 > 2');
   expect(other).toHaveProperty('shape');

@@ -1,5 +1,5 @@
+import type { SqlDialect } from '@tdnode/common';
 import type { Statement } from '../ast/statement.ts';
-import type { ParseOptions } from '../parser/cursor.ts';
 import { parseStatement } from '../parser/statement.ts';
 import { SelectTemplate } from './select-template.ts';
 import { PlainLiterals } from './plain-literals.ts';
@@ -23,11 +23,11 @@ export class ParseCache {
    * Like `parseStatement`, except that on a cache hit the spans refer to the text of the cached
    * select. A text has another slot in each dialect.
    */
-  parse(text: string, options?: Pick<ParseOptions, 'dialect'>): Statement {
+  parse(text: string, options: { readonly dialect: SqlDialect }): Statement {
     const literals = this.#literals;
     if (text.length > MAX_CACHED_LENGTH || !mayBeSelect(text) || !literals.find(text))
       return parseStatement(text, options);
-    const hash = literals.hash ^ (options?.dialect ?? 2);
+    const hash = literals.hash ^ options.dialect;
     const slot = hash & (SLOTS - 1);
     const tree = this.#templates[slot]?.instantiate(text, literals);
     if (tree !== undefined) return tree;

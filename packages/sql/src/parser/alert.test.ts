@@ -5,7 +5,7 @@ import { printStatement } from '../printer/statement.ts';
 import { parseStatement } from './statement.ts';
 
 function reprint(sql: string): string {
-  const statement = parseStatement(sql);
+  const statement = parseStatement(sql, { dialect: 2 });
   if (statement.kind === 'insert') throw new Error('insert does not print');
   return printStatement(statement);
 }
@@ -46,14 +46,16 @@ test('labels keep their case, may be keywords, and survive printing', () => {
     ],
     annotations: [{ name: 'user', value: 'a\\b' }],
   };
-  expect(parseStatement(sql)).toMatchObject(expected);
-  expect(parseStatement(reprint(sql))).toMatchObject(expected);
+  expect(parseStatement(sql, { dialect: 2 })).toMatchObject(expected);
+  expect(parseStatement(reprint(sql), { dialect: 2 })).toMatchObject(expected);
 });
 
 test('the span of a tag condition includes its parentheses', () => {
   const sql = 'create alert a every 1s as no data from t where (a = 1) or (b = 2) for 5m';
   const where = { start: sql.indexOf('('), end: sql.lastIndexOf(')') + 1 };
-  expect(parseStatement(sql)).toMatchObject({ source: { where, silence: { amount: 5 } } });
+  expect(parseStatement(sql, { dialect: 2 })).toMatchObject({
+    source: { where, silence: { amount: 5 } },
+  });
 });
 
 test.each([

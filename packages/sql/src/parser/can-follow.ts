@@ -3,13 +3,14 @@ import { Cursor } from './cursor.ts';
 import { parseWhole } from './statement.ts';
 
 /**
- * Whether the parser gets past `word` after `before`, the start of a statement. In queries it may
- * not although the word is valid, because some, such as `left`, depend on the token after them.
+ * Whether the parser of dialect 2 gets past `word` after `before`, the start of a statement. In
+ * queries it may not although the word is valid, because some, such as `left`, depend on the token
+ * after them.
  */
 export function canFollow(before: string, word: string): boolean {
   // The last space tells the end of the word from the end of the text.
   const sql = `${before}\n${word} `;
-  const cursor = new Cursor(sql, { maxSqlLength: Infinity });
+  const cursor = new Cursor(sql, { dialect: 2, maxSqlLength: Infinity });
   try {
     parseWhole(cursor, sql);
     return true;

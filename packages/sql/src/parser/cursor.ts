@@ -1,11 +1,13 @@
 import {
-  ErrorCode3,
-  cutText,
   ErrorCode,
+  ErrorCode3,
   TaosError,
+  assert,
+  cutText,
+  isSqlDialect,
   syntaxError,
-  withEscapedWildcards,
   traitsOf,
+  withEscapedWildcards,
   type SqlDialect,
 } from '@tdnode/common';
 import type { TableName } from '../ast/name.ts';
@@ -27,22 +29,30 @@ const RESERVED_IN_POSTGRES: ReadonlySet<number> = new Set(
   POSTGRES_RESERVED.map((word) => Keyword[word]),
 );
 
+/** How a text is read. It has no meaning without a dialect, so there is no default. */
+export type ParseOptions = (TdengineSyntax | PostgresSyntax) & ParseSettings;
+
+interface TdengineSyntax {
+  /** Decides the escapes in strings, and which names need quotes. */
+  readonly dialect: SqlDialect;
+  readonly postgres?: undefined;
+}
+
 /**
- * The dialect and resource limits of the parser. The defaults allow everything that 2.1.2 accepts.
+ * The tree has PostgreSQL's names of types and functions, and package `postgres` translates it before
+ * it is planned or printed.
  */
-export interface ParseOptions {
-  /** Decides the escapes in strings. Default 2. */
-  readonly dialect?: SqlDialect;
-  /**
-   * Selects PostgreSQL's syntax. The tree then has its names of types and functions, and package
-   * `postgres` translates it before it is planned or printed.
-   */
-  readonly postgres?: {
+interface PostgresSyntax {
+  readonly postgres: {
     /** The values of `$1`, `$2` and so on. One that has none becomes a `ParameterReference`. */
     readonly parameters: readonly Parameter[];
     /** Gets the types of the parameters that are counts or durations of clauses. */
     readonly types?: ParameterTypes;
   };
+}
+
+/** The default limits allow everything that 2.1.2 accepts. */
+interface ParseSettings {
   /** The keys of `partition by` may have aliases, as in a stream. In dialect 3.3 they always may. */
   readonly hasKeyAliases?: boolean;
   /** Gets every name of a table, supertable or view. */
@@ -121,7 +131,7 @@ export class Cursor {
   private tokensLeft: number;
   private depth = 0;
 
-  constructor(sql: string, options: ParseOptions = {}) {
+  constructor(sql: string, options: ParseOptions) {
     const maxSqlLength = options.maxSqlLength ?? 1_048_576;
     if (sql.length > maxSqlLength) {
       throw new TaosError(ErrorCode.TSC_EXCEED_SQL_LIMIT, undefined, {
@@ -131,7 +141,9 @@ export class Cursor {
     this.postgres = options.postgres;
     this.tableNames = options.tableNames;
     this.hasKeyAliases = options.hasKeyAliases ?? false;
-    this.dialect = options.dialect ?? 2;
+    // PostgreSQL's syntax has its own lexer, and otherwise extends the grammar of dialect 2.
+    this.dialect = options.postgres === undefined ? options.dialect : 2;
+    assert(isSqlDialect(this.dialect), 'a text is parsed in a dialect');
     this.lexer = this.newLexer(sql);
     this.maxDepth = options.maxDepth ?? 100;
     this.maxHeight = options.maxHeight ?? 512;

@@ -38,7 +38,7 @@ function shape(expression: Expression): string {
 }
 
 function parse(sql: string): string {
-  return shape(parseExpression(new Cursor(sql)));
+  return shape(parseExpression(new Cursor(sql, { dialect: 2 })));
 }
 
 test.each([
@@ -69,7 +69,7 @@ test.each([
 
 test('a span includes the enclosing parentheses', () => {
   const sql = ' ((a) + b) * 2 ';
-  const tree = parseExpression(new Cursor(sql));
+  const tree = parseExpression(new Cursor(sql, { dialect: 2 }));
   expect(sql.slice(tree.start, tree.end)).toBe('((a) + b) * 2');
   if (tree.kind !== 'binary') throw new Error('a product was expected');
   expect(sql.slice(tree.left.start, tree.left.end)).toBe('((a) + b)');

@@ -26,8 +26,10 @@ test.each([
   'show jobs 17',
   'kill job 17',
 ])('%s is parsed, in any case, and printed as it was', (text) => {
-  expect(printStatement(parseStatement(text))).toBe(text);
-  expect(parseStatement(text.toUpperCase()).kind).toBe(parseStatement(text).kind);
+  expect(printStatement(parseStatement(text, { dialect: 2 }))).toBe(text);
+  expect(parseStatement(text.toUpperCase(), { dialect: 2 }).kind).toBe(
+    parseStatement(text, { dialect: 2 }).kind,
+  );
 });
 
 test.each([
@@ -40,7 +42,9 @@ test.each([
   'restore database d until now',
   'split vgroup x',
 ])('%s is a syntax error', (text) => {
-  expect(() => parseStatement(text)).toThrow(expect.objectContaining({ code: 534 }));
+  expect(() => parseStatement(text, { dialect: 2 })).toThrow(
+    expect.objectContaining({ code: 534 }),
+  );
 });
 
 test.each([
@@ -55,7 +59,7 @@ test.each([
   'async',
   'job',
 ])('%s is still a name', (word) => {
-  expect(parseStatement(`create table ${word} (ts timestamp, ${word} int)`).kind).toBe(
-    'createTable',
-  );
+  expect(
+    parseStatement(`create table ${word} (ts timestamp, ${word} int)`, { dialect: 2 }).kind,
+  ).toBe('createTable');
 });

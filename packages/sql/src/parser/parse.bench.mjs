@@ -23,9 +23,9 @@ const cases = [
 
 for (const [name, sql, units] of cases) {
   const rounds = Math.ceil(300_000 / units);
-  for (let i = 0; i < rounds / 10; i++) parseStatement(sql);
+  for (let i = 0; i < rounds / 10; i++) parseStatement(sql, { dialect: 2 });
   const begin = process.hrtime.bigint();
-  for (let i = 0; i < rounds; i++) parseStatement(sql);
+  for (let i = 0; i < rounds; i++) parseStatement(sql, { dialect: 2 });
   const ns = Number(process.hrtime.bigint() - begin) / rounds / units;
   process.stdout.write(`${name}: ${(ns / 1000).toFixed(3)} µs\n`);
 }

@@ -6,7 +6,8 @@ import { expect, test } from 'vitest';
 import { withoutSpans } from '../../test/corpus.ts';
 import { parseStatement, printStatement, tablesOf, type SelectStatement } from '../index.ts';
 
-const parse = (sql: string): SelectStatement => parseStatement(sql) as SelectStatement;
+const parse = (sql: string): SelectStatement =>
+  parseStatement(sql, { dialect: 2 }) as SelectStatement;
 
 test.each([
   'select a from t union select a from u except all select a from v intersect select 1 order by 1 limit 2',

@@ -9,7 +9,9 @@ const START = 'create source s from b topic ';
 
 function reprint(rest: string): string {
   try {
-    return printCreateSource(parseStatement(START + rest) as CreateSource).slice(START.length);
+    return printCreateSource(parseStatement(START + rest, { dialect: 2 }) as CreateSource).slice(
+      START.length,
+    );
   } catch (error) {
     return errorMessageOf(error);
   }
@@ -44,6 +46,6 @@ test.each([
   ["'a' into m format line time t as s", 'lines have their own'],
   ["'{a}' into m format value table '{b}'", 'instead of b'],
 ])('%s is refused', (rest, expected) => {
-  expect(() => parseStatement(START + rest)).toThrow();
+  expect(() => parseStatement(START + rest, { dialect: 2 })).toThrow();
   expect(reprint(rest)).toContain(expected);
 });

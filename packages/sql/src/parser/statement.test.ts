@@ -5,9 +5,9 @@ import type { ParseOptions } from './cursor.ts';
 import { parseStatement } from './statement.ts';
 
 /** The error that parsing throws. */
-function refusal(sql: string, options?: ParseOptions): TaosError {
+function refusal(sql: string, options?: Partial<ParseOptions>): TaosError {
   try {
-    parseStatement(sql, options);
+    parseStatement(sql, { dialect: 2, ...options });
   } catch (error) {
     if (error instanceof TaosError) return error;
     throw error;
@@ -46,12 +46,16 @@ test('an option or type that is not supported is named', () => {
 });
 
 test('a word is not an alias before join, but is elsewhere', () => {
-  const joined = parseStatement('select * from a full outer join b x on a.ts = x.ts where v > 1');
+  const joined = parseStatement('select * from a full outer join b x on a.ts = x.ts where v > 1', {
+    dialect: 2,
+  });
   if (joined.kind !== 'select') throw new Error('a select is wanted');
   expect(printStatement(joined)).toBe(
     'select * from a full join b as x on a.ts = x.ts where v > 1',
   );
-  const named = parseStatement('select * from a left, b right where left.ts = right.ts');
+  const named = parseStatement('select * from a left, b right where left.ts = right.ts', {
+    dialect: 2,
+  });
   if (named.kind !== 'select') throw new Error('a select is wanted');
   expect(printStatement(named)).toBe(
     'select * from a as left, b as right where left.ts = right.ts',
@@ -60,7 +64,7 @@ test('a word is not an alias before join, but is elsewhere', () => {
 });
 
 test('a second statement is rejected, since it would not be executed', () => {
-  expect(parseStatement('use d; ; -- the end').kind).toBe('use');
+  expect(parseStatement('use d; ; -- the end', { dialect: 2 }).kind).toBe('use');
   expect(refusal('use d; drop database d').code).toBe(534);
   expect(refusal('; use d').code).toBe(534);
   expect(refusal('use d; (select 1)').code).toBe(534);
@@ -68,12 +72,19 @@ test('a second statement is rejected, since it would not be executed', () => {
 
 test('trailing text after ; that is not a statement is ignored', () => {
   for (const rest of ['1', '"', '", NULL);', ' 1 (ts timestamp)'])
-    expect(parseStatement(`use d;${rest}`)).toMatchObject({ kind: 'use', name: 'd' });
+    expect(parseStatement(`use d;${rest}`, { dialect: 2 })).toMatchObject({
+      kind: 'use',
+      name: 'd',
+    });
 });
 
 test('one pair of quotes may enclose the database and the table name', () => {
-  expect(parseStatement("describe 'abc.Dd'")).toMatchObject({ table: { db: 'abc', name: 'dd' } });
-  expect(parseStatement('describe `abc.Dd`')).toMatchObject({ table: { name: 'abc.Dd' } });
+  expect(parseStatement("describe 'abc.Dd'", { dialect: 2 })).toMatchObject({
+    table: { db: 'abc', name: 'dd' },
+  });
+  expect(parseStatement('describe `abc.Dd`', { dialect: 2 })).toMatchObject({
+    table: { name: 'abc.Dd' },
+  });
   expect(refusal("describe 'abc.'").code).toBe(512);
 });
 
@@ -82,13 +93,19 @@ test('a new table needs a name that insert can parse, or backquotes', () => {
     expect(refusal(`create table ${name} using st tags (1)`)).toMatchObject({ code: 512 });
   expect(refusal("create table '6a' (ts timestamp, v int)").code).toBe(512);
   expect(refusal("create table t1 using st tags (1) '6a' using st tags (1)").code).toBe(512);
-  expect(parseStatement('create table `pump 1` using st tags (1)').kind).toBe('createChildTables');
-  expect(parseStatement("drop table '6a'").kind).toBe('dropTable');
+  expect(parseStatement('create table `pump 1` using st tags (1)', { dialect: 2 }).kind).toBe(
+    'createChildTables',
+  );
+  expect(parseStatement("drop table '6a'", { dialect: 2 }).kind).toBe('dropTable');
 });
 
 test('insert and import are markers', () => {
-  expect(parseStatement(' insert into t values (')).toEqual({ kind: 'insert', start: 1, end: 23 });
-  expect(parseStatement('IMPORT into').kind).toBe('insert');
+  expect(parseStatement(' insert into t values (', { dialect: 2 })).toEqual({
+    kind: 'insert',
+    start: 1,
+    end: 23,
+  });
+  expect(parseStatement('IMPORT into', { dialect: 2 }).kind).toBe('insert');
 });
 
 test('limits: length, tokens, depth, operators', () => {
@@ -96,7 +113,7 @@ test('limits: length, tokens, depth, operators', () => {
   expect(refusal('select a, b from t', { maxTokens: 4 }).code).toBe(534);
   const nested = (depth: number): string =>
     `select ${'('.repeat(depth)}a${')'.repeat(depth)} from t`;
-  expect(parseStatement(nested(100)).kind).toBe('select');
+  expect(parseStatement(nested(100), { dialect: 2 }).kind).toBe('select');
   expect(refusal(nested(101)).code).toBe(534);
   expect(refusal(`${'('.repeat(100_000)}select 1`).code).toBe(534);
   expect(refusal(`select * from t where ${'f('.repeat(100_000)}`).code).toBe(534);
@@ -108,7 +125,7 @@ test('limits: length, tokens, depth, operators', () => {
 
 test('the deepest trees that parse can be walked, and long lists of conditions are balanced', () => {
   const wherePrints = (where: string): boolean => {
-    const tree = parseStatement(`delete from t where ${where}`);
+    const tree = parseStatement(`delete from t where ${where}`, { dialect: 2 });
     return tree.kind === 'delete' && printStatement(tree) === `delete from t where ${where}`;
   };
   expect(wherePrints(`a${' + 1'.repeat(512)}`)).toBe(true);
@@ -120,20 +137,22 @@ test('the deepest trees that parse can be walked, and long lists of conditions a
 
 test('a select may be as wide as a table, and is no costlier than 2.1.2 allows', () => {
   const wide = (items: number): string => `select a${',a'.repeat(items - 1)} from t`;
-  parseStatement(wide(4096));
+  parseStatement(wide(4096), { dialect: 2 });
   expect(refusal(wide(4097)).code).toBe(512);
   expect(refusal(`select a from t where a = 1${' or a = 2'.repeat(10_000)}`).code).toBe(512);
   const union = (selects: number): string => `select 1${' union all select 1'.repeat(selects - 1)}`;
-  parseStatement(union(500));
+  parseStatement(union(500), { dialect: 2 });
   expect(refusal(union(501)).code).toBe(512);
 });
 
 test('names are lower-cased, words and quoted aliases are not', () => {
-  expect(parseStatement("create user 'U1' pass 'Secret'")).toMatchObject({
+  expect(parseStatement("create user 'U1' pass 'Secret'", { dialect: 2 })).toMatchObject({
     name: 'u1',
     password: { text: 'Secret', quoted: true },
   });
-  expect(parseStatement('create table DB.C1 using S (T) tags (-1.50)')).toMatchObject({
+  expect(
+    parseStatement('create table DB.C1 using S (T) tags (-1.50)', { dialect: 2 }),
+  ).toMatchObject({
     entries: [
       {
         table: { db: 'db', name: 'c1' },
@@ -143,7 +162,7 @@ test('names are lower-cased, words and quoted aliases are not', () => {
       },
     ],
   });
-  expect(parseStatement('select A as X, B "Y z", Sum(C) from T')).toMatchObject({
+  expect(parseStatement('select A as X, B "Y z", Sum(C) from T', { dialect: 2 })).toMatchObject({
     branches: [
       {
         items: [
@@ -168,18 +187,22 @@ test('some forms match the grammar but are rejected with the code of 2.1.2', () 
 });
 
 test('statements that 2.1.2 does not have', () => {
-  expect(parseStatement('explain analyze select * from t')).toMatchObject({ analyze: true });
-  expect(parseStatement('delete from d.t where ts < now')).toMatchObject({ kind: 'delete' });
-  expect(parseStatement('compact vnodes in (2, 3)')).toMatchObject({
+  expect(parseStatement('explain analyze select * from t', { dialect: 2 })).toMatchObject({
+    analyze: true,
+  });
+  expect(parseStatement('delete from d.t where ts < now', { dialect: 2 })).toMatchObject({
+    kind: 'delete',
+  });
+  expect(parseStatement('compact vnodes in (2, 3)', { dialect: 2 })).toMatchObject({
     vgIds: [{ text: '2' }, { text: '3' }],
   });
   expect(refusal('delete from t').code).toBe(534);
-  expect(parseStatement('GRANT ALL ON Power.* TO u')).toMatchObject({
+  expect(parseStatement('GRANT ALL ON Power.* TO u', { dialect: 2 })).toMatchObject({
     rights: ['read', 'write'],
     db: 'power',
     user: 'u',
   });
-  expect(parseStatement('revoke write, write on *.* from u')).toMatchObject({
+  expect(parseStatement('revoke write, write on *.* from u', { dialect: 2 })).toMatchObject({
     rights: ['write'],
     db: '',
   });

@@ -44,7 +44,7 @@ import { parseDuplicateRule } from './duplicate-rule.ts';
  * Throws TaosError 534 for a syntax error, 537 for an overlong statement, and in three places (see
  * docs/reference/grammar.md) the 512 or 866 that 2.1.2 returns for a form that its grammar accepts.
  */
-export function parseStatement(sql: string, options?: ParseOptions): Statement {
+export function parseStatement(sql: string, options: ParseOptions): Statement {
   const cursor = new Cursor(sql, options);
   try {
     return parseWhole(cursor, sql);

@@ -20,7 +20,7 @@ test.each([
   ['create database d wal_retention_period 1500a', 'create database d wal_retention_period 2'],
   ['create database d duration 6h', 'create database d days 1'],
 ])('%s', (text, expected) => {
-  const statement = parseStatement(text);
+  const statement = parseStatement(text, { dialect: 2 });
   if (statement.kind !== 'createDatabase') throw new Error(statement.kind);
   expect(printStatement(statement)).toBe(expected);
 });
@@ -33,7 +33,7 @@ test.each([
   ['create database d vgroup 2', 'found "vgroup"'],
   ['create account a pass "b" duration 3', 'duration'],
 ])('%s', (text, detail) => {
-  expect(() => parseStatement(text)).toThrow(
+  expect(() => parseStatement(text, { dialect: 2 })).toThrow(
     expect.objectContaining({ detail: expect.stringContaining(detail) }),
   );
 });
@@ -48,7 +48,7 @@ describe.each([
   'restore database d keep',
 ])('%s', (head) => {
   test.each(['6m', '6M', '120m', '1439m', '23h'])('%s is refused', (keep) => {
-    expect(() => parseStatement(`${head} ${keep}`)).toThrow(
+    expect(() => parseStatement(`${head} ${keep}`, { dialect: 2 })).toThrow(
       expect.objectContaining({ detail: expect.stringContaining(`${keep} is less than a day`) }),
     );
   });
@@ -62,7 +62,7 @@ describe.each([
     ["'30 days'", 30],
     ['5256000m', 3650],
   ])('%s is %i days', (keep, days) => {
-    const statement = parseStatement(`${head} ${keep}`);
+    const statement = parseStatement(`${head} ${keep}`, { dialect: 2 });
     if (statement.kind === 'insert') throw new Error(statement.kind);
     expect(printStatement(statement).split(' ').at(-1)).toBe(String(days));
   });

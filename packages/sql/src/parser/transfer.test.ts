@@ -20,7 +20,7 @@ test.each([
   'show pipes.tables',
   'select source, pipe, pause, resume, prefix, deletes from sources.pipes',
 ])('%s is printed as it was written', (sql) => {
-  expect(printStatement(parseStatement(sql) as TransferStatement)).toBe(sql);
+  expect(printStatement(parseStatement(sql, { dialect: 2 }) as TransferStatement)).toBe(sql);
 });
 
 test.each([
@@ -29,7 +29,9 @@ test.each([
   ["tag plant 'north' prefix ''", ''],
   ["prefix 'n'", 'n'],
 ])('the prefix of a pipe with "%s" is "%s"', (clauses, prefix) => {
-  const pipe = parseStatement(`create pipe p from database d to c ${clauses}`) as CreatePipe;
+  const pipe = parseStatement(`create pipe p from database d to c ${clauses}`, {
+    dialect: 2,
+  }) as CreatePipe;
   expect(prefixOfPipe(pipe)).toBe(prefix);
 });
 
@@ -42,7 +44,7 @@ test.each([
   ['check pipe p with deletes', 'the end of the statement'],
   ['pause stream s', 'source or pipe'],
 ])('%s is refused', (sql, expected) => {
-  expect(() => parseStatement(sql)).toThrow(
+  expect(() => parseStatement(sql, { dialect: 2 })).toThrow(
     expect.objectContaining({ detail: expect.stringContaining(expected) }),
   );
 });

@@ -26,6 +26,6 @@ test.each([
   // n conditions have n - 1 operators.
   ['terms', 8193, (n: number) => `select a from t where ${list(n, (i) => `a=${i}`, ' or ')}`],
 ])('%s: at most %i', (_what, most, statement) => {
-  expect(parseStatement(statement(most)).kind).toBe('select');
-  expect(() => parseStatement(statement(most + 1))).toThrow('too many');
+  expect(parseStatement(statement(most), { dialect: 2 }).kind).toBe('select');
+  expect(() => parseStatement(statement(most + 1), { dialect: 2 })).toThrow('too many');
 });

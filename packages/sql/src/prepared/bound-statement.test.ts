@@ -109,11 +109,13 @@ test('a mark outlasts printing and the parse cache, and is in no column name', a
   for (const value of [1, 2, 3, 4]) {
     const text = await bind('select s = ? from t where s = ? and ? = n', 0, value, `x${value}`);
     const plain = text.replaceAll('/*?*/', '');
-    expect(printStatement(cache.parse(text))).toContain(
+    expect(printStatement(cache.parse(text, { dialect: 2 }))).toContain(
       `where s = /*?*/${value} and /*?*/'x${value}' = n`,
     );
-    expect(printStatement(cache.parse(plain))).not.toContain('/*');
-    expect(parseStatement(text)).toMatchObject({ branches: [{ items: [{ text: 's = 0' }] }] });
+    expect(printStatement(cache.parse(plain, { dialect: 2 }))).not.toContain('/*');
+    expect(parseStatement(text, { dialect: 2 })).toMatchObject({
+      branches: [{ items: [{ text: 's = 0' }] }],
+    });
   }
 });
 

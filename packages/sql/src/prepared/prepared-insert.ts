@@ -40,12 +40,12 @@ export interface PreparedInsert {
 
 /** Whether a statement begins as an INSERT of values. The rest is not validated. */
 export function isPreparedInsert(sql: string): boolean {
-  const { kind } = new Cursor(sql);
+  const { kind } = new Cursor(sql, { dialect: 2 }); // these words are the same in all
   return (kind === Keyword.insert && !isInsertSelect(sql)) || kind === Keyword.import;
 }
 
 /** Reads a prepared INSERT; throws TaosError 534. */
-export function parsePreparedInsert(sql: string, options?: ParseOptions): PreparedInsert {
+export function parsePreparedInsert(sql: string, options: ParseOptions): PreparedInsert {
   const cursor = new Cursor(sql, options);
   if (!cursor.optionalKeyword('import')) cursor.expectKeyword('insert');
   const rule = parseDuplicateRule(cursor);

@@ -4,11 +4,14 @@ import { isPreparedInsert, parsePreparedInsert } from './prepared-insert.ts';
 
 describe('a prepared insert', () => {
   test('names its table, or leaves it to be bound', () => {
-    const named = parsePreparedInsert('INSERT INTO db.`T 1` (ts, a) VALUES (?, ?);');
+    const named = parsePreparedInsert('INSERT INTO db.`T 1` (ts, a) VALUES (?, ?);', {
+      dialect: 2,
+    });
     expect(named).toMatchObject({ table: { db: 'db', name: 'T 1' }, columns: ['ts', 'a'] });
     expect(named).toMatchObject({ using: undefined, values: 2 });
     const open = parsePreparedInsert(
       "insert into ? using s (place, n) tags (?, 'x') values (?, ?, ?)",
+      { dialect: 2 },
     );
     expect(open.table).toBeUndefined();
     expect(open.using).toMatchObject({ supertable: { name: 's' }, tagNames: ['place', 'n'] });
@@ -23,7 +26,7 @@ describe('a prepared insert', () => {
       ['insert into t values ()', '")"'],
       ['insert into ?', 'the end of the statement'],
     ] as const)
-      expect(() => parsePreparedInsert(sql), sql).toThrow(
+      expect(() => parsePreparedInsert(sql, { dialect: 2 }), sql).toThrow(
         expect.objectContaining({ code: 534, detail: expect.stringContaining(`found ${found}`) }),
       );
     expect([isPreparedInsert(' import into t'), isPreparedInsert('select ?')]).toEqual([

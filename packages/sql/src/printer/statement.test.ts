@@ -6,7 +6,7 @@ import { printExpression } from './expression.ts';
 import { printStatement } from './statement.ts';
 
 function reprint(sql: string): string {
-  const tree = parseStatement(sql);
+  const tree = parseStatement(sql, { dialect: 2 });
   if (tree.kind === 'insert') throw new Error('insert does not print');
   return printStatement(tree);
 }
@@ -281,7 +281,9 @@ const { tree } = fc.letrec<{ tree: Expression }>((tie) => ({
 test('any expression prints as SQL that parses to it', () => {
   fc.assert(
     fc.property(tree, (expression) => {
-      const statement = parseStatement(`delete from t where ${printExpression(expression)}`);
+      const statement = parseStatement(`delete from t where ${printExpression(expression)}`, {
+        dialect: 2,
+      });
       if (statement.kind !== 'delete') throw new Error('a delete was expected');
       expect(withoutSpans(statement.where)).toEqual(withoutSpans(expression));
     }),

@@ -89,7 +89,7 @@ function readStatements(file: string): UserStatement[] {
     .map((line) => line.trim().replace(/;$/, ''))
     .filter((sql) => sql !== '' && !/^(#|--)/.test(sql))
     .map((sql) => {
-      const statement = parseStatement(sql);
+      const statement = parseStatement(sql, { dialect: 2 });
       const user = 'user' in statement ? statement.user : 'name' in statement ? statement.name : '';
       return { sql, statement, user: user ?? '' };
     });

@@ -169,7 +169,7 @@ function isCreateTable(statement: Statement): statement is CreateTable | CreateS
 
 function parse(sql: string, place: string): Statement {
   try {
-    return parseStatement(sql);
+    return parseStatement(sql, { dialect: 2 });
   } catch (error) {
     if (!(error instanceof TaosError)) throw error;
     throw new DumpError(`${place}: ${error.detail ?? error.message}`);

@@ -21,7 +21,7 @@ const world: World = {
 };
 
 function rowsRead(sql: string): number {
-  const statement = parseStatement(sql);
+  const statement = parseStatement(sql, { dialect: 2 });
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   const [target] = targetsOfPlan(planSelect(statement, environmentOf(world)));
   const scan = new CountingScan(scanOf(world, 2));

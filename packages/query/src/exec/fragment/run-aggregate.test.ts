@@ -25,7 +25,9 @@ const world: World = {
 test('states that were sent are freed while the fragment goes on', async () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
-  const select = parseStatement('select sum(a) from st interval(1s) group by tbname');
+  const select = parseStatement('select sum(a) from st interval(1s) group by tbname', {
+    dialect: 2,
+  });
   const [target] = targetsOfPlan(planSelect(select as SelectStatement, environmentOf(world)));
   const next = vi.spyOn(AggregateRun.prototype, 'next');
   const work = runFragment(target!.fragment, scanOf(world, 2));

@@ -27,7 +27,7 @@ function start(sql: string): {
   readonly work: Generator<Uint8Array | undefined>;
   readonly scan: ReturnType<typeof scanOf>;
 } {
-  const statement = parseStatement(sql);
+  const statement = parseStatement(sql, { dialect: 2 });
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   const scan = scanOf(world, 2);
   return {
@@ -165,7 +165,7 @@ test('fragments share a pool and release their memory', () => {
   const pool = ResourcePool.of({ queries: 20 << 20, buffers: 0, disk: 0 });
   const rows = Array.from({ length: 250_000 }, (_, i) => ({ ts: i * 10, values: [i] }));
   const large = { ...world, tables: [{ name: 't0', tags: [0], vgId: 2, rows }] };
-  const statement = parseStatement('select count(*) from st interval(10a)');
+  const statement = parseStatement('select count(*) from st interval(10a)', { dialect: 2 });
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   const { fragment } = targetsOfPlan(planSelect(statement, environmentOf(large)))[0]!;
   /** Runs to the first batch, by which time all memory is claimed. */

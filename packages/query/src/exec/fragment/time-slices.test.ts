@@ -30,7 +30,7 @@ const world: World = {
 
 /** The most batches that a query reads between two pauses of the merging thread. */
 async function maxBatchesBetweenPauses(sql: string): Promise<number> {
-  const statement = parseStatement(sql);
+  const statement = parseStatement(sql, { dialect: 2 });
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   let drawn = 0;
   let most = 0;
@@ -56,7 +56,7 @@ async function maxBatchesBetweenPauses(sql: string): Promise<number> {
 
 /** The most blocks that a fragment reads in one time slice. */
 function maxBlocksPerSlice(sql: string): number {
-  const statement = parseStatement(sql);
+  const statement = parseStatement(sql, { dialect: 2 });
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   const [target] = targetsOfPlan(planSelect(statement, environmentOf(world)));
   const scan = scanOf(world, target!.vgId);
@@ -92,7 +92,7 @@ test.each([
 });
 
 test('a merge pauses within a batch when isDue returns true', async () => {
-  const statement = parseStatement('select count(*) from st group by tbname, a');
+  const statement = parseStatement('select count(*) from st group by tbname, a', { dialect: 2 });
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   let pauses = 0;
   const answer = runPlan(planSelect(statement, environmentOf(world)), {

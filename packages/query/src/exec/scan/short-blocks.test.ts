@@ -50,7 +50,9 @@ test.each([
 });
 
 test('no slice computes more than a million values', () => {
-  const statement = parseStatement(`select ${thousand((i) => `max(a+${i})`)} from t`);
+  const statement = parseStatement(`select ${thousand((i) => `max(a+${i})`)} from t`, {
+    dialect: 2,
+  });
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   const [target] = targetsOfPlan(planSelect(statement, environmentOf(world)));
   let stops = 0;
