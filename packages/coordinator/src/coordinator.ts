@@ -153,7 +153,7 @@ export class Coordinator implements DataService {
     if (values === undefined) return this.#statements.execute(sql, context);
     return this.#binder
       .bind(sql, values, context)
-      .then((bound) => this.#statements.execute(bound, context));
+      .then((bound) => this.#statements.execute(bound.sql, context, bound.bindings));
   }
 
   namesFor(user: string): Promise<NameCatalog> {

@@ -22,6 +22,7 @@ export {
   partsOf,
   someExpression,
 } from './ast/map-parts.ts';
+export { comparesTbname, isTbname } from './ast/tbname.ts';
 export * as build from './build.ts';
 export { MAX_CACHED_LENGTH, TreeShapes } from './parse-cache/shapes.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
@@ -69,14 +70,14 @@ export type { InsertName } from './insert/name-token.ts';
 export type { ChildTable, InsertCatalog, InsertNeeds, TableSchema } from './insert/catalog.ts';
 export { isPreparedInsert, parsePreparedInsert } from './prepared/prepared-insert.ts';
 export type { PreparedInsert } from './prepared/prepared-insert.ts';
-export { asLiterals, boundNumberText } from './ast/bound.ts';
+export { asLiterals, boundNumberText, type Bindings } from './ast/bound.ts';
 export {
   boundTableName,
   findExactTables,
   isShortName,
   type NameCatalog,
 } from './prepared/bound-names.ts';
-export { BoundStatement, type BindScope } from './prepared/bound-statement.ts';
+export { BoundStatement, type BindScope, type BoundSql } from './prepared/bound-statement.ts';
 export type { BoundLiteral, BoundValue } from './prepared/bound-text.ts';
 export { mistakenUnitOf } from './prepared/mistaken-unit.ts';
 export { placeholdersOf } from './prepared/placeholders.ts';

@@ -5,9 +5,9 @@
 import { TABLE_NAME_MAX } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
 import {
+  comparesTbname,
   mapClauses,
   mapParts,
-  partsOf,
   tablesOf,
   type Expression,
   type FromItem,
@@ -16,7 +16,6 @@ import {
   type StringLiteral,
 } from '@tdnode/sql';
 import { isSystemDatabase } from '../system/system-databases.ts';
-import { isTbname } from './named-tables.ts';
 
 /** Returns a select whose strings have `isExactName` where they name a table. */
 export type MarkExactNames = (select: SelectStatement) => SelectStatement;
@@ -84,11 +83,6 @@ function mapAmbiguousNames(
     return mapClauses({ ...branch, items, from }, map);
   };
   return mapSelect(root);
-}
-
-function comparesTbname(part: Expression): boolean {
-  const isEquality = part.kind === 'in' || (part.kind === 'binary' && part.op === '=');
-  return isEquality && partsOf(part).some(isTbname);
 }
 
 function isAmbiguous(name: string): boolean {

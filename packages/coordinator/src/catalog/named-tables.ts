@@ -3,7 +3,13 @@
  * their vgroups are queried, so the statement succeeds while others are unavailable. Pure.
  */
 import { spellingsOf } from '@tdnode/query';
-import { expressionsOf, someExpression, type Expression, type SelectStatement } from '@tdnode/sql';
+import {
+  expressionsOf,
+  isTbname,
+  someExpression,
+  type Expression,
+  type SelectStatement,
+} from '@tdnode/sql';
 
 /**
  * Returns the table names, or undefined if the statement names none or is not a plain select from
@@ -30,11 +36,6 @@ function namesIn(condition: Expression): readonly string[] | undefined {
     return isTbname(condition.left) ? texts([condition.right]) : undefined;
   if (condition.kind === 'in' && isTbname(condition.operand)) return texts(condition.items);
   return undefined;
-}
-
-/** Whether it is the column `tbname`, of any table. */
-export function isTbname(expression: Expression): boolean {
-  return expression.kind === 'column' && expression.name === 'tbname';
 }
 
 function texts(items: readonly Expression[]): readonly string[] | undefined {

@@ -5,6 +5,7 @@ import {
   isShortName,
   mistakenUnitOf,
   type BoundLiteral,
+  type BoundSql,
   type BoundValue,
   type NameCatalog,
 } from '@tdnode/sql';
@@ -49,7 +50,7 @@ export class StatementBinder {
     sql: Uint8Array,
     values: readonly BoundValue[],
     context: RequestContext,
-  ): Promise<Uint8Array> {
+  ): Promise<BoundSql> {
     const { maxSqlLength } = this.#options;
     const length = values.flat().reduce((sum, { text }) => sum + text.length - 1, sql.length);
     if (Math.max(length, sql.length) > maxSqlLength) {
@@ -67,7 +68,7 @@ export class StatementBinder {
     const catalog = await this.catalogFor(context.user);
     await statement.resolveNames({ catalog, db, dialect });
     await catalog.refuseMistakenUnits(statement, db);
-    return statement.toBytes({ hasMarks: true });
+    return statement.toRun();
   }
 }
 

@@ -13,6 +13,7 @@ import {
   ParseCache,
   isInsertSelect,
   parseStatement,
+  type Bindings,
   type SelectStatement,
   type Statement,
 } from '@tdnode/sql';
@@ -43,18 +44,18 @@ export class StatementRunner {
     this.#dispatcher = new Dispatcher(options, parts);
   }
 
-  execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
+  execute(sql: Uint8Array, context: RequestContext, bindings?: Bindings): Promise<SqlResult> {
     const { pathDb } = context;
     const isLowerCase = pathDb === undefined || pathDb === pathDb.toLowerCase();
     return isLowerCase
-      ? this.#execute(sql, context)
-      : this.#executeWithPathDb(pathDb, sql, context);
+      ? this.#execute(sql, context, bindings)
+      : this.#executeWithPathDb(pathDb, sql, context, bindings);
   }
 
   executeParsed(statement: Statement, text: string, context: RequestContext): Promise<SqlResult> {
     const sql = Buffer.from(text);
     const observed = new ObservedStatement(statementKind(sql), context.user, sql, this.#options);
-    return this.#parseAndExecute(sql, context, observed, statement);
+    return this.#parseAndExecute(sql, context, observed, { parsed: statement });
   }
 
   async subscribe(
@@ -91,17 +92,18 @@ export class StatementRunner {
     db: string,
     sql: Uint8Array,
     context: RequestContext,
+    bindings: Bindings | undefined,
   ): Promise<SqlResult> {
     const pathDb = await this.#parts.sessions.databaseNamed(db);
-    return this.#execute(sql, contextWith(context, { pathDb }));
+    return this.#execute(sql, contextWith(context, { pathDb }), bindings);
   }
 
-  #execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
+  #execute(sql: Uint8Array, context: RequestContext, bindings?: Bindings): Promise<SqlResult> {
     const kind = statementKind(sql);
     const observed = new ObservedStatement(kind, context.user, sql, this.#options);
     return kind === 'insert' && !isInsertSelect(sql)
       ? this.#insert(sql, context, observed)
-      : this.#parseAndExecute(sql, context, observed);
+      : this.#parseAndExecute(sql, context, observed, { bindings });
   }
 
   async #insert(
@@ -129,7 +131,7 @@ export class StatementRunner {
     sql: Uint8Array,
     request: RequestContext,
     observed: ObservedStatement,
-    parsed?: Statement,
+    { parsed, bindings }: { readonly parsed?: Statement; readonly bindings?: Bindings | undefined },
   ): Promise<SqlResult> {
     const { mnode, clock, audit } = this.#options;
     const { sessions, queries } = this.#parts;
@@ -147,7 +149,7 @@ export class StatementRunner {
       const session = sessions.open(context, dialect);
       const text = decoder.decode(sql);
       threadWatch.begin(text, clock.monotonic());
-      const statement = parsed ?? this.#parseCache.parse(text, { dialect });
+      const statement = parsed ?? this.#parseCache.parse(text, { dialect, bindings });
       if (isLarge) await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
       const executed = await (statement.kind === 'select' && mayRead(user, statement, session.db)
         ? queries.execute(statement, text, session, context)

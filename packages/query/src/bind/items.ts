@@ -3,7 +3,7 @@
  * items.
  */
 import { SCHEMALESS_TIME, invalidOperation } from '@tdnode/common';
-import { printExpression, someExpression } from '@tdnode/sql';
+import { asLiterals, printExpression, someExpression } from '@tdnode/sql';
 import type { Call, Expression, SelectBranch, SelectItem, Star } from '@tdnode/sql';
 import { isDemanded, type Demand } from './demand.ts';
 import type { ExplicitItem, ExplicitSelect } from './explicit-select.ts';
@@ -190,7 +190,7 @@ function expandCols(item: SelectItem, call: Call, scope: Scope): ExplicitItem[] 
   const items = values.flatMap((written, at) =>
     withoutStar(written, scope).map((value) => {
       const alias = item.alias ?? call.aliases?.[at + 1];
-      const name = alias ?? scope.find(value)?.name ?? printExpression(value);
+      const name = alias ?? scope.find(value)?.name ?? printExpression(asLiterals(value));
       const single = { ...call, args: [selector!, value], aliases: [undefined, undefined] };
       return explicit({ ...item, alias }, single, name, false);
     }),

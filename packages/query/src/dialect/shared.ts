@@ -1,6 +1,6 @@
 /** What TDengine's own clauses, `partition by` and `slimit`, mean in both dialects. */
 import { invalidOperation } from '@tdnode/common';
-import { printExpression, someExpression } from '@tdnode/sql';
+import { asLiterals, printExpression, someExpression } from '@tdnode/sql';
 import type { Expression, LimitClause, OrderItem, SelectBranch } from '@tdnode/sql';
 import { rowLimitOf } from '../bind/explicit-select.ts';
 import type { ExplicitSelect } from '../bind/explicit-select.ts';
@@ -107,7 +107,7 @@ export function pinned(expression: Expression, scope: Scope): Expression {
 function isSameKey(a: Expression, b: Expression, scope: Scope): boolean {
   const column = scope.find(a);
   return column === undefined
-    ? printExpression(a) === printExpression(b)
+    ? printExpression(asLiterals(a)) === printExpression(asLiterals(b))
     : column === scope.find(b);
 }
 

@@ -10,6 +10,7 @@ import {
   type Column,
 } from '@tdnode/common';
 import {
+  asLiterals,
   basicResults,
   definitionOfShape,
   expandedStar,
@@ -58,7 +59,13 @@ const NOT_IN_NAMES = /[()*,./\\+\-% ]/g;
 /** A select item that is named after its expression. */
 export function itemOf(expression: Expression): SelectItem {
   const { start, end } = expression;
-  return { expression, alias: undefined, text: printExpression(expression), start, end };
+  return {
+    expression,
+    alias: undefined,
+    text: printExpression(asLiterals(expression)),
+    start,
+    end,
+  };
 }
 
 /** The layout of a stream that passes `isBasicStream`. */

@@ -1,12 +1,33 @@
 /** Literals that are bound values. */
+import { isMarkedAt } from '../lexer/bound-mark.ts';
 import { mapParts } from './map-parts.ts';
 import type { Expression, NumberLiteral, StringLiteral } from './query.ts';
 
-/** The node of a literal that has `BOUND_MARK`. */
-export function asBound(literal: NumberLiteral | StringLiteral): Expression {
-  return literal.kind === 'number'
-    ? { ...literal, isBound: true }
-    : { ...literal, isValue: true, isExactName: true };
+/** Tells the parser which literals of a text are the values of `?` placeholders. */
+export interface Bindings {
+  /** Which of the statement's tokens are placeholders, as a key for caches. */
+  readonly tokens: string;
+  /** The position of each value's token. That of a negative number follows its sign. */
+  readonly starts: ReadonlySet<number>;
+  /** The strings that are compared with `tbname`, and are the name of a table. */
+  readonly exactTables: ReadonlySet<string>;
+}
+
+/**
+ * The node of the literal whose token begins at `at` of a text. If that is a bound value, or is marked
+ * as one, it is the node that `$1` gives.
+ */
+export function literalNode(
+  literal: NumberLiteral | StringLiteral,
+  text: string,
+  at: number,
+  bindings: Bindings | undefined,
+): Expression {
+  const isMarked = isMarkedAt(text, at);
+  if (!isMarked && bindings?.starts.has(at) !== true) return literal;
+  if (literal.kind === 'number') return { ...literal, isBound: true };
+  const isExact = isMarked || bindings!.exactTables.has(literal.value);
+  return isExact ? { ...literal, isValue: true, isExactName: true } : { ...literal, isValue: true };
 }
 
 /** The digits and sign of a bound number. Undefined for any other expression. */

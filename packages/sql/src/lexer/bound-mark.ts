@@ -1,6 +1,6 @@
 /**
- * A comment that marks the next number or string as a bound value. Statements are printed, stored
- * and sent to the mnode as text, and a value must keep its meaning there. Older releases skip it.
+ * A comment that marks the next number or string as a bound value. Stored statements and
+ * subscriptions are only text, and a value must keep its meaning there. Older releases skip it.
  */
 import { SLASH } from './ascii.ts';
 import { Lexer } from './lexer.ts';
@@ -18,7 +18,7 @@ export function isMarkedAt(text: string, start: number): boolean {
   );
 }
 
-/** The text for a column's name or a message. */
+/** The text for a column's name. */
 export function withoutMarks(text: string): string {
   if (!text.includes(BOUND_MARK)) return text;
   const lexer = new Lexer(text);

@@ -1,4 +1,5 @@
 import type { SqlDialect } from '@tdnode/common';
+import type { Bindings } from '../ast/bound.ts';
 import type { Statement } from '../ast/statement.ts';
 import { parseStatement } from '../parser/statement.ts';
 import { SelectTemplate } from './select-template.ts';
@@ -7,6 +8,13 @@ import { MAX_CACHED_LENGTH, plainSelectOf } from './shapes.ts';
 
 /** The size of the direct-mapped cache, a power of two. On a collision the later select wins. */
 const SLOTS = 1024;
+/** The bits of a slot below these depend on the dialect. */
+const BINDING_SHIFT = 6;
+
+interface CacheOptions {
+  readonly dialect: SqlDialect;
+  readonly bindings?: Bindings | undefined;
+}
 
 /**
  * The parse cache. Dashboards repeat a few queries with different times and names. A select that
@@ -23,20 +31,23 @@ export class ParseCache {
    * Like `parseStatement`, except that on a cache hit the spans refer to the text of the cached
    * select. A text has another slot in each dialect.
    */
-  parse(text: string, options: { readonly dialect: SqlDialect }): Statement {
+  parse(text: string, options: CacheOptions): Statement {
     const literals = this.#literals;
     if (text.length > MAX_CACHED_LENGTH || !mayBeSelect(text) || !literals.find(text))
       return parseStatement(text, options);
-    const hash = literals.hash ^ options.dialect;
+    const { dialect, bindings } = options;
+    // Bound values and exact names give other trees than the same literals, and so get other slots.
+    const binding = bindings === undefined ? 0 : 1 + bindings.exactTables.size;
+    const hash = literals.hash ^ dialect ^ (binding << BINDING_SHIFT);
     const slot = hash & (SLOTS - 1);
-    const tree = this.#templates[slot]?.instantiate(text, literals);
+    const tree = this.#templates[slot]?.instantiate(text, literals, bindings);
     if (tree !== undefined) return tree;
     const statement = parseStatement(text, options);
     const plain = this.#seen[slot] === hash ? plainSelectOf(statement) : undefined;
-    const template = plain && new SelectTemplate(text, plain, literals);
+    const template = plain && new SelectTemplate(text, plain, literals, bindings);
     if (template !== undefined) this.#templates[slot] = template;
     this.#seen[slot] = hash;
-    return template?.instantiate(text, literals) ?? statement;
+    return template?.instantiate(text, literals, bindings) ?? statement;
   }
 }
 

@@ -1,4 +1,4 @@
-import { asBound } from '../ast/bound.ts';
+import { literalNode, type Bindings } from '../ast/bound.ts';
 import { mapParameters } from '../ast/map-parts.ts';
 import type {
   Expression,
@@ -9,7 +9,6 @@ import type {
   SelectStatement,
   StringLiteral,
 } from '../ast/query.ts';
-import { isMarkedAt } from '../lexer/bound-mark.ts';
 import { isDigit } from '../lexer/characters.ts';
 import type { PlainLiterals } from './plain-literals.ts';
 import { namesItsTable, withParameters, type PlainSelect } from './shapes.ts';
@@ -23,6 +22,8 @@ export class SelectTemplate {
   readonly #branch: SelectBranch;
   readonly #from: FromTable;
   readonly #count: number;
+  /** A bound value may mean something else than a literal, so the same tokens must be bound. */
+  readonly #boundTokens: string | undefined;
   /**
    * The indexes of the plain literals that may vary, and their positions in the template's text.
    */
@@ -33,7 +34,13 @@ export class SelectTemplate {
   /** The text before each variable literal, and after the last. */
   readonly #between: readonly string[];
 
-  constructor(text: string, { select, branch, from }: PlainSelect, literals: PlainLiterals) {
+  constructor(
+    text: string,
+    { select, branch, from }: PlainSelect,
+    literals: PlainLiterals,
+    bindings: Bindings | undefined,
+  ) {
+    this.#boundTokens = bindings?.tokens;
     this.#select = { ...select, shape: this };
     this.#from = from;
     this.#count = literals.count;
@@ -59,12 +66,16 @@ export class SelectTemplate {
    * The tree for another text, or undefined if that differs in more than the variable literals. Its
    * spans refer to the template's text.
    */
-  instantiate(text: string, literals: PlainLiterals): SelectStatement | undefined {
-    if (!this.#matches(text, literals)) return undefined;
+  instantiate(
+    text: string,
+    literals: PlainLiterals,
+    bindings: Bindings | undefined,
+  ): SelectStatement | undefined {
+    if (bindings?.tokens !== this.#boundTokens || !this.#matches(text, literals)) return undefined;
     if (this.#variableLiterals.length === 0) return this.#select;
     const { where } = this.#branch;
     const filled =
-      where && mapParameters(where, (parameter) => literalAt(parameter, text, literals));
+      where && mapParameters(where, (parameter) => literalAt(parameter, text, literals, bindings));
     const branch = { ...this.#branch, from: [this.#fromOf(text, literals)], where: filled };
     return { ...this.#select, branches: [branch] };
   }
@@ -100,11 +111,12 @@ function literalAt(
   { index, start, end }: ParameterReference,
   text: string,
   { starts, ends }: PlainLiterals,
+  bindings: Bindings | undefined,
 ): Expression {
   const from = starts[index]!;
   const to = ends[index]!;
   const literal: NumberLiteral | StringLiteral = isDigit(text.charCodeAt(from))
     ? { kind: 'number', form: 'integer', text: text.slice(from, to), start, end }
     : { kind: 'string', value: text.slice(from + 1, to - 1), start, end };
-  return isMarkedAt(text, from) ? asBound(literal) : literal;
+  return literalNode(literal, text, from, bindings);
 }

@@ -10,9 +10,9 @@ import {
   withEscapedWildcards,
   type SqlDialect,
 } from '@tdnode/common';
+import { literalNode, type Bindings } from '../ast/bound.ts';
 import type { TableName } from '../ast/name.ts';
-import type { SelectStatement } from '../ast/query.ts';
-import { isMarkedAt } from '../lexer/bound-mark.ts';
+import type { Expression, NumberLiteral, SelectStatement, StringLiteral } from '../ast/query.ts';
 import { LenientLexer } from '../lexer/lenient-lexer.ts';
 import { Keyword, POSTGRES_RESERVED, fallsBackToName, isKeyword } from '../lexer/keyword.ts';
 import type { KeywordName } from '../lexer/keyword.ts';
@@ -53,6 +53,7 @@ interface PostgresSyntax {
 
 /** The default limits allow everything that 2.1.2 accepts. */
 interface ParseSettings {
+  readonly bindings?: Bindings | undefined;
   /** The keys of `partition by` may have aliases, as in a stream. In dialect 3.3 they always may. */
   readonly hasKeyAliases?: boolean;
   /** Gets every name of a table, supertable or view. */
@@ -123,6 +124,7 @@ export class Cursor {
   readonly tableNames: TableName[] | undefined;
 
   private readonly lexer: Lexer;
+  private readonly bindings: Bindings | undefined;
   private readonly maxDepth: number;
   private readonly maxHeight: number;
   readonly dialect: SqlDialect;
@@ -139,6 +141,7 @@ export class Cursor {
       });
     }
     this.postgres = options.postgres;
+    this.bindings = options.bindings;
     this.tableNames = options.tableNames;
     this.hasKeyAliases = options.hasKeyAliases ?? false;
     // PostgreSQL's syntax has its own lexer, and otherwise extends the grammar of dialect 2.
@@ -204,9 +207,11 @@ export class Cursor {
     return this.lexer.text.slice(this.start, this.end);
   }
 
-  /** Whether the current token is marked as a bound value. */
-  isBound(): boolean {
-    return isMarkedAt(this.lexer.text, this.start);
+  /** Consumes the token of this literal, and returns its node. */
+  takeLiteral(literal: NumberLiteral | StringLiteral): Expression {
+    const node = literalNode(literal, this.lexer.text, this.start, this.bindings);
+    this.next();
+    return node;
   }
 
   /** The value of the current token, which is a string. */

@@ -6,16 +6,8 @@
  * Operators are left-associative, except that chains of `and` and `or` become balanced trees.
  */
 import { invalidOperation } from '@tdnode/common';
-import { asBound } from '../ast/bound.ts';
 import { balanced } from '../ast/junction.ts';
-import type {
-  BinaryOperator,
-  Comparison,
-  Expression,
-  NumberLiteral,
-  StringLiteral,
-  Subquery,
-} from '../ast/query.ts';
+import type { BinaryOperator, Comparison, Expression, Subquery } from '../ast/query.ts';
 import { Keyword, fallsBackToName } from '../lexer/keyword.ts';
 import { patternOf } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
@@ -337,7 +329,7 @@ function parseRegex(cursor: Cursor, left: Expression, op: BinaryOperator): Expre
     return binary(op, left, parseComparison(cursor));
   const value = patternOf(cursor.text());
   cursor.height = 0;
-  return binary(op, left, takeLiteral(cursor, { kind: 'string', value, start, end }));
+  return binary(op, left, cursor.takeLiteral({ kind: 'string', value, start, end }));
 }
 
 /** isNull ::= 'is' 'not'? ('null' | BOOL | 'distinct' 'from' comparison) */
@@ -463,7 +455,7 @@ function parseCommonPrimary(cursor: Cursor): Expression {
     case TokenKind.DURATION:
       return parseNumber(cursor);
     case TokenKind.STRING:
-      return takeLiteral(cursor, { kind: 'string', value: cursor.stringValue(), start, end });
+      return cursor.takeLiteral({ kind: 'string', value: cursor.stringValue(), start, end });
     case TokenKind.BOOL: {
       const value = end - start === 4;
       cursor.next();
@@ -524,14 +516,7 @@ function parseNumber(cursor: Cursor): Expression {
   const { kind, start, end } = cursor;
   if (kind !== TokenKind.INTEGER && kind !== TokenKind.FLOAT) cursor.fail('a number');
   const form = kind === TokenKind.FLOAT ? 'float' : 'integer';
-  return takeLiteral(cursor, { kind: 'number', form, text: cursor.text(), start, end });
-}
-
-/** Consumes the token of a literal, which may be a bound value. */
-function takeLiteral(cursor: Cursor, literal: NumberLiteral | StringLiteral): Expression {
-  const isBound = cursor.isBound();
-  cursor.next();
-  return isBound ? asBound(literal) : literal;
+  return cursor.takeLiteral({ kind: 'number', form, text: cursor.text(), start, end });
 }
 
 /** reference ::= (ID | QUOTED_NAME) ('.' (name | '*'))?    call ::= ID '(' '*' ')' | ID arguments */

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { withoutSpelling } from '../../test/corpus.ts';
 import { ParseCache } from '../parse-cache/parse-cache.ts';
 import { parseStatement } from '../parser/statement.ts';
 import { printStatement } from '../printer/statement.ts';
@@ -31,17 +32,60 @@ async function bind(sql: string, ...values: (Value | readonly Value[])[]): Promi
   return statement.toBytes({ hasMarks: true }).toString();
 }
 
+async function toRun(sql: string, ...values: (Value | readonly Value[])[]) {
+  const statement = statementOf(sql, values);
+  await statement.resolveNames({ catalog, db: 'd', dialect: 2 });
+  const { sql: bytes, bindings } = statement.toRun();
+  return { text: Buffer.from(bytes).toString(), options: { dialect: 2, bindings } as const };
+}
+
+test.each([
+  ['select ?, f(?) from t where (?) = nullif(a, ?)', ['v', 1, "it's \\ 😀", -2]],
+  ['delete from t where a in (select ? from u /* ? */ where b between ? and ?)', ['A', -1, 5]],
+  ['update t set a = ?, b = 1 where case s when ? then ? else 2 end > 0', [1, 'x', 2]],
+  ['insert into t select ts, ? from u where a not in (?, 3, ?)', [1, 2, 4]],
+])('? is the node that $1 gives: %s', async (sql, values) => {
+  let count = 0;
+  const numbered = sql.replaceAll(/\?(?! \*)/gu, () => `$${++count}`);
+  const parameters = values.map((value) => ({
+    type: typeof value === 'string' ? 'text' : 'integer',
+    text: String(value),
+  }));
+  const { text, options } = await toRun(sql, ...values);
+  expect(text).not.toContain('/*?*/');
+  expect(withoutSpelling(parseStatement(text, options))).toEqual(
+    withoutSpelling(parseStatement(numbered, { postgres: { parameters } })),
+  );
+});
+
+test('the parse cache tells bound values from literals, and exact names from others', async () => {
+  const cache = new ParseCache();
+  const runs = [
+    await toRun('select s = ? from t where a = 1', 1),
+    await toRun('select s = 1 from t where a = ?', 1),
+    { text: 'select s = 1 from t where a = 1', options: { dialect: 2 } },
+    await toRun('select 1 from m where tbname in (?)', ['SN1', 'SN2']),
+    await toRun('select 1 from m where tbname in (?)', ['SN2', 'SN1']),
+  ];
+  for (const { text, options } of runs.flatMap((run) => [run, run, run]))
+    expect(cache.parse(text, options).branches).toEqual(parseStatement(text, options).branches);
+  const { text, options } = runs.at(-1);
+  const { shape, branches } = cache.parse(text, options);
+  expect(shape).toBeDefined();
+  expect(branches[0].where.items.map(({ isExactName }) => isExactName)).toEqual([undefined, true]);
+});
+
 test.each<[string, (Value | Value[])[], string]>([
   [
     "select '?', `?` from t -- ?\n where s = ?",
     ["it's a \\ ?"],
     "select '?', `?` from t -- ?\n where s = 'it''s a \\\\ ?'",
   ],
-  ['delete from t where v < 5-?', [-1], 'delete from t where v < 5- -1'],
+  ['delete from t where v < 5-?', [-1], 'delete from t where v < 5- -/*?*/1'],
   [
     'select top(v, ?) from d? interval(?m) limit?',
     [1, 2, 3, 4],
-    'select top(v, 1) from d2 interval(3m) limit 4',
+    'select top(v, /*?*/1) from d2 interval(3m) limit /*?*/4',
   ],
   ['select * from t where ts > now - ?h', [2], 'select * from t where ts > now - 2h'],
   ['select * from t where c? = 1', [2], 'select * from t where c2 = 1'],
@@ -90,7 +134,7 @@ test.each([
   ['drop database ?', 'D', "'D'"],
   ['show ?.tables', 'Plant', '`Plant`'],
 ])('in %s, %s becomes %s', async (sql, value, token) => {
-  expect(await bind(sql, value)).toBe(sql.replace('?', token));
+  expect((await toRun(sql, value)).text).toBe(sql.replace('?', token));
 });
 
 test('a value cannot be SQL, and needs its placeholder', () => {

@@ -1,5 +1,10 @@
 import type { SqlDialect } from '@tdnode/common';
+import type { Bindings } from '../ast/bound.ts';
+import { partsOf } from '../ast/map-parts.ts';
 import type { TableName } from '../ast/name.ts';
+import { objectsIn } from '../ast/objects-in.ts';
+import type { Expression } from '../ast/query.ts';
+import { comparesTbname } from '../ast/tbname.ts';
 import { isInsertSelect } from '../insert/insert-select.ts';
 import { Lexer } from '../lexer/lexer.ts';
 import { quoteName } from '../lexer/quoted.ts';
@@ -36,6 +41,17 @@ export interface BindScope {
   readonly dialect: SqlDialect | undefined;
 }
 
+/** A statement that is ready to run. */
+export interface BoundSql {
+  /** It has the values in it, as listings and logs show them. */
+  readonly sql: Uint8Array;
+  /** Undefined if the text says it all. */
+  readonly bindings?: Bindings;
+}
+
+const LIST_SEPARATOR = ', ';
+/** The statements whose queries are stored as text. */
+const DEFINING_VERBS = new Set(['create', 'restore']);
 /** Dialect 3.3, which parses whatever the others do. */
 const LENIENT_DIALECT = 33;
 /** These take no cast, or would put its hex digits into a BINARY column. */
@@ -43,7 +59,8 @@ const STORING_VERBS = new Set(['insert', 'import', 'update', 'create', 'alter'])
 
 /**
  * A statement with a value for each `?`. A value becomes one token, so it also serves where the
- * grammar has no expression: as a name, a count, an option, or the number of a duration.
+ * grammar has no expression: as a name, a count, an option, or the number of a duration. Wherever the
+ * parser reads that token as an expression, it makes the node that `$1` gives.
  */
 export class BoundStatement {
   readonly #sql: string;
@@ -54,7 +71,9 @@ export class BoundStatement {
   readonly #isInsert: boolean;
   /** By placeholder, the quoted name that replaces its string. */
   readonly #names = new Map<number, string>();
-  /** The strings that are compared with `tbname`, and are the name of a table. */
+  /** In dialect 2, the strings with capitals that are compared with `tbname`. */
+  readonly #comparedNames = new Set<string>();
+  /** Those of them that are the name of a table. */
   readonly #exactTables = new Set<string>();
 
   /** Throws TaosError 512 if the values do not fit the placeholders. */
@@ -81,13 +100,9 @@ export class BoundStatement {
   /** Makes each string that stands for a name mean the database or table of exactly that name, if there is one. */
   async resolveNames(scope: BindScope): Promise<void> {
     const tableAt: number[] = [];
-    const compared: string[] = [];
-    for (const [i, { role, depth, comparedWith }] of this.#placeholders.entries()) {
+    for (const [i, { role, depth, isOperand }] of this.#placeholders.entries()) {
       const value = this.#values[i]!;
-      if (comparedWith === 'tbname' && (scope.dialect ?? 2) === 2)
-        for (const { form, text } of isList(value) ? value : [value])
-          if (form === 'string' && text !== text.toLowerCase()) compared.push(text);
-      const mayBeName = comparedWith === undefined && (depth === 0 || !this.#isInsert);
+      const mayBeName = !isOperand && (depth === 0 || !this.#isInsert);
       if (!mayBeName || isList(value) || value.form !== 'string' || !mayBeExactName(value.text))
         continue;
       if (role === 'value') tableAt.push(i);
@@ -98,18 +113,8 @@ export class BoundStatement {
       )
         this.#names.set(i, quoteName(value.text));
     }
-    if (tableAt.length + compared.length === 0) return;
-
-    const outline = this.#outline();
-    const tables = this.#tablesIn(outline.text, scope);
-    await this.#resolveTables(tableAt, outline, tables, scope);
-    if (compared.length === 0) return;
-    const read = tableAt.length === 0 ? tables : this.#tablesIn(this.#outline().text, scope);
-    for (const db of new Set(read.map((table) => table.db ?? scope.db))) {
-      const names = compared.map((text) => ({ text, db, isQualified: true }));
-      for (const table of await findExactTables(names, scope.catalog))
-        if (table !== undefined) this.#exactTables.add(table.name);
-    }
+    if (tableAt.length > 0) await this.#resolveTables(tableAt, scope);
+    if ((scope.dialect ?? 2) === 2 && this.#mayCompareNames()) await this.#resolveCompared(scope);
   }
 
   /** The fields in which the statement stores those of its values that pass a test. */
@@ -130,30 +135,90 @@ export class BoundStatement {
     });
   }
 
-  /** The statement as UTF-8, except for the bytes that an insert stores. Older releases gain nothing from marks. */
+  /** The statement for a coordinator. */
+  toRun(): BoundSql {
+    if (this.#isInsert || DEFINING_VERBS.has(this.#verb))
+      return { sql: this.toBytes({ hasMarks: true }) };
+    const { text, bindings } = this.#withBindings();
+    return { sql: Buffer.from(text), bindings };
+  }
+
+  /**
+   * The statement as text alone: UTF-8, except for the bytes that an insert stores. Older releases
+   * gain nothing from marks.
+   */
   toBytes({ hasMarks }: { readonly hasMarks: boolean }): Buffer {
-    const needsCasts = this.#values.some((value) =>
-      isList(value) ? value.some(needsCast) : needsCast(value),
-    );
-    if (needsCasts && this.#isInsert) return this.#toRawBytes();
-    if (needsCasts && STORING_VERBS.has(this.#verb))
+    if (this.#isInsert && this.#needsCasts()) return this.#toRawBytes();
+    return Buffer.from(this.#filled(this.#tokens(hasMarks)).text);
+  }
+
+  #withBindings(): { readonly text: string; readonly bindings: Bindings } {
+    const printed = this.#tokens(false);
+    const filled = this.#filled(printed);
+    const starts = new Set<number>();
+    for (const [i, list] of printed.entries()) {
+      let start = filled.starts[i]!;
+      for (const token of typeof list === 'string' ? [list] : list) {
+        starts.add(token.startsWith('-') ? start + 1 : start);
+        start += token.length + LIST_SEPARATOR.length;
+      }
+    }
+    const tokens = this.#placeholders.map(({ token }) => token).join();
+    return { text: filled.text, bindings: { tokens, starts, exactTables: this.#exactTables } };
+  }
+
+  /** By placeholder, its token or those of its list. */
+  #tokens(hasMarks: boolean): (string | string[])[] {
+    if (STORING_VERBS.has(this.#verb) && this.#needsCasts())
       throw misfit(
         'only "insert … values" and writers store bytes that are not text; for VARBINARY, pass a string of \\x and hex digits',
       );
-    const tokens = this.#values.map((value, i) =>
+    return this.#values.map((value, i) =>
       isList(value)
-        ? value.map((item) => this.#print(item, i, hasMarks)).join(', ')
+        ? value.map((item) => this.#print(item, i, hasMarks))
         : this.#print(value, i, hasMarks),
     );
-    return Buffer.from(fill(this.#sql, this.#placeholders, tokens).text);
   }
 
-  async #resolveTables(
-    tableAt: readonly number[],
-    { starts, text: outline }: FilledText,
-    tables: readonly TableName[],
-    { catalog, db }: BindScope,
-  ): Promise<void> {
+  #filled(tokens: readonly (string | string[])[]): FilledText {
+    const texts = tokens.map((one) => (typeof one === 'string' ? one : one.join(LIST_SEPARATOR)));
+    return fill(this.#sql, this.#placeholders, texts);
+  }
+
+  #needsCasts(): boolean {
+    return this.#values.some((value) => (isList(value) ? value.some(needsCast) : needsCast(value)));
+  }
+
+  /** Saves most statements the parsing that `#resolveCompared` needs. */
+  #mayCompareNames(): boolean {
+    if (this.#isInsert || !/tbname/iu.test(this.#sql)) return false;
+    const values = this.#values.filter((_, i) => !this.#placeholders[i]!.followsColumn);
+    return values.flat().some(({ text }) => hasCapitals(text));
+  }
+
+  async #resolveCompared(scope: BindScope): Promise<void> {
+    const { text: sql, bindings } = this.#withBindings();
+    const tableNames: TableName[] = [];
+    const tree = parseStatement(sql, {
+      dialect: scope.dialect ?? LENIENT_DIALECT,
+      bindings,
+      tableNames,
+    });
+    const comparisons = ([...objectsIn(tree)] as Expression[]).filter(comparesTbname);
+    for (const part of comparisons.flatMap(partsOf))
+      if (part.kind === 'string' && part.isValue && hasCapitals(part.value))
+        this.#comparedNames.add(part.value);
+    for (const db of new Set(tableNames.map((table) => table.db ?? scope.db))) {
+      const names = Array.from(this.#comparedNames, (text) => ({ text, db, isQualified: true }));
+      for (const table of await findExactTables(names, scope.catalog))
+        if (table !== undefined) this.#exactTables.add(table.name);
+    }
+  }
+
+  async #resolveTables(tableAt: readonly number[], scope: BindScope): Promise<void> {
+    const { catalog, db } = scope;
+    const { starts, text: outline } = this.#outline();
+    const tables = this.#tablesIn(outline, scope);
     const byEnd = new Map(tables.map((table) => [table.end, table]));
     const bound: (BoundName & { at: number })[] = [];
     const lexer = new Lexer(outline);
@@ -194,21 +259,25 @@ export class BoundStatement {
 
   #print(literal: BoundLiteral, index: number, hasMarks: boolean): string {
     const placeholder = this.#placeholders[index]!;
-    const token = this.#names.get(index) ?? printLiteral(literal, placeholder.role, index + 1);
+    const name = this.#names.get(index);
+    if (name !== undefined) return name;
+    const token = printLiteral(literal, placeholder.role, index + 1);
     return hasMarks && this.#needsMark(literal, placeholder) ? marked(token) : token;
   }
 
-  /** Whether the literal would have another meaning than the value. */
-  #needsMark(
-    { form, text }: BoundLiteral,
-    { comparedWith, position, followsKeyword }: Placeholder,
-  ): boolean {
-    if (comparedWith === undefined || this.#isInsert) return false;
-    if (form === 'string')
-      return comparedWith === 'tbname' ? this.#exactTables.has(text) : comparedWith === 'other';
-    const isNumber = form === 'integer' || form === 'number' || form === 'float';
-    // In `d? = 1`, the number is a part of a name.
-    return isNumber && (followsKeyword || !/[\w.]/u.test(this.#sql.charAt(position - 1)));
+  /** Whether the literal might have another meaning than the value. */
+  #needsMark({ form, text }: BoundLiteral, placeholder: Placeholder): boolean {
+    const { position, isInQuery, followsKeyword, followsColumn } = placeholder;
+    if (this.#isInsert || !isInQuery) return false;
+    // In `d?` and `d.?`, the value is a part of a name.
+    const before = this.#sql.charAt(position - 1);
+    if (!followsKeyword && /[\w.]/u.test(before)) return false;
+    // In `?h`, it is a part of a duration.
+    if (/^[a-z]\b/iu.test(this.#sql.slice(position + 1, position + 3))) return false;
+    if (form !== 'string') return form === 'integer' || form === 'number' || form === 'float';
+    // A mark also makes a name exact.
+    if (this.#comparedNames.has(text)) return this.#exactTables.has(text);
+    return !followsColumn;
   }
 
   /** An insert takes no cast, but is read as bytes. It is put together in Latin-1, where each character is one. */
@@ -220,6 +289,10 @@ export class BoundStatement {
     const sql = latin1(this.#sql);
     return Buffer.from(fill(sql, findPlaceholders(sql), tokens).text, 'latin1');
   }
+}
+
+function hasCapitals(text: string): boolean {
+  return text !== text.toLowerCase();
 }
 
 function verbOf(sql: string): string {

@@ -1,4 +1,5 @@
 import type { TableName } from '../ast/name.ts';
+import { objectsIn } from '../ast/objects-in.ts';
 import type { ColumnReference, FromTable, Star } from '../ast/query.ts';
 import type { Span } from '../ast/span.ts';
 import type { CreatePipe } from '../ast/transfer.ts';
@@ -72,15 +73,6 @@ function renamePipe(pipe: CreatePipe, { sql, sessionDb }: StoredText, rename: Re
 
 function isNaming(node: object): node is NamingNode {
   return 'kind' in node && ['table', 'tableName', 'column', 'star'].includes(String(node.kind));
-}
-
-/** Every object of a tree, once each, although a common table expression is in it at each use. */
-function objectsIn(root: object): Set<object> {
-  const objects = new Set([root]);
-  for (const object of objects)
-    for (const value of Object.values(object) as unknown[])
-      if (typeof value === 'object' && value !== null) objects.add(value);
-  return objects;
 }
 
 function replaced<Node extends Span>(

@@ -3,6 +3,7 @@
  * which has no planner, must agree on that.
  */
 import { hasLength, traitsOf, typeName, type SqlDialect } from '@tdnode/common';
+import { asLiterals } from '../ast/bound.ts';
 import type { ColumnDefinition } from '../ast/name.ts';
 import type { Expression, SelectBranch, SelectItem } from '../ast/query.ts';
 import type { StreamClauses } from '../ast/table.ts';
@@ -52,7 +53,7 @@ export function listedResults({ branch, options }: StreamForm, tags: Named): Sel
     if (name !== 'tbname' && !tags.some((tag) => tag.name === name)) return true;
     const key = branch.partitionBy[branch.partitionAliases?.indexOf(name) ?? -1];
     if (key === undefined) return !isColumn(expression, name);
-    return printExpression(key) !== printExpression(expression);
+    return printExpression(asLiterals(key)) !== printExpression(asLiterals(expression));
   });
 }
 
