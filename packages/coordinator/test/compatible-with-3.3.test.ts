@@ -96,6 +96,17 @@ test('changes neither round a BIGINT nor take a word for 0', async () => {
   expect((await ask("delete from m where g = 'x'")).code).toBe(512);
 });
 
+test("a change finds the rows of dialect 3.3's select, and sets the values of dialect 3", async () => {
+  const { ask } = await start(3.3);
+  await ask('create table notes (ts timestamp, s varchar(32))');
+  await ask("insert into notes values (1709510400000, 'old')");
+  const isTicks = "cast(ts as varchar(32)) = '1709510400000'";
+  await ask(`delete from notes where not ${isTicks}`);
+  await ask('delete from notes where exists (select max(v) from m where v > 99)');
+  await ask(`update notes set s = cast(ts as varchar(32)) where ${isTicks}`);
+  expect((await ask('select s from notes')).data).toEqual([[expect.stringMatching(/^2024-03-0/u)]]);
+});
+
 test('a request, a user and a view can have dialect 3.3 on any server', async () => {
   const { ask } = await start(3);
   const sql = 'select last(v) from d1 where v > 5';

@@ -87,11 +87,6 @@ export interface DialectTraits {
   readonly hasRecordedCatalog: boolean;
   /** The columns of `create stream` are its select list, with names such as `_wstart` and `avg(v)`. */
   readonly hasRecordedStreams: boolean;
-  /**
-   * The dialect of the expressions in `update` and `delete`, if it is another one. A change must
-   * not round a BIGINT, or take `id = 'abc'` for `id = 0`.
-   */
-  readonly ofChanges: SqlDialect | undefined;
 }
 
 const STANDARD_TRAITS: DialectTraits = {
@@ -100,7 +95,6 @@ const STANDARD_TRAITS: DialectTraits = {
   saysVarchar: false,
   hasRecordedCatalog: false,
   hasRecordedStreams: false,
-  ofChanges: undefined,
 };
 
 const RECORDED_TRAITS: DialectTraits = {
@@ -109,7 +103,6 @@ const RECORDED_TRAITS: DialectTraits = {
   saysVarchar: true,
   hasRecordedCatalog: true,
   hasRecordedStreams: true,
-  ofChanges: 3,
 };
 
 /** The traits of a dialect. */

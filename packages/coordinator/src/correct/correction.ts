@@ -1,5 +1,5 @@
 /** What `update` and `delete` share: their table, one value of `now`, and the selects that they run. */
-import { POSTGRES_0_3_DIALECT, clockAsOf, traitsOf, type Account } from '@tdnode/common';
+import { POSTGRES_DIALECT, clockAsOf, type Account } from '@tdnode/common';
 import { storedTable, type PlanTable } from '@tdnode/query';
 import {
   build,
@@ -48,11 +48,9 @@ export interface Correction {
 /** Looks up the statement's table. Throws TaosError if it is missing, or is no stored table. */
 export async function openCorrection(
   statement: Delete | Update,
-  clientSession: ZonedSession,
+  session: ZonedSession,
   { select: shared, text: sql, query }: CorrectionRun,
 ): Promise<Correction> {
-  const { ofChanges = clientSession.dialect } = traitsOf(clientSession.dialect);
-  const session = { ...clientSession, dialect: ofChanges };
   const { account } = query;
   const { table: name, where } = statement;
   const nowMs = shared.clock.now();
@@ -63,8 +61,7 @@ export async function openCorrection(
   const table = storedTable(name, planEnvironment);
   const warnings = new Set<string>();
   const environment = { ...shared, clock, changed, change: { tableUid: table.uid, warnings } };
-  const comparesStringsAsNumbers =
-    session.dialect === 3 || session.dialect === POSTGRES_0_3_DIALECT;
+  const comparesStringsAsNumbers = session.dialect !== 2 && session.dialect !== POSTGRES_DIALECT;
   return {
     table,
     where: comparesStringsAsNumbers ? narrowedForStrings(where, table) : where,

@@ -389,6 +389,7 @@ function environmentOver(
     user: userOfLogin(session.user),
     dialect: session.dialect,
     isStored: session.isStored,
+    isCorrection: environment.changed !== undefined,
     version: environment.version,
     precision,
     timeZone: session.zone,

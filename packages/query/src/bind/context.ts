@@ -16,6 +16,8 @@ export interface BindContext {
   readonly environment: PlanEnvironment;
   readonly exprs: Exprs;
   readonly dialect: Dialect;
+  /** The context of the outermost select's results, if they have another dialect. */
+  readonly ofResults?: BindContext;
   readonly reuse: PlanReuse;
   /** Undefined if the plan only describes the result, and will not run. */
   readonly subqueryValues: SubqueryValues | undefined;
@@ -76,6 +78,8 @@ export interface Dialect {
   readonly written?: (select: SelectBranch, scope: Scope) => SelectBranch;
   /** Binds the calls of aggregates, if not all have their plain meaning. */
   readonly aggregate?: (call: Call, site: Site) => BoundCall;
+  /** What `update` and `delete` use instead, to find their rows and to compute new values. */
+  readonly inCorrections?: { readonly rows: Dialect; readonly values: Dialect };
   readonly addedRows?: () => AddedRows;
   /** Without it, expressions have only storage types. */
   readonly typing?: Typing;

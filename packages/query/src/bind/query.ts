@@ -48,10 +48,12 @@ export function bindContext(
   reuse = new PlanReuse(),
   subqueryValues?: SubqueryValues,
 ): BindContext {
+  const dialect = dialects[environment.dialect];
+  const corrections = environment.isCorrection === true ? dialect.inCorrections : undefined;
   const context: BindContext = {
     environment,
     exprs: new Exprs(environment.precision, environment.timeZone.name, environment.featureLevel),
-    dialect: dialects[environment.dialect],
+    dialect: corrections?.rows ?? dialect,
     reuse,
     subqueryValues,
     sources: new SourceQueries(environment),
@@ -60,7 +62,8 @@ export function bindContext(
         finished(bindInSteps(select, own, outer, ofStars)),
       ),
   };
-  return context;
+  if (corrections === undefined) return context;
+  return { ...context, ofResults: { ...context, dialect: corrections.values } };
 }
 
 /** A select that is part of a view has the view's dialect and time zone. */

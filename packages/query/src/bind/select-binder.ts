@@ -134,12 +134,12 @@ export class SelectBinder {
     return expr;
   }
 
-  #site(reason: string, special: Site['special']): Site {
-    return { context: this.#context, scope: this.#scope, reason, special };
+  #site(reason: string, special: Site['special'], context = this.#context): Site {
+    return { context, scope: this.#scope, reason, special };
   }
 
   #results(aliases: Aliases, allowsWindows: boolean): Site {
-    const site: Site = this.#site('invalid column name', (part) => {
+    const special: Site['special'] = (part) => {
       if (part.kind === 'column') return this.#ofName(part, aliases);
       if ('select' in part)
         return this.rowSubqueries.known(part) ?? this.resultSubqueries.bind(part, site);
@@ -155,7 +155,8 @@ export class SelectBinder {
         this.#results(aliases === 'none' ? 'none' : 'last', false),
         (expr) => this.lift(expr),
       );
-    });
+    };
+    const site = this.#site('invalid column name', special, this.#context.ofResults);
     return site;
   }
 

@@ -13,7 +13,7 @@ import {
 import { dialect3 } from './dialect-3.ts';
 import { usesOnlyTags, withLimits, withSeriesPartitions } from './shared.ts';
 
-export const dialect33: Dialect = {
+const recorded: Dialect = {
   ...dialect3,
   explicit(written, scope) {
     const items = written.items.map((item) => withRecordedName(item, scope));
@@ -36,6 +36,15 @@ export const dialect33: Dialect = {
   countsLastTick: true,
   linksSlidingWindows: true,
   nullType: { type: SqlType.BINARY, bytes: 1 },
+};
+
+export const dialect33: Dialect = {
+  ...recorded,
+  inCorrections: {
+    // A change must not round a BIGINT, or take `id = 'abc'` for `id = 0`.
+    rows: { ...recorded, hasExactIntegers: true, isLenient: false },
+    values: dialect3,
+  },
 };
 
 /** A pseudo column has its own name without a qualifier, and a string keeps its quotes. */

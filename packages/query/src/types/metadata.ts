@@ -66,6 +66,8 @@ export interface PlanEnvironment {
   readonly dialect: SqlDialect;
   /** The statement is stored, so it must go on running with arguments that a new one may not have. */
   readonly isStored?: boolean | undefined;
+  /** The select finds the rows of an `update` or a `delete`, and its items are their new values. */
+  readonly isCorrection?: boolean | undefined;
   /** The result of `server_version()` and `client_version()`. */
   readonly version: string;
   /** The finest precision among the databases of the tables. */
