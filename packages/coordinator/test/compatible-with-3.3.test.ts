@@ -102,7 +102,7 @@ test("a change finds the rows of dialect 3.3's select, and sets the values of di
   await ask("insert into notes values (1709510400000, 'old')");
   const isTicks = "cast(ts as varchar(32)) = '1709510400000'";
   await ask(`delete from notes where not ${isTicks}`);
-  await ask('delete from notes where exists (select max(v) from m where v > 99)');
+  await ask('delete from notes where exists (select * from (select max(v) from m where v > 99))');
   await ask(`update notes set s = cast(ts as varchar(32)) where ${isTicks}`);
   expect((await ask('select s from notes')).data).toEqual([[expect.stringMatching(/^2024-03-0/u)]]);
 });

@@ -17,8 +17,8 @@ import { clusterSource } from '../src/source/dump-source.ts';
 import { verify } from '../src/verify.ts';
 
 /** Everything is closed after the file's last test. */
-export async function startTool() {
-  const dnode = await startDnode();
+export async function startTool(settings = {}) {
+  const dnode = await startDnode(settings);
   const root = mkdtempSync(path.join(tmpdir(), 'taosdump-'));
   const options = ['-h', '127.0.0.1', '-P', String(dnode.port), '-c', root, '-T', '1'];
   const parse = (...args: string[]) => parseArguments([...options, ...args]);

@@ -34,3 +34,6 @@ export { Dice, type Weighted } from './dice.ts';
 export { expectEqualReplicas } from './check-replicas.ts';
 export { MeterLoad, contentsOf, createMeters } from './meter-load.ts';
 export { dnodeState, type DnodeState } from './dnode-state.ts';
+export { expectChangesLikeSelects } from './conditions/changes.ts';
+export { generateCondition } from './conditions/generate.ts';
+export * as conditionTables from './conditions/tables.ts';

@@ -1,0 +1,21 @@
+/** A change takes exactly the rows that its select finds, in both of PostgreSQL's dialects. */
+import { startDnode } from '@tdnode/testcluster';
+import { WITH_POSTGRES, conditionTables, expectChangesLikeSelects, sql } from '@tdnode/testkit';
+import pg from 'pg';
+import { onTestFinished, test } from 'vitest';
+
+test.each(['postgres', '0.3'])('generated conditions with the results of %s', async (results) => {
+  const dnode = await startDnode(WITH_POSTGRES);
+  await sql(dnode, `alter cluster postgresResults '${results}'`);
+  for (const text of conditionTables.createTables('d')) await sql(dnode, text);
+  const client = new pg.Client({ connectionString: dnode.postgresUrl() });
+  await client.connect();
+  onTestFinished(() => client.end());
+  await client.query('use d');
+  await expectChangesLikeSelects({
+    syntax: 'postgres',
+    refill: () => sql(dnode, conditionTables.insertRows('d')),
+    query: async (text, values) => (await client.query(text, values)).rows,
+    change: async (text, values) => (await client.query(text, values)).rowCount,
+  });
+});
