@@ -20,14 +20,14 @@ export class CsvFile implements TableFile {
   readonly #reader: RecordReader;
   readonly #rows: DataRows;
 
-  /** `text` is the beginning of `input`, which probably has `width` columns. Throws ImportError. */
-  constructor(input: TextInput, text: string, options: ImportOptions, width?: number) {
+  /** `text` is the beginning of `input`, which probably has the columns `names`. Throws ImportError. */
+  constructor(input: TextInput, text: string, options: ImportOptions, names?: readonly string[]) {
     const beginning = { text, isWhole: input.isAtEnd, hasBom: input.decoder.hasBom };
     this.#input = input;
-    this.#dialect = detectDialect(beginning, options, width);
+    this.#dialect = detectDialect(beginning, options, names?.length);
     this.#reader = new RecordReader(this.#dialect, { firstLine: input.firstLine });
     const records = this.#recordsOf(text);
-    this.#rows = new DataRows(records, options, width);
+    this.#rows = new DataRows(records, options, names);
     this.layout = this.#rows.layout;
     this.sample = this.#rowsOf(records);
     this.separator = this.#dialect.separator;

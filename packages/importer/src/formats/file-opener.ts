@@ -31,7 +31,7 @@ export function unusedOptionNotes({ format }: TableFile, options: ImportOptions)
 export class FileOpener {
   readonly #file: FileBytes;
   readonly #options: ImportOptions;
-  readonly #expectedWidth: number | undefined;
+  readonly #expected: readonly string[] | undefined;
   /** A pass over JSON has the keys that the earlier ones found. */
   readonly #jsonKeys: JsonKeys;
 
@@ -39,7 +39,7 @@ export class FileOpener {
   constructor(file: FileBytes, options: ImportOptions, expected: readonly string[] | undefined) {
     this.#file = file;
     this.#options = options;
-    this.#expectedWidth = expected?.length;
+    this.#expected = expected;
     this.#jsonKeys = new JsonKeys([
       ...(expected ?? []),
       ...(options.types?.keys() ?? []),
@@ -54,7 +54,7 @@ export class FileOpener {
       case 'text':
         return this.#openText(content.bytes);
       case 'workbook':
-        return XlsxFile.open(content.archive, this.#options, this.#expectedWidth);
+        return XlsxFile.open(content.archive, this.#options, this.#expected);
       case 'Parquet':
         return ParquetFile.open(content.ranges, this.#options, this.#file.pageCodecs);
     }
@@ -67,7 +67,7 @@ export class FileOpener {
       const text = await input.sample(SAMPLE_LENGTH, options.skip ?? 0);
       if (options.separator === undefined && isJson(text))
         return await JsonFile.open(input, text, this.#jsonKeys);
-      return new CsvFile(input, text, options, this.#expectedWidth);
+      return new CsvFile(input, text, options, this.#expected);
     } catch (error) {
       await bytes.close();
       throw error;

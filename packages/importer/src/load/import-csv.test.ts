@@ -150,7 +150,7 @@ test('bad rows are refused by line, by the importer or the server; the others ar
   const onInsert = (sql: string) => {
     if (sql.includes('old')) throw new TaosError(ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE);
   };
-  const file = `ts,v,s\nnever,1,a\n1,1,"two\nlines"\n2,x,a\n3,1\n4,1,"a" b\n5,1,old\n1,2,again\n6,1,ok\n`;
+  const file = `ts,v,s\nnever,1,a\n1,1,"two\nlines"\n2,x,a\n3,1,a,b\n4,1,"a" b\n5,1,old\n1,2,again\n6,1,ok\n`;
   const result = await load(file, { onInsert });
   expect(result).toMatchObject({
     read: 8,
@@ -162,7 +162,7 @@ test('bad rows are refused by line, by the importer or the server; the others ar
   expect(result.refusedRows.map(({ line, reason }) => `${line} ${reason.slice(0, 26)}`)).toEqual([
     '2 column ts: "never" is not ',
     '5 column v: "x" is not a num',
-    '6 2 field(s) instead of 3',
+    '6 4 field(s) instead of 3; a',
     '7 a quote is not closed, or ',
     '8 Timestamp data out of rang',
   ]);

@@ -50,6 +50,9 @@ export class RowConverter {
   convert(record: CsvRecord): Row | BadValue {
     const { line, storedAs } = record;
     if (!hasWidth(record, this.#plan.fileColumns.length)) return this.#malformed(record);
+    for (const { index, name } of this.#plan.vacantColumns)
+      if (record.fields[index] !== null)
+        return { reason: `the table has no column ${name}; add it, or set ignore='${name}'` };
     const time = this.#timeOf(record);
     if (typeof time === 'object') return time;
     const values: (Value | undefined)[] = [];

@@ -1,7 +1,7 @@
 /** Gathers what a file shows about each of its bound columns, and chooses their converters. */
 import type { SqlType } from '@tdnode/common';
 import { shown } from '../import-error.ts';
-import { titleOf } from '../read/layout.ts';
+import { titleOf } from '../read/lines.ts';
 import type { TableFile } from '../read/table-file.ts';
 import { mentionsZone, zoneInHeading } from '../time/header-hints.ts';
 import type { TimeConverter } from '../time/time-converter.ts';

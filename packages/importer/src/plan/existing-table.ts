@@ -1,5 +1,5 @@
 /** Matches the columns of a file to those of an existing table: by name where the header allows it, else by position. */
-import { ImportError, shown } from '../import-error.ts';
+import { ImportError, shown, shownList } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import type { TableFile } from '../read/table-file.ts';
 import { isTimeName } from '../values/field-kind.ts';
@@ -11,6 +11,7 @@ import {
   type FileColumn,
 } from './file-columns.ts';
 import { isOtherHeading, lostHeadingNotes, matchNames } from './match-names.ts';
+import { checkSkippedNames } from './skipped-names.ts';
 import type { TableColumn, TableSchema } from './table-schema.ts';
 import { findTime, type TimeChoice } from './time-columns.ts';
 import { halfOfDay } from './time-parts.ts';
@@ -28,6 +29,8 @@ export interface MatchContext {
   readonly options: ImportOptions;
   readonly file: TableFile;
   readonly notes: string[];
+  /** Receives the columns for `ImportPlan.vacantColumns`. */
+  readonly vacantColumns: FileColumn[];
 }
 
 /**
@@ -93,7 +96,8 @@ function match(
   slots: readonly Slot[],
   context: MatchContext,
 ): Binding[] {
-  const { listed, options, notes } = context;
+  const { listed, options, notes, file } = context;
+  const earlierNotes = notes.length;
   const named = matchNames(used, slots);
   notes.push(...lostHeadingNotes(named));
   const columns = withoutSurplus(used, slots, named, notes);
@@ -130,31 +134,68 @@ function match(
       notes.push(
         `the column list decides the order, although the header has ${shown(misplaced.heading)} in another place`,
       );
-    const renamed = rest.flatMap((column, i) =>
-      column.heading === '' || named.has(column) || slots[i] === timeSlot
-        ? []
-        : [`${shown(column.heading)} to ${slots[i]!.name}`],
-    );
-    if (renamed.length > 0 && listed === undefined)
-      notes.push(
-        `the header has other names than the table, so columns go by position: ${renamed.slice(0, MAX_LISTED).join(', ')}${renamed.length > MAX_LISTED ? ', …' : ''}`,
-      );
-    return slots.map((slot, i) => bind(slot, rest[i]!));
+    const bindings = slots.map((slot, i) => bind(slot, rest[i]!));
+    if (listed === undefined) checkPositions(bindings, named, context);
+    return bindings;
   }
   const unknown = rest.filter((column) => !named.has(column));
   if (unknown.length === 0) return rest.map((source) => bind(named.get(source)!, source));
-  const isTimeMissing = timeSlot !== undefined && ![...named.values()].includes(timeSlot);
-  const likelyTime = isTimeMissing ? unknown.find(({ heading }) => isTimeName(heading)) : undefined;
-  if (likelyTime !== undefined)
+  const vacant = unknown.filter((column) => isVacant(column, file));
+  if (vacant.length > 0) {
+    // Such columns need no place. Without them the others may fit, so the match begins again.
+    notes.length = earlierNotes;
+    notes.push(
+      `the table has no column for ${shownList(vacant.map(({ heading }) => heading))}, which the rows leave out`,
+    );
+    context.vacantColumns.push(...vacant);
+    return match(
+      used.filter((column) => !vacant.includes(column)),
+      slots,
+      context,
+    );
+  }
+  checkTimeParts(unknown, (time ?? namedTime) !== undefined ? undefined : timeSlot, time);
+  throw mismatch(rest, unknown, slots, file);
+}
+
+/** Points out the columns that only their position has bound. Throws ImportError if a skipped line disagrees. */
+function checkPositions(
+  bindings: readonly Binding[],
+  named: ReadonlyMap<FileColumn, Slot>,
+  { file, notes }: MatchContext,
+): void {
+  const guessed = bindings.filter(({ role, source }) => role !== 'time' && !named.has(source));
+  if (guessed.length > 0) checkSkippedNames(bindings, file.layout);
+  const renamed = guessed
+    .filter(({ source }) => source.heading !== '')
+    .map(({ source, name }) => `${shown(source.heading)} to ${name}`);
+  if (renamed.length > 0)
+    notes.push(
+      `the header has other names than the table, so columns go by position: ${renamed.slice(0, MAX_LISTED).join(', ')}${renamed.length > MAX_LISTED ? ', …' : ''}`,
+    );
+}
+
+/** Throws ImportError if an unmatched column looks like the time that `unboundTime` lacks, or like a part of `time`. */
+function checkTimeParts(
+  unknown: readonly FileColumn[],
+  unboundTime: Slot | undefined,
+  time: TimeChoice | undefined,
+): void {
+  const likelyTime = unknown.find(({ heading }) => isTimeName(heading));
+  if (unboundTime !== undefined && likelyTime !== undefined)
     throw new ImportError(
-      `no column of the file is recognized as the timestamp ${timeSlot!.name}; if it is ${shown(likelyTime.heading)}, set time='${likelyTime.name}', and for numbers set time_unit to s, ms, us, ns or excel, or for other forms time_format`,
+      `no column of the file is recognized as the timestamp ${unboundTime.name}; if it is ${shown(likelyTime.heading)}, set time='${likelyTime.name}', and for numbers set time_unit to s, ms, us, ns or excel, or for other forms time_format`,
     );
   const clock = unknown.find(({ profile }) => profile.timesOfDay > 0);
   if (clock !== undefined && time?.clock === undefined && time?.source.profile.isDay === true)
     throw new ImportError(
       `the table has no column ${clock.name}; set time='${time.source.name},${clock.name}' if it is the time of day, or else ignore='${clock.name}'`,
     );
-  throw mismatch(rest, unknown, slots, context.file);
+}
+
+/** Whether only the header reaches as far as this column. */
+function isVacant({ index, heading, profile }: FileColumn, { layout }: TableFile): boolean {
+  return heading !== '' && index >= layout.filled && profile.values + profile.missing === 0;
 }
 
 /** Whether columns may go by position. The order of JSON's keys means nothing. */

@@ -65,6 +65,8 @@ export interface ImportJob extends FileBytes {
 export interface ImportPlan {
   readonly file: TableFile;
   readonly fileColumns: readonly FileColumn[];
+  /** Those that the table lacks and the first rows leave out. A later row with such a value is refused. */
+  readonly vacantColumns: readonly FileColumn[];
   /** Empty if the file has no rows. */
   readonly columns: readonly PlannedColumn[];
   readonly precision: Precision;
@@ -94,7 +96,8 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
     }
     const notes = unusedOptionNotes(file, job.options);
     const columns = fileColumns(file, job.options);
-    const plan = { fileColumns: columns, notes, statements: [] };
+    const vacantColumns: FileColumn[] = [];
+    const plan = { fileColumns: columns, vacantColumns, notes, statements: [] };
     if (file.sample.length === 0 && file.isAtEnd)
       return { ...plan, file, columns: [], precision: dbPrecision ?? 'ms' };
     const options = withTimeColumns(job.options, columns, file);
@@ -112,6 +115,7 @@ export async function planImport(job: ImportJob, maxRows = Infinity): Promise<Im
         options,
         file,
         notes,
+        vacantColumns,
       });
     }
     const precision = dbPrecision ?? precisionFor(bindings, options);

@@ -2,8 +2,10 @@ import { hasInvalidBytes } from '@tdnode/common';
 import { shown } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
 import { zoneInTitle } from '../time/header-hints.ts';
+import { fieldKind, isTimeKind } from '../values/field-kind.ts';
 import { HeaderColumns, firstLayout } from './later-headers.ts';
-import { isComment, isEmptyRecord, isValue, titleOf, type Layout } from './layout.ts';
+import type { Layout } from './layout.ts';
+import { filledWidth, isComment, isEmptyRecord, isValue, titleOf } from './lines.ts';
 import { brokenRecord, absentRecord, type CsvRecord } from './record-reader.ts';
 
 /** The rows under a header whose columns are not the layout's. */
@@ -19,7 +21,8 @@ const CELL_ERROR = /^#(?:N\/A|[A-Z/0]+[!?])$/;
 
 /**
  * Picks the rows of data from the records of a CSV file or a sheet. It leaves out titles, empty rows,
- * comments and headers, and puts the fields under a changed header into the columns of their names.
+ * comments and headers, pads the rows that are shorter than their header, and puts the fields under
+ * a changed header into the columns of their names.
  */
 export class DataRows {
   readonly layout: Layout;
@@ -29,10 +32,16 @@ export class DataRows {
   #section: Section | undefined;
   #changedHeaderLine: number | undefined;
   #lateZone: CsvRecord | undefined;
+  #shortRows = 0;
+  #firstShortLine: number | undefined;
 
-  /** `sample`: the first records, which probably have `width` columns. */
-  constructor(sample: readonly CsvRecord[], options: ImportOptions, width?: number) {
-    const layout = firstLayout(sample, options, width);
+  /** `sample`: the first records, which probably have the columns `tableNames`. */
+  constructor(
+    sample: readonly CsvRecord[],
+    options: ImportOptions,
+    tableNames?: readonly string[],
+  ) {
+    const layout = firstLayout(sample, options, tableNames);
     const { header } = layout;
     this.layout = layout;
     this.#firstHeader = header;
@@ -58,7 +67,8 @@ export class DataRows {
         this.#changedHeaderLine ??= record.line;
         this.#startSection(record);
       } else if (this.#isComment(record)) this.#checkComment(record);
-      else rows.push(this.#section === undefined ? record : this.#arranged(record, this.#section));
+      else if (this.#section === undefined) rows.push(this.#padded(record, this.layout.width));
+      else rows.push(this.#arranged(this.#padded(record, this.#section.width), this.#section));
     }
     return rows;
   }
@@ -68,6 +78,10 @@ export class DataRows {
     if (this.#changedHeaderLine !== undefined)
       notes.push(
         `the header changes in line ${this.#changedHeaderLine}; the rows after it are matched by its names`,
+      );
+    if (this.#firstShortLine !== undefined)
+      notes.push(
+        `${this.#shortRows} row(s) have fewer fields than the header, first in line ${this.#firstShortLine}; their last columns are NULL`,
       );
     if (this.#lateZone !== undefined)
       notes.push(
@@ -99,10 +113,23 @@ export class DataRows {
 
   #startSection(header: CsvRecord): void {
     const columns = this.#columns!.columnsOf(header);
-    const width = header.fields.findLastIndex((field) => field !== null) + 1;
+    const width = filledWidth(header);
     const isAsLayout =
       width <= this.layout.width && this.layout.header!.fields.every((_, i) => columns[i] === i);
     this.#section = isAsLayout ? undefined : { header, width, columns };
+  }
+
+  /** A short row that is returned as it is will be refused. */
+  #padded(record: CsvRecord, width: number): CsvRecord {
+    const { length } = record.fields;
+    if (length >= width || record.isBroken || this.#firstHeader === undefined) return record;
+    // Such a line is a footer, or has another separator.
+    if (length === 1 && !isTimeKind(fieldKind(record.fields[0]!))) return record;
+    this.#shortRows++;
+    this.#firstShortLine ??= record.line;
+    const fields = [...record.fields];
+    while (fields.length < width) fields.push(null);
+    return { ...record, fields };
   }
 
   #arranged(record: CsvRecord, { header, width, columns }: Section): CsvRecord {

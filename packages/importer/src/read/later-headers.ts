@@ -1,7 +1,8 @@
 /** Headers within the data, as joined files and reconfigured loggers have them. */
 import type { ImportOptions } from '../options.ts';
 import { fieldKind, isTimeKind } from '../values/field-kind.ts';
-import { findLayout, isComment, isValue, type Layout } from './layout.ts';
+import { findLayout, type Layout } from './layout.ts';
+import { isComment, isValue } from './lines.ts';
 import type { CsvRecord } from './record-reader.ts';
 import { MAX_COLUMNS } from './table-file.ts';
 
@@ -15,17 +16,17 @@ const NINE = 57;
 export function firstLayout(
   records: readonly CsvRecord[],
   options: ImportOptions,
-  expectedWidth?: number,
+  tableNames?: readonly string[],
 ): Layout {
-  const layout = findLayout(records, options, expectedWidth);
+  const layout = findLayout(records, options, tableNames);
   const { header } = layout;
   if (header === undefined) return layout;
   const above = records.filter(({ line }) => line < header.line);
-  const earlier = findLayout(above, options, expectedWidth);
+  const earlier = findLayout(above, options, tableNames);
   const row = above.find(({ line }) => line === earlier.firstDataLine);
   if (earlier.header === undefined || row === undefined) return layout;
   return isSameTable(earlier.header, row, header)
-    ? firstLayout(above, options, expectedWidth)
+    ? firstLayout(above, options, tableNames)
     : layout;
 }
 

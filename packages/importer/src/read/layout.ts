@@ -1,16 +1,23 @@
 /** Finds the table in the first records of a file: title lines, the header, lines of units, and the first row of data. */
 import type { ImportOptions } from '../options.ts';
-import { mentionsZone } from '../time/header-hints.ts';
-import { fieldKind, isTimeKind, isTimeName } from '../values/field-kind.ts';
+import { fieldKind, isTimeKind, type FieldKind } from '../values/field-kind.ts';
+import { isMissing } from '../values/numbers.ts';
 import { usualWidth } from './dialect.ts';
+import { findHeader } from './header.ts';
+import { filledWidth, isComment, isEmptyRecord, isValue, startsWithDigit } from './lines.ts';
 import type { CsvRecord } from './record-reader.ts';
+
+/** The rows with which the lines before them are compared. */
+const EXAMINED_ROWS = 20;
+/** A date, though perhaps not a valid one. */
+const LIKE_DATE = /^\d+[-./]\w+[-./]\d/;
 
 /** Where the table is. */
 export interface Layout {
   /** The number of columns, without empty ones at the end. */
   readonly width: number;
-  /** The number of fields in a complete row. */
-  readonly fields: number;
+  /** The columns up to the last in which a row of the usual length has a value. */
+  readonly filled: number;
   readonly header: CsvRecord | undefined;
   /** The column that distinguishes data from other lines; normally the timestamp. */
   readonly keyColumn: number;
@@ -24,16 +31,11 @@ export interface Layout {
   readonly units: readonly CsvRecord[];
 }
 
-/** Whether a record has only separators, as spreadsheets write an empty row. */
-export function isEmptyRecord({ fields }: CsvRecord): boolean {
-  return fields.every((field) => field === null || field === '');
-}
-
 /** The layout of a format that names its columns itself. */
 export function layoutOfNames(names: readonly string[]): Layout {
   return {
     width: names.length,
-    fields: names.length,
+    filled: names.length,
     header: { fields: names, line: 0, isBroken: false },
     keyColumn: 0,
     firstDataLine: 1,
@@ -43,18 +45,20 @@ export function layoutOfNames(names: readonly string[]): Layout {
   };
 }
 
-/** Analyzes the first records of a file. */
+/** Analyzes the first records of a file. `tableNames`: the columns that it probably has. */
 export function findLayout(
   sample: readonly CsvRecord[],
   options: ImportOptions,
-  expectedWidth?: number,
+  tableNames?: readonly string[],
 ): Layout {
   const skip = options.skip ?? 0;
   const records = sample.filter((record) => record.line > skip && !isEmptyRecord(record));
-  const fields = usualWidth(records, expectedWidth).width;
+  const fields = usualWidth(records, tableNames?.length).width;
   const full = records.filter((record) => record.fields.length === fields && !record.isBroken);
   const keyColumn = findKeyColumn(full.slice(0, 1000), fields);
-  const firstData = full.find((record) => isValue(record.fields[keyColumn]!));
+  const keyed = firstKeyed(full, keyColumn);
+  const labels = findLabels(records, keyed, keyColumn);
+  const firstData = keyed.find((record) => !labels.has(record));
   const before =
     firstData === undefined ? records.slice(0, 1) : records.slice(0, records.indexOf(firstData));
   const rows = full.filter(({ line }) => line >= (firstData?.line ?? 0));
@@ -62,12 +66,21 @@ export function findLayout(
   let header: CsvRecord | undefined;
   if (options.header === true && (options.skip !== undefined || before.length === 0))
     header = records[0];
-  else if (options.header !== false) header = findHeader(before, keyColumn, filled, fields);
+  else if (options.header !== false)
+    header = findHeader(before, {
+      keyColumn,
+      fields,
+      filled,
+      labels,
+      rows: records.filter((record) => startsWithDigit(record.fields[keyColumn] ?? null)),
+      tableNames: tableNames ?? [],
+      isPromised: options.header === true,
+    });
   // After a header, any record with a value is a row, even an invalid one. Without a header, the
   // value must be in the time column.
   const isData = (record: CsvRecord): boolean => {
     if (options.header === false) return true;
-    if (record.line <= (header?.line ?? 0)) return false;
+    if (record.line <= (header?.line ?? 0) || labels.has(record)) return false;
     if (record !== firstData && isComment(record)) return false;
     if (!before.includes(record) || record.isBroken) return true;
     if (header !== undefined) return record.fields.some(startsWithDigit);
@@ -80,7 +93,7 @@ export function findLayout(
   const preamble = records.filter((record) => record.line < firstDataLine && record !== header);
   return {
     width: header === undefined ? fields : Math.max(filled, filledWidth(header)),
-    fields,
+    filled,
     header,
     keyColumn,
     firstDataLine,
@@ -90,22 +103,6 @@ export function findLayout(
     ),
     skippedLines: preamble.filter((record) => !isComment(record)).map(({ line }) => line),
   };
-}
-
-/** Whether a line begins with `#`, or is the fence of a Markdown code block. */
-export function isComment({ fields }: CsvRecord): boolean {
-  return /^(?:#|```)/.test(fields[0] ?? '');
-}
-
-/** The text of a title or a comment. */
-export function titleOf({ fields }: CsvRecord): string {
-  return fields.join(' ').trim();
-}
-
-/** Whether a field is a number or a time. */
-export function isValue(field: string | null): boolean {
-  const kind = fieldKind(field);
-  return kind !== 'text' && kind !== 'empty';
 }
 
 /** The first column if no other has more numbers and times, else the one with the most times, else with the most numbers. */
@@ -124,39 +121,45 @@ function findKeyColumn(records: readonly CsvRecord[], width: number): number {
   return times.count * 2 >= values.count ? times.column : values.column;
 }
 
-/** Of the lines before the data, the one that looks most like a list of names. */
-function findHeader(
-  before: readonly CsvRecord[],
-  keyColumn: number,
-  filled: number,
-  width: number,
-): CsvRecord | undefined {
-  let header: CsvRecord | undefined;
-  let bestScore = 0;
-  for (const record of before) {
-    const key = record.fields[keyColumn] ?? null;
-    const fits = record.fields.length >= filled && filledWidth(record) <= width;
-    if (record.isBroken || !fits || startsWithDigit(key)) continue;
-    const names = new Set(record.fields.filter((field) => fieldKind(field) === 'text'));
-    if (names.size === 0) continue;
-    // A title that a spreadsheet padded with separators names only its first column.
-    const isTimeKey = key !== null && isTimeName(key);
-    if (filledWidth(record) * 2 <= filled && filled > 1 && !isTimeKey) continue;
-    const isAfterGap = header !== undefined && !before.some(({ line }) => line === record.line - 1);
-    // `Time zone,UTC` has as many names as the header of two columns.
-    const isZone = names.size === 2 && mentionsZone(record.fields[0] ?? '');
-    const score =
-      names.size + (isTimeKey ? 0.5 : 0) - (isComment(record) ? 0.25 : 0) - Number(isZone);
-    if (score > bestScore || (score === bestScore && isAfterGap))
-      [header, bestScore] = [record, score];
+/** The first records that have a number or a time in the key column. */
+function firstKeyed(records: readonly CsvRecord[], keyColumn: number): CsvRecord[] {
+  const keyed: CsvRecord[] = [];
+  for (const record of records) {
+    if (isValue(record.fields[keyColumn]!)) keyed.push(record);
+    if (keyed.length === EXAMINED_ROWS) break;
   }
-  return header;
+  return keyed;
 }
 
-function filledWidth({ fields }: CsvRecord): number {
-  return fields.findLastIndex((field) => field !== null) + 1;
-}
-
-function startsWithDigit(field: string | null): boolean {
-  return field !== null && /^[+-]?\d/.test(field) && !/^1\/[a-z]/i.test(field);
+/**
+ * The lines before the first readable time that have mostly words where the rows have digits, such
+ * as units after a station's number. Any other line with digits is a row, even if an invalid one.
+ */
+function findLabels(
+  records: readonly CsvRecord[],
+  keyed: readonly CsvRecord[],
+  keyColumn: number,
+): Set<CsvRecord> {
+  const has = ({ fields }: CsvRecord, kind: FieldKind): boolean =>
+    fields.some((field) => fieldKind(field) === kind);
+  // A station's number may be as long as a time since 1970, so dates count first.
+  const timeKind = keyed.some((record) => has(record, 'date')) ? 'date' : 'epoch';
+  const rows = keyed.filter((record) => has(record, timeKind));
+  const [first] = rows;
+  if (first === undefined || rows.length * 2 < keyed.length) return new Set();
+  const hasDigits = first.fields.map(
+    (_, i) => i !== keyColumn && rows.some(({ fields }) => startsWithDigit(fields[i]!)),
+  );
+  const isLabel = (record: CsvRecord): boolean => {
+    const key = record.fields[keyColumn] ?? '';
+    const isLikeTime =
+      LIKE_DATE.test(key) ||
+      (fieldKind(key) === 'epoch' && fieldKind(first.fields[keyColumn]!) === 'epoch');
+    if (record.isBroken || isLikeTime || has(record, timeKind)) return false;
+    const compared = record.fields.filter(
+      (field, i) => hasDigits[i] === true && field !== null && !isMissing(field),
+    );
+    return compared.filter(isValue).length * 2 < compared.length;
+  };
+  return new Set(records.filter((record) => record.line < first.line && isLabel(record)));
 }

@@ -47,3 +47,15 @@ export function looseName(name: string): string {
 export function withoutUnit(heading: string): string {
   return heading.replace(/^([^([（]*)[([（].*[)\]）]$/, '$1').trimEnd();
 }
+
+/** Returns a look-up of the name that a heading has, apart from case, punctuation and a unit. */
+export function indexOfName(
+  names: readonly string[],
+): (heading: string | null) => number | undefined {
+  const spell = (name: string): string => looseName(signedName(name));
+  const indexes = new Map(names.map((name, i) => [spell(name), i]));
+  return (heading) =>
+    heading === null
+      ? undefined
+      : (indexes.get(spell(heading)) ?? indexes.get(spell(withoutUnit(heading))));
+}

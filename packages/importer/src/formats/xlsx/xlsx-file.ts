@@ -27,7 +27,7 @@ export class XlsxFile implements TableFile {
     part: XmlPart,
     cells: SheetRows,
     options: ImportOptions,
-    width?: number,
+    names?: readonly string[],
   ) {
     this.countsFrom1904 = workbook.countsFrom1904;
     this.selection = options.sheet === undefined ? selectionOf(workbook.sheets) : undefined;
@@ -42,16 +42,16 @@ export class XlsxFile implements TableFile {
       cells.width,
     );
     const records = this.#takeRecords();
-    this.#rows = new DataRows(records, options, width);
+    this.#rows = new DataRows(records, options, names);
     this.layout = this.#rows.layout;
     this.sample = this.#rows.among(records);
   }
 
-  /** Reads the beginning of a sheet, which probably has `width` columns. Throws ImportError. */
+  /** Reads the beginning of a sheet, which probably has the columns `names`. Throws ImportError. */
   static async open(
     archive: ZipArchive,
     options: ImportOptions,
-    width?: number,
+    names?: readonly string[],
   ): Promise<XlsxFile> {
     const workbook = await readWorkbook(archive);
     const { sheets } = workbook;
@@ -62,7 +62,7 @@ export class XlsxFile implements TableFile {
     try {
       const lengthAsCsv = (): number => cells.characters + cells.records.length * cells.width;
       while (lengthAsCsv() < SAMPLE_LENGTH && !part.input.isAtEnd) await part.advance();
-      return new XlsxFile(workbook, part, cells, options, width);
+      return new XlsxFile(workbook, part, cells, options, names);
     } catch (error) {
       await part.input.bytes.close();
       throw error;
