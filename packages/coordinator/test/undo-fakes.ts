@@ -78,6 +78,7 @@ export class UndoFakes {
   effect: UndoEffect = DELETED;
   /** The table that the change has named. */
   tableUid = S;
+  hasDatabase = true;
   level: number = Level.undo;
   grants: UserRights['grants'];
   droppedColumns: { id: number; name: string }[] = [];
@@ -150,7 +151,7 @@ export class UndoFakes {
     const tablesOf = (names: string[]) => names.map((name) => this.#table(name));
     return {
       user: async () => ({ name: 'u', privilege: 'writable', grants: this.grants }),
-      database: async () => database,
+      database: async () => (this.hasDatabase ? database : undefined),
       tables: async (_: string, names: string[]) => tablesOf(names),
       lookUp: async (_: string, names: string[]) => ({ database, tables: tablesOf(names) }),
       execute: async (sql: string) => {

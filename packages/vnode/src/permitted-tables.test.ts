@@ -1,6 +1,6 @@
 import { NO_TAG_HASH, type Change, type Condition } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { A, B, METERS, PUMP, SoleVnode } from '../test/sole-vnode.ts';
+import { A, B, METERS, PUMP, SCHEMA, SoleVnode } from '../test/sole-vnode.ts';
 import { matchTables } from './permitted-tables.ts';
 
 /** `site between low and high`. All tables begin with site 1. */
@@ -63,6 +63,21 @@ test.each<[string, boolean, Condition, Change[]]>([
   for (const change of changes) host.change(change);
   expect(hasLeft(host, condition)).toBe(expected);
   expect(hasLeft(host, condition, host.start + 1)).toBe(false);
+});
+
+test('a table has left if each of two changed tags takes it out', () => {
+  const host = new SoleVnode();
+  const tags = [...SCHEMA.tags, { ...SCHEMA.tags[0]!, name: 'floor', colId: 2 }];
+  const schema = { ...SCHEMA, version: 2, tags };
+  host.change({ kind: 'putSchema', uid: METERS, name: 'meters', isStable: true, schema });
+  host.clock.advance(1);
+  host.change(move(A, 2), { kind: 'setTag', uid: A, colId: 2, value: 5 });
+  const hasNoFloor: Condition = {
+    kind: 'test',
+    operand: { source: 'tag', colId: 2 },
+    test: { kind: 'null', negated: false },
+  };
+  expect(hasLeft(host, { kind: 'and', parts: [sites(1), hasNoFloor] })).toBe(true);
 });
 
 const harmlessMoves = (count: number): Change[] => Array.from({ length: count }, () => move(B, 1));

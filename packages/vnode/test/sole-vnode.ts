@@ -63,7 +63,8 @@ export function creationOf(...uids: number[]): Change[] {
 /** It begins with all tables above, and is closed after its test. */
 export class SoleVnode {
   readonly clock = new ManualClock();
-  readonly fs = new FaultyFileSystem(new MemoryFileSystem());
+  readonly disk = new MemoryFileSystem();
+  readonly fs = new FaultyFileSystem(this.disk);
   /** The time of a row at 0. */
   readonly start = this.clock.now();
   vnode: Vnode;

@@ -52,3 +52,12 @@ test('the windows of a dropped rollup are no loss', async () => {
   const fakes = new UndoFakes({ pages: WITH_STATES, names: { [S]: 's', [A]: 'a', [B]: 'b' } });
   expect(await fakes.undo()).toEqual({ kind: 'affected', rows: 2 });
 });
+
+test('the wait for a rollup can be cancelled', async () => {
+  const fakes = new UndoFakes({ pages: WITH_STATES });
+  fakes.rollupOffset = () => {
+    fakes.account.abort(new Error('cancelled'));
+    return VERSION;
+  };
+  await expect(fakes.undo()).rejects.toThrow('cancelled');
+});

@@ -53,3 +53,10 @@ test('a new tag does not stand in for a dropped one of its name', async () => {
   fakes.schema.tags = fakes.schema.tags.with(2, column('room', 4));
   await expect(fakes.undo()).rejects.toMatchObject(withDetail('undo that drop first'));
 });
+
+test.each(['before', 'after'])('too few values %s the change break an invariant', async (side) => {
+  const tables = [{ ...effect.tables[0], [side]: [3] }];
+  await expect(new UndoFakes({ effect: { ...effect, tables } }).undo()).rejects.toThrow(
+    'both values of each tag',
+  );
+});

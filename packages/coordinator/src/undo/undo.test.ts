@@ -31,6 +31,7 @@ test.each<[string, string, Partial<UndoFakes>]>([
   ['return only to their own tables', 'into saved', { effect: TAGS }],
   ['column x is dropped; first run undo 9', '', { droppedColumns }],
   ['table old is dropped; undrop it first', '', { names: { 500: 'old' } }],
+  ['database d was dropped or renamed meanwhile', '', { hasDatabase: false }],
   ['d.a exists', 'into a', {}],
 ])('a refusal changes nothing: %s', async (detail, clause, changed) => {
   const fakes = new UndoFakes(changed);

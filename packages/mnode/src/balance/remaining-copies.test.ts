@@ -153,6 +153,11 @@ test.each([
   ['the other has not begun to verify', 'wait', { verification: undefined }],
   ['the other has just been copied', 'verified', { verification: undefined, target: 2 }],
   ['the other cannot verify', 'unverified', { canVerify: false }],
+  [
+    'the other cannot verify, and is beyond repair',
+    'unverified',
+    { canVerify: false, remaining: { ...SERVING, damaged: BEYOND_REPAIR } },
+  ],
   ['the other reports damage', 'wait', { remaining: { ...SERVING, damaged: REPAIRING } }],
   [
     'the other is beyond repair',
@@ -190,3 +195,21 @@ function verdictOf(changed: object): string {
   } as Copies;
   return judgeRemainingCopies(copies).kind;
 }
+
+test.each([
+  [new Map(), SERVING, { kind: 'wait', verifies: [3] }],
+  [undefined, SERVING, { kind: 'unverified' }],
+  [undefined, undefined, { verifies: [], why: expect.stringContaining('may need dnode 3') }],
+])(
+  'while the target is being repaired, a third replica decides: case %#',
+  (verifications, third, verdict) => {
+    const reports = [SERVING, { ...SERVING, damaged: REPAIRING }, third];
+    const copies = {
+      move: { source: 1, target: 2 },
+      members: { voters: [1, 2, 3] },
+      verifications,
+      vnode: (id) => reports[id - 1],
+    } as Copies;
+    expect(judgeRemainingCopies(copies)).toMatchObject(verdict);
+  },
+);

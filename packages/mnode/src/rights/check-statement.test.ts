@@ -85,6 +85,7 @@ test.each([
 
 test.each([
   ['drop table if exists c2, a1', 'done', ['c2']],
+  ['drop table if exists a1', 'done', ['c2']],
   ['drop table if exists c2', 'done', ['a1', 'c2']],
   ['drop table a1, c2', 'missing', ['a1', 'c2']],
 ])('"%s" is %s, and leaves %j', async (sql, outcome, left) => {

@@ -30,13 +30,13 @@ function catalogOf(tags: Column[]) {
   return { supertable, db: { name: 'd', options: { precision: 'ms' }, supertables } as DbState };
 }
 
-/** Whether the grant lets its user read a table that has 'north' in each of these tags. */
+/** Whether the grant lets its user read some tables of a supertable with these tags. */
 function opens(grant: TableGrant, tags: Column[]): boolean {
   const { db, supertable } = catalogOf(tags);
   const user = { name: 'u', grants: [], tableGrants: [grant] };
   const state = { dbs: new Map([['d', db]]), users: new Map([['u', user]]) } as SdbState;
   const scope = new TableRights(state, db, ['u']).scopeOf(supertable, 'read');
-  return hasNewTable(scope, tags, { name: 't', tags: tags.map(() => bytesOf('north')) });
+  return scope !== false;
 }
 
 test.each([
@@ -64,6 +64,7 @@ test.each(['u', limitedLogin('u', 'k')])(
 
 test.each([
   ['', []],
+  ["site(room) = 'a'", [2]],
   ["tbname = 'site'", []],
   ["room = 'a' or lower(site) in ('b', 'room')", [2, 1]],
 ])('"%s" names the tags %j', (condition, ids) => {
@@ -73,6 +74,7 @@ test.each([
 test.each([
   ["site = 'site'", 'place', "place = 'site'"],
   ["lower(site) = 'a'", 'My Site', "lower(`My Site`) = 'a'"],
+  ["site(site) = 'a'", 'place', "site(place) = 'a'"],
   ["room = 'a'", 'place', "room = 'a'"],
 ])('"%s" with site renamed to %s is "%s"', (condition, name, renamed) => {
   expect(withTagRenamed(grantOf(condition), 'site', name).condition).toBe(renamed);

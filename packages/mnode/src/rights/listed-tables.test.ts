@@ -45,3 +45,14 @@ test('a bug does not pass for an outage', async () => {
   catalog.harness.cluster.vnodes.failure = new Error('a bug');
   await expect(catalog.attempt('show stables')).rejects.toThrow('a bug');
 });
+
+test.each([
+  ['read on d.s', 'done'],
+  ['read on d.other', 'missing'],
+])('with "%s", showing a rollup of s is %s', async (grants, outcome) => {
+  const catalog = await SampleCatalog.open(grants);
+  await catalog.run('create tsma hourly on s function(avg(v)) interval(1h)');
+  const listed = await catalog.column('show tsmas', 'tsma_name', 'u');
+  expect(listed).toEqual(outcome === 'done' ? ['hourly'] : []);
+  expect(await catalog.attempt('show create tsma hourly')).toBe(outcome);
+});

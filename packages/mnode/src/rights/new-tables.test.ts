@@ -110,3 +110,13 @@ test('a user who may insert nowhere in the database is refused outright', async 
   const catalog = await SampleCatalog.open('read on d.*; insert on e.plain');
   expect(await outcomeOf(ensureSeries(catalog, { s: { n: 1 } }))).toBe('refused');
 });
+
+test('the series of a supertable that was dropped meanwhile fail', async () => {
+  const catalog = await SampleCatalog.open(`${SITE_1}; insert on d.plain`);
+  const { uid, schema } = await catalog.table('s');
+  await catalog.run('drop table s');
+  const series = [{ name: 'n', tags: [1, 0], tagHash: NO_TAG_HASH }];
+  const groups = [{ supertable: 's', uid, tags: schema.tags, series }];
+  const request = catalog.mnode.ensureSeries({ db: 'd', session: sessionOf('u'), groups });
+  expect(await outcomeOf(request)).toBe('missing');
+});

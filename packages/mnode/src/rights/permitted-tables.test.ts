@@ -74,9 +74,7 @@ test('a damaged vgroup fails only the lookups that need its tags', async () => {
 test('an offline vgroup fails the lookups of its own tables, and the lists', async () => {
   const catalog = await SampleCatalog.open('read on d.s with site = 1');
   const { harness } = catalog;
-  const second = await harness.join('h2:6030', (dnode) => (dnode.version = harness.first.version));
-  await catalog.run("alter dnode 1 balance 'vnode:3-dnode:2'");
-  await harness.run(10);
+  const second = await catalog.addDnode();
   second.isUp = false;
   await harness.run(15);
   const outage = { code: ErrorCode.RPC_NETWORK_UNAVAIL };
@@ -91,4 +89,11 @@ test('a vgroup that lacks earlier changes is not asked', async () => {
   catalog.harness.cluster.vnodes.write = () => Promise.reject(failure);
   await catalog.run('alter table s add tag room int');
   await expect(namesFound(catalog, ['a1'], ['read'])).rejects.toMatchObject({ code: failure.code });
+});
+
+test('a new leader asks a vgroup before its dnode has reported', async () => {
+  const catalog = await SampleCatalog.open('read on d.s with site = 1');
+  await catalog.addDnode();
+  await catalog.harness.restartMnode();
+  expect(await namesFound(catalog, ['b1'], ['read'])).toEqual(['b1']);
 });

@@ -11,6 +11,7 @@ import {
 import { defaultMnodeConfig } from '../config.ts';
 import type { Mnode } from '../mnode.ts';
 import { ClusterHarness, oneTableEach } from './cluster-harness.ts';
+import type { FakeDnode } from './fake-cluster.ts';
 import { responseOf, rootSession } from './harness.ts';
 
 /** The login of the token `k` of the user `u`. */
@@ -83,6 +84,18 @@ export class SampleCatalog {
 
   get mnode(): Mnode {
     return this.harness.mnode;
+  }
+
+  /** Adds a second dnode, which takes over vgroup 3 with the table `b1`. */
+  async addDnode(): Promise<FakeDnode> {
+    const { harness } = this;
+    const second = await harness.join(
+      'h2:6030',
+      (dnode) => (dnode.version = harness.first.version),
+    );
+    await this.run("alter dnode 1 balance 'vnode:3-dnode:2'");
+    await harness.run(10);
+    return second;
   }
 
   /** Runs statements as root. */

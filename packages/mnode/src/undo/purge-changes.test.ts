@@ -45,6 +45,8 @@ test.each([
     sender: { commit: async (some: SdbRecord[]) => records.push(...some) },
     logger: { info: () => logged.push('info'), warn: () => logged.push('warn') },
   } as Context;
+  await purgeChanges(context, reason, () => []);
+  expect(records).toEqual([]);
   await purgeChanges(context, reason, (all) => all);
   const compacted = records.filter((record) => 'marks' in record && record.marks.needsCompaction);
   expect(compacted).toMatchObject(vgIds.map((vgId) => ({ vgId })));

@@ -10,7 +10,9 @@ test.each([
   const catalog = await SampleCatalog.open();
   const { columns, tags } = (await catalog.table('s')).schema;
   const id = await catalog.change(`alter table s drop ${what}`);
-  const sent = await catalog.sentTo(2, () => catalog.run(`undo ${id}`));
+  const sent = await catalog.sentTo(2, async () => {
+    expect(await catalog.execute(`undo ${id}`)).not.toHaveProperty('warning');
+  });
   expect(sent.map(({ kind }) => kind)).toEqual(kinds);
   expect((await catalog.table('s')).schema).toMatchObject({ columns, tags });
   expect(await catalog.changeIds()).toEqual([]);
@@ -55,4 +57,9 @@ test.each([
   await catalog.begin(UPDATED, 'o1');
   const { warning } = await catalog.execute(`undo ${id}`);
   expect(warning).toEqual(warns ? expect.stringContaining(`changes (${later})`) : undefined);
+});
+
+test('the mnode does not undo a delete', async () => {
+  const catalog = await SampleCatalog.open();
+  await expect(catalog.run(`undo ${await catalog.begin()}`)).rejects.toThrow('undo failed');
 });

@@ -1,7 +1,17 @@
 /** Which changes are listed, and who may end them. */
+import { Level, versionWithLevel } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { DELETED, GRACE_MS, SampleCatalog } from '../testing/sample-catalog.ts';
+
+const CHANGE = {
+  db: 'd',
+  table: { uid: 1, name: 's' },
+  schemaUid: 1,
+  user: 'root',
+  sql: '',
+  effect: DELETED,
+};
 
 test('each change gets a higher id, the time, and 1,000 characters of its text', async () => {
   const catalog = await SampleCatalog.open();
@@ -14,24 +24,40 @@ test('each change gets a higher id, the time, and 1,000 characters of its text',
   });
 });
 
-test('nothing is listed below the feature level', async () => {
+test.each([
+  [Level.undo - 1, { kind: 'refused', reason: 'the cluster is not upgraded yet' }],
+  [Level.undo, { kind: 'listed' }],
+])('at feature level %i, a change is %j', async (level, expected) => {
   const harness = await ClusterHarness.open(1, { dropGraceMs: GRACE_MS });
+  harness.first.version = versionWithLevel(harness.first.version, level);
+  await harness.run(1);
   await harness.fill('d', 1);
-  const result = await harness.mnode.feed.beginUndoable({ db: 'd', vgIds: [2] });
-  expect(result).toEqual({ kind: 'refused', reason: 'the cluster is not upgraded yet' });
+  const result = await harness.mnode.feed.beginUndoable({ ...CHANGE, vgIds: [2] });
+  expect(result).toMatchObject(expected);
 });
 
-test('a full disk refuses only the changes of its own vgroups', async () => {
+test('a full disk refuses the changes that reach one of its vgroups, while it is online', async () => {
   const catalog = await SampleCatalog.open();
   const { harness } = catalog;
-  const { version } = harness.first;
-  const load = { ...harness.first.load, disk: 100 };
-  await harness.join('h2:6030', (dnode) => void Object.assign(dnode, { version, load }));
-  const id = await catalog.begin();
-  expect(await catalog.changeIds()).toEqual([id]);
-  harness.first.load = load;
-  await harness.report(harness.first);
-  await expect(catalog.begin()).rejects.toThrow('the disk of dnode 1 is full');
+  const begin = (...vgIds: number[]) => catalog.mnode.feed.beginUndoable({ ...CHANGE, vgIds });
+  const second = await catalog.addDnode();
+  second.load = { ...second.load, disk: 100 };
+  await harness.report(second);
+  expect(await begin(2)).toMatchObject({ kind: 'listed' });
+  expect(await begin(2, 3)).toEqual({ kind: 'refused', reason: 'the disk of dnode 2 is full' });
+  second.isUp = false;
+  await harness.run(15);
+  expect(await begin(2, 3)).toMatchObject({ kind: 'listed' });
+});
+
+test('a purge of several kinds of change discards the values of each', async () => {
+  const catalog = await SampleCatalog.open();
+  await catalog.begin();
+  await catalog.run('alter table s drop column v');
+  expect(await catalog.sentTo(2, () => catalog.run('purge dropped'))).toMatchObject([
+    { kind: 'keepColumns', columns: [] },
+    { kind: 'trimUndoLog', keptIds: [] },
+  ]);
 });
 
 test.each([

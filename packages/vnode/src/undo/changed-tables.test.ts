@@ -1,11 +1,10 @@
 /** Which tables, times and columns a record saves. */
-import { readSubmit } from '@tdnode/common';
 import type { Change } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { A, B, METERS, PLAIN, PUMP, SCHEMA } from '../../test/sole-vnode.ts';
 import { UndoVnode } from '../../test/undo-vnode.ts';
+import { RecordType } from '../record-type.ts';
 import { payloadOf } from '../vnode-write.ts';
-import { correctedTables } from './changed-tables.ts';
 
 const KEEP = { kind: 'keepDeleted', undoId: 1, rollups: [] } as const;
 const [STATES, STATES_OF_A, STATES_OF_B] = [400, 401, 402];
@@ -78,10 +77,17 @@ test.each([
   },
 );
 
-test('a correction of a purged supertable changes no table', () => {
-  const host = new UndoVnode();
-  const [group] = readSubmit(payloadOf(host.submitOf(undefined, [{ at: 0 }])));
-  host.change({ kind: 'dropStable', uid: METERS });
-  const { meta, store } = host.vnode;
-  expect(correctedTables({ meta, store, version: 9 }, group!, Uint32Array.of(0))).toBeUndefined();
+test.each<[Change, unknown]>([
+  [{ kind: 'dropTables', uids: [A] }, [[B, 0, 0, null]]],
+  [{ kind: 'dropStable', uid: METERS }, undefined],
+])('a correction that is replayed on metadata after %j saves %j', (drop, saved) => {
+  const host = new UndoVnode().fill(1, [A, B]);
+  const write = host.submitOf({ mode: 'erase', sender: 5, number: 1, undoId: 1 }, [
+    { at: 0 },
+    { uid: B, at: 0 },
+  ]);
+  host.change(drop);
+  const version = host.vnode.appliedVersion + 1;
+  host.vnode.replay({ version, type: RecordType.submit, payload: payloadOf(write) });
+  expect(host.saved(1)).toEqual(saved);
 });

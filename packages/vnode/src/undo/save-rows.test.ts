@@ -63,12 +63,26 @@ test.each([
   expect(sortedText(host.saved(1)!)).toBe(sortedText(expected));
 });
 
-test('each table is linked, also if it has a file of its own', () => {
-  const host = new UndoVnode();
-  for (const uid of [A, B]) host.fill(3, [uid]).vnode.flush();
-  const expected = scanned(host, 0, 2);
-  expect(deleteWith(host, 0, 2, {})).toEqual(['links']);
-  expect(host.saved(1)).toEqual(expected);
+test.each([[[A]], [[A, B]]])(
+  'the files of the tables %j are linked, and closed after a read',
+  (uids) => {
+    const host = new UndoVnode();
+    for (const uid of uids) host.fill(3, [uid]).vnode.flush();
+    const expected = scanned(host, 0, 2);
+    expect(deleteWith(host, 0, 2, {})).toEqual(['links']);
+    expect(host.saved(1)).toEqual(expected);
+    expect(host.disk.openPaths.filter((path) => path.includes('/undo/'))).toEqual([]);
+  },
+);
+
+test('a file without a checksum is copied, because a snapshot could not send its link', () => {
+  const host = new UndoVnode().fill(3);
+  host.vnode.flush();
+  const all = { from: -Infinity, to: Infinity };
+  const earlier = host.vnode.store.earlierRows(Uint32Array.of(1), all);
+  for (const { entry } of earlier.segments(1, 1, all).files) Object.assign(entry.info, { crc: 0 });
+  earlier.close();
+  expect(deleteWith(host, 0, 2, {})).toEqual(['rows']);
 });
 
 test('many linked ranges are read in several pages', () => {

@@ -1,7 +1,7 @@
 /** Which statements the undo log keeps, through trims, flushes, restarts and disk errors. */
 import type { Fault } from '@tdnode/testkit';
 import { describe, expect, test } from 'vitest';
-import { A } from '../../test/sole-vnode.ts';
+import { A, B } from '../../test/sole-vnode.ts';
 import { RESERVE_BYTES, UndoVnode } from '../../test/undo-vnode.ts';
 
 const IDS = [1, 2, 3];
@@ -31,6 +31,7 @@ describe.each(STAGES)('while the rows %s', (_, reachStage) => {
     const host = withDeletes();
     reachStage(host);
     host.trim(nextId, keptIds);
+    expect(IDS.filter((id) => host.page(id).kind !== 'none')).toEqual(left);
     host.inEveryState(() => {
       expect(IDS.flatMap((id) => host.savedTimes(id) ?? [])).toEqual(left);
       expect(host.undoFiles().map((name) => parseInt(name))).toEqual(left);
@@ -131,6 +132,7 @@ test('beyond 32 waiting jobs, a write runs the oldest', () => {
 test.each<[string, (host: UndoVnode) => void]>([
   ['is done', (host) => host.save()],
   ['is trimmed', (host) => host.trim(2)],
+  ['is stopped', (host) => host.vnode.undo.stop()],
 ])('a job that %s releases the segment files that it has pinned', (_, endJob) => {
   const host = new UndoVnode().fill(2);
   host.vnode.flush();
@@ -159,6 +161,32 @@ test.each<Fault & { left: number[] }>([
   host.inEveryState(() => expect(IDS.flatMap((id) => host.savedTimes(id) ?? [])).toEqual(left));
 });
 
+test('a failed seal spares the statements of earlier flushes', () => {
+  const host = withDeletes();
+  host.vnode.flush();
+  host.delete(4, 4);
+  host.fs.fail({ operation: 'syncFolder', code: 'EIO', pathPart: '/undo' });
+  host.vnode.flush();
+  expect(host.vnode.undo.files.ids()).toEqual(IDS);
+});
+
+test('each statement copies a million values over all its records, and then links files', () => {
+  const host = new UndoVnode().fill(333_334).fill(2, [B]);
+  const linking = () =>
+    host
+      .undoFiles()
+      .filter((name) => name.endsWith('.seg'))
+      .map((name) => parseInt(name));
+  host.vnode.flush();
+  host.delete(1, 0, Infinity);
+  host.delete(2, 0, 0, B);
+  host.save();
+  expect(linking()).toEqual([]);
+  host.delete(1, 1, 1, B);
+  host.save();
+  expect(linking()).toEqual([1]);
+});
+
 test.each([
   { freeBytes: RESERVE_BYTES, saved: [1] },
   { freeBytes: RESERVE_BYTES - 1, saved: undefined },
@@ -183,6 +211,9 @@ test('an error that is not of the disk is thrown', () => {
   const host = withDeletes();
   host.fs.fail({ operation: 'create', code: 'a bug', pathPart: '/undo' });
   expect(() => host.save()).toThrow('a bug');
+  host.save();
+  host.fs.fail({ operation: 'unlink', code: 'a bug', pathPart: '/undo' });
+  expect(() => host.trim(4)).toThrow('a bug');
 });
 
 test('a trim that cannot remove a file succeeds, and the next one removes it', () => {
