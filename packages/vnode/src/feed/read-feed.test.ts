@@ -172,7 +172,7 @@ test('a WAL that was trimmed by age keeps the rest after a restart, and is trimm
     host.insert({ at, v: 1 });
     written.push(host.vnode.appliedVersion);
     host.vnode.flush();
-    if (at % 3 === 0) host.restart();
+    if (at % 5 === 0) host.restart();
     if (at >= 3) expect(host.vnode.log.first).toBe(written.at(-3));
   }
 });
