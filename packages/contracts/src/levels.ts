@@ -189,7 +189,7 @@ export const Level = {
   runningReads: 38,
 
   // Release 0.6.0
-  /** Aggregates' states tell infinities, NaN and large integers apart from no value. */
+  /** Partial states tell a sum of opposite infinities from no sum, and `spread` keeps 64 bits. */
   exactStates: 39,
 } as const;
 

@@ -96,6 +96,8 @@ const functionCall = struct({
   tracksRow: bool,
   /** A window in which a table has no value takes its last known one. */
   carries: bool,
+  /** The state of a sum of doubles says whether it has values, and that of `spread` has unrounded integers. */
+  hasExactState: since(Level.exactStates, bool),
 });
 export type FunctionCall = TypeOf<typeof functionCall>;
 
@@ -181,7 +183,10 @@ const stateColumn = struct({
   type: sqlType,
   /** Windows that begin before this time lack it. */
   from: advisory(Level.rollupCoverage, f64),
-  /** For a sum of integers, the column that counts them. A NULL beside a count above 0 is an overflow. */
+  /**
+   * For a sum, the column that counts its values. A NULL beside a count above 0 is an overflow of
+   * integers or, for a call that `hasExactState`, a sum of opposite infinities.
+   */
   countColId: advisory(Level.rollupCoverage, f64),
   /** It stores another function than the call's, as a mean does for a sum. */
   isSubstitute: since(Level.sharedStates, bool),

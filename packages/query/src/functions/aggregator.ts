@@ -14,7 +14,7 @@ export interface RowRange {
   to: number;
 }
 
-/** Ranges of rows, none empty: the k-th is `[from[k], to[k])`, and belongs to `slots[k]`. */
+/** Ascending ranges of rows, none empty: the k-th is `[from[k], to[k])`, and belongs to `slots[k]`. */
 export interface SlotRanges {
   readonly from: Int32Array;
   readonly to: Int32Array;
@@ -42,7 +42,8 @@ export type SlotBounds = (slot: number) => readonly [start: number, end: number]
  * In a fragment the calls are `grow`, any mix of `addStats` and `add`, then `partial`. At the
  * coordinator they are `grow`, `merge` for every row of every fragment, then `result`. Merging the
  * partial states of any split of the rows gives the result of a single aggregator, up to
- * floating-point rounding.
+ * floating-point rounding. So a state must tell "no value" from every value, including the
+ * infinities, and from the NaN that arithmetic on them can give.
  *
  * Slots are dense from 0. `add` gets rows that all passed the filter, ascending in time. Arguments
  * must not be retained: values that are needed later are copied.
@@ -180,7 +181,7 @@ export interface StateRecipe {
   readonly takesAnyType?: true;
   /** The feature level from which `create tsma` may name it, if later than that of rollups. */
   readonly level?: number;
-  /** Converts those results, in that order. */
+  /** Converts those results, in that order. The count of a sum may follow them. */
   readonly partialOf: (stored: readonly Vector[], rows: number, call: FunctionCall) => Vector[];
   /** The one of `needs` that is a multiple of ticks, and so depends on the database's precision. */
   readonly inTicks?: string;
@@ -240,7 +241,7 @@ export interface FunctionDefinition {
   /** The type and width of the result, given those of the column. */
   result(type: SqlType, bytes: number): { readonly type: SqlType; readonly bytes: number };
   /** The number of columns that `partial` returns. */
-  readonly partialColumns: number;
+  readonly partialColumns: number | ((call: FunctionCall) => number);
   create(call: FunctionCall): Aggregator;
   /**
    * Computes results directly from a `partial` that covers all rows of its slots, with NaN for no

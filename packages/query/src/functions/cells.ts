@@ -40,7 +40,7 @@ export class Cells {
 
   setNumber(slot: number, value: number | bigint): void {
     if (typeof value === 'bigint') {
-      if (value >= -MAX_EXACT && value <= MAX_EXACT) return this.setNumber(slot, Number(value));
+      if (fitsDouble(value)) return this.setNumber(slot, Number(value));
       this.#wide ??= new Map();
       this.#wide.set(slot, value);
       this.#numbers[slot] = Number(value);
@@ -94,6 +94,28 @@ function longBytes(length: number): number {
 }
 
 const MAX_EXACT = 2n ** 53n;
+const MIN_EXACT = -MAX_EXACT;
+
+/** Whether an f64 vector may hold this integer. It may then arrive as a number or as a bigint. */
+export function fitsDouble(value: bigint): boolean {
+  return value >= MIN_EXACT && value <= MAX_EXACT;
+}
+
+/**
+ * Converts a bound for f64 vectors. Their integers are within ±2⁵³, so a wider bound is equivalent
+ * to infinity.
+ */
+export function asBound(bound: number | bigint): number {
+  if (typeof bound === 'number' || fitsDouble(bound)) return Number(bound);
+  return bound > 0n ? Infinity : -Infinity;
+}
+
+/** `a - b`. Integers of 64 bits are subtracted before they are rounded. */
+export function difference(a: number | bigint, b: number | bigint): number {
+  if (typeof a === 'number' && typeof b === 'number') return a - b;
+  const areIntegers = Number.isInteger(Number(a)) && Number.isInteger(Number(b));
+  return areIntegers ? Number(BigInt(a) - BigInt(b)) : Number(a) - Number(b);
+}
 
 /** A value of an i64 vector as number, bigint, or NaN for NULL. */
 export function wideValue(bits: bigint, unsigned: boolean): number | bigint {

@@ -8,8 +8,8 @@ import type { TaosError, Vector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition } from './aggregator.ts';
 import { parseCounter } from './counter.ts';
+import { FloatSum, floatSumColumns } from './float-sum.ts';
 import { STORED_COUNTER } from './stored-states.ts';
-import { sum } from './sum.ts';
 import { isNumeric } from './types.ts';
 
 /** The error for a group that a window or another function needs as one series, and that is not one. */
@@ -44,7 +44,8 @@ class Spans implements Aggregator {
   }
 
   addSpan(slot: number, value: number, ticks: number): void {
-    this.#plus(slot, value * ticks, ticks);
+    // An infinity times 0 would be NaN.
+    this.#plus(slot, ticks === 0 ? 0 : value * ticks, ticks);
   }
 
   partial(slots: number): Vector[] {
@@ -110,9 +111,9 @@ export const increase: FunctionDefinition = {
     statistics: 'none',
     example: 'select increase(a) from t1 interval(10s)',
   },
-  partialColumns: sum.partialColumns,
+  partialColumns: floatSumColumns,
   accepts: isNumeric,
-  create: (call) => sum.create({ ...call, type: SqlType.DOUBLE }),
+  create: (call) => new FloatSum(call),
 };
 
 /** Calls with parameters have a name of their own, because an older vnode would ignore those. */

@@ -1,6 +1,7 @@
 /** The rules by which `increase` reads a counter. */
 import { SqlType, invalidOperation, type F64Vector, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
+import { difference } from './cells.ts';
 
 /** A value of a counter. */
 export type Reading = number | bigint;
@@ -75,6 +76,8 @@ export class Counter {
   }
 
   #isTolerated(distance: number, reading: Reading): boolean {
+    // The rounding error of an infinite reading would excuse any step.
+    if (distance === Infinity) return false;
     return distance <= this.#tolerance + Math.abs(Number(reading)) * this.#epsilon;
   }
 }
@@ -82,10 +85,4 @@ export class Counter {
 function epsilonOf(type: SqlType): number {
   if (type === SqlType.FLOAT) return FLOAT_EPSILON;
   return type === SqlType.DOUBLE ? Number.EPSILON : 0;
-}
-
-/** `a - b`, which 64-bit integers need not be rounded for. */
-function difference(a: Reading, b: Reading): number {
-  if (typeof a === 'number' && typeof b === 'number') return a - b;
-  return Number.isInteger(Number(a)) ? Number(BigInt(a) - BigInt(b)) : Number(a) - Number(b);
 }

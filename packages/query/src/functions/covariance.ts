@@ -6,6 +6,7 @@
 import { SqlType, type F64Vector, type Vector } from '@tdnode/common';
 import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
 import { isNull } from './cells.ts';
+import { interpolate } from './interpolate.ts';
 import { isNumeric } from './types.ts';
 
 /** The columns of a state. */
@@ -84,11 +85,14 @@ class Moments implements Aggregator {
     const state = this.#state;
     const before = state[COUNT]![slot]!;
     const share = count / (before + count);
-    const dx = x - state[MEAN_X]![slot]!;
-    const dy = y - state[MEAN_Y]![slot]!;
+    const meanX = state[MEAN_X]![slot]!;
+    const meanY = state[MEAN_Y]![slot]!;
+    // An infinity has no deviation, wherever it is among the rows.
+    const dx = Number.isFinite(x) ? x - meanX : NaN;
+    const dy = Number.isFinite(y) ? y - meanY : NaN;
     state[COUNT]![slot] = before + count;
-    state[MEAN_X]![slot]! += dx * share;
-    state[MEAN_Y]![slot]! += dy * share;
+    state[MEAN_X]![slot] = interpolate(meanX, x, share);
+    state[MEAN_Y]![slot] = interpolate(meanY, y, share);
     state[XX]![slot]! += before * share * dx * dx;
     state[YY]![slot]! += before * share * dy * dy;
     state[XY]![slot]! += before * share * dx * dy;

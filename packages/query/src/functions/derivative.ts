@@ -1,5 +1,6 @@
 /** `derivative(column, unit, flag)`: the rate of change between consecutive values. */
 import { precisionOfTicks, SqlType, timeArithmetic } from '@tdnode/common';
+import { difference } from './cells.ts';
 import { seriesFunction } from './series.ts';
 
 export const derivative = seriesFunction({
@@ -21,7 +22,7 @@ export const derivative = seriesFunction({
     let beforeTime = NaN;
     return {
       next(value, time) {
-        const change = changeOf(beforeValue, value);
+        const change = difference(value, beforeValue);
         // Two rows of a subquery may have equal times, and then have no derivative.
         const elapsed = change === change ? Math.abs(times.between(beforeTime, time)) / unit : 0;
         beforeValue = value;
@@ -31,10 +32,3 @@ export const derivative = seriesFunction({
     };
   },
 });
-
-/** Subtracts exactly for integers beyond ±2⁵³. NaN if there is no previous value. */
-function changeOf(before: number | bigint, value: number | bigint): number {
-  if (before !== before || (typeof before === 'number' && typeof value === 'number'))
-    return Number(value) - Number(before);
-  return Number(BigInt(value) - BigInt(before));
-}

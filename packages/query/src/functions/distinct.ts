@@ -8,7 +8,7 @@ import { stringVector, valueOf } from './cells.ts';
 import { count } from './count.ts';
 import { NO_DOUBLES } from './short-arrays.ts';
 import { sum } from './sum.ts';
-import { keyBytes, keyOf, decodeKey, encodeKey, valueOfKey } from './value-key.ts';
+import { keyBytes, keyOf, decodeKey, encodeKey, jsonOfKeys, valueOfKey } from './value-key.ts';
 import type { Key } from './value-key.ts';
 
 /** A smaller set is not worth a write. It spills with its slot. */
@@ -78,7 +78,7 @@ export class Distinct implements Aggregator {
     const states = this.#sets.slice(0, slots).map((set, slot) => {
       const values = Array.from(set, encodeKey);
       const parts = this.parts.get(slot);
-      return Buffer.from(JSON.stringify(parts === undefined ? values : [...values, ...parts]));
+      return jsonOfKeys(parts === undefined ? values : [...values, ...parts], set);
     });
     return [stringVector(states, slots)];
   }
@@ -87,10 +87,15 @@ export class Distinct implements Aggregator {
     const [states] = partial;
     if (states?.kind !== 'str') return false;
     const bytes = states.bytes.subarray(states.offsets[row], states.offsets[row + 1]);
-    const values = JSON.parse(Buffer.from(bytes).toString()) as (number | string | SetPart)[];
+    const values = JSON.parse(Buffer.from(bytes).toString()) as (
+      | number
+      | string
+      | null
+      | SetPart
+    )[];
     const set = this.#sets[slot]!;
     for (const value of values)
-      if (typeof value === 'object') this.#addPart(slot, value);
+      if (typeof value === 'object' && value !== null) this.#addPart(slot, value);
       else this.#insert(set, decodeKey(value));
     this.isFull ||= set.size > MAX_SET_VALUES;
     return false;

@@ -4,11 +4,11 @@
  */
 import type { Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
-import { Reduction, maxNumber, minNumber, reduceRanges } from '@tdnode/kernels';
+import { Reduction, reduceRanges } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown, grownInts, type Aggregator, type RowRange, type SlotRanges } from './aggregator.ts';
 import { Cells, wideValue } from './cells.ts';
-import { maxIndex, minIndex } from './ranges.ts';
+import { extremeOf, extremeRow, hasWorst, worstOf } from './ranges.ts';
 import { NO_DOUBLES, NO_INTS } from './short-arrays.ts';
 
 export class Extreme implements Aggregator {
@@ -33,11 +33,10 @@ export class Extreme implements Aggregator {
   add(slot: number, input: Vector, range: RowRange, origin: number): void {
     const { from, to } = range;
     if (input.kind === 'f64' && !this.#tracksRow) {
-      const best = this.#isMax ? maxNumber(input.data, from, to) : minNumber(input.data, from, to);
-      if (best !== Infinity && best !== -Infinity) this.#take(slot, best);
+      this.#addNumbers(slot, input.data, from, to);
       return;
     }
-    const row = this.#isMax ? maxIndex(input, from, to) : minIndex(input, from, to);
+    const row = extremeRow(input, from, to, this.#isMax);
     if (row < 0 || !this.#take(slot, valueAt(input, row), range.ts[row]!)) return;
     this.#times[slot] = range.ts[row]!;
     this.#origins[slot] = origin;
@@ -46,15 +45,20 @@ export class Extreme implements Aggregator {
   addRanges(input: Vector, ranges: SlotRanges): boolean {
     const values = this.#values.exactNumbers;
     if (input.kind !== 'f64' || this.#tracksRow || values === undefined) return false;
-    const { slots, count } = ranges;
+    const { from, to, slots, count } = ranges;
     const isMax = this.#isMax;
     const extremes = reduceRanges(input.data, ranges, isMax ? Reduction.MAX : Reduction.MIN);
+    const worst = worstOf(isMax);
+    let hasSkipped = false;
     for (let k = 0; k < count; k++) {
       const best = extremes[k]!;
       const before = values[slots[k]!]!;
-      if (Number.isFinite(best) && !(isMax ? before >= best : before <= best))
-        values[slots[k]!] = best;
+      if (best === worst) hasSkipped = true;
+      else if (!(isMax ? before >= best : before <= best)) values[slots[k]!] = best;
     }
+    // Nearly always, the skipped ranges have only NULLs.
+    if (hasSkipped && hasWorst(input.data, from[0]!, to[count - 1]!, isMax))
+      for (let k = 0; k < count; k++) this.#addNumbers(slots[k]!, input.data, from[k]!, to[k]!);
     return true;
   }
 
@@ -96,6 +100,11 @@ export class Extreme implements Aggregator {
 
   origins(slots: number): Int32Array {
     return this.#origins.subarray(0, slots);
+  }
+
+  #addNumbers(slot: number, data: Float64Array, from: number, to: number): void {
+    const best = extremeOf(data, from, to, this.#isMax);
+    if (best === best) this.#take(slot, best);
   }
 
   /** Among equal values the earliest row wins, whatever the order of the tables. */

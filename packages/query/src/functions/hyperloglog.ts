@@ -9,7 +9,7 @@
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
-import { isNull, stringVector, wideValue } from './cells.ts';
+import { fitsDouble, isNull, stringVector, wideValue } from './cells.ts';
 
 const BITS = 14;
 const REGISTERS = 1 << BITS;
@@ -128,8 +128,7 @@ class HyperLogLog implements Aggregator {
     // by its 64 bits.
     const exact =
       input.kind === 'f64' ? input.data[row]! : wideValue(input.data[row]!, input.unsigned);
-    const value = Number(exact);
-    if (typeof exact === 'number' || Number.isSafeInteger(value)) scratch.setFloat64(0, value + 0);
+    if (typeof exact === 'number' || fitsDouble(exact)) scratch.setFloat64(0, Number(exact) + 0);
     else scratch.setBigUint64(0, BigInt.asUintN(64, exact));
     addHash(sketch, scratch.getInt32(0), scratch.getInt32(4));
   }

@@ -82,7 +82,7 @@ class IncreaseWithin implements Aggregator {
       this.#addGrowth(slot, this.#counter.step(last, this.#firsts.number(slot)));
       this.#setFirst(slot, first, firstTime);
     }
-    this.#addGrowth(slot, growths.data[row]!);
+    this.#growths[slot]! += growths.data[row]!;
     return false;
   }
 

@@ -13,16 +13,21 @@ export const mavg = seriesFunction({
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
   start({ parameters }) {
     const size = parameters[0]!;
-    const ring = new Float64Array(size);
+    // Nothing is subtracted, so an infinity or a large value leaves no trace. The ring has the values
+    // of this cycle, and after them the sums from each value of the previous cycle to its end.
+    const ring = new Float64Array(size + 1);
     let count = 0;
-    let sum = 0;
+    let sumOfCycle = 0;
     return {
       next(value) {
         const at = count++ % size;
-        sum += Number(value) - ring[at]!;
         ring[at] = Number(value);
-        // Recompute the sum once per cycle, so that rounding errors do not accumulate.
-        if (at === size - 1) sum = ring.reduce((a, b) => a + b, 0);
+        sumOfCycle += ring[at];
+        const sum = ring[at + 1]! + sumOfCycle;
+        if (at === size - 1) {
+          for (let i = at - 1; i > 0; i--) ring[i]! += ring[i + 1]!;
+          sumOfCycle = 0;
+        }
         return count < size ? NaN : sum / size;
       },
     };

@@ -6,7 +6,15 @@ import type { SqlType, Vector } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { stringVector, valueOf } from './cells.ts';
-import { keyBytes, keyOf, decodeKey, valueOfKey, encodeKey, type Key } from './value-key.ts';
+import {
+  keyBytes,
+  keyOf,
+  decodeKey,
+  valueOfKey,
+  encodeKey,
+  jsonOfKeys,
+  type Key,
+} from './value-key.ts';
 
 type Choice = (counts: ReadonlyMap<Key, number>) => Key | undefined;
 
@@ -47,7 +55,7 @@ export class ValueCounts implements Aggregator {
   partial(slots: number): Vector[] {
     const states = this.#counts.slice(0, slots).map((counts) => {
       const entries = Array.from(counts, ([key, count]) => [encodeKey(key), count]);
-      return Buffer.from(JSON.stringify(entries));
+      return jsonOfKeys(entries, counts);
     });
     return [stringVector(states, slots)];
   }
@@ -56,7 +64,7 @@ export class ValueCounts implements Aggregator {
     const [states] = partial;
     if (states?.kind !== 'str') return false;
     const bytes = states.bytes.subarray(states.offsets[row], states.offsets[row + 1]);
-    const entries = JSON.parse(Buffer.from(bytes).toString()) as [number | string, number][];
+    const entries = JSON.parse(Buffer.from(bytes).toString()) as [number | string | null, number][];
     for (const [key, count] of entries) this.#count(slot, decodeKey(key), count);
     return false;
   }

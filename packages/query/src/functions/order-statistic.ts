@@ -79,7 +79,11 @@ function bySample(values: Float64Array, rank: number): Bucket | undefined {
     } else inside[count++] = value; // writes past the end are dropped; checked below
   }
   if (count > inside.length || rank < below || rank >= below + count) return undefined;
-  return { values: inside.subarray(0, count), below, above: above === Infinity ? NaN : above };
+  return {
+    values: inside.subarray(0, count),
+    below,
+    above: below + count < values.length ? above : NaN,
+  };
 }
 
 /** The bucket that holds a rank. */
@@ -99,5 +103,5 @@ function bucketOf(values: Float64Array, least: number, scale: number, rank: numb
     if (valueBucket === bucket) inside[at++] = value;
     else if (value < above) above = value;
   }
-  return { values: inside, below, above: above === Infinity ? NaN : above };
+  return { values: inside, below, above: below + at < values.length ? above : NaN };
 }

@@ -5,6 +5,7 @@
 import { SqlType, type Vector } from '@tdnode/common';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { stringVector } from './cells.ts';
+import { interpolate } from './interpolate.ts';
 import { neighbours } from './order-statistic.ts';
 import { asNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
@@ -84,7 +85,7 @@ function interpolated(values: Float64Array, percent: number): number {
   const place = (percent / 100) * (values.length - 1);
   const rank = Math.floor(place);
   const [low, high] = neighbours(values, rank);
-  return low + (high - low) * (place - rank);
+  return interpolate(low, high, place - rank);
 }
 
 export const percentile: FunctionDefinition = {

@@ -1,6 +1,7 @@
 import type { StrVector } from '@tdnode/common';
 import { maxNumber, minNumber } from '@tdnode/kernels';
 import { grown } from './aggregator.ts';
+import { interpolate } from './interpolate.ts';
 import { neighbours } from './order-statistic.ts';
 import { RankTree } from './rank-tree.ts';
 import { numbersOf, ValueLists } from './value-lists.ts';
@@ -121,7 +122,7 @@ function treeValueAtRank(tree: RankTree, rank: number): number {
   let before = 0;
   let last = NaN;
   for (const { low, high, count } of tree.spread()) {
-    if (before + count >= rank) return low + (high - low) * ((rank - before) / count);
+    if (before + count >= rank) return interpolate(low, high, (rank - before) / count);
     before += count;
     last = high;
   }
@@ -145,5 +146,5 @@ function valueAtRank(values: Float64Array, rank: number): number {
   }
   if (below === 0) return value;
   const share = (rank - below) / Math.max(1, values.length / 100);
-  return share >= 1 ? value : before + (value - before) * share;
+  return share >= 1 ? value : interpolate(before, value, share);
 }

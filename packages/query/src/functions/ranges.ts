@@ -54,22 +54,27 @@ export function asNumbers(vector: Vector, from: number, to: number): Float64Arra
   return data;
 }
 
-/** Row of the least value, or -1 when all are NULL. */
-export function minIndex(vector: Vector, from: number, to: number): number {
-  if (vector.kind === 'f64') {
-    const least = minNumber(vector.data, from, to);
-    return least === Infinity ? -1 : vector.data.indexOf(least, from);
-  }
-  return wideBest(vector, from, to, false);
+/** The greatest or least of doubles; NaN when all are NULL. */
+export function extremeOf(data: Float64Array, from: number, to: number, isMax: boolean): number {
+  const best = isMax ? maxNumber(data, from, to) : minNumber(data, from, to);
+  return best !== worstOf(isMax) || hasWorst(data, from, to, isMax) ? best : NaN;
 }
 
-/** Row of the greatest value, or -1 when all are NULL. */
-export function maxIndex(vector: Vector, from: number, to: number): number {
-  if (vector.kind === 'f64') {
-    const greatest = maxNumber(vector.data, from, to);
-    return greatest === -Infinity ? -1 : vector.data.indexOf(greatest, from);
-  }
-  return wideBest(vector, from, to, true);
+/** The infinity that every other value beats. The kernels also return it for a range without values. */
+export function worstOf(isMax: boolean): number {
+  return isMax ? -Infinity : Infinity;
+}
+
+/** Whether that infinity is among the values. */
+export function hasWorst(data: Float64Array, from: number, to: number, isMax: boolean): boolean {
+  return (isMax ? minNumber(data, from, to) : maxNumber(data, from, to)) === worstOf(isMax);
+}
+
+/** Row of the greatest or least value, or -1 when all are NULL. */
+export function extremeRow(vector: Vector, from: number, to: number, isMax: boolean): number {
+  if (vector.kind !== 'f64') return wideBest(vector, from, to, isMax);
+  const best = extremeOf(vector.data, from, to, isMax);
+  return best === best ? vector.data.indexOf(best, from) : -1;
 }
 
 function wideBest(vector: Vector, from: number, to: number, isMax: boolean): number {

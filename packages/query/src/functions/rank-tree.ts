@@ -312,6 +312,8 @@ function collect(
 /** The stretch of all numbers whose bits start with the path. */
 function stretchOf({ level, high, low }: Path, count: number): Stretch {
   const key = numberOf(high, low);
+  // The other bit patterns in the cell of an infinity are NaN.
+  if (!Number.isFinite(key)) return { low: key, high: key, count, key, level: level - 1 };
   const far = numberOf(
     level === 1 ? high | 255 : high,
     level <= 2 ? -1 : low | (2 ** (48 - 8 * level) - 1),

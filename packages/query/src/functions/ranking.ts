@@ -2,7 +2,7 @@ import type { SqlType, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown, type Aggregator, type RowRange } from './aggregator.ts';
-import { Cells } from './cells.ts';
+import { Cells, asBound } from './cells.ts';
 import { valueAt } from './extreme.ts';
 
 interface Entry {
@@ -24,7 +24,7 @@ export class Ranking implements Aggregator {
   readonly #size: number;
   readonly #type: SqlType;
   readonly #entries: Entry[][] = [];
-  /** The value to beat once a slot is full; until then, the worst possible value. */
+  /** The value to beat once a slot is full; until then, NaN. */
   #thresholds: Float64Array = new Float64Array(0);
 
   constructor(call: FunctionCall, isTop: boolean, { listsNull = false } = {}) {
@@ -36,7 +36,7 @@ export class Ranking implements Aggregator {
 
   grow(slots: number): void {
     while (this.#entries.length < slots) this.#entries.push([]);
-    this.#thresholds = grown(this.#thresholds, slots, this.#isTop ? -Infinity : Infinity);
+    this.#thresholds = grown(this.#thresholds, slots, NaN);
   }
 
   add(slot: number, input: Vector, range: RowRange, origin: number): void {
@@ -115,6 +115,7 @@ export class Ranking implements Aggregator {
   /** The next row from `from` on that could enter; `to` if none. */
   #next(slot: number, data: Float64Array, from: number, to: number): number {
     const threshold = this.#thresholds[slot]!;
+    if (threshold !== threshold) return nextValue(data, from, to);
     return this.#isTop
       ? nextAbove(data, from, to, threshold)
       : nextBelow(data, from, to, threshold);
@@ -141,13 +142,19 @@ export class Ranking implements Aggregator {
     let at = entries.length;
     while (at > 0 && this.#beats(entries[at - 1]!.value, entry.value)) at--;
     entries.splice(at, 0, entry);
-    if (entries.length === this.#size) this.#thresholds[slot] = Number(entries[0]!.value);
+    if (entries.length === this.#size) this.#thresholds[slot] = asBound(entries[0]!.value);
     return true;
   }
 
   #beats(a: number | bigint, b: number | bigint): boolean {
     return this.#isTop ? a > b : a < b;
   }
+}
+
+function nextValue(data: Float64Array, from: number, to: number): number {
+  let i = from;
+  while (i < to && data[i] !== data[i]) i++;
+  return i;
 }
 
 function nextAbove(data: Float64Array, from: number, to: number, threshold: number): number {

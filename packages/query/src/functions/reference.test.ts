@@ -117,7 +117,7 @@ async function page(): Promise<string> {
     'The examples use this data:',
     exampleTables(),
     '# Aggregate, selector and time-series functions',
-    'Arguments may be expressions (`sum(a * f)`), and results may be used in expressions (`round(avg(f), 1)`). NULL is skipped unless stated otherwise. In dialect 2, empty input returns no row, even for `count`. A *tick* is one unit of the database precision.',
+    'Arguments may be expressions (`sum(a * f)`), and results may be used in expressions (`round(avg(f), 1)`). NULL is skipped unless stated otherwise. In dialect 2, empty input returns no row, even for `count`. A *tick* is one unit of the database precision. For infinities and large numbers, see [types](types.md#infinities-and-large-numbers).',
     ...functionIndex(),
   ];
   for (const { name, aliases, doc } of allFunctions) {

@@ -1,6 +1,7 @@
-/** `spread(column)`: the maximum minus the minimum, in doubles. Also accepts timestamps. */
+/** `spread(column)`: the maximum minus the minimum, as a double. Also accepts timestamps. */
 import {
   SqlType,
+  f64Vector,
   precisionOfTicks,
   timeArithmetic,
   type TimeArithmetic,
@@ -9,34 +10,38 @@ import {
 import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
 import { maxNumber, minNumber } from '@tdnode/kernels';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
-import { valueOf } from './cells.ts';
-import { Extreme } from './extreme.ts';
+import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import { Cells, difference } from './cells.ts';
+import { valueAt } from './extreme.ts';
 import { asNumbers } from './ranges.ts';
 import { isOnNumberLine } from './types.ts';
 import { STORED_SPREAD } from './stored-states.ts';
 
 class Spread implements Aggregator {
-  /** Infinity until the slot has a value. */
-  #least: Float64Array = new Float64Array(0);
-  #greatest: Float64Array = new Float64Array(0);
+  readonly #least: Cells;
+  readonly #greatest: Cells;
+  /** Whether the reader of the partial state takes only doubles. */
+  readonly #roundsState: boolean;
   /** Undefined unless the input is the primary timestamp. */
   readonly #times: TimeArithmetic | undefined;
 
   constructor(call: FunctionCall) {
+    this.#least = new Cells(call.type);
+    this.#greatest = new Cells(call.type);
+    this.#roundsState = call.hasExactState !== true && !hasNanosecondTicks(call);
     if (call.input === TIME_INPUT)
       this.#times = timeArithmetic(precisionOfTicks(call.ticksPerSecond));
   }
 
   grow(slots: number): void {
-    this.#least = grown(this.#least, slots, Infinity);
-    this.#greatest = grown(this.#greatest, slots, -Infinity);
+    this.#least.grow(slots);
+    this.#greatest.grow(slots);
   }
 
-  add(slot: number, input: Vector, range: RowRange): void {
-    const { from, to } = range;
-    const data = asNumbers(input, from, to);
-    this.#widen(slot, minNumber(data, from, to), maxNumber(data, from, to));
+  add(slot: number, input: Vector, { from, to }: RowRange): void {
+    if (input.kind === 'f64')
+      this.#widenByDoubles(slot, minNumber(input.data, from, to), maxNumber(input.data, from, to));
+    else this.#addWide(slot, input, from, to);
   }
 
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
@@ -46,22 +51,21 @@ class Spread implements Aggregator {
   }
 
   partial(slots: number): Vector[] {
-    return [
-      { kind: 'f64', data: this.#least.subarray(0, slots), nullCount: 0 },
-      { kind: 'f64', data: this.#greatest.subarray(0, slots), nullCount: 0 },
-    ];
+    const ends = [this.#least.toVector(slots), this.#greatest.toVector(slots)];
+    return this.#roundsState ? ends.map((end) => f64Vector(asNumbers(end, 0, slots), -1)) : ends;
   }
 
   merge(slot: number, partial: readonly Vector[], row: number): boolean {
-    const [least, greatest] = partial;
-    if (least?.kind === 'f64' && greatest?.kind === 'f64') {
-      this.#widen(slot, least.data[row]!, greatest.data[row]!);
-    }
+    const least = partial[0]!;
+    const greatest = partial[1]!;
+    if (least.kind === 'f64' && greatest.kind === 'f64')
+      this.#widenByDoubles(slot, least.data[row]!, greatest.data[row]!);
+    else this.#widen(slot, valueAt(least, row), valueAt(greatest, row));
     return false;
   }
 
   hasResult(slot: number): boolean {
-    return this.#least[slot]! !== Infinity;
+    return !Number.isNaN(this.#least.number(slot));
   }
 
   result(slots: number): Vector {
@@ -72,62 +76,44 @@ class Spread implements Aggregator {
     return { kind: 'f64', data, nullCount: -1 };
   }
 
+  #addWide(slot: number, input: Vector, from: number, to: number): void {
+    let least: bigint | undefined;
+    let greatest: bigint | undefined;
+    for (let row = from; row < to; row++) {
+      const value = valueAt(input, row);
+      if (typeof value !== 'bigint') continue;
+      if (least === undefined || value < least) least = value;
+      if (greatest === undefined || value > greatest) greatest = value;
+    }
+    if (least !== undefined) this.#widen(slot, least, greatest!);
+  }
+
   #distance(slot: number): number {
-    const [least, greatest] = [this.#least[slot]!, this.#greatest[slot]!];
-    return this.#times?.between(least, greatest) ?? greatest - least;
+    const least = this.#least.number(slot);
+    const greatest = this.#greatest.number(slot);
+    return this.#times?.between(Number(least), Number(greatest)) ?? difference(greatest, least);
   }
 
-  #widen(slot: number, least: number, greatest: number): void {
-    if (least < this.#least[slot]!) this.#least[slot] = least;
-    if (greatest > this.#greatest[slot]!) this.#greatest[slot] = greatest;
-  }
-}
-
-/** Nanosecond timestamps other than a table's key are 64-bit integers, which doubles would round. */
-class TickSpread implements Aggregator {
-  readonly #ends: readonly [least: Extreme, greatest: Extreme];
-
-  constructor(call: FunctionCall) {
-    this.#ends = [new Extreme(call, false), new Extreme(call, true)];
+  /** The same as `#widen`, but faster while no slot has a wide integer. */
+  #widenByDoubles(slot: number, least: number, greatest: number): void {
+    const minima = this.#least.exactNumbers;
+    const maxima = this.#greatest.exactNumbers;
+    if (minima === undefined || maxima === undefined) return this.#widen(slot, least, greatest);
+    if (!(least <= greatest)) return;
+    if (!(least >= minima[slot]!)) minima[slot] = least;
+    if (!(greatest <= maxima[slot]!)) maxima[slot] = greatest;
   }
 
-  grow(slots: number): void {
-    for (const end of this.#ends) end.grow(slots);
-  }
-
-  add(slot: number, input: Vector, range: RowRange): void {
-    for (const end of this.#ends) end.add(slot, input, range, 0);
-  }
-
-  /** Block statistics are doubles, so they would be rounded too. */
-  addStats(): boolean {
-    return false;
-  }
-
-  partial(slots: number): Vector[] {
-    return this.#ends.map((end) => end.result(slots));
-  }
-
-  merge(slot: number, partial: readonly Vector[], row: number): boolean {
-    this.#ends.forEach((end, i) => end.merge(slot, [partial[i]!], row, 0));
-    return false;
-  }
-
-  hasResult(slot: number): boolean {
-    return this.#ends[0].hasResult(slot);
-  }
-
-  result(slots: number): Vector {
-    const [least, greatest] = this.partial(slots) as [Vector, Vector];
-    const ticks = (vector: Vector, slot: number): bigint =>
-      BigInt(valueOf(vector, slot) as number | bigint);
-    const data = new Float64Array(slots).map((_, slot) =>
-      this.hasResult(slot) ? Number(ticks(greatest, slot) - ticks(least, slot)) : NaN,
-    );
-    return { kind: 'f64', data, nullCount: -1 };
+  #widen(slot: number, least: number | bigint, greatest: number | bigint): void {
+    // The ends of no values are NULL or, from the kernels and older dnodes, in the wrong order.
+    if (!(least <= greatest)) return;
+    // The negations also accept a slot that is still NULL.
+    if (!(least >= this.#least.number(slot))) this.#least.setNumber(slot, least);
+    if (!(greatest <= this.#greatest.number(slot))) this.#greatest.setNumber(slot, greatest);
   }
 }
 
+/** Every release exchanges these as 64-bit integers. */
 function hasNanosecondTicks({ type, input, ticksPerSecond }: FunctionCall): boolean {
   return (
     type === SqlType.TIMESTAMP && input !== TIME_INPUT && precisionOfTicks(ticksPerSecond) === 'ns'
@@ -156,5 +142,5 @@ export const spread: FunctionDefinition = {
   partialColumns: 2,
   accepts: isOnNumberLine,
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
-  create: (call) => (hasNanosecondTicks(call) ? new TickSpread(call) : new Spread(call)),
+  create: (call) => new Spread(call),
 };

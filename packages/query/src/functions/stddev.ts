@@ -1,7 +1,7 @@
 /**
  * Standard deviation and variance, of a population or a sample. The state is the count, the mean
  * and the sum of squared deviations. States merge by the formula of Chan, Golub and LeVeque, which
- * stays accurate for large means.
+ * stays accurate for large means. An infinity has no deviation, so it makes the result NULL.
  */
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
@@ -9,6 +9,7 @@ import { grown } from './aggregator.ts';
 import { Level } from '@tdnode/contracts';
 import { sumDeviations } from '@tdnode/kernels';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import { interpolate } from './interpolate.ts';
 import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { STORED_DISPERSION } from './stored-states.ts';
@@ -42,7 +43,9 @@ class Dispersion implements Aggregator {
     if (count === 0) return;
     if (dense) return this.#addDense(slot, data, from, to);
     const mean = sumNumbers(data, from, to) / count;
-    this.#combine(slot, count, mean, squaresOf(data, from, to, mean));
+    const squares = squaresOf(data, from, to, mean);
+    if (Number.isFinite(mean + squares)) this.#combine(slot, count, mean, squares);
+    else this.#addEach(slot, data, from, to);
   }
 
   addStats(): boolean {
@@ -91,12 +94,14 @@ class Dispersion implements Aggregator {
     const sum = deviations[0]!;
     const count = to - from;
     const mean = sum / count;
-    if (deviations[1] === Infinity) {
-      this.#combine(slot, count, base + mean, squaresOf(data, from, to, base + mean));
-      return;
-    }
+    if (!Number.isFinite(deviations[1])) return this.#addEach(slot, data, from, to);
     const squares = deviations[1]! - mean * sum;
     this.#combine(slot, count, base + mean, squares > 0 ? squares : 0);
+  }
+
+  /** For infinities, and for values so large that their sums overflow. */
+  #addEach(slot: number, data: Float64Array, from: number, to: number): void {
+    for (let i = from; i < to; i++) if (data[i] === data[i]) this.#combine(slot, 1, data[i]!, 0);
   }
 
   #combine(slot: number, count: number, mean: number, squares: number): void {
@@ -104,9 +109,19 @@ class Dispersion implements Aggregator {
     const before = this.#counts[slot]!;
     const total = before + count;
     const delta = mean - this.#means[slot]!;
+    const between = (delta * delta * before * count) / total;
+    if (between < Infinity) {
+      this.#means[slot]! += (delta * count) / total;
+      this.#squares[slot]! += squares + between;
+    } else this.#combineDistant(slot, count / total, mean, squares);
     this.#counts[slot] = total;
-    this.#means[slot]! += (delta * count) / total;
-    this.#squares[slot]! += squares + (delta * delta * before * count) / total;
+  }
+
+  /** One of the means is infinite, or the square of their distance is. */
+  #combineDistant(slot: number, share: number, mean: number, squares: number): void {
+    this.#means[slot] = interpolate(this.#means[slot]!, mean, share);
+    if (!Number.isFinite(mean)) this.#squares[slot] = NaN;
+    else this.#squares[slot]! += this.hasResult(slot) ? squares + Infinity : squares;
   }
 }
 

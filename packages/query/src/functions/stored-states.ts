@@ -4,17 +4,18 @@
  */
 import {
   NULL_BIGINT,
-  SqlType,
   isFloatType,
   isWideType,
   storedNanoseconds,
   type F64Vector,
+  type SqlType,
   type Vector,
 } from '@tdnode/common';
 import { Level, TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
 import type { StateRecipe } from './aggregator.ts';
 import { valueOf } from './cells.ts';
 import type { CounterState } from './counter.ts';
+import { marksOf } from './float-sum.ts';
 import { asNumbers } from './ranges.ts';
 
 /** Up to this size, a mean times its count is within a half of an integer sum, also after several merges. */
@@ -24,7 +25,8 @@ const AVERAGE_FROM_SUM: StateRecipe = {
   needs: ['sum', 'count'],
   partialOf([sums, counts], rows) {
     const totals = asNumbers(sums!, 0, rows).slice(0, rows);
-    for (let row = 0; row < rows; row++) if (Number.isNaN(totals[row])) totals[row] = 0;
+    const sizes = asNumbers(counts!, 0, rows);
+    for (let row = 0; row < rows; row++) if (!(sizes[row]! > 0)) totals[row] = 0;
     return [{ kind: 'f64', data: totals, nullCount: 0 }, numbersOf(counts!, rows)];
   },
 };
@@ -39,7 +41,7 @@ const SUM_FROM_AVERAGE: StateRecipe = {
       const total = data[row]! * factors[row]!;
       data[row] = isInteger ? Math.round(total) + 0 : total;
     }
-    return [{ kind: 'f64', data, nullCount: -1 }];
+    return sumState({ kind: 'f64', data, nullCount: -1 }, counts, rows, type);
   },
   isExact([means, counts], row, { type }) {
     if (isFloatType(type)) return true;
@@ -59,7 +61,8 @@ export const STORED_AVERAGE: StateRecipe = {
 
 /** The count lets it serve `avg` too. */
 export const STORED_SUM: StateRecipe = {
-  ...storedResult('sum'),
+  needs: ['sum'],
+  partialOf: ([sums, counts], rows, { type }) => sumState(sums!, counts, rows, type),
   extras: ['count'],
   substitute: SUM_FROM_AVERAGE,
 };
@@ -69,7 +72,7 @@ function betweenEnds(name: string): Pick<StateRecipe, 'needs' | 'level'> {
   return { needs: [name, 'first', 'first_time', 'last', 'last_time'], level: Level.rollupCounters };
 }
 
-/** Its partial state is a `CounterState`, whose first column is also the state of a sum. */
+/** Its partial state is a `CounterState`, whose first two columns are also the state of a `FloatSum`. */
 export const STORED_COUNTER: StateRecipe = {
   ...betweenEnds('increase_within'),
   partialOf: ([growths, firsts, firstTimes, lasts, lastTimes], rows): CounterState => [
@@ -106,10 +109,7 @@ export const STORED_DISPERSION: StateRecipe = {
 
 export const STORED_SPREAD: StateRecipe = {
   needs: ['min', 'max'],
-  partialOf: (ends, rows, call) =>
-    ends.map((end) =>
-      call.type === SqlType.TIMESTAMP ? valuesOf(end, rows, call) : numbersOf(end, rows),
-    ),
+  partialOf: (ends, rows, call) => ends.map((end) => valuesOf(end, rows, call)),
 };
 
 /** For a function whose state is its result. */
@@ -133,6 +133,12 @@ export const STORED_COUNT: StateRecipe = {
   takesAnyType: true,
   partialOf: ([counts], rows) => [numbersOf(counts!, rows)],
 };
+
+/** A sum of doubles gets its marks from the counts. Without those, NULL means no values. */
+function sumState(sums: Vector, counts: Vector | undefined, rows: number, type: SqlType): Vector[] {
+  if (counts === undefined || !isFloatType(type)) return [sums];
+  return [sums, marksOf(asNumbers(counts, 0, rows), rows)];
+}
 
 function numbersOf(vector: Vector, rows: number): Vector {
   return { kind: 'f64', data: asNumbers(vector, 0, rows), nullCount: vector.nullCount };

@@ -25,6 +25,7 @@ import {
   type SlotRanges,
 } from './aggregator.ts';
 import { isNull, wideValue } from './cells.ts';
+import { FloatSum, floatSumColumns } from './float-sum.ts';
 import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 import { checkedInteger, type IntegerResultType } from './checked-integer.ts';
@@ -33,63 +34,6 @@ import { STORED_SUM } from './stored-states.ts';
 
 /** 2⁵³ itself is excluded, because a sum of 2⁵³ + 1 is rounded to it. */
 const MAX_EXACT = Number.MAX_SAFE_INTEGER;
-
-class FloatSum implements Aggregator {
-  /** NaN until the slot has a value. */
-  #sums = NO_DOUBLES;
-
-  grow(slots: number): void {
-    this.#sums = grown(this.#sums, slots, NaN);
-  }
-
-  add(slot: number, input: Vector, range: RowRange): void {
-    const { from, to } = range;
-    if (input.kind !== 'f64') return;
-    if (input.nullCount === 0) this.#plus(slot, sumDense(input.data, from, to));
-    else if (countValues(input, from, to) > 0) this.#plus(slot, sumNumbers(input.data, from, to));
-  }
-
-  addRanges(input: Vector, ranges: SlotRanges): boolean {
-    if (input.kind !== 'f64' || input.nullCount !== 0) return false;
-    const { slots, count } = ranges;
-    const added = reduceRanges(input.data, ranges, Reduction.SUM);
-    for (let k = 0; k < count; k++) this.#plus(slots[k]!, added[k]!);
-    return true;
-  }
-
-  addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
-    if (stats === undefined) return false;
-    if (stats.nullCount < block.rows) this.#plus(slot, stats.sum);
-    return true;
-  }
-
-  partial(slots: number): Vector[] {
-    return [this.result(slots)];
-  }
-
-  merge(slot: number, partial: readonly Vector[], row: number): boolean {
-    const [sums] = partial;
-    if (sums?.kind === 'f64') {
-      const sum = sums.data[row]!;
-      if (sum === sum) this.#plus(slot, sum);
-    }
-    return false;
-  }
-
-  hasResult(slot: number): boolean {
-    const sum = this.#sums[slot]!;
-    return sum === sum;
-  }
-
-  result(slots: number): Vector {
-    return { kind: 'f64', data: this.#sums.subarray(0, slots), nullCount: -1 };
-  }
-
-  #plus(slot: number, sum: number): void {
-    const before = this.#sums[slot]!;
-    this.#sums[slot] = before === before ? before + sum : sum;
-  }
-}
 
 class IntegerSum implements Aggregator {
   readonly #isWide: boolean;
@@ -289,13 +233,13 @@ export const sum: FunctionDefinition = {
     statistics: 'block sums',
     example: 'select sum(a) from st group by g',
   },
-  partialColumns: 1,
+  partialColumns: (call) => (isFloatType(call.type) ? floatSumColumns(call) : 1),
   accepts: isNumeric,
   result(type) {
     if (isFloatType(type)) return { type: SqlType.DOUBLE, bytes: 8 };
     return { type: isUnsignedType(type) ? SqlType.UBIGINT : SqlType.BIGINT, bytes: 8 };
   },
-  create: (call) => (isFloatType(call.type) ? new FloatSum() : new IntegerSum(call)),
+  create: (call) => (isFloatType(call.type) ? new FloatSum(call) : new IntegerSum(call)),
   resultOf: ([sums]) => sums,
 };
 

@@ -1,4 +1,5 @@
 /** All aggregate functions by name. A new function is one file and one line here. */
+import type { FunctionCall } from '@tdnode/contracts';
 import type { FunctionDefinition } from './aggregator.ts';
 import { apercentile } from './apercentile.ts';
 import { avg } from './avg.ts';
@@ -134,4 +135,10 @@ const byName = new Map<string, FunctionDefinition>(
 /** The definition for a function name or alias; undefined if it is unknown. */
 export function findFunction(name: string): FunctionDefinition | undefined {
   return byName.get(name);
+}
+
+/** The number of columns in a call's partial state. */
+export function partialColumnsOf(call: FunctionCall): number {
+  const { partialColumns } = findFunction(call.name)!;
+  return typeof partialColumns === 'number' ? partialColumns : partialColumns(call);
 }

@@ -9,6 +9,7 @@
 import { SqlType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { FunctionDefinition, RowRange, SlotBounds, WindowEnds } from './aggregator.ts';
+import { interpolate } from './interpolate.ts';
 import { asNumbers } from './ranges.ts';
 import { STORED_AREA } from './stored-states.ts';
 import { ENDS_AND_SUM, TWO_POINT_COLUMNS, TwoPoints, type TwoPointState } from './two-points.ts';
@@ -30,6 +31,7 @@ class Area extends TwoPoints {
     if (!this.hasResult(slot)) {
       this.setEarlier(slot, ts[i]!, data[i]!);
       this.setLast(slot, ts[i]!, data[i]!);
+      i++;
     }
     let lastTime = this.lastTimes[slot]!;
     let lastValue = this.lastValues[slot]!;
@@ -78,6 +80,8 @@ class Area extends TwoPoints {
   }
 
   protected areaBetween(a: Point, b: Point): number {
+    // An infinity times 0 would be NaN.
+    if (a.time === b.time) return 0;
     return ((a.value + b.value) * this.arithmetic.between(a.time, b.time)) / 2;
   }
 }
@@ -124,8 +128,12 @@ class TimeWeightedAverage extends Area {
 
   /** The point at a time on the line through two others. */
   #pointAt(time: number, a: Point, b: Point): Point {
-    const rise = (b.value - a.value) * this.arithmetic.between(a.time, time);
-    return { time, value: a.value + rise / this.arithmetic.between(a.time, b.time) };
+    const passed = this.arithmetic.between(a.time, time);
+    const whole = this.arithmetic.between(a.time, b.time);
+    // Dividing last keeps the points between integers exact, but needs a finite rise.
+    const rise = (b.value - a.value) * passed;
+    if (Number.isFinite(rise)) return { time, value: a.value + rise / whole };
+    return { time, value: interpolate(a.value, b.value, passed / whole) };
   }
 }
 

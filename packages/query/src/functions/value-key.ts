@@ -1,7 +1,8 @@
 /** Single values as keys of maps and sets, and as JSON: equal values have equal keys. */
-import type { TagValue } from '@tdnode/common';
+import { invalidOperation, type TagValue } from '@tdnode/common';
+import { fitsDouble } from './cells.ts';
 
-/** An integer is a bigint only if a double cannot represent it. A string is its bytes in latin1. */
+/** An integer is a bigint only beyond ±2⁵³. A string is its bytes in latin1. */
 export type Key = number | bigint | string;
 
 /** The estimated size of a key in a map. */
@@ -17,8 +18,7 @@ export function keyOf(value: Exclude<TagValue, null>): Key {
     return value.length <= SHORT_BYTES
       ? String.fromCharCode.apply(undefined, value as unknown as number[])
       : Buffer.from(value).toString('latin1');
-  const number = Number(value);
-  return typeof value !== 'bigint' || Number.isSafeInteger(number) ? number : value;
+  return typeof value === 'bigint' && fitsDouble(value) ? Number(value) : value;
 }
 
 export function valueOfKey(key: Key): Exclude<TagValue, null> {
@@ -34,9 +34,30 @@ export function encodeKey(key: Key): number | string {
   return typeof key === 'string' ? `t${key}` : `i${key}`;
 }
 
-/** The inverse of `encodeKey`. */
-export function decodeKey(written: number | string): Key {
+/** The JSON of `entries`, which consist of numbers and of these keys, encoded. */
+export function jsonOfKeys(
+  entries: readonly unknown[],
+  keys: Pick<ReadonlySet<Key>, 'has'>,
+): Buffer {
+  if (!keys.has(Infinity) && !keys.has(-Infinity)) return Buffer.from(JSON.stringify(entries));
+  // JSON has no infinities, but every release parses ±1e999 as one. Doubles have no other quotes.
+  const quoted = JSON.stringify(entries, (_, value: unknown) =>
+    value === Infinity || value === -Infinity ? `${Math.sign(value)}e999` : value,
+  );
+  return Buffer.from(quoted.replaceAll('"', ''));
+}
+
+/**
+ * The inverse of `encodeKey`. Releases up to 0.5.0 may write ±2⁵³ as a bigint. They write both
+ * infinities as null, for which this throws TaosError.
+ */
+export function decodeKey(written: number | string | null): Key {
   if (typeof written === 'number') return written;
+  if (written === null)
+    throw invalidOperation(
+      'value out of range',
+      'a dnode of release 0.5.0 or earlier cannot send an infinity for mode() or a distinct aggregate: upgrade it, or exclude infinities with where',
+    );
   const rest = written.slice(1);
-  return written.startsWith('t') ? rest : BigInt(rest);
+  return written.startsWith('t') ? rest : keyOf(BigInt(rest));
 }

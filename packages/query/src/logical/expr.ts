@@ -117,11 +117,11 @@ export class Exprs {
   #failed: Set<Expr> | undefined;
   #weakened: Set<Expr> | undefined;
 
-  readonly #featureLevel: number;
+  readonly featureLevel: number;
   #callZone: string;
 
   constructor(precision: Precision, zone: string, featureLevel = BUILD_LEVEL) {
-    this.#featureLevel = featureLevel;
+    this.featureLevel = featureLevel;
     this.precision = precision;
     this.zone = zone;
     this.#callZone = zone;
@@ -258,11 +258,11 @@ export class Exprs {
 
   /** Whether every dnode of the cluster has the functions of an expression. */
   runsInVnodes(expr: Expr): boolean {
-    if (this.#featureLevel >= ALL_SCALARS_LEVEL) return true;
+    if (this.featureLevel >= ALL_SCALARS_LEVEL) return true;
     const parts = new Set([expr]);
     for (const part of parts) {
       if (part.kind !== 'call') continue;
-      if (scalarName.levelOf(part.name) > this.#featureLevel) return false;
+      if (scalarName.levelOf(part.name) > this.featureLevel) return false;
       for (const arg of part.args) parts.add(arg);
     }
     return true;

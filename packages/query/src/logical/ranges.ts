@@ -52,6 +52,9 @@ export function comparisonRange(operand: Expr, op: string, value: Numeric): Rang
     : integersAround(value);
   if (op === '=' || op === '<>')
     return { operand, low: ceiling, high: floor, negated: op === '<>' };
+  // No value lies beyond an infinity.
+  if ((op === '>' && value === Infinity) || (op === '<' && value === -Infinity))
+    return { operand, low: 1, high: 0, negated: false };
   const low = op === '>' ? above : op === '>=' ? ceiling : -Infinity;
   const high = op === '<' ? below : op === '<=' ? floor : Infinity;
   return { operand, low, high, negated: false };
@@ -98,7 +101,7 @@ const scratchBits = new BigInt64Array(scratch.buffer);
 
 function nextDouble(value: number, direction: 1 | -1): number {
   if (value === 0) return direction * Number.MIN_VALUE;
-  if (!Number.isFinite(value)) return value;
+  if (Number.isNaN(value) || value === direction * Infinity) return value;
   scratch[0] = value;
   scratchBits[0]! += BigInt(value > 0 ? direction : -direction);
   return scratch[0];

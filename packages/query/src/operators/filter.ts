@@ -11,7 +11,7 @@
  */
 import { isNullString, matchesLike, type StrVector, type Vector } from '@tdnode/common';
 import type { Condition, Test } from '@tdnode/contracts';
-import { isNull, wideValue } from '../functions/cells.ts';
+import { isNull, wideValue, asBound } from '../functions/cells.ts';
 import type { ScanBlock, TextTest, ValueRange } from '../scan.ts';
 import { RangeList } from './range-list.ts';
 import {
@@ -349,18 +349,6 @@ function maskTest(test: Test, vector: Vector, rows: MaskRows): void {
       mask.fill(0, from, to);
   }
 }
-
-/**
- * Converts a bound for f64 vectors. Their integers are within ±2⁵³, so a wider bound is equivalent
- * to infinity.
- */
-function asBound(bound: number | bigint): number {
-  if (typeof bound === 'number' || (bound >= -MAX_EXACT && bound <= MAX_EXACT))
-    return Number(bound);
-  return bound > 0n ? Infinity : -Infinity;
-}
-
-const MAX_EXACT = 2n ** 53n;
 
 // `+(a >= b)` compiles to a flag, not to a branch: five times as fast where the outcome is not predictable.
 function maskNumbers(data: Float64Array, low: number, high: number, rows: MaskRows): void {

@@ -1,11 +1,10 @@
 import { isNullString, isStringType } from '@tdnode/common';
 import type { CodedColumn, SqlType, TagValue, Vector } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
-import { wideValue } from '../functions/cells.ts';
+import { fitsDouble, wideValue } from '../functions/cells.ts';
 import { DIGIT_BASE, Dictionary } from './dictionary.ts';
 import { NO_ROW, takeRows } from './vectors.ts';
 
-const MAX_EXACT = 2 ** 53;
 /**
  * The first code of integers beyond ±2⁵³. Other integers are their own codes, so they cannot
  * collide.
@@ -133,7 +132,7 @@ export class KeyColumn {
 
   #codeOfInteger(value: number | bigint, adds: boolean): number {
     if (typeof value === 'number') return value;
-    if (value >= -MAX_EXACT && value <= MAX_EXACT) return Number(value);
+    if (fitsDouble(value)) return Number(value);
     if (!adds) return this.#wide?.codes.get(value) ?? -FIRST_WIDE;
     this.#wide ??= { codes: new Map(), values: [] };
     const { codes, values } = this.#wide;

@@ -1,6 +1,7 @@
 /** An aggregate node as a fragment and its merge, wherever the fragment runs. */
 import { ticksPerSecond } from '@tdnode/common';
 import {
+  Level,
   NO_INPUT,
   TIME_INPUT,
   type FunctionCall,
@@ -112,6 +113,7 @@ export function functionCallOf(
     isWhole,
     tracksRow,
     carries,
+    ...(columns.exprs.featureLevel >= Level.exactStates && { hasExactState: true }),
   };
 }
 

@@ -138,14 +138,17 @@ function withChecks(
   { states }: RollupMeta,
 ): RollupRead['states'] {
   return columnsByCall.map((columns, at) => {
-    const passesOverflow =
-      fragment.kind === 'aggregate' && fragment.functions[at]!.name === sumOrNull.name;
+    const call = fragment.kind === 'aggregate' ? fragment.functions[at] : undefined;
     return columns.map((column) => {
       const { name, sourceColId, type, from } = states.find((one) => one.colId === column.colId)!;
-      const mayOverflow = name === 'sum' && !isFloatType(type) && !passesOverflow;
-      const count = mayOverflow
-        ? states.find((one) => one.name === 'count' && one.sourceColId === sourceColId)
-        : undefined;
+      // An older vnode would take a NULL sum of doubles for an overflow, which `sum or null` passes on.
+      const takesCount = isFloatType(type)
+        ? call?.hasExactState === true
+        : call?.name !== sumOrNull.name;
+      const count =
+        name === 'sum' && takesCount
+          ? states.find((one) => one.name === 'count' && one.sourceColId === sourceColId)
+          : undefined;
       return {
         ...column,
         ...(from !== undefined && { from }),

@@ -1,4 +1,4 @@
-import { SqlType } from '@tdnode/common';
+import { SqlType, isFloatType } from '@tdnode/common';
 import { findFunction } from '../functions/table.ts';
 import { newField, type Expr, type Exprs, type Field, type Named } from '../logical/expr.ts';
 import type { AggregateCall } from '../logical/nodes.ts';
@@ -39,12 +39,31 @@ export class CallSplitter {
     // Such a sum could overflow in a group that the join would have dropped.
     const isWide = input.type === SqlType.BIGINT || input.type === SqlType.UBIGINT;
     if (splits === 'mean') {
-      const addend = isWide ? exprs.call('cast', [input], DOUBLE) : input;
-      return exprs.call('/', [this.#twice('sum', addend), this.#count(input)], DOUBLE);
+      const sum = isWide
+        ? this.#twice('sum', exprs.call('cast', [input], DOUBLE))
+        : this.#sum(input);
+      const mean = exprs.call('/', [sum, this.#count(input)], DOUBLE);
+      // The operator gives NULL for an infinite sum, which is its own mean.
+      return isFloatType(input.type) ? exprs.call('coalesce', [mean, sum]) : mean;
     }
-    return splits === 'idempotent' || (splits === 'sum' && !isWide)
-      ? this.#twice(name, input)
-      : undefined;
+    if (splits === 'sum' && !isWide) return this.#sum(input);
+    return splits === 'idempotent' ? this.#twice(name, input) : undefined;
+  }
+
+  /** A group with opposite infinities has values but no sum, and then there is no total either. */
+  #sum(input: Expr): Expr {
+    const exprs = this.#exprs;
+    const total = this.#twice('sum', input);
+    if (!isFloatType(input.type)) return total;
+    const count = added(this.below, 'count', input);
+    const groupsWithValues = added(
+      this.above,
+      'count',
+      exprs.call('nullif', [count, exprs.constant(0, BIGINT)]),
+    );
+    const groupsWithSum = added(this.above, 'count', added(this.below, 'sum', input));
+    const isDefined = exprs.call('=', [groupsWithSum, groupsWithValues]);
+    return exprs.call('if', [isDefined, total, exprs.constant(null, DOUBLE)], DOUBLE);
   }
 
   #twice(name: string, input: Expr): Field {

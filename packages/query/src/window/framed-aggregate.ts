@@ -15,7 +15,7 @@ import type { FunctionCall } from '@tdnode/contracts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { isNull, valueOf } from '../functions/cells.ts';
 import { checkedInteger, type IntegerResultType } from '../functions/checked-integer.ts';
-import { findFunction } from '../functions/table.ts';
+import { findFunction, partialColumnsOf } from '../functions/table.ts';
 import { concatColumn } from '../operators/vectors.ts';
 import type { Frames } from './frames.ts';
 import { mergedFrames } from './merged-frames.ts';
@@ -48,13 +48,25 @@ export function* framedAggregate(
   if (name === 'min' || name === 'max')
     return numbers(slide(input.data, frames, name === 'min' ? Math.min : Math.max));
   if (name !== 'sum' && name !== 'avg') return yield* byAggregator(call, input, frames, type);
-  const sums = slide(input.data, frames, (a, b) => a + b);
+  const sums = slidingSums(input.data, frames);
+  if (sums === undefined) return yield* byAggregator(call, input, frames, type);
   if (name === 'avg') return numbers(counts(input, frames).map((count, row) => sums[row]! / count));
   return numbers(sums);
 }
 
 function numbers(data: Float64Array): Vector {
   return { kind: 'f64', data, nullCount: -1 };
+}
+
+/** Undefined if opposite infinities meet, because `slide` takes their sum for that of no values. */
+function slidingSums(data: Float64Array, frames: Frames): Float64Array | undefined {
+  let undefinedSums = 0;
+  const sums = slide(data, frames, (a, b) => {
+    const sum = a + b;
+    if (sum !== sum) undefinedSums++;
+    return sum;
+  });
+  return undefinedSums === 0 ? sums : undefined;
 }
 
 /** Sums beyond 2⁵³. Integers are exact, so a row that leaves the frame can be subtracted. */
@@ -144,7 +156,7 @@ function* byAggregator(
   const range = { ts: Float64Array.from(from, (_, row) => row), from: 0, to: 0 };
   const hasFixedState = !isStringType(type) && definition.create(call).heldBytes === undefined;
   if (areLong && hasFixedState) {
-    const bytes = rows * (definition.partialColumns + 1) * TREE_BYTES_PER_COLUMN;
+    const bytes = rows * (partialColumnsOf(call) + 1) * TREE_BYTES_PER_COLUMN;
     yield bytes;
     const steps = mergedFrames(() => definition.create(call), input, range, { from, to });
     for (let step = steps.next(); ; step = steps.next())

@@ -84,7 +84,9 @@ export class WindowRows {
 
 /** Row `i` of `a` minus row `j` of `b`, which are numbers of one sort key. */
 export function keyDifference(a: Vector, i: number, b: Vector, j: number): number {
-  if (a.kind === 'f64' && b.kind === 'f64') return a.data[i]! - b.data[j]!;
+  // Equal infinities are peers, although their difference is NaN.
+  if (a.kind === 'f64' && b.kind === 'f64')
+    return a.data[i] === b.data[j] ? 0 : a.data[i]! - b.data[j]!;
   return Number(
     BigInt(valueOf(a, i) as number | bigint) - BigInt(valueOf(b, j) as number | bigint),
   );

@@ -5,6 +5,7 @@
 import type { Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { isNull } from '../functions/cells.ts';
+import { interpolate } from '../functions/interpolate.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { findFunction } from '../functions/table.ts';
 import { NO_ROW, takeRows } from '../operators/vectors.ts';
@@ -35,7 +36,7 @@ export function* rankedFrames(
     if (isExtreme) return rowAt(ranked === 'least' ? 0 : bag.size - 1);
     const place = (percent / 100) * (bag.size - 1);
     const low = numbers[rowAt(Math.floor(place))]!;
-    return low + (numbers[rowAt(Math.ceil(place))]! - low) * (place % 1);
+    return interpolate(low, numbers[rowAt(Math.ceil(place))]!, place % 1);
   };
   const data = new Float64Array(rows);
   for (let row = 0, first = 0, end = 0, steps = 1; row < rows; steps++) {

@@ -1,6 +1,7 @@
 import {
   SqlType,
   invalidOperation,
+  isFloatType,
   ticksPerSecond,
   timeArithmetic,
   type TimeArithmetic,
@@ -119,11 +120,14 @@ export class RollupStates {
   withValues(block: ScanBlock): Uint8Array {
     const marks = new Uint8Array(block.rows);
     for (const [i, { needs }] of this.#recipes.entries()) {
-      const countAt = needs.indexOf('count');
-      const column = this.#storedOf(block, i)[Math.max(0, countAt)]!;
-      const counts = countAt < 0 ? undefined : asNumbers(column, 0, block.rows);
-      for (let row = 0; row < block.rows; row++)
-        if (counts === undefined ? !isNull(column, row) : counts[row]! > 0) marks[row] = 1;
+      // No single result decides, since one that is computed from infinities may be NULL.
+      for (const [at, column] of this.#storedOf(block, i).entries()) {
+        const isCount = at >= needs.length || needs[at] === 'count';
+        const counts = isCount ? asNumbers(column, 0, block.rows) : undefined;
+        if (!isCount && column.nullCount === 0) return marks.fill(1);
+        for (let row = 0; row < block.rows; row++)
+          if (counts === undefined ? !isNull(column, row) : counts[row]! > 0) marks[row] = 1;
+      }
     }
     return marks;
   }
@@ -133,8 +137,9 @@ export class RollupStates {
     const columnOf = (colId: number): Vector => block.column(this.#colIds.indexOf(colId));
     let marks: Uint8Array | undefined;
     for (const [call, columns] of this.#rollup.states.entries()) {
-      for (const { colId, countColId } of columns) {
-        if (countColId === undefined || columnOf(colId).nullCount === 0) continue;
+      for (const { colId, type, countColId } of columns) {
+        if (countColId === undefined || isFloatType(type) || columnOf(colId).nullCount === 0)
+          continue;
         const flags = overflowsOf(columnOf(colId), columnOf(countColId), block.rows);
         const starts = block.ts();
         for (let row = 0; row < block.rows; row++) {
@@ -172,17 +177,22 @@ export class RollupStates {
     return marks;
   }
 
-  /** The stored results that call `i` needs. */
+  /** The stored results that call `i` needs, and then the count of a sum that has NULLs. */
   #storedOf(block: ScanBlock, i: number): Vector[] {
     const { needs, inTicks } = this.#recipes[i]!;
     const { rescaling } = this.#fragment;
-    return this.#rollup.states[i]!.map(({ colId }, at) => {
+    const columns = this.#rollup.states[i]!;
+    const results = columns.map(({ colId }, at): Vector => {
       const column = block.column(this.#colIds.indexOf(colId));
       if (rescaling === undefined || needs[at] !== inTicks) return column;
       const factor = ticksPerSecond(rescaling.wanted) / ticksPerSecond(rescaling.stored);
       const data = asNumbers(column, 0, block.rows).map((value) => value * factor);
       return { kind: 'f64', data, nullCount: column.nullCount };
     });
+    const { countColId } = columns[0]!;
+    if (countColId !== undefined && results[0]!.nullCount !== 0)
+      results.push(block.column(this.#colIds.indexOf(countColId)));
+    return results;
   }
 
   /** The window that begins at `start`. Most tables have the same windows, in the same order. */

@@ -1,7 +1,7 @@
 /** Turns partial states into results without a merge, where each slot has exactly one state. */
 import { f64Vector, type Batch, type Vector } from '@tdnode/common';
 import { countValues } from '../../functions/ranges.ts';
-import { findFunction } from '../../functions/table.ts';
+import { findFunction, partialColumnsOf } from '../../functions/table.ts';
 import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
 import type { AggregateMerge, AggregateOutput } from '../../physical/nodes.ts';
 import { NULL_TIME } from '../rows/time-order.ts';
@@ -19,7 +19,8 @@ export function resultOfComplete(
   let times: Vector | undefined;
   let at = groupBy.length + (starts === undefined ? 0 : 1);
   for (let i = 0; i < functions.length; i++) {
-    const { partialColumns, resultOf, isSelector } = findFunction(functions[i]!.name)!;
+    const partialColumns = partialColumnsOf(functions[i]!);
+    const { resultOf, isSelector } = findFunction(functions[i]!.name)!;
     const result = resultOf?.(states.slice(at, at + partialColumns), rows);
     if (result === undefined) return undefined;
     // A selector's state is its value and the time of its row.

@@ -10,7 +10,7 @@ import {
 import { grown, grownInts, grownLength } from '../../functions/aggregator.ts';
 import type { Aggregator } from '../../functions/aggregator.ts';
 import { valueOf } from '../../functions/cells.ts';
-import { findFunction } from '../../functions/table.ts';
+import { findFunction, partialColumnsOf } from '../../functions/table.ts';
 import type { WindowCutter } from '../../operators/window-cutter.ts';
 import { isIntervalWindow, windowCutter } from '../../operators/window.ts';
 import type { AggregateMerge, AggregateShape } from '../../physical/nodes.ts';
@@ -67,7 +67,7 @@ export class AggregateMerger implements SlotStates {
     this.aggregators = shape.functions.map((call) => {
       const definition = findFunction(call.name)!;
       partialAt.push(at);
-      at += definition.partialColumns;
+      at += partialColumnsOf(call);
       return definition.create(call);
     });
     this.#partialAt = partialAt;

@@ -1,6 +1,6 @@
 /** Brings partial states into the order of an aggregate's result. States of one slot keep their order. */
 import { SqlType, isUnsignedType, type Batch, type F64Vector } from '@tdnode/common';
-import { findFunction } from '../../functions/table.ts';
+import { partialColumnsOf } from '../../functions/table.ts';
 import { isIntervalWindow } from '../../operators/window.ts';
 import type { AggregateMerge, AggregateShape, SortColumn } from '../../physical/nodes.ts';
 import { RowOrder } from '../../sort/row-order.ts';
@@ -24,10 +24,10 @@ export function partialTypes(
   const types = groupBy.map(typeOf);
   if (window !== undefined) types.push(SqlType.DOUBLE);
   if (window !== undefined && !isIntervalWindow(window)) types.push(SqlType.DOUBLE, SqlType.DOUBLE);
-  for (const { name, type } of functions)
-    for (let i = 0; i < findFunction(name)!.partialColumns; i++) {
+  for (const call of functions)
+    for (let i = 0; i < partialColumnsOf(call); i++) {
       if (sample.columns[types.length]!.kind === 'str') types.push(SqlType.BINARY);
-      else types.push(isUnsignedType(type) ? SqlType.UBIGINT : SqlType.BIGINT);
+      else types.push(isUnsignedType(call.type) ? SqlType.UBIGINT : SqlType.BIGINT);
     }
   return [...types, ...companions.map(typeOf)];
 }

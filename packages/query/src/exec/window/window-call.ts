@@ -49,6 +49,7 @@ export class WindowCall {
       isWhole: true,
       tracksRow: false,
       carries: false,
+      hasExactState: true,
     };
   }
 
