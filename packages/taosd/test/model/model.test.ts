@@ -126,7 +126,11 @@ async function verifyRestored(clients: readonly Client[], world: World): Promise
     if (!isBackedUp.has(name)) await sql(dnode, `backup database ${name}`);
     // If a fault has ended the archive, the mnode is about to take a new backup.
     const now = Date.now();
-    await until(() => clients[0]!.execute(`restore database ${name} as probe until ${now}`));
+    // A client's timeout would leave the restore running, and every retry would then find `probe`.
+    await until(async () => {
+      const { status, desc } = await dnode.sql(`restore database ${name} as probe until ${now}`);
+      expect(status, desc).toBe('succ');
+    });
     await sql(dnode, 'drop database probe');
     await sql(dnode, `drop database ${name}`);
     await sql(dnode, `restore database ${name} until 'latest'`);
