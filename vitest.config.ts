@@ -89,9 +89,27 @@ const OWN_PROJECTS = ['smoke', 'releases', 'packaging', 'bench'];
 
 /**
  * The project `slow`: end-to-end tests that only the full run has. A costly file belongs here unless
- * it tests kills, failovers, sick disks or the upgrade, or is the smoke test of a program or the console.
+ * its subject is a server's kill, failover, sick disk or upgrade, or it is the smoke test of a program
+ * or of the console.
  */
-const FULL_ONLY = ['server/corpus'].map((name) => `packages/taosd/test/${name}.test.ts`);
+const FULL_ONLY = [
+  'access/{certificate-reload,listen-host,security}',
+  'admission/mixes',
+  'backup/backup-s3',
+  'cluster/{clocks,cluster,entrypoint,founding,http-threads,one-host-down,thread-links}',
+  'console/{console,console-import,console-operations,console-transfers}',
+  'feed/subscribers',
+  'hosts/{host-scripts,install,mistakes,netlab-cluster,tutorials}',
+  'library/many-customers',
+  'model/unread-damage',
+  'monitoring/{debug-flags,prometheus-rules}',
+  'proxies/proxies',
+  'server/{container-variables,corpus,idle,launcher,memory-limit,neighbours}',
+  'server/{offline-commands,rude-clients,start}',
+  'storage/{damage,disks}',
+  'tools/{shell,taosdemo,taosdemo-subscribe,taosdump}',
+  'transfers/{mqtt,pipe-processes,reload,transfers}',
+].map((name) => `packages/taosd/test/${name}.test.ts`);
 
 /** Files that may take a minute or more. Without timings, Vitest starts the largest first, and many of these are small. */
 const SLOW =
