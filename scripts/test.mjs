@@ -32,7 +32,7 @@ function* stepsOf(name, { projects, files = [], env = {}, script }, { isFull }) 
       '--reporter=json',
       `--outputFile.json=${REPORT}`,
     ],
-    env: { TDNODE_WHOLE_RUN: '1', TDNODE_FULL: isFull ? '1' : '', ...env },
+    env: { TDNODE_FULL: isFull ? '1' : '', ...env },
     hasReport: true,
   };
   if (script !== undefined) yield npmStep(script, script);

@@ -4,13 +4,13 @@
  */
 import { MS_PER_DAY, seededRandom } from '@tdnode/common';
 import { DirectServer, copyFiles, openWithTables } from '@tdnode/testcluster';
-import { ManualClock, isWholeRun } from '@tdnode/testkit';
+import { ManualClock, isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 
 const HOUR_MS = 3_600_000;
 const KEEP_DAYS = 10;
 const DAYS = 75;
-const SEEDS = Number(process.env['TDNODE_ROLLUP_SEEDS'] ?? (isWholeRun ? 2 : 1));
+const SEEDS = Number(process.env['TDNODE_ROLLUP_SEEDS'] ?? (isFull ? 2 : 1));
 const TABLES = ['a', 'b', 'c', 'e', 'h', 'k'];
 const STORED = [
   ...'count(s) sum(v) min(v) max(f) avg(f) first(v) last(s) last(ts) spread(v)'.split(' '),

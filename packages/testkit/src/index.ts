@@ -23,7 +23,7 @@ export {
   sql,
   type SqlResponse,
 } from './server-client.ts';
-export { isFull, isWholeRun, skipUnless } from './tiers.ts';
+export { isFull, skipUnless } from './tiers.ts';
 export { matchesOutput, parseTutorial } from './tutorial.ts';
 export type { Command, Step } from './tutorial.ts';
 export { newCertificate, writeCertificate } from './certificate.ts';

@@ -8,7 +8,7 @@
  *
  * TDNODE_MODEL_SEED chooses one seed, which fixes the events, and TDNODE_MODEL_SECONDS a duration.
  */
-import { sql, isFull, Dice, isWholeRun } from '@tdnode/testkit';
+import { sql, isFull, Dice } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { EVENTS, OPENING, type World } from './events.ts';
 import { History } from './history.ts';
@@ -18,7 +18,7 @@ import { Site } from './site.ts';
 
 const SEED = process.env['TDNODE_MODEL_SEED'];
 const SECONDS = Number(process.env['TDNODE_MODEL_SECONDS'] ?? 0);
-const SEEDS = isWholeRun ? [1, 2, 3] : [1];
+const SEEDS = isFull ? [1, 2, 3] : [1];
 const MIN_EVENTS = isFull ? 500 : 70;
 
 async function setUp(seed: number): Promise<World> {

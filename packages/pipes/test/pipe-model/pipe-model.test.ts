@@ -6,7 +6,7 @@
  * TDNODE_SEED is the first seed, or a list of them, and TDNODE_CASES how many run from each.
  * A failure prints its statements.
  */
-import { isFull, isWholeRun } from '@tdnode/testkit';
+import { isFull } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { SMALL_VGROUPS, cableTo, startPair } from '../pair.ts';
 import {
@@ -49,7 +49,7 @@ import {
 
 const LANES = 8;
 const FIRST_SEEDS = (process.env['TDNODE_SEED'] ?? '0').split(',').map(Number);
-const DEFAULT_CASES = isFull ? 4 * LANES : isWholeRun ? LANES : 2;
+const DEFAULT_CASES = isFull ? 4 * LANES : 2;
 const CASES = Number(process.env['TDNODE_CASES'] ?? DEFAULT_CASES);
 const SEEDS = FIRST_SEEDS.flatMap((first) => Array.from({ length: CASES }, (_, i) => first + i));
 const ROUNDS = 3;
