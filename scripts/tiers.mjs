@@ -16,7 +16,9 @@ export const TIERS = {
 export const PARTS = {
   features: { projects: [...QUICK, 'features'] },
   searches: { projects: ['long'] },
-  duckdb: { projects: ['duckdb'] },
+  // All 50,000 cases would take half an hour, since they share one thread.
+  'duckdb-1': { projects: ['duckdb'], env: { TDNODE_SEED: '0', TDNODE_CASES: '25000' } },
+  'duckdb-2': { projects: ['duckdb'], env: { TDNODE_SEED: '25000', TDNODE_CASES: '25000' } },
   processes: { projects: ['e2e'] },
   releases: { projects: ['releases'] },
   slow: { projects: ['slow', 'bench'] },

@@ -25,7 +25,7 @@ jobs:
       matrix:
         node: [20, 22, 24, 26]
         # Scheduled and manual runs are full ones, with a job for each part. Only they test the package, the service and the downloaded clients.
-        part: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '["features","searches","duckdb","processes","releases","slow","packaging","clients","timed"]' || '[""]') }}
+        part: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '["features","searches","duckdb-1","duckdb-2","processes","releases","slow","packaging","clients","timed"]' || '[""]') }}
         include:
           - { node: 20, workers: 1 }
           - { node: 22, workers: 1 }

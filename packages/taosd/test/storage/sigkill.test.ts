@@ -9,6 +9,8 @@ import { afterAll, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from '../harness.ts';
 
 const ROUNDS = isFull ? 200 : 6;
+/** Each round starts a server, which takes seconds beside other files. */
+const LIMITS = { timeout: 600_000 + ROUNDS * 5000 };
 const WRITERS = 4;
 const ROWS_PER_STATEMENT = 40;
 const FIRST_TS = 1_600_000_000_000;
@@ -53,7 +55,7 @@ async function storedSince(writer: Writer, from: number): Promise<number[]> {
   });
 }
 
-test(`${ROUNDS} kills neither lose nor duplicate an acknowledged row`, async () => {
+test(`${ROUNDS} kills neither lose nor duplicate an acknowledged row`, LIMITS, async () => {
   const seed = Number(process.env['TDNODE_SEED'] ?? 20260101);
   const random = seededRandom(seed);
   await taosd.sql('create database crash keep 36500 cache 1 blocks 3');

@@ -32,9 +32,10 @@ function* testsUnder(folder: string): Generator<string> {
 
 const all = [...testsUnder('packages'), ...testsUnder('scripts')].toSorted();
 
-test('every test file is in one part of the full run', () => {
+test('every test file is in some part of the full run', () => {
   const wholeParts = Object.values(PARTS).filter((part) => !('files' in part));
-  expect(filesOf(wholeParts.flatMap(({ projects }) => projects))).toEqual(all);
+  const projects = new Set(wholeParts.flatMap((part) => part.projects));
+  expect(filesOf([...projects])).toEqual(all);
 });
 
 test('the tiers full and clients have every test file', () => {
