@@ -82,6 +82,10 @@ test('create dnode delivers the secret to that endpoint, and both logs show the 
 test('a host that lost its disk waits until it is created again', async () => {
   const first = await cluster.join({ numOfMnodes: 1 });
   const second = await cluster.join({ numOfMnodes: 1 });
+  // A dnode is a member once it has reported with its id. After a restart, its first report has that.
+  await second.stop();
+  await second.start();
+  await cluster.untilReady(second);
   await second.kill();
   second.fs.removeFolder('/data');
   await until(async () => (await cluster.stateOf(second))?.status === 'offline');
