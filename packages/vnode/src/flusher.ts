@@ -1,5 +1,4 @@
 import type { Clock } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/contracts';
 import type { Replica } from '@tdnode/sync';
 import type { Store } from '@tdnode/tsdb';
 import type { RetainedLog } from './feed/retained-log.ts';
@@ -16,7 +15,6 @@ const RETRY_MS = 1000;
  */
 export interface FlushHost {
   readonly clock: Clock;
-  readonly config: VnodeConfig;
   readonly store: Store;
   readonly metaStore: MetaStore;
   readonly replica: Replica;
@@ -172,11 +170,11 @@ export class Flusher {
 
   /**
    * Whether a sole replica must sync its WAL before the flush. If the files were ahead of the WAL
-   * after a power failure, the restart would begin a new WAL and lose what the change feed keeps.
+   * after a power failure, the restart would begin a new WAL and lose the retained records.
    */
   get #needsWalSync(): boolean {
-    const { config, replica } = this.#host;
-    const isRetained = config.feedKeep !== undefined && !this.#hasLostWal;
+    const { log, replica } = this.#host;
+    const isRetained = log.hasLastingReader && !this.#hasLostWal;
     return isRetained && replica.isAlone && replica.syncedVersion < this.#version;
   }
 

@@ -86,6 +86,14 @@ export class SoleVnode {
     this.vnode = Vnode.open(this.#services, '/v', this.vnode.config);
   }
 
+  /** Opens a second vnode on what a power failure would leave of this one's files. */
+  afterPowerFailure(): Vnode {
+    const fs = this.disk.crash({ data: 'drop', names: 'drop' });
+    const vnode = Vnode.open({ ...this.#services, fs }, '/v', this.vnode.config);
+    onTestFinished(() => vnode.close());
+    return vnode;
+  }
+
   configure(changed: Partial<VnodeConfig>): void {
     this.vnode.setConfig({ ...this.vnode.config, ...changed });
   }

@@ -4,6 +4,7 @@ import type { FeedKeep } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { Log, recordsIn } from '@tdnode/wal';
 import { expect, test } from 'vitest';
+import { SoleVnode } from '../../test/sole-vnode.ts';
 import { RetainedLog, firstWithin } from './retained-log.ts';
 
 const KEEP = { ms: 3_600_000, bytes: 1e6 };
@@ -122,4 +123,19 @@ test('a WAL is reported as incomplete until the earlier records are copied, expi
   lost.retained.prepend(new Uint8Array());
   for (const { retained } of [copied, expired, lost])
     expect(retained.report.isIncomplete).toBe(false);
+});
+
+test.each([
+  ['the feed', { feedKeep: KEEP }, {}],
+  ['the archive', {}, { archiveBytes: () => 1e6 }],
+])('a power failure after a flush leaves the records that %s needs', (_, config, services) => {
+  const host = new SoleVnode({}, services);
+  host.configure(config);
+  host.disk.syncAll();
+  for (let at = 0; at < 3; at++) {
+    host.insert({ at, v: 1 });
+    host.vnode.flush();
+  }
+  const { log, appliedVersion } = host.afterPowerFailure();
+  expect([log.first, appliedVersion]).toEqual([1, host.vnode.appliedVersion]);
 });

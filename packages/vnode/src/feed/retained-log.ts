@@ -72,6 +72,11 @@ export class RetainedLog {
     return this.#copied()[0]?.firstVersion ?? this.#host.replica.firstRetainedVersion;
   }
 
+  /** Whether flushed records are kept for a reader that outlasts a restart: the feed or the archive. */
+  get hasLastingReader(): boolean {
+    return this.#host.config.feedKeep !== undefined || (this.#services.archiveBytes?.() ?? 0) > 0;
+  }
+
   get range(): LogRange {
     const { first } = this;
     return {
