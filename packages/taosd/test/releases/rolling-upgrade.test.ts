@@ -21,6 +21,7 @@ import {
 import { Client } from 'pg';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { CHECKOUT, buildRelease, hasCommit, removeReleases } from './build-release.ts';
+import { RELEASES } from './release-list.ts';
 import { TestCluster } from '../cluster-harness.ts';
 import { WORK_SETTINGS, doEachKindOfWork } from './each-kind-of-work.ts';
 import type { Taosd } from '../harness.ts';
@@ -30,13 +31,6 @@ import { rollingRestart } from './rolling-restart.ts';
 import { SteadyConsumer } from '../../../websocket/test/steady-consumer.ts';
 import { pipeToken } from '../../../pipes/test/pipe-harness.ts';
 
-/** The newest is first, and is the only one without `isFull`. */
-const RELEASES = [
-  { version: '0.5.0', commit: 'd958229f', level: 38 },
-  { version: '0.4.0', commit: '67a186d2', level: 37 },
-  { version: '0.3.0', commit: '9f864d55', level: 36 },
-  { version: '0.2.0', commit: 'ca3587d0', level: 35 },
-];
 const TABLES = 12;
 
 afterAll(removeReleases);

@@ -32,25 +32,24 @@ import { HttpStream } from '../../../http/test/http-stream.ts';
 import { runTool } from '../run-tool.ts';
 import { TmqClient } from '../../../websocket/test/tmq-client.ts';
 import { hasMosquitto, newMosquitto, type Mosquitto } from '../transfers/mosquitto.ts';
+import { RELEASES } from './release-list.ts';
 
-const RELEASES = import.meta.dirname;
-/**
- * A killed dnode has both files and a WAL to replay. Without `isFull`, a single dnode is opened only
- * from the first release, and from later ones by the fixture `features`.
- */
-const scenariosOf = (release: string): string[] => [
+const FIXTURES = import.meta.dirname;
+/** A killed dnode has both files and a WAL to replay. */
+const SCENARIOS = [
   'three-killed',
-  ...(isFull || release === 'f8880bc' ? ['single-killed'] : []),
-  ...(isFull ? ['single-stopped', 'two-stopped'] : []),
+  ...(isFull ? ['single-killed', 'single-stopped', 'two-stopped'] : []),
 ];
 const SEGMENT_FORMAT_OFFSET = 8;
 const DATABASES = ['millis', 'micros', 'nanos', 'events'];
 /** As in releases/workload.mjs. */
 const SETTINGS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
 
-const releases = readdirSync(RELEASES, { withFileTypes: true })
+const releases = readdirSync(FIXTURES, { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => name);
+/** Only the full run opens the fixtures of releases before the last. */
+const opened = isFull ? releases : [RELEASES[0]!.commit];
 
 interface Fixture {
   readonly folder: string;
@@ -70,7 +69,7 @@ interface Fixture {
 function unpack(release: string, name: string): Fixture {
   const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-upgrade-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const input = brotliDecompressSync(readFileSync(path.join(RELEASES, release, `${name}.tar.br`)));
+  const input = brotliDecompressSync(readFileSync(path.join(FIXTURES, release, `${name}.tar.br`)));
   execFileSync('tar', ['-x', '-m', '-f', '-', '-C', folder], { input });
   const expected = readFileSync(path.join(folder, 'expected.json'), 'utf8');
   return { folder, ...(JSON.parse(expected) as Omit<Fixture, 'folder'>) };
@@ -169,40 +168,37 @@ test('the fixtures hold every released format of replica state and manifest', ()
   expect(formats('manifest')).toEqual(expect.arrayContaining([2, 3, 4]));
 });
 
-describe.each(releases)('release %s', (release) => {
-  test.each(scenariosOf(release))(
-    '%s: the data is unchanged, and takes new writes',
-    async (scenario) => {
-      const fixture = unpack(release, scenario);
-      const cluster = newCluster();
-      await install(fixture, cluster);
-      const { dnodes, first } = cluster;
-      await Promise.all(
-        dnodes.map(({ dir }) => runTool('taosd', ['-c', path.join(dir, 'cfg'), '--check'], dir)),
-      );
-      await start(cluster);
-      await expectAnswers(dnodes, fixture.answers);
-      await expectUsers(first);
+describe.each(opened)('release %s', (release) => {
+  test.each(SCENARIOS)('%s: the data is unchanged, and takes new writes', async (scenario) => {
+    const fixture = unpack(release, scenario);
+    const cluster = newCluster();
+    await install(fixture, cluster);
+    const { dnodes, first } = cluster;
+    await Promise.all(
+      dnodes.map(({ dir }) => runTool('taosd', ['-c', path.join(dir, 'cfg'), '--check'], dir)),
+    );
+    await start(cluster);
+    await expectAnswers(dnodes, fixture.answers);
+    await expectUsers(first);
 
-      // The continuous query still runs.
-      await sql(first, 'insert into events.raw values (now, 22)');
-      await until(async () =>
-        (await sql(first, 'select * from events.sums')).some((row) => row[1] === 22),
-      );
+    // The continuous query still runs.
+    await sql(first, 'insert into events.raw values (now, 22)');
+    await until(async () =>
+      (await sql(first, 'select * from events.sums')).some((row) => row[1] === 22),
+    );
 
-      // A flush in the current format, into a partition that the release wrote, keeps old and new rows.
-      await sql(first, "insert into millis.p0 values ('2024-01-01T03:00:00Z', 'more')");
-      await Promise.all(dnodes.map((dnode) => dnode.stop()));
-      await start(cluster);
-      const {
-        'select * from millis.p0': _appended,
-        'select * from events.raw': _streamed,
-        ...unchanged
-      } = fixture.answers;
-      await expectAnswers(dnodes.toReversed(), unchanged);
-      expect(await sql(first, 'select v from millis.p0')).toEqual([['new'], ['more']]);
-    },
-  );
+    // A flush in the current format, into a partition that the release wrote, keeps old and new rows.
+    await sql(first, "insert into millis.p0 values ('2024-01-01T03:00:00Z', 'more')");
+    await Promise.all(dnodes.map((dnode) => dnode.stop()));
+    await start(cluster);
+    const {
+      'select * from millis.p0': _appended,
+      'select * from events.raw': _streamed,
+      ...unchanged
+    } = fixture.answers;
+    await expectAnswers(dnodes.toReversed(), unchanged);
+    expect(await sql(first, 'select v from millis.p0')).toEqual([['new'], ['more']]);
+  });
 
   test('its dump is restored', async () => {
     const { folder, answers } = unpack(release, 'dump');
@@ -227,7 +223,7 @@ const valuesOf = async (dnode: Taosd, table: string): Promise<unknown[]> =>
   (await sql(dnode, `select v from ${table} order by v`)).flat();
 
 const releasesWith = (scenario: string): string[] =>
-  releases.filter((release) => existsSync(path.join(RELEASES, release, `${scenario}.tar.br`)));
+  opened.filter((release) => existsSync(path.join(FIXTURES, release, `${scenario}.tar.br`)));
 
 /** The consumer group and the resume token each continue with the one row that they had not read. */
 async function expectUnread(
