@@ -3,7 +3,14 @@
  * each partition in time order.
  */
 import { invalidOperation, SqlType } from '@tdnode/common';
-import type { Call, Expression, FrameBound, NamedWindow, Over } from '@tdnode/sql';
+import {
+  build,
+  type Call,
+  type Expression,
+  type FrameBound,
+  type NamedWindow,
+  type Over,
+} from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
 import { isOnNumberLine } from '../functions/types.ts';
 import { newField } from '../logical/expr.ts';
@@ -179,7 +186,7 @@ function bindFunction(call: Call, lastKey: Expr | undefined, site: Site): Window
         ? explainUnknownFunction(name)
         : `${name} is not a window function`,
     );
-  const bound = bindAggregateCall(call, site);
+  const bound = bindAggregateCall(withTimeAsValue(call), site);
   const { family, onSupertables, consecutive } = bound.definition;
   if (family === 'series' && lastKey?.type !== SqlType.TIMESTAMP)
     throw invalidOperation(
@@ -193,6 +200,16 @@ function bindFunction(call: Call, lastKey: Expr | undefined, site: Site): Window
   if (family !== 'series' && !isFramed)
     throw invalidOperation('invalid parameters', `${name} cannot be used as a window function`);
   return callOf(bound);
+}
+
+/** Within a frame, an aggregate gets positions in place of times, so `first_time` needs the time as its value. */
+function withTimeAsValue(call: Call): Call {
+  const selector = findFunction(call.name)?.timeOf;
+  if (selector === undefined) return call;
+  const args = call.args.map((value) =>
+    build.cases([{ when: build.isNull(value), result: build.NULL }], build.column('_rowts')),
+  );
+  return { ...call, name: selector, args };
 }
 
 /** The arguments of a function such as `lag`: a value, a count, and a default for the value. */

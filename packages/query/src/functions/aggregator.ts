@@ -242,6 +242,8 @@ export interface FunctionDefinition {
   result(type: SqlType, bytes: number): { readonly type: SqlType; readonly bytes: number };
   /** The number of columns that `partial` returns. */
   readonly partialColumns: number | ((call: FunctionCall) => number);
+  /** Its result is the time of the row that this selector takes. */
+  readonly timeOf?: 'first' | 'last';
   create(call: FunctionCall): Aggregator;
   /**
    * Computes results directly from a `partial` that covers all rows of its slots, with NaN for no

@@ -34,6 +34,7 @@ function define(rule: 'first' | 'last'): FunctionDefinition {
       example: `select ${name}(a) from t1`,
     },
     partialColumns: 2,
+    timeOf: rule,
     accepts: () => true,
     result: () => ({ type: SqlType.TIMESTAMP, bytes: 8 }),
     create: (call) => new EdgeTime(call, rule),
