@@ -66,7 +66,7 @@ const samples: Readonly<Record<string, readonly [valid: string, read: (text: str
     ],
     SQL: [
       `select f(a /* ' */, 'b\\''), -(a+1) from (select * from t) where a in (1,2)`,
-      parseStatement,
+      (sql) => parseStatement(sql, { dialect: 2 }),
     ],
   };
 
