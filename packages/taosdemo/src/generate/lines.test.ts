@@ -14,7 +14,7 @@ const read = (data: string | Uint8Array, options = {}) =>
 
 test('unquoted strings are quoted', () => {
   expect(read(`1,it's 北京\n2,'a,b'\r\n\n3,"x\\"y"\n4,\nNULL, z \n`)).toEqual([
-    "1,'it\\'s 北京'",
+    "1,'it''s 北京'",
     "2,'a,b'",
     `3,'x"y'`,
     '4,NULL',
