@@ -1,3 +1,4 @@
+import { DiskLedger } from './disk-ledger.ts';
 import type { DiskReserve } from './disk-reserve.ts';
 
 const STATES = ['ok', 'full', 'failed', 'stalled'] as const;
@@ -37,6 +38,8 @@ export interface DiskStatus extends DiskFigures {
 export interface SharedDisk {
   readonly folder: string;
   readonly buffer: SharedArrayBuffer;
+  /** See `DiskLedger`. Folders on the same file system share it. */
+  readonly ledger: SharedArrayBuffer;
   /** Undefined if the disk could not take another file at startup. */
   readonly reserve: DiskReserve | undefined;
 }
@@ -68,9 +71,15 @@ export class DiskHealth {
   readonly #cells: Int32Array;
 
   /** `threads` is the number of threads that use the disk through `watchedFileSystem`. */
-  static create(folder: string, threads: number, reserve?: DiskReserve): DiskHealth {
+  static create(
+    folder: string,
+    threads: number,
+    parts: Partial<Pick<SharedDisk, 'ledger' | 'reserve'>> = {},
+  ): DiskHealth {
+    const { ledger = DiskLedger.allocate(threads, 0), reserve } = parts;
     const cellBytes = (Cell.firstThread + threads) * Int32Array.BYTES_PER_ELEMENT;
-    return new DiskHealth({ folder, buffer: new SharedArrayBuffer(CELLS_AT + cellBytes), reserve });
+    const buffer = new SharedArrayBuffer(CELLS_AT + cellBytes);
+    return new DiskHealth({ folder, buffer, ledger, reserve });
   }
 
   constructor(shared: SharedDisk) {
@@ -91,6 +100,10 @@ export class DiskHealth {
     return state === 'failed' || state === 'stalled';
   }
 
+  get totalBytes(): number {
+    return this.#figures[Figure.totalBytes]!;
+  }
+
   /** The state and its reason, for errors and the log. */
   describe(): string {
     const { folder, state, reason } = this.status();
@@ -105,7 +118,7 @@ export class DiskHealth {
       folder: this.shared.folder,
       state,
       reason: state === 'ok' ? '' : this.#reason.toString().replaceAll('\0', ''),
-      totalBytes: this.#figures[Figure.totalBytes]!,
+      totalBytes: this.totalBytes,
       freeBytes: this.#figures[Figure.freeBytes]!,
       device: this.#figures[Figure.device]!,
       probeMs: this.#figures[Figure.probeMs]!,

@@ -1,7 +1,9 @@
 import { performance } from 'node:perf_hooks';
 import type { FileHandle, FileSystem } from '../fs/file-system.ts';
+import { DiskAccount } from './disk-account.ts';
 import { isDiskFault, isOutOfSpace } from './disk-errors.ts';
 import type { DiskHealth } from './disk-health.ts';
+import { DiskLedger } from './disk-ledger.ts';
 import { drawOnReserve, largestDraw } from './disk-reserve.ts';
 
 /** The number of the main thread. Engines have the numbers after it. */
@@ -28,7 +30,7 @@ export function watchedFileSystem(
 ): FileSystem {
   // One data folder may lie within another, so the longest name is tried first.
   const watched = disks
-    .map((health) => new DiskCalls(health, thread))
+    .map((health) => new DiskCalls(fs, health, thread))
     .sort((a, b) => b.folder.length - a.folder.length);
   const find = (path: string): DiskCalls | undefined => watched.find((disk) => disk.holds(path));
 
@@ -40,6 +42,7 @@ export function watchedFileSystem(
   return {
     ...fs,
     diskOf: (path) => find(path)?.health,
+    accountOf: (path) => find(path)?.account,
     open: (path, mode, permissions) => {
       const handle = run(path, () => fs.open(path, mode, permissions), ENTRY_BYTES);
       const disk = find(path);
@@ -59,14 +62,19 @@ export function watchedFileSystem(
 /** Runs one thread's calls to one disk. */
 class DiskCalls {
   readonly health: DiskHealth;
+  readonly account: DiskAccount;
   readonly folder: string;
   readonly #thread: number;
   #lastCall = 0;
 
-  constructor(health: DiskHealth, thread: number) {
+  constructor(fs: FileSystem, health: DiskHealth, thread: number) {
     this.health = health;
     this.folder = health.shared.folder;
     this.#thread = thread;
+    this.account = new DiskAccount(new DiskLedger(health.shared.ledger, thread), {
+      freeBytes: () => fs.freeBytes?.(this.folder) ?? Infinity,
+      totalBytes: () => health.totalBytes,
+    });
     health.markCall(thread, 0); // a crashed predecessor of this thread may have left its mark
   }
 

@@ -1,3 +1,4 @@
+import type { DiskAccount } from '../disks/disk-account.ts';
 import type { DiskHealth } from '../disks/disk-health.ts';
 
 /**
@@ -68,4 +69,6 @@ export interface FileSystem {
   freeBytes?(path: string): number;
   /** The data disk that holds a path. If absent, no disk is watched. */
   diskOf?(path: string): DiskHealth | undefined;
+  /** That disk's account. Callers use `diskAccountOf`. */
+  accountOf?(path: string): DiskAccount | undefined;
 }

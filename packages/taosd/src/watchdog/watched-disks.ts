@@ -2,6 +2,7 @@ import { closeSync, statSync, statfsSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import {
   DiskHealth,
+  DiskLedger,
   MAIN_DISK_THREAD,
   errorMessageOf,
   nodeFileSystem,
@@ -47,6 +48,8 @@ export interface WatchedDisksOptions {
   readonly onLost: (error: Error) => void;
 }
 
+const GIB = 1024 ** 3;
+
 /** The health check fails after this share of `diskExitTimeout`, so that a supervisor can act first. */
 const UNHEALTHY_SHARE = 1 / 2;
 
@@ -65,7 +68,10 @@ export class WatchedDisks implements Disks {
     this.secondaryDirs = secondaryDirs;
     this.mountPoint = mountPointOf(config.dataDir);
     this.#onLost = onLost;
-    this.all = [config.dataDir, ...secondaryDirs].map((folder) => openDisk(folder, options));
+    const ledgers = new Map<number, SharedArrayBuffer>();
+    this.all = [config.dataDir, ...secondaryDirs].map((folder) =>
+      openDisk(folder, ledgers, options),
+    );
     this.fs = watchedFileSystem(nodeFileSystem, this.all, MAIN_DISK_THREAD);
     this.#unhealthyMs = (config.diskExitTimeout || Infinity) * 1000 * UNHEALTHY_SHARE;
     const workerData: WatchdogData = { config, shared: this.all.map(({ shared }) => shared) };
@@ -97,7 +103,12 @@ export class WatchedDisks implements Disks {
   }
 }
 
-function openDisk(folder: string, { engines, logger }: WatchedDisksOptions): DiskHealth {
+/** `ledgers` has one for each device that has been opened. */
+function openDisk(
+  folder: string,
+  ledgers: Map<number, SharedArrayBuffer>,
+  { config, engines, logger }: WatchedDisksOptions,
+): DiskHealth {
   const { blocks, bavail, bsize } = statfsSync(folder);
   const totalBytes = blocks * bsize;
   let reserve: DiskReserve | undefined;
@@ -107,7 +118,11 @@ function openDisk(folder: string, { engines, logger }: WatchedDisksOptions): Dis
     // The disk may still serve reads, and the watchdog reports its state.
     logger.warn('DND', `no space is reserved in dataDir ${folder}: ${errorMessageOf(error)}`);
   }
-  const disk = DiskHealth.create(folder, 1 + engines, reserve);
-  disk.setFigures({ totalBytes, freeBytes: bavail * bsize, device: statSync(folder).dev });
+  const threads = 1 + engines;
+  const device = statSync(folder).dev;
+  const ledger = ledgers.get(device) ?? DiskLedger.allocate(threads, config.minimalDataDirGB * GIB);
+  ledgers.set(device, ledger);
+  const disk = DiskHealth.create(folder, threads, { ledger, reserve });
+  disk.setFigures({ totalBytes, freeBytes: bavail * bsize, device });
   return disk;
 }

@@ -39,8 +39,10 @@ export class MemoryFileSystem implements FileSystem {
   #names = new Map<string, Entry>([['/', 'folder']]);
   #durableNames = new Map<string, Entry>([['/', 'folder']]);
   #pending: NameOperation[] = [];
-  /** The result of `freeBytes`. */
+  /** The most that `freeBytes` reports. It fails no write. */
   free = Infinity;
+  /** Writes beyond this total size fail with ENOSPC. */
+  capacity = Infinity;
   /**
    * Schedules the completion of a background sync. If unset, handles have no `syncLater` and all
    * syncs block.
@@ -74,6 +76,9 @@ export class MemoryFileSystem implements FileSystem {
     const handle = new MemoryFileHandle(entry, mode !== 'read', {
       closed: (self) => this.#openHandles.delete(self),
       misused: () => this.misuses.push(name),
+      grows: (bytes) => {
+        if (bytes > this.#unusedBytes()) throw fileError('ENOSPC', 'write', path);
+      },
       later: this.later,
     });
     this.#openHandles.set(handle, name);
@@ -155,7 +160,16 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   freeBytes(): number {
-    return this.free;
+    return Math.min(this.free, this.#unusedBytes());
+  }
+
+  /** The size of all files, including removed ones that are open. A linked file counts once. */
+  get usedBytes(): number {
+    const entries = new Set(this.#names.values());
+    for (const handle of this.#openHandles.keys()) entries.add(handle.inode);
+    let bytes = 0;
+    for (const entry of entries) if (entry !== 'folder') bytes += entry.visible().length;
+    return bytes;
   }
 
   /** Forgets all open handles, as when their process dies. */
@@ -177,6 +191,7 @@ export class MemoryFileSystem implements FileSystem {
       if (survives(options.names, options.random)) operation.apply(names);
     }
     const after = new MemoryFileSystem();
+    after.capacity = this.capacity;
     const copies = new Map<Inode, Inode>();
     for (const [name, entry] of names) {
       if (!hasAllParents(names, name)) continue;
@@ -196,6 +211,10 @@ export class MemoryFileSystem implements FileSystem {
     const inode = this.#file(path, 'damage');
     const bytes = new Uint8Array(inode.visible());
     inode.replace(change(bytes) ?? bytes);
+  }
+
+  #unusedBytes(): number {
+    return this.capacity === Infinity ? Infinity : Math.max(0, this.capacity - this.usedBytes);
   }
 
   #file(path: string, call: string): Inode {
@@ -221,18 +240,20 @@ export class MemoryFileSystem implements FileSystem {
 interface HandleOwner {
   closed(handle: MemoryFileHandle): void;
   misused(): void;
+  /** Throws if the file may not grow by `bytes`. */
+  grows(bytes: number): void;
   readonly later: ((work: () => void) => void) | undefined;
 }
 
 class MemoryFileHandle implements FileHandle {
-  readonly #inode: Inode;
+  readonly inode: Inode;
   readonly #writable: boolean;
   readonly #owner: HandleOwner;
   #closed = false;
   readonly syncLater?: NonNullable<FileHandle['syncLater']>;
 
   constructor(inode: Inode, writable: boolean, owner: HandleOwner) {
-    this.#inode = inode;
+    this.inode = inode;
     this.#writable = writable;
     this.#owner = owner;
     const { later } = owner;
@@ -241,7 +262,7 @@ class MemoryFileHandle implements FileHandle {
 
   #syncLater(done: (error: Error | undefined) => void, later: (work: () => void) => void): void {
     this.#check(false);
-    const end = this.#inode.beginSync();
+    const end = this.inode.beginSync();
     later(() => {
       end();
       if (!this.#closed) done(undefined);
@@ -255,7 +276,8 @@ class MemoryFileHandle implements FileHandle {
 
   write(bytes: Uint8Array, position: number): void {
     this.#check(true);
-    this.#inode.write(bytes, position);
+    this.#owner.grows(position + bytes.length - this.inode.visible().length);
+    this.inode.write(bytes, position);
   }
 
   writev(parts: readonly Uint8Array[], position: number): void {
@@ -268,7 +290,7 @@ class MemoryFileHandle implements FileHandle {
 
   read(into: Uint8Array, position: number): number {
     this.#check(false);
-    const bytes = this.#inode.visible();
+    const bytes = this.inode.visible();
     const part = bytes.subarray(Math.min(position, bytes.length), position + into.length);
     into.set(part);
     return part.length;
@@ -276,17 +298,17 @@ class MemoryFileHandle implements FileHandle {
 
   size(): number {
     this.#check(false);
-    return this.#inode.visible().length;
+    return this.inode.visible().length;
   }
 
   truncate(size: number): void {
     this.#check(true);
-    this.#inode.truncate(size);
+    this.inode.truncate(size);
   }
 
   sync(): void {
     this.#check(false);
-    this.#inode.sync();
+    this.inode.sync();
   }
 
   close(): void {
