@@ -4,8 +4,9 @@
  */
 import { crc32 } from 'node:zlib';
 import { CorruptionError, assert, type FileSystem } from '@tdnode/common';
-import type { SegmentEntry } from '@tdnode/tsdb';
+import { isIoError, type SegmentEntry } from '@tdnode/tsdb';
 import type { PinnedFile } from '../replication/snapshot.ts';
+import type { SizedFile } from './undo-usage.ts';
 
 /** The folder's name within that of its vnode. */
 export const UNDO_FOLDER = 'undo';
@@ -57,6 +58,8 @@ export class UndoFiles {
   /** The open snapshots. While there are any, removed files wait in `#removed`. */
   readonly #pins = new Set<PinnedUndoFiles>();
   readonly #removed = new Set<string>();
+  /** The sizes of sealed files and links, by name, as far as they have been read. */
+  readonly #sizes = new Map<string, number>();
 
   constructor(fs: FileSystem, vnodeFolder: string) {
     this.#fs = fs;
@@ -95,6 +98,27 @@ export class UndoFiles {
   /** A statement's files, oldest first. */
   filesOf(undoId: number): readonly UndoFile[] {
     return this.#statements.get(undoId)?.files ?? [];
+  }
+
+  /** All files and links. It reads each size from the disk only once, and does not throw. */
+  sized(): SizedFile[] {
+    const all: SizedFile[] = [];
+    for (const [undoId, { files, links }] of this.#statements) {
+      for (const { name, crc, unsealedBytes } of files)
+        all.push({ undoId, name, crc, size: unsealedBytes ?? this.#sizeOf(name) });
+      for (const [name, crc] of links) all.push({ undoId, name, crc, size: this.#sizeOf(name) });
+    }
+    return all;
+  }
+
+  #sizeOf(name: string): number {
+    try {
+      if (!this.#sizes.has(name)) this.#sizes.set(name, this.#pinned(name, 0).size);
+    } catch (error) {
+      // The file's next reader reports the error.
+      if (!isIoError(error)) throw error;
+    }
+    return this.#sizes.get(name) ?? 0;
   }
 
   /** Whether a statement's last file has yet to be sealed. */
@@ -244,6 +268,7 @@ export class UndoFiles {
   }
 
   #unlink(names: ReadonlySet<string>): void {
+    for (const name of names) this.#sizes.delete(name);
     const paths = Array.from(names, (name) => `${this.dir}/${name}`);
     // A file is listed before it is created, and that may have failed.
     const existing = paths.filter((path) => this.#fs.exists(path));
