@@ -39,6 +39,7 @@ import { WaitingWrites } from './replication/waiting-writes.ts';
 import { Remover } from './retention/remover.ts';
 import { Retention } from './retention/retention.ts';
 import { segmentFormatOf } from './segment-format.ts';
+import { segmentSpaceOf, type SegmentSpace } from './segment-space.ts';
 import { UndoLog } from './undo/undo-log.ts';
 
 /** The dependencies of a vnode. */
@@ -276,6 +277,10 @@ export class Vnode {
 
   get frozenBytes(): number {
     return this.store.frozenBytes;
+  }
+
+  get segmentSpace(): SegmentSpace {
+    return segmentSpaceOf(this.store);
   }
 
   get flushError(): string | undefined {
