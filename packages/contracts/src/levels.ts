@@ -191,6 +191,8 @@ export const Level = {
   // Release 0.6.0
   /** Partial states tell a sum of opposite infinities from no sum, and `spread` keeps 64 bits. */
   exactStates: 39,
+  /** A split chooses its tables by their bytes and recent writes. */
+  tableLoads: 39,
   /** A split copies only the tables that move. */
   partialSplits: 39,
 } as const;

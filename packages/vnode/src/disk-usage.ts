@@ -12,9 +12,20 @@ export async function measureDiskUsage(
   current: () => Vnode,
   lastSplit: number,
 ): Promise<DiskUsage[]> {
+  const { meta } = current();
+  const usages = await measureUsage(current, (tid) => usageOwnerOf(meta, tid, lastSplit));
+  if (meta.marks.purgedSplit > lastSplit) throw outdatedPlacement(meta.marks.purgedSplit);
+  return Array.from(usages, ([owner, usage]) => ({ owner, ...usage }));
+}
+
+/** Runs `Store.usage` in time slices. */
+export async function measureUsage(
+  current: () => Vnode,
+  ownerOf: (tid: number) => number,
+): Promise<ReadonlyMap<number, Omit<DiskUsage, 'owner'>>> {
   const vnode = current();
-  const { meta, store, clock } = vnode;
-  const steps = store.usage((tid) => usageOwnerOf(meta, tid, lastSplit));
+  const { store, clock } = vnode;
+  const steps = store.usage(ownerOf);
   try {
     let sliceEnd = clock.monotonic() + SLICE_MS;
     let step = steps.next();
@@ -25,8 +36,7 @@ export async function measureDiskUsage(
       if (current().store !== store) throw current().redirect();
       sliceEnd = clock.monotonic() + SLICE_MS;
     }
-    if (meta.marks.purgedSplit > lastSplit) throw outdatedPlacement(meta.marks.purgedSplit);
-    return Array.from(step.value, ([owner, usage]) => ({ owner, ...usage }));
+    return step.value;
   } catch (error) {
     vnode.healer.noteError(error);
     throw error;

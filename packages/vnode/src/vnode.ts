@@ -30,6 +30,7 @@ import { VnodeHealer } from './heal/vnode-healer.ts';
 import { ImagePins } from './image/pins.ts';
 import type { MetaStore } from './meta/meta-store.ts';
 import { TagHistory } from './permitted-tables.ts';
+import { RecentWrites } from './recent-writes.ts';
 import { RecordType } from './record-type.ts';
 import { replayWrite } from './replay-record.ts';
 import { finishInstall, stagingFolder } from './replication/install.ts';
@@ -138,6 +139,7 @@ export class Vnode {
   lastDropVersion = 0;
   /** Whether `runSlice` may have something to do. */
   hasWork = true;
+  readonly recentWrites = new RecentWrites();
   readonly #flusher = new Flusher(this);
   #syncDue = Infinity;
   #writtenRows = 0;
@@ -253,6 +255,7 @@ export class Vnode {
       this.metaStore.apply(version, encodeChanges([{ kind: 'corrected' }]));
     this.store.append(version, group, tids);
     this.#writtenRows += group.rows;
+    this.recentWrites.note(group, tids, this.clock.monotonic());
     this.recentChanges.noteRows(version, group);
   }
 

@@ -69,6 +69,18 @@ const catalog = struct({
 });
 export type VnodeCatalog = TypeOf<typeof catalog>;
 
+/** The most tables to weigh in one call. The vnode needs about 200 bytes for each meanwhile. */
+export const MAX_WEIGHED_TABLES = 32_768;
+
+/** What single tables weigh, by which a split chooses those that move. */
+const tableLoads = struct({
+  /** In segment files, plus an estimate of what the unflushed rows will take there. */
+  bytes: f64Array,
+  /** The rows in about the last half minute in which the vnode took any. */
+  writes: f64Array,
+});
+export type TableLoads = TypeOf<typeof tableLoads>;
+
 const flushProgress = union({
   flushing: variant(0, {}),
   done: variant(1, {}),
@@ -285,6 +297,15 @@ export const vnodeCalls = service('vnode', {
     response: list(diskUsage, MAX_UIDS),
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES,
+  }),
+  /** In the order of `uids`. A table that the vnode does not have weighs nothing. */
+  tableLoads: call({
+    since: Level.tableLoads,
+    request: struct({ vgId, uids: f64Array }),
+    response: tableLoads,
+    isIdempotent: true,
+    maxBytes: MAX_LARGE_BYTES,
+    deadlineMs: 60_000,
   }),
   /** Any replica responds. */
   stats: call({ request: struct({ vgId }), response: vnodeStats, isIdempotent: true }),

@@ -193,6 +193,10 @@ export class FakeVnodes implements VnodeService {
     this.#vnode(config.vgId).config = config;
   }
 
+  async tableLoads({ uids }: { uids: Float64Array }): ReturnType<VnodeService['tableLoads']> {
+    return { bytes: uids.map(() => 0), writes: uids.map(() => 0) };
+  }
+
   async diskUsage(): Promise<[]> {
     return [];
   }

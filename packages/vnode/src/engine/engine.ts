@@ -32,6 +32,7 @@ import { matchTables } from '../permitted-tables.ts';
 import { expiredTables } from '../retention/expired-tables.ts';
 import { runWrites } from '../run-writes.ts';
 import { rowRanges } from '../row-ranges.ts';
+import { measureTableLoads } from '../table-loads.ts';
 import { readUndoRows } from '../undo/read-undo.ts';
 import { readVnode } from '../vnode-read.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
@@ -252,6 +253,8 @@ export class Engine {
         this.#withLease(query.vgId, ({ tagHistory }) => tagHistory.hasLeft(query)),
       diskUsage: ({ vgId, lastSplit }) =>
         this.#withLease(vgId, () => measureDiskUsage(() => this.#leaderVnode(vgId), lastSplit)),
+      tableLoads: ({ vgId, uids }) =>
+        this.#withLease(vgId, () => measureTableLoads(() => this.#leaderVnode(vgId), uids)),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),
       statsChanges: () =>
         this.#sentStats.changes(this.#slots.vgIds, (vgId) => this.#wokenVnode(vgId).stats()),

@@ -1,0 +1,92 @@
+import { stateSupertableName, systemClock } from '@tdnode/common';
+import { Level, MAX_WEIGHED_TABLES } from '@tdnode/contracts';
+import { expect, test, vi } from 'vitest';
+import { chooseTables } from './choose-tables.ts';
+
+const [DATA, EVENTS, STATES] = [0, 1, 2];
+const SUPERTABLES = ['data', 'events', stateSupertableName('hourly')];
+
+interface Table {
+  readonly schema: number;
+  readonly load?: number;
+  readonly vgId?: number;
+}
+
+/** A vgroup 2 in a database whose tables have the uids from 0 to `length` - 1. */
+function vgroupOf(
+  length: number,
+  tableOf: (uid: number) => Table,
+  level: number = Level.tableLoads,
+) {
+  const list = { length, nameLength: () => 1, row: (uid) => ({ uid, vgId: 2, ...tableOf(uid) }) };
+  const supertables = new Map(SUPERTABLES.map((name, ordinal) => [name, { name, ordinal }]));
+  const vgroup = { vgId: 2 };
+  const place = { db: { tables: { list: () => list }, supertables, vgroups: [vgroup] }, vgroup };
+  const meter = { of: () => [{ bytes: 1000 }] };
+  const tableLoads = vi.fn(async ({ uids }) => {
+    const loads = uids.map((uid) => 1e6 * (tableOf(uid).load ?? 0));
+    return { bytes: loads, writes: loads };
+  });
+  const warn = vi.fn();
+  const sdb = { state: { featureLevel: level } };
+  const context = {
+    sdb,
+    cluster: { planner: { meter } },
+    vnodes: { tableLoads },
+    logger: { warn },
+    clock: systemClock,
+  };
+  return { tableLoads, warn, choose: (parts) => chooseTables(context, place, parts) };
+}
+
+const range = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => from + i);
+const deviceTable = (isData: boolean): Table =>
+  isData ? { schema: DATA, load: 100 } : { schema: EVENTS, load: 1 };
+const firstIsGiant = (uid: number): Table => ({ schema: DATA, load: uid === 0 ? 9 : 1 });
+
+test("a device's tables stay together, in whichever order they were created", async () => {
+  const halves = { bytes: 5050e6, byteShare: 0.5, writeShare: 0.5 };
+  const byDevice = vgroupOf(200, (uid) => deviceTable(uid % 2 === 0));
+  expect(await byDevice.choose(2)).toEqual({ uids: new Set(range(100, 200)), ...halves });
+  const bySupertable = vgroupOf(200, (uid) => deviceTable(uid < 100));
+  const uids = new Set([...range(50, 100), ...range(150, 200)]);
+  expect(await bySupertable.choose(2)).toEqual({ uids, ...halves });
+});
+
+test('normal tables count, but neither state tables nor those of other vgroups', async () => {
+  const tables = [
+    { schema: 7 },
+    { schema: 8 },
+    { schema: STATES, load: 2 },
+    { schema: DATA, vgId: 3 },
+  ];
+  const chosen = await vgroupOf(4, (uid) => tables[uid]!).choose(5);
+  expect(chosen).toMatchObject({ uids: new Set([1]), bytes: 1e6 });
+  await expect(vgroupOf(3, (uid) => tables[uid + 1]!).choose(2)).rejects.toMatchObject({
+    detail: 'vgroup 2 has fewer than two tables',
+  });
+});
+
+test('tables weigh the same below the level, and if the vnode fails', async () => {
+  const byNumber = { uids: new Set(range(5, 10)), bytes: 500, byteShare: 0.5, writeShare: 0.5 };
+  const old = vgroupOf(10, firstIsGiant, Level.tableLoads - 1);
+  expect(await old.choose(2)).toEqual(byNumber);
+  expect(old.tableLoads).not.toHaveBeenCalled();
+
+  const { choose, tableLoads, warn } = vgroupOf(10, firstIsGiant);
+  expect((await choose(2)).uids).toEqual(new Set(range(1, 10)));
+  tableLoads.mockRejectedValue(new Error('no leader'));
+  expect(await choose(2)).toEqual(byNumber);
+  expect(warn).toHaveBeenCalledWith('MND', expect.stringContaining('no leader'));
+});
+
+test('a million tables are weighed in pages, and other work runs meanwhile', async () => {
+  const { choose, tableLoads } = vgroupOf(1e6, (uid) => ({ schema: uid % 2, load: 1 / (uid + 1) }));
+  const otherWork = vi.fn();
+  setImmediate(otherWork);
+  const { uids, byteShare } = await choose(4);
+  expect(otherWork).toHaveBeenCalled();
+  expect(Math.abs(byteShare - 0.25)).toBeLessThan(0.01);
+  expect(uids.size / 1e6).toBeCloseTo(0.25, 1);
+  expect(tableLoads).toHaveBeenCalledTimes(Math.ceil(1e6 / MAX_WEIGHED_TABLES));
+});

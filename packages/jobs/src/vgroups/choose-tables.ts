@@ -1,0 +1,182 @@
+import {
+  errorMessageOf,
+  invalidOperation,
+  isStateTableName,
+  isTimeSliceOver,
+  yieldToEventLoop,
+  type Clock,
+  type VgId,
+} from '@tdnode/common';
+import { Level, MAX_WEIGHED_TABLES, type TableLoads } from '@tdnode/contracts';
+import { levelInForce, stateOf, type Context, type VgroupPlace } from '@tdnode/mnode';
+import { TABLES_PER_STEP, chooseRuns } from './choose-runs.ts';
+
+/** The kind of all normal tables. That of a child table is the ordinal of its supertable. */
+const NORMAL_TABLES = -1;
+
+/** The tables that a split moves, and their shares of the vgroup's bytes and recent writes. */
+export interface ChosenTables {
+  readonly uids: ReadonlySet<number>;
+  /** An estimate of their size in files, with their share of the state tables. */
+  readonly bytes: number;
+  readonly byteShare: number;
+  readonly writeShare: number;
+}
+
+/** A vgroup's tables, in order of creation. */
+interface Tables {
+  readonly uids: Float64Array;
+  readonly kinds: Int32Array;
+  /** The state tables, which are not among `uids`. */
+  readonly stateUids: Float64Array;
+  /** The number of tables of each kind. */
+  readonly counts: ReadonlyMap<number, number>;
+}
+
+interface Loads extends TableLoads {
+  totalBytes: number;
+}
+
+/**
+ * Chooses 1/`parts` of a vgroup by bytes and by recent writes, in few runs of neighbours. State
+ * tables are left out, because they follow their sources. It chooses among the tables that exist at
+ * the call, so some may have been dropped when it resolves.
+ */
+export async function chooseTables(
+  context: Context,
+  place: VgroupPlace,
+  parts: number,
+): Promise<ChosenTables> {
+  const vgId = place.vgroup.vgId as VgId;
+  const tables = await runInSlices(context.clock, listTables(place));
+  const { length } = tables.uids;
+  if (length < 2)
+    throw invalidOperation('vgroup cannot be split', `vgroup ${vgId} has fewer than two tables`);
+  const loads = await loadsOf(context, vgId, tables.uids);
+  const states = await loadsOf(context, vgId, tables.stateUids);
+  const chosen = await runInSlices(context.clock, choose(tables, loads, Math.min(parts, length)));
+  const { db, vgroup } = place;
+  const { meter } = context.cluster.planner;
+  const weighed = loads.totalBytes + states.totalBytes;
+  const allBytes = weighed > 0 ? weighed : (meter.of(db)[db.vgroups.indexOf(vgroup)]?.bytes ?? 0);
+  return { ...chosen, bytes: Math.ceil(chosen.byteShare * allBytes) };
+}
+
+function* listTables({ db, vgroup }: VgroupPlace): Generator<void, Tables> {
+  const list = db.tables.list();
+  const supertables = new Map(Array.from(db.supertables.values(), (one) => [one.ordinal, one]));
+  const uids = new Float64Array(list.length);
+  const kinds = new Int32Array(list.length);
+  const counts = new Map<number, number>();
+  const stateUids: number[] = [];
+  let count = 0;
+  for (let at = 0; at < list.length; at++) {
+    if (at % TABLES_PER_STEP === 0) yield;
+    if (list.nameLength(at) < 0) continue;
+    const { uid, vgId, schema } = list.row(at);
+    const supertable = supertables.get(schema);
+    if (vgId !== vgroup.vgId) continue;
+    if (supertable !== undefined && isStateTableName(supertable.name)) {
+      stateUids.push(uid);
+      continue;
+    }
+    const kind = supertable === undefined ? NORMAL_TABLES : schema;
+    uids[count] = uid;
+    kinds[count] = kind;
+    counts.set(kind, (counts.get(kind) ?? 0) + 1);
+    count++;
+  }
+  return {
+    uids: uids.subarray(0, count),
+    kinds: kinds.subarray(0, count),
+    stateUids: Float64Array.from(stateUids),
+    counts,
+  };
+}
+
+/** Asks the vgroup's leader. If it cannot tell, all tables weigh the same. */
+async function loadsOf(context: Context, vgId: VgId, uids: Float64Array): Promise<Loads> {
+  const loads = noLoads(uids.length);
+  if (levelInForce(stateOf(context)) < Level.tableLoads) return loads;
+  try {
+    for (let from = 0; from < uids.length; from += MAX_WEIGHED_TABLES) {
+      const page = uids.slice(from, from + MAX_WEIGHED_TABLES);
+      const { bytes, writes } = await context.vnodes.tableLoads({ vgId, uids: page });
+      loads.bytes.set(bytes, from);
+      loads.writes.set(writes, from);
+      loads.totalBytes += bytes.reduce((sum, one) => sum + one, 0);
+    }
+    return loads;
+  } catch (error) {
+    context.logger.warn(
+      'MND',
+      `vgId:${vgId}, the split divides tables by their number, because their loads are unknown: ${errorMessageOf(error)}`,
+    );
+    return noLoads(uids.length);
+  }
+}
+
+function noLoads(tables: number): Loads {
+  return { bytes: new Float64Array(tables), writes: new Float64Array(tables), totalBytes: 0 };
+}
+
+function* choose(
+  tables: Tables,
+  loads: TableLoads,
+  parts: number,
+): Generator<void, Omit<ChosenTables, 'bytes'>> {
+  const order = yield* neighbourOrder(tables);
+  const ordered = noLoads(order.length);
+  for (let at = 0; at < order.length; at++) {
+    ordered.bytes[at] = loads.bytes[order[at]!]!;
+    ordered.writes[at] = loads.writes[order[at]!]!;
+    if (at % TABLES_PER_STEP === 0) yield;
+  }
+  const { runs, byteShare, writeShare } = yield* chooseRuns(ordered, parts);
+  const uids = new Set<number>();
+  for (const { from, to } of runs) {
+    for (let at = from; at < to; at++) {
+      uids.add(tables.uids[order[at]!]!);
+      if (at % TABLES_PER_STEP === 0) yield;
+    }
+  }
+  return { uids, byteShare, writeShare };
+}
+
+/**
+ * Returns the tables' positions, sorted by their relative age within their kind. So a device's tables
+ * are neighbours even if they were created supertable by supertable, and a run has its share of each
+ * supertable. It is a counting sort, because that can pause.
+ */
+function* neighbourOrder({ kinds, counts }: Tables): Generator<void, Uint32Array> {
+  const { length } = kinds;
+  const keys = new Uint32Array(length);
+  const starts = new Uint32Array(length + 1);
+  const ranks = new Map<number, number>();
+  for (let at = 0; at < length; at++) {
+    const kind = kinds[at]!;
+    const rank = ranks.get(kind) ?? 0;
+    ranks.set(kind, rank + 1);
+    keys[at] = Math.floor(((rank + 0.5) * length) / counts.get(kind)!);
+    starts[keys[at]! + 1]!++;
+    if (at % TABLES_PER_STEP === 0) yield;
+  }
+  for (let key = 1; key < length; key++) {
+    starts[key]! += starts[key - 1]!;
+    if (key % TABLES_PER_STEP === 0) yield;
+  }
+  const order = new Uint32Array(length);
+  for (let at = 0; at < length; at++) {
+    order[starts[keys[at]!]!++] = at;
+    if (at % TABLES_PER_STEP === 0) yield;
+  }
+  return order;
+}
+
+async function runInSlices<T>(clock: Clock, steps: Generator<void, T>): Promise<T> {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    if (isTimeSliceOver(clock.monotonic())) await yieldToEventLoop();
+  }
+}
