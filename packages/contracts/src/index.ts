@@ -43,6 +43,19 @@ export * from './services/rollups.ts';
 export * from './services/row-write.ts';
 export * from './services/sql.ts';
 export * from './services/status.ts';
+export {
+  HOLDINGS_PER_KIND,
+  PURPOSES,
+  PURPOSE_NAMES,
+  VNODE_PURPOSES,
+} from './services/disk-space.ts';
+export type {
+  AccountReport,
+  DiskHorizon,
+  DiskUse,
+  Holding,
+  VnodeSpace,
+} from './services/disk-space.ts';
 export * from './services/streams.ts';
 export * from './services/transfers.ts';
 export * from './services/undo.ts';

@@ -193,6 +193,8 @@ export const Level = {
   exactStates: 39,
   /** A split chooses its tables by their bytes and recent writes. */
   tableLoads: 39,
+  /** Dnodes report their disks' bytes by purpose, and the mnode orders what a shortage gives up. */
+  diskAccounts: 39,
   /** A split copies only the tables that move. */
   partialSplits: 39,
 } as const;

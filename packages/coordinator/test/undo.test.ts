@@ -297,7 +297,7 @@ test('a change that cannot be undone says so', async () => {
 test('a full disk ends the changes that it holds, and lists no new one', async () => {
   const site = await openSite();
   await site.change('delete from a');
-  site.server.dnode.core.disks.all[0].setFigures({ freeBytes: 0 });
+  site.server.dnode.fs.free = 0;
   await site.server.advanceUntil(
     1000,
     async () => (await site.server.sql('show dropped')).length === 0,

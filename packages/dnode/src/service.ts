@@ -1,15 +1,16 @@
 import { LeaderFinder, MnodeClient, type LeaderFinderOptions } from '@tdnode/client';
 import {
-  systemRandom,
   errorMessageOf,
+  systemRandom,
   type Clock,
   type Config,
   type DiskHealth,
+  type FileLister,
   type FileSystem,
   type LoadedConfig,
   type Logger,
-  type ReloadableRemotes,
   type MemoryLedger,
+  type ReloadableRemotes,
   type ResourcePool,
 } from '@tdnode/common';
 import {
@@ -79,6 +80,7 @@ import { VnodeExecutor, type VnodeState } from './vnodes/vnode-executor.ts';
 import { VnodeRouter } from './routing/vnode-router.ts';
 import type { ClusterView } from './workers/protocol.ts';
 import { WorkerAccess } from './workers/worker-access.ts';
+import { DiskAccounts } from './space/disk-accounts.ts';
 
 const MIB = 1024 ** 2;
 const GIB = 1024 ** 3;
@@ -96,6 +98,9 @@ export interface DnodeOptions extends Pick<StartContext, 'isFqdnLocal' | 'isNewC
   /** Called when this dnode gets its identity, before it creates any vnode. */
   readonly onJoined: (identity: DnodeIdentity) => void;
   readonly fs: FileSystem;
+  readonly lister: FileLister;
+  /** The size of the queries' temporary files in `config.dataDir`. */
+  readonly temporaryBytes: () => number;
   /** Where the file system of `config.dataDir` is mounted. */
   readonly mountPoint: string;
   readonly startEngines: (options: EnginesOptions) => Promise<EngineClient>;
@@ -144,6 +149,7 @@ interface OpenedParts {
   readonly settings: ClusterSettings;
   readonly plan: StartPlan;
   readonly lastCluster: LastClusterFile;
+  readonly accounts: DiskAccounts;
 }
 
 /** Every cluster has this user, so `ready` looks it up to test the metadata service. */
@@ -179,6 +185,7 @@ export class Dnode {
   readonly #host: MnodeHost;
   readonly #plan: StartPlan;
   readonly #lastCluster: LastClusterFile;
+  readonly #accounts: DiskAccounts;
   readonly #foreign: ForeignContacts;
   readonly #stalls: StallMeter;
   /**
@@ -210,6 +217,10 @@ export class Dnode {
       Atomics.store(clusterState, ClusterStateCell.hasArbitrator, arbitrator === '' ? 0 : 1);
     });
     const features = new FeatureLevel(files, logger);
+    const accounts = new DiskAccounts({
+      ...options,
+      minimalFreeBytes: config.minimalDataDirGB * GIB,
+    });
     const starting = options.startEngines({
       dataDir: config.dataDir,
       secondaryDirs: options.secondaryDirs,
@@ -217,7 +228,6 @@ export class Dnode {
       engines: ledger.engines,
       ledger,
       keepDropped: config.vnodeBak === 1,
-      reserveBytes: config.minimalDataDirGB * GIB,
       scrubRate: config.scrubRate * MIB,
       clusterState: clusterState.buffer,
       featureLevel: features.shared,
@@ -246,6 +256,7 @@ export class Dnode {
       settings,
       plan,
       lastCluster,
+      accounts,
     });
     if (plan.isFounder || hasMnodeFiles(fs, mnodeFolder(config))) await dnode.#openMnode();
     dnode.#rememberCluster();
@@ -259,6 +270,7 @@ export class Dnode {
     const { files, identity, map, engines } = parts;
     this.#options = options;
     this.#plan = parts.plan;
+    this.#accounts = parts.accounts;
     this.#lastCluster = parts.lastCluster;
     this.#foreign = new ForeignContacts({
       ...options,
@@ -373,7 +385,7 @@ export class Dnode {
     return {
       isOnline: this.#membership.isOnline,
       mnodeRole: this.#host.reports()[0]?.role,
-      disks: this.#options.disks.map((disk) => disk.status()),
+      disks: this.#accounts.disks,
       peers: peers.map((peer) => ({
         ...peer,
         isReachable: this.#replication.connectionTo(peer.dnodeId) !== undefined,
@@ -552,7 +564,7 @@ export class Dnode {
 
   #newMembership(files: IdentityFiles, identity: DnodeIdentity | undefined): Membership {
     const { features } = this;
-    const { config, clock, logger, cores, disks } = this.#options;
+    const { config, clock, logger, cores } = this.#options;
     const endPoint = endPointOf(config);
     return new Membership(
       {
@@ -576,7 +588,8 @@ export class Dnode {
         },
         streamRuns: this.#options.streamRuns ?? new Map(),
         transferRuns: this.#options.transferRuns ?? new Map(),
-        load: new LoadMeter(disks, {
+        accounts: this.#accounts,
+        load: new LoadMeter(this.#accounts, {
           reserveBytes: config.minimalDataDirGB * GIB,
           engines: this.#engines.size,
         }),

@@ -8,6 +8,7 @@ import { TableExpiry } from './expiry/table-expiry.ts';
 import { Feeds } from './feed/feeds.ts';
 import type { JobService, OpenJobs } from './job-service.ts';
 import { notReady } from './sdb/refusals.ts';
+import { giveUpSpace } from './shortage/give-up.ts';
 
 /**
  * The services and background work of one mnode leadership term. Each term gets a new instance,
@@ -54,6 +55,9 @@ export class Leadership {
     const now = Math.min(clock.now(), this.#wallClockOffsetMs + clock.monotonic());
     const cutoff = now - config.dropGraceMs;
     this.#inBackground('purging', () => this.serializeDropWork(() => purgeDue(context, cutoff)));
+    this.#inBackground('ending a shortage of space', () =>
+      this.serializeDropWork(() => giveUpSpace(context)),
+    );
     this.#inBackground('moving dropped databases', () =>
       this.serializeDropWork(() => drainDropped(context)),
     );

@@ -89,7 +89,7 @@ test('a full disk ends the grace period, but only while its dnode is online', as
   const untilGrace = (ms: number) => cluster.advanceUntil(5000, () => lastGraceMs === ms);
 
   await untilGrace(HOUR_MS);
-  third.core.disks.all[0].setFigures({ freeBytes: 0 });
+  third.fs.free = 0;
   await untilGrace(0);
   await third.kill();
   await untilGrace(HOUR_MS);

@@ -18,7 +18,7 @@ async function start(dnodes: number) {
     (await sql(first, 'show dropped')).map((row) => row.slice(1, 3).join('.')).toSorted();
   /** Fills a disk, and returns what is still dropped a few rounds after `purged` has gone. */
   const fill = async (dnode: LocalDnode, purged: string): Promise<string[]> => {
-    dnode.core.disks.all[0].setFigures({ freeBytes: 0 });
+    dnode.fs.free = 0;
     await cluster.advanceUntil(1000, async () => !(await dropped()).includes(purged));
     await cluster.advance(2000);
     return dropped();

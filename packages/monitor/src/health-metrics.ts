@@ -1,8 +1,9 @@
 /** The metrics of disks, peers and the cluster. */
-import { bugCount, type DiskStatus } from '@tdnode/common';
+import { bugCount } from '@tdnode/common';
 import type { DnodeHealth } from '@tdnode/dnode';
 import type { ClusterHealth } from '@tdnode/mnode';
 import { Counter, Gauge, type Registry } from 'prom-client';
+import { PURPOSES, PURPOSE_NAMES } from '@tdnode/contracts';
 
 type Sample = readonly [labels: Readonly<Record<string, string | number>>, value: number];
 
@@ -17,7 +18,7 @@ interface Definition<Source> {
 function perDisk(
   name: string,
   help: string,
-  value: (disk: DiskStatus) => number,
+  value: (disk: DnodeHealth['disks'][number]) => number,
 ): Definition<DnodeHealth> {
   return {
     name,
@@ -36,6 +37,25 @@ const DNODE_METRICS: readonly Definition<DnodeHealth>[] = [
   },
   perDisk('tdnode_disk_size_bytes', 'Size of the file system', (disk) => disk.totalBytes),
   perDisk('tdnode_disk_free_bytes', 'Free space of the file system', (disk) => disk.freeBytes),
+  {
+    name: 'tdnode_disk_used_bytes',
+    help: "This dnode's bytes on the file system, by the purposes of show cluster space",
+    labelNames: ['folder', 'purpose'],
+    samples: ({ disks }) =>
+      disks.flatMap(({ folder, account }) =>
+        account === undefined
+          ? []
+          : PURPOSES.map((one): Sample => [
+              { folder, purpose: PURPOSE_NAMES[one] },
+              account.use[one],
+            ]),
+      ),
+  },
+  perDisk(
+    'tdnode_disk_shortfall_bytes',
+    'Space that the disk lacks; above 0, the oldest drops, changes and retained WAL are given up',
+    (disk) => disk.account?.shortfall ?? 0,
+  ),
   perDisk('tdnode_disk_errors_total', 'Failed disk operations', (disk) => disk.errors),
   perDisk('tdnode_disk_syncs_total', 'Completed syncs', (disk) => disk.syncs),
   perDisk('tdnode_disk_sync_seconds_total', 'Duration of all syncs', (disk) => disk.syncMs / 1000),

@@ -20,6 +20,11 @@ const statsGauges: readonly VnodeGauge<VnodeStats>[] = [
     'Segment files that wait to be merged',
     ({ compactionBacklog }) => compactionBacklog,
   ],
+  [
+    'space_wait_bytes',
+    'Disk space for which a compaction or an incoming copy waits',
+    ({ space }) => space && space.compactionNeeds + space.snapshotNeeds,
+  ],
   ['log_records', 'Records retained in the WAL', ({ logRecords }) => logRecords],
   ['flushes', 'Memtable flushes since startup', ({ commits }) => commits],
   ['commits', 'Older name of tdnode_vnode_flushes', ({ commits }) => commits],

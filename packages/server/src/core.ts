@@ -27,6 +27,7 @@ import { WorkRegistry } from './rest/work-registry.ts';
 import { coordinatorSettings } from './settings/serving.ts';
 import { Settings } from './settings/settings.ts';
 import type { Shutdown } from './shutdown.ts';
+import { spillFolderOf } from './memory/memory-limit.ts';
 
 /** The dnode, and what it stands on. */
 interface Base {
@@ -95,6 +96,7 @@ async function openBase(
 
   const { cores, httpThreads, engines, pool, memory } = divideResources(config, platform, logger);
   threads.watch(pool, (stall) => monitor.stalls.note(stall));
+  const spillsToDataDir = spillFolderOf(config).folder.startsWith(`${config.dataDir}/`);
   const disks = shutdown.add('storage', platform.openDisks({ engines, logger, onLost }));
   const certificates = shutdown.add('watchers', new CertificateFiles(config, clock, logger));
   const work = new WorkRegistry(
@@ -115,6 +117,8 @@ async function openBase(
     route: network.route,
     tls: certificates.tls,
     fs: disks.fs,
+    lister: disks.lister,
+    temporaryBytes: () => (spillsToDataDir ? pool.takenBytes('disk') : 0),
     disks: disks.all,
     secondaryDirs: disks.secondaryDirs,
     mountPoint: disks.mountPoint,

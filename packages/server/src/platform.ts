@@ -2,6 +2,7 @@
 import type {
   Clock,
   DiskHealth,
+  FileLister,
   FileLogger,
   FileSystem,
   LoadedConfig,
@@ -72,6 +73,7 @@ export interface Threads {
 export interface Disks {
   /** For the server's own thread. */
   readonly fs: FileSystem;
+  readonly lister: FileLister;
   /** The primary disk comes first. */
   readonly all: readonly DiskHealth[];
   /** The folders for vnodes besides `dataDir`. */

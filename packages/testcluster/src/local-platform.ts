@@ -1,15 +1,16 @@
-import { DiskHealth, type Clock, type Config, type FileSystem } from '@tdnode/common';
+import type { Clock, Config, FileSystem } from '@tdnode/common';
 import type { Route } from '@tdnode/rpc';
-import { spillFolderOf, type Disks, type Platform } from '@tdnode/server';
+import { spillFolderOf, type Platform } from '@tdnode/server';
 import { startLocalEngines, type EngineHost } from '@tdnode/vnode';
+import type { MemoryFileSystem } from '@tdnode/testkit';
 import { localMerges } from './local-merges.ts';
+import { localDisks } from './local-disks.ts';
 
 /** On every machine, so that placement does not depend on it. */
 const CORES = 2;
-const DISK_BYTES = 100 * 1024 ** 3;
 
 interface Parts extends Pick<Platform, 'clock' | 'log' | 'remotes' | 'fileParameters'> {
-  readonly fs: FileSystem;
+  readonly fs: MemoryFileSystem;
   readonly route: Route;
   readonly walSegmentBytes: number | undefined;
 }
@@ -17,7 +18,11 @@ interface Parts extends Pick<Platform, 'clock' | 'log' | 'remotes' | 'fileParame
 /** The platform of a server that shares the test's thread. Only its sockets are real. */
 export function localPlatform(config: Config, parts: Parts): Platform {
   const { fs, clock, log, remotes, route, walSegmentBytes: segmentBytes } = parts;
-  const host = { ...engineHost(fs, clock), ...(segmentBytes !== undefined && { segmentBytes }) };
+  const disks = localDisks(config, fs, clock);
+  const host = {
+    ...engineHost(disks.fs, clock),
+    ...(segmentBytes !== undefined && { segmentBytes }),
+  };
   return {
     clock,
     log,
@@ -39,7 +44,7 @@ export function localPlatform(config: Config, parts: Parts): Platform {
       // Nothing is loaded ahead of its first use, since most tests never use it.
       untilIdle: () => new Promise(() => {}),
     },
-    openDisks: ({ engines }) => localDisks(config, fs, engines),
+    openDisks: () => disks,
   };
 }
 
@@ -54,21 +59,5 @@ function engineHost(fs: FileSystem, clock: Clock): EngineHost {
         return () => timer.cancel();
       },
     },
-  };
-}
-
-function localDisks({ dataDir, logDir }: Config, fs: FileSystem, engines: number): Disks {
-  for (const folder of [dataDir, logDir]) fs.makeFolder(folder);
-  fs.syncFolder('/');
-  const disk = DiskHealth.create(dataDir, 1 + engines);
-  disk.setFigures({ totalBytes: DISK_BYTES, freeBytes: DISK_BYTES });
-  return {
-    fs,
-    all: [disk],
-    secondaryDirs: [],
-    mountPoint: '/',
-    onJoined: () => {},
-    isHealthy: async () => {},
-    close: async () => {},
   };
 }

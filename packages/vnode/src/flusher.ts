@@ -233,7 +233,7 @@ export class Flusher {
 
   #trimWal(): void {
     this.#delayTicksOnError(() => {
-      this.#host.replica.trimLog();
+      this.#host.replica.trimLog(this.#host.log.withdrawnBefore);
       this.#host.log.trimCopiedRecords();
     });
     this.#needsWalTrim = false;

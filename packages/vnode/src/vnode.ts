@@ -1,9 +1,11 @@
 import {
+  diskAccountOf,
   dnodeOf,
   errorMessageOf,
   type Clock,
   type CorruptionError,
   type DbOptions,
+  type DiskAccount,
   type FileSystem,
   type Logger,
   type SubmitGroup,
@@ -13,6 +15,7 @@ import {
   RedirectError,
   encodeChanges,
   type VnodeConfig,
+  type VnodeSpace,
   type VnodeStats,
 } from '@tdnode/contracts';
 import type { Replica, Role } from '@tdnode/sync';
@@ -42,6 +45,7 @@ import { Retention } from './retention/retention.ts';
 import { segmentFormatOf } from './segment-format.ts';
 import { segmentSpaceOf, type SegmentSpace } from './segment-space.ts';
 import { UndoLog } from './undo/undo-log.ts';
+import { spaceOf } from './vnode-space.ts';
 
 /** The dependencies of a vnode. */
 export interface VnodeServices {
@@ -54,8 +58,6 @@ export interface VnodeServices {
   readonly openFiles?: OpenFiles;
   /** Index pages and decoded blocks of this thread's vnodes; omitted: each has its own. */
   readonly cache?: PageCache;
-  /** Free disk space below which removed files are deleted instead of kept. Default 0. */
-  readonly reserveBytes?: number;
   /** Whether the online dnodes agree with this one's clock; omitted: there are no others. */
   readonly clocksAgree?: () => boolean;
   /** Counts the mnode's confirmations that this dnode's vnodes have the current options. Omitted: there is no mnode. */
@@ -95,6 +97,8 @@ export const VNODE_FOLDERS = ['wal', 'meta', 'tsdb'] as const;
 export class Vnode {
   readonly clock: Clock;
   readonly logger: Logger;
+  /** The account of its disk. */
+  readonly account: DiskAccount;
   /**
    * `metaStore` and `store` are replaced after a rollback, a repair of their files, and when a
    * snapshot is installed.
@@ -160,6 +164,7 @@ export class Vnode {
   private constructor(opening: Opening) {
     const { services, folder, config } = opening;
     this.clock = services.clock;
+    this.account = diskAccountOf(services.fs, folder);
     this.tagHistory = new TagHistory(this);
     this.readViews = new ReadViews(services.clock);
     this.pins = new ImagePins(services.clock);
@@ -474,6 +479,10 @@ export class Vnode {
     if (this.openError === undefined) this.#flusher.flushNow();
   }
 
+  get space(): VnodeSpace {
+    return spaceOf(this, this.store.stats());
+  }
+
   stats(): VnodeStats {
     const stats = this.store.stats();
     const damaged = this.healer.report();
@@ -494,6 +503,7 @@ export class Vnode {
         memoryRows: stats.memoryRows,
         memoryBytes: stats.memoryBytes,
       },
+      ...(this.openError === undefined && { space: spaceOf(this, stats) }),
       compactionBacklog: stats.compactionBacklog,
       ...(stats.lastFlushMs === undefined ? {} : { lastCommitMs: stats.lastFlushMs }),
       replication: replicationStats(this.replica),
@@ -525,7 +535,7 @@ interface Opening {
 
 /** Opens the metadata and the store. Leaves nothing open if it throws. */
 function openFiles({ services, folder, config }: Opening): VnodeFiles {
-  const { fs, clock, logger, openFiles, cache, reserveBytes } = services;
+  const { fs, clock, logger, openFiles, cache } = services;
   finishInstall(fs, folder);
   for (const name of VNODE_FOLDERS) fs.makeFolder(`${folder}/${name}`); // made durable when the replica's state file syncs `folder`
   const options = {
@@ -536,7 +546,6 @@ function openFiles({ services, folder, config }: Opening): VnodeFiles {
     segmentFormat: () => segmentFormatOf(services),
     ...(openFiles === undefined ? {} : { openFiles }),
     ...(cache === undefined ? {} : { cache }),
-    ...(reserveBytes === undefined ? {} : { reserveBytes }),
   };
   return openVnodeFiles(options, folder);
 }

@@ -1,4 +1,4 @@
-import { cellAt, silentLogger, type Cell } from '@tdnode/common';
+import { cellAt, diskAccountOf, silentLogger, type Cell } from '@tdnode/common';
 import type { Change, UndoPage, UndoPosition, UndoRows } from '@tdnode/contracts';
 import { readUndoRows } from '../src/undo/read-undo.ts';
 import { A, METERS, SoleVnode, type Row } from './sole-vnode.ts';
@@ -14,7 +14,8 @@ export class UndoVnode extends SoleVnode {
   constructor() {
     const warnings: string[] = [];
     const logger = { ...silentLogger, warn: (_: string, text: string) => warnings.push(text) };
-    super({ update: 1 }, { logger, reserveBytes: RESERVE_BYTES });
+    super({ update: 1 }, { logger });
+    diskAccountOf(this.fs, '/').minimalFreeBytes = RESERVE_BYTES;
     this.warnings = warnings;
   }
 

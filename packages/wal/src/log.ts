@@ -56,7 +56,15 @@ export interface LogPiece {
 }
 
 const SEGMENT_BYTES = 64 * 1024 * 1024;
+/** Space is freed by whole segments, so a small disk gets smaller ones. */
+const SEGMENT_SHARE_OF_DISK = 1 / 256;
+const MIN_SEGMENT_BYTES = 64 * 1024;
 const RETRY_MS = 1000;
+
+function segmentBytesOn(fs: FileSystem, folder: string): number {
+  const diskBytes = fs.diskOf?.(folder)?.totalBytes || Infinity;
+  return Math.max(MIN_SEGMENT_BYTES, Math.min(SEGMENT_BYTES, diskBytes * SEGMENT_SHARE_OF_DISK));
+}
 
 /**
  * The write-ahead log of a vnode or the mnode: consecutive versions in segment files. See
@@ -108,7 +116,7 @@ export class Log {
     this.#folder = folder;
     this.#clock = options.clock;
     this.#logger = options.logger;
-    this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
+    this.#segmentBytes = options.segmentBytes ?? segmentBytesOn(fs, folder);
     const flushed = options.flushedVersion ?? 0;
     const found = recoverLog(fs, folder, flushed, options.logger, options.keepsFlushed);
     this.#segments = found.segments;

@@ -1,5 +1,6 @@
 /** Decides who may take the free space of a data disk. See docs/internals/disk-space.md. */
-import type { DiskLedger } from './disk-ledger.ts';
+import { LedgerShare, type DiskLedger, type LedgerEntry } from './disk-ledger.ts';
+import { Reservation } from './reservation.ts';
 
 /**
  * Background work that reserves its space:
@@ -12,22 +13,14 @@ export type DiskWork = 'rewrite' | 'copy';
 const HEADROOM_SHARE = 0.1;
 const MAX_HEADROOM_BYTES = 1024 ** 3;
 
-/** Running work looks at the disk again after writing this much. */
-const CHECK_BYTES = 256 * 1024;
+/**
+ * Where the headroom is nearly or wholly used, work leaves these shares of the free space instead. A
+ * small replica must still be rebuilt there, and only a rewrite frees the space of deleted rows.
+ */
+const LEFT_SHARE = { copy: 9 / 10, rewrite: 1 / 2, criticalRewrite: 1 / 8 } as const;
 
-const MIB = 1024 ** 2;
-
-/** Background work does not fit. The code makes callers treat it like a full disk, which it prevents. */
-export class NoRoomError extends Error {
-  override readonly name = 'NoRoomError';
-  readonly code = 'ENOSPC';
-
-  constructor(neededBytes: number, roomBytes: number) {
-    const needed = Math.ceil(neededBytes / MIB);
-    const room = Math.floor(Math.max(0, roomBytes) / MIB);
-    super(`it needs ${needed} MiB more, and the disk can spare ${room} MiB`);
-  }
-}
+/** Writes wait below this share of the working room. The gap gives a shortage time to end first. */
+const CRITICAL_SHARE = 3 / 4;
 
 /** The file system's own figures, which include what other programs store. */
 export interface DiskGauge {
@@ -36,88 +29,140 @@ export interface DiskGauge {
   totalBytes(): number;
 }
 
-/** One thread's access to the account of one disk. Writes and flushes never ask it for space. */
+/**
+ * One thread's access to the account of one disk. Writes and flushes never ask it for space.
+ *
+ * Getters use the last reading of any thread, and never wait for the disk. `measure`, and the
+ * methods that decide about space, take a new one.
+ */
 export class DiskAccount {
+  /** The position of the disk's first folder among the dnode's. */
+  readonly number: number;
   readonly #ledger: DiskLedger;
+  readonly #thread: number;
   readonly #gauge: DiskGauge;
 
-  constructor(ledger: DiskLedger, gauge: DiskGauge) {
+  constructor(ledger: DiskLedger, thread: number, gauge: DiskGauge) {
+    this.number = ledger.get('number');
     this.#ledger = ledger;
+    this.#thread = thread;
     this.#gauge = gauge;
   }
 
-  /** Returns the most that `reserve` grants now. It costs a system call. */
+  /** `minimalDataDirGB` in bytes. */
+  get minimalFreeBytes(): number {
+    return this.#ledger.get('minimalFreeBytes');
+  }
+
+  set minimalFreeBytes(bytes: number) {
+    this.#ledger.set('minimalFreeBytes', bytes);
+  }
+
+  /**
+   * A shortage gives up what is kept from this time or earlier, in ms since 1970. The mnode sets it,
+   * since it alone knows the age of everything. Without an mnode it is Infinity.
+   */
+  get horizon(): number {
+    return this.#ledger.get('horizon');
+  }
+
+  set horizon(time: number) {
+    this.#ledger.set('horizon', time);
+  }
+
+  /** 0 if the disk's size is unknown. */
+  get headroomBytes(): number {
+    return Math.min(MAX_HEADROOM_BYTES, this.#gauge.totalBytes() * HEADROOM_SHARE);
+  }
+
+  /** The space that would be free without background work, which gives way when it must. */
+  get settledBytes(): number {
+    return this.#ledger.get('settledBytes');
+  }
+
+  /** The free space below which the disk is short. */
+  get shortageBytes(): number {
+    return Math.max(this.minimalFreeBytes, this.#workingRoom(this.total('keptInSegments')));
+  }
+
+  /** The bytes to free before the disk is no longer short; 0 if it is not. */
+  get lastShortfall(): number {
+    // Lent files come back by themselves, so they count only where writes are in danger.
+    const minimal = this.minimalFreeBytes - this.total('lent');
+    // Waiting writes would at once take the least that lets them go on.
+    const forWrites = this.total('delayed') > 0 ? this.headroomBytes : 0;
+    const working = this.#workingRoom(this.total('keptInSegments')) + forWrites;
+    return Math.max(0, Math.ceil(Math.max(minimal, working) - this.settledBytes));
+  }
+
+  /** The bytes to free before further writes leave room for the work that frees space; 0 if they do. */
+  get criticalBytes(): number {
+    const room = this.#workingRoom(this.total('keptInSegments') + this.total('garbage'));
+    return Math.max(0, room * CRITICAL_SHARE - this.settledBytes);
+  }
+
+  get isCritical(): boolean {
+    return this.criticalBytes > 0;
+  }
+
+  total(entry: LedgerEntry): number {
+    return this.#ledger.total(entry);
+  }
+
+  /** Returns a place for one owner's entries. */
+  newShare(): LedgerShare {
+    return new LedgerShare(this.#ledger, this.#thread);
+  }
+
+  /** Reads the file system's free space, and returns it. */
+  measure(): number {
+    const note = this.#ledger.beginReading();
+    const free = this.#gauge.freeBytes();
+    note(free);
+    return free;
+  }
+
+  shortfall(): number {
+    this.measure();
+    return this.lastShortfall;
+  }
+
+  /** Whether the disk is so short that not even the newest drop or change can be kept. */
+  keepsNothing(): boolean {
+    return this.horizon === Infinity && this.shortfall() > 0;
+  }
+
+  /** Returns the most that `reserve` grants now. */
   roomFor(work: DiskWork): number {
     return Math.max(0, this.#balanceFor(work));
   }
 
   /** Sets space aside. Throws `NoRoomError` if there is too little. */
   reserve(work: DiskWork, bytes: number): Reservation {
-    return new Reservation(this.#ledger, () => this.#balanceFor(work), bytes);
+    return new Reservation(this.newShare(), () => this.#balanceFor(work), bytes);
+  }
+
+  /** Returns the space that work must leave free, as of the last reading. */
+  floorFor(work: DiskWork): number {
+    const share = LEFT_SHARE[work === 'rewrite' && this.isCritical ? 'criticalRewrite' : work];
+    const forWrites = Math.min(this.headroomBytes, this.settledBytes * share);
+    const mayCauseLoss = work === 'copy' && this.total('kept') > 0;
+    return Math.max(forWrites, this.total('unflushed'), mayCauseLoss ? this.shortageBytes : 0);
   }
 
   /** Returns what is left after all reservations; negative if they no longer fit. */
   #balanceFor(work: DiskWork): number {
-    const ledger = this.#ledger;
-    const free = this.#gauge.freeBytes();
-    const headroom = Math.min(MAX_HEADROOM_BYTES, this.#gauge.totalBytes() * HEADROOM_SHARE);
-    // Only a rewrite frees the space of deleted rows, so a crowded disk still lends it half.
-    const floor =
-      work === 'rewrite'
-        ? Math.min(headroom, (free + ledger.total('written')) / 2)
-        : Math.max(headroom, ledger.minimalFreeBytes);
-    return free - floor - ledger.total('promised');
-  }
-}
-
-/** The space of one piece of background work, which must `release` it. */
-export class Reservation {
-  readonly #ledger: DiskLedger;
-  readonly #balance: () => number;
-  #promised = 0;
-  #written = 0;
-  #unchecked = 0;
-
-  constructor(ledger: DiskLedger, balance: () => number, bytes: number) {
-    this.#ledger = ledger;
-    this.#balance = balance;
-    // Entered before the check, so that two threads cannot both get the same space.
-    this.#promise(Math.ceil(bytes));
-    if (bytes > 0) this.#check();
+    const free = this.measure();
+    return free - this.floorFor(work) - this.total('promised');
   }
 
   /**
-   * To be called before `bytes` are written. The reservation grows if it was too small. Throws
-   * `NoRoomError` if it cannot, or if writes have taken the space; the work must then remove its output.
+   * Returns the space for the next flushes, and for rewrites that are to free `inSegments` bytes.
+   * Without it, a disk could fill with dropped rows and have no room to remove them.
    */
-  spend(bytes: number): void {
-    this.#promise(Math.max(0, bytes - this.#promised));
-    this.#unchecked += bytes;
-    if (this.#unchecked >= CHECK_BYTES) this.#check();
-    this.#promise(-bytes);
-    this.#written += bytes;
-    this.#ledger.add('written', bytes);
-  }
-
-  /** To be called when the output is in use or has been removed. Calling it again has no effect. */
-  release(): void {
-    this.#promise(-this.#promised);
-    this.#ledger.add('written', -this.#written);
-    this.#written = 0;
-  }
-
-  #check(): void {
-    this.#unchecked = 0;
-    const balance = this.#balance();
-    if (balance >= 0) return;
-    const needed = this.#promised;
-    // Withdrawn at once, so that other work need not give up for the same lack.
-    this.#promise(-needed);
-    throw new NoRoomError(needed, needed + balance);
-  }
-
-  #promise(bytes: number): void {
-    this.#promised += bytes;
-    this.#ledger.add('promised', bytes);
+  #workingRoom(inSegments: number): number {
+    const { headroomBytes } = this;
+    const forRewrites = Math.min(inSegments / 2, 2 * headroomBytes);
+    return Math.max(headroomBytes / 2, forRewrites) + this.total('unflushed');
   }
 }

@@ -48,7 +48,7 @@ export interface SharedDisk {
 const Cell = { state: 0, firstThread: 1 } as const;
 /** Indexes of the 64-bit counters, to which all threads add. */
 const Counter = { errors: 0, syncs: 1, syncMicros: 2 } as const;
-/** Indexes of the doubles, which only the watchdog writes. */
+/** Indexes of the doubles. Only the watchdog writes them, except for `freeBytes`. */
 const Figure = { totalBytes: 0, freeBytes: 1, device: 2, probeMs: 3, stuckMs: 4 } as const;
 
 const COUNTERS = Object.keys(Counter).length;
@@ -65,6 +65,7 @@ const CELLS_AT = REASON_AT + REASON_BYTES;
  */
 export class DiskHealth {
   readonly shared: SharedDisk;
+  readonly ledger: DiskLedger;
   readonly #counters: BigInt64Array;
   readonly #figures: Float64Array;
   readonly #reason: Buffer;
@@ -76,7 +77,7 @@ export class DiskHealth {
     threads: number,
     parts: Partial<Pick<SharedDisk, 'ledger' | 'reserve'>> = {},
   ): DiskHealth {
-    const { ledger = DiskLedger.allocate(threads, 0), reserve } = parts;
+    const { ledger = DiskLedger.allocate(threads), reserve } = parts;
     const cellBytes = (Cell.firstThread + threads) * Int32Array.BYTES_PER_ELEMENT;
     const buffer = new SharedArrayBuffer(CELLS_AT + cellBytes);
     return new DiskHealth({ folder, buffer, ledger, reserve });
@@ -84,6 +85,7 @@ export class DiskHealth {
 
   constructor(shared: SharedDisk) {
     this.shared = shared;
+    this.ledger = new DiskLedger(shared.ledger);
     this.#counters = new BigInt64Array(shared.buffer, 0, COUNTERS);
     this.#figures = new Float64Array(shared.buffer, FIGURES_AT, FIGURES);
     this.#reason = Buffer.from(shared.buffer, REASON_AT, REASON_BYTES);

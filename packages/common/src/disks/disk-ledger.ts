@@ -2,47 +2,107 @@
  * The bytes that each thread enters:
  * - `promised`: reserved by background work, and not written yet.
  * - `written`: the output of background work that has not ended.
+ * - `lent`: files that go when the query, backup or copy that uses them ends.
+ * - `unflushed`: the WAL of rows in memory, whose flush needs about as much again.
+ * - `kept`: all that a shortage may give up.
+ * - `keptInSegments`: the part of `kept` that only a rewrite can free.
+ * - `garbage`: rows that nothing can bring back, and that wait for a rewrite.
+ * - `delayed`: writes that wait for space.
  */
-const ENTRIES = ['promised', 'written'] as const;
-type Entry = (typeof ENTRIES)[number];
+const ENTRIES = [
+  'promised',
+  'written',
+  'lent',
+  'unflushed',
+  'kept',
+  'keptInSegments',
+  'garbage',
+  'delayed',
+] as const;
+export type LedgerEntry = (typeof ENTRIES)[number];
 
-/** The first cell has `minimalFreeBytes`, and each thread's entries follow. */
-const FIRST_ENTRY = 1;
+/** The figures that exist once per disk; `DiskAccount` describes them. */
+const FIGURES = ['number', 'minimalFreeBytes', 'settledBytes', 'horizon'] as const;
+type Figure = (typeof FIGURES)[number];
+
+const CELL_BYTES = 8;
 
 /** The figures of a `DiskAccount`, in memory that all threads share. */
 export class DiskLedger {
-  readonly #cells: BigInt64Array;
-  readonly #own: number;
+  readonly #figures: Float64Array;
+  readonly #entries: BigInt64Array;
 
-  static allocate(threads: number, minimalFreeBytes: number): SharedArrayBuffer {
-    const cells = FIRST_ENTRY + threads * ENTRIES.length;
-    const buffer = new SharedArrayBuffer(cells * BigInt64Array.BYTES_PER_ELEMENT);
-    new BigInt64Array(buffer)[0] = BigInt(Math.round(minimalFreeBytes));
+  static allocate(threads: number, diskNumber = 0): SharedArrayBuffer {
+    const buffer = new SharedArrayBuffer((FIGURES.length + threads * ENTRIES.length) * CELL_BYTES);
+    const ledger = new DiskLedger(buffer);
+    ledger.set('number', diskNumber);
+    ledger.set('settledBytes', Infinity);
+    ledger.set('horizon', Infinity);
     return buffer;
   }
 
-  constructor(buffer: SharedArrayBuffer, thread: number) {
-    this.#cells = new BigInt64Array(buffer);
-    this.#own = FIRST_ENTRY + thread * ENTRIES.length;
-    // A crashed predecessor of this thread may have left its entries.
-    this.#cells.fill(0n, this.#own, this.#own + ENTRIES.length);
+  constructor(buffer: SharedArrayBuffer) {
+    this.#figures = new Float64Array(buffer, 0, FIGURES.length);
+    this.#entries = new BigInt64Array(buffer, FIGURES.length * CELL_BYTES);
   }
 
-  /** `minimalDataDirGB` in bytes. */
-  get minimalFreeBytes(): number {
-    return Number(this.#cells[0]);
+  get(figure: Figure): number {
+    return this.#figures[FIGURES.indexOf(figure)]!;
   }
 
-  add(entry: Entry, bytes: number): void {
-    Atomics.add(this.#cells, this.#own + ENTRIES.indexOf(entry), BigInt(bytes));
+  set(figure: Figure, value: number): void {
+    this.#figures[FIGURES.indexOf(figure)] = value;
+  }
+
+  add(thread: number, entry: LedgerEntry, bytes: number): void {
+    Atomics.add(this.#entries, thread * ENTRIES.length + ENTRIES.indexOf(entry), BigInt(bytes));
+  }
+
+  clear(thread: number): void {
+    this.#entries.fill(0n, thread * ENTRIES.length, (thread + 1) * ENTRIES.length);
   }
 
   /** Returns the sum over all threads. */
-  total(entry: Entry): number {
-    const cells = this.#cells;
+  total(entry: LedgerEntry): number {
     let sum = 0;
-    for (let at = FIRST_ENTRY + ENTRIES.indexOf(entry); at < cells.length; at += ENTRIES.length)
-      sum += Number(Atomics.load(cells, at));
+    for (let at = ENTRIES.indexOf(entry); at < this.#entries.length; at += ENTRIES.length)
+      sum += Number(Atomics.load(this.#entries, at));
     return sum;
+  }
+
+  /**
+   * To be called before the file system is asked for its free space. The result takes the answer.
+   * Work that ends in between must not look like a shortage.
+   */
+  beginReading(): (freeBytes: number) => void {
+    const before = this.total('written');
+    return (freeBytes) =>
+      this.set('settledBytes', freeBytes + Math.max(before, this.total('written')));
+  }
+}
+
+/** The entries of one owner, such as an engine or a compaction. */
+export class LedgerShare {
+  readonly #ledger: DiskLedger;
+  readonly #thread: number;
+  readonly #entered = new Map<LedgerEntry, number>();
+
+  constructor(ledger: DiskLedger, thread: number) {
+    this.#ledger = ledger;
+    this.#thread = thread;
+  }
+
+  get(entry: LedgerEntry): number {
+    return this.#entered.get(entry) ?? 0;
+  }
+
+  set(entry: LedgerEntry, bytes: number): void {
+    const whole = Math.ceil(bytes);
+    this.#ledger.add(this.#thread, entry, whole - this.get(entry));
+    this.#entered.set(entry, whole);
+  }
+
+  clear(): void {
+    for (const entry of this.#entered.keys()) this.set(entry, 0);
   }
 }

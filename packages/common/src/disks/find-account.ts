@@ -8,9 +8,9 @@ const unwatchedLedgers = new WeakMap<FileSystem, DiskLedger>();
 export function diskAccountOf(fs: FileSystem, folder: string): DiskAccount {
   const watched = fs.accountOf?.(folder);
   if (watched !== undefined) return watched;
-  const ledger = unwatchedLedgers.get(fs) ?? new DiskLedger(DiskLedger.allocate(1, 0), 0);
+  const ledger = unwatchedLedgers.get(fs) ?? new DiskLedger(DiskLedger.allocate(1));
   unwatchedLedgers.set(fs, ledger);
-  return new DiskAccount(ledger, {
+  return new DiskAccount(ledger, 0, {
     freeBytes: () => fs.freeBytes?.(folder) ?? Infinity,
     totalBytes: () => 0,
   });

@@ -3,7 +3,6 @@ import type { FileHandle, FileSystem } from '../fs/file-system.ts';
 import { DiskAccount } from './disk-account.ts';
 import { isDiskFault, isOutOfSpace } from './disk-errors.ts';
 import type { DiskHealth } from './disk-health.ts';
-import { DiskLedger } from './disk-ledger.ts';
 import { drawOnReserve, largestDraw } from './disk-reserve.ts';
 
 /** The number of the main thread. Engines have the numbers after it. */
@@ -71,11 +70,17 @@ class DiskCalls {
     this.health = health;
     this.folder = health.shared.folder;
     this.#thread = thread;
-    this.account = new DiskAccount(new DiskLedger(health.shared.ledger, thread), {
-      freeBytes: () => fs.freeBytes?.(this.folder) ?? Infinity,
+    this.account = new DiskAccount(health.ledger, thread, {
+      freeBytes: () => {
+        const freeBytes = this.run(() => fs.freeBytes?.(this.folder) ?? health.totalBytes);
+        health.setFigures({ freeBytes });
+        return freeBytes;
+      },
       totalBytes: () => health.totalBytes,
     });
-    health.markCall(thread, 0); // a crashed predecessor of this thread may have left its mark
+    // A crashed predecessor of this thread may have left its mark and its reservations.
+    health.markCall(thread, 0);
+    health.ledger.clear(thread);
   }
 
   holds(path: string): boolean {

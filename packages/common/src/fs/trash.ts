@@ -4,6 +4,8 @@ import type { FileSystem } from './file-system.ts';
 
 const AGES = 'ages';
 const SCAN_MS = 60_000;
+/** Interval at which a trash with entries asks whether their space is needed. */
+const ASK_MS = 1000;
 /**
  * Interval at which the entries' ages are saved. A restart loses the age accumulated since the last
  * save.
@@ -19,14 +21,15 @@ export interface TrashOptions {
   readonly folder: string;
   /** Read at each scan, so it may change. */
   readonly keepMs: number;
-  readonly reserveBytes: number;
+  /** Whether the disk needs the space of the entries. */
+  readonly isSpaceNeeded: () => boolean;
   /** Selects the entries, by name, that `tick` never deletes. By default there are none. */
   readonly isPrecious?: (name: string) => boolean;
 }
 
 /**
- * Keeps removed files and folders for `keepMs`, in case they are needed again. When less than
- * `reserveBytes` are free, the oldest are deleted early.
+ * Keeps removed files and folders for `keepMs`, in case they are needed again. When their
+ * space is needed, the oldest are deleted early.
  *
  * Age is uptime summed over restarts, so a jump of the wall clock cannot shorten it. Ages are
  * stored in the file `ages`; an entry that is not listed there is new. Any number of instances may
@@ -37,6 +40,7 @@ export class Trash {
   readonly #ages = new Map<string, number>();
   #scannedAt: number | undefined;
   #savedAt = -Infinity;
+  #askAt = -Infinity;
 
   constructor(options: TrashOptions) {
     this.#options = options;
@@ -50,36 +54,43 @@ export class Trash {
     const { fs, folder } = this.#options;
     const from = path.slice(0, path.lastIndexOf('/'));
     const name = path.slice(from.length + 1);
-    if (this.#isLowOnSpace(from)) {
+    if (this.#options.isSpaceNeeded()) {
       fs.removeFolder(path);
     } else {
       fs.makeFolder(folder);
       fs.removeFolder(`${folder}/${name}`);
       fs.rename(path, `${folder}/${name}`);
       fs.syncFolder(folder);
-      this.#ages.delete(name);
+      this.#ages.set(name, 0);
     }
     fs.syncFolder(from);
   }
 
   /**
    * Deletes expired entries, and more if space is low. May be called often, but scans only once a
-   * minute. Disk errors are logged, and the next scan retries.
+   * minute, or once a second in a shortage. Disk errors are logged, and the next scan retries.
    */
   tick(): void {
     const { clock, folder, logger } = this.#options;
     const now = clock.monotonic();
     const elapsedMs = now - (this.#scannedAt ?? now);
-    if (this.#scannedAt !== undefined && elapsedMs < SCAN_MS) return;
     try {
+      if (this.#scannedAt !== undefined && elapsedMs < SCAN_MS && !this.#isUrgent(now)) return;
       if (this.#scannedAt === undefined) this.#load();
       this.#scannedAt = now;
       this.#scan(now, elapsedMs);
     } catch (error) {
       if (!(error instanceof Error) || !('code' in error)) throw error;
       this.#scannedAt = now;
+      this.#askAt = now + SCAN_MS;
       logger.warn('TDB', `cleanup of ${folder} failed, retrying in a minute: ${error.message}`);
     }
+  }
+
+  #isUrgent(now: number): boolean {
+    if (this.#ages.size === 0 || now < this.#askAt) return false;
+    this.#askAt = now + ASK_MS;
+    return this.#options.isSpaceNeeded();
   }
 
   #scan(now: number, elapsedMs: number): void {
@@ -91,14 +102,9 @@ export class Trash {
     const oldestFirst = [...this.#ages].sort(([, a], [, b]) => b - a);
     for (const [name, age] of oldestFirst) {
       if (age >= keepMs) this.#remove(name, 'its retention period has expired');
-      else if (this.#isLowOnSpace(folder)) this.#remove(name, 'the disk needs the space');
+      else if (this.#options.isSpaceNeeded()) this.#remove(name, 'the disk needs the space');
     }
     if (this.#ages.size > 0 && now - this.#savedAt >= SAVE_MS) this.#save(now);
-  }
-
-  #isLowOnSpace(folder: string): boolean {
-    const { fs, reserveBytes } = this.#options;
-    return (fs.freeBytes?.(folder) ?? Infinity) < reserveBytes;
   }
 
   #remove(name: string, why: string): void {

@@ -24,6 +24,7 @@ import { streamDefinitions, streamsReport } from './streams.ts';
 import { assignedTransfers, transfersReport } from './transfers.ts';
 import { dnodeAddress, vnodeConfig } from './vnode-config.ts';
 import { vnodeReport } from './vnode-state.ts';
+import { accountReport, diskHorizon } from './disk-space.ts';
 
 const MAX_VNODES = 65_536;
 const MAX_SETTINGS = 1024;
@@ -82,6 +83,8 @@ const disk = struct({
   freeBytes: f64,
   errors: count,
   probeMs: f64,
+  /** Of folders on one file system, only the first has it. */
+  account: advisory(Level.diskAccounts, accountReport),
 });
 export type DiskReport = TypeOf<typeof disk>;
 
@@ -161,6 +164,8 @@ const response = union({
     settings: advisory(Level.clusterSettings, sentSettings),
     /** Why this dnode must fail its readiness check, if it must. */
     unreadiness: advisory(Level.leaderFitness, message),
+    /** For this dnode's disks that are short. */
+    horizons: advisory(Level.diskAccounts, list(diskHorizon, MAX_DISKS)),
     /** The cluster's committed feature level. */
     featureLevel: trailing(count),
   }),

@@ -14,6 +14,7 @@ import {
 import { Level } from '../levels.ts';
 import { MAX_REPLICAS } from '../limits.ts';
 import { name } from '../values.ts';
+import { vnodeSpace } from './disk-space.ts';
 
 /** A replica's role, as `show vgroups` and `show mnodes` print it. */
 const role = oneOf('master', 'slave', 'syncing', 'unsynced', 'offline');
@@ -99,6 +100,7 @@ export const vnodeStats = struct({
   /** Rows that it discarded as the leader since it was opened, and those that it did not look up. */
   duplicates: advisory(Level.duplicateRules, struct({ discarded: count, unchecked: count })),
   usage: advisory(Level.spreading, usage),
+  space: advisory(Level.diskAccounts, vnodeSpace),
 });
 export type VnodeStats = TypeOf<typeof vnodeStats>;
 
@@ -132,5 +134,6 @@ export const vnodeReport = struct({
   db: advisory(Level.renames, name),
   /** Only leaders report it. */
   usage: advisory(Level.spreading, usage),
+  space: advisory(Level.diskAccounts, vnodeSpace),
 });
 export type VnodeReport = TypeOf<typeof vnodeReport>;

@@ -1,5 +1,5 @@
-import type { DiskStatus } from '@tdnode/common';
 import type { DnodeAddress, ReplicaRole } from '@tdnode/contracts';
+import type { AccountedDisk } from '../space/disk-accounts.ts';
 
 /** What a dnode knows of itself without asking a disk, another thread or the mnode leader. */
 export interface DnodeHealth {
@@ -7,7 +7,7 @@ export interface DnodeHealth {
   readonly isOnline: boolean;
   /** Undefined if it has no mnode. */
   readonly mnodeRole: ReplicaRole | undefined;
-  readonly disks: readonly DiskStatus[];
+  readonly disks: readonly AccountedDisk[];
   /** The other dnodes, and whether a replication connection to each is open. */
   readonly peers: readonly (DnodeAddress & { readonly isReachable: boolean })[];
 }

@@ -1,11 +1,6 @@
-import {
-  combinedSpace,
-  systemResources,
-  type CpuTimes,
-  type DiskHealth,
-  type DiskStatus,
-} from '@tdnode/common';
+import { combinedSpace, systemResources, type CpuTimes, type DiskStatus } from '@tdnode/common';
 import type { HostLoad, StatusReport } from '@tdnode/contracts';
+import type { DiskAccounts } from '../space/disk-accounts.ts';
 
 type Capacity = NonNullable<StatusReport['capacity']>;
 
@@ -19,21 +14,21 @@ const CALLS_PER_READING = 5;
  * capacity.
  */
 export class LoadMeter {
-  readonly #disks: readonly DiskHealth[];
+  readonly #accounts: DiskAccounts;
   readonly #capacity: Capacity;
   #before: CpuTimes = systemResources().cpuTimes();
   #usage = { cpu: 0, memory: 0 };
   #calls = 0;
 
-  /** In the load, `disks` count as one, which is full if none of them has `reserveBytes` free. */
-  constructor(disks: readonly DiskHealth[], capacity: Capacity) {
-    this.#disks = disks;
+  /** In the load, the disks count as one, which is full if none of them has `reserveBytes` free. */
+  constructor(accounts: DiskAccounts, capacity: Capacity) {
+    this.#accounts = accounts;
     this.#capacity = capacity;
   }
 
   read(): Pick<StatusReport, 'load' | 'disks' | 'capacity'> {
     if (this.#calls++ % CALLS_PER_READING === 0) this.#usage = this.#readUsage();
-    const disks = this.#disks.map((disk) => disk.status());
+    const { disks } = this.#accounts;
     const load = { ...this.#usage, disk: this.#usedPercent(disks), bandwidth: 0 };
     return { load, disks, capacity: this.#capacity };
   }
@@ -42,10 +37,7 @@ export class LoadMeter {
   #usedPercent(disks: readonly DiskStatus[]): number {
     const { totalBytes, freeBytes } = combinedSpace(disks);
     if (totalBytes === 0) return 0;
-    const isShort = disks.every(
-      (disk) => disk.totalBytes > 0 && disk.freeBytes < this.#capacity.reserveBytes,
-    );
-    return isShort ? PERCENT : PERCENT * (1 - freeBytes / totalBytes);
+    return this.#accounts.areAllBelowMinimum ? PERCENT : PERCENT * (1 - freeBytes / totalBytes);
   }
 
   #readUsage(): Pick<HostLoad, 'cpu' | 'memory'> {

@@ -30,6 +30,7 @@ import type { ClusterMap } from '../state/cluster-map.ts';
 import type { ClusterSettings } from '../state/cluster-settings.ts';
 import type { DnodeIdentity, IdentityFiles } from '../state/identity.ts';
 import type { StartPlan } from '../startup/start-context.ts';
+import type { DiskAccounts } from '../space/disk-accounts.ts';
 
 /** Interval at which an unchanged warning is logged again. */
 const REPEAT_WARNING_MS = 60_000;
@@ -66,6 +67,7 @@ export interface MembershipOptions {
   readonly streamRuns: ReadonlyMap<number, StreamProgress>;
   /** Likewise for sources and pipes. */
   readonly transferRuns: ReadonlyMap<number, TransferProgress>;
+  readonly accounts: Pick<DiskAccounts, 'update' | 'follow'>;
   readonly load: { read(): Pick<StatusReport, 'load' | 'disks' | 'capacity'> };
   readonly fitness: () => FitnessReport;
   /** Finds the mnode leader among `candidates()`. */
@@ -306,11 +308,13 @@ export class Membership {
 
   async #buildReport(): Promise<StatusReport> {
     const { self, settings, vnodes, load, map, fitness, streamRuns, transferRuns } = this.#options;
+    const reports = await vnodes.reports();
+    this.#options.accounts.update(reports);
     return {
       ...self,
       dnodeId: this.dnodeId,
       clusterId: this.clusterId,
-      vnodes: await vnodes.reports(),
+      vnodes: reports,
       parameters: settings.mnodeConfig.cluster,
       settings: settings.report,
       ...load.read(),
@@ -351,6 +355,7 @@ export class Membership {
     }
     this.#options.vnodes.noteLeaderVersions(answer.leaderVersions ?? []);
     if (answer.featureLevel !== undefined) this.#options.onFeatureLevel(answer.featureLevel);
+    this.#options.accounts.follow(answer.horizons);
     this.#adoptSettings(answer);
     map.update(answer.dnodes, answer.mnodes);
     this.#options.onMnode(answer.mnodeId);

@@ -23,7 +23,7 @@ export function vnodeReportOf(vgId: number, reading: Reading, isDiskDown: boolea
 
 function describe(vgId: number, stats: VnodeStats | undefined): VnodeReport {
   if (stats === undefined) return { vgId, replicaId: 0, role: 'unsynced', ...ZERO_COUNTERS };
-  const { tables, rows, fileBytes, replication, damaged, retainedLog, usage } = stats;
+  const { tables, rows, fileBytes, replication, damaged, retainedLog, usage, space } = stats;
   const { role, replicaId, term, lastVersion, members } = replication;
   const report = { vgId, replicaId, tables, rows, points: rows, storage: fileBytes };
   return {
@@ -33,6 +33,7 @@ function describe(vgId: number, stats: VnodeStats | undefined): VnodeReport {
     version: lastVersion,
     ...(role === 'master' ? { members } : {}),
     ...(role === 'master' && usage !== undefined ? { usage } : {}),
+    ...(space === undefined ? {} : { space }),
     ...(damaged === undefined ? {} : { damaged }),
     ...(retainedLog === undefined ? {} : { retainedLog }),
   };

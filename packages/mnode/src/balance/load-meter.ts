@@ -109,7 +109,7 @@ export class LoadMeter {
         tables: sample.tables,
         bytes: sample.bytes,
         fileBytes: storage,
-        copyBytes: storage + (usage?.memoryBytes ?? 0),
+        copyBytes: reports[i]?.space?.copyBytes ?? storage + (usage?.memoryBytes ?? 0),
         rowsPerSecond: sample.lastingRate,
         recentRowsPerSecond: recentRateOf(sample),
         isSizeKnown: sample.staleSamples === 0 || sample.bytesPerTable !== undefined,

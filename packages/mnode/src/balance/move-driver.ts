@@ -188,6 +188,10 @@ export class MoveDriver {
       verifications: canVerify ? this.#progressOf(move).verifications : undefined,
       isUsable: (id) => canStore(this.#view, id) && state.dnodes.get(id)?.isDropping === false,
       isGone: (id) => !liveness.isOnline(id) && state.dnodes.get(id)?.isDropping !== false,
+      roomOn: (id, number) => {
+        const { freeBytes = Infinity, account } = liveness.of(id).disks[number] ?? {};
+        return freeBytes - (account?.copyFloor ?? 0);
+      },
       isRepairDue: (id) => repairTimer?.remainingMs(id) === 0,
       vnode: (id) => (liveness.isOnline(id) ? liveness.of(id).vnodes.get(vgroup.vgId) : undefined),
     };

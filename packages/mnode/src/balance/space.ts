@@ -33,7 +33,7 @@ const SMALL_COPY_SHARE = 0.02;
 /** Stands in for the disk of a release that reports only a percentage. */
 const UNKNOWN_DISK_BYTES = 2 ** 50;
 
-type Disk = Pick<DiskReport, 'totalBytes' | 'freeBytes'>;
+type Disk = Pick<DiskReport, 'totalBytes' | 'freeBytes' | 'account'>;
 
 /**
  * The projected disk space of all dnodes. Every copy asks here whether its target has room. The
@@ -102,7 +102,9 @@ export function capacityOf(dnode: BalanceDnode): number {
 }
 
 function roomOn({ reserveBytes = 0 }: BalanceDnode, disk: Disk, limit: number): number {
-  return disk.freeBytes - Math.max(reserveBytes, Math.round((1 - limit) * disk.totalBytes));
+  // The receiver stops at its own floor, so no plan may count on more.
+  const floor = Math.max(reserveBytes, disk.account?.copyFloor ?? 0);
+  return disk.freeBytes - Math.max(floor, Math.round((1 - limit) * disk.totalBytes));
 }
 
 function disksOf({ disks = [], load }: BalanceDnode): readonly Disk[] {

@@ -35,6 +35,8 @@ export interface MovingVgroup extends Copies {
   readonly wanted: number;
   /** Whether a dnode has been down for `repairDelay`. */
   isRepairDue?(dnodeId: number): boolean;
+  /** The space that a copy could take on a disk, if no other work had reserved any. */
+  roomOn?(dnodeId: number, disk: number): number;
 }
 
 export type Step =
@@ -79,6 +81,12 @@ function addTarget(vgroup: MovingVgroup): Step {
   const leaderReport = vgroup.vnode(leader);
   const hasCaughtUp = leaderReport !== undefined && targetReport.version >= leaderReport.version;
   if (hasCaughtUp && targetReport.role === 'slave') return change('promote', id);
+  const { disk = 0, snapshotNeeds = 0 } = targetReport.space ?? {};
+  if (snapshotNeeds > 0) {
+    // The planner then chooses another dnode, or shows the move as blocked.
+    if (snapshotNeeds > (vgroup.roomOn?.(target, disk) ?? Infinity)) return removal(target);
+    return { kind: 'wait', why: `other work has reserved the disk space of dnode ${target}` };
+  }
   if (leaderReport?.damaged?.isBeyondRepair === false)
     return unblockRepair(vgroup) ?? { kind: 'wait', why: repairText(vgroup, leader) };
   return {

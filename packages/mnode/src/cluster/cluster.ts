@@ -37,9 +37,11 @@ import { Prober } from './prober.ts';
 import { RepairTimer } from './repair-timer.ts';
 import { streamDefinitions } from './stream-assignment.ts';
 import { MNODE_VGID, unavailabilityOf, findVgroup, lostOn, type ClusterView } from './view.ts';
+import { Shortages } from '../shortage/shortages.ts';
 
 export class Cluster implements ClusterView {
   readonly liveness: Liveness;
+  readonly shortages: Shortages;
   readonly self: number;
   readonly admission: AdmissionController;
   readonly settings: SettingsKeeper;
@@ -84,6 +86,7 @@ export class Cluster implements ClusterView {
     this.liveness.putSelf(dnode.id, dnode.cores, this.#leaderSince);
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
     this.repairTimer = new RepairTimer(context, this.liveness);
+    this.shortages = new Shortages(this.liveness);
     this.handicaps = new Handicaps(context, this);
     this.cacheLeases = new CacheLeases(context.sdb, clock);
     this.streams = new AssignedWork(this, () => streamDefinitions(this.state), streamsHash);
@@ -157,6 +160,7 @@ export class Cluster implements ClusterView {
       this.#runner.wake();
       this.#logLostVgroups(dnode.id);
     }
+    const horizons = this.shortages.onReport(sdb.state, dnode.id, report, clock.monotonic());
     this.#runner.noteReport(report.vnodes);
     // A new mnode can join vgroup 1 once its dnode has reported it, so planning runs at the next
     // tick instead of the next interval.
@@ -183,6 +187,7 @@ export class Cluster implements ClusterView {
       commands: report.dnodeId === 0 ? [] : commands,
       ...(streams && { streams }),
       ...(transfers && { transfers }),
+      ...(horizons && { horizons }),
       ...(settings && { settings }),
       ...(unreadiness !== undefined && { unreadiness }),
       backup: this.#context.config.backup.parameters,

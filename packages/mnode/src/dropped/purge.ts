@@ -9,13 +9,12 @@ import {
   type Undoable,
 } from '@tdnode/contracts';
 import type { Purge, PurgeChange } from '@tdnode/sql';
-import { isShortOfSpace } from '../balance/score.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { marksRecord } from '../delivery/marks.ts';
 import { schemaNameOf } from '../pipes/dropped-tables.ts';
 import { purgeNoteRecords } from '../pipes/pipe-notes.ts';
 import { stateDropRecords } from '../rollups/state-tables.ts';
-import type { DbState, VgroupState } from '../sdb/db-state.ts';
+import type { DbState } from '../sdb/db-state.ts';
 import { droppedIn } from '../sdb/dropped.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { strandedOn } from '../sdb/stranded.ts';
@@ -24,7 +23,7 @@ import { surplusOf } from '../undo/surplus.ts';
 import { findOwnUndoable, removalRecords } from '../undo/undoables.ts';
 import { closeCarrier, hasArrived, openCarrier } from './carriers.ts';
 import { removeHiddenVgroups, removeVnodes } from './hidden-vgroups.ts';
-import { closedPart, findDropped } from './undrop.ts';
+import { findDropped } from './undrop.ts';
 
 /** Maximum number of objects in one record. */
 const PURGES_PER_RECORD = 10_000;
@@ -58,10 +57,7 @@ export async function purgeChange(
   return { kind: 'affected', rows: await purgeChanges(context, 'it was requested', only) };
 }
 
-/**
- * Purges the drops and changes that were made by `cutoff`, the surplus changes, and the drops and
- * changes with data on dnodes that are out of space.
- */
+/** Purges the drops and changes that were made by `cutoff`, and the surplus changes. */
 export async function purgeDue(context: Context, cutoff: number): Promise<void> {
   await purgeWhere(context, 'dropGrace has passed', ({ droppedAt }) => droppedAt <= cutoff);
   await purgeChanges(context, 'dropGrace has passed', (all) =>
@@ -69,27 +65,6 @@ export async function purgeDue(context: Context, cutoff: number): Promise<void> 
   );
   await purgeChanges(context, 'the database has too many', surplusOf);
   for (const db of stateOf(context).dbs.values()) await removeHiddenVgroups(context, db);
-  const { dnodes, vgroups } = stateOf(context);
-  const { liveness } = context.cluster;
-  const full = [...dnodes.keys()].filter(
-    (id) => liveness.isOnline(id) && isShortOfSpace(liveness.of(id)),
-  );
-  if (full.length === 0) return;
-  const onFull = new Set(
-    full.flatMap((id) => Array.from(vgroups.on(id), ({ vgroup }) => vgroup.vgId)),
-  );
-  await purgeChanges(context, 'a disk is full', (all) =>
-    all.filter(({ vgIds }) => vgIds.some((id) => onFull.has(id))),
-  );
-  // A dropped database's vnodes wait in the folder vnode_bak, which a full dnode empties
-  // automatically. The database cannot be undropped without a majority of each vgroup's copies.
-  const isLost = ({ replicas }: VgroupState): boolean =>
-    replicas.filter((id) => full.includes(id)).length * 2 >= replicas.length;
-  await purgeWhere(context, 'a disk is full', (entry) =>
-    entry.what === 'database'
-      ? closedPart(undefined, entry, entry.name).vgroups.some(isLost)
-      : entry.vgIds.some((id) => onFull.has(id)),
-  );
 }
 
 /**
@@ -113,7 +88,8 @@ export async function drainDropped(context: Context): Promise<void> {
     throw new TaosError(ErrorCode.MND_VGROUP_NOT_READY, undefined, { detail: problems.join('. ') });
 }
 
-async function purgeWhere(
+/** Purges the drops that `isDue` selects, and returns their number. */
+export async function purgeWhere(
   context: Context,
   reason: PurgeReason,
   isDue: (entry: Dropped) => boolean,

@@ -1,13 +1,14 @@
 import { errorMessageOf, type VgId } from '@tdnode/common';
 import { Level, OLDEST_OFFSET, optionsHash, type RemovalOrder } from '@tdnode/contracts';
-import { isShortOfSpace } from '../balance/score.ts';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
 import { requireLevel, stateOf, type Context } from '../context.ts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { streamHolds } from '../sdb/stream-sources.ts';
+import { Age } from '../shortage/kept-items.ts';
 
 const INTERVAL_MS = 60_000;
+const SHORTAGE_INTERVAL_MS = 3000;
 
 /** The last orders for one database. */
 interface Round {
@@ -37,7 +38,10 @@ export class RowExpiry {
     for (const db of state.dbs.values()) {
       const hash = this.#hashOf(db);
       const last = this.#rounds.get(db);
-      if (last?.hash === hash && at < last.at + INTERVAL_MS) continue;
+      const intervalMs = db.vgroups.every((one) => this.#hasGrace(one))
+        ? INTERVAL_MS
+        : SHORTAGE_INTERVAL_MS;
+      if (last?.hash === hash && at < last.at + intervalMs) continue;
       this.#rounds.set(db, { at, hash });
       for (const order of this.#ordersOf(db, hash))
         context.vnodes.removeExpired(order).catch((error: unknown) => {
@@ -76,15 +80,13 @@ export class RowExpiry {
         const offset = db.feed.streams.get(reader)?.positions.get(vgId)?.offset ?? OLDEST_OFFSET;
         return { uid, from, offset };
       });
-      return { vgId, optionsHash: hash, nowMs, graceMs: this.#graceMsOf(vgroup), holds };
+      const graceMs = this.#hasGrace(vgroup) ? this.#context.config.dropGraceMs : 0;
+      return { vgId, optionsHash: hash, nowMs, graceMs, holds };
     });
   }
 
-  /** A full disk ends the grace period, as it does for dropped tables. */
-  #graceMsOf({ replicas }: VgroupState): number {
-    const { cluster, config } = this.#context;
-    const { liveness } = cluster;
-    const isFull = replicas.some((id) => liveness.isOnline(id) && isShortOfSpace(liveness.of(id)));
-    return isFull ? 0 : config.dropGraceMs;
+  /** A shortage of space ends the grace period, as it does for dropped tables. */
+  #hasGrace(vgroup: VgroupState): boolean {
+    return this.#context.cluster.shortages.ofVgroup(vgroup) < Age.expired;
   }
 }

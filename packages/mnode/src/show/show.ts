@@ -25,6 +25,7 @@ import { showInflows } from '../inflows/inflow-statements.ts';
 import { showTokens } from './tokens.ts';
 import * as cluster from './cluster.ts';
 import { explainPrivileges } from './explain-privileges.ts';
+import { showClusterSpace } from './cluster-space.ts';
 
 type ShowHandler = (
   context: Context,
@@ -64,6 +65,7 @@ export const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   'cluster alive': cluster.showClusterAlive,
   'cluster balance': forUser(showClusterBalance),
   'cluster moves': forUser(showClusterMoves),
+  'cluster space': showClusterSpace,
   'cluster disks': showClusterDisks,
   'cluster dnodes': showClusterDnodes,
   'cluster settings': (context) => showSettings(context),

@@ -1,7 +1,6 @@
 /** Lists, finds and removes the statements that can be undone. */
 import { invalidOperation, requireAccessTo } from '@tdnode/common';
 import { Level, type Change, type SdbRecord, type Undoable } from '@tdnode/contracts';
-import { isShortOfSpace } from '../balance/score.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { changeRecord } from '../delivery/marks.ts';
 import type { DbState } from '../sdb/db-state.ts';
@@ -14,14 +13,15 @@ const SQL_CHARACTERS = 1000;
 
 /** Returns why a change in these vgroups cannot be undone, or undefined if it can. */
 export function undoRefusal(context: Context, vgIds: readonly number[]): string | undefined {
-  const { dnodes, vgroups } = stateOf(context);
-  const { liveness } = context.cluster;
+  const { vgroups } = stateOf(context);
+  const { shortages } = context.cluster;
   if (levelInForce(stateOf(context)) < Level.undo) return 'the cluster is not upgraded yet';
   if (context.config.dropGraceMs === 0) return 'dropGrace is 0';
-  for (const id of dnodes.keys()) {
-    if (!liveness.isOnline(id) || !isShortOfSpace(liveness.of(id))) continue;
-    const hasVgroup = vgIds.some((vgId) => vgroups.find(vgId)?.vgroup.replicas.includes(id));
-    if (hasVgroup) return `the disk of dnode ${id} is full`;
+  for (const vgId of vgIds) {
+    const full = vgroups
+      .find(vgId)
+      ?.vgroup.replicas.find((id) => shortages.ofVnode(id, vgId) === Infinity);
+    if (full !== undefined) return `the disk of dnode ${full} is full`;
   }
   return undefined;
 }

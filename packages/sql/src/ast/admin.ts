@@ -93,6 +93,7 @@ export type ShowWhat =
   | 'cluster balance'
   | 'cluster moves'
   | 'cluster disks'
+  | 'cluster space'
   | 'cluster settings'
   | 'cluster dnodes'
   | 'cluster maintenance'

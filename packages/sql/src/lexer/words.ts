@@ -152,6 +152,7 @@ const contextual = [
   'some',
   'source',
   'sources',
+  'space',
   'split',
   'start',
   'statements',

@@ -149,6 +149,7 @@ test.each([
   'show cluster balance',
   'show cluster moves',
   'show cluster disks',
+  'show cluster space',
   'show user databases',
   "show views.views like 'a%'",
   'create or replace view d.v (a, `B`) as select x, y from t',

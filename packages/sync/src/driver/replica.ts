@@ -502,21 +502,25 @@ export class Replica {
 
   /**
    * Drops flushed WAL segments that no responsive follower, snapshot transfer or outside reader
-   * needs.
+   * needs, and those below `withdrawnBefore` in any case.
    */
-  trimLog(): void {
+  trimLog(withdrawnBefore = 0): void {
     const { filesVersion } = this.#services.machine;
     this.#guard(() => this.#durability.reportFlushed());
     this.#log.flushed(filesVersion);
     const { sizeBytes } = this.#log.log;
     const neededBySnapshots = this.#snapshots.keepLogFrom(sizeBytes);
     const neededByReaders = this.#services.heldFrom?.(sizeBytes) ?? Infinity;
-    const needed = this.#log.neededFrom(
-      Math.min(this.#core.keepLogFrom, neededBySnapshots, neededByReaders),
-    );
+    const wanted = Math.min(this.#core.keepLogFrom, neededBySnapshots, neededByReaders);
+    const needed = this.#log.neededFrom(Math.max(wanted, withdrawnBefore));
     this.#log.dropBefore(Math.min(filesVersion + 1, needed), (version) =>
       this.#stateFile.setLogBase(this.#snapshotMetaAt(version)),
     );
+  }
+
+  /** The space for which an incoming snapshot waits, or 0. */
+  get snapshotNeedsBytes(): number {
+    return this.#snapshots.neededBytes;
   }
 
   /** Syncs the WAL, regardless of `durability`. */

@@ -1,4 +1,4 @@
-import type { FileSystem, Random } from '@tdnode/common';
+import { isOutOfSpace, type FileSystem, type Random } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { RefillMachine } from '../driver/state-machine.ts';
 import type { SnapshotFrame, SendFrame } from './frames.ts';
@@ -211,9 +211,11 @@ export class Refill {
     try {
       work();
     } catch (error) {
-      if (!(error instanceof Error) || !('code' in error) || error.code !== 'ENOSPC') throw error;
+      if (!isOutOfSpace(error)) throw error;
       this.#services.onDiskFull(peer, error);
       this.#endAttempt(false);
+      // Writes need the space that the staged files take.
+      this.#services.fs.removeFolder(this.#services.machine.stagingFolder);
       this.#pauseTicks = REST_TICKS;
     }
   }

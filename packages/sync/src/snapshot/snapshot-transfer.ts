@@ -1,4 +1,11 @@
-import type { FileSystem, Logger, Random } from '@tdnode/common';
+import {
+  NoRoomError,
+  isOutOfSpace,
+  type DiskWork,
+  type FileSystem,
+  type Logger,
+  type Random,
+} from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { SnapshotMeta } from '../driver/replica-state.ts';
 import type { SnapshotSource, StagedFile, StateMachine } from '../driver/state-machine.ts';
@@ -105,6 +112,7 @@ export class SnapshotTransfer {
   #idleTicks = 0;
   /** The remaining ticks for which offers are ignored after a full disk. */
   #diskFullTicks = 0;
+  #neededBytes = 0;
 
   constructor(services: SnapshotTransferServices) {
     this.#services = services;
@@ -130,6 +138,11 @@ export class SnapshotTransfer {
         }),
       onCorrupt: (name) => machine.noteCorrupt?.(name),
     });
+  }
+
+  /** The space that the last offer needed, if it did not fit and is still being repeated; otherwise 0. */
+  get neededBytes(): number {
+    return this.#idleTicks < 2 * DISK_FULL_TICKS ? this.#neededBytes : 0;
   }
 
   /** Starts sending a snapshot to `to`, or postpones that while the local files await repair. */
@@ -325,7 +338,10 @@ export class SnapshotTransfer {
     }
     this.#stopReceiving();
     this.#withStaging(from, () => {
+      // A replica that has files replaces them.
+      const work: DiskWork = machine.filesVersion === 0 ? 'copy' : 'rewrite';
       const stagingOptions = {
+        work,
         fs,
         folder: machine.stagingFolder,
         kept: machine.keptFiles?.() ?? [],
@@ -335,6 +351,7 @@ export class SnapshotTransfer {
       this.#incoming = new FileTarget(stagingOptions, offer, (file, offset, length) =>
         this.#send(from, { kind: 'request', offerId, file, offset, length }),
       );
+      this.#neededBytes = 0;
     });
     this.#installIfComplete();
   }
@@ -347,10 +364,13 @@ export class SnapshotTransfer {
     try {
       work();
     } catch (error) {
-      if (!(error instanceof Error) || !('code' in error) || error.code !== 'ENOSPC') throw error;
-      this.#logDiskFull(from, error);
+      if (!isOutOfSpace(error)) throw error;
+      if (this.#neededBytes === 0) this.#logDiskFull(from, error);
+      this.#neededBytes = error instanceof NoRoomError ? error.neededBytes : 0;
       this.#diskFullTicks = DISK_FULL_TICKS;
       this.#stopReceiving();
+      // Writes need the space that the staged files take.
+      this.#services.fs.removeFolder(this.#services.machine.stagingFolder);
     }
   }
 
@@ -359,6 +379,7 @@ export class SnapshotTransfer {
     const staging = target?.completedStaging;
     if (target === undefined || staging === undefined) return;
     this.#incoming = undefined;
+    target.close();
     // The log may have caught up meanwhile. The staged files then stay for a while, in case they
     // are needed after all.
     if (this.#services.wants(target.snapshotMeta)) {

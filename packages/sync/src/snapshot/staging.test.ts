@@ -2,6 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { CrashError, FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
+import { NoRoomError, diskAccountOf } from '@tdnode/common';
 import type { KeptFile, SnapshotFile } from '../driver/state-machine.ts';
 import { Staging, isSafeName } from './staging.ts';
 
@@ -172,4 +173,22 @@ test.each([
   ['', false],
 ])('%j is a safe name: %s', (name, isSafe) => {
   expect(isSafeName(name)).toBe(isSafe);
+});
+
+test('reserves what is missing before it receives, and gives that back', () => {
+  const fs = new MemoryFileSystem();
+  const account = diskAccountOf(fs, '/');
+  fs.capacity = 1299;
+  expect(() => new Staging(fs, '/restore', files)).toThrow(NoRoomError);
+  fs.capacity = 1300;
+  const first = new Staging(fs, '/restore', files);
+  expect(account.roomFor('copy')).toBe(0);
+  fill(first, 100, 4);
+  first.close();
+  expect(account.roomFor('copy')).toBe(900);
+  const second = new Staging(fs, '/restore', files);
+  fill(second, 100);
+  expectWhole(fs, second);
+  second.remove();
+  expect(account.roomFor('copy')).toBe(1300);
 });

@@ -1,5 +1,11 @@
 import { crc32 } from 'node:zlib';
-import type { FileHandle, FileSystem } from '@tdnode/common';
+import {
+  diskAccountOf,
+  type DiskWork,
+  type FileHandle,
+  type FileSystem,
+  type Reservation,
+} from '@tdnode/common';
 import type { KeptFile, SnapshotFile, StagedFile } from '../driver/state-machine.ts';
 import { KeptFileCheck } from './kept-file-check.ts';
 
@@ -29,6 +35,7 @@ export class Staging {
   readonly #fs: FileSystem;
   readonly #folder: string;
   readonly #files: readonly SnapshotFile[];
+  readonly #reservation: Reservation;
   #handle: FileHandle | undefined;
   /** The indexes of reused local files that are not verified yet. */
   #unchecked: number[] = [];
@@ -39,13 +46,15 @@ export class Staging {
 
   /**
    * Prepares to receive `files`. Reuses those that are already staged or among `kept`, the state
-   * machine's current files, and removes all other staged files.
+   * machine's current files, and removes all other staged files. Throws `NoRoomError`, as does
+   * `write`, if the disk cannot spare the space.
    */
   constructor(
     fs: FileSystem,
     folder: string,
     files: readonly SnapshotFile[],
     kept: readonly KeptFile[] = [],
+    work: DiskWork = 'rewrite',
   ) {
     this.#fs = fs;
     this.#folder = folder;
@@ -61,7 +70,14 @@ export class Staging {
     for (const name of fs.list(folder)) if (!wanted.has(name)) fs.unlink(`${folder}/${name}`);
     this.#linkKeptFiles(kept.filter((file) => wanted.has(keyOf(file))));
     this.#unchecked = [...files.keys()].filter((i) => fs.exists(`${this.#path(files[i]!)}.kept`));
-    this.#advance();
+    const missing = files.reduce((sum, file) => sum + this.#missingBytes(file), 0);
+    this.#reservation = diskAccountOf(fs, folder).reserve(work, missing);
+    try {
+      this.#advance();
+    } catch (error) {
+      this.close();
+      throw error;
+    }
   }
 
   /**
@@ -118,6 +134,7 @@ export class Staging {
     if (wanted === undefined || file !== this.#file || offset > this.#offset) return false;
     const end = offset + bytes.length;
     if (end > wanted.size || end <= this.#offset) return false;
+    this.#reservation.spend(end - this.#offset);
     this.#handle!.write(bytes.subarray(this.#offset - offset), this.#offset);
     this.#offset = end;
     this.#advance();
@@ -136,6 +153,7 @@ export class Staging {
   }
 
   close(): void {
+    this.#reservation.release();
     this.#handle?.close();
     this.#handle = undefined;
     this.#check?.close();
@@ -155,6 +173,18 @@ export class Staging {
       } catch (error) {
         if (!(error instanceof Error) || !('code' in error)) throw error;
       }
+    }
+  }
+
+  #missingBytes(file: SnapshotFile): number {
+    const path = this.#path(file);
+    if (this.#fs.exists(path) || this.#fs.exists(`${path}.kept`)) return 0;
+    if (!this.#fs.exists(`${path}.part`)) return file.size;
+    const part = this.#fs.open(`${path}.part`, 'read');
+    try {
+      return Math.max(0, file.size - part.size());
+    } finally {
+      part.close();
     }
   }
 

@@ -1,4 +1,4 @@
-import type { FileSystem } from '@tdnode/common';
+import type { DiskWork, FileSystem } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { KeptFile } from '../driver/state-machine.ts';
 import type { SnapshotMeta } from '../driver/replica-state.ts';
@@ -36,6 +36,7 @@ export class FileTarget {
     place: {
       readonly fs: FileSystem;
       readonly folder: string;
+      readonly work?: DiskWork;
       readonly kept?: readonly KeptFile[];
       /**
        * Called for each file of `kept`, the local files that may be reused, that fails
@@ -50,7 +51,7 @@ export class FileTarget {
     this.offerId = offer.offerId;
     this.snapshotMeta = offer.snapshotMeta;
     this.time = offer.time;
-    this.#staging = new Staging(place.fs, place.folder, offer.files, place.kept);
+    this.#staging = new Staging(place.fs, place.folder, offer.files, place.kept, place.work);
     this.#request = request;
     this.#onCorrupt = place.onCorrupt;
     this.#requestNext();

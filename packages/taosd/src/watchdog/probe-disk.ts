@@ -10,7 +10,9 @@ const PROBE_BYTES = 4096;
  */
 export async function probeDisk(disk: DiskHealth): Promise<void> {
   const { folder, reserve } = disk.shared;
+  const noteFree = disk.ledger.beginReading();
   const { blocks, bavail, bsize } = await statfs(folder);
+  noteFree(bavail * bsize);
   disk.setFigures({ totalBytes: blocks * bsize, freeBytes: bavail * bsize });
   if (reserve !== undefined) await refillReserve(reserve);
 

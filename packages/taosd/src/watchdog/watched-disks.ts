@@ -5,6 +5,7 @@ import {
   DiskLedger,
   MAIN_DISK_THREAD,
   errorMessageOf,
+  nodeFileLister,
   nodeFileSystem,
   openReserve,
   threadEntry,
@@ -48,8 +49,6 @@ export interface WatchedDisksOptions {
   readonly onLost: (error: Error) => void;
 }
 
-const GIB = 1024 ** 3;
-
 /** The health check fails after this share of `diskExitTimeout`, so that a supervisor can act first. */
 const UNHEALTHY_SHARE = 1 / 2;
 
@@ -57,6 +56,7 @@ const UNHEALTHY_SHARE = 1 / 2;
 export class WatchedDisks implements Disks {
   readonly all: readonly DiskHealth[];
   readonly fs: FileSystem;
+  readonly lister = nodeFileLister;
   readonly secondaryDirs: readonly string[];
   readonly mountPoint: string;
   readonly #onLost: (error: Error) => void;
@@ -68,10 +68,10 @@ export class WatchedDisks implements Disks {
     this.secondaryDirs = secondaryDirs;
     this.mountPoint = mountPointOf(config.dataDir);
     this.#onLost = onLost;
-    const ledgers = new Map<number, SharedArrayBuffer>();
-    this.all = [config.dataDir, ...secondaryDirs].map((folder) =>
-      openDisk(folder, ledgers, options),
-    );
+    const all: DiskHealth[] = [];
+    for (const folder of [config.dataDir, ...secondaryDirs])
+      all.push(openDisk(folder, all, options));
+    this.all = all;
     this.fs = watchedFileSystem(nodeFileSystem, this.all, MAIN_DISK_THREAD);
     this.#unhealthyMs = (config.diskExitTimeout || Infinity) * 1000 * UNHEALTHY_SHARE;
     const workerData: WatchdogData = { config, shared: this.all.map(({ shared }) => shared) };
@@ -103,11 +103,10 @@ export class WatchedDisks implements Disks {
   }
 }
 
-/** `ledgers` has one for each device that has been opened. */
 function openDisk(
   folder: string,
-  ledgers: Map<number, SharedArrayBuffer>,
-  { config, engines, logger }: WatchedDisksOptions,
+  earlier: readonly DiskHealth[],
+  { engines, logger }: WatchedDisksOptions,
 ): DiskHealth {
   const { blocks, bavail, bsize } = statfsSync(folder);
   const totalBytes = blocks * bsize;
@@ -120,9 +119,10 @@ function openDisk(
   }
   const threads = 1 + engines;
   const device = statSync(folder).dev;
-  const ledger = ledgers.get(device) ?? DiskLedger.allocate(threads, config.minimalDataDirGB * GIB);
-  ledgers.set(device, ledger);
+  const sibling = earlier.find((other) => other.status().device === device);
+  const ledger = sibling?.shared.ledger ?? DiskLedger.allocate(threads, earlier.length);
   const disk = DiskHealth.create(folder, threads, { ledger, reserve });
   disk.setFigures({ totalBytes, freeBytes: bavail * bsize, device });
+  disk.ledger.set('settledBytes', bavail * bsize);
   return disk;
 }

@@ -1,4 +1,4 @@
-import type { FileHandle, FileSystem, OpenMode, Random } from '@tdnode/common';
+import type { FileHandle, FileLister, FileSystem, OpenMode, Random } from '@tdnode/common';
 import { Inode } from './inode.ts';
 
 /** What a crash does with unsynced state. */
@@ -170,6 +170,21 @@ export class MemoryFileSystem implements FileSystem {
     let bytes = 0;
     for (const entry of entries) if (entry !== 'folder') bytes += entry.visible().length;
     return bytes;
+  }
+
+  /** Lists the same files. */
+  get lister(): FileLister {
+    return {
+      list: async (folder) => this.list(folder),
+      stat: async (path) => {
+        const inode = this.#names.get(normal(path));
+        if (inode === undefined) throw fileError('ENOENT', 'stat', path);
+        if (inode === 'folder') return { isFolder: true, bytes: 0, inode, links: 1 };
+        let links = 0;
+        for (const entry of this.#names.values()) if (entry === inode) links++;
+        return { isFolder: false, bytes: inode.visible().length, inode, links };
+      },
+    };
   }
 
   /** Forgets all open handles, as when their process dies. */

@@ -9,8 +9,9 @@ const HOUR = 3_600_000;
 
 function open(fs: FileSystem, clock: ManualClock): Trash {
   const folder = '/data/bak';
-  const [keepMs, reserveBytes] = [24 * HOUR, 1000];
-  return new Trash({ fs, clock, logger: silentLogger, folder, keepMs, reserveBytes });
+  const keepMs = 24 * HOUR;
+  const isSpaceNeeded = (): boolean => fs.freeBytes() < 1000;
+  return new Trash({ fs, clock, logger: silentLogger, folder, keepMs, isSpaceNeeded });
 }
 
 function newDisk(): MemoryFileSystem {

@@ -1,4 +1,4 @@
-import { Trash } from '@tdnode/common';
+import { Trash, diskAccountOf } from '@tdnode/common';
 import type { StoreOptions } from '../store/options.ts';
 
 /** The folder for expired files, relative to the store's. */
@@ -11,13 +11,14 @@ const KEEP_MS = 86_400_000;
  * undone (docs/operate/recovery.md).
  */
 export function removedFiles(options: StoreOptions): Trash {
-  const { fs, clock, logger, dir, reserveBytes = 0 } = options;
+  const { fs, clock, logger, dir } = options;
   return new Trash({
     fs,
     clock,
     logger,
     folder: `${dir}/${REMOVED}`,
     keepMs: KEEP_MS,
-    reserveBytes,
+    // These rows are past `keep` and their grace, so they go before anything else.
+    isSpaceNeeded: () => diskAccountOf(fs, dir).shortfall() > 0,
   });
 }

@@ -16,8 +16,6 @@ export interface StoreOptions {
   readonly cache?: PageCache;
   /** The newest format that new files may have. Default: 3. All formats are always readable. */
   readonly segmentFormat?: () => SegmentFormat;
-  /** Expired files are not kept in the trash when free space is below this. Default: 0. */
-  readonly reserveBytes?: number;
   /** If set, the store opens although a segment is missing, and treats the segment as corrupt. */
   readonly toleratesMissing?: boolean;
   readonly clock: Clock;

@@ -14,6 +14,8 @@ export interface DelayedWritesHost {
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly ledger: MemoryLedger;
   readonly memory: EngineMemory<Vnode>;
+  /** Whether space is being freed on the vnode's disk, which its writes should wait for. */
+  awaitsSpace(vnode: Vnode): boolean;
   find(vgId: VgId): Vnode | undefined;
   /** Executes the writes, or sets their errors. */
   run(vgId: VgId, writes: readonly VnodeWrite[]): void;
@@ -28,7 +30,8 @@ interface Delayed {
 /**
  * Back-pressure for one engine. Submits (writes of rows) for a vnode without free memory wait here,
  * before the WAL, until a flush has freed some. They are rejected after `MAX_DELAY_MS`, or at once
- * if the vnode's flush has failed or too many bytes are already waiting.
+ * if the vnode's flush has failed or too many bytes are already waiting. Submits also wait while
+ * disk space is being freed, but are never rejected for that.
  *
  * The submits of a vnode keep their order. Other writes, such as table changes, never wait and may
  * overtake them. A client cannot tell such reordering from a slow connection, because no waiting
@@ -107,24 +110,30 @@ export class DelayedWrites {
   }
 
   /**
-   * Whether the vnode's submits may run without waiting. They may if it has free memory, or if it
+   * Whether the vnode's submits may run without waiting. They may if it has room, or if it
    * will reject them anyway. While its flushes fail, they also may up to twice `cache` × `blocks`,
    * unless the dnode is over its memory limit.
    */
   #mayRun(vnode: Vnode): boolean {
     const { memory } = this.#host;
-    if (memory.hasCapacity(vnode) || vnode.writeRefusal() !== undefined) return true;
+    const awaitsSpace = this.#host.awaitsSpace(vnode) && memory.mayQueue;
+    if ((memory.hasCapacity(vnode) && !awaitsSpace) || vnode.writeRefusal() !== undefined)
+      return true;
+    if (awaitsSpace) return false;
     return vnode.flushError !== undefined && !vnode.isOverfull && !memory.isOverLimit;
   }
 
   #flushFailure(vnode: Vnode): TaosError | undefined {
-    if (vnode.flushError === undefined) return undefined;
+    // A flush that found no space will be repeated when there is some.
+    if (vnode.flushError === undefined || this.#host.awaitsSpace(vnode)) return undefined;
     const detail = `${this.#host.memory.shortage(vnode)}, and the flush failed: ${vnode.flushError}`;
     return new TaosError(ErrorCode.VND_IS_FULL, undefined, { detail });
   }
 
   #queueFullError(vnode: Vnode): TaosError | undefined {
-    return this.#host.memory.mayQueue
+    const { memory } = this.#host;
+    // With free memory, a full queue only ends the wait for disk space.
+    return memory.mayQueue || memory.hasCapacity(vnode)
       ? undefined
       : this.#flowControlError(vnode, 'too many writes wait');
   }

@@ -20,10 +20,10 @@ export function engineServicesOf(
   { fs, clock, scheduler }: EngineHost,
   logger: Logger,
 ): Omit<EngineServices, 'post'> {
-  const { dataDir, keepDropped, reserveBytes, count, clusterState, featureLevel, dnodeId } = data;
+  const { dataDir, keepDropped, count, clusterState, featureLevel, dnodeId } = data;
   const state = stateOf(data);
   return {
-    place: { fs, dataDir, keepDropped, reserveBytes },
+    place: { fs, dataDir, keepDropped },
     secondaryDirs: data.secondaryDirs,
     placementLock: data.placementLock,
     clocksAgree: () => Atomics.load(state, ClusterStateCell.isOnline) === 1,

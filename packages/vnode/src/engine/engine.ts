@@ -4,12 +4,13 @@ import {
   ErrorCode,
   MemoryLedger,
   TaosError,
-  systemRandom,
-  yieldToEventLoop,
+  describeUnexpected,
   errorMessageOf,
   reportIfBug,
-  describeUnexpected,
+  systemRandom,
+  yieldToEventLoop,
   type Clock,
+  type DiskAccount,
   type Random,
   type ResourcePool,
   type TagValue,
@@ -61,6 +62,7 @@ import { SyncTimer } from './sync-timer.ts';
 import { VnodeDisks, type DiskServices } from './vnode-disks.ts';
 import { createVnodeFolder, setVnodeAside, writeConfig } from './vnode-folder.ts';
 import { VnodeSlots } from './vnode-slots.ts';
+import { EngineSpace } from './engine-space.ts';
 
 /** The length of one time slice of queries. */
 const SLICE_MS = 5;
@@ -147,6 +149,8 @@ export class Engine {
   readonly #runner: FragmentRunner;
   readonly #replication: EngineReplication;
   readonly #memory: EngineMemory<Vnode>;
+  /** By `DiskAccount.number`, for the disks that have had a vnode of this engine. */
+  readonly #spaces = new Map<number, EngineSpace<Vnode>>();
   readonly #background = new BackgroundScheduler<Vnode>();
   /** The vnodes that have background work, or wait for permission to compact. */
   readonly #working = new Set<Vnode>();
@@ -201,6 +205,7 @@ export class Engine {
       clock,
       ledger,
       memory: this.#memory,
+      awaitsSpace: (vnode) => this.#spaceOf(vnode).holdsWrites,
       find: (vgId) => this.#slots.find(vgId),
       run: (vgId, writes) => this.#runWrites(vgId, writes),
     });
@@ -229,7 +234,8 @@ export class Engine {
           this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_NOT_SYNCED))),
         takeResponses: () => this.#takeResponses(),
         takeDelayed: () => this.#delayed.takeSettled(),
-        isOverloaded: (vnode) => this.#memory.isOverloaded(vnode),
+        isOverloaded: (vnode) =>
+          this.#memory.isOverloaded(vnode) || this.#spaceOf(vnode).isOverloaded(vnode),
         reopen: (vnode) => this.#reopen(vnode),
         touched: (vnode) => {
           this.#slots.markActive(vnode.config.vgId);
@@ -256,8 +262,10 @@ export class Engine {
       tableLoads: ({ vgId, uids }) =>
         this.#withLease(vgId, () => measureTableLoads(() => this.#leaderVnode(vgId), uids)),
       stats: ({ vgId }) => this.#wokenVnode(vgId).stats(),
-      statsChanges: () =>
-        this.#sentStats.changes(this.#slots.vgIds, (vgId) => this.#wokenVnode(vgId).stats()),
+      statsChanges: () => {
+        for (const space of this.#spaces.values()) space.refresh();
+        return this.#sentStats.changes(this.#slots.vgIds, (vgId) => this.#wokenVnode(vgId).stats());
+      },
       catalog: ({ vgId, withTables }) =>
         this.#withLease(vgId, ({ meta }) => meta.catalog(withTables)),
       expiredTables: (request) =>
@@ -393,10 +401,31 @@ export class Engine {
       fs: place.fs,
       openFiles: this.#openFiles,
       cache: this.#cache,
-      reserveBytes: place.reserveBytes ?? 0,
       replication: this.#replication.services,
     };
-    return Vnode.open(services, folder, config);
+    const vnode = Vnode.open(services, folder, config);
+    const { account } = vnode;
+    if (!this.#spaces.has(account.number))
+      this.#spaces.set(account.number, this.#newSpace(account, folder));
+    return vnode;
+  }
+
+  #newSpace(account: DiskAccount, folder: string): EngineSpace<Vnode> {
+    const { place, clock, logger } = this.#services;
+    const disk = place.fs.diskOf?.(folder);
+    return new EngineSpace({
+      clock,
+      logger,
+      account,
+      diskState: () => disk?.state ?? 'ok',
+      vnodes: () => this.#slots.all().filter((vnode) => vnode.account.number === account.number),
+      waitingBytes: () => this.#delayed.bytes,
+      flush: (vnode) => this.#flushEarly(vnode),
+    });
+  }
+
+  #spaceOf({ account }: Vnode): EngineSpace<Vnode> {
+    return this.#spaces.get(account.number)!;
   }
 
   /**
@@ -488,7 +517,7 @@ export class Engine {
   /** Does or schedules what the changes to the active vnodes require, and makes them inactive. */
   #followUp(): void {
     if (this.#isClosed) return;
-    this.#manageMemory();
+    this.#enforceLimits();
     for (const vnode of this.#slots.takeActive()) {
       const { vgId } = vnode.config;
       if (vnode.hasWork) this.#working.add(vnode);
@@ -498,10 +527,11 @@ export class Engine {
     if (this.#working.size > 0 || this.#runner.isRunnable) this.#schedule();
   }
 
-  /** Starts the flushes that the memory limit requires, and resumes delayed writes. */
-  #manageMemory(): void {
+  /** Starts the flushes that memory or disk space requires, and resumes delayed writes. */
+  #enforceLimits(): void {
     for (;;) {
-      const hasStartedFlush = this.#memory.balance();
+      let hasStartedFlush = this.#memory.balance();
+      for (const space of this.#spaces.values()) if (space.balance()) hasStartedFlush = true;
       const hasResumed = this.#delayed.resume();
       if (!hasStartedFlush && !hasResumed) break;
       this.#replication.endIteration();

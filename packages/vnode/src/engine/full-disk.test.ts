@@ -1,5 +1,5 @@
 /** A vnode's behaviour on a full or failing disk. */
-import { decodeBatch, encodeBatch, silentLogger, type VgId } from '@tdnode/common';
+import { decodeBatch, diskAccountOf, encodeBatch, silentLogger, type VgId } from '@tdnode/common';
 import type { Scan } from '@tdnode/query';
 import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -23,8 +23,9 @@ function* readAll(_fragment: object, scan: Scan): RunningFragment {
 }
 
 function start(fs: FaultyFileSystem): Promise<EngineClient> {
+  diskAccountOf(fs, '/data').minimalFreeBytes = 1000;
   return startLocalEngine({
-    place: { fs, dataDir: '/data', keepDropped: true, reserveBytes: 1000 },
+    place: { fs, dataDir: '/data', keepDropped: true },
     clock,
     logger: silentLogger,
     scheduler: nodeScheduler,

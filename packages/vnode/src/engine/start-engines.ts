@@ -24,8 +24,6 @@ export interface EnginesOptions {
   readonly engines: number;
   /** Whether a dropped vnode is kept in vnode_bak/ (`vnodeBak`). */
   readonly keepDropped: boolean;
-  /** Free space below which removed files are deleted instead of kept (`minimalDataDirGB`). */
-  readonly reserveBytes?: number;
   /**
    * Bytes per second that the scrub (the background verification of checksums) may read, over all
    * engines; omitted or 0: no scrub.
@@ -64,7 +62,6 @@ export interface EngineData {
   readonly disks: readonly SharedDisk[];
   readonly placementLock: SharedArrayBuffer;
   readonly keepDropped: boolean;
-  readonly reserveBytes: number;
   /** This engine's share of `EnginesOptions.scrubRate`. */
   readonly scrubRate: number;
   readonly clusterState: SharedArrayBuffer | undefined;
@@ -101,7 +98,7 @@ export function startEngines(
   const { dataDir, keepDropped, engines: count, logger, onLost, pool } = options;
   const { secondaryDirs = [] } = options;
   const placementLock = new SharedArrayBuffer(4);
-  const { reserveBytes = 0, clusterState } = options;
+  const { clusterState } = options;
   const needed = enginesWithFiles(fs, [dataDir, ...secondaryDirs], count);
   let first: number | undefined;
   const starts = Array.from({ length: count }, (_, index): EngineStarter => {
@@ -114,7 +111,6 @@ export function startEngines(
         disks: (options.disks ?? []).map(({ shared }) => shared),
         placementLock,
         keepDropped,
-        reserveBytes,
         scrubRate: (options.scrubRate ?? 0) / count,
         clusterState,
         featureLevel: options.featureLevel,

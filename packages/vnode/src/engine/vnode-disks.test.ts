@@ -1,5 +1,5 @@
 /** Vnodes on two disks: placement, lookup, vnode_bak, and two copies of one vnode. */
-import { replicaIdOf, silentLogger, type VgId } from '@tdnode/common';
+import { diskAccountOf, replicaIdOf, silentLogger, type VgId } from '@tdnode/common';
 import { FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { beforeEach, expect, test } from 'vitest';
 import { metersConfig } from '../fixtures/meters.ts';
@@ -13,11 +13,12 @@ let free: Record<string, number>;
 let disks: VnodeDisks;
 
 function disk(dataDir: string): VnodePlace {
-  return { fs, dataDir, keepDropped: true, reserveBytes: 100 };
+  return { fs, dataDir, keepDropped: true };
 }
 
 beforeEach(() => {
   fs = new FaultyFileSystem(new MemoryFileSystem());
+  diskAccountOf(fs, '/').minimalFreeBytes = 100;
   free = { '/a': 1000, '/b': 2000 };
   fs.freeBytes = (path) => free[path]!;
   fs.makeFolder('/a');

@@ -2,6 +2,7 @@ import {
   CROWDED_DISK_SHARE,
   ErrorCode,
   TaosError,
+  diskAccountOf,
   errorMessageOf,
   type Logger,
   type VgId,
@@ -150,14 +151,16 @@ export class VnodeDisks {
    */
   #ranked(): VnodePlace[] {
     const usable = this.#all.flatMap((disk) => {
-      const { fs, dataDir, reserveBytes = 0 } = disk;
+      const { fs, dataDir } = disk;
       try {
         // Only the primary disk may lack vnode/: a secondary one that does was unmounted.
         const isUnused = disk === this.#services.place && !fs.exists(`${dataDir}/vnode`);
         const count = isUnused ? 0 : vnodeCount(disk);
-        const free = fs.freeBytes?.(dataDir) ?? Infinity;
-        const totalBytes = fs.diskOf?.(dataDir)?.status().totalBytes ?? 0;
-        const isCrowded = free < Math.max(reserveBytes, (1 - CROWDED_DISK_SHARE) * totalBytes);
+        const account = diskAccountOf(fs, dataDir);
+        const free = account.measure();
+        const totalBytes = fs.diskOf?.(dataDir)?.totalBytes ?? 0;
+        const isCrowded =
+          free < Math.max(account.minimalFreeBytes, (1 - CROWDED_DISK_SHARE) * totalBytes);
         return [{ disk, free, rank: isCrowded ? Number.MAX_SAFE_INTEGER : count }];
       } catch (error) {
         this.#logUnusableDisk(disk, error);

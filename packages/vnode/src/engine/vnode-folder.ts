@@ -11,6 +11,7 @@ import {
   CorruptionError,
   Trash,
   copyAside,
+  diskAccountOf,
   type Clock,
   type FileSystem,
   type Logger,
@@ -38,8 +39,6 @@ export interface VnodePlace {
   readonly dataDir: string;
   /** Whether a dropped vnode is moved to vnode_bak/ instead of being removed. */
   readonly keepDropped: boolean;
-  /** Free space below which removed files are deleted instead of kept. Default: 0. */
-  readonly reserveBytes?: number;
 }
 
 /** Returns the path of a vnode's folder on a disk. */
@@ -188,7 +187,7 @@ function configCrc(config: VnodeConfig): number {
 
 /** Returns vnode_bak/ as a `Trash`, whose `tick` removes expired vnodes. */
 export function droppedVnodes(
-  { fs, dataDir, reserveBytes = 0 }: VnodePlace,
+  { fs, dataDir }: VnodePlace,
   services: { readonly clock: Clock; readonly logger: Logger },
   dropGraceMs: () => number = () => 0,
 ): Trash {
@@ -201,7 +200,8 @@ export function droppedVnodes(
     get keepMs(): number {
       return Math.max(KEEP_DROPPED_MS, dropGraceMs());
     },
-    reserveBytes,
+    // In a lesser shortage, the mnode chooses what goes.
+    isSpaceNeeded: () => diskAccountOf(fs, dataDir).keepsNothing(),
     isPrecious,
   });
 }
@@ -243,8 +243,8 @@ function makeBak({ fs, dataDir }: Pick<VnodePlace, 'fs' | 'dataDir'>): void {
  * of space.
  */
 export function dropVnodeFolder(place: VnodePlace, vgId: VgId): void {
-  const { fs, dataDir, reserveBytes = 0 } = place;
-  const keepDropped = place.keepDropped && (fs.freeBytes?.(dataDir) ?? Infinity) >= reserveBytes;
+  const { fs, dataDir } = place;
+  const keepDropped = place.keepDropped && !diskAccountOf(fs, dataDir).keepsNothing();
   const folder = vnodeFolder(place, vgId);
   if (!fs.exists(folder)) return;
   if (keepDropped) {

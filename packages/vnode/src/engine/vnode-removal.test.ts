@@ -1,5 +1,5 @@
 /** Which folders a start, a drop and a purge remove, and which files a restore overwrites. */
-import { CorruptionError, replaceFile, type VgId } from '@tdnode/common';
+import { CorruptionError, diskAccountOf, replaceFile, type VgId } from '@tdnode/common';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { ALONE } from '../../test/damaged-vnode.ts';
@@ -52,7 +52,8 @@ test.each([
 ])('a drop with vnodeBak %s and %i of 1000 reserved bytes keeps %j', (keepDropped, free, kept) => {
   const { fs, place, names } = open();
   fs.freeBytes = () => free;
-  dropVnodeFolder({ ...place, keepDropped, reserveBytes: 1000 }, TWO);
+  diskAccountOf(fs, place.dataDir).minimalFreeBytes = 1000;
+  dropVnodeFolder({ ...place, keepDropped }, TWO);
   expect([names('vnode'), names('vnode_bak')]).toEqual([['vnode3'], kept]);
 });
 

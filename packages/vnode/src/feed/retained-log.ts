@@ -6,7 +6,7 @@
  * The readers' positions are not persisted. After a restart, each is assumed to need all that its
  * limits allow, until the mnode reports its position.
  */
-import type { Clock, FileSystem } from '@tdnode/common';
+import { diskAccountOf, type Clock, type DiskAccount, type FileSystem } from '@tdnode/common';
 import type { FeedKeep, LogRange, LogReader, RetainedLogReport } from '@tdnode/contracts';
 import type { Replica } from '@tdnode/sync';
 import type { LogPiece } from '@tdnode/wal';
@@ -28,7 +28,6 @@ const REVIEW_MS = 2000;
 export interface RetentionServices {
   readonly fs: FileSystem;
   readonly clock: Clock;
-  readonly reserveBytes?: number;
   readonly archiveBytes?: () => number;
 }
 
@@ -47,7 +46,7 @@ export interface RetentionHost {
 /** The replica's own WAL, extended backwards by records copied from other replicas. */
 export class RetainedLog {
   readonly #services: RetentionServices;
-  readonly #folder: string;
+  readonly #account: DiskAccount;
   readonly #host: RetentionHost;
   readonly #earlier: EarlierLog;
   readonly #holds: Record<LogReader, number> = { archive: 0, feed: 0 };
@@ -59,10 +58,12 @@ export class RetainedLog {
   #lastHeldFrom = Infinity;
   /** Records below this version are lost, or were removed on purpose and must not be copied here again. */
   #floor = 0;
+  /** A shortage has given up the records below this version. */
+  #givenUpBefore = 0;
 
   constructor(services: RetentionServices, folder: string, host: RetentionHost) {
     this.#services = services;
-    this.#folder = folder;
+    this.#account = diskAccountOf(services.fs, folder);
     this.#host = host;
     this.#earlier = new EarlierLog(services.fs, `${folder}/wal_earlier`);
   }
@@ -93,6 +94,23 @@ export class RetainedLog {
     return { first, isIncomplete: wantsEarlier && replica.logTimes.timeBefore >= since };
   }
 
+  /** The size of all files. */
+  get sizeBytes(): number {
+    return this.#pieces().reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /** The version below which not even a lagging follower keeps records, because writes need their space. */
+  get withdrawnBefore(): number {
+    return this.#account.isCritical ? this.#givenUpBefore : 0;
+  }
+
+  /** Returns the files whose records are all flushed, oldest first. */
+  flushedPieces(flushed: number): LogPiece[] {
+    return this.#pieces().filter(
+      ({ firstVersion, lastVersion }) => firstVersion <= lastVersion && lastVersion <= flushed,
+    );
+  }
+
   /** Returns final records starting at `from`, like `Replica.copyFinal`. */
   copy(from: number, maxBytes: number): CopiedLog | undefined {
     const piece = this.#copiedWith(from);
@@ -109,10 +127,22 @@ export class RetainedLog {
     return this.#earlier.read(piece, piece.firstVersion, version - 1).bytes;
   }
 
-  /** Stores the records that another replica returned for `copyBefore(this.first)`. None mean that they are lost. */
+  /**
+   * Stores the records that another replica returned for `copyBefore(this.first)`. None mean that
+   * they are lost. Throws `NoRoomError`.
+   */
   prepend(records: Uint8Array): void {
-    if (records.length === 0) this.#floor = this.first;
-    else this.#earlier.prepend(records, this.first);
+    // A disk that keeps nothing would give them up at once.
+    if (records.length === 0 || this.#account.keepsNothing()) {
+      this.#floor = this.first;
+      return;
+    }
+    const reservation = this.#account.reserve('copy', records.length);
+    try {
+      this.#earlier.prepend(records, this.first);
+    } finally {
+      reservation.release();
+    }
   }
 
   /** Records the first version that a reader still needs, as reported by the mnode. */
@@ -136,7 +166,7 @@ export class RetainedLog {
     if (now < this.#reviewAt) return false;
     this.#reviewAt = now + REVIEW_MS;
     this.#rotateLeases(now);
-    if (!this.#earlier.isEmpty) return true;
+    if (this.#giveUp(flushed) || !this.#earlier.isEmpty) return true;
     return this.#lastHeldFrom <= flushed && this.#neededFrom(this.#pieces()) > this.#lastHeldFrom;
   }
 
@@ -163,7 +193,7 @@ export class RetainedLog {
   }
 
   #neededFrom(pieces: readonly LogPiece[]): number {
-    const { fs, clock, archiveBytes, reserveBytes = 0 } = this.#services;
+    const { clock, archiveBytes } = this.#services;
     const { config, pins } = this.#host;
     const { feedKeep } = config;
     const bytes = pieces.reduce((sum, piece) => sum + piece.bytes, 0);
@@ -179,9 +209,21 @@ export class RetainedLog {
             firstWithin(pieces, feedKeep.bytes, clock.now() - feedKeep.ms),
           ),
     );
-    const isDiskShort =
-      from < Infinity && (fs.freeBytes?.(this.#folder) ?? Infinity) < reserveBytes;
-    return isDiskShort ? Infinity : from;
+    return Math.max(from, this.#givenUpBefore);
+  }
+
+  /** Gives up as many of the oldest flushed files as a shortage needs. Returns whether there were any. */
+  #giveUp(flushed: number): boolean {
+    const account = this.#account;
+    const old = this.flushedPieces(flushed).filter(({ lastTime }) => lastTime <= account.horizon);
+    let lacking = old.length === 0 ? 0 : account.shortfall();
+    if (lacking === 0) return false;
+    for (const { lastVersion, bytes } of old) {
+      if (lacking <= 0) break;
+      this.#givenUpBefore = Math.max(this.#givenUpBefore, lastVersion + 1);
+      lacking -= bytes;
+    }
+    return true;
   }
 
   #rotateLeases(now: number): void {

@@ -129,7 +129,7 @@ export const serviceParameters = {
     0.001,
     10000000,
     'server show strict',
-    'A disk with less free space than this gets new vnodes only if no other disk has space, and keeps neither dropped vnodes (vnodeBak) nor expired partitions. If that is true of all its disks, a dnode receives no moved vnodes, and new ones only if no other dnode has space. Independently, a disk scores worse in `show scores` from 80% and 90% usage, and a full disk rejects writes until space is freed.',
+    'A disk with less free space than this gets new vnodes only if no other disk has space, and gives up expired rows and the oldest undos, dropped objects and retained WAL until it has that much. If all its disks have less, a dnode receives no moved vnodes, and new ones only if no other dnode has space. Independently, a disk scores worse in `show scores` from 80% and 90% usage, and a full disk rejects writes until space is freed.',
     'GB',
   ),
   scrubRate: float(

@@ -1,0 +1,30 @@
+import { lstat, readdir } from 'node:fs/promises';
+
+/** What a survey needs to know of a name. */
+export interface FileFacts {
+  readonly isFolder: boolean;
+  readonly bytes: number;
+  /** The same for all names of a file, whose number is `links`. */
+  readonly inode: unknown;
+  readonly links: number;
+}
+
+/** Lists files without blocking the thread. Both calls reject with ENOENT. */
+export interface FileLister {
+  list(folder: string): Promise<readonly string[]>;
+  stat(path: string): Promise<FileFacts>;
+}
+
+/** Lists real files. It follows no symbolic link, whose target may be on another disk. */
+export const nodeFileLister: FileLister = {
+  list: (folder) => readdir(folder),
+  stat: async (path) => {
+    const stats = await lstat(path);
+    return {
+      isFolder: stats.isDirectory(),
+      bytes: stats.size,
+      inode: stats.ino,
+      links: stats.nlink,
+    };
+  },
+};

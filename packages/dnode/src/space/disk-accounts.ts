@@ -1,0 +1,133 @@
+import {
+  diskAccountOf,
+  type DiskAccount,
+  type DiskHealth,
+  type DiskStatus,
+  type FileSystem,
+  type LedgerShare,
+} from '@tdnode/common';
+import {
+  PURPOSES,
+  VNODE_PURPOSES,
+  type AccountReport,
+  type DiskHorizon,
+  type DiskUse,
+  type VnodeReport,
+} from '@tdnode/contracts';
+import { Surveyor, type SurveyServices } from './surveyor.ts';
+
+/** After this long without an mnode, each owner gives up what a shortage needs by itself. A failover takes less. */
+const UNGUIDED_MS = 30_000;
+
+/** The dependencies and settings of `DiskAccounts`. */
+export interface AccountsOptions extends SurveyServices {
+  readonly fs: FileSystem;
+  /** The primary folder comes first. */
+  readonly disks: readonly DiskHealth[];
+  readonly minimalFreeBytes: number;
+  /** The size of the queries' files in the primary folder. They have no names. */
+  readonly temporaryBytes: () => number;
+}
+
+/** A data folder's state, with the account if it is the first folder on its file system. */
+export type AccountedDisk = DiskStatus & { readonly account?: AccountReport };
+
+interface Device {
+  readonly account: DiskAccount;
+  readonly share: LedgerShare;
+  readonly surveyor: Surveyor;
+  readonly reserveBytes: number;
+  report?: AccountReport;
+}
+
+/** The main thread's part in the disks' accounts: it sums them up, and passes on the mnode's decisions. It never waits for a disk. */
+export class DiskAccounts {
+  readonly #options: AccountsOptions;
+  /** By `DiskAccount.number`. */
+  readonly #devices = new Map<number, Device>();
+  /** When the first report without a response was made, in monotonic ms. */
+  #unansweredSince: number | undefined;
+
+  /** Must precede the engines, so that they give up nothing before the mnode has answered. */
+  constructor(options: AccountsOptions) {
+    const { fs, disks } = options;
+    this.#options = options;
+    for (const { shared } of disks) {
+      const account = diskAccountOf(fs, shared.folder);
+      if (this.#devices.has(account.number)) continue;
+      account.minimalFreeBytes = options.minimalFreeBytes;
+      account.horizon = 0;
+      const folders = disks.filter((other) => other.shared.ledger === shared.ledger);
+      this.#devices.set(account.number, {
+        account,
+        share: account.newShare(),
+        surveyor: new Surveyor(options, folders),
+        reserveBytes: folders.reduce((sum, one) => sum + (one.shared.reserve?.bytes ?? 0), 0),
+      });
+    }
+  }
+
+  /** The accounts are those of the last `update`. */
+  get disks(): AccountedDisk[] {
+    return this.#options.disks.map((disk, i) => {
+      const account = this.#devices.get(i)?.report;
+      return { ...disk.status(), ...(account && { account }) };
+    });
+  }
+
+  /** Whether no disk has `minimalDataDirGB` free, apart from what running work has borrowed. */
+  get areAllBelowMinimum(): boolean {
+    return [...this.#devices.values()].every(
+      ({ account }) => account.settledBytes + account.total('lent') < account.minimalFreeBytes,
+    );
+  }
+
+  /** To be called for each status report, with its vnodes. */
+  update(vnodes: readonly VnodeReport[]): void {
+    const now = this.#options.clock.monotonic();
+    this.#unansweredSince ??= now;
+    for (const [number, device] of this.#devices) {
+      if (now - this.#unansweredSince >= UNGUIDED_MS) device.account.horizon = Infinity;
+      const own = vnodes.filter(({ space }) => space?.disk === number);
+      device.report = this.#reportOf(device, own);
+    }
+  }
+
+  /** Takes the decisions of a status response. Below `Level.diskAccounts` it has none. */
+  follow(horizons: readonly DiskHorizon[] | undefined): void {
+    this.#unansweredSince = undefined;
+    for (const [number, { account }] of this.#devices) {
+      const ordered = horizons?.find(({ disk }) => disk === number)?.time ?? 0;
+      account.horizon = horizons === undefined ? Infinity : ordered;
+    }
+  }
+
+  #reportOf(device: Device, vnodes: readonly VnodeReport[]): AccountReport {
+    const { account, share, surveyor } = device;
+    const use = Object.fromEntries(PURPOSES.map((one) => [one, 0])) as Record<
+      keyof DiskUse,
+      number
+    >;
+    for (const { space } of vnodes)
+      for (const purpose of VNODE_PURPOSES) use[purpose] += space![purpose];
+
+    const open = new Set(vnodes.map(({ vgId }) => vgId));
+    // The free space is part of it because a purge of vnode_bak/ changes nothing else.
+    const state = [open.size, use.live, use.expired, Math.round(account.settledBytes / 2 ** 20)];
+    const survey = surveyor.read(open, state.join(), account.lastShortfall > 0);
+    for (const purpose of PURPOSES) use[purpose] += survey.use[purpose] ?? 0;
+    // Reservations cover the staged files of running copies, but not those of interrupted ones.
+    use.inProgress = Math.max(use.inProgress, account.total('written'));
+    use.temporary = account.number === 0 ? Math.ceil(this.#options.temporaryBytes()) : 0;
+    use.reserve = device.reserveBytes;
+
+    share.set('lent', use.temporary);
+    share.set('kept', (survey.use.dropped ?? 0) + (survey.use.expired ?? 0));
+    return {
+      use,
+      shortfall: account.lastShortfall,
+      copyFloor: Math.ceil(account.floorFor('copy')),
+      closed: Array.from(survey.closed, ([vgId, bytes]) => ({ vgId, bytes })),
+    };
+  }
+}

@@ -1,0 +1,50 @@
+/** Gives up the drops and changes that lie behind a disk's horizon. Vnodes give up their retained WAL themselves. */
+import type { VgId } from '@tdnode/common';
+import type { Dropped } from '@tdnode/contracts';
+import { stateOf, type Context } from '../context.ts';
+import { purgeWhere } from '../dropped/purge.ts';
+import { closedPart } from '../dropped/undrop.ts';
+import { purgeChanges } from '../undo/purge-changes.ts';
+import { closedTimes } from './kept-items.ts';
+
+/** Does nothing unless a disk is short. */
+export async function giveUpSpace(context: Context): Promise<void> {
+  const { shortages } = context.cluster;
+  const { dnodes, vgroups } = stateOf(context);
+  const short = [...dnodes.keys()].filter((id) => shortages.has(id));
+  if (short.length === 0) return;
+  const isBehind = (time: number, vgIds: readonly number[]): boolean =>
+    vgIds.some((vgId) => {
+      const vgroup = vgroups.find(vgId)?.vgroup;
+      return vgroup !== undefined && time <= shortages.ofVgroup(vgroup);
+    });
+  await purgeChanges(context, 'a disk is full', (all) =>
+    all.filter(({ madeAt, vgIds }) => isBehind(madeAt, vgIds)),
+  );
+  await purgeWhere(context, 'a disk is full', (entry) =>
+    entry.what === 'database' ? isLost(context, entry) : isBehind(entry.droppedAt, entry.vgIds),
+  );
+  for (const id of short) await removeClosedVnodes(context, id);
+}
+
+/** A dropped database cannot be undropped without a majority of each vgroup's copies. */
+function isLost({ cluster: { shortages } }: Context, entry: Dropped): boolean {
+  return closedPart(undefined, entry, entry.name).vgroups.some(({ vgId, replicas }) => {
+    const losers = replicas.filter((id) => entry.droppedAt <= shortages.ofClosed(id, vgId));
+    return losers.length * 2 >= replicas.length;
+  });
+}
+
+async function removeClosedVnodes(context: Context, dnodeId: number): Promise<void> {
+  const { liveness, shortages } = context.cluster;
+  const timeOf = closedTimes(stateOf(context));
+  const closed = liveness.of(dnodeId).disks.flatMap(({ account }) => account?.closed ?? []);
+  for (const { vgId } of closed) {
+    if (timeOf(vgId) > shortages.ofClosed(dnodeId, vgId)) continue;
+    await context.images(dnodeId).purge({ vgId: vgId as VgId });
+    context.logger.warn(
+      'MND',
+      `vgId:${vgId} is removed from vnode_bak of dnode ${dnodeId}: a disk is full`,
+    );
+  }
+}

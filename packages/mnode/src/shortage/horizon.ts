@@ -1,0 +1,66 @@
+/** Decides how much one disk gives up. Pure. */
+import { sumOf } from '../balance/shares.ts';
+import { Age, type KeptItem } from './kept-items.ts';
+
+/** What was given up counts as free unless none of it goes for this long, as when a stream needs expired rows. */
+export const STALL_MS = 10_000;
+
+/** Reports closer together than this, as during an election, may repeat the same passing state. */
+const CONFIRM_MS = 500;
+
+/** What one status report says of a disk that is short. */
+export interface Round {
+  readonly shortfall: number;
+  readonly items: readonly KeptItem[];
+  /** Whether every vnode has listed its holdings. */
+  readonly isComplete: boolean;
+  /** Whether a rewrite is running that may free some of them. */
+  readonly isFreeing: boolean;
+}
+
+/** The horizon of one shortage: everything from that time or earlier is given up. */
+export class Horizon {
+  /** Infinity if all that is kept is not enough. */
+  time: number = Age.leaving;
+  /** The outcome of the last round. A loss cannot be undone, so two rounds must agree on it. */
+  #proposed: number = Age.leaving;
+  #proposedAt: number;
+  /** The bytes that were given up and are still there, and when that figure last changed. */
+  #leavingBytes = 0;
+  #progressAt: number;
+  /** The part of them that is no longer expected to go. */
+  #stuckBytes = 0;
+
+  /** Times of calls are monotonic ms. */
+  constructor(now: number) {
+    this.#proposedAt = now - CONFIRM_MS;
+    this.#progressAt = now;
+  }
+
+  advance(round: Round, now: number): void {
+    // A vnode that never answers must not let the disk fill.
+    if (now - this.#proposedAt < (round.isComplete ? CONFIRM_MS : STALL_MS)) return;
+    this.#noteProgress(round, now);
+    const needed = timeThatFrees(round.items, round.shortfall + this.#stuckBytes);
+    this.time = Math.min(needed, this.#proposed);
+    this.#proposed = needed;
+    this.#proposedAt = now;
+  }
+
+  #noteProgress({ items, isFreeing }: Round, now: number): void {
+    const leaving = sumOf(items.filter(({ time }) => time <= this.time).map(({ bytes }) => bytes));
+    if (isFreeing || leaving !== this.#leavingBytes) this.#progressAt = now;
+    this.#leavingBytes = leaving;
+    const hasStalled = now - this.#progressAt >= STALL_MS;
+    this.#stuckBytes = hasStalled ? leaving : Math.min(this.#stuckBytes, leaving);
+  }
+}
+
+function timeThatFrees(items: readonly KeptItem[], bytes: number): number {
+  let freed = 0;
+  for (const item of items.toSorted((a, b) => a.time - b.time)) {
+    freed += item.bytes;
+    if (freed >= bytes) return item.time;
+  }
+  return Infinity;
+}

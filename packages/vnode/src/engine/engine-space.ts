@@ -1,0 +1,145 @@
+import {
+  errorMessageOf,
+  type Clock,
+  type DiskAccount,
+  type DiskState,
+  type LedgerShare,
+  type Logger,
+} from '@tdnode/common';
+import type { VnodeSpace } from '@tdnode/contracts';
+
+/** A disk is reviewed before writes of 1 GB/s could take an eighth of its free space. */
+const FREE_BYTES_PER_MS = 8_000_000;
+const MIN_REVIEW_MS = 5;
+const MAX_REVIEW_MS = 10_000;
+/** At this interval or more, the watchdog's readings are recent enough. */
+const WATCHDOG_MS = 2000;
+
+/** Flushes start, and then writes wait, when the WAL of unflushed rows exceeds these shares of the free space. */
+const FLUSH_SHARE = 1 / 4;
+const WAIT_SHARE = 1 / 2;
+/** A smaller WAL is not worth a flush. */
+const MIN_FLUSH_BYTES = 128 * 1024;
+
+/** After this, writes take what space there is. It is shorter than the wait after which `DelayedWrites` refuses them. */
+const MAX_WAIT_MS = 15_000;
+
+/** The part of a vnode that `EngineSpace` looks at. */
+export interface SpaceUser {
+  readonly space: VnodeSpace;
+  readonly canFlush: boolean;
+  readonly isFlushing: boolean;
+}
+
+/** The parts of the engine that `EngineSpace` uses. */
+export interface EngineSpaceHost<Vnode extends SpaceUser> {
+  readonly clock: Pick<Clock, 'monotonic'>;
+  readonly logger: Logger;
+  readonly account: DiskAccount;
+  diskState(): DiskState;
+  /** The engine's vnodes on this disk. */
+  vnodes(): readonly Vnode[];
+  /** Bytes of the delayed writes. */
+  waitingBytes(): number;
+  flush(vnode: Vnode): void;
+}
+
+/**
+ * One engine's part in the account of one disk. It enters what its vnodes hold, flushes while their
+ * rows still fit, and makes writes wait while space is being freed for them.
+ */
+export class EngineSpace<Vnode extends SpaceUser> {
+  readonly #host: EngineSpaceHost<Vnode>;
+  readonly #share: LedgerShare;
+  #reviewedAt = -Infinity;
+  /** Since when writes have had a reason to wait, in monotonic ms. */
+  #blockedSince: number | undefined;
+  #isFlushBehind = false;
+  #holdsWrites = false;
+
+  constructor(host: EngineSpaceHost<Vnode>) {
+    this.#host = host;
+    this.#share = host.account.newShare();
+  }
+
+  get holdsWrites(): boolean {
+    return this.#holdsWrites;
+  }
+
+  /** Whether a follower must stop accepting records. It waits only for its own flush, since a purge arrives as a record. */
+  isOverloaded(vnode: Vnode): boolean {
+    return this.#holdsWrites && this.#isFlushBehind && vnode.isFlushing;
+  }
+
+  /** Reviews the disk if that is due. Returns whether it has started a flush. */
+  balance(): boolean {
+    const { account, clock } = this.#host;
+    const now = clock.monotonic();
+    const safeMs = account.settledBytes / FREE_BYTES_PER_MS;
+    if (now - this.#reviewedAt < Math.max(MIN_REVIEW_MS, Math.min(MAX_REVIEW_MS, safeMs)))
+      return false;
+    this.#reviewedAt = now;
+    if (safeMs < WATCHDOG_MS) this.#measure();
+    return this.#review(now);
+  }
+
+  /** To be called with a status report, whose shortfall must not be older than its vnodes' figures. */
+  refresh(): void {
+    if (this.#host.account.lastShortfall === 0) return;
+    this.#measure();
+    this.#reviewedAt = -Infinity;
+  }
+
+  #measure(): void {
+    const { account, logger } = this.#host;
+    const state = this.#host.diskState();
+    // It could block this thread.
+    if (state === 'failed' || state === 'stalled') return;
+    try {
+      account.measure();
+    } catch (error) {
+      // The last reading stays, and the watchdog reports a disk that has failed.
+      logger.debug('VND', () => `free space was not measured: ${errorMessageOf(error)}`);
+    }
+  }
+
+  #review(now: number): boolean {
+    const host = this.#host;
+    const { account } = host;
+    const users = host.vnodes().map((vnode) => ({ vnode, space: vnode.space }));
+    this.#enter(users.map(({ space }) => space));
+
+    const walShare = account.total('unflushed') / account.settledBytes;
+    const isTight = walShare > FLUSH_SHARE && host.diskState() === 'ok';
+    const large = isTight ? users.filter(({ space }) => space.wal >= MIN_FLUSH_BYTES) : [];
+    large.sort((a, b) => b.space.wal - a.space.wal);
+    const isFlushing = large.some(({ vnode }) => vnode.isFlushing);
+    const next = isFlushing ? undefined : large.find(({ vnode }) => vnode.canFlush);
+    if (next !== undefined) host.flush(next.vnode);
+
+    this.#isFlushBehind = walShare > WAIT_SHARE && (isFlushing || next !== undefined);
+    const isBlocked = this.#isFlushBehind || this.#mayBeRelieved;
+    this.#blockedSince = isBlocked ? (this.#blockedSince ?? now) : undefined;
+    this.#holdsWrites = now - (this.#blockedSince ?? -Infinity) < MAX_WAIT_MS;
+    this.#share.set('delayed', this.#holdsWrites && account.isCritical ? host.waitingBytes() : 0);
+    return next !== undefined;
+  }
+
+  /** Whether space is critically short, and enough of it can be freed. Otherwise waiting is useless. */
+  get #mayBeRelieved(): boolean {
+    const { account } = this.#host;
+    const { criticalBytes } = account;
+    return criticalBytes > 0 && criticalBytes <= account.total('kept') + account.total('garbage');
+  }
+
+  #enter(spaces: readonly VnodeSpace[]): void {
+    const sum = (purpose: Exclude<keyof VnodeSpace, 'holdings'>): number =>
+      spaces.reduce((total, space) => total + space[purpose], 0);
+    const inSegments = sum('dropped') + sum('moved');
+    this.#share.set('unflushed', sum('wal'));
+    this.#share.set('lent', sum('replaced'));
+    this.#share.set('garbage', sum('garbage'));
+    this.#share.set('keptInSegments', inSegments);
+    this.#share.set('kept', inSegments + sum('undo') + sum('retainedWal') + sum('expired'));
+  }
+}

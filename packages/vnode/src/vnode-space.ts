@@ -1,0 +1,64 @@
+/** Collects a vnode's part in its disk's account from the owners of its files. */
+import { HOLDINGS_PER_KIND, type Holding, type VnodeSpace } from '@tdnode/contracts';
+import type { DiskAccount } from '@tdnode/common';
+import type { Replica } from '@tdnode/sync';
+import type { Store } from '@tdnode/tsdb';
+import type { RetainedLog } from './feed/retained-log.ts';
+import type { MetaStore } from './meta/meta-store.ts';
+import type { SegmentSpace } from './segment-space.ts';
+import type { UndoLog } from './undo/undo-log.ts';
+
+interface Owners {
+  readonly account: DiskAccount;
+  readonly store: Store;
+  readonly segmentSpace: SegmentSpace;
+  readonly metaStore: MetaStore;
+  readonly log: RetainedLog;
+  readonly undo: UndoLog;
+  readonly replica: Replica;
+}
+
+/** Reads no file. */
+export function spaceOf(vnode: Owners, stats: ReturnType<Store['stats']>): VnodeSpace {
+  const { account, store, log, segmentSpace: segments } = vnode;
+  const undo = vnode.undo.usage();
+  const allWal = log.sizeBytes;
+  const flushed = log.flushedPieces(store.flushedVersion);
+  const retainedWal = flushed.reduce((sum, { bytes }) => sum + bytes, 0);
+  const space = {
+    disk: account.number,
+    live: segments.liveBytes,
+    wal: allWal - retainedWal,
+    retainedWal,
+    undo: undo.bytes,
+    dropped: segments.droppedBytes,
+    expired: segments.expiredBytes,
+    moved: segments.movedBytes,
+    garbage: segments.garbageBytes,
+    replaced: segments.replacedBytes,
+    copyBytes: stats.fileBytes + vnode.metaStore.sizeBytes + undo.snapshotBytes + allWal,
+    compactionNeeds: 0,
+    snapshotNeeds: vnode.replica.snapshotNeedsBytes,
+  };
+  if (account.lastShortfall === 0) return space;
+
+  const changes = [...undo.byChange].sort(([a], [b]) => a - b);
+  const files = flushed.map(({ lastTime, bytes }): Sized => [lastTime, bytes]);
+  const holdings = [...holdingsOf('undo', changes), ...holdingsOf('retainedWal', files)];
+  return { ...space, holdings };
+}
+
+type Sized = readonly [key: number, bytes: number];
+
+/** `all` begins with the oldest. Joined neighbours get the key of their newest, with which all are gone. */
+export function holdingsOf(kind: Holding['kind'], all: readonly Sized[]): Holding[] {
+  const sized = all.filter(([, bytes]) => bytes > 0);
+  const step = Math.ceil(sized.length / HOLDINGS_PER_KIND);
+  const holdings: Holding[] = [];
+  for (let from = 0; from < sized.length; from += step) {
+    const group = sized.slice(from, from + step);
+    const bytes = group.reduce((sum, [, size]) => sum + size, 0);
+    holdings.push({ kind, key: group.at(-1)![0], bytes: Math.round(bytes) });
+  }
+  return holdings;
+}
