@@ -10,6 +10,16 @@ export const faultsEn = {
     sync: (ms: number) => `sync ${ms} ms`,
     errors: (count: number) => `${count} ${count === 1 ? 'error' : 'errors'}`,
   },
+  space: {
+    question: 'What takes the disk space?',
+    title: 'Space by purpose',
+    folder: 'Folder',
+    purpose: 'Purpose',
+    size: 'Size',
+    freedBy: 'Freed by',
+    note: 'Note',
+    empty: 'No dnode has reported its disks yet.',
+  },
   outage: {
     headline: 'The cluster’s state is unknown',
     ownView: 'What this dnode sees now',
@@ -28,6 +38,16 @@ export const faultsZh: typeof faultsEn = {
     free: (free, total) => `可用 ${free}，共 ${total}`,
     sync: (ms) => `落盘 ${ms} ms`,
     errors: (count) => `${count} 次错误`,
+  },
+  space: {
+    question: '磁盘空间被什么占用？',
+    title: '按用途统计的空间',
+    folder: '目录',
+    purpose: '用途',
+    size: '大小',
+    freedBy: '释放方式',
+    note: '备注',
+    empty: '尚无 dnode 报告其磁盘。',
   },
   outage: {
     headline: '集群状态未知',

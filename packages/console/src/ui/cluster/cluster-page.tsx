@@ -19,6 +19,7 @@ import { IngestLine } from './ingest-line.tsx';
 import { OwnView } from './own-view.tsx';
 import { Placement } from './placement.tsx';
 import { DnodeCards } from './dnode-cards.tsx';
+import { DiskSpace } from './disk-space.tsx';
 
 interface Props {
   readonly live: Live;
@@ -83,6 +84,7 @@ export function ClusterPage({ live, session, onSample }: SampleProps) {
         <Placement state={state} variables={variables} />
         {errorMessage !== '' && <p class="trouble">{words.cluster.noVariables(errorMessage)}</p>}
       </div>
+      <DiskSpace session={session} />
     </div>
   );
 }
