@@ -195,6 +195,10 @@ export const Level = {
   tableLoads: 39,
   /** Dnodes report their disks' bytes by purpose, and the mnode orders what a shortage gives up. */
   diskAccounts: 39,
+  /** An undo log replaces links with the deleted rows, and a snapshot sends a linked file once. */
+  undoExtracts: 39,
+  /** Any replica can serve an undo. */
+  undoReplicas: 39,
   /** A split copies only the tables that move. */
   partialSplits: 39,
 } as const;

@@ -191,7 +191,7 @@ test('a column or tag whose name is taken comes back under another', async () =>
   expect(await site.refusal(`undo ${tag}`)).toContain(`change ${tag} is not in show dropped`);
 });
 
-test('a large delete keeps its files, without rows that were deleted or written later', async () => {
+test('a large delete keeps its rows, without those that were deleted or written later', async () => {
   const site = await openSite('update 2');
   const names = Array.from({ length: 200 }, (_, i) => `c${i}`);
   await site.change(
@@ -215,7 +215,7 @@ test('a large delete keeps its files, without rows that were deleted or written 
   const { rows } = await site.change('delete from w');
   await site.timed('compact database d');
   await site.crash();
-  expect(site.undoFiles().filter((name) => name.endsWith('.seg'))).not.toEqual([]);
+  expect(site.undoFiles().filter((name) => name.endsWith('.rows'))).not.toEqual([]);
   expect(await site.undoLast()).toEqual({ rows, warning: undefined });
   expect(await contents()).toEqual(before);
   expect(site.undoFiles().filter((name) => name.endsWith('.seg'))).toEqual([]);

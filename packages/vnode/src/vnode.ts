@@ -54,6 +54,8 @@ export interface VnodeServices {
   readonly logger: Logger;
   /** Size of a WAL segment; omitted: the WAL's default. */
   readonly segmentBytes?: number;
+  /** The values that a delete copies before it links files; omitted: the undo log's default. */
+  readonly undoCopiedValues?: number;
   /** Limits the open files of this thread's vnodes; omitted: each has its own limit. */
   readonly openFiles?: OpenFiles;
   /** Index pages and decoded blocks of this thread's vnodes; omitted: each has its own. */
@@ -193,7 +195,7 @@ export class Vnode {
 
   /** A placeholder's flushed version may be too low, and would remove files that are still valid. */
   #loadUndoFiles(): void {
-    if (this.openError === undefined) this.undo.files.load(this.store.flushedVersion);
+    if (this.openError === undefined) this.undo.load();
   }
 
   #start(): void {
@@ -296,7 +298,7 @@ export class Vnode {
   }
 
   get isRewriting(): boolean {
-    return this.store.isRewriting;
+    return this.store.isRewriting || this.undo.isExtracting;
   }
 
   /** Whether `flushUpTo` would start a flush. */
@@ -460,11 +462,16 @@ export class Vnode {
       return 'idle';
     }
     const isSaving = this.undo.runSlice(deadline);
-    const isBusy = this.store.runSlice(deadline, mayCompact) === 'more';
+    const mayRewrite = mayCompact || this.isRewriting;
+    if (mayRewrite && !this.isFlushing) this.undo.extract(deadline);
+    // Each compaction may leave another whole file to the undo log, so the next one waits for it.
+    const isBusy =
+      this.store.runSlice(deadline, mayCompact && !this.undo.wantsExtraction()) === 'more';
     const isHealing = this.healer.runSlice(deadline);
     const isRemoving = this.remover.runSlice(deadline);
     this.hasWork = isSaving || isBusy || isHealing || isRemoving;
     this.#flusher.afterSlice();
+    if (mayRewrite && !this.isFlushing && this.undo.wantsExtraction()) this.hasWork = true;
     return this.hasWork ? 'more' : 'idle';
   }
 

@@ -1,6 +1,7 @@
 import { cellAt, diskAccountOf, silentLogger, type Cell } from '@tdnode/common';
 import type { Change, UndoPage, UndoPosition, UndoRows } from '@tdnode/contracts';
 import { readUndoRows } from '../src/undo/read-undo.ts';
+import type { VnodeServices } from '../src/vnode.ts';
 import { A, METERS, SoleVnode, type Row } from './sole-vnode.ts';
 
 /** The free space below which the vnode saves no rows. */
@@ -11,10 +12,10 @@ export class UndoVnode extends SoleVnode {
   readonly warnings: readonly string[];
   #steps = 0;
 
-  constructor() {
+  constructor(services: Partial<VnodeServices> = {}) {
     const warnings: string[] = [];
     const logger = { ...silentLogger, warn: (_: string, text: string) => warnings.push(text) };
-    super({ update: 1 }, { logger });
+    super({ update: 1 }, { logger, ...services });
     diskAccountOf(this.fs, '/').minimalFreeBytes = RESERVE_BYTES;
     this.warnings = warnings;
   }

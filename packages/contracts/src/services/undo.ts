@@ -1,5 +1,6 @@
 /** What coordinators ask of the mnode and the vnodes to undo a statement. See docs/internals/formats/undo.md. */
 import {
+  advisory,
   bool,
   count,
   f64,
@@ -9,6 +10,7 @@ import {
   string,
   struct,
   u16,
+  u32,
   union,
   variant,
   type TypeOf,
@@ -69,6 +71,8 @@ export const undoPosition = struct({
   /** In a frame of linked segments: the index of a time range, and the time from which it is unread. */
   range: count,
   from: f64,
+  /** The checksum of the file's frames that have been begun. */
+  crc: advisory(Level.undoReplicas, u32),
 });
 
 /** See `undoPosition`. */
@@ -94,8 +98,8 @@ export const undoPage = union({
   /** There is more, but not yet. */
   later: variant(1, { next: maybe(undoPosition) }),
   end: variant(2, {}),
-  /** The vgroup has no undo file of that statement. */
-  none: variant(3, {}),
+  /** The replica has no undo file of that statement. With `isLost`, it has given the statement up. */
+  none: variant(3, { isLost: advisory(Level.undoReplicas, bool) }),
 });
 
 /** See `undoPage`. */

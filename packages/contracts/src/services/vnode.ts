@@ -239,6 +239,21 @@ export const vnodeCalls = service('vnode', {
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES,
   }),
+  /** The replicas that may serve an undo, the leader first, and the version that they need for it. */
+  undoSources: call({
+    since: Level.undoReplicas,
+    request: struct({ vgId }),
+    response: struct({ version: count, dnodeIds: list(count) }),
+    isIdempotent: true,
+  }),
+  /** Like `undoRows`, from one of those replicas. */
+  replicaUndoRows: call({
+    since: Level.undoReplicas,
+    request: struct({ ...replicaAt, undoId: f64, position: maybe(undoPosition) }),
+    response: undoPage,
+    isIdempotent: true,
+    maxBytes: MAX_LARGE_BYTES,
+  }),
   /** The tag values of a child table in its schema's order; undefined if the vnode has no such table. */
   tags: call({
     request: struct({ vgId, uid: f64 }),

@@ -1,4 +1,5 @@
 /** Saved rows find their tables and columns as those are now. */
+import { Level } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import {
   A,
@@ -12,7 +13,7 @@ import {
   rowsOf,
 } from '../../test/undo-fakes.ts';
 import { earlierRows } from './earlier-rows.ts';
-import type { UndoRun } from './undo-run.ts';
+import { UndoCounts, type UndoRun } from './undo-run.ts';
 
 const [TS, V, W] = COLUMNS;
 
@@ -49,9 +50,18 @@ test.each([
       feed: { tableNames: async () => ['a'] },
       tables: async () => [{ uid: A, schema: { columns } }],
     };
-    const select = { mnode, vnodes: { undoRows: async () => page } };
+    const select = {
+      mnode,
+      featureLevel: () => Level.undo,
+      vnodes: { undoRows: async () => page },
+    };
     const environment = { select, account: { throwIfAborted: () => {} } };
-    const run = { change: { id: 7 }, database: { vgroups: [{ vgId: 2 }] }, environment } as UndoRun;
+    const run = {
+      change: { id: 7, effect: {} },
+      counts: new UndoCounts(),
+      database: { vgroups: [{ vgId: 2 }] },
+      environment,
+    } as UndoRun;
     const { value: rows } = await earlierRows(run).next();
     expect(rows.columns.map(({ name }) => name)).toEqual(names);
     expect([...rowsOf(rows.before), ...rowsOf(rows.after)]).toEqual([before, after]);

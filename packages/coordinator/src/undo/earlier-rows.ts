@@ -1,11 +1,9 @@
 /** Reads the rows of a change from the undo logs of its database. */
 import { assert, type Batch, type Column, type F64Vector, type VgId } from '@tdnode/common';
-import type { TableMeta, UndoPosition, UndoRows } from '@tdnode/contracts';
+import type { TableMeta, UndoRows } from '@tdnode/contracts';
 import { takeBatch } from '@tdnode/query';
+import { undoPages, type Outcome } from './undo-pages.ts';
 import { currentTables, type UndoRun } from './undo-run.ts';
-
-/** The pause while a vnode is still writing the rows. */
-const RETRY_MS = 20;
 
 /**
  * Earlier rows of tables that still exist, and have one schema.
@@ -27,30 +25,32 @@ export interface EarlierRows {
   readonly after: Batch | undefined;
 }
 
-/** Yields the rows of all vgroups, and returns those of the change's vgroups that have lost them. */
+/** Yields the rows of all vgroups, and returns the vgroups that are known to have lost theirs. */
 export async function* earlierRows(run: UndoRun): AsyncGenerator<EarlierRows, number[]> {
   const { change, database } = run;
-  const found = new Set<number>();
+  const { effect, vgIds } = change;
+  const lost = new Set(effect.kind === 'rows' && effect.isInEachVgroup ? vgIds : []);
   // A split during the change may have sent some of its steps to a vgroup that it does not list.
   for (const { vgId } of [...database.vgroups, ...(database.hidden ?? [])]) {
-    const isFound = yield* rowsOfVgroup(run, vgId);
-    if (isFound) found.add(vgId);
+    const outcome = yield* rowsOfVgroup(run, vgId);
+    if (outcome === 'whole') lost.delete(vgId);
+    if (outcome === 'lost') lost.add(vgId);
   }
-  return change.vgIds.filter((vgId) => !found.has(vgId));
+  return [...lost];
 }
 
-async function* rowsOfVgroup(run: UndoRun, vgId: VgId): AsyncGenerator<EarlierRows, boolean> {
-  const { vnodes, clock } = run.environment.select;
-  let position: UndoPosition | undefined;
-  for (;;) {
-    run.environment.account.throwIfAborted();
-    const page = await vnodes.undoRows({ vgId, undoId: run.change.id, position });
-    if (page.kind === 'none' || page.kind === 'end') return page.kind === 'end';
-    position = page.next;
-    if (page.kind === 'later') await clock.sleep(RETRY_MS);
-    const rows = page.kind === 'rows' ? await withCurrentTables(run, page, vgId) : undefined;
+async function* rowsOfVgroup(run: UndoRun, vgId: VgId): AsyncGenerator<EarlierRows, Outcome> {
+  const { counts } = run;
+  const start = counts.copy();
+  const pages = undoPages(run, vgId);
+  let page = await pages.next();
+  for (; page.done !== true; page = await pages.next()) {
+    if (page.value.isFirst) counts.rewind(start);
+    const rows = await withCurrentTables(run, page.value, vgId);
     if (rows !== undefined) yield rows;
   }
+  counts.settle(start);
+  return page.value;
 }
 
 async function withCurrentTables(

@@ -18,6 +18,8 @@ export class EarlierValues {
   /** By position in `#columns`; undefined for a column that was added later. */
   readonly #saved: readonly ({ readonly before: Vector; readonly after: Vector } | undefined)[];
   readonly #rowsByTable = new Map<number, Map<number, number>>();
+  /** A set, because a row may be matched again after a conflict. */
+  readonly #unchanged = new Set<number>();
 
   constructor(rows: EarlierRows, columns: readonly Column[]) {
     const { before, after } = rows;
@@ -38,6 +40,11 @@ export class EarlierValues {
     }
   }
 
+  /** The reverted rows in which the update had changed no value. */
+  get unchangedRows(): number {
+    return this.#unchanged.size;
+  }
+
   /**
    * Takes matches with the current value of each column, and their tables and stored times. Returns
    * those in which all values that the update changed are still its own, followed by the new rows.
@@ -51,10 +58,14 @@ export class EarlierValues {
       const saved = this.#rowsByTable.get(keys.uids[row]!)?.get(keys.times[row]!);
       if (saved === undefined || !this.#isAsUpdated(current, row, saved)) continue;
       reverted.push(row);
+      let isChanged = false;
       for (let i = 0; i < builders.length; i++) {
-        if (this.#wasChanged(i, saved)) builders[i]!.appendRow(this.#saved[i]!.before, saved);
+        const wasChanged = this.#wasChanged(i, saved);
+        if (wasChanged) builders[i]!.appendRow(this.#saved[i]!.before, saved);
         else builders[i]!.appendRow(current[i]!, row);
+        isChanged ||= wasChanged;
       }
+      if (!isChanged) this.#unchanged.add(saved);
     }
     const { rows, columns } = takeBatch(matches, Uint32Array.from(reverted));
     return { rows, columns: [...columns, ...builders.map((builder) => builder.finish())] };

@@ -11,6 +11,8 @@ export type UndoEnvironment = CopyEnvironment & CorrectionRun;
 /** The rows of a change or, for tags, its tables, by what became of them. */
 export class UndoCounts {
   restored = 0;
+  /** Those of `restored` that an `update` had set to the values which they had. */
+  unchanged = 0;
   /** Written to since the change, and so left as they are. */
   rewritten = 0;
   /** Older than `keep` by now. */
@@ -20,6 +22,28 @@ export class UndoCounts {
 
   get total(): number {
     return this.restored + this.rewritten + this.expired + this.dropped;
+  }
+
+  copy(): UndoCounts {
+    return Object.assign(new UndoCounts(), this);
+  }
+
+  /**
+   * Prepares to count the rows since `start` again. Those that this undo has changed will then look
+   * rewritten, so they stay in `restored`, and are taken off `rewritten` in advance.
+   */
+  rewind(start: UndoCounts): void {
+    const changed = this.restored - start.restored - (this.unchanged - start.unchanged);
+    Object.assign(this, start);
+    this.restored += changed;
+    this.rewritten -= changed;
+  }
+
+  /** Corrects a `rewind` for rows that did not look rewritten, as in a table that was dropped meanwhile. */
+  settle(start: UndoCounts): void {
+    const unmet = Math.max(0, start.rewritten - this.rewritten);
+    this.restored -= unmet;
+    this.rewritten += unmet;
   }
 }
 

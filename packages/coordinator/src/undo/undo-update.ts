@@ -40,6 +40,7 @@ async function undoPage(run: UndoRun, correction: Correction, rows: EarlierRows)
     for (const batch of reverted) await send(batch, (count) => (restored += count));
   });
   run.counts.restored += restored;
+  run.counts.unchanged += earlier.unchangedRows;
   run.counts.rewritten += rows.before.rows - restored;
 }
 

@@ -105,7 +105,7 @@ async function undoRows(
   } catch (error) {
     throw afterProgress(error, `${counts.restored} rows were brought back before the error`);
   }
-  const lostVgIds = effect.isInEachVgroup ? page.value : [];
+  const lostVgIds = page.value;
   // A delete's count includes the rows that only a rollup had.
   const hasRollup = rollupsOfSchema(database, change.schemaUid).length > 0;
   if (lostVgIds.length === 0 && (hasRollup || counts.total >= effect.rows)) return [];

@@ -211,6 +211,14 @@ export class FakeVnodes implements VnodeService {
     return new Float64Array(0);
   }
 
+  async undoSources(): Promise<{ version: number; dnodeIds: number[] }> {
+    return { version: 0, dnodeIds: [] };
+  }
+
+  async replicaUndoRows(): Promise<{ kind: 'none' }> {
+    return { kind: 'none' };
+  }
+
   async undoRows(): Promise<{ kind: 'none' }> {
     return { kind: 'none' };
   }

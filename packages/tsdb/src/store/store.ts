@@ -12,6 +12,7 @@ import type { Lane } from '../cursor/piece.ts';
 import { duplicatePolicyOf, type DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { BlockCursor, CursorSpec, LatestRows, LatestSpec, RunBatch } from '../cursor/scan.ts';
 import { ScratchPool } from '../cursor/scratch.ts';
+import type { OutputOptions } from '../flush/output.ts';
 import { StoreHealer } from '../heal/store-healer.ts';
 import { LatestValues } from '../latest/latest-values.ts';
 import { NO_ROW, findNewestRow, type NewestRow } from '../latest/newest-row.ts';
@@ -55,6 +56,7 @@ import { EarlierRows } from './earlier-rows.ts';
 import { JobPlanner, type PlannerHost } from './job-planner.ts';
 import type { FrozenMemtable, JobContext } from './jobs.ts';
 import { fileLanes, memtableLanes, type CursorSources } from './lanes.ts';
+import { LinkedSegment } from './linked-segment.ts';
 import { openManifest } from './open-manifest.ts';
 import type { StoreOptions, StoreStats } from './options.ts';
 import { NewestTimes } from './newest-times.ts';
@@ -176,13 +178,7 @@ export class Store {
       {
         clock: options.clock,
         logger: options.logger,
-        output: () => ({
-          fs: options.fs,
-          dir: options.dir,
-          comp: this.#comp,
-          format: this.#format,
-          sizes: blockSizes(this.#db),
-        }),
+        output: () => this.#output,
         manifest: () => this.#files.manifest,
         nextJob: (onlyFlush) => this.#planner.next(onlyFlush),
         mayInstallFlush: () => this.#flushRequiredVersion <= this.flushPermittedVersion,
@@ -235,6 +231,11 @@ export class Store {
     const files = this.#files;
     files.retain();
     return pinSegments(files, () => this.#releaseFiles(files));
+  }
+
+  /** The manifest's entries. Each new manifest has a new array. */
+  get segments(): readonly SegmentEntry[] {
+    return this.#files.manifest.segments;
   }
 
   /** The current segment files whose checksums are known. */
@@ -608,6 +609,16 @@ export class Store {
     return view;
   }
 
+  /** Opens one such link, to copy some of its rows. The caller closes it. */
+  linkedSegment(entry: SegmentEntry, path: string): LinkedSegment {
+    const host = {
+      files: this.#fileEnvironment,
+      context: this.#jobContext(),
+      output: this.#output,
+    };
+    return new LinkedSegment(host, entry, path);
+  }
+
   #pin(sources: CursorSources, holes: readonly Hole[]): StoreView {
     sources.files.retain();
     return {
@@ -713,6 +724,11 @@ export class Store {
 
   get #duplicates(): DuplicatePolicy {
     return duplicatePolicyOf(this.#db.update);
+  }
+
+  get #output(): OutputOptions {
+    const { fs, dir } = this.#options;
+    return { fs, dir, comp: this.#comp, format: this.#format, sizes: blockSizes(this.#db) };
   }
 
   get #comp(): 0 | 1 | 2 {

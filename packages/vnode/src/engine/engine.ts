@@ -34,7 +34,7 @@ import { expiredTables } from '../retention/expired-tables.ts';
 import { runWrites } from '../run-writes.ts';
 import { rowRanges } from '../row-ranges.ts';
 import { measureTableLoads } from '../table-loads.ts';
-import { readUndoRows } from '../undo/read-undo.ts';
+import { readUndoRows, undoSources } from '../undo/read-undo.ts';
 import { readVnode } from '../vnode-read.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import { Vnode } from '../vnode.ts';
@@ -285,6 +285,11 @@ export class Engine {
         this.#withLease(request.vgId, (vnode) =>
           readUndoRows(vnode, this.#services.place.fs, request),
         ),
+      undoSources: ({ vgId }) => this.#withLease(vgId, undoSources),
+      replicaUndoRows: async (request) => {
+        await this.#untilApplied(request.vgId, request.version);
+        return readUndoRows(this.#slots.get(request.vgId), this.#services.place.fs, request);
+      },
       create: ({ config, incarnation }) => this.#create(config, incarnation),
       alter: (config) => this.#alter(config),
       drop: ({ vgId }) => this.#drop(vgId),
@@ -635,11 +640,16 @@ export class Engine {
     }
   }
 
-  async #flush(request: FlushRequest): Promise<FlushProgress> {
-    const { vgId, version: atLeast } = request;
-    await new Promise<void>((start, refuse) =>
+  /** Resolves when this replica may serve a read that needs the version `atLeast`. */
+  #untilApplied(vgId: VgId, atLeast: number): Promise<void> {
+    return new Promise((start, refuse) =>
       this.#replication.read({ vgId, atLeast, start, refuse }, this.#slots.get(vgId)),
     );
+  }
+
+  async #flush(request: FlushRequest): Promise<FlushProgress> {
+    const { vgId, version } = request;
+    await this.#untilApplied(vgId, version);
     const vnode = this.#slots.get(vgId);
     this.#schedule();
     try {

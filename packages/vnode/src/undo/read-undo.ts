@@ -1,27 +1,49 @@
-/** Serves `vnode.undoRows`: one page of the rows in a statement's undo files. */
-import { ErrorCode, TaosError, assert, dnodeOf, type Batch, type FileSystem } from '@tdnode/common';
+/** Serves an undo: the replicas to ask, and one page of the rows in a statement's undo files. */
+import {
+  CorruptionError,
+  ErrorCode,
+  TaosError,
+  assert,
+  dnodeOf,
+  type Batch,
+  type FileSystem,
+} from '@tdnode/common';
 import type { UndoPage, UndoPosition, UndoRows } from '@tdnode/contracts';
 import { ColumnBuilder } from '@tdnode/query';
+import { votersAndStandby } from '@tdnode/sync';
 import { decodeManifest, type StoreView } from '@tdnode/tsdb';
 import { nameOf } from '../feed/events.ts';
 import type { Vnode } from '../vnode.ts';
 import { RowCollector, type TableRun } from './row-collector.ts';
 import { valueColumns, vectorCodec } from './save-rows.ts';
-import { linkName } from './undo-files.ts';
-import { readFrame, vectorTypes, type UndoFrame } from './undo-frame.ts';
+import {
+  readFrame,
+  requireWhole,
+  runsOf,
+  vectorTypes,
+  type LinksFrame,
+  type UndoFrame,
+} from './undo-frame.ts';
 
 /** The time ranges that one page reads at most, since the engine does not yield meanwhile. */
 const RANGES_PER_PAGE = 1024;
 
 const FRAME_START = { range: 0, from: -Infinity } as const;
 
-type LinksFrame = Extract<UndoFrame, { kind: 'links' }>;
-
 /** Rows of a frame, and where the rest of it begins. */
 interface FramePart {
   readonly batch: Batch;
   readonly tables: readonly TableRun[];
   readonly rest: Pick<UndoPosition, 'range' | 'from'> | undefined;
+}
+
+/** The leader's response to `vnode.undoSources`. */
+export function undoSources({ replica, appliedVersion }: Vnode): {
+  version: number;
+  dnodeIds: number[];
+} {
+  const ids = [replica.id, ...votersAndStandby(replica.config.config)];
+  return { version: appliedVersion, dnodeIds: [...new Set(ids.map(dnodeOf))] };
 }
 
 /**
@@ -36,14 +58,17 @@ export function readUndoRows(
 ): UndoPage {
   const { undoId } = request;
   const { undo } = vnode;
+  if (vnode.openError !== undefined) throw vnode.openError;
   if (undo.isSaving(undoId)) return { kind: 'later', next: request.position };
   const files = undo.files.filesOf(undoId);
-  if (files.length === 0 && request.position === undefined) return { kind: 'none' };
+  if (files.length === 0 && request.position === undefined)
+    return { kind: 'none', isLost: undo.files.isLost(undoId) };
   const dnodeId = dnodeOf(vnode.replica.id);
   const position = request.position ?? {
     dnodeId,
     file: files[0]!.first,
     offset: 0,
+    crc: 0,
     ...FRAME_START,
   };
   const at = files.findIndex(({ first }) => first === position.file);
@@ -52,33 +77,43 @@ export function readUndoRows(
       detail: `vgroup ${vnode.config.vgId} has changed its leader, or change ${undoId} was purged; run the statement again`,
     });
   const path = `${undo.files.dir}/${files[at]!.name}`;
+  if (!fs.exists(path)) throw new CorruptionError(path, 0, 'the file is missing');
   const handle = fs.open(path, 'read');
   try {
     if (position.offset < handle.size())
-      return pageOf(vnode, undoId, readFrame({ handle, path }, position.offset), position);
+      return pageOf(
+        vnode,
+        undoId,
+        readFrame({ handle, path }, position.offset, position.crc),
+        position,
+      );
   } finally {
     handle.close();
   }
+  // This also notices a file that a replay or a snapshot has replaced since the first page.
+  if (position.crc !== undefined) requireWhole(path, position.crc, files[at]!.crc);
   const following = files[at + 1];
   if (following === undefined) return { kind: 'end' };
-  const next = { ...position, file: following.first, offset: 0 };
+  const next = { ...position, file: following.first, offset: 0, crc: 0 };
   return readUndoRows(vnode, fs, { undoId, position: next });
 }
 
 function pageOf(
   vnode: Vnode,
   undoId: number,
-  { frame, end }: ReturnType<typeof readFrame>,
+  { frame, end, crc }: ReturnType<typeof readFrame>,
   position: UndoPosition,
 ): UndoRows {
   const { batch, tables, rest } =
-    frame.kind === 'rows' ? copiedRows(frame) : linkedRows(vnode, undoId, frame, position);
+    frame.kind === 'links' ? linkedRows(vnode, undoId, frame, position) : copiedRows(frame);
   const advances = rest === undefined || rest.range > position.range || rest.from > position.from;
   assert(advances, 'a page of undo rows must advance its position');
   const { version, schemaUid, columns } = frame;
+  const isFrameStart = position.range === FRAME_START.range && position.from === FRAME_START.from;
+  const checked = isFrameStart && position.crc !== undefined ? { ...position, crc } : position;
   return {
     kind: 'rows',
-    next: { ...position, ...(rest ?? { offset: end, ...FRAME_START }) },
+    next: { ...checked, ...(rest ?? { offset: end, ...FRAME_START }) },
     version,
     schemaUid,
     columns,
@@ -87,11 +122,12 @@ function pageOf(
   };
 }
 
-function copiedRows(frame: Extract<UndoFrame, { kind: 'rows' }>): FramePart {
+function copiedRows(frame: Exclude<UndoFrame, LinksFrame>): FramePart {
   const { tables } = frame;
   const rows = tables.reduce((sum, table) => sum + table.rows, 0);
   const types = vectorTypes(frame.columns, frame.hasNewValues);
-  const columns = Array.from(vectorCodec.decode(frame.vectors, rows, types), (vector, i) => {
+  const vectors = vectorCodec.decode(frame.vectors, rows, types, runsOf(frame));
+  const columns = Array.from(vectors, (vector, i) => {
     const copy = new ColumnBuilder(rows, types[i]!);
     copy.appendRange(vector, 0, rows);
     return copy.finish();
@@ -107,7 +143,14 @@ function linkedRows(
 ): FramePart {
   const { dir } = undo.files;
   const manifest = decodeManifest(frame.manifest, dir);
-  const view = store.openLinked(manifest, { dir, nameOf: (entry) => linkName(undoId, entry) });
+  const names = new Map(
+    manifest.segments.map((one) => [one, undo.files.fileOfSegment(undoId, one)]),
+  );
+  const segments = manifest.segments.filter((one) => names.get(one) !== undefined);
+  const view = store.openLinked(
+    { ...manifest, segments },
+    { dir, nameOf: (one) => names.get(one)! },
+  );
   try {
     const rows = new RowCollector(vectorTypes(frame.columns, false));
     const rest = collectRanges(view, frame, position, rows);

@@ -21,6 +21,7 @@ function deleteWith(host: UndoVnode, from: number, to: number, own: Partial<Fram
   const kinds = new Set<string>();
   const sink: FrameSink = {
     valuesToCopy: 0,
+    isCompact: false,
     link: (entry, path) => undo.files.link(1, entry, path),
     write(frame) {
       kinds.add(frame.kind);

@@ -14,7 +14,7 @@ import {
   type SegmentEntry,
 } from '@tdnode/tsdb';
 import { RowCollector, type RowSource } from './row-collector.ts';
-import { vectorTypes, type FrameOrigin, type UndoFrame } from './undo-frame.ts';
+import { runsOf, vectorTypes, type FrameOrigin, type UndoFrame } from './undo-frame.ts';
 
 /** The time ranges in one frame of links. */
 const RANGES_PER_FRAME = 16_384;
@@ -34,6 +34,8 @@ export interface ChangedTables extends FrameOrigin {
 export interface FrameSink {
   /** The values that may still be copied before files are linked instead. It is counted down. */
   valuesToCopy: number;
+  /** Whether all replicas can read frames of runs. */
+  readonly isCompact: boolean;
   write(frame: UndoFrame): void;
   /** Returns false if the file cannot be linked. */
   link(entry: SegmentEntry, path: string): boolean;
@@ -125,7 +127,6 @@ function* linkRest(frames: RowFrames, first: number, firstRange: TimeRange): Gen
   const { manifest, files } = earlier.segments(sorted[0]!, sorted.at(-1)!, changed.range);
   // A snapshot needs the checksum of each file, which those of old releases get in the background.
   const isLinked = files.every(({ entry, path }) => entry.info.crc !== 0 && sink.link(entry, path));
-  const origin = { version, schemaUid, columns, manifest: encodeManifest(manifest) };
   const ranges: (TimeRange & { uid: number; tid: number })[] = [];
   for (let table = first; table < tids.length; table++) {
     const [tid, uid] = [tids[table]!, uids[table]!];
@@ -134,8 +135,15 @@ function* linkRest(frames: RowFrames, first: number, firstRange: TimeRange): Gen
     for (const part of parts.unflushed) yield* copyRange(frames, table, part);
     for (const { from, to } of parts.flushed) ranges.push({ uid, tid, from, to });
     const isLast = table === tids.length - 1;
-    if (ranges.length >= (isLast ? 1 : RANGES_PER_FRAME))
-      sink.write({ kind: 'links', ...origin, ranges: ranges.splice(0) });
+    if (ranges.length >= (isLast ? 1 : RANGES_PER_FRAME)) {
+      const own = new Set(ranges.map((one) => one.tid));
+      const tombstones = manifest.tombstones.filter((one) => own.has(one.tid));
+      const linked = {
+        manifest: encodeManifest({ ...manifest, tombstones }),
+        ranges: ranges.splice(0),
+      };
+      sink.write({ kind: 'links', version, schemaUid, columns, ...linked });
+    }
     yield;
   }
 }
@@ -165,7 +173,9 @@ class RowFrames {
     const { version, schemaUid, columns } = this.changed;
     const hasNewValues = this.#hasNewValues;
     const { batch, tables } = this.rows.take();
-    const vectors = vectorCodec.encode(batch, vectorTypes(columns, hasNewValues));
-    this.sink.write({ kind: 'rows', version, schemaUid, columns, tables, hasNewValues, vectors });
+    const kind = this.sink.isCompact ? 'runs' : 'rows';
+    const types = vectorTypes(columns, hasNewValues);
+    const vectors = vectorCodec.encode(batch, types, runsOf({ kind, tables }));
+    this.sink.write({ kind, version, schemaUid, columns, tables, hasNewValues, vectors });
   }
 }

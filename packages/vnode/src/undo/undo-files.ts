@@ -6,13 +6,26 @@ import { crc32 } from 'node:zlib';
 import { CorruptionError, assert, type FileSystem } from '@tdnode/common';
 import { isIoError, type SegmentEntry } from '@tdnode/tsdb';
 import type { PinnedFile } from '../replication/snapshot.ts';
+import { tryLink } from './aliases.ts';
+import {
+  aliasName,
+  contentKey,
+  extractName,
+  linkName,
+  lostName,
+  parseName,
+  segmentKey,
+} from './undo-names.ts';
 import type { SizedFile } from './undo-usage.ts';
 
 /** The folder's name within that of its vnode. */
 export const UNDO_FOLDER = 'undo';
 
-const SEALED_NAME = /^(\d+)-(\d+)-(\d+)-(\d+)\.undo$/;
-const LINK_NAME = /^(\d+)-\d+-(\d+)\.seg$/;
+/** A file in the folder. */
+export interface NamedFile {
+  readonly name: string;
+  readonly crc: number;
+}
 
 /** The frames of one statement from the WAL records between two flushes. */
 export interface UndoFile {
@@ -28,8 +41,8 @@ export interface UndoFile {
 interface StatementFiles {
   /** Oldest first. Only the last can be unsealed. */
   readonly files: UndoFile[];
-  /** The checksums of its links to segment files, by name. */
-  readonly links: Map<string, number>;
+  /** By the name of each link to a segment file: that link, or the extract that has replaced it. */
+  readonly links: Map<string, NamedFile>;
 }
 
 /** The files that belong to a snapshot. They stay on disk until `release`, which may be repeated. */
@@ -38,25 +51,24 @@ export interface PinnedUndoFiles {
   readonly release: () => void;
 }
 
-/** The name of a statement's link to a segment file. */
-export function linkName(undoId: number, { seq, info }: SegmentEntry): string {
-  return `${undoId}-${seq}-${info.crc}.seg`;
-}
-
 /**
  * Lists, appends to and removes the files. Its methods throw I/O errors.
  *
  * Invariants: a statement's frames are in WAL order, and those of one record are in one file, so a
  * flush divides no file. A statement gets links only while it has an unsealed file, whose
- * seal makes them durable.
+ * seal makes them durable. A file is unlinked only after the name that replaces it is durable.
  */
 export class UndoFiles {
   readonly dir: string;
   readonly #fs: FileSystem;
   readonly #vnodeFolder: string;
   readonly #statements = new Map<number, StatementFiles>();
-  /** The open snapshots. While there are any, removed files wait in `#removed`. */
-  readonly #pins = new Set<PinnedUndoFiles>();
+  /** The statements that are given up, and those of them whose marks have yet to be written. */
+  readonly #lost = new Set<number>();
+  readonly #unmarked = new Set<number>();
+  #hasUnsyncedNames = false;
+  /** The names that each open snapshot reads. If they are removed, they wait in `#removed`. */
+  readonly #pins = new Set<ReadonlySet<string>>();
   readonly #removed = new Set<string>();
   /** The sizes of sealed files and links, by name, as far as they have been read. */
   readonly #sizes = new Map<string, number>();
@@ -72,22 +84,27 @@ export class UndoFiles {
     this.#statements.clear();
     this.#removed.clear();
     const names = this.#fs.exists(this.dir) ? this.#fs.list(this.dir) : [];
-    const unwanted = new Set(names);
-    for (const name of names) {
-      const [id, first, last, crc] = SEALED_NAME.exec(name)?.slice(1).map(Number) ?? [];
-      if (id === undefined || last! > flushedVersion) continue;
-      const file = { first: first!, last: last!, crc: crc!, name, unsealedBytes: undefined };
-      this.#statementOf(id).files.push(file);
-      unwanted.delete(name);
+    const known = names.flatMap((name) => parseName(name) ?? []);
+    this.#lost.clear();
+    for (const id of this.#unmarked) this.#lost.add(id);
+    for (const { kind, undoId } of known) if (kind === 'lost') this.#lost.add(undoId);
+    for (const file of known) {
+      if (file.kind !== 'frames' || file.last > flushedVersion || this.isLost(file.undoId))
+        continue;
+      const { undoId, first, last, crc, name } = file;
+      this.#statementOf(undoId).files.push({ first, last, crc, name, unsealedBytes: undefined });
     }
-    for (const name of names) {
-      const [id, crc] = LINK_NAME.exec(name)?.slice(1).map(Number) ?? [];
-      if (id === undefined || !this.#statements.has(id)) continue;
-      this.#statementOf(id).links.set(name, crc!);
-      unwanted.delete(name);
+    for (const file of known) {
+      if (file.kind !== 'link' && file.kind !== 'extract') continue;
+      const links = this.#statements.get(file.undoId)?.links;
+      // A crash can leave a link beside its extract.
+      if (file.kind === 'extract' || links?.has(file.link) === false) links?.set(file.link, file);
     }
     for (const { files } of this.#statements.values()) files.sort((a, b) => a.first - b.first);
-    this.#unlink(unwanted);
+    const wanted = new Set([...this.ids(), ...this.#lost].flatMap((id) => this.#namesOf(id)));
+    // The last process may have been killed before its sync.
+    this.#hasUnsyncedNames = names.length > 0;
+    this.#unlink(names.filter((name) => !wanted.has(name)));
   }
 
   /** The statements that have files. */
@@ -100,14 +117,38 @@ export class UndoFiles {
     return this.#statements.get(undoId)?.files ?? [];
   }
 
+  /** The statements that are given up. */
+  lostIds(): number[] {
+    return [...this.#lost];
+  }
+
+  isLost(undoId: number): boolean {
+    return this.#lost.has(undoId);
+  }
+
+  /** The names of a statement's links that no extract has replaced. */
+  linksOf(undoId: number): string[] {
+    const links = [...(this.#statements.get(undoId)?.links ?? [])];
+    return links.filter(([link, { name }]) => name === link).map(([link]) => link);
+  }
+
+  /** The link or extract that has a statement's rows of a segment; undefined if there are none. */
+  fileOfSegment(undoId: number, entry: SegmentEntry): string | undefined {
+    const link = linkName(undoId, entry);
+    const name = this.#statements.get(undoId)?.links.get(link)?.name ?? link;
+    return name === extractName(link, undefined) ? undefined : name;
+  }
+
   /** All files and links. It reads each size from the disk only once, and does not throw. */
   sized(): SizedFile[] {
     const all: SizedFile[] = [];
     for (const [undoId, { files, links }] of this.#statements) {
-      for (const { name, crc, unsealedBytes } of files)
-        all.push({ undoId, name, crc, size: unsealedBytes ?? this.#sizeOf(name) });
-      for (const [name, crc] of links) all.push({ undoId, name, crc, size: this.#sizeOf(name) });
+      for (const { name, unsealedBytes } of files)
+        all.push({ undoId, name, size: unsealedBytes ?? this.#sizeOf(name) });
+      for (const { name } of links.values()) all.push({ undoId, name, size: this.#sizeOf(name) });
     }
+    for (const name of this.#removed)
+      all.push({ undoId: parseInt(name), name, size: this.#sizeOf(name), isRemoved: true });
     return all;
   }
 
@@ -156,22 +197,41 @@ export class UndoFiles {
     }
   }
 
-  /** Gives a statement a link to a segment file. Returns false if the file system has no hard links. */
+  /** Gives a statement a link to a segment file. Returns false if the rows must be copied instead. */
   link(undoId: number, entry: SegmentEntry, path: string): boolean {
     assert(this.hasUnsealed(undoId), 'a link must belong to an unsealed undo file');
     const { links } = this.#statementOf(undoId);
     const name = linkName(undoId, entry);
-    if (links.has(name)) return true;
-    if (this.#fs.link === undefined) return false;
+    // An extract has only the rows of earlier records.
+    if (links.has(name)) return links.get(name)!.name === name;
+    if (!tryLink(this.#fs, path, `${this.dir}/${name}`)) return false;
+    links.set(name, { name, crc: entry.info.crc });
+    return true;
+  }
+
+  /** Makes a synced file the extract of a link. Without `written`, the link had no wanted rows. */
+  replaceLink(undoId: number, link: string, written: NamedFile | undefined): void {
+    const name = extractName(link, written?.crc);
+    if (written === undefined) this.#createEmpty(name);
+    else this.#renameOrRemove(written.name, name);
+    this.#hasUnsyncedNames = true;
+    this.#statementOf(undoId).links.set(link, { name, crc: written?.crc ?? 0 });
+    this.#removed.add(link);
+    this.#unlinkRemoved();
+  }
+
+  #renameOrRemove(from: string, to: string): void {
     try {
-      this.#fs.link(path, `${this.dir}/${name}`);
+      this.#fs.rename(`${this.dir}/${from}`, `${this.dir}/${to}`);
     } catch (error) {
-      const { code } = error as { readonly code?: string };
-      if (code === 'EPERM' || code === 'ENOTSUP') return false;
+      this.#unlink([from]);
       throw error;
     }
-    links.set(name, entry.info.crc);
-    return true;
+  }
+
+  #createEmpty(name: string): void {
+    this.#fs.makeFolder(this.dir);
+    this.#fs.open(`${this.dir}/${name}`, 'create').close();
   }
 
   /** Seals a statement's last file. Returns false if that is sealed already. `syncNames` must follow. */
@@ -195,34 +255,78 @@ export class UndoFiles {
   syncNames(): void {
     this.#fs.syncFolder(this.dir);
     this.#fs.syncFolder(this.#vnodeFolder);
+    this.#hasUnsyncedNames = false;
   }
 
-  /** Removes all files of these statements. */
+  /** Removes all files and marks of these statements. */
   remove(undoIds: readonly number[]): void {
-    for (const id of undoIds) {
-      for (const name of this.#namesOf(id)) this.#removed.add(name);
-      this.#statements.delete(id);
-    }
+    for (const id of undoIds) this.#forget(id);
     this.#unlinkRemoved();
   }
 
-  /** Pins the files of the records up to the flushed `version`. */
-  pin(version: number): PinnedUndoFiles {
-    const pinned: PinnedFile[] = [];
+  /** Replaces a statement's files with a mark, so that a part of it never passes for the whole. */
+  markLost(undoId: number): void {
+    if (this.isLost(undoId)) return;
+    this.#forget(undoId);
+    this.#removed.delete(lostName(undoId));
+    this.#lost.add(undoId);
+    this.#unmarked.add(undoId);
+    try {
+      this.#writeMarks();
+    } finally {
+      // Also without the mark, which may need their space.
+      this.#unlinkRemoved();
+    }
+  }
+
+  /** Repeats the marks and removals that have failed. */
+  retry(): void {
+    this.#writeMarks();
+    this.#unlinkRemoved();
+  }
+
+  #writeMarks(): void {
+    if (this.#unmarked.size === 0) return;
+    for (const id of this.#unmarked) this.#createEmpty(lostName(id));
+    this.syncNames();
+    this.#unmarked.clear();
+  }
+
+  #forget(undoId: number): void {
+    for (const name of this.#namesOf(undoId)) this.#removed.add(name);
+    this.#statements.delete(undoId);
+    this.#lost.delete(undoId);
+    this.#unmarked.delete(undoId);
+  }
+
+  /**
+   * Pins the files of the records up to the flushed `version`. If the snapshot's `segments` are
+   * given, a link whose content it has already becomes an alias.
+   */
+  pin(version: number, segments?: readonly SegmentEntry[]): PinnedUndoFiles {
+    const pinned = this.lostIds().map((id) => emptyFile(lostName(id)));
+    const sent = segments && new Set(segments.map(segmentKey));
+    const names = new Set<string>();
     for (const { files, links } of this.#statements.values()) {
       const flushed = files.filter((file) => file.unsealedBytes === undefined);
       const covered = flushed.filter(({ last }) => last <= version);
       if (covered.length === 0) continue;
-      const all = [...covered.map(({ name, crc }) => [name, crc] as const), ...links];
-      pinned.push(...all.map(([name, crc]) => this.#pinned(name, crc)));
+      for (const { name, crc } of [...covered, ...links.values()]) {
+        if (sent?.has(contentKey(name)) === true) {
+          pinned.push(emptyFile(aliasName(name)));
+          continue;
+        }
+        pinned.push(this.#pinned(name, crc));
+        names.add(name);
+        sent?.add(contentKey(name));
+      }
     }
     const release = (): void => {
-      this.#pins.delete(pin);
+      this.#pins.delete(names);
       this.#unlinkRemoved();
     };
-    const pin = { files: pinned, release };
-    this.#pins.add(pin);
-    return pin;
+    this.#pins.add(names);
+    return { files: pinned, release };
   }
 
   /** There may be thousands, so none is held open. */
@@ -248,8 +352,9 @@ export class UndoFiles {
   }
 
   #namesOf(undoId: number): string[] {
-    const links = this.#statements.get(undoId)?.links.keys() ?? [];
-    return [...this.filesOf(undoId).map(({ name }) => name), ...links];
+    if (this.isLost(undoId)) return [lostName(undoId)];
+    const links = this.#statements.get(undoId)?.links.values() ?? [];
+    return [...this.filesOf(undoId), ...links].map(({ name }) => name);
   }
 
   #statementOf(undoId: number): StatementFiles {
@@ -262,17 +367,25 @@ export class UndoFiles {
   }
 
   #unlinkRemoved(): void {
-    if (this.#pins.size > 0) return;
-    this.#unlink(this.#removed);
-    this.#removed.clear();
+    if (this.#removed.size === 0) return;
+    const pins = [...this.#pins];
+    const unpinned = [...this.#removed].filter((name) => !pins.some((pin) => pin.has(name)));
+    this.#unlink(unpinned);
+    for (const name of unpinned) this.#removed.delete(name);
   }
 
-  #unlink(names: ReadonlySet<string>): void {
+  #unlink(names: readonly string[]): void {
     for (const name of names) this.#sizes.delete(name);
-    const paths = Array.from(names, (name) => `${this.dir}/${name}`);
+    const paths = names.map((name) => `${this.dir}/${name}`);
     // A file is listed before it is created, and that may have failed.
     const existing = paths.filter((path) => this.#fs.exists(path));
+    if (existing.length === 0) return;
+    if (this.#hasUnsyncedNames) this.syncNames();
     for (const path of existing) this.#fs.unlink(path);
-    if (existing.length > 0) this.#fs.syncFolder(this.dir);
+    this.#fs.syncFolder(this.dir);
   }
+}
+
+function emptyFile(name: string): PinnedFile {
+  return { name: `${UNDO_FOLDER}/${name}`, size: 0, crc: 0, read: () => 0 };
 }

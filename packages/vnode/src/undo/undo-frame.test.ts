@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { CorruptionError, SqlType } from '@tdnode/common';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { describe, expect, test } from 'vitest';
@@ -22,11 +23,18 @@ function read(stored: Uint8Array) {
 describe.each<UndoFrame>([
   { kind: 'rows', ...origin, tables: [{ uid: 101, rows: 2 }], hasNewValues: true, vectors: bytes },
   { kind: 'links', ...origin, manifest: bytes, ranges: [{ uid: 101, tid: 1, from: -5, to: 9 }] },
+  {
+    kind: 'runs',
+    ...origin,
+    tables: Array.from({ length: 500 }, () => ({ uid: 101, rows: 2 })),
+    hasNewValues: false,
+    vectors: bytes,
+  },
 ])('a frame of $kind', (frame) => {
-  const stored = encodeFrame(frame);
+  const stored = encodeFrame(frame, true);
 
   test('is read back', () => {
-    expect(read(stored)).toEqual({ frame, end: OFFSET + stored.length });
+    expect(read(stored)).toEqual({ frame, end: OFFSET + stored.length, crc: crc32(stored) });
   });
 
   test('is corrupt if any byte is changed', () => {

@@ -65,17 +65,22 @@ test.each(STAGES.slice(0, 2))('a rollback discards rows that %s', (_, reachStage
   expect(host.undoFiles()).toEqual([]);
 });
 
-test.each<[string, (host: UndoVnode) => void]>([
-  ['its trim', (host) => host.trim(2)],
-  ['a reopening of the files', (host) => host.vnode.reopenFiles(() => {})],
-])('that a statement was given up is forgotten with %s', (_, forget) => {
-  const host = new UndoVnode().fill(1);
-  host.vnode.flush();
-  host.vnode.undo.giveUp(1, 'a reason');
-  forget(host);
-  host.delete(1, 0);
-  expect(host.savedTimes(1)).toEqual([0]);
-});
+test.each([0, 1])(
+  'a statement stays given up until its trim, also if its mark fails %i times',
+  (times) => {
+    const host = withDeletes();
+    host.vnode.flush();
+    host.fs.fail({ operation: 'create', code: 'ENOSPC', pathPart: '.lost', times });
+    host.vnode.undo.giveUp(1, 'a reason');
+    host.delete(1, 5);
+    host.inEveryState(() => {
+      host.save();
+      expect(host.page(1)).toEqual({ kind: 'none', isLost: true });
+    });
+    host.trim(4);
+    expect(host.undoFiles()).toEqual([]);
+  },
+);
 
 test('changes without an id leave no file, and one without rows leaves an empty file', () => {
   const host = new UndoVnode().fill(2);
@@ -231,7 +236,9 @@ function statementsInSnapshot({ vnode }: UndoVnode, reader: 'replica' | 'image')
   const snapshot = vnode.healer.openSnapshot(reader)!;
   snapshot.release();
   const paths = snapshot.files.map(({ name }) => name.split('/'));
-  return paths.filter(([folder]) => folder === 'undo').map(([, name]) => parseInt(name!));
+  return paths
+    .filter(([folder, name]) => folder === 'undo' && name!.endsWith('.undo'))
+    .map(([, name]) => parseInt(name!));
 }
 
 test("a replica's snapshot has the flushed statements, and an image has none", () => {

@@ -2,11 +2,11 @@ import { expect, test, vi } from 'vitest';
 import { UndoVnode } from '../../test/undo-vnode.ts';
 import { usageOf } from './undo-usage.ts';
 
-const link = (undoId: number) => ({ undoId, name: `${undoId}-4-99.seg`, size: 100, crc: 99 });
+const link = (undoId: number) => ({ undoId, name: `${undoId}-4-99.seg`, size: 100 });
 
 test('a shared file counts once, for its newest change', () => {
-  const rows = { undoId: 1, name: '1-4-4-99.undo', size: 7, crc: 99 };
-  const { bytes, byChange } = usageOf([rows, link(1), link(3), link(2)], []);
+  const rows = { undoId: 1, name: '1-4-4-99.undo', size: 7 };
+  const { bytes, byChange } = usageOf([rows, link(1), link(3), link(2)], [], true);
   expect([bytes, Object.fromEntries(byChange)]).toEqual([107, { 1: 7, 2: 0, 3: 100 }]);
 });
 

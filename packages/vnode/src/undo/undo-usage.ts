@@ -1,5 +1,6 @@
 /** Counts the disk space of an undo log. Pure. */
-import type { SnapshotFile } from '@tdnode/sync';
+import type { SegmentEntry } from '@tdnode/tsdb';
+import { contentKey, segmentKey } from './undo-names.ts';
 
 /** The space of one vnode's undo log. */
 export interface UndoUsage {
@@ -12,31 +13,33 @@ export interface UndoUsage {
 }
 
 /** A file or a link of the change `undoId`. */
-export interface SizedFile extends SnapshotFile {
+export interface SizedFile {
   readonly undoId: number;
+  readonly name: string;
+  readonly size: number;
+  /** Whether only a running snapshot still holds it. */
+  readonly isRemoved?: boolean;
 }
 
-/** Links and live segments both have the segment's number second in their names. */
-const SEGMENT_NUMBER = /\d-(\d+)[-.]/;
-
-/** A key that all names of one segment file share, and that no other file has. */
-export function contentKey({ name, size, crc }: SnapshotFile): string {
-  if (!name.endsWith('.seg')) return name;
-  return `${Number(SEGMENT_NUMBER.exec(name)?.[1])}-${size}-${crc}`;
-}
-
-/** `live` are the store's current segments. */
-export function usageOf(files: readonly SizedFile[], live: readonly SnapshotFile[]): UndoUsage {
-  const counted = new Set(live.map(contentKey));
+/** `live` are the store's segments. Without `hasAliases`, a snapshot sends each link as a file. */
+export function usageOf(
+  files: readonly SizedFile[],
+  live: readonly SegmentEntry[],
+  hasAliases: boolean,
+): UndoUsage {
+  const counted = new Set(files.length === 0 ? [] : live.map(segmentKey));
+  const sent = new Set(counted);
   const byChange = new Map<number, number>();
   let bytes = 0;
   let snapshotBytes = 0;
   for (const file of files.toSorted((a, b) => b.undoId - a.undoId)) {
-    const key = contentKey(file);
+    const key = contentKey(file.name);
     const ownBytes = counted.has(key) ? 0 : file.size;
     counted.add(key);
     byChange.set(file.undoId, (byChange.get(file.undoId) ?? 0) + ownBytes);
     bytes += ownBytes;
+    if (file.isRemoved === true || (hasAliases && sent.has(key))) continue;
+    sent.add(key);
     snapshotBytes += file.size;
   }
   return { bytes, snapshotBytes, byChange };
