@@ -25,12 +25,12 @@ test('a widened column is split, and restored to a time before and after', async
   const { first } = await clusterWith(1, newTarget(), ARCHIVING);
   await fill(first, 'd');
   await sql(first, 'backup database d');
-  await sql(first, 'insert into d.t1 values (now + 1m, null) (now + 2m, -7)');
+  await sql(first, 'insert into d.t7 values (now + 1m, null) (now + 2m, -7)');
   const narrow = await contentsOf(first, 'd');
-  const narrowRows = await sql(first, 'select * from d.t1');
+  const narrowRows = await sql(first, 'select * from d.t7');
   const before = await instant();
   await sql(first, 'alter stable d.meters modify column v double');
-  await sql(first, 'insert into d.t1 values (now + 3m, 5000000000.5)');
+  await sql(first, 'insert into d.t7 values (now + 3m, 5000000000.5)');
   const wide = await contentsOf(first, 'd');
   await sql(first, `split vgroup ${String((await sql(first, 'show d.vgroups'))[0]![0])}`);
   expect(await contentsOf(first, 'd')).toEqual(wide);
@@ -38,9 +38,9 @@ test('a widened column is split, and restored to a time before and after', async
   expect(await contentsOf(first, 'wide')).toEqual(wide);
   await sql(first, `restore database d as narrow until '${before}'`);
   expect(await contentsOf(first, 'narrow')).toEqual(narrow);
-  await sql(first, `restore table d.t1 as wide.old until '${before}'`);
+  await sql(first, `restore table d.t7 as wide.old until '${before}'`);
   expect(await sql(first, 'select * from wide.old')).toEqual(narrowRows);
-  expect(await refusal(first, "restore table d.t1 as narrow.new until 'latest'")).toContain(
+  expect(await refusal(first, "restore table d.t7 as narrow.new until 'latest'")).toContain(
     'other columns',
   );
 });

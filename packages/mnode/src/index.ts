@@ -25,6 +25,7 @@ export { leastReplicas } from './allocate/replicas.ts';
 export { NO_SPLITS, forecast, splitsInto } from './balance/forecast.ts';
 export { Outlook } from './balance/outlook.ts';
 export { roomText } from './balance/space.ts';
+export { rewritesOf, splitCopyBytes, splitRoomText } from './balance/split-space.ts';
 export { isSpread, spreadRecords } from './sdb/spread.ts';
 export { alterDatabase, dbByName, done, requireFreeDbName } from './catalog/databases.ts';
 export { requireNoCopy } from './catalog/drop-vgroup.ts';

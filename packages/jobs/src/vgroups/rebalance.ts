@@ -1,4 +1,5 @@
 /** The jobs that carry out the planner's splits: automatic ones, `balance database` and `alter database … vgroups`. */
+import { ErrorCode, TaosError } from '@tdnode/common';
 import {
   NO_SPLITS,
   Outlook,
@@ -15,7 +16,7 @@ import {
 } from '@tdnode/mnode';
 import type { Job } from '../jobs.ts';
 import { idOnIdleEngines } from './engine-choice.ts';
-import { obstacleToSplit, splitVgroup } from './split.ts';
+import { obstacleToSplit, splitVgroup, type SplitRequest } from './split.ts';
 
 const POLL_MS = 100;
 
@@ -47,16 +48,34 @@ async function makeDueSplits(
   await untilMovesEnd(context, job, db.name);
   const layout = planner.layout();
   const rule = planner.splits.automaticRule(layout, db);
-  const { splits } = forecast(layout, layout.database(db.name), rule);
+  const { splits, blocked } = forecast(layout, layout.database(db.name), rule);
   for (const [made, split] of splits.entries()) {
     // The operator may have turned splits off since the last one.
     const veto = planner.splits.vetoOn(db);
     if (veto !== undefined) return `splits: ${made} of ${splits.length}, because ${veto}`;
     onSplit(split.vgId);
     await skipToIdleEngines(context, db, split.replicas);
+    await makePlannedSplit(context, job, split);
+  }
+  return `splits: ${splits.length}, because ${splits[0]?.reason ?? 'the load has changed'}${blockedText(blocked?.obstacle)}`;
+}
+
+function blockedText(obstacle: string | undefined): string {
+  return obstacle === undefined ? '' : `; further splits are blocked: ${obstacle}`;
+}
+
+/** Makes a split for which the plan has found room. */
+async function makePlannedSplit(context: Context, job: Job, split: SplitRequest): Promise<void> {
+  try {
+    await splitVgroup(context, job, split);
+  } catch (error) {
+    const hasNoPlace = error instanceof TaosError && error.code === ErrorCode.MND_NO_ENOUGH_DNODES;
+    if (!hasNoPlace || job.doneBytes === 0) throw error;
+    // The job's earlier copies may count twice: in their disks' reports, and as not yet reported.
+    job.message = 'waiting for the dnodes to report their free space';
+    await context.clock.sleep(context.cluster.planner.diskReportDelayMs);
     await splitVgroup(context, job, split);
   }
-  return `splits: ${splits.length}, because ${splits[0]?.reason ?? 'the load has changed'}`;
 }
 
 function whyNeedless(context: Context, db: DbState, vgId: number | undefined): string | undefined {
@@ -72,18 +91,18 @@ export async function balanceDatabase(context: Context, job: Job, name: string):
   const { cluster } = context;
   const { planner } = cluster;
   const db = dbByName(context, name);
-  const made = await planner.splits.during(db, async () => {
+  const { made, obstacle } = await planner.splits.during(db, async () => {
     const records = spreadRecords(stateOf(context), db);
     if (records.length > 0) await commit(context, records);
     await untilMovesEnd(context, job, name);
     const layout = planner.layout();
-    const { splits } = forecast(
+    const { splits, blocked } = forecast(
       layout,
       layout.database(name),
       planner.splits.orderedRule(layout, db),
     );
-    for (const split of splits) await splitVgroup(context, job, split);
-    return splits.length;
+    for (const split of splits) await makePlannedSplit(context, job, split);
+    return { made: splits.length, obstacle: blocked?.obstacle };
   });
   return planner.ordering(db, async (order) => {
     for (;;) {
@@ -94,7 +113,8 @@ export async function balanceDatabase(context: Context, job: Job, name: string):
       if (dbByName(context, name) !== db) return `${name} was dropped meanwhile`;
       if (moves.length === 0) {
         const status = new Outlook(planner).statusOf(db);
-        const remark = status === 'even' ? '' : `; ${status}`;
+        const ofStatus = status === 'even' ? '' : `; ${status}`;
+        const remark = obstacle === undefined ? ofStatus : blockedText(obstacle);
         return `splits: ${made}, moves: ${order.moves}, skew of the busiest dnode: ${Number(skew.toFixed(2))}${remark}`;
       }
       job.message = `moves that wait for their turn: ${moves.length}`;
@@ -106,7 +126,7 @@ export async function balanceDatabase(context: Context, job: Job, name: string):
 
 /**
  * Splits the vgroups into pieces of similar load until there are `count`, or until each has one
- * table. It never merges.
+ * table. It never merges. If only fewer splits fit, it makes those and then fails.
  */
 export async function splitUntil(
   context: Context,
@@ -115,12 +135,17 @@ export async function splitUntil(
 ): Promise<string> {
   const { planner } = context.cluster;
   const db = dbByName(context, name);
-  await planner.splits.during(db, async () => {
+  const obstacle = await planner.splits.during(db, async () => {
     const layout = planner.layout();
-    for (const split of splitsInto(layout, layout.database(name), count - shownVgroups(db).length))
-      await splitVgroup(context, job, split);
+    const plan = splitsInto(layout, layout.database(name), count - shownVgroups(db).length);
+    for (const split of plan.splits) await makePlannedSplit(context, job, split);
+    return plan.obstacle;
   });
   const { length } = shownVgroups(dbByName(context, name));
+  if (obstacle !== undefined)
+    throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
+      detail: `${name} has ${length} of ${count} vgroups, because ${obstacle}: free some space or add a dnode, and repeat the statement`,
+    });
   const why = length > count ? ': vgroups are never merged' : ': it has too few tables for more';
   return `${name} has ${length} vgroups${length === count ? '' : why}`;
 }

@@ -1,6 +1,7 @@
 import type { BalanceDatabase, BalanceInput, BalanceVgroup, VgroupLoad } from '../balance/input.ts';
 import { Layout } from '../balance/layout.ts';
 import type { Purpose } from '../balance/space.ts';
+import type { Rewrites } from '../balance/split-space.ts';
 import { chooseReplicas } from './replicas.ts';
 
 /** New vgroups of one database, for new tables, a split or a restore. */
@@ -12,6 +13,8 @@ export interface VgroupsRequest {
   readonly least: number;
   /** Undefined for empty vgroups, which need no room. */
   readonly purpose?: Purpose;
+  /** Only for a split. */
+  readonly rewrites?: Rewrites;
   /** If omitted, all dnodes that take vnodes. */
   readonly candidates?: readonly number[];
 }
@@ -21,7 +24,7 @@ export function planNewVgroups(
   input: BalanceInput,
   request: VgroupsRequest,
 ): number[][] | undefined {
-  const { loads, least, purpose } = request;
+  const { loads, least, purpose, rewrites } = request;
   const others = input.databases.filter(({ name }) => name !== request.db.name);
   const existing = input.databases.find(({ name }) => name === request.db.name)?.vgroups ?? [];
   const db = {
@@ -37,7 +40,7 @@ export function planNewVgroups(
   // The largest are the hardest to fit.
   for (const piece of pieces.toSorted((a, b) => b.copyBytes - a.copyBytes)) {
     const candidates = (request.candidates ?? layout.targets).filter(
-      (id) => purpose === undefined || layout.space.fits(id, piece.copyBytes, purpose),
+      (id) => purpose === undefined || layout.hasRoom(id, { ...piece, rewrites }, purpose),
     );
     if (candidates.length < least) return undefined;
     const count = Math.min(db.replica, candidates.length);

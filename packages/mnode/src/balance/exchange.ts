@@ -32,7 +32,7 @@ export function mayMove(layout: Layout, piece: Piece, goal: MoveGoal, purpose: P
     layout.isTarget(goal.target) &&
     !layout.awaitsDisk(goal.target) &&
     spreadGain(layout.zoneOf, piece.replicas, goal) >= 0 &&
-    layout.space.fits(goal.target, piece.copyBytes, purpose)
+    layout.hasRoom(goal.target, piece, purpose)
   );
 }
 

@@ -12,6 +12,8 @@ import { forecast, splitsInto } from './forecast.ts';
 import type { BalanceVgroup } from './input.ts';
 import { Layout } from './layout.ts';
 
+const MIB = 2 ** 20;
+
 const hosts = (count: number): BalanceDnode[] =>
   Array.from({ length: count }, (_, i) => balanceDnode(i + 1));
 
@@ -24,7 +26,7 @@ function forecastOf(dnodes: BalanceDnode[], vgroups: BalanceVgroup[], rule = {})
 test('the largest vgroups are split, and no part is smaller than a table', () => {
   const splitsOf = (sizes: number[], more: number): string[] => {
     const db = balanceDatabase(sizes.map((tables, i) => vgroup(i + 2, [1], { tables })));
-    const splits = splitsInto(Layout.of(balanceInput(hosts(1), [db])), db, more);
+    const { splits } = splitsInto(Layout.of(balanceInput(hosts(1), [db])), db, more);
     return splits.map(({ vgId, parts }) => `1/${parts} of ${vgId}`);
   };
   expect(splitsOf([1000, 200], 2)).toEqual(['1/3 of 2', '1/2 of 2']);
@@ -76,7 +78,47 @@ test('splits stay within the rule, and within the disks', () => {
   expect(countOf(hosts(1), { least: 2 })).toBe(1);
   expect(countOf(hosts(6), { most: 3 })).toBe(2);
   expect(countOf(hosts(6), { maySplit: () => false })).toBe(0);
-  expect(countOf([balanceDnode(1, withDisk(100, 60))], { least: 2 })).toBe(0);
+  expect(countOf([balanceDnode(1, withDisk(100, 70))], { least: 2 })).toBe(0);
+});
+
+/** One vgroup on a disk of 100 MiB. Undo files make a whole copy 1 MiB larger than its rows. */
+function onSmallDisk(mib: number, usedMib: number, hasPartialSplits = true) {
+  const db = balanceDatabase([vgroup(2, [1], { bytes: mib * MIB, copyBytes: (mib + 1) * MIB })]);
+  const dnode = balanceDnode(1, withDisk(100 * MIB, usedMib * MIB));
+  return [Layout.of({ ...balanceInput([dnode], [db]), hasPartialSplits }), db] as const;
+}
+
+test.each([
+  [24, 25, true, [6, 6, 6], /^$/],
+  [24, 25, false, [25], /^dnode 1 has no room for 75 MiB within 80 %/],
+  [48, 49, true, [24], /room for 36 MiB/],
+  [24, 70, true, [], /room for 12 MiB/],
+  // The part would fit, but its old rows could never be freed.
+  [52, 53, true, [], /room for 26 MiB .* and 26 MiB more to compact the old vgroup$/],
+])(
+  '%i MiB for four cores, on a disk at %i, partial: %s, copies %j',
+  (mib, used, isPartial, copies, obstacle) => {
+    const rule = { least: 4, most: 4, maySplit: () => true };
+    const { splits, blocked } = forecast(...onSmallDisk(mib, used, isPartial), rule);
+    expect(splits.map(({ bytes }) => bytes / MIB)).toEqual(copies);
+    expect(blocked?.obstacle ?? '').toMatch(obstacle);
+  },
+);
+
+test('ordered splits may fill a disk further, and fewer of them are still equal', () => {
+  const intoFour = (used: number) => splitsInto(...onSmallDisk(20, used), 3);
+  const obstacle = expect.stringContaining('within 90 %');
+  expect(intoFour(74)).toMatchObject({ splits: { length: 3 }, obstacle: undefined });
+  expect(intoFour(78)).toMatchObject({ splits: [{ parts: 2 }], obstacle });
+  expect(intoFour(85)).toEqual({ splits: [], obstacle });
+});
+
+test('a dnode without room for a half gets a smaller part, also from a source that is nearly full', () => {
+  const dnodes = [78, 65].map((used, i) => balanceDnode(i + 1, withDisk(100 * MIB, used * MIB)));
+  const three = [...dnodes, { ...dnodes[1]!, id: 3 }];
+  const { splits, blocked } = forecastOf(three, [vgroup(2, [1], { bytes: 40 * MIB })]);
+  expect(splits.flatMap(({ replicas }) => replicas).sort()).toEqual([2, 3]);
+  expect(blocked).toBeUndefined();
 });
 
 test('splits and moves keep replicas in different zones', () => {

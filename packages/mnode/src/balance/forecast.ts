@@ -5,6 +5,8 @@ import { movesToRest, nextExchange, reasonFor } from './exchange.ts';
 import type { BalanceDatabase, PlannedMove } from './input.ts';
 import type { Layout, Piece, VgroupPiece } from './layout.ts';
 import { sumOf } from './shares.ts';
+import type { Purpose } from './space.ts';
+import { rewritesOf, splitCopyBytes, splitRoomText } from './split-space.ts';
 import { scaled, shareOf, totalOf } from './weights.ts';
 
 /** Splits cannot be undone, so more of them must lower the skew by this share. */
@@ -13,13 +15,18 @@ const LEAST_IMPROVEMENT = 0.05;
 /** Each further attempt has this share of vgroups more, which bounds the search in a large cluster. */
 const SEARCH_STEP = 0.125;
 
-/** Moves 1/`parts` of the tables that a vgroup has at that point to a new vgroup on `replicas`. */
+/** Moves 1/`parts` of the load that a vgroup has at that point to a new vgroup on `replicas`. */
 export interface PlannedSplit {
   readonly vgId: number;
   readonly parts: number;
   readonly replicas: readonly number[];
   readonly bytes: number;
   readonly reason: string;
+}
+
+/** The first of the splits that are wanted, but cannot be made. */
+export interface BlockedSplit extends Pick<PlannedSplit, 'vgId' | 'bytes' | 'reason'> {
+  readonly obstacle: string;
 }
 
 /** The splits come first. */
@@ -30,6 +37,15 @@ export interface Forecast {
   readonly skew: number;
   /** False if more moves will follow than one forecast looks ahead. */
   readonly isAtRest: boolean;
+  readonly blocked?: BlockedSplit | undefined;
+}
+
+/** The result of trying some splits. */
+interface Attempt {
+  /** Undefined if a new vgroup has no place. */
+  readonly outcome: Forecast | undefined;
+  /** Set if a dnode had no room for a new vgroup, even if others took it. */
+  readonly shortage: BlockedSplit | undefined;
 }
 
 /** How far a database may be split. */
@@ -49,44 +65,72 @@ export function forecast(layout: Layout, db: BalanceDatabase, rule: SplitRule): 
   const count = pieces.filter(({ vgroup }) => vgroup.tables > 0).length;
   const maySplit = (piece: VgroupPiece): boolean =>
     rule.maySplit(piece) && piece.vgroup.leader !== undefined;
-  const attempt = (total: number, reason: string): Forecast | undefined =>
-    outcomeOf(layout.fork(db), db, partsOf(pieces, total - count, maySplit), reason);
+  const attempt = (more: number, reason: string): Attempt =>
+    trySplits(layout.fork(db), db, partsOf(pieces, more, maySplit), { reason, purpose: 'balance' });
 
-  const unsplit = attempt(count, '')!;
+  const unsplit = attempt(0, '').outcome!;
   if (!unsplit.isAtRest) return unsplit;
-  const wanted = Math.min(rule.most, count + splitsForCores(pieces, rule.least, maySplit));
-  const forCores = wanted > count ? attempt(wanted, 'more cores can work') : undefined;
-  const tolerated = Math.max(TOLERATED_SKEW, unsplit.skew);
-  let best = forCores !== undefined && forCores.skew <= tolerated ? forCores : unsplit;
+  const tableBound = sumOf(
+    pieces.filter(maySplit).map(({ vgroup }) => Math.max(0, vgroup.tables - 1)),
+  );
+  const mostSplits = Math.min(rule.most - count, tableBound);
+  const wanted = Math.min(mostSplits, splitsForCores(pieces, rule.least, maySplit));
+  const forCores = mostThatFit(wanted, Math.max(TOLERATED_SKEW, unsplit.skew), (more) =>
+    attempt(more, 'more cores can work'),
+  );
+  let best = forCores.outcome ?? unsplit;
+  let firstShortage: BlockedSplit | undefined;
   const reason = `moves alone leave a dnode with ${unsplit.skew.toFixed(2)} times its share`;
-  let total = count + best.splits.length;
-  while (best.skew > TOLERATED_SKEW && total < rule.most) {
-    total = Math.min(rule.most, nextTotal(total, layout.targets.length));
-    const outcome = attempt(total, reason);
-    // Without the room or the tables for these splits, there are none for more.
-    if (outcome === undefined) break;
-    if (outcome.skew < best.skew * (1 - LEAST_IMPROVEMENT)) best = outcome;
-    if (count + outcome.splits.length < total) break;
+  let more = best.splits.length;
+  while (best.skew > TOLERATED_SKEW && more < mostSplits) {
+    more = Math.min(mostSplits, nextTotal(count + more, layout.targets.length) - count);
+    // The search goes on after a shortage, because smaller parts may fit where larger ones do not.
+    const { outcome, shortage } = attempt(more, reason);
+    if (outcome !== undefined && outcome.skew < best.skew * (1 - LEAST_IMPROVEMENT)) best = outcome;
+    firstShortage ??= shortage;
   }
-  return best;
+  const ofCores = best.splits.length < wanted ? forCores.shortage : undefined;
+  const ofEvenness = best.skew > TOLERATED_SKEW ? firstShortage : undefined;
+  return { ...best, blocked: ofEvenness ?? ofCores };
 }
 
 /**
- * Returns the splits that add `more` vgroups, whatever the outcome. They have no `replicas` if
- * dnodes are down or crowded; each is then placed when its turn comes.
+ * Tries `wanted` splits, and then half as many for as long as space is the obstacle. So four equal
+ * parts become two, which can be halved later. The shortage is that of the last attempt that failed.
  */
-export function splitsInto(
-  layout: Layout,
-  db: BalanceDatabase,
-  more: number,
-): readonly (Pick<PlannedSplit, 'vgId' | 'parts'> & Partial<PlannedSplit>)[] {
+function mostThatFit(wanted: number, maxSkew: number, attempt: (more: number) => Attempt): Attempt {
+  let lastShortage: BlockedSplit | undefined;
+  for (let more = wanted; more > 0; more = Math.floor(more / 2)) {
+    const { outcome, shortage } = attempt(more);
+    if (outcome !== undefined && outcome.skew <= maxSkew)
+      return { outcome, shortage: lastShortage };
+    if (shortage === undefined) break;
+    lastShortage = shortage;
+  }
+  return { outcome: undefined, shortage: lastShortage };
+}
+
+/** The splits for `alter database … vgroups`. */
+export interface OrderedSplits {
+  /** They have no `replicas` if dnodes are down; each is then placed when its turn comes. */
+  readonly splits: readonly (Pick<PlannedSplit, 'vgId' | 'parts'> & Partial<PlannedSplit>)[];
+  /** Why there is no room for all that were ordered. */
+  readonly obstacle?: string | undefined;
+}
+
+/** Returns the splits that add `wanted` vgroups, however even that is, or fewer if those do not fit. */
+export function splitsInto(layout: Layout, db: BalanceDatabase, wanted: number): OrderedSplits {
   const pieces = layout.piecesOf(db);
-  const parts = partsOf(pieces, more);
-  const outcome = outcomeOf(layout.fork(db), db, parts, '');
-  if (outcome !== undefined) return outcome.splits;
-  return pieces.flatMap(({ vgroup: { vgId } }, i) =>
+  const { outcome, shortage } = mostThatFit(wanted, Infinity, (more) =>
+    trySplits(layout.fork(db), db, partsOf(pieces, more), { reason: '', purpose: 'required' }),
+  );
+  if (outcome !== undefined || shortage !== undefined)
+    return { splits: outcome?.splits ?? [], obstacle: shortage?.obstacle };
+  const parts = partsOf(pieces, wanted);
+  const splits = pieces.flatMap(({ vgroup: { vgId } }, i) =>
     Array.from({ length: parts[i]! - 1 }, (_, made) => ({ vgId, parts: parts[i]! - made })),
   );
+  return { splits };
 }
 
 /** Counts the splits after which no vgroup has much more than the load of one of `cores`. */
@@ -137,24 +181,46 @@ interface SplitPiece extends Piece {
   readonly parts: number;
 }
 
-/** Plays the splits and then all worthwhile moves in `fork`. Undefined if a split has no room. */
-function outcomeOf(
+/** Plays the splits and then all worthwhile moves in `fork`. */
+function trySplits(
   fork: Layout,
   db: BalanceDatabase,
   parts: readonly number[],
-  reason: string,
-): Forecast | undefined {
+  { reason, purpose }: { readonly reason: string; readonly purpose: Purpose },
+): Attempt {
   const divisions = fork.piecesOf(db).map((piece, i) => divide(fork, piece, parts[i]!));
+  const divided = divisions.filter((division) => division.added.length > 0);
+  const rewrites = rewritesOf(
+    divided.map(({ rest, restBytes }) => ({ replicas: rest.replicas, bytes: restBytes })),
+  );
   const kept = divisions.map(({ rest }) => rest);
-  const added = divisions.flatMap((division) => division.added);
+  const added = divided
+    .flatMap((division) => division.added)
+    .map((piece) => ({ ...piece, rewrites }));
   fork.evenness.countVgroups(db.name, db.replica, kept.length + added.length);
+  const usable = fork.targets.filter((id) => !fork.awaitsDisk(id));
+  let shortage: BlockedSplit | undefined;
   for (const piece of added.toSorted((a, b) => b.weight.bytes - a.weight.bytes)) {
-    const withRoom = fork.targets.filter((id) => fork.space.fits(id, piece.copyBytes, 'balance'));
-    const candidates = withRoom.filter((id) => !fork.awaitsDisk(id));
-    if (candidates.length < db.replica) return undefined;
+    const candidates = usable.filter((id) => fork.hasRoom(id, piece, purpose));
+    if (shortage === undefined && candidates.length < usable.length) {
+      const crowded = usable.find((id) => !candidates.includes(id))!;
+      const copyBytes = piece.copyBytes + fork.space.incomingTo(crowded);
+      const room = splitRoomText(copyBytes, rewrites.get(crowded) ?? 0, purpose);
+      const obstacle = `dnode ${crowded} has no ${room}`;
+      shortage = { vgId: piece.vgId, bytes: piece.copyBytes, reason, obstacle };
+    }
+    if (candidates.length < db.replica) return { outcome: undefined, shortage };
     chooseReplicas(fork, piece, { candidates, count: db.replica });
   }
+  return { outcome: outcomeOf(fork, db, { kept, added }, reason), shortage };
+}
 
+function outcomeOf(
+  fork: Layout,
+  db: BalanceDatabase,
+  { kept, added }: { readonly kept: VgroupPiece[]; readonly added: SplitPiece[] },
+  reason: string,
+): Forecast {
   // A new vgroup that "moves" is only created elsewhere, so those are tried first.
   for (const move of movesToRest(fork, added)) fork.apply(move.piece, move);
   const afterSplits = fork.evenness.fork(db.name);
@@ -177,23 +243,31 @@ function outcomeOf(
   };
 }
 
-/** Takes the tables of the new vgroups off a vgroup's dnodes. The new ones have no place yet. */
-function divide(
-  layout: Layout,
-  piece: VgroupPiece,
-  into: number,
-): { readonly rest: VgroupPiece; readonly added: readonly SplitPiece[] } {
-  const { db, vgroup, copyBytes, replicas } = piece;
+/** A vgroup after its splits, and the new ones, which have no place yet. */
+interface Division {
+  readonly rest: VgroupPiece;
+  readonly restBytes: number;
+  readonly added: readonly SplitPiece[];
+}
+
+/**
+ * Takes the load of the new vgroups off a vgroup's dnodes. A split chooses equal parts of the load,
+ * as far as whole tables allow.
+ */
+function divide(layout: Layout, piece: VgroupPiece, into: number): Division {
+  const { db, vgroup, replicas } = piece;
   const added: SplitPiece[] = [];
   let tables = vgroup.tables;
   for (let parts = into; parts > 1; parts--) {
     const moved = Math.floor(tables / parts);
-    const weight = scaled(piece.weight, moved / vgroup.tables);
+    const share = moved / vgroup.tables;
+    const weight = scaled(piece.weight, share);
     for (const source of replicas) layout.evenness.apply(db.name, { weight, source, target: 0 });
-    // A new vgroup begins as a copy of the whole old one.
+    const copyBytes = splitCopyBytes(vgroup, share * vgroup.bytes, layout.input.hasPartialSplits);
     added.push({ db, vgId: vgroup.vgId, parts, weight, copyBytes, replicas: [] });
     tables -= moved;
   }
-  const weight = into === 1 ? piece.weight : scaled(piece.weight, tables / vgroup.tables);
-  return { rest: { ...piece, weight }, added };
+  const restShare = into === 1 ? 1 : tables / vgroup.tables;
+  const rest = { ...piece, weight: scaled(piece.weight, restShare) };
+  return { rest, restBytes: restShare * vgroup.bytes, added };
 }

@@ -5,7 +5,8 @@ import { Evenness, compareCosts } from './evenness.ts';
 import type { BalanceDatabase, BalanceInput, BalanceVgroup, MoveGoal } from './input.ts';
 import { placementScore } from './score.ts';
 import { membersOf, sumOf, type Member } from './shares.ts';
-import { Space } from './space.ts';
+import { Space, type Purpose } from './space.ts';
+import type { Rewrites } from './split-space.ts';
 import { scaleFor, type Scale, type Weight } from './weights.ts';
 import { zonesAmong, type ZoneOf } from './zones.ts';
 
@@ -14,6 +15,8 @@ export interface Piece {
   readonly db: BalanceDatabase;
   readonly weight: Weight;
   readonly copyBytes: number;
+  /** Only for the new vgroup of a split. */
+  readonly rewrites?: Rewrites | undefined;
   replicas: readonly number[];
 }
 
@@ -112,6 +115,12 @@ export class Layout {
   isWhole({ db, vgroup, replicas }: VgroupPiece): boolean {
     if (vgroup.leader === undefined || replicas.length !== db.replica) return false;
     return replicas.every((id) => this.isInService(id));
+  }
+
+  hasRoom(id: number, { copyBytes, rewrites }: Piece, purpose: Purpose): boolean {
+    if (!this.space.fits(id, copyBytes, purpose)) return false;
+    const rewriteBytes = rewrites?.get(id);
+    return rewriteBytes === undefined || this.space.fits(id, copyBytes + rewriteBytes, 'rewrite');
   }
 
   awaitsDisk(id: number): boolean {

@@ -1,4 +1,4 @@
-import type { VnodeReport } from '@tdnode/contracts';
+import type { VnodeReport, VnodeSpace } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { NO_MARKS, emptyDb, type VgroupState } from '../sdb/db-state.ts';
@@ -100,6 +100,36 @@ test('after a split, the rows that both vgroups have count once', () => {
   write(3, {});
   for (const one of [meter, newMeter()])
     expect(one.of(db).map(({ bytes }) => bytes)).toEqual([900, 300]);
+});
+
+test('a split by weight is known by its shares, until the vnodes report their live bytes', () => {
+  const { db, meter, newMeter, report, write, splitOffQuarter } = metered();
+  const reportLive = (vgId: number, live: number): void =>
+    report(vgId, { storage: 5000, space: { live } as VnodeSpace });
+  const sizesIn = (one: LoadMeter) => one.of(db).map(({ bytes }) => Math.round(bytes));
+  reportLive(2, 1000);
+  write(300, { 2: 400 });
+  meter.expectSplit({ db, vgroup: db.vgroups[0]! }, { byteShare: 0.6, writeShare: 0.5 });
+  splitOffQuarter();
+  reportLive(3, 650);
+  expect(meter.of(db).map(({ rowsPerSecond }) => Math.round(rowsPerSecond))).toEqual([200, 200]);
+  write(2, {});
+  expect(sizesIn(meter)).toEqual([400, 600]);
+  reportLive(2, 450);
+  write(10, {});
+  for (const one of [meter, newMeter()]) {
+    expect(sizesIn(one)).toEqual([450, 650]);
+    expect(one.of(db).map(({ isSizeKnown }) => isSizeKnown)).toEqual([true, true]);
+  }
+});
+
+test('a few tables with half of the load may be split again', () => {
+  const { db, meter, write, splitOffQuarter } = metered();
+  write(60, { 2: 4000 });
+  splitOffQuarter();
+  db.vgroups[1]!.tables = 4;
+  write(30, { 2: 2000, 3: 2000 });
+  expect(lopsidedVgroups(db.vgroups, meter.of(db)).size).toBe(0);
 });
 
 test.each([

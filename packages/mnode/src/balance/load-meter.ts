@@ -1,5 +1,6 @@
 import type { VnodeReport } from '@tdnode/contracts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
+import type { VgroupPlace } from '../sdb/vgroup-index.ts';
 import type { VgroupLoad } from './input.ts';
 import { sumOf } from './shares.ts';
 
@@ -23,6 +24,15 @@ const TELLING_ROWS = 1000;
 
 /** Samples for which reports may still have the size from before a compaction. */
 const STALE_SAMPLES = 3;
+
+/** Samples within which a vnode has measured the tables that a split has moved, and reported that. */
+const SPLIT_SAMPLES = 10;
+
+/** A part of a vgroup's load. */
+export interface LoadShares {
+  readonly byteShare: number;
+  readonly writeShare: number;
+}
 
 /** What is known of a vgroup's load. */
 export interface Measured extends VgroupLoad {
@@ -52,6 +62,8 @@ interface Sample {
   recentRows: number;
   recentMs: number;
   lastingRate: number;
+  /** What the running split moves, and the size before it. */
+  split?: LoadShares & { readonly wholeBytes: number };
 }
 
 /** A database's write rates in the last periods, and the rows of the open one. */
@@ -126,17 +138,27 @@ export class LoadMeter {
     };
   }
 
-  /** A split samples tables evenly, so both vgroups begin with the old load per table. */
+  /** To be called before a vgroup is split, with the part that will move. */
+  expectSplit({ db, vgroup }: VgroupPlace, { byteShare, writeShare }: LoadShares): void {
+    this.#followTables(db);
+    const sample = this.#samples.get(vgroup)!;
+    sample.split = { byteShare, writeShare, wholeBytes: sample.bytes };
+  }
+
+  /** After a split, both vgroups begin with their parts of the old load. */
   #followTables({ vgroups }: DbState): void {
     for (const vgroup of vgroups) {
       if (this.#samples.has(vgroup)) continue;
       const parent = vgroups.find(({ vgId }) => vgId === vgroup.marks.parent);
-      this.#samples.set(vgroup, firstSample(vgroup, parent && this.#samples.get(parent)));
+      const origin = parent && this.#samples.get(parent);
+      const sample =
+        origin === undefined ? firstSample(vgroup) : partOf(origin, vgroup, origin.split);
+      this.#samples.set(vgroup, sample);
     }
     for (const vgroup of vgroups) {
       const sample = this.#samples.get(vgroup)!;
       if (sample.lastSplit === vgroup.marks.lastSplit) sample.tables = vgroup.tables;
-      else this.#samples.set(vgroup, firstSample(vgroup, sample));
+      else this.#samples.set(vgroup, partOf(sample, vgroup, sample.split && restOf(sample.split)));
     }
   }
 
@@ -149,12 +171,16 @@ export class LoadMeter {
       const sample = this.#samples.get(vgroups[i]!)!;
       const report = reports[i];
       const reported = report && sizeOf(report, rowBytes);
-      if (marks.hasMovedTables || marks.needsCompaction) sample.staleSamples = STALE_SAMPLES;
+      // Until an upgrade is finished, vnodes report only the size of all their files.
+      const mustGuess = report !== undefined && report.space === undefined;
+      if (mustGuess && (marks.hasMovedTables || marks.needsCompaction))
+        sample.staleSamples = STALE_SAMPLES;
       if (sample.staleSamples === 0 && reported !== undefined) {
         sample.bytes = reported;
         sample.bytesPerTable = reported / Math.max(1, tables);
       } else {
-        const ofSibling = marks.hasMovedTables ? perTable.get(marks.lastSplit) : undefined;
+        const ofSibling =
+          mustGuess && marks.hasMovedTables ? perTable.get(marks.lastSplit) : undefined;
         sample.bytesPerTable = ofSibling ?? sample.bytesPerTable;
         const estimate =
           sample.bytesPerTable === undefined ? reported : sample.bytesPerTable * tables;
@@ -176,19 +202,40 @@ export class LoadMeter {
   }
 }
 
-function firstSample({ tables, marks }: VgroupState, origin: Sample | undefined): Sample {
-  const share = tables / Math.max(1, origin?.tables ?? 0);
+function firstSample({ tables, marks }: VgroupState): Sample {
   return {
     tables,
     lastSplit: marks.lastSplit,
     report: undefined,
-    bytes: (origin?.bytes ?? 0) * share,
-    bytesPerTable: origin?.bytesPerTable,
+    bytes: 0,
+    bytesPerTable: undefined,
     staleSamples: 0,
-    recentRows: origin === undefined ? 0 : (recentRateOf(origin) * share * INHERITED_MS) / 1000,
-    recentMs: origin === undefined ? 0 : INHERITED_MS,
-    lastingRate: (origin?.lastingRate ?? 0) * share,
+    recentRows: 0,
+    recentMs: 0,
+    lastingRate: 0,
   };
+}
+
+/** The first sample of one side of a split. Without `shares`, as under a new leader, tables are counted. */
+function partOf(origin: Sample, vgroup: VgroupState, shares: LoadShares | undefined): Sample {
+  const tableShare = vgroup.tables / Math.max(1, origin.tables);
+  const { byteShare = tableShare, writeShare = tableShare } = shares ?? {};
+  // The vnode stops counting the moving tables shortly before the catalog does.
+  const bytes = byteShare * Math.max(origin.bytes, origin.split?.wholeBytes ?? 0);
+  const isSizeKnown = origin.bytesPerTable !== undefined;
+  return {
+    ...firstSample(vgroup),
+    bytes,
+    bytesPerTable: isSizeKnown ? bytes / Math.max(1, vgroup.tables) : undefined,
+    staleSamples: isSizeKnown ? SPLIT_SAMPLES : 0,
+    recentRows: (recentRateOf(origin) * writeShare * INHERITED_MS) / 1000,
+    recentMs: INHERITED_MS,
+    lastingRate: origin.lastingRate * writeShare,
+  };
+}
+
+function restOf({ byteShare, writeShare }: LoadShares): LoadShares {
+  return { byteShare: 1 - byteShare, writeShare: 1 - writeShare };
 }
 
 /** Returns the rows that were written between two reports, if both count from the same start. */
@@ -207,10 +254,10 @@ function rowsBetween(
 }
 
 /** Unflushed rows may be narrower than those in files, but a flush does not make them larger. */
-function sizeOf({ storage, usage }: VnodeReport, rowBytes: number): number {
-  return (
-    storage + (usage === undefined ? 0 : Math.min(usage.memoryRows * rowBytes, usage.memoryBytes))
-  );
+function sizeOf({ storage, space, usage }: VnodeReport, rowBytes: number): number {
+  const unflushed =
+    usage === undefined ? 0 : Math.min(usage.memoryRows * rowBytes, usage.memoryBytes);
+  return (space?.live ?? storage) + unflushed;
 }
 
 function recentRateOf({ recentRows, recentMs }: Sample): number {

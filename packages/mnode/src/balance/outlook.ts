@@ -4,7 +4,7 @@ import { Draft } from './draft.ts';
 import { ineligibilityOf } from './eligibility.ts';
 import { TOLERATED_SKEW } from './evenness.ts';
 import { reasonFor } from './exchange.ts';
-import { NO_SPLITS, forecast, type Forecast } from './forecast.ts';
+import { NO_SPLITS, forecast, type BlockedSplit, type Forecast } from './forecast.ts';
 import type { BalanceDatabase, BlockedMove, PlannedMove } from './input.ts';
 import type { Layout } from './layout.ts';
 import { planRelief, planScores } from './plan.ts';
@@ -20,6 +20,7 @@ const PROBED_PARTS = 4;
 /** What has yet to begin in one database. */
 export interface Prospect extends Pick<Forecast, 'splits' | 'moves'> {
   readonly blocked: readonly BlockedMove[];
+  readonly blockedSplit: BlockedSplit | undefined;
   /** What the moves for balance wait for. */
   readonly pause: string;
 }
@@ -30,6 +31,7 @@ export class Outlook {
   readonly #draft: Draft;
   /** For the databases that will be split. */
   readonly #forecasts = new Map<string, Forecast>();
+  readonly #blockedSplits = new Map<string, BlockedSplit | undefined>();
   /** The moves that even out the others. */
   readonly #evening: readonly PlannedMove[];
 
@@ -63,19 +65,24 @@ export class Outlook {
       splits: evening.splits,
       moves: [...moves.filter(isOwn), ...evening.moves],
       blocked: blocked.filter(isOwn),
+      blockedSplit: this.#blockedSplits.get(db.name),
       pause: input.pause ?? 'its turn has not come yet',
     };
   }
 
   /** Says whether a database is even, is becoming so, or why it stays uneven. */
   statusOf(db: DbState): string {
-    const { splits, moves, blocked, pause } = this.prospectOf(db);
+    const { splits, moves, blocked, blockedSplit, pause } = this.prospectOf(db);
     // A job that splits first waits for the running moves.
     if (db.vgroups.some(({ move }) => move !== undefined)) return 'moving: see show cluster moves';
     if (this.#planner.splits.isRunning(db)) return 'splitting: see show jobs';
     if (splits.length + moves.length > 0) return `waiting: ${pause}`;
     const [stuck] = blocked;
     if (stuck !== undefined) return `blocked: ${stuck.reason}, but ${stuck.obstacle}`;
+    if (blockedSplit !== undefined) {
+      const { vgId, reason, obstacle } = blockedSplit;
+      return `blocked: vgroup ${vgId} should be split, because ${reason}, but ${obstacle}`;
+    }
     const { layout } = this.#draft;
     const fork = layout.fork(layout.database(db.name));
     if (fork.evenness.worstSkew(db.name) <= TOLERATED_SKEW) return 'even';
@@ -85,14 +92,20 @@ export class Outlook {
     return `uneven: ${this.#whyNotOrdered(db) ?? byRollup ?? whyNothingHelps(fork, db.name)}`;
   }
 
-  /** Returns whether a database will be split by itself, and keeps that forecast. */
+  /** Returns whether a database will be split by itself, and keeps that forecast and what blocks more. */
   #forecastSplits(db: DbState): boolean {
     const { layout } = this.#draft;
-    const rule = this.#planner.splits.automaticRule(layout, db);
-    if (rule === NO_SPLITS) return false;
-    const result = forecast(layout, layout.database(db.name), rule);
-    if (result.splits.length > 0) this.#forecasts.set(db.name, result);
-    return result.splits.length > 0;
+    const scheduler = this.#planner.splits;
+    const rule = scheduler.automaticRule(layout, db);
+    const result =
+      rule === NO_SPLITS ? undefined : forecast(layout, layout.database(db.name), rule);
+    // The status of an uneven database gives its own reason for what is held back.
+    const isEven = layout.evenness.worstSkew(db.name) <= TOLERATED_SKEW;
+    const blocked = result?.blocked ?? (isEven ? scheduler.heldBack(layout, db) : undefined);
+    this.#blockedSplits.set(db.name, blocked);
+    if (result === undefined || result.splits.length === 0) return false;
+    this.#forecasts.set(db.name, result);
+    return true;
   }
 
   /** If `balance database` would help, says why the planner does not do the same. */

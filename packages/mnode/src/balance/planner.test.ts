@@ -88,9 +88,7 @@ test('a database whose moves come after hundreds of others is waiting', async ()
   expect(rows.findLast(([db]) => db === 'small')!.at(-1)).toMatch(/^waiting: /);
 });
 
-test('a dropped rollup keeps its vgroups whole until it is purged, and the status says so', async () => {
-  const harness = await clusterOf(2, { dropGraceMs: 3_600_000 });
-  await harness.fill('d', 8);
+async function createAndDropRollup(harness: ClusterHarness): Promise<void> {
   await harness.sql('create tsma r on d.s function(avg(v)) interval(1h)');
   const [source, states] = await harness.mnode.tables('d', ['t0', stateSupertableName('r')]);
   const stateTable = {
@@ -99,6 +97,12 @@ test('a dropped rollup keeps its vgroups whole until it is purged, and the statu
   };
   await ensureChildren(harness.mnode, ['d', states!.name], [stateTable]);
   await harness.sql('drop tsma d.r');
+}
+
+test('a dropped rollup keeps its vgroups whole until it is purged, and the status says so', async () => {
+  const harness = await clusterOf(2, { dropGraceMs: 3_600_000 });
+  await harness.fill('d', 8);
+  await createAndDropRollup(harness);
   harness.cluster.loads.set(2, { storage: 300 * MIB });
   await harness.run(5);
   expect(await harness.sql('show cluster moves')).toEqual([]);
@@ -192,6 +196,35 @@ test('no statement copies a vnode to a disk without room, and each says so', asy
   Object.assign(harness.first, withDisk(100 * MIB, 55 * MIB));
   await harness.run(5);
   expect(await balanceOf(harness)).toMatchObject({ vnodes: [1, 1], status: 'even' });
+});
+
+/** One dnode with four engine threads, and a database that is large enough for them. */
+async function largeOnOneHost(usedMib: number): Promise<ClusterHarness> {
+  const placement = { ...defaultMnodeConfig.placement, maxVgroupsPerDb: 4 };
+  const harness = await clusterOf(1, { placement, dropGraceMs: 3_600_000 });
+  await harness.fill('d', 8);
+  harness.cluster.loads.set(2, { storage: 528 * MIB });
+  harness.first.capacity = { engines: 4, reserveBytes: 0 };
+  Object.assign(harness.first, withDisk(2200 * MIB, usedMib * MIB));
+  await harness.run(5);
+  return harness;
+}
+
+test.each([
+  [528, ['132 planned', '132 planned', '132 planned'], /^waiting: /],
+  [1400, ['264 planned', '132 blocked'], /^waiting: /],
+  [1600, ['264 blocked'], /^blocked: vgroup 2 should be split.* dnode 1 has no room for 264 MiB/],
+])('with %i of 2,200 MiB used, the splits are %j', async (used, splits, status) => {
+  const harness = await largeOnOneHost(used);
+  const rows = await harness.sql('show cluster moves');
+  expect(rows.map((row) => `${Number(row[5]) / MIB} ${String(row[6])}`)).toEqual(splits);
+  expect((await balanceOf(harness)).status).toMatch(status);
+});
+
+test('a split for the cores that is held back for another reason than space is blocked too', async () => {
+  const harness = await largeOnOneHost(528);
+  await createAndDropRollup(harness);
+  expect((await balanceOf(harness)).status).toMatch(/^blocked: vgroup 2 .* purge tsma d\.r$/);
 });
 
 test('a disk whose report lags behind a move is not filled twice', async () => {

@@ -63,6 +63,11 @@ export class Planner {
     return this.#view.state.dbs.values();
   }
 
+  /** A finished copy stays counted for this long, although its disk may already report it. */
+  get diskReportDelayMs(): number {
+    return DISK_MEASURE_MS + 2 * this.#context.config.cluster.statusInterval * 1000;
+  }
+
   /** Takes note of the latest reports. To be called before each plan. */
   observe(now: number): void {
     const intervalMs = this.#context.config.cluster.statusInterval * 1000;
@@ -111,6 +116,7 @@ export class Planner {
       copies: this.#copies.at(clock.monotonic()),
       awaitingDisk: dnodesAwaitingDisk(this.#view),
       mnodeEqualVnodeNum: config.cluster.mnodeEqualVnodeNum,
+      hasPartialSplits: levelInForce(this.#view.state) >= Level.partialSplits,
     };
   }
 
@@ -153,9 +159,7 @@ export class Planner {
   }
 
   #countUntilMeasured(copy: Copy): void {
-    const { clock, config } = this.#context;
-    const delayMs = DISK_MEASURE_MS + 2 * config.cluster.statusInterval * 1000;
-    this.#copies.count(copy, clock.monotonic() + delayMs);
+    this.#copies.count(copy, this.#context.clock.monotonic() + this.diskReportDelayMs);
   }
 
   /** Says which dnodes the spread databases wait for, if any. */

@@ -21,6 +21,8 @@ const LIMITS = {
   required: 0.9,
   /** The data exists nowhere else in the cluster. */
   restore: 1,
+  /** The peak while a vgroup that was split is compacted, which then frees more than it took. */
+  rewrite: 1,
 } as const;
 export type Purpose = keyof typeof LIMITS;
 
@@ -69,9 +71,13 @@ export class Space {
   fits(dnodeId: number, bytes: number, purpose: Purpose): boolean {
     const dnode = this.#dnodes.get(dnodeId);
     if (dnode === undefined || !hasDiskSpace(dnode)) return false;
-    const needed = bytes + (this.#incoming.get(dnodeId) ?? 0);
+    const needed = bytes + this.incomingTo(dnodeId);
     const limit = this.#limitFor(purpose);
     return nextDisksOf(dnode).every((disk) => needed <= roomOn(dnode, disk, limit));
+  }
+
+  incomingTo(dnodeId: number): number {
+    return this.#incoming.get(dnodeId) ?? 0;
   }
 
   /** Returns the bytes that have yet to leave a dnode before it is no longer full; 0 if none. */

@@ -19,6 +19,8 @@ const VGROUPS_PER_ENGINE_LOAD = 4;
 
 /** One side of a split has this many times the other's load per table if a few tables carry it. */
 const LOPSIDED_RATIO = 4;
+/** Up to this ratio of their whole loads, the sides are even, however many tables each has. */
+const DIVIDED_RATIO = 1.3;
 
 export function isLarge({ bytes, sustainedRate }: Demand): boolean {
   return bytes >= LARGE_BYTES || sustainedRate >= BUSY_ROWS_PER_SECOND;
@@ -40,8 +42,8 @@ export function vgroupRange(
 }
 
 /**
- * Returns the vgroups whose last split has not divided their load. A split divides tables by their
- * number, so another would only take more idle tables from the few that matter.
+ * Returns the vgroups whose last split has not divided their load. A few tables carry it, so
+ * another split would only take more idle ones from them.
  */
 export function lopsidedVgroups(
   vgroups: readonly Pick<VgroupState, 'vgId' | 'marks'>[],
@@ -54,6 +56,7 @@ export function lopsidedVgroups(
     if (other === undefined) return false;
     const outweighs = (measure: 'bytes' | 'recentRowsPerSecond', floor: number): boolean =>
       own[measure] >= floor &&
+      own[measure] > DIVIDED_RATIO * other[measure] &&
       own[measure] * other.tables > LOPSIDED_RATIO * other[measure] * own.tables;
     return outweighs('bytes', MIB) || outweighs('recentRowsPerSecond', 1);
   });

@@ -6,7 +6,7 @@ import { coresOnline, type ClusterView } from '../cluster/view.ts';
 import { shownVgroups, type DbState } from '../sdb/db-state.ts';
 import { rollupAgainstSplit } from '../sdb/rollups.ts';
 import { levelInForce } from '../sdb/state.ts';
-import { NO_SPLITS, forecast, type SplitRule } from './forecast.ts';
+import { NO_SPLITS, forecast, type BlockedSplit, type SplitRule } from './forecast.ts';
 import type { Layout, VgroupPiece } from './layout.ts';
 import type { LoadMeter } from './load-meter.ts';
 import { sumOf } from './shares.ts';
@@ -22,11 +22,18 @@ const AFTER_FAILURE_MS = 600_000;
 /** `balance database` does not split beyond this many vgroups per dnode. */
 const VGROUPS_PER_DNODE = 4;
 
+/** Why a database is left alone for a while after a job that splits. */
+const RESTS = {
+  measuring: 'its last splits are still being measured',
+  failed: 'its last split failed or was killed (see show jobs)',
+} as const;
+type Rest = keyof typeof RESTS;
+
 type Schedule =
   | { readonly state: 'due' }
   | { readonly state: 'running' }
   | { readonly state: 'reviewed'; readonly until: number; readonly dnodes: string }
-  | { readonly state: 'resting'; readonly until: number; readonly why: string };
+  | { readonly state: 'resting'; readonly until: number; readonly why: Rest };
 
 /** Decides when a database is split by itself. Package `jobs` carries that out. */
 export class SplitScheduler {
@@ -67,7 +74,7 @@ export class SplitScheduler {
 
   /** Runs splits of any origin. Meanwhile the database makes no moves for balance. */
   async during<T>(db: DbState, split: () => Promise<T>): Promise<T> {
-    const rest = (ms: number, why: string): void => {
+    const rest = (ms: number, why: Rest): void => {
       this.#schedules.set(db, {
         state: 'resting',
         until: this.#context.clock.monotonic() + ms,
@@ -77,10 +84,10 @@ export class SplitScheduler {
     this.#schedules.set(db, { state: 'running' });
     try {
       const result = await split();
-      rest(AFTER_SPLITS_MS, 'its last splits are still being measured');
+      rest(AFTER_SPLITS_MS, 'measuring');
       return result;
     } catch (error) {
-      rest(AFTER_FAILURE_MS, 'its last split failed or was killed (see show jobs)');
+      rest(AFTER_FAILURE_MS, 'failed');
       throw error;
     }
   }
@@ -101,25 +108,35 @@ export class SplitScheduler {
 
   /** Returns why none of a database's vgroups is split by itself now. */
   obstacleTo(db: DbState): string | undefined {
-    const { clock } = this.#context;
-    const veto = this.vetoOn(db);
-    if (veto !== undefined) return veto;
-    if (!isLarge(this.#meter.demandOf(db))) return SMALL_TEXT;
-    const schedule = this.#schedules.get(db);
-    const isResting = schedule?.state === 'resting' && clock.monotonic() < schedule.until;
-    return isResting ? schedule.why : undefined;
+    const rest = this.#restOf(db);
+    return this.#whyUnwanted(db) ?? (rest === undefined ? undefined : RESTS[rest]);
   }
 
   automaticRule(layout: Layout, db: DbState): SplitRule {
     if (this.obstacleTo(db) !== undefined) return NO_SPLITS;
-    const threads = sumOf(layout.targets.map((id) => this.#view.liveness.of(id).engines ?? 1));
-    const engines = threads / db.options.replica;
-    const lopsided = lopsidedVgroups(db.vgroups, this.#meter.of(db));
+    const wanted = this.#wantedRule(layout, db);
     return {
-      ...vgroupRange(this.#meter.demandOf(db), { engines, limit: this.#limit }),
-      maySplit: (piece) =>
-        canSplit(db, piece) && isSound(layout, piece) && !lopsided.has(piece.vgroup.vgId),
+      ...wanted,
+      maySplit: (piece) => wanted.maySplit(piece) && hindranceOf(layout, db, piece) === undefined,
     };
+  }
+
+  /** Returns a split that the load calls for, but which `automaticRule` does not even try now. */
+  heldBack(layout: Layout, db: DbState): BlockedSplit | undefined {
+    if (this.#whyUnwanted(db) !== undefined) return undefined;
+    const rest = this.#restOf(db);
+    const ofAll = rest === 'failed' ? RESTS.failed : undefined;
+    const obstacles = new Map<number, string>();
+    for (const piece of layout.piecesOf(db)) {
+      const obstacle = hindranceOf(layout, db, piece) ?? ofAll;
+      if (obstacle !== undefined) obstacles.set(piece.vgroup.vgId, obstacle);
+    }
+    if (rest === undefined && obstacles.size === 0) return undefined;
+    const wanted = forecast(layout, layout.database(db.name), this.#wantedRule(layout, db));
+    const split = wanted.splits.find(({ vgId }) => obstacles.has(vgId));
+    return split === undefined
+      ? wanted.blocked
+      : { ...split, obstacle: obstacles.get(split.vgId)! };
   }
 
   /** Says where `automaticRule` is stricter than `orderedRule`, for a database without an obstacle. */
@@ -128,8 +145,7 @@ export class SplitScheduler {
     if (lopsided !== undefined)
       return `the last split of vgroup ${lopsided} did not divide its load`;
     const partial = layout.piecesOf(db).find((piece) => !isSound(layout, piece));
-    if (partial !== undefined)
-      return `a replica of vgroup ${partial.vgroup.vgId} is damaged or out of service`;
+    if (partial !== undefined) return unsoundText(partial);
     return `its load and maxVgroupsPerDb allow ${this.automaticRule(layout, db).most} vgroups`;
   }
 
@@ -143,6 +159,27 @@ export class SplitScheduler {
     };
   }
 
+  #whyUnwanted(db: DbState): string | undefined {
+    return this.vetoOn(db) ?? (isLarge(this.#meter.demandOf(db)) ? undefined : SMALL_TEXT);
+  }
+
+  #restOf(db: DbState): Rest | undefined {
+    const schedule = this.#schedules.get(db);
+    if (schedule?.state !== 'resting') return undefined;
+    return this.#context.clock.monotonic() < schedule.until ? schedule.why : undefined;
+  }
+
+  /** The rule that follows from the load alone. */
+  #wantedRule(layout: Layout, db: DbState): SplitRule {
+    const threads = sumOf(layout.targets.map((id) => this.#view.liveness.of(id).engines ?? 1));
+    const engines = threads / db.options.replica;
+    const lopsided = lopsidedVgroups(db.vgroups, this.#meter.of(db));
+    return {
+      ...vgroupRange(this.#meter.demandOf(db), { engines, limit: this.#limit }),
+      maySplit: ({ vgroup }) => !lopsided.has(vgroup.vgId),
+    };
+  }
+
   get #limit(): number {
     return vgroupLimit(this.#context.config.placement, coresOnline(this.#view));
   }
@@ -150,6 +187,15 @@ export class SplitScheduler {
 
 function canSplit(db: DbState, { vgroup }: VgroupPiece): boolean {
   return rollupAgainstSplit(db, vgroup.vgId) === undefined;
+}
+
+/** Returns why a vgroup is not split by itself, whatever its load. */
+function hindranceOf(layout: Layout, db: DbState, piece: VgroupPiece): string | undefined {
+  return isSound(layout, piece) ? rollupAgainstSplit(db, piece.vgroup.vgId) : unsoundText(piece);
+}
+
+function unsoundText({ vgroup }: VgroupPiece): string {
+  return `a replica of vgroup ${vgroup.vgId} is damaged or out of service`;
 }
 
 /** A split would only wait for the repair of known damage, or fail on it. */

@@ -89,7 +89,7 @@ export function showClusterMoves(context: Context, session: Session): AdminResul
   const databases = isSuper ? [...state.dbs.values()] : visibleDatabases(context, session);
   const rows = databases.flatMap((db) => {
     const name = shownNameOf(state, db);
-    const { splits, moves, blocked, pause } = outlook.prospectOf(db);
+    const { splits, moves, blocked, blockedSplit, pause } = outlook.prospectOf(db);
     const rowOf = (move: PlannedMove, action: string, phase: string, wait: string): Cell[] => {
       const { vgId, source, target, bytes, reason } = move;
       const [from, to] = [source, target].map((id) => (id === 0 ? '' : String(id)));
@@ -107,6 +107,10 @@ export function showClusterMoves(context: Context, session: Session): AdminResul
       ...blocked.map((move) =>
         rowOf(move, move.source === 0 ? 'add' : 'move', 'blocked', move.obstacle),
       ),
+      ...(blockedSplit === undefined ? [] : [blockedSplit]).map((split) => {
+        const copies = { source: 0, target: 0, bytes: split.bytes * db.options.replica };
+        return rowOf({ ...split, ...copies }, 'split', 'blocked', split.obstacle);
+      }),
     ];
   });
   return rowsResult(moveColumns, rows);

@@ -34,7 +34,14 @@ export function balanceInput(
   dnodes: readonly BalanceDnode[],
   databases: readonly BalanceDatabase[],
 ): BalanceInput {
-  return { dnodes, databases, copies: [], awaitingDisk: [], mnodeEqualVnodeNum: 4 };
+  return {
+    dnodes,
+    databases,
+    copies: [],
+    awaitingDisk: [],
+    mnodeEqualVnodeNum: 4,
+    hasPartialSplits: true,
+  };
 }
 
 /** What a dnode with one disk reports of it. */

@@ -73,6 +73,7 @@ export class FakeDnode {
   version = '2.1.2.0';
   load: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
   disks: readonly DiskReport[] = [];
+  capacity: StatusReport['capacity'];
   parameters: ClusterParameters = defaultParameters;
   lastResponse: StatusResponse | undefined;
   readonly endPoint: string;
@@ -244,6 +245,7 @@ export class FakeCluster {
       role,
       load,
       disks,
+      ...(dnode.capacity && { capacity: dnode.capacity }),
       parameters,
       vnodes,
     };
