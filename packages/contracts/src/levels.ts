@@ -199,6 +199,10 @@ export const Level = {
   undoExtracts: 39,
   /** Any replica can serve an undo. */
   undoReplicas: 39,
+  /** A purge rewrites only the files concerned, and vnodes free the space of purged tables unasked. */
+  targetedPurges: 39,
+  /** A vgroup's marks have the time of its last split. */
+  splitTimes: 39,
   /** A split copies only the tables that move. */
   partialSplits: 39,
 } as const;

@@ -63,7 +63,7 @@ export class Leadership {
     );
     this.#inBackground('expiring rows', async () => this.rowExpiry.step());
     this.#inBackground('expiring tables', () => this.#expiry.step(now));
-    this.#inBackground('freeing space', () => this.#cleanup.step());
+    this.#inBackground('freeing space', () => this.#cleanup.step(now));
     this.#inBackground('keeping the WAL for subscribers', () => this.feeds.updateHolds());
     this.#inBackground('copying retained WAL', () => this.feeds.fillAll());
     this.jobs.tick();

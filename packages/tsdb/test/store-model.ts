@@ -225,6 +225,8 @@ export class StoreModel {
   readonly dropped = new Set<number>();
   /** The number of completed compactions. */
   compactions = 0;
+  /** The warnings and errors that were logged. */
+  readonly warnings: string[] = [];
   /** The format of new files. */
   format: SegmentFormat = 2;
   readonly cache = new PageCache();
@@ -241,6 +243,8 @@ export class StoreModel {
   #open(): Store {
     const logger: Logger = {
       ...silentLogger,
+      warn: (_, text) => void this.warnings.push(text),
+      error: (_, text) => void this.warnings.push(text),
       debug: (_, text) => void (text().includes('compaction') && this.compactions++),
     };
     return Store.open({

@@ -43,7 +43,7 @@ import { WaitingWrites } from './replication/waiting-writes.ts';
 import { Remover } from './retention/remover.ts';
 import { Retention } from './retention/retention.ts';
 import { segmentFormatOf } from './segment-format.ts';
-import { segmentSpaceOf, type SegmentSpace } from './segment-space.ts';
+import { VnodeTableStates, type SegmentSpace } from './segment-space.ts';
 import { UndoLog } from './undo/undo-log.ts';
 import { spaceOf } from './vnode-space.ts';
 
@@ -147,6 +147,7 @@ export class Vnode {
   hasWork = true;
   readonly recentWrites = new RecentWrites();
   readonly #flusher = new Flusher(this);
+  readonly #tableStates: VnodeTableStates = new VnodeTableStates(this);
   #syncDue = Infinity;
   #writtenRows = 0;
   #isRetired = false;
@@ -181,6 +182,7 @@ export class Vnode {
     this.openError = openError;
     this.appliedVersion = store.flushedVersion;
     this.retention = new Retention(this);
+    store.setTableStates(this.#tableStates);
     this.remover = new Remover(this);
     this.undo = new UndoLog(services, folder, this);
     try {
@@ -229,6 +231,7 @@ export class Vnode {
     this.#config = config;
     this.store.setOptions(config.options);
     this.retention.optionsChanged();
+    this.#tableStates.optionsChanged();
     this.remover.reset();
     this.replica.setOptions({
       quorum: config.options.quorum,
@@ -290,7 +293,7 @@ export class Vnode {
   }
 
   get segmentSpace(): SegmentSpace {
-    return segmentSpaceOf(this.store);
+    return this.store.space;
   }
 
   get flushError(): string | undefined {
@@ -412,6 +415,7 @@ export class Vnode {
     const { metaStore, store, openError } = openFiles(opening);
     this.metaStore = metaStore;
     this.store = store;
+    store.setTableStates(this.#tableStates);
     this.openError = openError;
     this.#loadUndoFiles();
     this.#flusher.resetLimit();

@@ -137,6 +137,11 @@ export class DiskAccount {
     return Math.max(0, this.#balanceFor(work));
   }
 
+  /** What running background work has written or may still write. */
+  get reservedBytes(): number {
+    return this.#ledger.total('promised') + this.#ledger.total('written');
+  }
+
   /** Sets space aside. Throws `NoRoomError` if there is too little. */
   reserve(work: DiskWork, bytes: number): Reservation {
     return new Reservation(this.newShare(), () => this.#balanceFor(work), bytes);

@@ -54,7 +54,7 @@ const marks = struct({
   lastSplit: u32,
   /** Its vnodes still hold tables that splits have moved. */
   hasMovedTables: bool,
-  /** Its files have many rows of removed tables. */
+  /** Its files may still have data that was purged. */
   needsCompaction: bool,
   /**
    * The vgroup that it was split from, or 0. After a split or a restore, its own WAL begins at
@@ -69,6 +69,8 @@ const marks = struct({
   pinnedAt: u32,
   /** The lost vgroup that it was restored in place of. */
   replaces: since(Level.vgroupRestores, u32),
+  /** When the grace period of a split's moved tables began, by the mnode leader's wall clock. */
+  grace: since(Level.splitTimes, struct({ split: u32, startedAt: f64 })),
 });
 export type VgroupMarks = TypeOf<typeof marks>;
 

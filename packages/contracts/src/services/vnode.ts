@@ -174,12 +174,16 @@ export const vnodeCalls = service('vnode', {
     isIdempotent: true,
   }),
   /**
-   * Starts a flush unless the files cover `version`, and with `compacts` then rewrites all files.
-   * The caller polls until it returns `done`.
+   * Starts a flush unless the files cover `version`, and with `compacts` then rewrites all files,
+   * or with `onlyGarbage` those that have deleted or purged data. The caller polls until it returns `done`.
    */
   flush: call({
     since: Level.declaredCalls,
-    request: struct({ ...replicaAt, compacts: bool }),
+    request: struct({
+      ...replicaAt,
+      compacts: bool,
+      onlyGarbage: advisory(Level.targetedPurges, bool),
+    }),
     response: flushProgress,
     isIdempotent: true,
   }),

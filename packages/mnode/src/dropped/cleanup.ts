@@ -1,26 +1,33 @@
 /**
  * Frees the space that splits, purges and partial restores leave: it drops moved tables after
- * `splitGrace`, and compacts vgroups. A vgroup's marks, which are flags in the sdb, say which of
+ * `splitGrace`, and has files rewritten. A vgroup's marks, which are flags in the sdb, say which of
  * the two it needs.
  */
 import type { VgId } from '@tdnode/common';
-import { encodeChanges, type VgroupMarks } from '@tdnode/contracts';
+import { Level, encodeChanges, type VgroupMarks } from '@tdnode/contracts';
 import { allVgroups, findVgroup, type VgroupPlace } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { changeRecord, marksRecord } from '../delivery/marks.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
 import { pipesOf } from '../pipes/removals.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
+import { levelInForce } from '../sdb/state.ts';
+import { Age } from '../shortage/kept-items.ts';
 
 /**
  * This leader's progress on a vgroup. It is keyed by the vgroup's `marks` object, so any change of
  * the marks restarts it.
  */
 interface Progress {
-  /** When this leader first saw these marks, in monotonic ms. The grace period counts from here. */
+  /** When this leader first saw these marks, on the clock of `step`. */
   readonly seenAt: number;
   /** The version that the replicas flush before they compact. */
   version?: number;
+}
+
+/** Returns when the grace period of a vgroup's last split began, if that is stored. */
+function splitGraceStart({ grace, lastSplit }: VgroupMarks): number | undefined {
+  return grace?.split === lastSplit ? grace.startedAt : undefined;
 }
 
 /** Runs the cleanup from the persisted marks alone, so that a new leader continues it. */
@@ -34,9 +41,9 @@ export class Cleanup {
 
   /**
    * Advances each marked vgroup by one step. Continues after a failure, and throws the first error
-   * at the end.
+   * at the end. `now` is the wall time by which drops expire.
    */
-  async step(): Promise<void> {
+  async step(now: number): Promise<void> {
     const failures: unknown[] = [];
     const marked = [...allVgroups(stateOf(this.#context))]
       .filter(({ vgroup: { marks } }) => marks.hasMovedTables || marks.needsCompaction)
@@ -44,23 +51,33 @@ export class Cleanup {
     for (const vgId of marked) {
       const place = findVgroup(stateOf(this.#context), vgId);
       if (place !== undefined)
-        await this.#stepOne(place).catch((error: unknown) => failures.push(error));
+        await this.#stepOne(place, now).catch((error: unknown) => failures.push(error));
     }
     if (failures.length > 0) throw failures[0];
   }
 
-  async #stepOne(place: VgroupPlace): Promise<void> {
+  async #stepOne(place: VgroupPlace, now: number): Promise<void> {
     const context = this.#context;
     const { vgroup } = place;
     const { marks } = vgroup;
-    const now = context.clock.monotonic();
     const progress = this.#progress.get(marks) ?? { seenAt: now };
     this.#progress.set(marks, progress);
-    if (marks.hasMovedTables && now - progress.seenAt >= this.#graceOf(place)) {
+    const storedStart = splitGraceStart(marks);
+    // A start in the future comes from a clock that was wrong.
+    const start = Math.min(storedStart ?? Infinity, progress.seenAt);
+    // More parts may follow, and one rewrite after the last serves them all.
+    const isSplitting = context.cluster.planner.splits.isRunning(place.db);
+    const storesStart = levelInForce(stateOf(context)) >= Level.splitTimes;
+    const hasPassed = !isSplitting && now - start >= this.#graceOf(place);
+    const isGivenUp = context.cluster.shortages.ofVgroup(vgroup) >= Age.moved;
+    if (marks.hasMovedTables && (hasPassed || isGivenUp)) {
       await commit(context, [
         marksRecord(place, { hasMovedTables: false, needsCompaction: true }),
         changeRecord(place, { kind: 'purgeMoved', upTo: marks.lastSplit }),
       ]);
+    } else if (marks.hasMovedTables && storesStart && storedStart === undefined) {
+      const grace = { split: marks.lastSplit, startedAt: context.clock.now() };
+      await commit(context, [marksRecord(place, { grace })]);
     } else if (marks.needsCompaction && (await this.#isCompacted(vgroup, progress))) {
       const isUnchanged = findVgroup(stateOf(context), vgroup.vgId)?.vgroup.marks === marks;
       if (isUnchanged) await commit(context, [marksRecord(place, { needsCompaction: false })]);
@@ -89,12 +106,13 @@ export class Cleanup {
       progress.version = (await vnodes.write(vgId, 'change', encodeChanges([]))).version;
     }
     const { version } = progress;
-    let isDone = true;
-    for (const dnodeId of vgroup.replicas) {
-      const request = { vgId, dnodeId, version, compacts: true };
-      const progress = cluster.liveness.isOnline(dnodeId) ? await vnodes.flush(request) : undefined;
-      isDone &&= progress?.kind === 'done';
-    }
-    return isDone;
+    // Below `Level.targetedPurges`, a replica may rewrite all its files.
+    const request = { vgId, version, compacts: true, onlyGarbage: true };
+    const online = vgroup.replicas.filter((dnodeId) => cluster.liveness.isOnline(dnodeId));
+    // All at once, so that one that fails does not keep the others from starting.
+    const states = await Promise.all(
+      online.map((dnodeId) => vnodes.flush({ ...request, dnodeId })),
+    );
+    return online.length === vgroup.replicas.length && states.every(({ kind }) => kind === 'done');
   }
 }

@@ -113,7 +113,8 @@ export async function purgeWhere(
 
 /**
  * Purges the entries. Their vgroups are marked for compaction, unless the purge is only due to
- * `dropGrace` and its tables number less than a quarter of the database's.
+ * `dropGrace`: vnodes then rewrite the files in which it is worth it. Those of earlier releases do
+ * not, so they are asked if the tables number a quarter of the database's.
  */
 async function purge(
   context: Context,
@@ -125,7 +126,9 @@ async function purge(
   if (db === undefined) for (const entry of entries) await closeCarrier(context, entry);
   const vgIds = new Set(entries.flatMap((entry) => entry.vgIds));
   const tables = entries.reduce((sum, entry) => sum + entry.tables, 0);
-  const compacts = reason !== 'dropGrace has passed' || tables * 4 >= (db?.tables.size ?? 0);
+  const mustAsk =
+    levelInForce(stateOf(context)) < Level.targetedPurges && tables * 4 >= (db?.tables.size ?? 0);
+  const compacts = reason !== 'dropGrace has passed' || mustAsk;
   const marks = (db?.vgroups ?? [])
     .filter(({ vgId }) => compacts && vgIds.has(vgId))
     .map((vgroup) => marksRecord({ db: db!, vgroup }, { needsCompaction: true }));

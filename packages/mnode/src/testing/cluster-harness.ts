@@ -3,6 +3,7 @@ import { ErrorCode, TaosError, seededRandom, silentLogger } from '@tdnode/common
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import type { Ping } from '../cluster/prober.ts';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
+import type { Context } from '../context.ts';
 import { openMnode, type Mnode } from '../mnode.ts';
 import { FakeCluster, type FakeDnode } from './fake-cluster.ts';
 import { noJobs } from './fake-vnodes.ts';
@@ -26,6 +27,8 @@ export class ClusterHarness {
   readonly cluster: FakeCluster;
   readonly clock = new ManualClock();
   readonly first: FakeDnode;
+  /** The current mnode's, as its jobs get it. */
+  context!: Context;
   mnode!: Mnode;
   /** Since when the arbitrator has been connected. */
   arbitratorSince: number | undefined;
@@ -71,7 +74,10 @@ export class ClusterHarness {
       ping: (endPoint) => (this.ping ?? silent)(endPoint),
       commands: (dnodeId) => this.cluster.commandsOf(generation, dnodeId),
       images: (dnodeId) => this.cluster.imagesOf(dnodeId),
-      openJobs: noJobs,
+      openJobs: (context) => {
+        this.context = context;
+        return noJobs();
+      },
     });
   }
 

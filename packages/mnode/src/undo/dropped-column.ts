@@ -9,12 +9,13 @@ import {
   type Column,
   type Schema,
 } from '@tdnode/common';
-import type { SdbRecord, TableMeta } from '@tdnode/contracts';
+import { Level, type SdbRecord, type TableMeta } from '@tdnode/contracts';
 import { checkJsonTag } from '../catalog/column.ts';
-import type { Context } from '../context.ts';
-import { changeRecord } from '../delivery/marks.ts';
+import { stateOf, type Context } from '../context.ts';
+import { changeRecord, marksRecord } from '../delivery/marks.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { keepColumnsChange } from '../sdb/kept-columns.ts';
+import { levelInForce } from '../sdb/state.ts';
 import { newUndoable, undoRefusal } from './undoables.ts';
 
 /** A statement that drops a column or tag. */
@@ -25,7 +26,7 @@ export interface ColumnDrop {
   readonly sql: string;
 }
 
-/** Returns the records that must precede the new schema, or else why the drop cannot be undone. */
+/** Returns the records that must precede the new schema, and why the drop cannot be undone, if so. */
 export function columnDropRecords(
   context: Context,
   db: DbState,
@@ -34,10 +35,15 @@ export function columnDropRecords(
   const vgroups = db.vgroups.filter(({ vgId }) => table.kind === 'stable' || vgId === table.vgId);
   const vgIds = vgroups.map(({ vgId }) => vgId);
   const refusal = undoRefusal(context, vgIds);
-  if (refusal !== undefined) return { records: [], refusal };
   const { uid, schema } = table;
   const column = [...schema.columns, ...schema.tags].find((one) => one.name === name)!;
   const effect = { kind: 'column', isTag: schema.tags.includes(column), column } as const;
+  if (refusal !== undefined) {
+    // Without a grace period, the space is due at once. Earlier releases would rewrite all files.
+    const frees = !effect.isTag && levelInForce(stateOf(context)) >= Level.targetedPurges;
+    const marks = vgroups.map((vgroup) => marksRecord({ db, vgroup }, { needsCompaction: true }));
+    return { records: frees ? marks : [], refusal };
+  }
   const fields = { table: { uid, name: table.name }, schemaUid: uid, user, sql, vgIds, effect };
   const undoable = newUndoable(context, fields);
   const change = keepColumnsChange(uid, [...db.undoables.values(), undoable]);

@@ -28,15 +28,19 @@ test('each change ends after its own dropGrace', async () => {
 });
 
 test.each([
-  ['it was requested', 'rows', [2, 4], ['info']],
+  ['it was requested', 'rows', [2, 4, 6], ['info']],
   ['it was requested', 'tags', [], ['info']],
-  ['a disk is full', 'rows', [2, 4], ['warn']],
+  ['a disk is full', 'rows', [2, 4, 6], ['warn']],
   ['dropGrace has passed', 'rows', [], []],
+  ['dropGrace has passed', 'column', [2, 4, 6], []],
   ['the database has too many', 'rows', [], []],
 ] as const)('if %s, a purge of %s compacts %j and logs %j', async (reason, kind, vgIds, levels) => {
-  const change = { id: 7, vgIds: [2], effect: { kind } } as Undoable;
-  // Vgroup 4 was split off the one that has the change.
-  const vgroups = [2, 3, 4].map((vgId) => ({ vgId, marks: { parent: vgId === 4 ? 2 : 0 } }));
+  const change = { id: 7, schemaUid: 1, vgIds: [2], effect: { kind, column: {} } } as Undoable;
+  // Vgroup 4 was split off the one that has the change, and 6 off 4.
+  const vgroups = [2, 3, 4, 6].map((vgId) => ({
+    vgId,
+    marks: { parent: vgId > 3 ? vgId - 2 : 0 },
+  }));
   const db = { name: 'd', vgroups, undoables: new Map([[change.id, change]]) };
   const records: SdbRecord[] = [];
   const logged: string[] = [];

@@ -3,6 +3,7 @@ import type { SdbRecord, Undoable } from '@tdnode/contracts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { marksRecord } from '../delivery/marks.ts';
 import type { DbState } from '../sdb/db-state.ts';
+import { droppedColumnOf } from '../sdb/kept-columns.ts';
 import { removalRecords } from './undoables.ts';
 
 /** Maximum number of changes that a log line names. */
@@ -21,12 +22,15 @@ export async function purgeChanges(
   for (const db of stateOf(context).dbs.values()) {
     const chosen = db.undoables.size === 0 ? [] : choose([...db.undoables.values()]);
     if (chosen.length === 0) continue;
-    // Until a compaction, the earlier values are also in the segment files.
-    const compacts = reason === 'it was requested' || reason === 'a disk is full';
-    const marks = compacts ? compactionMarks(db, chosen) : [];
+    const isUrgent = reason === 'it was requested' || reason === 'a disk is full';
+    // Vnodes rewrite the files with deleted rows unasked, but do not look for purged columns.
+    const inFiles = chosen.filter(
+      (one) => droppedColumnOf(one) !== undefined || (isUrgent && one.effect.kind === 'rows'),
+    );
+    const marks = compactionMarks(db, inFiles);
     await commit(context, [...removalRecords(context, db, chosen), ...marks]);
     // The others are routine, and as frequent as deletes.
-    if (compacts) logPurge(context, db, chosen, reason);
+    if (isUrgent) logPurge(context, db, chosen, reason);
     count += chosen.length;
   }
   return count;
@@ -47,9 +51,12 @@ function logPurge(
 }
 
 function compactionMarks(db: DbState, purged: readonly Undoable[]): SdbRecord[] {
-  const inRows = purged.filter(({ effect }) => effect.kind !== 'tags');
-  const vgIds = new Set(inRows.flatMap((one) => one.vgIds));
+  const vgIds = new Set(purged.flatMap((one) => one.vgIds));
+  // Splits have copied the values, perhaps several times. The loop also visits the ids that it adds.
+  for (const source of vgIds)
+    for (const { vgId, marks } of db.vgroups)
+      if (marks.parent === source || marks.replaces === source) vgIds.add(vgId);
   return db.vgroups
-    .filter(({ vgId, marks }) => vgIds.has(vgId) || vgIds.has(marks.parent))
+    .filter(({ vgId }) => vgIds.has(vgId))
     .map((vgroup) => marksRecord({ db, vgroup }, { needsCompaction: true }));
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { SegmentEntry } from '../manifest/manifest.ts';
-import { planCompactions, planFullCompaction } from './plan.ts';
+import { fitPlan } from './fit.ts';
+import { planCompactions, planRewrites } from './plan.ts';
 
 /** Files of one partition by size in KiB, oldest first; `rowsPerBlock` of all. */
 function files(sizes: readonly number[], rowsPerBlock: number, partition = 1): SegmentEntry[] {
@@ -73,11 +74,45 @@ test('full blocks that many tables share are merged like short ones', () => {
 
 test('a requested compaction takes the existing files, up to its limits per round', () => {
   const seqs = (segments: SegmentEntry[], below: number) =>
-    planFullCompaction(segments, below).map((plan) => plan.map(({ seq }) => seq));
+    planRewrites(segments, ({ seq }) => seq < below).map((plan) => plan.map(({ seq }) => seq));
   expect(seqs([...files([1], 1, 1), ...files([900, 1, 1], 1, 2)], 202)).toEqual([
     [100],
     [200, 201],
   ]);
   expect(seqs(files([1, 1], 1), 100)).toEqual([]);
-  expect(seqs(files([5e6, 3e6, 3e6, 1], 1), 200)).toEqual([[100, 101]]);
+  expect(seqs(files([5e6, 3e6, 3e6, 1], 1), 200)).toEqual([
+    [100, 101],
+    [102, 103],
+  ]);
+});
+
+test('a rewrite never merges across a file that stays', () => {
+  const [a, b, c, d] = files([1, 1, 1, 1], 1);
+  expect(planRewrites([a!, b!, c!, d!], (file) => file !== b)).toEqual([[a], [c, d]]);
+});
+
+test.each([
+  ['rewrite', [10, 10, 10], 200, [0, 1, 2]],
+  ['rewrite', [10, 10, 10], 80, [0, 1]],
+  ['rewrite', [30, 10, 10], 10, [1]],
+  ['rewrite', [30, 0, 0], 0, [1, 2]],
+  ['rewrite', [30, 10, 20], 9, { kind: 'waits', bytes: 10 * 1024 ** 2 }],
+  ['merge', [10, 10, 10, 10], 160, [0, 1, 2, 3]],
+  ['merge', [10, 10, 10, 10], 120, [1, 2, 3]],
+  ['merge', [20, 20, 20, 20], 999, [2, 3]],
+  ['merge', [30, 30, 30, 30], 1, { kind: 'declined' }],
+  ['merge', [1, 1, 1, 90], 20, [0, 1, 2]],
+  ['merge', [10, 10, 10, 10], 70, { kind: 'declined' }],
+  ['merge', [10, 10, 10, 10], 19, { kind: 'waits', bytes: 20 * 1024 ** 2 }],
+] as const)('a %s of %j MiB with room for %d gives %j', (goal, sizes, room, expected) => {
+  const all = files(
+    sizes.map((size) => size * 1024),
+    1,
+  );
+  const fit = fitPlan(
+    { goal, files: all },
+    { bytes: room * 1024 ** 2, maxFileBytes: 50 * 1024 ** 2 },
+    ({ info }) => info.sizeBytes,
+  );
+  expect(fit.kind === 'fits' ? fit.files.map((file) => all.indexOf(file)) : fit).toEqual(expected);
 });

@@ -21,7 +21,7 @@ const SIZE_RATIO = 2;
 /** Larger files are never included in a size-tiered compaction, which bounds its duration. */
 const FILE_BYTES_MAX = 512 * 1024 * 1024;
 
-/** A full compaction (`planFullCompaction`) merges at most this many bytes and files at once. */
+/** `planRewrites` merges at most this many bytes and files at once. */
 const REQUEST_BYTES_MAX = 8 * 1024 ** 3;
 const REQUEST_FILES_MAX = 64;
 
@@ -39,24 +39,27 @@ export function planCompactions(
     .toSorted((a, b) => b.length - a.length);
 }
 
-/**
- * For each partition, the next files to merge so that every file numbered below `seq` gets
- * rewritten. A large partition takes several rounds.
- */
-export function planFullCompaction(
+/** Divides the wanted files into groups of neighbours, each of which is merged into one file. */
+export function planRewrites(
   segments: readonly SegmentEntry[],
-  seq: number,
+  isWanted: (file: SegmentEntry) => boolean,
 ): SegmentEntry[][] {
-  return byPartition(segments).flatMap((files) => {
-    const first = files.findIndex((file) => file.seq < seq);
-    if (first < 0) return [];
-    const last = files.findLastIndex((file) => file.seq < seq);
-    let bytes = 0;
-    const fitting = files
-      .slice(first, Math.min(last + 1, first + REQUEST_FILES_MAX))
-      .filter(({ info }, i) => (bytes += info.sizeBytes) <= REQUEST_BYTES_MAX || i === 0);
-    return [fitting];
-  });
+  const plans: SegmentEntry[][] = [];
+  let bytes = 0;
+  for (const [i, file] of segments.entries()) {
+    if (!isWanted(file)) continue;
+    const plan = plans.at(-1) ?? [];
+    const last = plan.at(-1);
+    const isNeighbour = last === segments[i - 1] && last?.partition === file.partition;
+    bytes += file.info.sizeBytes;
+    if (isNeighbour && bytes <= REQUEST_BYTES_MAX && plan.length < REQUEST_FILES_MAX) {
+      plan.push(file);
+    } else {
+      plans.push([file]);
+      bytes = file.info.sizeBytes;
+    }
+  }
+  return plans;
 }
 
 /**
@@ -100,7 +103,7 @@ function planPartition(
  * The longest sequence of files ending at `end` in which none is much larger than the younger ones
  * together.
  */
-function tier(segments: readonly SegmentEntry[], end: number): SegmentEntry[] {
+export function tier(segments: readonly SegmentEntry[], end: number): SegmentEntry[] {
   let begin = end - 1;
   if (segments[begin]!.info.sizeBytes > FILE_BYTES_MAX) return [];
   let younger = segments[begin]!.info.sizeBytes;

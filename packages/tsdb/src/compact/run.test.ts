@@ -127,13 +127,12 @@ test('a requested compaction frees the space of dropped tables and reports its b
   const model = sparseFile(2);
   for (let tid = 1; tid < 300; tid++) model.drop(tid);
   model.store.flush();
-  settle(model);
   const { fileBytes } = model.store.stats();
   model.store.compact();
-  expect(model.store.hasRequestedCompaction).toBe(true);
+  expect(model.store.hasRequestedCompaction()).toBe(true);
   expect(model.store.stats()).toMatchObject({ fileRows: 900, compactionBacklog: fileBytes });
   settle(model);
-  expect(model.store.hasRequestedCompaction).toBe(false);
+  expect(model.store.hasRequestedCompaction()).toBe(false);
   expect(model.store.stats()).toMatchObject({ fileRows: 3, compactionBacklog: 0 });
   expect(rowsOf(model, 300)).toHaveLength(3);
 });

@@ -1,4 +1,4 @@
-import type { FileSystem } from '@tdnode/common';
+import type { DiskAccount, FileSystem, Reservation } from '@tdnode/common';
 import { segmentName, type SegmentEntry } from '../manifest/manifest.ts';
 import type { Compression, RawBlock, RowSource, SegmentFormat } from '../segment/segment-types.ts';
 import { SegmentWriter, type BlockSizes } from '../segment/segment-writer.ts';
@@ -23,6 +23,8 @@ export class SegmentOutput {
   #writer: SegmentWriter | undefined;
   #partition = 0;
   #seq = 0;
+  #reservation: Reservation | undefined;
+  #spentBytes = 0;
 
   constructor(options: OutputOptions) {
     this.#options = options;
@@ -30,6 +32,20 @@ export class SegmentOutput {
 
   get sizes(): BlockSizes {
     return this.#options.sizes;
+  }
+
+  /** The bytes that were written, or were about to be. */
+  get spentBytes(): number {
+    return this.#spentBytes;
+  }
+
+  /** Sets space aside until `release`. This and every later write may throw `NoRoomError`. */
+  reserve(account: DiskAccount, bytes: number): void {
+    this.#reservation = account.reserve('rewrite', bytes);
+  }
+
+  release(): void {
+    this.#reservation?.release();
   }
 
   /** Selects the file that the following rows go to. */
@@ -52,7 +68,11 @@ export class SegmentOutput {
     if (this.#writer !== undefined) return this.#writer;
     const { fs, comp, format, sizes } = this.#options;
     const path = this.#path(this.#partition, this.#seq);
-    return (this.#writer = new SegmentWriter(fs, path, { comp, format, ...sizes }));
+    const beforeWrite = (bytes: number): void => {
+      this.#spentBytes += bytes;
+      this.#reservation?.spend(bytes);
+    };
+    return (this.#writer = new SegmentWriter(fs, path, { comp, format, beforeWrite, ...sizes }));
   }
 
   /** Finishes the current file, if any rows were added. */

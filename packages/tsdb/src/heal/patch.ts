@@ -3,7 +3,7 @@
  * times that the other has lost to corruption. It is a folder with one segment per partition and a
  * manifest, which lists the requested holes that the source could not fill completely.
  */
-import type { FileSystem } from '@tdnode/common';
+import { diskAccountOf, type FileSystem } from '@tdnode/common';
 import { SegmentOutput } from '../flush/output.ts';
 import { runCompaction } from '../compact/run.ts';
 import type { FileSet } from '../manifest/file-set.ts';
@@ -25,7 +25,7 @@ export interface PatchSource extends Pick<
   readonly files: FileSet;
 }
 
-/** Writes the segments of a patch in small steps and returns its manifest. Throws CorruptionError. */
+/** Writes the segments of a patch in small steps and returns its manifest. Throws CorruptionError or NoRoomError. */
 export function* writePatch(
   source: PatchSource,
   wanted: readonly Hole[],
@@ -39,6 +39,7 @@ export function* writePatch(
   const output = new SegmentOutput({ fs, dir, comp: 2, format, sizes });
   let isWritten = false;
   try {
+    output.reserve(diskAccountOf(fs, dir), expectedBytes(files, wanted));
     for (const partition of new Set(wanted.map((hole) => hole.partition))) {
       const regions = wanted.filter((hole) => hole.partition === partition);
       const inputs = files.allFiles.filter(
@@ -66,6 +67,7 @@ export function* writePatch(
     isWritten = true;
   } finally {
     if (!isWritten) output.abandon();
+    output.release();
   }
   const segments = output.entries;
   const isReached = ({ version }: Hole): boolean => version <= flushedVersion;
@@ -74,4 +76,18 @@ export function* writePatch(
     ...wanted.filter((hole) => !isReached(hole)),
   ];
   return { ...EMPTY_MANIFEST, flushedVersion, segments, holes: left };
+}
+
+/** Errs on the high side, because it counts all rows of the index pages that touch a hole. */
+function expectedBytes(files: FileSet, holes: readonly Hole[]): number {
+  let bytes = 0;
+  for (const file of files.allFiles) {
+    const own = holes.filter((hole) => overlaps(hole, regionOf(file.entry)));
+    if (own.length === 0) continue;
+    const { info } = file.entry;
+    for (const { tidFirst, tidLast, tsFirst: from, tsLast: to, rows } of file.reader().pages)
+      if (own.some((hole) => overlaps(hole, { tidFirst, tidLast, from, to })))
+        bytes += (info.sizeBytes * rows) / info.rows;
+  }
+  return bytes;
 }

@@ -2,7 +2,7 @@
  * The background job that rewrites a corrupt segment without its bad blocks and index pages. It
  * records their ranges of tables and times in the manifest as holes, for another replica to fill.
  */
-import type { CorruptionError } from '@tdnode/common';
+import { CorruptionError } from '@tdnode/common';
 import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
 import type { Job } from '../store/background.ts';
 import { compactionJob, type JobContext } from '../store/jobs.ts';
@@ -10,6 +10,17 @@ import { subtractRanges } from '../time-ranges.ts';
 import { holesOf, rangesOf } from './holes.ts';
 import { storedColumns } from './stored-columns.ts';
 import { verdictOf, type Verdict } from './verify.ts';
+
+/** Whether a salvage can find any row of the file. */
+export function hasReadableIndex(file: SegmentFile): boolean {
+  try {
+    file.reader();
+    return true;
+  } catch (error) {
+    if (error instanceof CorruptionError) return false;
+    throw error;
+  }
+}
 
 /**
  * Creates the job. A file without a readable index is removed from the manifest and becomes one

@@ -24,11 +24,11 @@ import {
   type Manifest,
   type TimeRange,
 } from '../manifest/manifest.ts';
+import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { Job } from '../store/background.ts';
 import type { JobContext } from '../store/jobs.ts';
 import { contains, overlaps, touches, type Region } from './holes.ts';
 import { writePatch } from './patch.ts';
-import { salvageJob } from './salvage.ts';
 import { verifySegment } from './verify.ts';
 
 /** Suffix under which a salvaged segment is kept until no hole is left. */
@@ -175,15 +175,15 @@ export class StoreHealer {
     else fs.unlink(path);
   }
 
-  /** The next salvage or manifest rewrite, if one is needed. */
-  nextJob(): Job | undefined {
+  /** The job that rewrites the manifest, if that is corrupt. */
+  manifestRepair(): Job | undefined {
+    return this.#isManifestCorrupt ? this.#manifestJob(this.#recorded) : undefined;
+  }
+
+  get filesToSalvage(): readonly SegmentFile[] {
     const { context, dir } = this.#host;
-    if (this.#isManifestCorrupt) return this.#manifestJob(this.#recorded);
-    if (!this.isSalvageEnabled || this.#corrupt.size === 0) return undefined;
-    const file = context.files.files.find(({ path }) =>
-      this.#corrupt.has(path.slice(dir.length + 1)),
-    );
-    return file && salvageJob(context, file, (error) => this.reportCorruption(error));
+    if (!this.isSalvageEnabled || this.#corrupt.size === 0) return [];
+    return context.files.files.filter(({ path }) => this.#corrupt.has(path.slice(dir.length + 1)));
   }
 
   /**
@@ -198,7 +198,7 @@ export class StoreHealer {
     return (this.#request = { holes, minVersion, deleteVersion });
   }
 
-  /** Writes a patch for another replica into the empty folder `dir`, in small steps. Throws CorruptionError. */
+  /** Writes a patch for another replica into the empty folder `dir`, in small steps. Throws CorruptionError or NoRoomError. */
   *writePatch(holes: readonly Hole[], dir: string): Generator<void, Manifest> {
     const { fs, context, release } = this.#host;
     const { files, duplicates, sizes, format, scratches } = context;

@@ -1,10 +1,10 @@
 /** Encodes blocks and index pages into a segment file, and ends it with the root and the footer. */
 import { crc32 } from 'node:zlib';
-import { assert, f64Vector, type FileSystem } from '@tdnode/common';
+import { assert, f64Vector } from '@tdnode/common';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
 import { ColumnEncoder } from '../codec/column-encoder.ts';
 import { appendRecord } from './block-records.ts';
-import { FileAppender } from './file-appender.ts';
+import type { FileAppender } from './file-appender.ts';
 import { encodeFooter, encodeHeader } from './footer.ts';
 import { LayoutTable, columnKinds } from './layouts.ts';
 import { PageBuilder, type BlockEntry, type PageSummary } from './page-builder.ts';
@@ -38,10 +38,10 @@ export class BlockWriter {
   readonly #layouts = new LayoutTable();
   readonly #pages: PageEntry[] = [];
 
-  constructor(fs: FileSystem, path: string, format: SegmentFormat, comp: Compression) {
+  constructor(file: FileAppender, format: SegmentFormat, comp: Compression) {
     this.#format = format;
     this.#comp = comp;
-    this.#file = new FileAppender(fs, path);
+    this.#file = file;
     appendBytes(this.#file.out, encodeHeader(format, comp));
   }
 

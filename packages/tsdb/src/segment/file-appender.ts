@@ -16,6 +16,7 @@ export class FileAppender {
   readonly #fs: FileSystem;
   readonly #path: string;
   readonly #file: FileHandle;
+  readonly #beforeWrite: ((bytes: number) => void) | undefined;
   #written = 0;
   #crc = 0;
   /** The bytes that a finished or started sync covers. */
@@ -25,7 +26,8 @@ export class FileAppender {
   #isOpen = true;
 
   /** Creates or empties the file. */
-  constructor(fs: FileSystem, path: string) {
+  constructor(fs: FileSystem, path: string, beforeWrite?: (bytes: number) => void) {
+    this.#beforeWrite = beforeWrite;
     this.#fs = fs;
     this.#path = path;
     this.#file = fs.open(path, 'create');
@@ -66,6 +68,7 @@ export class FileAppender {
 
   #write(): void {
     const bytes = this.out.bytes.subarray(0, this.out.size);
+    this.#beforeWrite?.(bytes.length);
     this.#file.write(bytes, this.#written);
     this.#crc = crc32(bytes, this.#crc);
     this.#written += bytes.length;

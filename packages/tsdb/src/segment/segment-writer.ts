@@ -14,6 +14,7 @@ import {
   type FileSystem,
 } from '@tdnode/common';
 import { BlockWriter } from './block-writer.ts';
+import { FileAppender } from './file-appender.ts';
 import type { ColumnKind } from './layouts.ts';
 import { MAX_BLOCK_ROWS } from './segment-types.ts';
 import type {
@@ -55,6 +56,8 @@ export interface SegmentWriterOptions extends Partial<BlockSizes> {
   readonly comp: Compression;
   /** Default: 2. */
   readonly format?: SegmentFormat;
+  /** Called with the size of each write, which it may refuse by throwing. */
+  readonly beforeWrite?: (bytes: number) => void;
 }
 
 /** The sizes for a database with these options. */
@@ -95,7 +98,7 @@ export class SegmentWriter {
   /** Creates or empties the file. */
   constructor(fs: FileSystem, path: string, options: SegmentWriterOptions) {
     const { comp, format = 2, blockRows = MAX_BATCH_ROWS, shortRows = blockRows / 8 } = options;
-    this.#writer = new BlockWriter(fs, path, format, comp);
+    this.#writer = new BlockWriter(new FileAppender(fs, path, options.beforeWrite), format, comp);
     this.#format = format;
     this.#shortRows = shortRows;
     this.#sharedRows = Math.min(SHARED_ROWS, blockRows);

@@ -301,6 +301,14 @@ export class StoredBlock {
     return { tid, rows, tsFirst, tsLast, isRegular, layout, bytes, records };
   }
 
+  /** The share of the block that a column takes. Its record counts, since statistics are values too. */
+  shareOf(column: number): number {
+    const { recordAt } = this.layout;
+    const recordBytes = recordAt[column + 1]! - recordAt[column]!;
+    const valueBytes = this.#offsetOf(column + 1) - this.#offsetOf(column);
+    return (valueBytes + recordBytes) / (this.size + recordAt.at(-1)!);
+  }
+
   #readOrCache(column: number, from: number, to: number, needsCache: typeof isDeflated): Vector {
     if (this.#decoded?.[column + 1] !== undefined) return this.cachedColumn(column);
     const { source, at } = this.#locate(column);

@@ -1,4 +1,4 @@
-import { type Clock, CorruptionError, type Logger } from '@tdnode/common';
+import { type Clock, CorruptionError, type Logger, NoRoomError } from '@tdnode/common';
 import { SegmentOutput, type OutputOptions } from '../flush/output.ts';
 import { isIoError } from '../manifest/file-set.ts';
 import type { ManifestInstaller } from '../manifest/installer.ts';
@@ -53,6 +53,12 @@ export interface BackgroundHost {
   install(manifest: Manifest, kind: JobKind): void;
 }
 
+/** The last error of one priority, and the monotonic time before which none of its jobs runs. */
+interface Failure {
+  message: string | undefined;
+  retryAt: number;
+}
+
 interface RunningJob {
   readonly job: Job;
   readonly output: SegmentOutput;
@@ -76,9 +82,12 @@ export class Background {
   /** A compaction or another low-priority job. It is paused while a flush runs. */
   #lowPriority: RunningJob | undefined;
   #installing: JobKind | undefined;
-  /** In `clock.monotonic()` time. */
-  #retryAt = -Infinity;
-  lastError: string | undefined;
+  readonly #failures: Record<'high' | 'low', Failure> = {
+    high: { message: undefined, retryAt: -Infinity },
+    low: { message: undefined, retryAt: -Infinity },
+  };
+  /** The priority of the latest step. */
+  #priority: 'high' | 'low' = 'high';
   /**
    * The number of flushes since the store was opened, and the duration of the last one from its
    * first step to its manifest.
@@ -93,6 +102,16 @@ export class Background {
     this.#installer = installer;
   }
 
+  /** The error of the last failed flush or retention, until a job succeeds. */
+  get flushError(): string | undefined {
+    return this.#failures.high.message;
+  }
+
+  /** Like `flushError`, for any job. */
+  get lastError(): string | undefined {
+    return this.flushError ?? this.#failures.low.message;
+  }
+
   /** Whether a low-priority job (any but a flush or retention) has started and not ended. */
   get isRewriting(): boolean {
     return this.#lowPriority !== undefined;
@@ -100,14 +119,17 @@ export class Background {
 
   /**
    * Runs at least one step, and continues until the deadline. Without `mayCompact`, no low-priority
-   * job starts, but a running one continues. Does nothing during the retry delay after an error.
+   * job starts, but a running one continues. The retry delay after an error holds back the
+   * jobs of that priority and below.
    */
   run(deadline: number, mayCompact = true): 'idle' | 'more' {
     const { clock } = this.#host;
-    if (clock.monotonic() < this.#retryAt) return 'idle';
+    const now = clock.monotonic();
+    if (now < this.#failures.high.retryAt) return 'idle';
+    const mayStart = mayCompact && now >= this.#failures.low.retryAt;
     do {
       try {
-        if (!this.step(!mayCompact && !this.isRewriting)) return 'idle';
+        if (!this.step(!mayStart && !this.isRewriting)) return 'idle';
       } catch (error) {
         this.#recordError(error);
         return 'idle';
@@ -122,6 +144,7 @@ export class Background {
    */
   step(onlyFlush: boolean): boolean {
     if (this.#isStopped) return false;
+    this.#priority = 'high';
     if (this.#installer.isPending) {
       this.#finishInstall();
       return true;
@@ -133,6 +156,7 @@ export class Background {
       return true;
     }
     if (onlyFlush) return false;
+    this.#priority = 'low';
     this.#lowPriority ??= this.#start(this.#host.nextJob(false));
     if (this.#lowPriority === undefined) return false;
     if (this.#advance(this.#lowPriority)) this.#lowPriority = undefined;
@@ -222,7 +246,8 @@ export class Background {
   #finishInstall(): void {
     const kind = this.#installing!;
     const manifest = this.#installer.finish()!;
-    this.lastError = undefined;
+    this.#failures.high.message = undefined;
+    this.#failures.low.message = undefined;
     if (kind === 'flush') {
       this.flushes++;
       this.lastFlushMs = this.#host.clock.monotonic() - this.#flushStartedAt;
@@ -236,8 +261,11 @@ export class Background {
    */
   #recordError(error: unknown): void {
     if (!isIoError(error) && !(error instanceof CorruptionError)) throw error;
-    this.lastError = error.message;
-    this.#retryAt = this.#host.clock.monotonic() + RETRY_MS;
+    const failure = this.#failures[this.#priority];
+    failure.retryAt = this.#host.clock.monotonic() + RETRY_MS;
+    // The job has stopped in time, and the planner reports that it waits.
+    if (error instanceof NoRoomError) return;
+    failure.message = error.message;
     this.#host.logger.error('TDB', `background work failed, will retry: ${error.message}`);
   }
 }

@@ -1,41 +1,14 @@
-import { CorruptionError } from '@tdnode/common';
-import { hasShortBlocks, planCompactions, planFullCompaction } from '../compact/plan.ts';
-import type { StoreHealer } from '../heal/store-healer.ts';
-import type { FileSet } from '../manifest/file-set.ts';
-import type { SegmentEntry } from '../manifest/manifest.ts';
-import { readFooter } from '../segment/footer.ts';
+import { hasReadableIndex, salvageJob } from '../heal/salvage.ts';
 import type { Job } from './background.ts';
-import {
-  checksumJob,
-  flushJob,
-  compactionJob,
-  retentionJob,
-  type FrozenMemtable,
-  type JobContext,
-} from './jobs.ts';
-
-/** The number of footers to read per step. */
-const FOOTERS_AT_ONCE = 64;
-
-/**
- * Compaction is behind when a plan has this many files, a few more than the 16 that trigger one for
- * files with long blocks.
- */
-const BEHIND_FILES = 18;
+import { CompactionPlanner, type CompactionHost, type NextRewrite } from './compaction-planner.ts';
+import { checksumJob, flushJob, retentionJob, type FrozenMemtable } from './jobs.ts';
 
 /** The planner's inputs. They are getters that reflect the store's current state. */
-export interface PlannerHost {
-  readonly context: JobContext;
-  readonly healer: StoreHealer;
+export interface PlannerHost extends CompactionHost {
   /** The `seq` of each file whose partition's expiry can no longer be rolled back. */
   readonly removable: readonly number[];
   /** The frozen memtable, if it may be flushed now. */
   readonly flushable: FrozenMemtable | undefined;
-  /**
-   * Whether an unflushed drop may still be rolled back. If so, no compaction starts, because it
-   * would omit the table's rows.
-   */
-  readonly hasUndoableDrop: boolean;
 }
 
 /**
@@ -43,62 +16,14 @@ export interface PlannerHost {
  * segments), flush, healing, compaction, and missing checksums.
  */
 export class JobPlanner {
+  readonly compactions: CompactionPlanner;
   readonly #host: PlannerHost;
-  /**
-   * Partitions in which a compaction met a corrupt file. They are not compacted until a salvage (a
-   * rewrite of a corrupt file's readable rows) has finished or the store is reopened.
-   */
-  readonly #uncompactable = new Set<number>();
   /** Files whose checksum job has been started. */
   readonly #checksummed = new Set<number>();
-  /** The compactions that are due, and the files that they were planned for. */
-  #planned: { readonly files: FileSet; readonly plans: readonly SegmentEntry[][] } | undefined;
-  /** Files with a lower `seq` are to be rewritten because of `compactAll`. */
-  #requestedBelow = 0;
-  /**
-   * By `seq`: the files whose format has been read, and those among them that are to be rewritten
-   * in format 2.
-   */
-  readonly #formatChecked = new Set<number>();
-  readonly #oldFormat = new Set<number>();
-  #knowsFormats = false;
 
   constructor(host: PlannerHost) {
     this.#host = host;
-  }
-
-  /** Called after a corrupt segment was salvaged. Allows all partitions to be compacted again. */
-  onSalvaged(): void {
-    this.#uncompactable.clear();
-    this.#planned = undefined;
-  }
-
-  /** Called when the set of files has changed. Invalidates the cached plans. */
-  filesChanged(): void {
-    if (!this.hasRequestedCompaction) this.#requestedBelow = 0;
-    this.#planned = undefined;
-  }
-
-  /** Requests a rewrite of all current files. */
-  compactAll(): void {
-    this.#requestedBelow = this.#host.context.nextSeq;
-    this.#planned = undefined;
-  }
-
-  /** Whether files remain that `compactAll` is to rewrite. */
-  get hasRequestedCompaction(): boolean {
-    return this.#requestedBelow > 0 && this.#planRequested().length > 0;
-  }
-
-  /** Bytes of the files that are to be rewritten, for any reason. */
-  get backlogBytes(): number {
-    const files = new Set(this.#plans.flat());
-    return [...files].reduce((sum, { info }) => sum + info.sizeBytes, 0);
-  }
-
-  /** Whether files pile up faster than they are merged. */
-  get isCompactionBehind(): boolean {
-    return this.#plans.some((plan) => plan.length >= BEHIND_FILES);
+    this.compactions = new CompactionPlanner(host);
   }
 
   next(onlyFlush: boolean): Job | undefined {
@@ -106,7 +31,7 @@ export class JobPlanner {
     if (removable.length > 0) return retentionJob(context, removable);
     if (flushable !== undefined) return flushJob(context, flushable);
     if (onlyFlush) return undefined;
-    return this.#host.healer.nextJob() ?? this.#nextCompaction() ?? this.#nextChecksum();
+    return this.#host.healer.manifestRepair() ?? this.#nextRewrite() ?? this.#nextChecksum();
   }
 
   /**
@@ -122,81 +47,33 @@ export class JobPlanner {
     return checksumJob(context, file, (error) => this.#host.healer.reportCorruption(error));
   }
 
-  #nextCompaction(): Job | undefined {
-    const { context, hasUndoableDrop } = this.#host;
-    if (!this.#knowsFormats && context.format >= 2) this.#findOldFormatFiles();
-    // A dropped table may come back in a rollback, so wait until the drop is flushed.
-    if (hasUndoableDrop) return undefined;
-    const [plan] = this.#plans;
-    if (plan === undefined) return undefined;
-    const seqs = new Set(plan.map(({ seq }) => seq));
-    const sources = context.files.files.filter((file) => seqs.has(file.entry.seq));
-    return compactionJob(context, sources, (error) => {
-      this.#uncompactable.add(plan[0]!.partition);
-      this.#planned = undefined;
-      this.#host.healer.reportCorruption(error);
-    });
-  }
-
-  /** All pending compactions, most urgent first. Each plan lists the files to merge into one. */
-  get #plans(): readonly SegmentEntry[][] {
-    const { files } = this.#host.context;
-    if (this.#planned?.files !== files) this.#planned = { files, plans: this.#plan() };
-    return this.#planned.plans;
-  }
-
-  #plan(): SegmentEntry[][] {
-    const { files, sizes } = this.#host.context;
-    const entries = files.files
-      .map(({ entry }) => entry)
-      .filter(({ partition }) => !this.#uncompactable.has(partition));
-    const mergeable = this.#mergeable();
-    return [
-      ...this.#planRequested(),
-      ...entries.filter((entry) => files.tombstones.affects(entry)).map((one) => [one]),
-      ...planCompactions(mergeable, sizes),
-      ...mergeable.filter(({ seq }) => this.#oldFormat.has(seq)).map((one) => [one]),
-    ];
-  }
-
-  #planRequested(): SegmentEntry[][] {
-    return this.#requestedBelow === 0
-      ? []
-      : planFullCompaction(this.#mergeable(), this.#requestedBelow);
-  }
-
-  /**
-   * The files of partitions that have neither corrupt files nor holes (ranges of rows lost to
-   * corruption).
-   */
-  #mergeable(): SegmentEntry[] {
-    const { files } = this.#host.context;
-    const withHoles = new Set((files.manifest.holes ?? []).map(({ partition }) => partition));
-    return files.files
-      .map(({ entry }) => entry)
-      .filter(({ partition }) => !this.#uncompactable.has(partition) && !withHoles.has(partition));
-  }
-
-  /**
-   * Finds the files of format 1 that format 2 would make smaller by putting several tables in a
-   * block. Reads a few footers at each call.
-   */
-  #findOldFormatFiles(): void {
-    const { files, sizes } = this.#host.context;
-    const unknown = files.files.filter(
-      ({ entry }) => !this.#formatChecked.has(entry.seq) && hasShortBlocks(entry, sizes),
-    );
-    this.#knowsFormats = unknown.length <= FOOTERS_AT_ONCE;
-    for (const file of unknown.slice(0, FOOTERS_AT_ONCE)) {
-      this.#formatChecked.add(file.entry.seq);
-      try {
-        if (readFooter(file).format !== 1) continue;
-        this.#oldFormat.add(file.entry.seq);
-        this.#planned = undefined;
-      } catch (error) {
-        if (!(error instanceof CorruptionError)) throw error;
-        this.#host.healer.reportCorruption(error);
-      }
+  /** A salvage that does not fit lets compactions go first, since they may free space. */
+  #nextRewrite(): Job | undefined {
+    const salvage = this.#nextSalvage();
+    if (salvage.kind === 'ready') return salvage.job;
+    const compaction = this.compactions.next();
+    if (compaction.kind === 'ready') return compaction.job;
+    if (salvage.kind === 'idle' && compaction.kind === 'idle') {
+      const bytes = Math.min(salvage.bytes, compaction.bytes);
+      this.#host.room.waitFor(bytes === Infinity ? 0 : bytes);
     }
+    return undefined;
+  }
+
+  #nextSalvage(): NextRewrite {
+    const { context, healer, room } = this.#host;
+    let bytes = Infinity;
+    for (const file of healer.filesToSalvage) {
+      const newJob = (): Job =>
+        salvageJob(context, file, (error) => healer.reportCorruption(error));
+      const need = room.needOf(file.entry);
+      const roomBytes = room.bytes;
+      if (need <= roomBytes && !room.isPaused(file.entry, roomBytes))
+        return { kind: 'ready', job: room.reserving(newJob(), [file.entry], roomBytes) };
+      // Nothing of such a file is written again.
+      if (!hasReadableIndex(file)) return { kind: 'ready', job: newJob() };
+      bytes = Math.min(bytes, need);
+    }
+    return { kind: 'idle', bytes };
   }
 }

@@ -95,13 +95,18 @@ export function flushJob(context: JobContext, { memtable, upTo }: FrozenMemtable
   };
 }
 
+/** The columns that a compaction keeps, or undefined if it omits the table. */
+export function survivingColumns(context: JobContext, tid: number): readonly Column[] | undefined {
+  return context.dropped.has(tid) ? undefined : context.columnsOf(tid);
+}
+
 /** Merges adjacent files of one partition. */
 export function compactionJob(
   context: JobContext,
   sources: readonly IndexedFile[],
   onCorruption: (error: CorruptionError) => void,
   { columnsOf, narrow }: RewriteRules = {
-    columnsOf: (tid) => (context.dropped.has(tid) ? undefined : context.columnsOf(tid)),
+    columnsOf: (tid) => survivingColumns(context, tid),
     narrow: (ranges) => ranges,
   },
 ): Job {
@@ -109,6 +114,7 @@ export function compactionJob(
   const { tombstones } = context.files;
   const removed = sources.map((file) => file.entry.seq);
   const seq = context.allocateSeqs(1);
+  const omitted = new Set(context.dropped.upTo(Infinity));
   const input = {
     files: sources,
     seq,
@@ -122,7 +128,7 @@ export function compactionJob(
     kind: 'compaction',
     run: (output) => runCompaction(input, output),
     edit: (added) => ({
-      droppedTids: droppedLeft(context, new Set(removed)),
+      droppedTids: droppedLeft(context, new Set(removed), (tid) => !omitted.has(tid)),
       tombstones: tombstonesLeft(context, removed, added),
       nextSeq: context.nextSeq,
       removed,
@@ -200,17 +206,23 @@ function tombstonesLeft(
 const MAX_INDEX_LOOKUPS = 10_000;
 
 /**
- * The dropped tables that may have rows in the files other than `removed`. The job's output has
- * none.
+ * The dropped tables that may have rows in the files other than `removed`. The job's output may
+ * have those that were dropped while it ran.
  */
-function droppedLeft(context: JobContext, removed: ReadonlySet<number>): number[] {
+function droppedLeft(
+  context: JobContext,
+  removed: ReadonlySet<number>,
+  mayBeInOutput: (tid: number) => boolean = () => false,
+): number[] {
   const tids = context.files.manifest.droppedTids;
   const others = context.files.files.filter((file) => !removed.has(file.entry.seq));
-  return tids.filter((tid) =>
-    others.some((file) => {
-      if (!file.mayHold(tid, -Infinity, Infinity)) return false;
-      if (tids.length > MAX_INDEX_LOOKUPS || !file.isIndexed) return true;
-      return mayHaveRun(file, tid, ALL_TIMES);
-    }),
+  return tids.filter(
+    (tid) =>
+      mayBeInOutput(tid) ||
+      others.some((file) => {
+        if (!file.mayHold(tid, -Infinity, Infinity)) return false;
+        if (tids.length > MAX_INDEX_LOOKUPS || !file.isIndexed) return true;
+        return mayHaveRun(file, tid, ALL_TIMES);
+      }),
   );
 }

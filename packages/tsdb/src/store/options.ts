@@ -38,6 +38,8 @@ export interface StoreStats {
   readonly fileRows: number;
   /** Bytes of the files that compaction has yet to rewrite. */
   readonly compactionBacklog: number;
+  /** The disk space that the smallest waiting compaction or salvage needs, or 0 if none waits. */
+  readonly compactionWaitsForBytes: number;
   readonly flushedVersion: number;
   /** The error of the last failed background job. It is cleared when a job succeeds. */
   readonly lastError: string | undefined;

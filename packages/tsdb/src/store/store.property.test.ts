@@ -457,7 +457,7 @@ test.each([
           checkAll(model);
           checkBatches(model, [1, 2, 3, 4], -Infinity, Infinity);
           while (model.store.runSlice(0) === 'more');
-          expect(model.store.hasRequestedCompaction).toBe(false);
+          expect(model.store.hasRequestedCompaction()).toBe(false);
           expect(model.store.stats().compactionBacklog).toBe(0);
           checkAll(model);
           model.store.close();

@@ -1,8 +1,10 @@
 import {
   MAX_BATCH_ROWS,
+  diskAccountOf,
   nextTime,
   timeArithmetic,
   type DbOptions,
+  type DiskAccount,
   type SubmitGroup,
   type Trash,
 } from '@tdnode/common';
@@ -47,19 +49,23 @@ import { PageCache } from '../segment/page-cache.ts';
 import type { SegmentFormat } from '../segment/segment-types.ts';
 import { blockRowsFor, blockSizes } from '../segment/segment-writer.ts';
 import type { UsageByOwner } from '../usage/file-usage.ts';
+import { SpaceMeter, type SegmentSpace } from '../usage/space-meter.ts';
+import type { TableStates } from '../usage/table-states.ts';
 import { UsageMeter } from '../usage/usage-meter.ts';
 import { Background, type JobKind } from './background.ts';
+import type { CompactionScope } from './compaction-planner.ts';
 import { countRows } from './count-rows.ts';
 import { coveringRanges } from './covering-ranges.ts';
 import { DroppedTables } from './dropped-tables.ts';
 import { EarlierRows } from './earlier-rows.ts';
 import { JobPlanner, type PlannerHost } from './job-planner.ts';
-import type { FrozenMemtable, JobContext } from './jobs.ts';
+import { survivingColumns, type FrozenMemtable, type JobContext } from './jobs.ts';
 import { fileLanes, memtableLanes, type CursorSources } from './lanes.ts';
 import { LinkedSegment } from './linked-segment.ts';
 import { openManifest } from './open-manifest.ts';
 import type { StoreOptions, StoreStats } from './options.ts';
 import { NewestTimes } from './newest-times.ts';
+import { RewriteRoom } from './rewrite-room.ts';
 import { RowSearch, type FoundRows, type WantedValues } from './row-search.ts';
 
 /** A flush is due when the active memtable exceeds this share of `cache` × `blocks`. */
@@ -69,6 +75,8 @@ const MEMORY_SHARE = 1 / 3;
  * quiet vnode.
  */
 const FLUSH_INTERVAL_MS = 10 * 60_000;
+/** The same if the disk is short and rows were deleted, since only flushed deletes free space. */
+const SHORTAGE_FLUSH_MS = 5000;
 /**
  * Tombstones slow scans down until they are flushed and compacted. So a flush is also due once
  * corrections have left `SOME_TOMBSTONES` and paused for `CORRECTION_PAUSE_MS`, and at `MANY_TOMBSTONES`.
@@ -113,6 +121,10 @@ export class Store {
   readonly #background: Background;
   readonly #planner: JobPlanner;
   readonly #usage = new UsageMeter();
+  readonly #meter: SpaceMeter;
+  readonly #room: RewriteRoom;
+  /** See `SegmentSpace.replacedBytes`. */
+  #replacedBytes = 0;
   readonly #dropped: DroppedTables;
   readonly #expired = new ExpiredPartitions();
   readonly #trash: Trash;
@@ -173,6 +185,9 @@ export class Store {
     });
     // The rows of a hole may come back at any time.
     this.newest = new NewestTimes(this.healer.holes.length > 0 ? Infinity : this.#newestInFiles);
+    this.#meter = this.#newMeter();
+    const account = (): DiskAccount => diskAccountOf(options.fs, options.dir);
+    this.#room = new RewriteRoom({ ...options, meter: this.#meter, account });
     this.#planner = new JobPlanner(this.#plannerHost());
     this.#background = new Background(
       {
@@ -283,6 +298,7 @@ export class Store {
     if (version <= this.flushedVersion) return;
     this.#recordRemoval(version);
     this.#dropVersion = version;
+    this.#meter.tablesDropped(this.#nextSeq);
     if (this.#isUndoable) this.#background.abandonRewriting(); // a compaction would omit their rows
     for (const tid of tids) {
       this.#dropped.add(tid, version);
@@ -404,7 +420,7 @@ export class Store {
    * failed.
    */
   get flushError(): string | undefined {
-    return this.#frozen === undefined ? undefined : this.#background.lastError;
+    return this.#frozen === undefined ? undefined : this.#background.flushError;
   }
 
   /**
@@ -420,7 +436,8 @@ export class Store {
     const hasPaused = now - this.#correctedAt > CORRECTION_PAUSE_MS;
     if (this.#active.tombstones.count >= (hasPaused ? SOME_TOMBSTONES : MANY_TOMBSTONES))
       return true;
-    return now - this.#unflushedSince > FLUSH_INTERVAL_MS;
+    const holdsGarbage = this.#active.tombstones.count > 0 && this.#room.isShort;
+    return now - this.#unflushedSince > (holdsGarbage ? SHORTAGE_FLUSH_MS : FLUSH_INTERVAL_MS);
   }
 
   /**
@@ -449,7 +466,10 @@ export class Store {
   runSlice(deadline: number, mayCompact = true): 'idle' | 'more' {
     this.#files.evictIdleIndexes(this.#options.clock.monotonic());
     this.#trash.tick();
-    return this.#background.run(deadline, mayCompact);
+    // Writes may be waiting for a flush, so then the meter takes only one step.
+    this.#meter.run(this.#frozen === undefined ? deadline : -Infinity);
+    const state = this.#background.run(deadline, mayCompact);
+    return this.#meter.isBusy ? 'more' : state;
   }
 
   /** Completes the current flush synchronously, if `flushPermittedVersion` allows it. Throws on I/O errors. */
@@ -467,22 +487,38 @@ export class Store {
   }
 
   /**
-   * Requests a rewrite of all current files, merging those of each partition, without the rows and
+   * Requests a rewrite of the current files in `scope`, merging neighbours, without the rows and
    * columns that flushed deletes and drops have removed. `runSlice` does the work. Partitions with
    * corrupt files or holes are left alone.
    */
-  compact(): void {
-    this.#planner.compactAll();
+  compact(scope: CompactionScope = 'all'): void {
+    this.#planner.compactions.request(scope);
   }
 
   /** Whether a compaction is running and files are piling up. */
   get isCompactionBehind(): boolean {
-    return this.isRewriting && this.#planner.isCompactionBehind;
+    return this.isRewriting && this.#planner.compactions.isBehind;
   }
 
   /** Whether files remain that `compact` is to rewrite. Automatic compactions do not count. */
-  get hasRequestedCompaction(): boolean {
-    return this.#planner.hasRequestedCompaction;
+  hasRequestedCompaction(scope: CompactionScope = 'all'): boolean {
+    return this.#planner.compactions.isRequested(scope);
+  }
+
+  /** Describes the space that a compaction of all files lacks, once it has done all that fits. */
+  get compactionLack(): string | undefined {
+    return this.#planner.compactions.lack;
+  }
+
+  /** Lets `space` tell dropped, moved and expired rows from live ones. */
+  setTableStates(states: TableStates): void {
+    this.#meter.states = states;
+  }
+
+  /** Does no I/O. `runSlice` keeps the figures up to date. */
+  get space(): SegmentSpace {
+    const { totals, isMeasured } = this.#meter;
+    return { ...totals, isMeasured, replacedBytes: this.#replacedBytes };
   }
 
   /**
@@ -705,7 +741,8 @@ export class Store {
       files: manifest.segments.length,
       fileBytes: manifest.segments.reduce((sum, { info }) => sum + info.sizeBytes, 0),
       fileRows: manifest.segments.reduce((sum, { info }) => sum + info.rows, 0),
-      compactionBacklog: this.#planner.backlogBytes,
+      compactionBacklog: this.#planner.compactions.backlogBytes,
+      compactionWaitsForBytes: this.#room.waitsForBytes,
       flushedVersion: manifest.flushedVersion,
       lastError: this.#background.lastError,
       flushes: this.#background.flushes,
@@ -780,11 +817,29 @@ export class Store {
     };
   }
 
+  #newMeter(): SpaceMeter {
+    const context = this.#jobContext();
+    const meter = new SpaceMeter({
+      clock: this.#options.clock,
+      logger: this.#options.logger,
+      files: () => this.#files,
+      columnsOf: (tid) => survivingColumns(context, tid),
+      onCorruption: (error) => this.healer.reportCorruption(error),
+      onMeasured: () => this.#planner.compactions.filesChanged(),
+    });
+    if (!this.#dropped.isEmpty) meter.tablesDropped(this.#nextSeq);
+    return meter;
+  }
+
   #plannerHost(): PlannerHost {
     // eslint-disable-next-line @typescript-eslint/no-this-alias -- as above
     const store = this;
     return {
       context: this.#jobContext(),
+      clock: this.#options.clock,
+      meter: this.#meter,
+      room: this.#room,
+      makeFlushDue: () => this.makeFlushDue(),
       healer: this.healer,
       get removable() {
         const { segments } = store.#files.manifest;
@@ -826,7 +881,9 @@ export class Store {
     for (const file of this.#files.allFiles) {
       if (kept.has(file.entry.seq)) continue;
       const isExpired = kind === 'retention';
+      this.#replacedBytes += file.entry.info.sizeBytes;
       file.markObsolete((path) => {
+        this.#replacedBytes -= file.entry.info.sizeBytes;
         if (isExpired) this.#trash.put(path);
         else if (kind === 'salvage') this.healer.disposeSalvaged(path);
         else fs.unlink(path);
@@ -837,8 +894,8 @@ export class Store {
     this.#publishFiles(manifest);
     if (kind === 'salvage' || kind === 'patch') this.#latest.clear();
     this.#dropped.retainListed(manifest.droppedTids, manifest.flushedVersion);
-    this.#planner.filesChanged();
-    if (kind === 'salvage') this.#planner.onSalvaged();
+    this.#planner.compactions.filesChanged();
+    if (kind === 'salvage') this.#planner.compactions.onSalvaged();
     if (kind === 'flush') {
       this.#frozen = undefined;
       this.#flushRequiredVersion = 0;

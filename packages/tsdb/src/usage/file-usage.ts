@@ -1,7 +1,10 @@
 /** Divides the bytes of a segment file among the owners of its tables, from its index alone. */
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { IndexPage } from '../segment/index-page.ts';
+import type { RunDirectory } from '../segment/run-directory.ts';
 import { HEADER_BYTES } from '../segment/segment-format.ts';
+import type { SegmentInfo } from '../segment/segment-types.ts';
+import type { StoredBlock } from '../segment/stored-block.ts';
 
 /** What some tables take. Deleted and overwritten rows count until they are compacted. */
 export interface Usage {
@@ -32,54 +35,72 @@ export function usageOf(usages: UsageByOwner, owner: number): Usage {
   return usage;
 }
 
-/** Reads only the index pages that may have several owners, and yields after each. Throws CorruptionError. */
-export function* measureFile(
-  file: SegmentFile,
-  owners: TableOwners,
-): Generator<void, UsageByOwner> {
-  const usages: UsageByOwner = new Map();
-  const { info } = file.entry;
-  const addWhole = (tid: number, rows: number, bytes: number): void => {
-    const usage = usageOf(usages, owners.owner[tid]!);
-    usage.rows += rows;
-    usage.bytes += bytes;
-  };
-  if (owners.sameFrom[info.tidLast]! <= info.tidFirst) {
-    addWhole(info.tidFirst, info.rows, info.sizeBytes);
-    return usages;
-  }
-  const { pages, format } = file.reader();
-  let start = HEADER_BYTES;
-  for (const [number, { tidFirst, tidLast, rows, offset, size }] of pages.entries()) {
-    // From format 2 on a page follows its blocks, so its place gives their size.
-    if (format > 1 && owners.sameFrom[tidLast]! <= tidFirst)
-      addWhole(tidFirst, rows, offset + size - start);
-    else {
-      addPage(usages, file.reader().page(number), owners);
-      yield;
-    }
-    start = offset + size;
-  }
-  scaleTo(info.sizeBytes, [...usages.values()]);
-  return usages;
+/** The rows of a file or of an index page. */
+export type TableSpan = Pick<SegmentInfo, 'tidFirst' | 'tidLast' | 'tsFirst' | 'tsLast' | 'rows'>;
+
+/** Receives each part of a file once, in pieces as large as it accepts. */
+export interface FileVisitor {
+  /** Returns false, and counts nothing, if it needs smaller pieces. */
+  addWhole(span: TableSpan, bytes: number): boolean;
+  /** `runs` are the numbers of the block's runs in its page. */
+  addBlock(block: StoredBlock, runs: RunDirectory['byBlock'], bytesPerRow: number): void;
 }
 
-function addPage(usages: UsageByOwner, page: IndexPage, { owner }: TableOwners): void {
+/** Reads only the index pages that the visitor needs, and yields after each read. Throws CorruptionError. */
+export function* walkFile(file: SegmentFile, visitor: FileVisitor): Generator<void, void> {
+  const { info } = file.entry;
+  if (visitor.addWhole(info, info.sizeBytes)) return;
+  const { pages, format } = file.reader();
+  yield;
+  let start = HEADER_BYTES;
+  for (const [number, entry] of pages.entries()) {
+    const end = entry.offset + entry.size;
+    // From format 2 on a page follows its blocks, so its place gives their size.
+    if (format === 1 || !visitor.addWhole(entry, end - start)) {
+      walkPage(file.reader().page(number), visitor);
+      yield;
+    }
+    start = end;
+  }
+}
+
+function walkPage(page: IndexPage, visitor: FileVisitor): void {
   const { runs, entry } = page;
   const indexBytesPerBlock = entry.size / entry.blocks;
   for (let number = 0; number < entry.blocks; number++) {
-    const { size, rows, tidFirst } = page.block(number);
-    const bytesPerRow = (size + indexBytesPerBlock) / rows;
+    const block = page.block(number);
     const own = runs.byBlock.subarray(runs.blockStart[number], runs.blockStart[number + 1]);
-    const isShared = own.some((run) => owner[runs.tid[run]!] !== owner[tidFirst]);
-    for (const run of own) {
-      const usage = usageOf(usages, owner[runs.tid[run]!]!);
-      const bytes = runs.rows[run]! * bytesPerRow;
-      usage.rows += runs.rows[run]!;
-      usage.bytes += bytes;
-      if (isShared) usage.sharedBytes += bytes;
-    }
+    visitor.addBlock(block, own, (block.size + indexBytesPerBlock) / block.rows);
   }
+}
+
+/** Reads only the index pages that may have several owners. Throws CorruptionError. */
+export function* measureFile(
+  file: SegmentFile,
+  { owner, sameFrom }: TableOwners,
+): Generator<void, UsageByOwner> {
+  const usages: UsageByOwner = new Map();
+  yield* walkFile(file, {
+    addWhole({ tidFirst, tidLast, rows }, bytes) {
+      if (sameFrom[tidLast]! > tidFirst) return false;
+      const usage = usageOf(usages, owner[tidFirst]!);
+      usage.rows += rows;
+      usage.bytes += bytes;
+      return true;
+    },
+    addBlock({ page: { runs }, tidFirst }, own, bytesPerRow) {
+      const isShared = own.some((run) => owner[runs.tid[run]!] !== owner[tidFirst]);
+      for (const run of own) {
+        const usage = usageOf(usages, owner[runs.tid[run]!]!);
+        const bytes = runs.rows[run]! * bytesPerRow;
+        usage.rows += runs.rows[run]!;
+        usage.bytes += bytes;
+        if (isShared) usage.sharedBytes += bytes;
+      }
+    },
+  });
+  scaleTo(file.entry.info.sizeBytes, [...usages.values()]);
+  return usages;
 }
 
 /** Spreads the header, root and footer over the owners, in integers that add up to the file's size. */

@@ -26,8 +26,7 @@ export class UsageMeter {
   ): Generator<void, UsageByOwner> {
     const totals: UsageByOwner = new Map();
     for (const memtable of memtables) yield* addUnflushed(totals, memtable, ownerOf);
-    const tidEnd = files.reduce((end, { entry }) => Math.max(end, entry.info.tidLast + 1), 0);
-    const owners = yield* listOwners(tidEnd, ownerOf);
+    const owners = yield* listOwners(files, ownerOf);
     const known = this.#knownFor(owners);
     let pairs = 0;
     for (const file of files) {
@@ -50,10 +49,12 @@ export class UsageMeter {
   }
 }
 
-function* listOwners(
-  tidEnd: number,
+/** Lists the owners of all tids that the files may have. */
+export function* listOwners(
+  files: readonly SegmentFile[],
   ownerOf: (tid: number) => number,
 ): Generator<void, TableOwners> {
+  const tidEnd = files.reduce((end, { entry }) => Math.max(end, entry.info.tidLast + 1), 0);
   const owner = new Float64Array(tidEnd);
   const sameFrom = new Uint32Array(tidEnd);
   for (let tid = 1; tid < tidEnd; tid++) {

@@ -20,6 +20,7 @@
  */
 import {
   CorruptionError,
+  NoRoomError,
   REPAIR_ADVICE,
   type Clock,
   type FileSystem,
@@ -106,6 +107,8 @@ export class VnodeHealer implements RefillMachine {
   #resignAt = -Infinity;
   readonly #writers = new Set<PatchWriter>();
   #lastPatchNumber = 0;
+  /** Whether the last patch did not fit on the disk. The other replica keeps asking for it. */
+  #patchLacksRoom = false;
   #repairs = 0;
   #verification: Verification | undefined;
 
@@ -483,9 +486,13 @@ export class VnodeHealer implements RefillMachine {
     try {
       if (writer === undefined) return this.#verification?.step() === true || this.scrub.step();
       writer.step();
+      if (writer.isWritten) this.#patchLacksRoom = false;
     } catch (error) {
       if (!(error instanceof CorruptionError) && !isDiskError(error)) throw error;
-      this.#log('warn', `${writer === undefined ? 'scrub' : 'patch'} failed: ${error.message}`);
+      const lacksRoom = error instanceof NoRoomError;
+      if (!lacksRoom || !this.#patchLacksRoom)
+        this.#log('warn', `${writer === undefined ? 'scrub' : 'patch'} failed: ${error.message}`);
+      this.#patchLacksRoom = lacksRoom;
       this.noteError(error);
       if (writer !== undefined) this.#cancel(writer);
     }

@@ -75,6 +75,9 @@ export class Meta {
   hasCorrections = false;
   /** Whether the change `trackRemovals` was applied. */
   tracksRemovals = false;
+  /** Counts the changes that hide, move or bring back tables or columns. */
+  purposeChanges = 0;
+  #hasKeptColumns: boolean | undefined;
   readonly #schemas = new Map<number, MetaSchema>();
   #byNumber: (MetaSchema | undefined)[] = [undefined];
   #servedTables: number | undefined;
@@ -98,6 +101,12 @@ export class Meta {
   columnsOf(tid: number): readonly Column[] | undefined {
     const schema = this.schemaOf(tid);
     return schema && storedColumnsOf(schema);
+  }
+
+  /** Whether any dropped column can be brought back. */
+  get hasKeptColumns(): boolean {
+    this.#hasKeptColumns ??= [...this.schemas()].some(({ keptColumns }) => keptColumns.length > 0);
+    return this.#hasKeptColumns;
   }
 
   name(tid: number): string {
@@ -239,6 +248,8 @@ export class Meta {
       case 'keepColumns': {
         const schema = this.#schemas.get(change.uid);
         if (schema !== undefined) schema.keptColumns = change.columns;
+        this.#hasKeptColumns = undefined;
+        this.purposeChanges++;
         return [];
       }
       case 'once':
@@ -295,6 +306,7 @@ export class Meta {
 
   #applyMarkChange(change: MarkChange): number[] {
     if (change.kind === 'reveal') this.#rename(change);
+    if (change.kind !== 'seal' && change.kind !== 'placement') this.purposeChanges++;
     return this.marks.apply(change).flatMap((uid) => this.#dropTable(uid));
   }
 
@@ -396,6 +408,7 @@ export class Meta {
 
   #forget(schema: MetaSchema): void {
     this.#schemas.delete(schema.uid);
+    if (schema.keptColumns.length > 0) this.#hasKeptColumns = undefined;
     this.#byNumber[schema.number] = undefined;
   }
 }
