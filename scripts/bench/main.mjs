@@ -18,6 +18,7 @@ const SCRIPTS = {
   'scale-out': 'one host grows to three and six under load',
   'short-cluster': 'CPU time of short requests in a cluster',
   soak: 'an hour of mixed load, to find leaks',
+  split: 'CPU time, disk space and bytes written by splits',
   subscribe: 'delay and throughput of consumers',
   writer: 'the writer of connect() beside taosdemo',
 };

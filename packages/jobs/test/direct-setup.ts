@@ -43,7 +43,11 @@ export const TABLES = [
  * Runs `event` before a job's next calls to a new vgroup. In a split, the snapshot precedes `begin`,
  * and writes have stopped by `finish`.
  */
-export function before(step: 'begin' | 'finish', event: () => Promise<unknown>, times = 1): void {
+export function before(
+  step: 'begin' | 'write' | 'finish',
+  event: () => Promise<unknown>,
+  times = 1,
+): void {
   const original: (this: NewVgroup, request: never) => Promise<unknown> = Reflect.get(
     NewVgroup.prototype,
     step,

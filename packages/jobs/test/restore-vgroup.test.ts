@@ -34,6 +34,18 @@ test('tables keep their current names, dropped ones stay away, and losses are na
   ]);
 });
 
+test('a column that was dropped after the backup can still be brought back', async () => {
+  const { first, rows } = await loseVgroup(
+    'alter stable d.meters add column w int',
+    'alter stable d.meters drop column v',
+  );
+  await sql(first, 'restore vgroup 2');
+  await sql(first, 'compact database d');
+  const id = (await sql(first, 'show dropped'))[0]![6];
+  await sql(first, `undo ${String(id)}`);
+  expect(await rows()).toEqual([0, 1, 2].map((i) => [`t${i}`, i]));
+});
+
 test('after drop vgroup, a table that was dropped before stays away', async () => {
   const { first, rows } = await loseVgroup('drop table d.t0');
   await sql(first, 'drop vgroup 2');

@@ -17,7 +17,7 @@ test('a split keeps schemas, tags, deletes and dropped tables, and frees the mov
     await sql(first, `insert into d.a values (now - ${age}d, 'a') d.b values (now - ${age}d, 'b')`);
   }
   await sql(first, 'delete from d.meters where ts < now - 60h');
-  await sql(first, 'alter table d.t1 set tag g = 100');
+  await sql(first, 'alter table d.t7 set tag g = 100');
   await sql(first, 'alter stable d.meters add column w double');
   const before = await contentsOf(first, 'd');
   await sql(first, 'drop table d.t3');
@@ -36,9 +36,9 @@ test('a split keeps schemas, tags, deletes and dropped tables, and frees the mov
   await first.startServing();
   expect(await contentsOf(first, 'd')).toEqual(before);
   await sql(first, 'alter stable d.meters add tag site int');
-  await sql(first, 'alter table d.t1 set tag site = 7');
+  await sql(first, 'alter table d.t7 set tag site = 7');
   await sql(first, 'alter table d.b add column c int');
-  await sql(first, "insert into d.b values (now, 'b', 1) d.t1 values (now, 1, 0.5)");
+  await sql(first, "insert into d.b values (now, 'b', 1) d.t7 values (now, 1, 0.5)");
   expect(await sql(first, 'select count(*), sum(w) from d.meters where site = 7')).toEqual([
     [3, 0.5],
   ]);

@@ -57,12 +57,7 @@ export { feedRecords } from './sdb/apply-feed.ts';
 export { applyRecord } from './sdb/apply.ts';
 export { decodeBatch, encodeBatch } from './sdb/batch.ts';
 export { checkKeep, newOptions } from './catalog/db-options.ts';
-export {
-  lastChangeOf,
-  normalTableChanges,
-  schemaChange,
-  type SchemaDefinition,
-} from './sdb/change-queue.ts';
+export { lastChangeOf, schemaChange, type SchemaDefinition } from './sdb/change-queue.ts';
 export {
   NO_MARKS,
   isHidden,

@@ -15,6 +15,7 @@ export { OpenFiles } from './manifest/open-files.ts';
 export { CacheEntry, PageCache } from './segment/page-cache.ts';
 export { statedFormat } from './segment/footer.ts';
 export type { SegmentFormat } from './segment/segment-types.ts';
+export type { Extract, ExtractPiece } from './extract/extract.ts';
 export type { PinnedSegments } from './manifest/pinned-segments.ts';
 export { contains, readHoles, writeHoles } from './heal/holes.ts';
 export type { PatchRequest } from './heal/store-healer.ts';

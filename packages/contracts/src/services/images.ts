@@ -46,6 +46,25 @@ const file = struct({
 });
 export type ImageFile = TypeOf<typeof file>;
 
+/** Until the last piece of a file, `size` may be any number beyond the piece's end, and `crc` is ignored. */
+const filePiece = { file, offset: count, bytes };
+export type FilePiece = ObjectOf<typeof filePiece>;
+
+/** The tables that a split moves, as ascending f64 uids. Their state tables are implied. Omitted: all. */
+const movingUids = since(Level.partialSplits, bytes);
+
+const extractStep = struct({ piece: optional(struct(filePiece)), isComplete: bool });
+export type ExtractStep = TypeOf<typeof extractStep>;
+
+const seedStart = {
+  options: dbOptions,
+  /** The disk space to reserve for the snapshot's files. */
+  expectedBytes: advisory(Level.partialSplits, f64),
+  /** The seed skips the WAL's rows of other tables. */
+  movingUids,
+};
+export type SeedStart = ObjectOf<typeof seedStart>;
+
 /**
  * Identifies a WAL record by its write time and checksum. With checksum 0, the time is only an upper
  * bound.
@@ -97,7 +116,7 @@ export type LogRange = TypeOf<typeof logRange>;
 
 /** The tables that a seed keeps. */
 const seedSelection = {
-  /** A change payload that creates the schemas and tables to keep, without tag values. */
+  /** A change payload that creates the schemas, with their kept columns, and the tables, without tag values. */
   catalog: bytes,
   /** A table's uid in `catalog` is its uid in the image plus this. */
   uidShift: f64,
@@ -146,9 +165,10 @@ export type VerificationReport = TypeOf<typeof verificationReport>;
 function imageCall<F extends Fields, R>(
   fields: F,
   response: Shape<R>,
+  level: number = Level.declaredCalls,
 ): Call<{ readonly vgId: VgId } & ObjectOf<F>, R> {
   return call({
-    since: Level.declaredCalls,
+    since: level,
     request: struct<Fields>({ vgId, ...fields }) as Shape<{ readonly vgId: VgId } & ObjectOf<F>>,
     response,
     isIdempotent: false,
@@ -159,9 +179,17 @@ function imageCall<F extends Fields, R>(
 
 /** Each call applies to the replica of `vgId` on the dnode that is called. */
 export const imageCalls = service('image', {
-  /** Flushes up to `minVersion`, and pins the files. */
-  pin: imageCall({ minVersion: f64 }, pinned),
+  /**
+   * Flushes up to `minVersion`, and pins the files. With `movingUids` it lists only the table metadata,
+   * and the rows come from `readExtract`.
+   */
+  pin: imageCall({ minVersion: f64, movingUids }, pinned),
   readFile: imageCall({ pinId: f64, file: count, offset: count, length: count }, bytes),
+  /**
+   * Returns the next piece of the files with the moving tables' rows, or none after about a second
+   * without one. A failure ends the pin.
+   */
+  readExtract: imageCall({ pinId: f64 }, extractStep, Level.partialSplits),
   /**
    * Extends the pin's lease. Its WAL is retained from `logFrom` on, or not at all if that is
    * Infinity.
@@ -189,9 +217,9 @@ export const imageCalls = service('image', {
    */
   prependLog: imageCall({ bytes }, logRange),
   /** Starts an empty seed, replacing an unfinished one. */
-  beginSeed: imageCall({ options: dbOptions }, nothing),
+  beginSeed: imageCall(seedStart, nothing),
   /** Appends to a file of the seed's snapshot. */
-  writeSeed: imageCall({ file, offset: count, bytes }, nothing),
+  writeSeed: imageCall(filePiece, nothing),
   /**
    * Applies WAL records, after all files are written. With `flushes`, the memtable is flushed
    * afterwards.

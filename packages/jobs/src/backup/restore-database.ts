@@ -37,7 +37,6 @@ import {
   requireFreeDbName,
   restoredCopyRecords,
   restoredTransfer,
-  schemaChange,
   commentRecords,
   schemaRecords,
   stateOf,
@@ -57,12 +56,8 @@ import {
 } from '@tdnode/mnode';
 import { describePaused, describeStored, isTransferKind, parseView } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
-import {
-  restoredLoad,
-  seedCatalog,
-  type NewVgroup,
-  type NewVgroups,
-} from '../vgroups/new-vgroups.ts';
+import { restoredLoad, type NewVgroup, type NewVgroups } from '../vgroups/new-vgroups.ts';
+import { seedCatalog, seedSchemas } from '../vgroups/seed-catalog.ts';
 import { sendImage, type RestorePart } from './restore-part.ts';
 import {
   requireFreeNames,
@@ -235,14 +230,18 @@ export class DatabaseRestore implements RestorePart {
   }
 
   async #seed(oldId: number, tables: readonly RestoredTable[]): Promise<void> {
-    const { point, name } = this.#order;
+    const { point, name, target } = this.#order;
     const vgroup = this.#vgroups.get(oldId)!;
     const options = this.#options;
     await sendImage(this.#job, { point, oldId }, vgroup, options);
     const renumbered = tables.map((table) => this.#renumbered(table));
     const pairs = Float64Array.from(tables.flatMap(({ uid }, i) => [renumbered[i]!.uid, uid]));
     const kept = {
-      catalog: seedCatalog(this.#supertables(), renumbered),
+      catalog: seedCatalog(this.#context, {
+        db: target,
+        supertables: this.#supertables(),
+        tables: renumbered,
+      }),
       uidShift: pairs[0]! - pairs[1]!,
       ...(this.#level >= Level.restoredIds && { uidPairs: new Uint8Array(pairs.buffer) }),
     };
@@ -505,7 +504,11 @@ export class DatabaseRestore implements RestorePart {
       needsCompaction: !isWhole || point.hasSplitRemains,
       parentVersion: this.#versions.get(vgId)! - 1,
     });
-    const supertables = this.#supertables().map(schemaChange);
+    const supertables = seedSchemas(this.#context, {
+      db: target,
+      supertables: this.#supertables(),
+      tables: [],
+    });
     const created = this.#context.clock.now();
     return [
       ...(target === undefined

@@ -2,7 +2,7 @@
 import type { DbOptions } from '@tdnode/common';
 import type { SdbRecord } from '@tdnode/contracts';
 import type { Job } from '../jobs.ts';
-import type { NewVgroup, NewVgroups } from '../vgroups/new-vgroups.ts';
+import { piecesOfFiles, type NewVgroup, type NewVgroups } from '../vgroups/new-vgroups.ts';
 import type { RestorePoint } from './restore-point.ts';
 
 /** What one statement restores from one restore point. */
@@ -30,8 +30,9 @@ export async function sendImage(
   options: DbOptions,
 ): Promise<void> {
   const source = point.sourceOf(oldId);
-  await vgroup.begin(options);
-  for (const file of source.files) await vgroup.write(file, point.read(file));
+  const expectedBytes = source.files.reduce((sum, { size }) => sum + size, 0);
+  await vgroup.begin({ options, expectedBytes });
+  await vgroup.write(piecesOfFiles(source.files, point));
   for await (const bytes of point.records(source)) {
     await vgroup.replay(bytes);
     job.doneBytes += bytes.length;

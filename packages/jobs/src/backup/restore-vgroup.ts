@@ -15,7 +15,6 @@ import {
   nameTaken,
   requireNoCopy,
   restoredTableRecords,
-  schemaChange,
   schemaRecords,
   stateOf,
   storedIn,
@@ -27,12 +26,8 @@ import {
 } from '@tdnode/mnode';
 import { describeStored } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
-import {
-  restoredLoad,
-  seedCatalog,
-  type NewVgroup,
-  type NewVgroups,
-} from '../vgroups/new-vgroups.ts';
+import { restoredLoad, type NewVgroup, type NewVgroups } from '../vgroups/new-vgroups.ts';
+import { seedCatalog, seedSchemas } from '../vgroups/seed-catalog.ts';
 import { sendImage, type RestorePart } from './restore-part.ts';
 import { tablesOf, type RestoredTable } from './restore-plan.ts';
 import { outOfReach, timeText, type RestorePoint } from './restore-point.ts';
@@ -161,8 +156,8 @@ export class VgroupRestore implements RestorePart {
     if (copies < replica)
       this.remarks.push(`it has ${copies} of its ${replica} replicas until more dnodes are online`);
     await sendImage(this.#job, { point, oldId }, vgroup, db.options);
-    this.#requireSamePlan();
-    const kept = { catalog: seedCatalog(db.supertables.values(), this.#tables), uidShift: 0 };
+    const content = { db, supertables: db.supertables.values(), tables: this.#requireSamePlan() };
+    const kept = { catalog: seedCatalog(context, content), uidShift: 0 };
     const { digest } = await vgroup.digest(
       { ...kept, keptFrom: [] },
       (rows) => (this.#job.message = `checking vgroup ${vgroup.vgId}: ${rows} rows read`),
@@ -186,13 +181,13 @@ export class VgroupRestore implements RestorePart {
     const { vgroup, version, missing } = this.#built!;
     const db = this.#db;
     const tables = this.#requireSamePlan().filter(({ uid }) => !missing.has(uid));
-    const normals = tables.map(({ schema }) => schema).filter(({ isStable }) => !isStable);
+    const content = { db, supertables: db.supertables.values(), tables };
     const marks = { parentVersion: version - 1, needsCompaction: true, replaces: this.#lostId };
     const isDropped = findVgroup(stateOf(this.#context), this.#lostId) === undefined;
     this.#noteLosses();
     if (isDropped) this.#noteDroppedWithIt(tables);
     return [
-      ...vgroup.records(db.name, marks, [...db.supertables.values(), ...normals].map(schemaChange)),
+      ...vgroup.records(db.name, marks, seedSchemas(this.#context, content)),
       ...(isDropped ? this.#creationRecords(tables) : this.#moveRecords(tables)),
       ...restoredTableRecords(this.#context, this.#tables),
       ...inflowResetRecords(db),

@@ -157,7 +157,7 @@ async function takeSnapshots(
     PINS_AT_ONCE,
     async (vgroup) => {
       const preferred = previous?.vgroups.find(({ vgId }) => vgId === vgroup.vgId)?.dnodeId;
-      snapshots.push(await take(vgroup, preferred));
+      snapshots.push(await take(vgroup, { preferred }));
     },
   );
   if (stateOf(context).dbs.get(name) !== db)

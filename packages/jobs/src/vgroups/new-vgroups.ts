@@ -4,10 +4,11 @@
  * the mnode and are dropped like any unknown vnode.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { ErrorCode, TaosError, errorMessageOf, type DbOptions, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
 import {
   encodeChanges,
   type Change,
+  type FilePiece,
   type FinishedSeed,
   type ImageFile,
   type ImageService,
@@ -15,19 +16,17 @@ import {
   type SeedDigest,
   type SeedEnd,
   type SeedSelection,
+  type SeedStart,
   type VgroupMarks,
 } from '@tdnode/contracts';
 import {
   NO_MARKS,
   commit,
   dnodesWithDiskSpace,
-  normalTableChanges,
   planNewVgroups,
   roomText,
-  schemaChange,
   stateOf,
   type Context,
-  type SchemaDefinition,
   type VgroupsRequest,
 } from '@tdnode/mnode';
 import type { Job } from '../jobs.ts';
@@ -53,28 +52,20 @@ function noPlace({ loads, least, purpose }: CopiesRequest, online: number): Taos
   return new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, { detail });
 }
 
-/** A table that a seed keeps. */
-export interface SeedTable {
-  readonly uid: number;
-  readonly name: string;
-  readonly schema: SchemaDefinition;
-}
-
-/** `SeedEnd.catalog` for these tables, and for supertables that may have none of them. */
-export function seedCatalog(
-  supertables: Iterable<SchemaDefinition>,
-  tables: readonly SeedTable[],
-): Uint8Array {
-  const changes: Change[] = Array.from(supertables, schemaChange);
-  const children = new Map<number, { uid: number; name: string; tags: [] }[]>();
-  for (const { uid, name, schema } of tables) {
-    if (!schema.isStable) changes.push(...normalTableChanges({ ...schema, name }));
-    else if (children.has(schema.uid)) children.get(schema.uid)!.push({ uid, name, tags: [] });
-    else children.set(schema.uid, [{ uid, name, tags: [] }]);
+/** Streams whole files for `NewVgroup.write`. */
+export async function* piecesOfFiles<File extends ImageFile>(
+  files: readonly File[],
+  reader: { read(file: File): AsyncIterable<Uint8Array> },
+): AsyncGenerator<FilePiece> {
+  for (const file of files) {
+    const { name, size, crc } = file;
+    let offset = 0;
+    for await (const bytes of reader.read(file)) {
+      const piece = { file: { name, size, crc }, offset, bytes };
+      offset += bytes.length;
+      yield piece;
+    }
   }
-  for (const [schemaUid, own] of children)
-    changes.push({ kind: 'createTables', schemaUid, tables: own });
-  return encodeChanges(changes);
 }
 
 /** One new vgroup. Each call goes to all its replicas. */
@@ -91,22 +82,21 @@ export class NewVgroup {
     this.replicas = replicas;
   }
 
-  async begin(options: DbOptions): Promise<void> {
-    await this.#all((images, vgId) => images.beginSeed({ vgId, options }));
+  async begin(start: SeedStart): Promise<void> {
+    await this.#all((images, vgId) => images.beginSeed({ vgId, ...start }));
   }
 
-  /** Sends a file of the snapshot. The next piece is fetched while one is being written. */
-  async write({ name, size, crc }: ImageFile, pieces: AsyncIterable<Uint8Array>): Promise<void> {
-    let offset = 0;
+  /** Sends files of the snapshot. The next piece is fetched while one is being written. */
+  async write(pieces: AsyncIterable<FilePiece>): Promise<void> {
     let writing: Promise<unknown> = Promise.resolve();
     try {
-      for await (const bytes of pieces) {
+      for await (const piece of pieces) {
         await writing;
-        const piece = { file: { name, size, crc }, offset, bytes };
         writing = this.#all((images, vgId) => images.writeSeed({ vgId, ...piece }));
         writing.catch(() => undefined); // awaited with the next piece, or below
-        offset += bytes.length;
-        this.#job.doneBytes += bytes.length;
+        this.#job.doneBytes += piece.bytes.length;
+        // The total of a split is an estimate.
+        this.#job.totalBytes = Math.max(this.#job.totalBytes, this.#job.doneBytes);
       }
     } finally {
       await writing;

@@ -1,6 +1,6 @@
 /** The source of a copy: one replica's snapshot, pinned while a job reads it. */
 import { errorMessageOf, type VgId, type Timer } from '@tdnode/common';
-import type { ImageFile, PinnedImage } from '@tdnode/contracts';
+import type { FilePiece, ImageFile, PinnedImage } from '@tdnode/contracts';
 import type { Context } from '@tdnode/mnode';
 import { isDamageError } from './damaged-replica.ts';
 
@@ -54,6 +54,22 @@ export class PinnedSnapshot {
       const piece = await next;
       if (offset + length < image.size) next = request(offset + length);
       yield piece;
+    }
+  }
+
+  /** Streams the files with the rows of the moving tables for which the snapshot was pinned. */
+  async *readExtract(signal: AbortSignal): AsyncGenerator<FilePiece> {
+    const request = { vgId: this.vgId, pinId: this.#pinId };
+    try {
+      for (;;) {
+        signal.throwIfAborted();
+        const { piece, isComplete } = await this.#context.images(this.dnodeId).readExtract(request);
+        if (isComplete) return;
+        if (piece !== undefined) yield piece;
+      }
+    } catch (error) {
+      this.isDamaged ||= isDamageError(error);
+      throw error;
     }
   }
 

@@ -1,8 +1,8 @@
 /**
  * Splits a vgroup while it serves. See docs/internals/protocols/images.md.
  *
- * 1. The new vgroup's replicas copy a snapshot of the old one, and follow its WAL until they have
- *    nearly caught up.
+ * 1. The tables are chosen. The new vgroup's replicas copy their rows from a snapshot of the old one,
+ *    and follow its WAL until they have nearly caught up.
  * 2. A `release` change stops writes to the moving tables. The seeds apply the WAL up to it, and
  *    are opened.
  * 3. One batch of records adds the vgroup and moves the tables.
@@ -18,6 +18,7 @@ import {
   isStateTableName,
   sourceUidOf,
 } from '@tdnode/common';
+import { Level } from '@tdnode/contracts';
 import {
   allVgroups,
   changeRecord,
@@ -25,10 +26,9 @@ import {
   findVgroup,
   isSpread,
   leastReplicas,
+  levelInForce,
   marksRecord,
   rollupAgainstSplit,
-  keptColumnChanges,
-  schemaChange,
   schemaOfTable,
   stateOf,
   vnodeConfig,
@@ -36,14 +36,10 @@ import {
   type VgroupPlace,
 } from '@tdnode/mnode';
 import type { Job } from '../jobs.ts';
-import {
-  NewVgroups,
-  seedCatalog,
-  type CopiesRequest,
-  type NewVgroup,
-  type SeedTable,
-} from './new-vgroups.ts';
+import { chooseTables, type ChosenTables } from './choose-tables.ts';
+import { NewVgroups, piecesOfFiles, type CopiesRequest, type NewVgroup } from './new-vgroups.ts';
 import type { PinnedSnapshot } from './pinned-snapshot.ts';
+import { seedCatalog, seedSchemas, type SeedContent, type SeedTable } from './seed-catalog.ts';
 import { withSnapshots, type TakeSnapshot } from './with-snapshots.ts';
 
 /** Writes stop when one round of the WAL has at most this many bytes, or is no smaller than the one before. */
@@ -54,7 +50,7 @@ const ATTEMPTS = 3;
 /** The parameters of one split. */
 export interface SplitRequest {
   readonly vgId: number;
-  /** One in this many tables moves. */
+  /** One of this many equal parts moves. */
   readonly parts: number;
   /** The dnodes that a plan has chosen for the new vgroup. If omitted, it goes to the least loaded ones. */
   readonly replicas?: readonly number[];
@@ -88,17 +84,21 @@ export async function splitVgroup(
   order: SplitRequest,
 ): Promise<string> {
   for (let attempt = 1; ; attempt++) {
+    const chosen = await chooseTables(context, requireSplittable(context, order.vgId), order.parts);
+    const part = { ...chosen, isExtracted: levelInForce(stateOf(context)) >= Level.partialSplits };
     const place = requireSplittable(context, order.vgId);
     const building = new NewVgroups(context, job);
-    const places = building.place(requestFor(context, place, order.parts), order.replicas);
+    const places = building.place(requestFor(context, place, part), order.replicas);
     const { lastSplit } = place.vgroup.marks;
     try {
       const { vgroups } = await building.reserve(places);
-      const work = { context, job, order, building, target: vgroups[0]! };
+      const work = { context, job, order, part, building, target: vgroups[0]! };
       return await withSnapshots(context, job, (take) => split(work, take));
     } catch (error) {
       const isMade = findVgroup(stateOf(context), order.vgId)?.vgroup.marks.lastSplit !== lastSplit;
       if (attempt === ATTEMPTS || job.signal.aborted || isMade) throw error;
+      // Another attempt would only fill the disk to its limit again.
+      if (error instanceof TaosError && error.code === ErrorCode.VND_NO_DISKSPACE) throw error;
       context.logger.warn(
         'MND',
         `vgId:${order.vgId}, the split starts again: ${errorMessageOf(error)}`,
@@ -111,14 +111,19 @@ export async function splitVgroup(
   }
 }
 
-/** The new vgroup takes a part of the load, but begins as a copy of the whole. */
-function requestFor(context: Context, { db, vgroup }: VgroupPlace, parts: number): CopiesRequest {
+/** The tables that are to move. Those that are created later stay. */
+interface Part extends ChosenTables {
+  /** Whether only their rows are copied. Otherwise the new vgroup gets all rows, and then compacts. */
+  readonly isExtracted: boolean;
+}
+
+function requestFor(context: Context, { db, vgroup }: VgroupPlace, part: Part): CopiesRequest {
   const whole = context.cluster.planner.meter.of(db)[db.vgroups.indexOf(vgroup)]!;
   const load = {
-    tables: whole.tables / parts,
-    bytes: whole.bytes / parts,
-    rowsPerSecond: whole.rowsPerSecond / parts,
-    copyBytes: whole.copyBytes,
+    tables: part.uids.size,
+    bytes: whole.bytes * part.byteShare,
+    rowsPerSecond: whole.rowsPerSecond * part.writeShare,
+    copyBytes: part.isExtracted ? part.bytes : whole.copyBytes,
   };
   return {
     db: { name: db.name, replica: db.options.replica, isSpread: isSpread(db) },
@@ -132,21 +137,14 @@ interface Split {
   readonly context: Context;
   readonly job: Job;
   readonly order: SplitRequest;
+  readonly part: Part;
   readonly building: NewVgroups;
   readonly target: NewVgroup;
 }
 
 async function split(work: Split, take: TakeSnapshot): Promise<string> {
-  const { context, job, order, target } = work;
-  const { db, vgroup } = requireVgroup(context, order.vgId);
-  job.message = `flushing vgroup ${order.vgId}`;
-  await context.sender.catchUp([vgroup]);
-  const source = await take(vgroup);
-  job.message = `copying vgroup ${order.vgId} to vgroup ${target.vgId}`;
-  source.logFrom = source.version + 1;
-  job.totalBytes += source.size;
-  await target.begin(db.options);
-  for (const file of source.files) await target.write(file, source.read(file));
+  const { order, target } = work;
+  const source = await copySnapshot(work, take);
   for (let before = Infinity; ;) {
     const bytes = await follow(work, source);
     await target.replay(new Uint8Array(0), true);
@@ -159,6 +157,26 @@ async function split(work: Split, take: TakeSnapshot): Promise<string> {
   await adopt(work, tables);
   const moved = tables.filter(({ name }) => !isStateTableName(name));
   return `${moved.length} tables moved from vgroup ${order.vgId} to the new vgroup ${target.vgId}`;
+}
+
+/** Begins the seeds, and sends them their files. */
+async function copySnapshot(work: Split, take: TakeSnapshot): Promise<PinnedSnapshot> {
+  const { context, job, order, part, target } = work;
+  const { db, vgroup } = requireVgroup(context, order.vgId);
+  job.message = `flushing vgroup ${order.vgId}`;
+  await context.sender.catchUp([vgroup]);
+  const uids = Float64Array.from(part.uids).sort();
+  const selection = part.isExtracted ? { movingUids: new Uint8Array(uids.buffer) } : {};
+  const source = await take(vgroup, selection);
+  job.message = `copying vgroup ${order.vgId} to vgroup ${target.vgId}`;
+  source.logFrom = source.version + 1;
+  const expectedBytes = source.size + (part.isExtracted ? Math.ceil(part.bytes) : 0);
+  job.totalBytes = job.doneBytes + expectedBytes;
+  await target.begin({ options: db.options, expectedBytes, ...selection });
+  await target.write(piecesOfFiles(source.files, source));
+  if (part.isExtracted) await target.write(source.readExtract(job.signal));
+  job.totalBytes = job.doneBytes;
+  return source;
 }
 
 /** Applies the WAL that the source has logged so far, and returns its size in bytes. */
@@ -179,33 +197,31 @@ async function follow({ context, target }: Split, source: PinnedSnapshot): Promi
   }
 }
 
-/** The vgroup's tables, in order of creation. */
-function tablesOf({ db, vgroup }: VgroupPlace): SeedTable[] {
+/** The tables of a part that the vgroup has now, with their state tables, in order of creation. */
+function tablesOf({ db, vgroup }: VgroupPlace, { uids }: Part): SeedTable[] {
   const tables: SeedTable[] = [];
   db.tables.forEach((name, ordinal) => {
     if (db.tables.vgId(ordinal) !== vgroup.vgId) return;
     const schema = schemaOfTable(db, ordinal);
-    tables.push({ uid: db.tables.uid(ordinal), name: exactText(name), schema });
+    const uid = db.tables.uid(ordinal);
+    const owner = isStateTableName(schema.name) ? sourceUidOf(exactText(name)) : uid;
+    if (uids.has(owner)) tables.push({ uid, name: exactText(name), schema });
   });
-  return tables.sort((a, b) => a.uid - b.uid);
+  // The states of a dropped table stay with it.
+  const present = new Set(tables.map(({ uid }) => uid));
+  return tables
+    .filter(({ name }) => !isStateTableName(name) || present.has(sourceUidOf(name)))
+    .sort((a, b) => a.uid - b.uid);
 }
 
-/**
- * Chooses the tables to move and stops writes to them. They are sampled evenly, because tables of
- * the same age often have the same load. State tables move with their source tables.
- */
-async function release({ context, job, order, target }: Split): Promise<SeedTable[]> {
+/** Stops writes to the tables that move, and returns them. */
+async function release({ context, job, order, part, target }: Split): Promise<SeedTable[]> {
   job.signal.throwIfAborted();
   const place = requireSplittable(context, order.vgId);
-  const parts = Math.min(order.parts, place.vgroup.tables);
-  const all = tablesOf(place);
-  const sampled = all
-    .filter(({ name }) => !isStateTableName(name))
-    .filter((_, i) => i % parts === parts - 1);
-  const sources = new Set(sampled.map(({ uid }) => uid));
-  const tables = all.filter(({ uid, name }) =>
-    sources.has(isStateTableName(name) ? sourceUidOf(name) : uid),
-  );
+  const tables = tablesOf(place, part);
+  const { length } = tables.filter(({ name }) => !isStateTableName(name));
+  if (length === 0 || length === place.vgroup.tables)
+    throw invalidOperation('split failed', 'all tables of one side were dropped meanwhile');
   const uids = tables.map(({ uid }) => uid);
   const after = place.vgroup.marks.lastSplit;
   const [failure] = await commit(context, [
@@ -220,32 +236,22 @@ async function release({ context, job, order, target }: Split): Promise<SeedTabl
 async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
   const { context, order, target, building } = work;
   const { vgId, replicas } = target;
-  const { db: before } = requireVgroup(context, order.vgId);
-  const schemas = new Set(tables.map(({ schema }) => schema));
-  const supertables = [...schemas].filter(({ isStable: isSupertable }) => isSupertable);
+  const content = currentContent(work, tables);
+  // Any other supertable could be dropped before the new vgroup is there to learn of it.
+  const schemas = new Set(content.tables.map(({ schema }) => schema));
+  const supertables = [...schemas].filter(({ isStable }) => isStable);
   const { version } = await target.finish({
-    config: vnodeConfig(context, before, vgId, replicas),
-    catalog: seedCatalog(supertables, tables),
+    config: vnodeConfig(context, requireVgroup(context, order.vgId).db, vgId, replicas),
+    catalog: seedCatalog(context, { ...content, supertables }),
     uidShift: 0,
     isReleased: true,
   });
   const place = requireVgroup(context, order.vgId);
-  const { db, vgroup } = place;
-  const isThere = ({ uid, name }: SeedTable): boolean => {
-    const ordinal = db.tables.findText(name);
-    return ordinal >= 0 && db.tables.uid(ordinal) === uid;
-  };
-  if (vgroup.marks.openSplit !== vgId || !tables.every(isThere))
-    throw invalidOperation(
-      'split failed',
-      'a table that was to move was dropped or renamed meanwhile',
-    );
-  const normals = [...schemas].filter(({ isStable: isSupertable }) => !isSupertable);
-  const current = normals.map(({ uid }) => db.schemaByUid.get(uid)!);
+  const { db } = place;
+  // After an extract, this rewrites only files with a table or column that was dropped during the copy.
   const marks = { parent: order.vgId, parentVersion: version - 1, needsCompaction: true };
-  const schemaChanges = [...db.supertables.values(), ...current].map(schemaChange);
   await building.commit([
-    ...target.records(db.name, marks, [...schemaChanges, ...keptColumnChanges(db)]),
+    ...target.records(db.name, marks, seedSchemas(context, currentContent(work, tables))),
     {
       kind: 'moveTables',
       db: db.name,
@@ -255,6 +261,25 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
     },
     marksRecord(place, { openSplit: 0, lastSplit: vgId, hasMovedTables: true }),
   ]);
+}
+
+/** Returns the released tables with the schemas that they have now. Throws if they can no longer move. */
+function currentContent(
+  { context, order, target }: Split,
+  released: readonly SeedTable[],
+): SeedContent {
+  const { db, vgroup } = requireVgroup(context, order.vgId);
+  const isOpen = vgroup.marks.openSplit === target.vgId;
+  const tables = released.map(({ uid, name }) => {
+    const ordinal = db.tables.findText(name);
+    if (isOpen && ordinal >= 0 && db.tables.uid(ordinal) === uid)
+      return { uid, name, schema: schemaOfTable(db, ordinal) };
+    throw invalidOperation(
+      'split failed',
+      'a table that was to move was dropped or renamed meanwhile',
+    );
+  });
+  return { db, supertables: db.supertables.values(), tables };
 }
 
 /** Resumes writes in vgroups whose open split has no running job on this leader. */

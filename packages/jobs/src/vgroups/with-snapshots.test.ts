@@ -52,7 +52,7 @@ class Rig {
   copy(preferred?: number): Promise<number> {
     return withSnapshots(this.context, this.job, async (take) => {
       const vgroup = { vgId: 2, replicas: [1, 2] } as unknown as VgroupState;
-      const snapshot = await take(vgroup, preferred);
+      const snapshot = await take(vgroup, { preferred });
       for await (const piece of snapshot.read(FILE)) this.job.doneBytes += piece.length;
       return snapshot.dnodeId;
     });

@@ -13,11 +13,21 @@ import { PinnedSnapshot } from './pinned-snapshot.ts';
 /** A replica that has spoiled this many copies is left out: its disk keeps damaging files. */
 const DAMAGED_COPIES_MAX = 3;
 
+/** Which replica a snapshot comes from, and which rows. */
+export interface SnapshotOptions {
+  readonly preferred?: number | undefined;
+  /** As in `ImageService.pin`. */
+  readonly movingUids?: Uint8Array;
+}
+
 /**
  * Pins a snapshot that has every write acknowledged so far: on `preferred` if possible, else on the
  * leader or any other replica. Waits for the repair of a replica that is damaged.
  */
-export type TakeSnapshot = (vgroup: VgroupState, preferred?: number) => Promise<PinnedSnapshot>;
+export type TakeSnapshot = (
+  vgroup: VgroupState,
+  options?: SnapshotOptions,
+) => Promise<PinnedSnapshot>;
 
 /**
  * Runs `copy`, and releases the snapshots that it has taken. If it fails on a damaged file, it runs
@@ -32,8 +42,8 @@ export async function withSnapshots<T>(
   for (;;) {
     const taken: PinnedSnapshot[] = [];
     try {
-      return await copy(async (vgroup, preferred) => {
-        const snapshot = await takeSnapshot({ context, job, spoiled }, vgroup, preferred);
+      return await copy(async (vgroup, options = {}) => {
+        const snapshot = await takeSnapshot({ context, job, spoiled }, vgroup, options);
         taken.push(snapshot);
         return snapshot;
       });
@@ -62,7 +72,7 @@ interface Copying {
 async function takeSnapshot(
   copying: Copying,
   vgroup: VgroupState,
-  preferred: number | undefined,
+  { preferred, ...selection }: SnapshotOptions,
 ): Promise<PinnedSnapshot> {
   const { context, job } = copying;
   const { cluster, vnodes } = context;
@@ -75,7 +85,11 @@ async function takeSnapshot(
   let damaged = 0;
   for (const dnodeId of replicas) {
     try {
-      const image = await pinRepaired(copying, { vgId, dnodeId }, version);
+      const image = await pinRepaired(
+        copying,
+        { vgId, dnodeId },
+        { minVersion: version, ...selection },
+      );
       return new PinnedSnapshot(context, vgId, dnodeId, image);
     } catch (error) {
       job.signal.throwIfAborted();
@@ -94,7 +108,7 @@ async function takeSnapshot(
 async function pinRepaired(
   { context, job, spoiled }: Copying,
   replica: ReplicaPlace,
-  minVersion: number,
+  request: { readonly minVersion: number } & Pick<SnapshotOptions, 'movingUids'>,
 ): Promise<PinnedImage> {
   const { vgId, dnodeId } = replica;
   const failures = spoiled.filter((one) => one.vgId === vgId && one.dnodeId === dnodeId).length;
@@ -102,7 +116,7 @@ async function pinRepaired(
     throw new TaosError(ErrorCode.MND_APP_ERROR, undefined, {
       detail: `${failures} copies have met new damage; check its disk, and run check database`,
     });
-  const pin = (): Promise<PinnedImage> => context.images(dnodeId).pin({ vgId, minVersion });
+  const pin = (): Promise<PinnedImage> => context.images(dnodeId).pin({ vgId, ...request });
   try {
     return await pin();
   } catch (error) {

@@ -1,12 +1,13 @@
-import type { DiskAccount, FileSystem, Reservation } from '@tdnode/common';
+import type { DiskAccount, Reservation } from '@tdnode/common';
 import { segmentName, type SegmentEntry } from '../manifest/manifest.ts';
+import type { AppendTarget } from '../segment/file-appender.ts';
 import type { Compression, RawBlock, RowSource, SegmentFormat } from '../segment/segment-types.ts';
 import { SegmentWriter, type BlockSizes } from '../segment/segment-writer.ts';
 import { isIoError } from '../manifest/file-set.ts';
 
 /** The location and format of a job's output files. */
 export interface OutputOptions {
-  readonly fs: FileSystem;
+  readonly fs: AppendTarget;
   readonly dir: string;
   readonly comp: Compression;
   readonly format: SegmentFormat;

@@ -5,7 +5,7 @@ import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { decodeManifest, encodeManifest } from './format.ts';
 import { EMPTY_MANIFEST, type Manifest } from './manifest.ts';
 
-const MANIFEST = 'manifest';
+export const MANIFEST = 'manifest';
 const MANIFEST_TMP = 'manifest.tmp';
 
 /** Reads a folder's manifest, or returns an empty one if there is none. Throws CorruptionError. */

@@ -1,6 +1,6 @@
 /** Writes a new file from start to end through a buffer, and syncs it in pieces. */
 import { crc32 } from 'node:zlib';
-import type { FileHandle, FileSystem } from '@tdnode/common';
+import type { FileHandle } from '@tdnode/common';
 import { AlignedBytes } from '../codec/aligned-bytes.ts';
 
 /** Bytes gathered before a write. */
@@ -10,12 +10,20 @@ const FIRST_BYTES = 1 << 15;
 /** Bytes synced at a time: one sync of a whole file would block this thread for long. */
 const SYNC_BYTES = 16 << 20;
 
+type AppendedFile = Pick<FileHandle, 'write' | 'sync' | 'syncLater' | 'close'>;
+
+/** Where a new file goes: a `FileSystem`, or a stream to another dnode. */
+export interface AppendTarget {
+  open(path: string, mode: 'create'): AppendedFile;
+  unlink(path: string): void;
+}
+
 /** Append to `out`, call `writeIfFull` now and then, and end with `finish` or `abort`. */
 export class FileAppender {
   readonly out = new AlignedBytes(FIRST_BYTES);
-  readonly #fs: FileSystem;
+  readonly #fs: AppendTarget;
   readonly #path: string;
-  readonly #file: FileHandle;
+  readonly #file: AppendedFile;
   readonly #beforeWrite: ((bytes: number) => void) | undefined;
   #written = 0;
   #crc = 0;
@@ -26,7 +34,7 @@ export class FileAppender {
   #isOpen = true;
 
   /** Creates or empties the file. */
-  constructor(fs: FileSystem, path: string, beforeWrite?: (bytes: number) => void) {
+  constructor(fs: AppendTarget, path: string, beforeWrite?: (bytes: number) => void) {
     this.#beforeWrite = beforeWrite;
     this.#fs = fs;
     this.#path = path;

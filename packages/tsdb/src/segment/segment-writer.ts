@@ -6,15 +6,9 @@
  * Rows must come ascending by table and time. Nothing is readable before `finish` has returned, and
  * after any error the file must be aborted.
  */
-import {
-  MAX_BATCH_ROWS,
-  NARROW_ROW_BYTES_MAX,
-  assert,
-  widthInRow,
-  type FileSystem,
-} from '@tdnode/common';
+import { MAX_BATCH_ROWS, NARROW_ROW_BYTES_MAX, assert, widthInRow } from '@tdnode/common';
 import { BlockWriter } from './block-writer.ts';
-import { FileAppender } from './file-appender.ts';
+import { FileAppender, type AppendTarget } from './file-appender.ts';
 import type { ColumnKind } from './layouts.ts';
 import { MAX_BLOCK_ROWS } from './segment-types.ts';
 import type {
@@ -96,7 +90,7 @@ export class SegmentWriter {
   #lastShared: SharedBlock | undefined;
 
   /** Creates or empties the file. */
-  constructor(fs: FileSystem, path: string, options: SegmentWriterOptions) {
+  constructor(fs: AppendTarget, path: string, options: SegmentWriterOptions) {
     const { comp, format = 2, blockRows = MAX_BATCH_ROWS, shortRows = blockRows / 8 } = options;
     this.#writer = new BlockWriter(new FileAppender(fs, path, options.beforeWrite), format, comp);
     this.#format = format;

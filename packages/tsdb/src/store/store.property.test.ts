@@ -7,7 +7,15 @@
  * the model. They run for every `update` mode, with and without an owner that rolls back versions
  * as a replica does.
  */
-import { SqlType, vectorValue, widensExactly, type Column, type SubmitMode } from '@tdnode/common';
+import { crc32 } from 'node:zlib';
+import {
+  SqlType,
+  silentLogger,
+  vectorValue,
+  widensExactly,
+  type Column,
+  type SubmitMode,
+} from '@tdnode/common';
 import { ManualClock, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -23,6 +31,7 @@ import {
   type Value,
   type Write,
 } from '../../test/store-model.ts';
+import { Store } from './store.ts';
 
 const RUNS_FACTOR = process.env['TDNODE_FULL'] === '1' ? 10 : 1;
 
@@ -316,6 +325,42 @@ function checkLatest(
   }
 }
 
+/** Copies some tables of a flushed store to a new one, running background work between the pieces. */
+function checkExtract(model: StoreModel, fs: MemoryFileSystem, update: number): void {
+  const isWanted = (tid: number): boolean => tid !== 2;
+  const extract = model.store.extract(isWanted);
+  fs.makeFolder('/copy');
+  for (const piece of extract.pieces) {
+    model.store.runSlice(model.clock.monotonic());
+    if (piece === undefined) continue;
+    const path = `/copy/${piece.name}`;
+    const handle = fs.open(path, piece.offset === 0 ? 'create' : 'write');
+    handle.write(piece.bytes, piece.offset);
+    handle.close();
+    expect(piece.crc).toBe(crc32(fs.readFile(path)));
+  }
+  extract.close();
+  const copy = Store.open({
+    fs,
+    dir: '/copy',
+    options: { ...testOptions, update },
+    clock: model.clock,
+    logger: silentLogger,
+    columnsOf: () => model.columns,
+  });
+  const columns = pick(model, 255);
+  let rows = 0;
+  for (let tid = 1; tid <= TIDS; tid++) {
+    const expected = isWanted(tid) ? model.expected(tid, columns, -Infinity, Infinity) : [];
+    const cursor = copy.cursor(tid, model.spec(columns, -Infinity, Infinity, false));
+    checkRead({ cursor, columns, descending: false, expected });
+    rows += expected.length;
+  }
+  const { flushedVersion } = model.store;
+  expect(copy.stats()).toMatchObject({ fileRows: rows, compactionBacklog: 0, flushedVersion });
+  copy.close();
+}
+
 function isUndoable({ store }: StoreModel): boolean {
   return store.flushPermittedVersion !== Infinity;
 }
@@ -455,6 +500,7 @@ test.each([
           makeFinal(model);
           model.store.flush();
           checkAll(model);
+          checkExtract(model, fs, update);
           checkBatches(model, [1, 2, 3, 4], -Infinity, Infinity);
           while (model.store.runSlice(0) === 'more');
           expect(model.store.hasRequestedCompaction()).toBe(false);

@@ -14,6 +14,7 @@ import type { Lane } from '../cursor/piece.ts';
 import { duplicatePolicyOf, type DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { BlockCursor, CursorSpec, LatestRows, LatestSpec, RunBatch } from '../cursor/scan.ts';
 import { ScratchPool } from '../cursor/scratch.ts';
+import { Extract } from '../extract/extract.ts';
 import type { OutputOptions } from '../flush/output.ts';
 import { StoreHealer } from '../heal/store-healer.ts';
 import { LatestValues } from '../latest/latest-values.ts';
@@ -251,6 +252,22 @@ export class Store {
   /** The manifest's entries. Each new manifest has a new array. */
   get segments(): readonly SegmentEntry[] {
     return this.#files.manifest.segments;
+  }
+
+  /** Begins a copy of some tables' rows in the current segment files, which it pins until it is closed. */
+  extract(isWanted: (tid: number) => boolean): Extract {
+    const files = this.#files;
+    files.retain();
+    return new Extract({
+      files,
+      release: () => this.#releaseFiles(files),
+      columnsOf: (tid) => (isWanted(tid) ? this.#options.columnsOf(tid) : undefined),
+      duplicates: this.#duplicates,
+      scratches,
+      comp: this.#comp,
+      format: this.#format,
+      sizes: blockSizes(this.#db),
+    });
   }
 
   /** The current segment files whose checksums are known. */

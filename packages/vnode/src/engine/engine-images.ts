@@ -1,9 +1,16 @@
-import { ErrorCode, TaosError, type DbOptions, type VgId } from '@tdnode/common';
-import type { FinishedSeed, ImageService, SeedEnd, VnodeConfig } from '@tdnode/contracts';
+import { ErrorCode, TaosError, isOutOfSpace, type VgId } from '@tdnode/common';
+import type {
+  FinishedSeed,
+  ImageService,
+  SeedEnd,
+  SeedStart,
+  VnodeConfig,
+} from '@tdnode/contracts';
 import {
   LOG_COPY_BYTES,
   copyLog,
   pinImage,
+  readExtract,
   readPiece,
   type ImageSource,
 } from '../image/read-image.ts';
@@ -64,8 +71,10 @@ export class EngineImages {
   handlers(): EngineHandlers<keyof ImageService> {
     const host = this.#host;
     return {
-      pin: ({ vgId, minVersion }) => pinImage(this.#source(vgId), minVersion),
+      pin: ({ vgId, minVersion, movingUids }) =>
+        pinImage(this.#source(vgId), minVersion, movingUids),
       readFile: ({ vgId, ...piece }) => readPiece(host.get(vgId), piece),
+      readExtract: ({ vgId, pinId }) => readExtract(this.#source(vgId), pinId),
       renew: ({ vgId, pinId, logFrom }) => void (host.get(vgId).pins.use(pinId).logFrom = logFrom),
       unpin: ({ vgId, pinId }) => host.get(vgId).pins.release(pinId),
       readLog: ({ vgId, from, after }) => copyLog(this.#source(vgId), from, after),
@@ -77,11 +86,13 @@ export class EngineImages {
         log.prepend(bytes);
         return log.range;
       },
-      beginSeed: ({ vgId, options }) => this.#begin(vgId, options),
-      writeSeed: ({ vgId, file, offset, bytes }) => this.#use(vgId).seed.write(file, offset, bytes),
-      replaySeed: ({ vgId, bytes, flushes }) => this.#use(vgId).seed.replay(bytes, flushes),
+      beginSeed: ({ vgId, ...start }) => this.#withinRoom(vgId, () => this.#begin(vgId, start)),
+      writeSeed: ({ vgId, file, offset, bytes }) =>
+        this.#withinRoom(vgId, () => this.#use(vgId).seed.write(file, offset, bytes)),
+      replaySeed: ({ vgId, bytes, flushes }) =>
+        this.#withinRoom(vgId, () => this.#use(vgId).seed.replay(bytes, flushes)),
       digestSeed: ({ vgId, ...selection }) => this.#use(vgId).seed.digest(selection),
-      finishSeed: ({ vgId, ...end }) => this.#finish(vgId, end),
+      finishSeed: ({ vgId, ...end }) => this.#withinRoom(vgId, () => this.#finish(vgId, end)),
       discardSeed: ({ vgId }) => this.#discard(vgId),
       attach: ({ config }) => this.#attach(config),
       purge: ({ vgId }) => host.disks.purge(vgId),
@@ -108,16 +119,35 @@ export class EngineImages {
         host.touch(host.get(vgId));
         return new Promise((resolve) => void host.scheduler.later(POLL_MS, resolve));
       },
+      pause: () => this.#pause(),
     };
   }
 
-  #begin(vgId: VgId, options: DbOptions): void {
+  #pause(): Promise<void> {
+    return new Promise((resolve) => this.#host.scheduler.soon(resolve));
+  }
+
+  /** Runs a step that writes to a seed. A seed without room is removed at once, since writes may need its space. */
+  async #withinRoom<T>(vgId: VgId, step: () => T | Promise<T>): Promise<T> {
+    try {
+      return await step();
+    } catch (error) {
+      if (!isOutOfSpace(error)) throw error;
+      this.#discard(vgId);
+      throw new TaosError(ErrorCode.VND_NO_DISKSPACE, undefined, {
+        detail: `no room for the copy: ${error.message}; free some space, or add a disk or a dnode`,
+      });
+    }
+  }
+
+  #begin(vgId: VgId, start: SeedStart): void {
     const host = this.#host;
     this.#discard(vgId);
-    const pause = (): Promise<void> => new Promise((resolve) => host.scheduler.soon(resolve));
+    const services = { ...host.files, pause: () => this.#pause() };
     const disk = host.disks.forSeed(vgId);
-    const seed = new Seed({ ...host.files, pause }, seedFolder(disk, vgId), options);
+    const seed = new Seed(services, seedFolder(disk, vgId), start);
     this.#seeds.set(vgId, { seed, disk, usedAt: host.files.clock.monotonic() });
+    seed.reserve(start.expectedBytes ?? 0);
   }
 
   #use(vgId: VgId): SeedEntry {

@@ -1,5 +1,6 @@
 import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import type { SnapshotSource } from '@tdnode/sync';
+import type { Extract } from '@tdnode/tsdb';
 
 /**
  * A pin (a snapshot that is kept readable) is released if it is not used for this long, since its
@@ -9,6 +10,8 @@ const LEASE_MS = 60_000;
 
 export interface Pin {
   readonly snapshot: SnapshotSource;
+  /** For a split, the moving tables' rows in the snapshot. */
+  readonly extract: Extract | undefined;
   /** By file, how far it has been read from its start, and the CRC-32 of those bytes. */
   readonly reads: Map<number, { readonly size: number; readonly crc: number }>;
   logFrom: number;
@@ -31,12 +34,13 @@ export class ImagePins {
    * Takes ownership of a snapshot and returns the id of its pin. Ids follow the wall clock, so that
    * those from before a restart are not reused.
    */
-  add(snapshot: SnapshotSource): number {
+  add(snapshot: SnapshotSource, extract?: Extract): number {
     const clock = this.#clock;
     this.#lastId = Math.max(this.#lastId + 1, Math.floor(clock.now()));
     const expiresAt = clock.monotonic() + LEASE_MS;
     this.#pins.set(this.#lastId, {
       snapshot,
+      extract,
       reads: new Map(),
       logFrom: snapshot.version + 1,
       expiresAt,
@@ -56,7 +60,9 @@ export class ImagePins {
   }
 
   release(id: number): void {
-    this.#pins.get(id)?.snapshot.release();
+    const pin = this.#pins.get(id);
+    pin?.extract?.close();
+    pin?.snapshot.release();
     this.#pins.delete(id);
   }
 

@@ -3,9 +3,11 @@
  * replica's snapshot, so that its files stay readable, and reads its WAL.
  */
 import { crc32 } from 'node:zlib';
-import { CorruptionError, ErrorCode, TaosError } from '@tdnode/common';
-import type { LogCopy, PinnedImage, RecordProof } from '@tdnode/contracts';
+import { CorruptionError, ErrorCode, TaosError, assert } from '@tdnode/common';
+import type { ExtractStep, FilePiece, LogCopy, PinnedImage, RecordProof } from '@tdnode/contracts';
+import type { ExtractPiece } from '@tdnode/tsdb';
 import type { Vnode } from '../vnode.ts';
+import { MovingTables } from './moving-tables.ts';
 import type { Pin } from './pins.ts';
 
 /** Bytes of WAL in one response, unless a single record is longer. */
@@ -14,6 +16,11 @@ export const LOG_COPY_BYTES = 4 * 1024 * 1024;
 const REPLICATION_WAIT_MS = 10_000;
 /** How long a flush may take. */
 const FLUSH_WAIT_MS = 240_000;
+/** Time slice of an extract, and how long one call looks for its next piece. */
+const SLICE_MS = 5;
+const EXTRACT_CALL_MS = 1000;
+
+const STORE_PREFIX = 'tsdb/';
 
 /** Access to one vnode through its engine. */
 export interface ImageSource {
@@ -21,15 +28,21 @@ export interface ImageSource {
   readonly vnode: () => Vnode;
   /** Lets the engine send the vnode's frames and run its work, and resolves after a short delay. */
   readonly wait: () => Promise<void>;
+  /** Yields to the event loop. */
+  readonly pause: () => Promise<void>;
 }
 
 /** Flushes up to `minVersion` and pins the files. Throws if the replica stays behind or is damaged. */
-export async function pinImage(source: ImageSource, minVersion: number): Promise<PinnedImage> {
+export async function pinImage(
+  source: ImageSource,
+  minVersion: number,
+  movingUids?: Uint8Array,
+): Promise<PinnedImage> {
   const isApplied = (vnode: Vnode): boolean => vnode.appliedVersion >= minVersion;
   await until(source, isApplied, REPLICATION_WAIT_MS, `has not received version ${minVersion}`);
   const isFlushed = (vnode: Vnode): boolean => vnode.flushUpTo(minVersion);
   await until(source, isFlushed, FLUSH_WAIT_MS, 'has not finished its flush');
-  const { healer, store, pins, config, proofs } = source.vnode();
+  const { healer, store, meta, pins, config, proofs } = source.vnode();
   const snapshot = store.healer.holes.length > 0 ? undefined : healer.openSnapshot('image');
   if (snapshot === undefined)
     throw new TaosError(ErrorCode.TDB_FILE_CORRUPTED, undefined, {
@@ -37,7 +50,49 @@ export async function pinImage(source: ImageSource, minVersion: number): Promise
     });
   const files = snapshot.files.map(({ name, size, crc }) => ({ name, size, crc }));
   const { version } = snapshot;
-  return { pinId: pins.add(snapshot), version, files, proof: proofs.at(version + 1) };
+  const proof = proofs.at(version + 1);
+  if (movingUids === undefined) return { pinId: pins.add(snapshot), version, files, proof };
+  const moving = new MovingTables(movingUids);
+  const extract = store.extract((tid) => moving.has(meta, tid));
+  // These come first, so they keep the numbers by which `readPiece` finds them.
+  const metaFiles = files.filter(({ name }) => !name.startsWith(STORE_PREFIX));
+  return { pinId: pins.add(snapshot, extract), version, files: metaFiles, proof };
+}
+
+/** Produces the next piece of a pin's extract. If a block is damaged, this reports it to the healer and throws. */
+export async function readExtract(source: ImageSource, pinId: number): Promise<ExtractStep> {
+  const { clock } = source.vnode();
+  const end = clock.monotonic() + EXTRACT_CALL_MS;
+  for (;;) {
+    const step = runExtractSlice(source.vnode(), pinId);
+    if (step.isComplete || step.piece !== undefined || clock.monotonic() >= end) return step;
+    await source.pause();
+  }
+}
+
+function runExtractSlice({ pins, healer, clock }: Vnode, pinId: number): ExtractStep {
+  const { extract } = pins.use(pinId);
+  assert(extract !== undefined, 'only a pin with moving tables has an extract');
+  const end = clock.monotonic() + SLICE_MS;
+  try {
+    do {
+      const { done, value } = extract.pieces.next();
+      if (done === true) return { isComplete: true };
+      if (value !== undefined) return { piece: filePieceOf(value), isComplete: false };
+    } while (clock.monotonic() < end);
+    return { isComplete: false };
+  } catch (error) {
+    healer.noteError(error);
+    // A generator that has thrown would look complete to the next call.
+    pins.release(pinId);
+    throw error;
+  }
+}
+
+function filePieceOf({ name, offset, bytes, crc }: ExtractPiece): FilePiece {
+  const end = offset + bytes.length;
+  const extent = crc === undefined ? { size: end + 1, crc: 0 } : { size: end, crc };
+  return { file: { name: STORE_PREFIX + name, ...extent }, offset, bytes };
 }
 
 /** A range of bytes in a file of a pinned snapshot. */

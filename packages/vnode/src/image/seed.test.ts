@@ -10,11 +10,9 @@ import { Vnode } from '../vnode.ts';
 import { Seed } from './seed.ts';
 
 function seedOf({ fs, clock, vnode }: SoleVnode): Seed {
-  const seed = new Seed(
-    { fs, clock, logger: silentLogger, pause: async () => {} },
-    '/s',
-    vnode.options,
-  );
+  const seed = new Seed({ fs, clock, logger: silentLogger, pause: async () => {} }, '/s', {
+    options: vnode.options,
+  });
   onTestFinished(() => seed.discard());
   return seed;
 }

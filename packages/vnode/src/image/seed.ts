@@ -3,9 +3,11 @@ import {
   Account,
   CorruptionError,
   assert,
+  diskAccountOf,
   type Claim,
-  type DbOptions,
+  type DiskAccount,
   type FileHandle,
+  type Reservation,
   type ResourcePool,
   type SubmitGroup,
 } from '@tdnode/common';
@@ -15,6 +17,7 @@ import type {
   SeedDigest,
   SeedEnd,
   SeedSelection,
+  SeedStart,
 } from '@tdnode/contracts';
 import { Store, type SegmentFormat } from '@tdnode/tsdb';
 import { FIRST_INTERNAL_TYPE, createEmptyLog, recordsIn } from '@tdnode/wal';
@@ -28,6 +31,7 @@ import { replayWrite, type ReplayTarget } from '../replay-record.ts';
 import { applyRetention, decodeRetention } from '../retention/retention-record.ts';
 import { VNODE_FOLDERS } from '../vnode.ts';
 import { requireReadable, segmentFormatOf } from '../segment-format.ts';
+import { MovingTables } from './moving-tables.ts';
 import { selectTables } from './select-tables.ts';
 
 /** The memtable is flushed at this size, depending on whether the dnode has spare memory. */
@@ -62,12 +66,15 @@ interface Digesting {
  * records, and `finish` selects the tables to keep. A seed has no WAL of its own, and a crash
  * discards it. The same calls give every replica the same tables, tids and rows.
  *
- * The caller must await each call before the next.
+ * The caller must await each call before the next, and discard the seed after a `NoRoomError`.
  */
 export class Seed {
   readonly folder: string;
   readonly #services: SeedServices;
-  readonly #options: DbOptions;
+  readonly #start: SeedStart;
+  readonly #disk: DiskAccount;
+  /** Covers all files until the seed becomes a vnode, so that nothing is given up to make room for them. */
+  #space: Reservation;
   readonly #account: Account;
   readonly #memtable: Claim;
   #writing: { readonly handle: FileHandle; size: number; crc: number } | undefined;
@@ -78,16 +85,24 @@ export class Seed {
   #digesting: Digesting | undefined;
 
   /** Clears `folder`. */
-  constructor(services: SeedServices, folder: string, options: DbOptions) {
+  constructor(services: SeedServices, folder: string, start: SeedStart) {
     this.folder = folder;
     this.#services = services;
-    this.#options = options;
+    this.#start = start;
     this.#account = new Account(services.pool);
     this.#memtable = this.#account.forcedClaim();
     // The folder itself stays, because other engines count it when they choose a disk.
     const { fs } = services;
     if (fs.exists(folder)) for (const name of fs.list(folder)) fs.removeFolder(`${folder}/${name}`);
     for (const name of VNODE_FOLDERS) fs.makeFolder(`${folder}/${name}`);
+    this.#disk = diskAccountOf(fs, folder);
+    this.#space = this.#disk.reserve('copy', 0);
+  }
+
+  /** Sets disk space aside, before the first write. The reservation grows if that is too little. */
+  reserve(bytes: number): void {
+    this.#space.release();
+    this.#space = this.#disk.reserve('copy', bytes);
   }
 
   /** Appends to a file. Throws CorruptionError if the complete file does not match its checksum. */
@@ -101,6 +116,7 @@ export class Seed {
       offset === writing.size && this.#files === undefined,
       'file chunks must arrive in order, before the seed is opened',
     );
+    this.#space.spend(bytes.length);
     writing.handle.write(bytes, offset);
     writing.size += bytes.length;
     writing.crc = bytes.length === 0 ? writing.crc : crc32(bytes, writing.crc);
@@ -176,12 +192,21 @@ export class Seed {
     const files = await this.#open();
     const chosen = selectTables(files.meta, end, end.isReleased ? end.config.vgId : undefined);
     const version = (files.version = Math.max(files.version, files.metaStore.version) + 1);
-    files.store.dropTables(version, chosen.droppedTids);
+    const { tables } = chosen.meta;
+    for (let tid = 1; tid < files.meta.tables.end; tid++)
+      assert(!tables.has(tid) || files.isCopied(tid), 'a seed keeps only tables whose rows it has');
+    files.store.dropTables(
+      version,
+      chosen.droppedTids.filter((tid) => files.isCopied(tid)),
+    );
     await this.#flush(files);
+    // The checkpoint has some of these tables, and is written before it replaces them.
+    this.#space.spend(files.metaStore.sizeBytes);
     this.#files = undefined;
     this.#account.close();
     files.store.close();
     files.metaStore.replaceAndClose(chosen.meta, version);
+    this.#space.release();
     createEmptyLog(fs, `${this.folder}/wal`, version);
     for (const name of VNODE_FOLDERS) fs.syncFolder(`${this.folder}/${name}`);
     return { version, missing: new Uint8Array(Float64Array.from(chosen.missing).buffer) };
@@ -191,6 +216,7 @@ export class Seed {
   discard(): void {
     this.#endDigest();
     this.#account.close();
+    this.#space.release();
     this.#writing?.handle.close();
     this.#files?.store.close();
     this.#files?.metaStore.close();
@@ -202,10 +228,24 @@ export class Seed {
     await Promise.all(this.#syncs);
     if (this.#syncError !== undefined) throw this.#syncError;
     assert(this.#writing === undefined, 'the last file must be complete');
-    return (this.#files ??= new OpenSeed(this.#services, this.folder, this.#options));
+    return (this.#files ??= new OpenSeed(this.#services, this.folder, this.#start));
   }
 
   async #flush(files: OpenSeed): Promise<void> {
+    const { store } = files;
+    const { fileBytes, memoryBytes } = store.stats();
+    // A store's flush asks for no space. Rows take about as much in a file as in memory, or less.
+    const bound = this.#disk.reserve('copy', memoryBytes);
+    try {
+      bound.spend(memoryBytes);
+      await this.#writeMemtable(files);
+    } finally {
+      bound.release();
+    }
+    this.#space.spend(Math.max(0, store.stats().fileBytes - fileBytes));
+  }
+
+  async #writeMemtable(files: OpenSeed): Promise<void> {
     const { clock, pause } = this.#services;
     const { store, version } = files;
     store.beginFlush(version);
@@ -249,9 +289,11 @@ class OpenSeed implements ReplayTarget {
   readonly store: Store;
   /** The last applied version. */
   version: number;
+  readonly #moving: MovingTables | undefined;
 
-  constructor(services: SeedServices, folder: string, options: DbOptions) {
+  constructor(services: SeedServices, folder: string, { options, movingUids }: SeedStart) {
     const { fs, clock, logger } = services;
+    this.#moving = movingUids && new MovingTables(movingUids);
     this.metaStore = MetaStore.open(fs, `${folder}/meta`, { clock, logger });
     try {
       const columnsOf = (tid: number): ReturnType<Meta['columnsOf']> => this.meta.columnsOf(tid);
@@ -274,11 +316,18 @@ class OpenSeed implements ReplayTarget {
     return this.metaStore.meta;
   }
 
+  /** Whether the seed receives a table's rows. */
+  isCopied(tid: number): boolean {
+    return this.#moving?.has(this.meta, tid) ?? true;
+  }
+
   dropTables(version: number, tids: Iterable<number>): void {
     this.store.dropTables(version, tids);
   }
 
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
-    this.store.append(version, group, tids);
+    const copied = tids.map((tid) => (this.isCopied(tid) ? tid : 0));
+    // The memtable would hold on to a group even if it skipped all its rows.
+    if (copied.some((tid) => tid !== 0)) this.store.append(version, group, copied);
   }
 }

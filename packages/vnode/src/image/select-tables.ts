@@ -1,6 +1,6 @@
 /**
- * Builds the table metadata of a new vnode for a restore or a split. Schemas, names and uids come
- * from the mnode; tids and tags come from the image, the copy of the source vnode.
+ * Builds the table metadata of a new vnode for a restore or a split. Schemas with their kept columns,
+ * names and uids come from the mnode; tids and tags come from the image, the copy of the source vnode.
  */
 import {
   ErrorCode,
@@ -51,8 +51,9 @@ export function selectTables(
   const pairs = new Float64Array(new Uint8Array(uidPairs ?? []).buffer);
   const imageUids = new Map<number, number>();
   for (let at = 0; at < pairs.length; at += 2) imageUids.set(pairs[at]!, pairs[at + 1]!);
-  for (const change of decodeChanges(catalog)) {
-    if (change.kind === 'putSchema') meta.apply(change);
+  const changes = decodeChanges(catalog);
+  for (const change of changes) {
+    if (change.kind === 'putSchema' || change.kind === 'keepColumns') meta.apply(change);
     if (change.kind !== 'createTables') continue;
     const schema = meta.schema(change.schemaUid)!;
     for (const { uid, name } of change.tables) {
@@ -66,10 +67,12 @@ export function selectTables(
     }
   }
   meta.tracksRemovals = image.tracksRemovals;
+  // An mnode of release 0.5.0 leaves the kept columns of a split to the image.
+  const inheritsKept = split !== undefined && !changes.some(({ kind }) => kind === 'keepColumns');
   for (const [tid, { schema }] of kept) {
     const copied = image.schemaOf(tid)!;
     requireWideEnough(schema, copied);
-    if (split !== undefined) schema.keptColumns = copied.keptColumns;
+    if (inheritsKept) schema.keptColumns = copied.keptColumns;
     // Restored rows get a new grace period, in which `keep` can be raised.
     const { removedBefore } = copied.expiry;
     if (split !== undefined) schema.expiry = copied.expiry;
