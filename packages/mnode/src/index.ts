@@ -24,7 +24,6 @@ export { planNewVgroups, type VgroupsRequest } from './allocate/new-vgroups.ts';
 export { leastReplicas } from './allocate/replicas.ts';
 export { NO_SPLITS, forecast, splitsInto } from './balance/forecast.ts';
 export { Outlook } from './balance/outlook.ts';
-export { roomText } from './balance/space.ts';
 export { rewritesOf, splitCopyBytes, splitRoomText } from './balance/split-space.ts';
 export { isSpread, spreadRecords } from './sdb/spread.ts';
 export { alterDatabase, dbByName, done, requireFreeDbName } from './catalog/databases.ts';

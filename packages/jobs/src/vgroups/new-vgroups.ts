@@ -24,7 +24,7 @@ import {
   commit,
   dnodesWithDiskSpace,
   planNewVgroups,
-  roomText,
+  splitRoomText,
   stateOf,
   type Context,
   type VgroupsRequest,
@@ -43,12 +43,13 @@ export function restoredLoad(
   return { tables, bytes, copyBytes: bytes, rowsPerSecond: 0 };
 }
 
-function noPlace({ loads, least, purpose }: CopiesRequest, online: number): TaosError {
+function noPlace({ loads, least, purpose, rewrites }: CopiesRequest, online: number): TaosError {
   const bytes = loads.reduce((sum, { copyBytes }) => sum + copyBytes, 0);
+  const rewriteBytes = Math.max(0, ...(rewrites?.values() ?? []));
   const detail =
     online < least
       ? `a new vgroup needs ${least} dnodes, and ${online} are online with free disk space`
-      : `too few dnodes have ${roomText(bytes, purpose)}: free some space, or add a dnode`;
+      : `too few dnodes have ${splitRoomText(bytes, rewriteBytes, purpose)}: free some space, or add a dnode`;
   return new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, { detail });
 }
 

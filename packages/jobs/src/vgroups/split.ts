@@ -28,8 +28,10 @@ import {
   leastReplicas,
   levelInForce,
   marksRecord,
+  rewritesOf,
   rollupAgainstSplit,
   schemaOfTable,
+  splitCopyBytes,
   stateOf,
   vnodeConfig,
   type Context,
@@ -89,6 +91,7 @@ export async function splitVgroup(
     const place = requireSplittable(context, order.vgId);
     const building = new NewVgroups(context, job);
     const places = building.place(requestFor(context, place, part), order.replicas);
+    context.cluster.planner.meter.expectSplit(place, part);
     const { lastSplit } = place.vgroup.marks;
     try {
       const { vgroups } = await building.reserve(places);
@@ -123,13 +126,14 @@ function requestFor(context: Context, { db, vgroup }: VgroupPlace, part: Part): 
     tables: part.uids.size,
     bytes: whole.bytes * part.byteShare,
     rowsPerSecond: whole.rowsPerSecond * part.writeShare,
-    copyBytes: part.isExtracted ? part.bytes : whole.copyBytes,
+    copyBytes: splitCopyBytes(whole, part.bytes, part.isExtracted),
   };
   return {
     db: { name: db.name, replica: db.options.replica, isSpread: isSpread(db) },
     loads: [load],
     least: leastReplicas(db.options),
     purpose: 'required',
+    rewrites: rewritesOf([{ replicas: vgroup.replicas, bytes: whole.bytes - load.bytes }]),
   };
 }
 
