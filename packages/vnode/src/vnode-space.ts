@@ -37,14 +37,20 @@ export function spaceOf(vnode: Owners, stats: ReturnType<Store['stats']>): Vnode
     garbage: segments.garbageBytes,
     replaced: segments.replacedBytes,
     copyBytes: stats.fileBytes + vnode.metaStore.sizeBytes + undo.snapshotBytes + allWal,
-    compactionNeeds: 0,
+    compactionNeeds: Math.ceil(stats.compactionWaitsForBytes),
     snapshotNeeds: vnode.replica.snapshotNeedsBytes,
   };
-  if (account.lastShortfall === 0) return space;
+  if (account.lastShortfall === 0 || !segments.isMeasured) return space;
 
+  const { hidden } = vnode.metaStore.meta.marks;
   const changes = [...undo.byChange].sort(([a], [b]) => a - b);
+  const drops = Array.from(hidden, (uid): Sized => [uid, segments.droppedByUid.get(uid) ?? 0]);
   const files = flushed.map(({ lastTime, bytes }): Sized => [lastTime, bytes]);
-  const holdings = [...holdingsOf('undo', changes), ...holdingsOf('retainedWal', files)];
+  const holdings = [
+    ...holdingsOf('undo', changes),
+    ...holdingsOf('dropped', drops),
+    ...holdingsOf('retainedWal', files),
+  ];
   return { ...space, holdings };
 }
 

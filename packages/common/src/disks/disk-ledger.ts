@@ -19,6 +19,7 @@ const ENTRIES = [
   'garbage',
   'delayed',
 ] as const;
+/** One of `ENTRIES`. */
 export type LedgerEntry = (typeof ENTRIES)[number];
 
 /** The figures that exist once per disk; `DiskAccount` describes them. */

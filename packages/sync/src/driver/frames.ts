@@ -18,7 +18,7 @@ import { checkRecords, type ReplicaLog } from './replica-log.ts';
 const FIRST_SNAPSHOT_KIND = 64;
 
 /** The offset of the kind byte in a frame. */
-const KIND_OFFSET = 4;
+export const KIND_OFFSET = 4;
 
 /** A decoded frame for the core. */
 export interface ReplicaFrame {

@@ -25,6 +25,7 @@ import { StateFile } from './state-file.ts';
 import type { StagedFile } from './state-machine.ts';
 import { TickClock } from './tick-clock.ts';
 import { endTakeOver, isTakeOverRequested } from './take-over.ts';
+import { WritePause } from './write-pause.ts';
 
 /** An idle replica looks for other work, such as damage that a read has found, once in so many ticks. */
 const CHORE_CHECK_TICKS = 10;
@@ -61,6 +62,7 @@ export class Replica {
   readonly #damage: WalDamageHandler;
   readonly #disk: DiskPolicy;
   /** What the core was last told with the input `space`. */
+  readonly #pause: WritePause;
   #isFull = false;
   readonly #lanes = new LaneChooser();
   /** Set from a tick that finds the core idle until its next step. */
@@ -102,6 +104,7 @@ export class Replica {
     if (services.onSynced !== undefined) log.log.onSynced = services.onSynced;
     this.#ticks = new TickClock(services.clock, options.tickMs);
     this.#damage = new WalDamageHandler({ ...services, ...options });
+    this.#pause = new WritePause(options.vgId, services.clock);
     this.#disk = new DiskPolicy(services.fs.diskOf?.(options.folder), services.clock);
     this.#applier = new Applier(services.machine, log);
     this.#acks = new AckTracker(log.lastVersion);
@@ -344,7 +347,7 @@ export class Replica {
    * Handles a frame from another replica, and may retain its buffer. Invalid frames are dropped.
    */
   receive(frame: Uint8Array<ArrayBuffer>): void {
-    if (this.receiveIdle(frame)) return;
+    if (this.receiveIdle(frame) || this.#pause.receive(frame)) return;
     this.wake();
     this.#guard(() => {
       if (isSnapshotFrame(frame)) {
@@ -516,6 +519,19 @@ export class Replica {
     this.#log.dropBefore(Math.min(filesVersion + 1, needed), (version) =>
       this.#stateFile.setLogBase(this.#snapshotMetaAt(version)),
     );
+  }
+
+  /** Whether a follower has asked that new rows wait. */
+  get isPauseWanted(): boolean {
+    return this.#pause.isWanted;
+  }
+
+  /** To be repeated while new rows should wait at the leader. Returns whether a frame was sent. */
+  askForPause(): boolean {
+    if (this.#role !== 'slave' && this.#role !== 'syncing') return false;
+    const frame = this.#pause.request();
+    if (frame !== undefined) this.#services.send(dnodeOf(this.leader), [frame], 'control');
+    return frame !== undefined;
   }
 
   /** The space for which an incoming snapshot waits, or 0. */

@@ -235,7 +235,8 @@ export class SpaceMeter {
       const space =
         this.#measured.get(entry.seq)?.space ?? servedSpace(entry, this.states.keepDays);
       const { garbageBytes, droppedBytes, movedBytes } = space;
-      const served = entry.info.sizeBytes - garbageBytes - droppedBytes - movedBytes;
+      // Rounding may make the parts a byte larger than the file.
+      const served = Math.max(0, entry.info.sizeBytes - garbageBytes - droppedBytes - movedBytes);
       const expired = visible.has(file)
         ? Math.min(served, expiredBytesOf(space, this.states))
         : served;

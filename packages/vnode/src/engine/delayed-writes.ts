@@ -2,6 +2,7 @@ import { ErrorCode, TaosError, type Clock, type MemoryLedger, type VgId } from '
 import type { Vnode } from '../vnode.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import type { EngineMemory } from './engine-memory.ts';
+import { MAX_SPACE_WAIT_MS } from './engine-space.ts';
 
 /**
  * Longest wait for memory. Shorter than the 30 s after which another dnode abandons a forwarded
@@ -14,7 +15,7 @@ export interface DelayedWritesHost {
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly ledger: MemoryLedger;
   readonly memory: EngineMemory<Vnode>;
-  /** Whether space is being freed on the vnode's disk, which its writes should wait for. */
+  /** Whether space is being freed on the disk of a replica, which its writes should wait for. */
   awaitsSpace(vnode: Vnode): boolean;
   find(vgId: VgId): Vnode | undefined;
   /** Executes the writes, or sets their errors. */
@@ -116,24 +117,28 @@ export class DelayedWrites {
    */
   #mayRun(vnode: Vnode): boolean {
     const { memory } = this.#host;
-    const awaitsSpace = this.#host.awaitsSpace(vnode) && memory.mayQueue;
-    if ((memory.hasCapacity(vnode) && !awaitsSpace) || vnode.writeRefusal() !== undefined)
-      return true;
-    if (awaitsSpace) return false;
+    if (this.#awaitsSpace(vnode)) return vnode.writeRefusal() !== undefined;
+    if (memory.hasCapacity(vnode) || vnode.writeRefusal() !== undefined) return true;
     return vnode.flushError !== undefined && !vnode.isOverfull && !memory.isOverLimit;
+  }
+
+  /** A write that can wait no longer tries the space that there is. */
+  #awaitsSpace(vnode: Vnode): boolean {
+    const host = this.#host;
+    if (!host.awaitsSpace(vnode) || !host.memory.mayQueue) return false;
+    const deadline = this.#queues.get(vnode.config.vgId)?.[0]?.deadline ?? Infinity;
+    return host.clock.monotonic() < deadline - (MAX_DELAY_MS - MAX_SPACE_WAIT_MS);
   }
 
   #flushFailure(vnode: Vnode): TaosError | undefined {
     // A flush that found no space will be repeated when there is some.
-    if (vnode.flushError === undefined || this.#host.awaitsSpace(vnode)) return undefined;
+    if (vnode.flushError === undefined || this.#awaitsSpace(vnode)) return undefined;
     const detail = `${this.#host.memory.shortage(vnode)}, and the flush failed: ${vnode.flushError}`;
     return new TaosError(ErrorCode.VND_IS_FULL, undefined, { detail });
   }
 
   #queueFullError(vnode: Vnode): TaosError | undefined {
-    const { memory } = this.#host;
-    // With free memory, a full queue only ends the wait for disk space.
-    return memory.mayQueue || memory.hasCapacity(vnode)
+    return this.#host.memory.mayQueue
       ? undefined
       : this.#flowControlError(vnode, 'too many writes wait');
   }

@@ -21,14 +21,15 @@ const WAIT_SHARE = 1 / 2;
 /** A smaller WAL is not worth a flush. */
 const MIN_FLUSH_BYTES = 128 * 1024;
 
-/** After this, writes take what space there is. It is shorter than the wait after which `DelayedWrites` refuses them. */
-const MAX_WAIT_MS = 15_000;
+/** After this, writes take what space there is. */
+export const MAX_SPACE_WAIT_MS = 15_000;
 
 /** The part of a vnode that `EngineSpace` looks at. */
 export interface SpaceUser {
   readonly space: VnodeSpace;
   readonly canFlush: boolean;
   readonly isFlushing: boolean;
+  readonly replica: { askForPause(): boolean };
 }
 
 /** The parts of the engine that `EngineSpace` uses. */
@@ -54,7 +55,6 @@ export class EngineSpace<Vnode extends SpaceUser> {
   #reviewedAt = -Infinity;
   /** Since when writes have had a reason to wait, in monotonic ms. */
   #blockedSince: number | undefined;
-  #isFlushBehind = false;
   #holdsWrites = false;
 
   constructor(host: EngineSpaceHost<Vnode>) {
@@ -66,12 +66,7 @@ export class EngineSpace<Vnode extends SpaceUser> {
     return this.#holdsWrites;
   }
 
-  /** Whether a follower must stop accepting records. It waits only for its own flush, since a purge arrives as a record. */
-  isOverloaded(vnode: Vnode): boolean {
-    return this.#holdsWrites && this.#isFlushBehind && vnode.isFlushing;
-  }
-
-  /** Reviews the disk if that is due. Returns whether it has started a flush. */
+  /** Reviews the disk if that is due. Returns whether it has started a flush or sent a frame. */
   balance(): boolean {
     const { account, clock } = this.#host;
     const now = clock.monotonic();
@@ -117,12 +112,15 @@ export class EngineSpace<Vnode extends SpaceUser> {
     const next = isFlushing ? undefined : large.find(({ vnode }) => vnode.canFlush);
     if (next !== undefined) host.flush(next.vnode);
 
-    this.#isFlushBehind = walShare > WAIT_SHARE && (isFlushing || next !== undefined);
-    const isBlocked = this.#isFlushBehind || this.#mayBeRelieved;
+    const isFlushBehind = walShare > WAIT_SHARE && (isFlushing || next !== undefined);
+    const isBlocked = isFlushBehind || this.#mayBeRelieved;
     this.#blockedSince = isBlocked ? (this.#blockedSince ?? now) : undefined;
-    this.#holdsWrites = now - (this.#blockedSince ?? -Infinity) < MAX_WAIT_MS;
-    this.#share.set('delayed', this.#holdsWrites && account.isCritical ? host.waitingBytes() : 0);
-    return next !== undefined;
+    this.#share.set('delayed', isBlocked && account.isCritical ? host.waitingBytes() : 0);
+    this.#holdsWrites = now - (this.#blockedSince ?? -Infinity) < MAX_SPACE_WAIT_MS;
+    // A full follower already takes no rows, and its group goes on without it.
+    const mustAsk = this.#holdsWrites && host.diskState() === 'ok';
+    const asked = mustAsk ? users.filter(({ vnode }) => vnode.replica.askForPause()) : [];
+    return next !== undefined || asked.length > 0;
   }
 
   /** Whether space is critically short, and enough of it can be freed. Otherwise waiting is useless. */

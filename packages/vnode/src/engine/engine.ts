@@ -76,7 +76,7 @@ const BACKGROUND_MS = 1;
  * falling behind.
  */
 const URGENT_MS = 5;
-/** How often memory is checked while it is short, since other engines also fill and free it. */
+/** How often memory or disk space is checked while it is short, since other engines also fill and free it. */
 const MEMORY_TICK_MS = 20;
 /** How often vnodes are ticked for periodic work. */
 const TICK_MS = 1000;
@@ -205,7 +205,8 @@ export class Engine {
       clock,
       ledger,
       memory: this.#memory,
-      awaitsSpace: (vnode) => this.#spaceOf(vnode).holdsWrites,
+      awaitsSpace: ({ account, replica }) =>
+        this.#spaces.get(account.number)!.holdsWrites || replica.isPauseWanted,
       find: (vgId) => this.#slots.find(vgId),
       run: (vgId, writes) => this.#runWrites(vgId, writes),
     });
@@ -234,8 +235,7 @@ export class Engine {
           this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_NOT_SYNCED))),
         takeResponses: () => this.#takeResponses(),
         takeDelayed: () => this.#delayed.takeSettled(),
-        isOverloaded: (vnode) =>
-          this.#memory.isOverloaded(vnode) || this.#spaceOf(vnode).isOverloaded(vnode),
+        isOverloaded: (vnode) => this.#memory.isOverloaded(vnode),
         reopen: (vnode) => this.#reopen(vnode),
         touched: (vnode) => {
           this.#slots.markActive(vnode.config.vgId);
@@ -429,10 +429,6 @@ export class Engine {
     });
   }
 
-  #spaceOf({ account }: Vnode): EngineSpace<Vnode> {
-    return this.#spaces.get(account.number)!;
-  }
-
   /**
    * Reopens a vnode whose replica has stopped after a disk failure or a bug. Does nothing while
    * memory holds the only copy of some records. Two cases are quarantined instead:
@@ -534,14 +530,18 @@ export class Engine {
 
   /** Starts the flushes that memory or disk space requires, and resumes delayed writes. */
   #enforceLimits(): void {
+    let awaitsSpace = false;
     for (;;) {
-      let hasStartedFlush = this.#memory.balance();
-      for (const space of this.#spaces.values()) if (space.balance()) hasStartedFlush = true;
+      let hasOutput = this.#memory.balance();
+      for (const space of this.#spaces.values()) {
+        if (space.balance()) hasOutput = true;
+        if (space.holdsWrites) awaitsSpace = true;
+      }
       const hasResumed = this.#delayed.resume();
-      if (!hasStartedFlush && !hasResumed) break;
+      if (!hasOutput && !hasResumed) break;
       this.#replication.endIteration();
     }
-    if (!this.#memory.isNearLimit && this.#delayed.isEmpty) return;
+    if (!this.#memory.isNearLimit && !awaitsSpace && this.#delayed.isEmpty) return;
     this.#cancelMemoryTimer ??= this.#services.scheduler.later(MEMORY_TICK_MS, () => {
       this.#cancelMemoryTimer = undefined;
       this.#followUp();

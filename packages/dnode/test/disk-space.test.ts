@@ -1,0 +1,116 @@
+/** What a shortage of space gives up, and what copies and compactions may take. */
+import type { LocalCluster } from '@tdnode/testcluster';
+import { objectsOf, sql } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import {
+  MIB,
+  ROWS_PER_MIB,
+  T0,
+  createDatabase,
+  joinOnDisk,
+  leaveFree,
+  load,
+  spaceOf,
+  startOnDisks,
+} from './small-disks.ts';
+
+const MINIMAL_MIB = 16;
+const MINIMAL = { minimalDataDirGB: MINIMAL_MIB / 1024 };
+/** Longer than a shortage waits for space that was given up. */
+const SETTLE_MS = 15_000;
+
+async function run(cluster: LocalCluster, ...statements: string[]): Promise<void> {
+  for (const text of statements) await sql(cluster.first, text);
+  await cluster.advance(1000);
+}
+
+async function keptNames({ first }: LocalCluster): Promise<string[]> {
+  return (await sql(first, 'show dropped')).map((row) => String(row[2])).toSorted();
+}
+
+function untilSpace(cluster: LocalCluster, expected: Record<string, number>): Promise<void> {
+  const near = Object.entries(expected).map(([name, size]) => [name, expect.closeTo(size, 0)]);
+  return cluster.advanceUntil(1000, async () =>
+    expect(await spaceOf(cluster)).toMatchObject(Object.fromEntries(near)),
+  );
+}
+
+test('a shortage gives up the oldest of any kind, and no more than it needs', async () => {
+  const cluster = await startOnDisks([48], MINIMAL);
+  const { first } = cluster;
+  for (const db of ['d', 'c', 'feed']) await createDatabase(first, db);
+  for (const table of ['d.a', 'd.b', 'c.t', 'd.e', 'd.live'])
+    await load(first, table, 2 * ROWS_PER_MIB);
+  await run(cluster, 'flush database d', 'flush database c', 'drop table d.a');
+  await run(cluster, `delete from d.b where ts >= ${T0}`, 'flush database d');
+  await run(cluster, 'create topic rows as select * from feed.s');
+  await load(first, 'feed.t', 2 * ROWS_PER_MIB);
+  await run(cluster, 'flush database feed');
+  await run(cluster, 'drop database c');
+  await run(cluster, 'drop table d.e');
+  await untilSpace(cluster, { live: 4, dropped: 6, retained_wal: 2, garbage: 0, other: 0 });
+  const undo = (await spaceOf(cluster))['undo']!;
+
+  const afterLacking = async (mebibytes: number): Promise<string[]> => {
+    leaveFree(first, MINIMAL_MIB - mebibytes);
+    await cluster.advanceUntil(1000, () => first.fs.freeBytes() >= MINIMAL_MIB * MIB);
+    await cluster.advance(3000);
+    return keptNames(cluster);
+  };
+  expect(await afterLacking(1)).toEqual(['b', 'c', 'e']);
+  await untilSpace(cluster, { retained_wal: 2 });
+  expect(await afterLacking(undo + 0.8)).toEqual(['c', 'e']);
+  await untilSpace(cluster, { retained_wal: 1 });
+  expect(await afterLacking(2)).toEqual(['e']);
+  await untilSpace(cluster, { retained_wal: 0, dropped: 2 });
+  await sql(first, 'undrop table d.e');
+  expect(await sql(first, 'select count(*) from d.s')).toEqual([[4 * ROWS_PER_MIB]]);
+  const metrics = await (
+    await fetch(`${first.rest}/metrics`, {
+      headers: { authorization: `Basic ${btoa('root:taosdata')}` },
+    })
+  ).text();
+  expect(metrics).toMatch(/tdnode_disk_used_bytes\{folder="\/data",purpose="live".*\} \d{7}\n/u);
+});
+
+test('a compaction may go below the minimum, and costs no drop', async () => {
+  const cluster = await startOnDisks([48], MINIMAL);
+  await createDatabase(cluster.first, 'd');
+  for (const table of ['d.a', 'd.b']) await load(cluster.first, table, 3 * ROWS_PER_MIB);
+  await run(cluster, 'flush database d', 'drop table d.a');
+  leaveFree(cluster.first, MINIMAL_MIB + 1);
+  await run(cluster, 'compact database d');
+  await cluster.advance(SETTLE_MS);
+  expect(await keptNames(cluster)).toEqual(['a']);
+});
+
+test('a copy whose room was taken stops, says so, and ends when there is room', async () => {
+  const cluster = await startOnDisks([48]);
+  await createDatabase(cluster.first, 'd');
+  await load(cluster.first, 'd.a', 6 * ROWS_PER_MIB);
+  await run(cluster, 'flush database d');
+  const second = await joinOnDisk(cluster, 24);
+  await cluster.advance(2000);
+  // The planner still has the report of an empty disk.
+  leaveFree(second, 7);
+  await sql(cluster.first, 'alter database d replica 2');
+  await cluster.advanceUntil(500, async () => {
+    if (second.fs.freeBytes() < 6 * MIB) throw new Error('the copy has begun');
+    expect(await objectsOf(cluster.first, 'show cluster moves')).toMatchObject([
+      { state: 'blocked' },
+    ]);
+  });
+  second.fs.unlink('/foreign');
+  await cluster.advanceUntil(1000, async () =>
+    expect((await spaceOf(cluster, 2))['live']).toBeCloseTo(6, 0),
+  );
+});
+
+test('a load whose memtable would not fit beside its WAL is flushed in time', async () => {
+  const cluster = await startOnDisks([24]);
+  await createDatabase(cluster.first, 'd');
+  await load(cluster.first, 'd.a', 19 * ROWS_PER_MIB);
+  await run(cluster, 'flush database d');
+  await untilSpace(cluster, { live: 19, wal: 0 });
+  expect(cluster.first.log.text).not.toContain('ENOSPC');
+});
