@@ -19,6 +19,9 @@ const MAX_HEADROOM_BYTES = 1024 ** 3;
  */
 const LEFT_SHARE = { copy: 9 / 10, rewrite: 1 / 2, criticalRewrite: 1 / 8 } as const;
 
+/** About what clients and leaders may have sent before they are made to wait. */
+const WRITES_UNDER_WAY_BYTES = 16 * 1024 ** 2;
+
 /** Writes wait below this share of the working room. The gap gives a shortage time to end first. */
 const CRITICAL_SHARE = 3 / 4;
 
@@ -97,12 +100,14 @@ export class DiskAccount {
 
   /** The bytes to free before further writes leave room for the work that frees space; 0 if they do. */
   get criticalBytes(): number {
-    const room = this.#workingRoom(this.total('keptInSegments') + this.total('garbage'));
-    return Math.max(0, room * CRITICAL_SHARE - this.settledBytes);
+    // Running work gives way only at its next write.
+    const forWrites = this.#workingRoom(0, CRITICAL_SHARE) + this.total('written');
+    return Math.max(0, Math.max(this.#criticalRoom, forWrites) - this.settledBytes);
   }
 
+  /** Whether `criticalBytes` would be above 0 even without running work. */
   get isCritical(): boolean {
-    return this.criticalBytes > 0;
+    return this.settledBytes < this.#criticalRoom;
   }
 
   total(entry: LedgerEntry): number {
@@ -161,13 +166,18 @@ export class DiskAccount {
     return free - this.floorFor(work) - this.total('promised');
   }
 
+  get #criticalRoom(): number {
+    return this.#workingRoom(this.total('keptInSegments') + this.total('garbage'), CRITICAL_SHARE);
+  }
+
   /**
    * Returns the space for the next flushes, and for rewrites that are to free `inSegments` bytes.
    * Without it, a disk could fill with dropped rows and have no room to remove them.
    */
-  #workingRoom(inSegments: number): number {
+  #workingRoom(inSegments: number, share = 1): number {
     const { headroomBytes } = this;
     const forRewrites = Math.min(inSegments / 2, 2 * headroomBytes);
-    return Math.max(headroomBytes / 2, forRewrites) + this.total('unflushed');
+    const forWrites = Math.max(headroomBytes / 2, Math.min(headroomBytes, WRITES_UNDER_WAY_BYTES));
+    return Math.max(forWrites, forRewrites) * share + this.total('unflushed');
   }
 }

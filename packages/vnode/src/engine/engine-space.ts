@@ -10,7 +10,7 @@ import type { VnodeSpace } from '@tdnode/contracts';
 
 /** A disk is reviewed before writes of 1 GB/s could take an eighth of its free space. */
 const FREE_BYTES_PER_MS = 8_000_000;
-const MIN_REVIEW_MS = 5;
+const MIN_REVIEW_MS = 2;
 const MAX_REVIEW_MS = 10_000;
 /** At this interval or more, the watchdog's readings are recent enough. */
 const WATCHDOG_MS = 2000;
@@ -73,9 +73,11 @@ export class EngineSpace<Vnode extends SpaceUser> {
     const safeMs = account.settledBytes / FREE_BYTES_PER_MS;
     if (now - this.#reviewedAt < Math.max(MIN_REVIEW_MS, Math.min(MAX_REVIEW_MS, safeMs)))
       return false;
-    this.#reviewedAt = now;
     if (safeMs < WATCHDOG_MS) this.#measure();
-    return this.#review(now);
+    const hasOutput = this.#review(now);
+    // Counted from the end, since many vnodes may take longer than the interval.
+    this.#reviewedAt = clock.monotonic();
+    return hasOutput;
   }
 
   /** To be called with a status report, whose shortfall must not be older than its vnodes' figures. */
@@ -127,7 +129,8 @@ export class EngineSpace<Vnode extends SpaceUser> {
   get #mayBeRelieved(): boolean {
     const { account } = this.#host;
     const { criticalBytes } = account;
-    return criticalBytes > 0 && criticalBytes <= account.total('kept') + account.total('garbage');
+    const freeable = account.total('kept') + account.total('garbage') + account.total('written');
+    return criticalBytes > 0 && criticalBytes <= freeable;
   }
 
   #enter(spaces: readonly VnodeSpace[]): void {

@@ -23,6 +23,7 @@ const LEASE_MS = 30_000;
 const LEASED_BYTES = 256 * 1024 ** 2;
 /** How often flushed WAL is checked against its limits. */
 const REVIEW_MS = 2000;
+const SHORTAGE_REVIEW_MS = 500;
 
 /** Dependencies and settings of a `RetainedLog`. */
 export interface RetentionServices {
@@ -159,12 +160,12 @@ export class RetainedLog {
 
   /**
    * Whether it is time to drop records that are no longer needed. It is true at most once per
-   * `REVIEW_MS`, unless `hold` was called. `now` is monotonic; versions up to `flushed` are in
+   * review, unless `hold` was called. `now` is monotonic; versions up to `flushed` are in
    * segment files.
    */
   isTrimDue(now: number, flushed: number): boolean {
     if (now < this.#reviewAt) return false;
-    this.#reviewAt = now + REVIEW_MS;
+    this.#reviewAt = now + (this.#account.lastShortfall > 0 ? SHORTAGE_REVIEW_MS : REVIEW_MS);
     this.#rotateLeases(now);
     if (this.#giveUp(flushed) || !this.#earlier.isEmpty) return true;
     return this.#lastHeldFrom <= flushed && this.#neededFrom(this.#pieces()) > this.#lastHeldFrom;
