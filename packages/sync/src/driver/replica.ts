@@ -530,7 +530,7 @@ export class Replica {
   askForPause(): boolean {
     if (this.#role !== 'slave' && this.#role !== 'syncing') return false;
     const frame = this.#pause.request();
-    if (frame !== undefined) this.#services.send(dnodeOf(this.leader), [frame], 'control');
+    if (frame !== undefined) this.#services.send(dnodeOf(this.leader), [frame], 'live');
     return frame !== undefined;
   }
 

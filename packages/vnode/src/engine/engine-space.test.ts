@@ -1,0 +1,64 @@
+/** When an engine flushes and makes writes wait, on a disk of 1,000 MiB. */
+import { DiskAccount, DiskLedger, silentLogger, type DiskState } from '@tdnode/common';
+import { VNODE_PURPOSES, type VnodeSpace } from '@tdnode/contracts';
+import { expect, test } from 'vitest';
+import { EngineSpace, MAX_SPACE_WAIT_MS } from './engine-space.ts';
+
+const MIB = 1024 ** 2;
+type Sizes = Partial<Record<(typeof VNODE_PURPOSES)[number], number>>;
+
+function open(free: number, sizes: Sizes, state: DiskState = 'ok') {
+  const world = { now: 0, free };
+  const gauge = { freeBytes: () => world.free * MIB, totalBytes: () => 1000 * MIB };
+  const account = new DiskAccount(new DiskLedger(DiskLedger.allocate(1)), 0, gauge);
+  account.measure();
+  const actions: string[] = [];
+  const bytes = VNODE_PURPOSES.map((purpose) => [purpose, (sizes[purpose] ?? 0) * MIB]);
+  const vnode = {
+    space: Object.fromEntries(bytes) as VnodeSpace,
+    canFlush: true,
+    isFlushing: false,
+    replica: { askForPause: () => actions.push('ask') > 0 },
+  };
+  const space = new EngineSpace({
+    clock: { monotonic: () => world.now },
+    logger: silentLogger,
+    account,
+    diskState: () => state,
+    vnodes: () => [vnode],
+    waitingBytes: () => 0,
+    flush: () => void actions.push('flush'),
+  });
+  const actionsAfter = (ms: number): string[] => {
+    world.now += ms;
+    space.balance();
+    return [...actions.splice(0), ...(space.holdsWrites ? ['wait'] : [])];
+  };
+  return { world, actionsAfter };
+}
+
+test.each<[free: number, Sizes, DiskState, string[]]>([
+  [400, { wal: 100 }, 'ok', []],
+  [400, { wal: 101 }, 'ok', ['flush']],
+  [400, { wal: 201 }, 'ok', ['flush', 'ask', 'wait']],
+  [40, { undo: 500 }, 'ok', []],
+  [30, { undo: 500 }, 'ok', ['ask', 'wait']],
+  [30, { live: 960, undo: 1 }, 'ok', []],
+  [140, { dropped: 500 }, 'ok', ['ask', 'wait']],
+  [140, { garbage: 500 }, 'ok', ['ask', 'wait']],
+  [0, { wal: 10 }, 'full', []],
+  [0, { retainedWal: 500 }, 'full', ['wait']],
+])('%i MiB free, %j, %s: %j', (free, sizes, state, actions) => {
+  expect(open(free, sizes, state).actionsAfter(0)).toEqual(actions);
+});
+
+test('writes wait once for each shortage', () => {
+  const { world, actionsAfter } = open(30, { undo: 500 });
+  expect(actionsAfter(0)).toContain('wait');
+  expect(actionsAfter(MAX_SPACE_WAIT_MS)).toEqual([]);
+  expect(actionsAfter(MAX_SPACE_WAIT_MS)).toEqual([]);
+  world.free = 100;
+  expect(actionsAfter(1000)).toEqual([]);
+  world.free = 30;
+  expect(actionsAfter(1000)).toContain('wait');
+});
