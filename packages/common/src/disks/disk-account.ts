@@ -156,7 +156,8 @@ export class DiskAccount {
   floorFor(work: DiskWork): number {
     const share = LEFT_SHARE[work === 'rewrite' && this.isCritical ? 'criticalRewrite' : work];
     const forWrites = Math.min(this.headroomBytes, this.settledBytes * share);
-    const mayCauseLoss = work === 'copy' && this.total('kept') > 0;
+    const hasLostAll = this.horizon === Infinity && this.lastShortfall > 0;
+    const mayCauseLoss = work === 'copy' && this.total('kept') > 0 && !hasLostAll;
     return Math.max(forWrites, this.total('unflushed'), mayCauseLoss ? this.shortageBytes : 0);
   }
 

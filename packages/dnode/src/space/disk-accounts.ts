@@ -114,7 +114,8 @@ export class DiskAccounts {
     const open = new Set(vnodes.map(({ vgId }) => vgId));
     // The free space is part of it because a purge of vnode_bak/ changes nothing else.
     const state = [open.size, use.live, use.expired, Math.round(account.settledBytes / 2 ** 20)];
-    const survey = surveyor.read(open, state.join(), account.lastShortfall > 0);
+    const isDeciding = account.lastShortfall > 0 && account.horizon < Infinity;
+    const survey = surveyor.read(open, state.join(), isDeciding);
     for (const purpose of PURPOSES) use[purpose] += survey.use[purpose] ?? 0;
     // Reservations cover the staged files of running copies, but not those of interrupted ones.
     use.inProgress = Math.max(use.inProgress, account.total('written'));

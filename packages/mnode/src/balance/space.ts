@@ -82,7 +82,9 @@ export class Space {
 
   /** Returns the bytes that have yet to leave a dnode before it is no longer full; 0 if none. */
   excessOf(dnode: BalanceDnode): number {
-    const room = Math.max(...disksOf(dnode).map((disk) => roomOn(dnode, disk, FULL_SHARE)));
+    const room = Math.max(
+      ...disksOf(dnode).map((disk) => roomOn(dnode, disk, FULL_SHARE) + borrowedOn(disk)),
+    );
     // A dnode of an earlier release says that it is short of space, but not by how much.
     if (room >= 0 && isShortOfSpace(dnode)) return Infinity;
     return Math.max(0, -room - (this.#outgoing.get(dnode.id) ?? 0));
@@ -111,6 +113,12 @@ function roomOn({ reserveBytes = 0 }: BalanceDnode, disk: Disk, limit: number): 
   // The receiver stops at its own floor, so no plan may count on more.
   const floor = Math.max(reserveBytes, disk.account?.copyFloor ?? 0);
   return disk.freeBytes - Math.max(floor, Math.round((1 - limit) * disk.totalBytes));
+}
+
+/** A compaction or a query gives this back, so it is no reason to move a vnode. */
+function borrowedOn({ account }: Disk): number {
+  if (account === undefined) return 0;
+  return account.use.inProgress + account.use.replaced + account.use.temporary;
 }
 
 function disksOf({ disks = [], load }: BalanceDnode): readonly Disk[] {

@@ -38,9 +38,9 @@ export class RowExpiry {
     for (const db of state.dbs.values()) {
       const hash = this.#hashOf(db);
       const last = this.#rounds.get(db);
-      const intervalMs = db.vgroups.every((one) => this.#hasGrace(one))
-        ? INTERVAL_MS
-        : SHORTAGE_INTERVAL_MS;
+      const intervalMs = db.vgroups.some((one) => this.#isUrgent(one))
+        ? SHORTAGE_INTERVAL_MS
+        : INTERVAL_MS;
       if (last?.hash === hash && at < last.at + intervalMs) continue;
       this.#rounds.set(db, { at, hash });
       for (const order of this.#ordersOf(db, hash))
@@ -83,6 +83,13 @@ export class RowExpiry {
       const graceMs = this.#hasGrace(vgroup) ? this.#context.config.dropGraceMs : 0;
       return { vgId, optionsHash: hash, nowMs, graceMs, holds };
     });
+  }
+
+  #isUrgent(vgroup: VgroupState): boolean {
+    const { liveness } = this.#context.cluster;
+    const hasExpired = (id: number): boolean =>
+      (liveness.of(id).vnodes.get(vgroup.vgId)?.space?.expired ?? 0) > 0;
+    return vgroup.replicas.some(hasExpired) && !this.#hasGrace(vgroup);
   }
 
   /** A shortage of space ends the grace period, as it does for dropped tables. */

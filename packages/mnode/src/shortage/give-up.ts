@@ -1,6 +1,6 @@
 /** Gives up the drops and changes that lie behind a disk's horizon. Vnodes give up their retained WAL themselves. */
 import type { VgId } from '@tdnode/common';
-import type { Dropped } from '@tdnode/contracts';
+import type { Dropped, Undoable } from '@tdnode/contracts';
 import { stateOf, type Context } from '../context.ts';
 import { purgeWhere } from '../dropped/purge.ts';
 import { closedPart } from '../dropped/undrop.ts';
@@ -18,8 +18,14 @@ export async function giveUpSpace(context: Context): Promise<void> {
       const vgroup = vgroups.find(vgId)?.vgroup;
       return vgroup !== undefined && time <= shortages.ofVgroup(vgroup);
     });
+  // A split copies a dropped column's values, but not the undo log.
+  const holdersOf = ({ effect, vgIds }: Undoable): readonly number[] => {
+    const all = vgroups.find(vgIds[0] ?? 0)?.db.vgroups ?? [];
+    const parts = effect.kind === 'column' ? all.filter(({ marks }) => marks.parent !== 0) : [];
+    return [...vgIds, ...parts.map(({ vgId }) => vgId)];
+  };
   await purgeChanges(context, 'a disk is full', (all) =>
-    all.filter(({ madeAt, vgIds }) => isBehind(madeAt, vgIds)),
+    all.filter((change) => isBehind(change.madeAt, holdersOf(change))),
   );
   await purgeWhere(context, 'a disk is full', (entry) =>
     entry.what === 'database' ? isLost(context, entry) : isBehind(entry.droppedAt, entry.vgIds),

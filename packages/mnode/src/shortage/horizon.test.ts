@@ -7,9 +7,12 @@ const STALL_ROUNDS = STALL_MS / 1000;
 
 /** Returns the horizon after rounds that are a second apart. */
 function after(...rounds: Partial<Round>[]): number {
-  const horizon = new Horizon(0);
+  const horizon = new Horizon();
   const usual = { shortfall: 10, items: ITEMS, isComplete: true, isFreeing: false };
-  for (const [i, round] of rounds.entries()) horizon.advance({ ...usual, ...round }, i * 1000);
+  for (const [i, round] of rounds.entries()) {
+    if (round.shortfall === 0) horizon.rest();
+    else horizon.advance({ ...usual, ...round }, i * 1000);
+  }
   return horizon.time;
 }
 
@@ -41,4 +44,14 @@ test('what is being freed spares the rest, until it stalls', () => {
 test('a vnode that lists nothing delays the decision, but not forever', () => {
   expect(after(...times(STALL_ROUNDS, { isComplete: false }))).toBe(Age.leaving);
   expect(after(...times(2 * STALL_ROUNDS + 1, { isComplete: false }))).toBe(100);
+});
+
+test('expired rows that grow and cannot be removed delay only the first shortage', () => {
+  const rounds = Array.from({ length: STALL_ROUNDS + 4 }, (_, i) => ({
+    items: [...ITEMS, { time: Age.expired, bytes: 500 + i }],
+  }));
+  const last = rounds.at(-1)!;
+  expect(after(...rounds.slice(0, STALL_ROUNDS))).toBe(Age.expired);
+  expect(after(...rounds)).toBe(100);
+  expect(after(...rounds, { shortfall: 0 }, last, last)).toBe(100);
 });

@@ -18,6 +18,8 @@ export class Shortages {
   readonly #liveness: Liveness;
   /** By dnode id and disk number. A dnode that reports no accounts has no entry. */
   readonly #byDnode = new Map<number, ReadonlyMap<number, Shortage>>();
+  /** By dnode id and folder. */
+  readonly #horizons = new Map<string, Horizon>();
 
   constructor(liveness: Liveness) {
     this.#liveness = liveness;
@@ -31,19 +33,23 @@ export class Shortages {
     now: number,
   ): DiskHorizon[] | undefined {
     const { disks = [], vnodes } = report;
-    const before = this.#byDnode.get(dnodeId);
     this.#byDnode.delete(dnodeId);
     if (levelInForce(state) < Level.diskAccounts) return undefined;
     if (disks[0]?.account === undefined) return [];
 
     const shortages = new Map<number, Shortage>();
-    for (const [number, { account, state: health }] of disks.entries()) {
+    for (const [number, { folder, account, state: health }] of disks.entries()) {
       // A disk that is down would free nothing.
       if (account === undefined || health === 'failed' || health === 'stalled') continue;
-      if (account.shortfall === 0) continue;
+      const key = `${dnodeId} ${folder}`;
+      if (account.shortfall === 0) {
+        this.#horizons.get(key)?.rest();
+        continue;
+      }
       const spaces = new Map<number, VnodeSpace>();
       for (const { vgId, space } of vnodes) if (space?.disk === number) spaces.set(vgId, space);
-      const horizon = before?.get(number)?.horizon ?? new Horizon(now);
+      const horizon = this.#horizons.get(key) ?? new Horizon();
+      this.#horizons.set(key, horizon);
       const round = {
         shortfall: account.shortfall,
         items: keptItemsOf(state, { account, spaces }),
