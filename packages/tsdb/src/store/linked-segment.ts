@@ -100,15 +100,15 @@ export class LinkedSegment {
       duplicates,
       scratches,
     };
-    const reservation = diskAccountOf(this.#host.files.fs, dir).reserve('rewrite', likelyBytes);
     let isWritten = false;
     try {
+      output.reserve(diskAccountOf(this.#host.files.fs, dir), likelyBytes);
       yield* runCompaction(input, output);
       isWritten = true;
       return output.entries[0];
     } finally {
       if (!isWritten) output.abandon();
-      reservation.release();
+      output.release();
     }
   }
 
