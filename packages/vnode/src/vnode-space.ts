@@ -35,7 +35,7 @@ export function spaceOf(vnode: Owners, stats: ReturnType<Store['stats']>): Vnode
     expired: segments.expiredBytes,
     moved: segments.movedBytes,
     garbage: segments.garbageBytes,
-    replaced: segments.replacedBytes,
+    replaced: segments.replacedBytes + undo.replacedBytes,
     copyBytes: stats.fileBytes + vnode.metaStore.sizeBytes + undo.snapshotBytes + allWal,
     compactionNeeds: Math.ceil(stats.compactionWaitsForBytes),
     snapshotNeeds: vnode.replica.snapshotNeedsBytes,

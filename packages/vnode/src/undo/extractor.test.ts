@@ -55,7 +55,10 @@ const kinds = (host: UndoVnode) =>
     .undoFiles()
     .map((name) => name.split('.')[1]!)
     .sort();
-const bytesOf = ({ vnode }: UndoVnode) => vnode.store.stats().fileBytes + vnode.undo.usage().bytes;
+const bytesOf = ({ vnode }: UndoVnode) => {
+  const { bytes, replacedBytes } = vnode.undo.usage();
+  return vnode.store.stats().fileBytes + bytes + replacedBytes;
+};
 
 test.each([1, 5])('twelve deletes, with a flush after each %i, cost their rows', (perFlush) => {
   const host = withFile(9600);

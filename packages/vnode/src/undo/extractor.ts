@@ -65,6 +65,11 @@ export class Extractor {
     return this.#running !== undefined;
   }
 
+  /** Whether a link stays, or its extraction has failed. */
+  isDeferred(link: string): boolean {
+    return this.#deferred.has(link);
+  }
+
   /** Looks for due links if something has changed, and returns whether there is work. */
   poll(): boolean {
     if (this.isRunning || this.#due.length > 0) return true;

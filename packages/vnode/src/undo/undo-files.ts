@@ -140,12 +140,15 @@ export class UndoFiles {
   }
 
   /** All files and links. It reads each size from the disk only once, and does not throw. */
-  sized(): SizedFile[] {
+  sized(awaitsExtract: (link: string) => boolean): SizedFile[] {
     const all: SizedFile[] = [];
     for (const [undoId, { files, links }] of this.#statements) {
       for (const { name, unsealedBytes } of files)
         all.push({ undoId, name, size: unsealedBytes ?? this.#sizeOf(name) });
-      for (const { name } of links.values()) all.push({ undoId, name, size: this.#sizeOf(name) });
+      for (const [link, { name }] of links) {
+        const size = this.#sizeOf(name);
+        all.push({ undoId, name, size, awaitsExtract: name === link && awaitsExtract(link) });
+      }
     }
     for (const name of this.#removed)
       all.push({ undoId: parseInt(name), name, size: this.#sizeOf(name), isRemoved: true });

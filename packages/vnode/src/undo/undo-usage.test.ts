@@ -10,8 +10,17 @@ test('a shared file counts once, for its newest change', () => {
   expect([bytes, Object.fromEntries(byChange)]).toEqual([107, { 1: 7, 2: 0, 3: 100 }]);
 });
 
+test('a file counts as replaced only if none of its links stays', () => {
+  const passing = [
+    { ...link(2), awaitsExtract: true },
+    { ...link(3), isRemoved: true },
+  ];
+  expect(usageOf(passing, [], true)).toMatchObject({ bytes: 0, replacedBytes: 100 });
+  expect(usageOf([link(1), ...passing], [], true)).toMatchObject({ bytes: 100, replacedBytes: 0 });
+});
+
 test('a link counts when its segment has left the store, and a repeated count reads no disk', () => {
-  const host = new UndoVnode().fill(400_000);
+  const host = new UndoVnode({ undoCopiedValues: 0 }).fill(100);
   const { vnode, fs } = host;
   const sizeOf = (suffix: string): number => {
     const names = host.undoFiles().filter((name) => name.endsWith(suffix));
@@ -23,6 +32,12 @@ test('a link counts when its segment has left the store, and a repeated count re
   expect(sizeOf('.seg')).toBeGreaterThan(0);
   expect(vnode.undo.usage().bytes).toBe(sizeOf('.undo'));
   vnode.store.runSlice(Infinity);
+  expect(vnode.undo.usage()).toMatchObject({
+    bytes: sizeOf('.undo'),
+    replacedBytes: sizeOf('.seg'),
+  });
+  // The whole file was deleted, so its link stays.
+  vnode.undo.extract(Infinity);
   const all = sizeOf('');
   const open = vi.spyOn(fs, 'open');
   expect(vnode.undo.usage().bytes).toBe(all);

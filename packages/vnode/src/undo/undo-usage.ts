@@ -6,6 +6,8 @@ import { contentKey, segmentKey } from './undo-names.ts';
 export interface UndoUsage {
   /** What only the undo log holds. A linked file counts once, and not while it is a live segment. */
   readonly bytes: number;
+  /** Not in `bytes`: the files that will go by themselves, after an extraction or a snapshot. */
+  readonly replacedBytes: number;
   /** What the undo log adds to a snapshot, once all of it is flushed. */
   readonly snapshotBytes: number;
   /** Divides `bytes`. A shared file belongs to its newest change, whose end frees it. */
@@ -19,6 +21,8 @@ export interface SizedFile {
   readonly size: number;
   /** Whether only a running snapshot still holds it. */
   readonly isRemoved?: boolean;
+  /** Whether it is a link that an extract is expected to replace. */
+  readonly awaitsExtract?: boolean;
 }
 
 /** `live` are the store's segments. Without `hasAliases`, a snapshot sends each link as a file. */
@@ -31,16 +35,29 @@ export function usageOf(
   const sent = new Set(counted);
   const byChange = new Map<number, number>();
   let bytes = 0;
+  let replacedBytes = 0;
   let snapshotBytes = 0;
-  for (const file of files.toSorted((a, b) => b.undoId - a.undoId)) {
+  // A file is only passing if all its links are, so the others claim it first.
+  const ordered = files.toSorted(
+    (a, b) => Number(isPassing(a)) - Number(isPassing(b)) || b.undoId - a.undoId,
+  );
+  for (const file of ordered) {
     const key = contentKey(file.name);
     const ownBytes = counted.has(key) ? 0 : file.size;
     counted.add(key);
-    byChange.set(file.undoId, (byChange.get(file.undoId) ?? 0) + ownBytes);
-    bytes += ownBytes;
+    if (isPassing(file)) {
+      replacedBytes += ownBytes;
+    } else {
+      byChange.set(file.undoId, (byChange.get(file.undoId) ?? 0) + ownBytes);
+      bytes += ownBytes;
+    }
     if (file.isRemoved === true || (hasAliases && sent.has(key))) continue;
     sent.add(key);
     snapshotBytes += file.size;
   }
-  return { bytes, snapshotBytes, byChange };
+  return { bytes, replacedBytes, snapshotBytes, byChange };
+}
+
+function isPassing({ isRemoved = false, awaitsExtract = false }: SizedFile): boolean {
+  return isRemoved || awaitsExtract;
 }
