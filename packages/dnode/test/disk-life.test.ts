@@ -119,7 +119,7 @@ test.for(Array.from({ length: CASES }, (_, i) => FIRST_SEED + i))('seed %i', asy
   const cluster = await startOnDisks([DISK_MIB, DISK_MIB]);
   for (const db of DATABASES) await createDatabase(cluster.first, db);
   const life = new Life(cluster, seed);
-  onTestFailed(() => console.error(life.script.join('\n')));
+  onTestFailed(() => void process.stderr.write(`${life.script.join('\n')}\n`));
   for (let step = 0; step < STEPS; step++) await life.step();
   await life.expectRows();
   for (const { log } of cluster.dnodes) expect(log.text.match(/.*ENOSPC.*/u)?.[0]).toBeUndefined();
