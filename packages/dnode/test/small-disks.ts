@@ -1,5 +1,4 @@
 /** A cluster on disks of a few MiB, and rows of a known size for it. */
-import type { Settings } from '@tdnode/launch';
 import { startCluster, type LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { NO_FAILOVER, endPoint, objectsOf, sql } from '@tdnode/testkit';
 
@@ -11,7 +10,7 @@ const ROW_BYTES = MIB / ROWS_PER_MIB;
 
 export async function startOnDisks(
   sizes: readonly number[],
-  more: Settings = {},
+  more: Record<string, number> = {},
 ): Promise<LocalCluster> {
   const settings = {
     ...NO_FAILOVER,

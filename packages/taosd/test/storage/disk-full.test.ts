@@ -78,7 +78,7 @@ test('a full disk fails writes with an error code, and they resume when space is
   const taosd = await newTaosd();
   started.push(taosd);
   await startOnSmallDisk(taosd);
-  await taosd.sql('create database d keep 36500');
+  await taosd.sql('create database d keep 36500 comp 0');
   await taosd.sql('create table d.t (ts timestamp, s binary(1000))');
   let ts = 1_600_000_000_000;
   let acknowledged = 0;
