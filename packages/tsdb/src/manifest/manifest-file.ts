@@ -5,6 +5,7 @@ import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { decodeManifest, encodeManifest } from './format.ts';
 import { EMPTY_MANIFEST, type Manifest } from './manifest.ts';
 
+/** The name of the manifest in the folder of a store. */
 export const MANIFEST = 'manifest';
 const MANIFEST_TMP = 'manifest.tmp';
 
