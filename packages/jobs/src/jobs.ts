@@ -183,3 +183,20 @@ export async function forEachLimited<T>(
   await Promise.all(Array.from({ length: limit }, worker));
   if (failures.length > 0) throw failures[0];
 }
+
+/** Processes `items` in order, and fetches the next one meanwhile. No work runs once it has settled. */
+export async function forEachReadingAhead<T>(
+  items: AsyncIterable<T>,
+  work: (item: T) => Promise<unknown>,
+): Promise<void> {
+  let working: Promise<unknown> = Promise.resolve();
+  try {
+    for await (const item of items) {
+      await working;
+      working = work(item);
+      working.catch(() => undefined); // awaited with the next item, or below
+    }
+  } finally {
+    await working;
+  }
+}

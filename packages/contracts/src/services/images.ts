@@ -198,7 +198,8 @@ export const imageCalls = service('image', {
   unpin: imageCall({ pinId: f64 }, nothing),
   /**
    * Returns final records starting at `from`, or undefined if the WAL does not reach back that far.
-   * A leader first makes all its records final. `after` is the proof of the record before `from`.
+   * A leader first makes all its records final, unless enough are. `after` is the proof of the record
+   * before `from`.
    */
   readLog: imageCall({ from: f64, after: proof }, maybe(logCopy)),
   /**

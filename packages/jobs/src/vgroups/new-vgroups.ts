@@ -29,7 +29,7 @@ import {
   type Context,
   type VgroupsRequest,
 } from '@tdnode/mnode';
-import type { Job } from '../jobs.ts';
+import { forEachReadingAhead, type Job } from '../jobs.ts';
 
 /** New vgroups that begin as copies. */
 export type CopiesRequest = VgroupsRequest & Required<Pick<VgroupsRequest, 'purpose'>>;
@@ -89,19 +89,13 @@ export class NewVgroup {
 
   /** Sends files of the snapshot. The next piece is fetched while one is being written. */
   async write(pieces: AsyncIterable<FilePiece>): Promise<void> {
-    let writing: Promise<unknown> = Promise.resolve();
-    try {
-      for await (const piece of pieces) {
-        await writing;
-        writing = this.#all((images, vgId) => images.writeSeed({ vgId, ...piece }));
-        writing.catch(() => undefined); // awaited with the next piece, or below
-        this.#job.doneBytes += piece.bytes.length;
-        // The total of a split is an estimate.
-        this.#job.totalBytes = Math.max(this.#job.totalBytes, this.#job.doneBytes);
-      }
-    } finally {
-      await writing;
-    }
+    const job = this.#job;
+    await forEachReadingAhead(pieces, (piece) => {
+      job.doneBytes += piece.bytes.length;
+      // The total of a split is an estimate.
+      job.totalBytes = Math.max(job.totalBytes, job.doneBytes);
+      return this.#all((images, vgId) => images.writeSeed({ vgId, ...piece }));
+    });
   }
 
   /** Applies WAL records. */

@@ -1,5 +1,5 @@
 /** The source of a copy: one replica's snapshot, pinned while a job reads it. */
-import { errorMessageOf, type VgId, type Timer } from '@tdnode/common';
+import { ErrorCode, TaosError, errorMessageOf, type VgId, type Timer } from '@tdnode/common';
 import type { FilePiece, ImageFile, PinnedImage } from '@tdnode/contracts';
 import type { Context } from '@tdnode/mnode';
 import { isDamageError } from './damaged-replica.ts';
@@ -70,6 +70,24 @@ export class PinnedSnapshot {
     } catch (error) {
       this.isDamaged ||= isDamageError(error);
       throw error;
+    }
+  }
+
+  /** Streams the WAL from `logFrom` up to its present end, and lets the replica remove what was read. */
+  async *readLog(): AsyncGenerator<Uint8Array> {
+    const { dnodeId, vgId } = this;
+    for (let end: number | undefined; ;) {
+      const copy = await this.#context.images(dnodeId).readLog({ vgId, from: this.logFrom });
+      if (copy === undefined)
+        throw new TaosError(ErrorCode.MND_APP_ERROR, undefined, {
+          detail: `dnode ${dnodeId} could not keep the WAL of vgroup ${vgId} during the copy`,
+        });
+      end ??= copy.end;
+      this.logFrom = copy.last + 1;
+      if (copy.bytes.length === 0) return;
+      void this.#updatePin('renew');
+      yield copy.bytes;
+      if (copy.last >= end) return;
     }
   }
 

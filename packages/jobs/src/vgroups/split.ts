@@ -37,7 +37,7 @@ import {
   type Context,
   type VgroupPlace,
 } from '@tdnode/mnode';
-import type { Job } from '../jobs.ts';
+import { forEachReadingAhead, type Job } from '../jobs.ts';
 import { chooseTables, type ChosenTables } from './choose-tables.ts';
 import { NewVgroups, piecesOfFiles, type CopiesRequest, type NewVgroup } from './new-vgroups.ts';
 import type { PinnedSnapshot } from './pinned-snapshot.ts';
@@ -184,21 +184,13 @@ async function copySnapshot(work: Split, take: TakeSnapshot): Promise<PinnedSnap
 }
 
 /** Applies the WAL that the source has logged so far, and returns its size in bytes. */
-async function follow({ context, target }: Split, source: PinnedSnapshot): Promise<number> {
+async function follow({ target }: Split, source: PinnedSnapshot): Promise<number> {
   let bytes = 0;
-  for (let end: number | undefined; ;) {
-    const { dnodeId, vgId, logFrom: from } = source;
-    const copy = await context.images(dnodeId).readLog({ vgId, from });
-    if (copy === undefined)
-      throw new TaosError(ErrorCode.MND_APP_ERROR, undefined, {
-        detail: `dnode ${dnodeId} could not keep the WAL of vgroup ${vgId} during the copy`,
-      });
-    end ??= copy.end;
-    if (copy.bytes.length > 0) await target.replay(copy.bytes);
-    bytes += copy.bytes.length;
-    source.logFrom = copy.last + 1;
-    if (copy.last >= end || copy.bytes.length === 0) return bytes;
-  }
+  await forEachReadingAhead(source.readLog(), (records) => {
+    bytes += records.length;
+    return target.replay(records);
+  });
+  return bytes;
 }
 
 /** The tables of a part that the vgroup has now, with their state tables, in order of creation. */

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { planRewrites } from '../compact/plan.ts';
+import { planCompactions } from '../compact/plan.ts';
 import { runCompaction, type CompactionInput } from '../compact/run.ts';
 import { SegmentOutput, type OutputOptions } from '../flush/output.ts';
 import type { FileSet } from '../manifest/file-set.ts';
@@ -8,6 +8,7 @@ import { MANIFEST } from '../manifest/manifest-file.ts';
 import { segmentName, type SegmentEntry } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { AppendTarget } from '../segment/file-appender.ts';
+import { filterFile, predictEntry, type TableFilter } from './filter.ts';
 
 const NOTHING_HIDDEN = [{ from: -Infinity, to: Infinity }];
 
@@ -27,12 +28,15 @@ export interface ExtractSource
     Pick<CompactionInput, 'columnsOf' | 'duplicates' | 'scratches'>,
     Pick<OutputOptions, 'comp' | 'format' | 'sizes'> {
   readonly files: FileSet;
+  readonly isWanted: TableFilter;
+  /** The limit of a merged file. */
+  readonly maxFileBytes: number;
   /** Drops the reference to `files` that the caller has taken. */
   readonly release: () => void;
 }
 
 /**
- * The folder that a store would have after a flush if it held only some of its tables: compacted
+ * The folder that a store would have after a flush if it held only some of its tables: its
  * segments, and then their manifest. It is produced piece by piece, and never written to disk here.
  */
 export class Extract {
@@ -52,12 +56,10 @@ export class Extract {
   }
 
   *#run(): Generator<ExtractPiece | undefined, void> {
-    const { manifest, allFiles } = this.#source.files;
+    const { manifest } = this.#source.files;
     const segments: SegmentEntry[] = [];
     let { nextSeq } = manifest;
-    const bySeq = new Map(allFiles.map((file) => [file.entry.seq, file]));
-    for (const plan of planRewrites(manifest.segments, () => true)) {
-      const group = plan.map(({ seq }) => bySeq.get(seq)!);
+    for (const group of yield* this.#plan()) {
       const entry = yield* this.#segment(group, nextSeq++);
       if (entry !== undefined) segments.push(entry);
       yield;
@@ -73,20 +75,36 @@ export class Extract {
     yield { name: MANIFEST, offset: 0, bytes, crc: crc32(bytes) };
   }
 
-  /** Merges files into one segment. Returns undefined if they have no row of the tables. */
+  /**
+   * Returns the inputs of each segment, in the manifest's order. Merging is slow, so it is done only
+   * where the new store would otherwise begin with it.
+   */
+  *#plan(): Generator<undefined, SegmentFile[][]> {
+    const { files, isWanted, sizes, maxFileBytes } = this.#source;
+    const inputs = new Map<SegmentEntry, SegmentFile[]>();
+    for (const file of files.allFiles) {
+      const entry = yield* predictEntry(file, isWanted);
+      if (entry !== undefined) inputs.set(entry, [file]);
+    }
+    for (const plan of planCompactions([...inputs.keys()], sizes)) {
+      if (plan.reduce((sum, { info }) => sum + info.sizeBytes, 0) > maxFileBytes) continue;
+      const merged = plan.flatMap((entry) => inputs.get(entry)!);
+      inputs.set(plan[0]!, merged);
+      for (const entry of plan.slice(1)) inputs.delete(entry);
+    }
+    return [...inputs.values()];
+  }
+
+  /** Turns files into one segment. Returns undefined if they have no row of the tables. */
   *#segment(
     files: readonly SegmentFile[],
     seq: number,
   ): Generator<ExtractPiece | undefined, SegmentEntry | undefined> {
-    const { columnsOf, duplicates, scratches, comp, format, sizes } = this.#source;
-    const { tombstones } = this.#source.files;
+    const { comp, format, sizes } = this.#source;
     const name = segmentName(files[0]!.entry.partition, seq);
     const ready: ExtractPiece[] = [];
     const output = new SegmentOutput({ fs: collector(name, ready), dir: '', comp, format, sizes });
-    const visible: CompactionInput['visible'] = (entry, tid) =>
-      tombstones.visible(entry, tid, NOTHING_HIDDEN);
-    const input = { files, seq, columnsOf, duplicates, scratches, visible };
-    for (const _ of runCompaction(input, output)) {
+    for (const _ of this.#write(files, seq, output)) {
       do yield ready.shift();
       while (ready.length > 0);
     }
@@ -97,6 +115,23 @@ export class Extract {
     yield* ready;
     yield { ...last, crc: entry.info.crc };
     return entry;
+  }
+
+  #write(files: readonly SegmentFile[], seq: number, output: SegmentOutput): Generator<void, void> {
+    const { isWanted, columnsOf, duplicates, scratches, format } = this.#source;
+    const { tombstones } = this.#source.files;
+    const first = files[0]!;
+    const keepsBlocks = files.length === 1 && format >= 2 && !tombstones.affects(first.entry);
+    if (keepsBlocks) return filterFile(first, isWanted, seq, output);
+    const input: CompactionInput = {
+      files,
+      seq,
+      duplicates,
+      scratches,
+      columnsOf: (tid, runs) => (isWanted(tid) ? columnsOf(tid, runs) : undefined),
+      visible: (entry, tid) => tombstones.visible(entry, tid, NOTHING_HIDDEN),
+    };
+    return runCompaction(input, output);
   }
 }
 

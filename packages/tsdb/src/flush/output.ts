@@ -1,7 +1,13 @@
 import type { DiskAccount, Reservation } from '@tdnode/common';
 import { segmentName, type SegmentEntry } from '../manifest/manifest.ts';
 import type { AppendTarget } from '../segment/file-appender.ts';
-import type { Compression, RawBlock, RowSource, SegmentFormat } from '../segment/segment-types.ts';
+import type {
+  Compression,
+  CopiedRun,
+  RawBlock,
+  RowSource,
+  SegmentFormat,
+} from '../segment/segment-types.ts';
 import { SegmentWriter, type BlockSizes } from '../segment/segment-writer.ts';
 import { isIoError } from '../manifest/file-set.ts';
 
@@ -63,6 +69,15 @@ export class SegmentOutput {
   /** Copies a block of another file without decoding it. */
   addCopy(block: RawBlock): void {
     this.#open().addCopy(block);
+  }
+
+  /** As `SegmentWriter.beginCopy`. */
+  beginCopy(block: RawBlock, tidLast: number): number {
+    return this.#open().beginCopy(block, tidLast);
+  }
+
+  addCopiedRun(number: number, run: CopiedRun): void {
+    this.#open().addCopiedRun(number, run);
   }
 
   #open(): SegmentWriter {

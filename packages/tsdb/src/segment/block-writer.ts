@@ -80,7 +80,7 @@ export class BlockWriter {
   }
 
   /** Writes a block of another file as block `number` of the page. */
-  copy(number: number, block: RawBlock): void {
+  copy(number: number, block: RawBlock, tidLast = block.tid): void {
     const { tid, rows, tsFirst, tsLast } = block;
     const [start, record] = [this.#file.out.size, this.page.records.size];
     appendBytes(this.#file.out, block.bytes);
@@ -89,7 +89,7 @@ export class BlockWriter {
     const flags = block.isRegular ? BLOCK_REGULAR : 0;
     this.#addIndexEntry(number, start, {
       tid,
-      tidLast: tid,
+      tidLast,
       tsFirst,
       tsLast,
       rows,

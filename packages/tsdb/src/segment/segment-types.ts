@@ -75,8 +75,12 @@ export interface BlockStats {
   last: number;
 }
 
-/** An encoded block of one table, to be copied into another file. Valid until the next read of any segment. */
+/** The rows of one table in a block that is copied. */
+export type CopiedRun = Pick<RawBlock, 'tid' | 'rows' | 'tsFirst' | 'tsLast'>;
+
+/** An encoded block, to be copied into another file. Valid until the next read of any segment. */
 export interface RawBlock {
+  /** Its first table. */
   readonly tid: number;
   readonly rows: number;
   readonly tsFirst: number;

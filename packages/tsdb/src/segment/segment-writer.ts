@@ -14,6 +14,7 @@ import { MAX_BLOCK_ROWS } from './segment-types.ts';
 import type {
   BlockSource,
   Compression,
+  CopiedRun,
   RawBlock,
   RowSource,
   SegmentFormat,
@@ -30,10 +31,11 @@ const SHARED_ROWS = 1024;
 const PAGE_BLOCKS = 64;
 /**
  * A page also ends at `PAGE_RUNS` runs plus another `PAGE_RUNS` per unfinished shared block,
- * because ending the page cuts those blocks short, and at `PAGE_RUNS_MAX` runs in any case.
+ * because ending the page cuts those blocks short, and at `PAGE_RUNS_MAX` runs unless a copied
+ * block has runs to come.
  */
 const PAGE_RUNS = 512;
-const PAGE_RUNS_MAX = 16_384;
+export const PAGE_RUNS_MAX = 16_384;
 /** A page also ends when unfinished blocks buffer this many bytes. */
 const BUFFER_BYTES = 8 << 20;
 
@@ -84,6 +86,8 @@ export class SegmentWriter {
   /** Shared blocks that have rows. */
   readonly #unfinished = new Set<SharedBlock>();
   #bufferedBytes = 0;
+  /** Rows of copied blocks whose runs are still to come. The page cannot end before them. */
+  #awaitedRows = 0;
   /** The table and last timestamp of the latest rows, and their block if it is shared. */
   #tid = 0;
   #time = -Infinity;
@@ -138,10 +142,29 @@ export class SegmentWriter {
     this.#writer.write(number, block, { tid, tidLast: tid, runs: undefined });
   }
 
-  /** Adds a block of another segment without decoding it. */
+  /** Adds a block of one table from another segment without decoding it. */
   addCopy(block: RawBlock): void {
-    const number = this.#beginOwnBlock(block.tid, block.rows, block.tsFirst, block.tsLast);
-    this.#writer.copy(number, block);
+    this.addCopiedRun(this.beginCopy(block, block.tid), block);
+  }
+
+  /**
+   * Copies a block that may be shared, and returns its number. Its first run must follow at once, and
+   * each other in its table's turn.
+   */
+  beginCopy(block: RawBlock, tidLast: number): number {
+    this.#beginRun(block.tid);
+    const number = this.#writer.page.reserveBlock();
+    this.#writer.copy(number, block, tidLast);
+    this.#awaitedRows += block.rows;
+    return number;
+  }
+
+  addCopiedRun(number: number, { tid, rows, tsFirst, tsLast }: CopiedRun): void {
+    this.#beginRun(tid);
+    this.#advance(tid, tsFirst, tsLast);
+    this.#lastShared = undefined;
+    this.#writer.page.addRun(tid, number, rows, tsFirst, tsLast);
+    this.#awaitedRows -= rows;
   }
 
   /** Writes the index and the footer, and syncs and closes the file. At least one row must have been added. */
@@ -179,7 +202,7 @@ export class SegmentWriter {
     const maxRuns = Math.min(PAGE_RUNS_MAX, PAGE_RUNS * (1 + this.#unfinished.size));
     const isPageFull =
       blocks >= PAGE_BLOCKS || runs >= maxRuns || this.#bufferedBytes >= BUFFER_BYTES;
-    if (isPageFull && this.#format >= 2) {
+    if (isPageFull && this.#format >= 2 && this.#awaitedRows === 0) {
       for (const block of this.#unfinished) this.#writeShared(block);
       this.#writer.endPage();
     }

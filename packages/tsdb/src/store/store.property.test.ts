@@ -349,15 +349,12 @@ function checkExtract(model: StoreModel, fs: MemoryFileSystem, update: number): 
     columnsOf: () => model.columns,
   });
   const columns = pick(model, 255);
-  let rows = 0;
   for (let tid = 1; tid <= TIDS; tid++) {
     const expected = isWanted(tid) ? model.expected(tid, columns, -Infinity, Infinity) : [];
     const cursor = copy.cursor(tid, model.spec(columns, -Infinity, Infinity, false));
     checkRead({ cursor, columns, descending: false, expected });
-    rows += expected.length;
   }
-  const { flushedVersion } = model.store;
-  expect(copy.stats()).toMatchObject({ fileRows: rows, compactionBacklog: 0, flushedVersion });
+  expect(copy.flushedVersion).toBe(model.store.flushedVersion);
   copy.close();
 }
 

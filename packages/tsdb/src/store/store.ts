@@ -261,7 +261,9 @@ export class Store {
     return new Extract({
       files,
       release: () => this.#releaseFiles(files),
-      columnsOf: (tid) => (isWanted(tid) ? this.#options.columnsOf(tid) : undefined),
+      isWanted: (tid) => isWanted(tid) && this.#options.columnsOf(tid) !== undefined,
+      columnsOf: this.#options.columnsOf,
+      maxFileBytes: this.#room.maxFileBytes,
       duplicates: this.#duplicates,
       scratches,
       comp: this.#comp,

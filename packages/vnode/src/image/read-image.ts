@@ -134,8 +134,9 @@ function readChecked({ snapshot, reads }: Pin, { file, offset, length }: Piece):
 }
 
 /**
- * Returns final records starting at `from`, up to about `LOG_COPY_BYTES`. A leader first waits
- * until all records now in its WAL are final. `after` is the caller's proof of the record before `from`.
+ * Returns final records starting at `from`, up to about `LOG_COPY_BYTES`. A leader that has
+ * less than that first waits until all records now in its WAL are final. `after` is the caller's
+ * proof of the record before `from`.
  */
 export async function copyLog(
   source: ImageSource,
@@ -146,7 +147,11 @@ export async function copyLog(
   replica.wake();
   const end = replica.lastVersion;
   const isLeader = replica.role === 'master';
-  if (isLeader && end >= from) {
+  // A reader that is far behind need not wait for a sync with each call.
+  const early =
+    replica.finalVersion > from ? source.vnode().log.copy(from, LOG_COPY_BYTES) : undefined;
+  const isFull = early !== undefined && early.last < replica.finalVersion;
+  if (isLeader && end >= from && !isFull) {
     replica.requestFinal(end);
     const isFinal = (vnode: Vnode): boolean => vnode.replica.finalVersion >= end;
     await until(source, isFinal, REPLICATION_WAIT_MS, 'cannot sync its WAL with a majority');
@@ -154,7 +159,7 @@ export async function copyLog(
   const { log, proofs } = source.vnode();
   if ((isLeader && end < from - 1) || (after !== undefined && proofs.contradicts(from, after)))
     return { bytes: new Uint8Array(0), last: from - 1, end, isLeader, isRewound: true };
-  const copy = log.copy(from, LOG_COPY_BYTES);
+  const copy = isFull ? early : log.copy(from, LOG_COPY_BYTES);
   if (copy === undefined) return undefined;
   const proof = (copy.last < from ? after : undefined) ?? proofs.at(copy.last + 1);
   return { ...copy, end, isLeader, proof };
