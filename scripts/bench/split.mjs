@@ -18,6 +18,7 @@ const MAX_WRITTEN_RATIO = 1.3;
 const MIB = 2 ** 20;
 /** From docs/operate/sizing.md, with the default `cache` and `blocks`. */
 const SIZING = { factor: 2, walBytesPerVnode: 96 * MIB };
+const RAW_ROW_BYTES = 48;
 const SAMPLE_MS = 50;
 const POLL_MS = 500;
 /** Longer than the mnode's pause between the steps of a split's cleanup. */
@@ -94,22 +95,29 @@ async function load(taosd, isOver) {
   return rows;
 }
 
-async function untilSplit(taosd) {
+/** Returns by how much `rowsSoFar` has grown while the split ran. */
+async function untilSplit(taosd, rowsSoFar) {
+  let before = 0;
   for (const end = Date.now() + flags.limit * 1000; Date.now() < end; await pause(POLL_MS)) {
     const [job] = await taosd.query('show jobs');
+    if (job === undefined) before = rowsSoFar();
     if (job?.state === 'failed') throw new Error(job.message);
-    if (job?.state === 'done') return;
+    if (job?.state === 'done') return rowsSoFar() - before;
   }
   throw new Error(`the database was not split within ${flags.limit} s; that needs two cores`);
 }
 
 async function loadUntilSplit(taosd) {
-  let isOver = false;
-  const watching = untilSplit(taosd)
-    .then(() => pause(flags.after * 1000))
-    .finally(() => (isOver = true));
-  const [rows] = await Promise.all([load(taosd, () => isOver), watching]);
-  return rows;
+  const state = { isOver: false, rows: 0 };
+  const watching = untilSplit(taosd, () => state.rows)
+    .then((rows) => pause(flags.after * 1000, rows))
+    .finally(() => (state.isOver = true));
+  const loading = load(taosd, (rows) => {
+    state.rows = rows;
+    return state.isOver;
+  });
+  const [rows, rowsInSplit] = await Promise.all([loading, watching]);
+  return { rows, rowsInSplit };
 }
 
 async function expectCount(taosd, expected) {
@@ -123,22 +131,26 @@ function report(text, ratio, limit) {
   if (ratio > limit) process.exitCode = 1;
 }
 
-function reportPeak(name, peak, { bytes, vgroups }) {
-  const planned = SIZING.factor * bytes + SIZING.walBytesPerVnode * vgroups;
+function reportPeak(name, peak, { bytes, vgroups, rowsInSplit = 0 }) {
+  const walBytes = SIZING.walBytesPerVnode * vgroups + RAW_ROW_BYTES * rowsInSplit;
+  const planned = SIZING.factor * bytes + walBytes;
   report(`${name}, disk: peak ${mib(peak)}, sizing guide ${mib(planned)}`, peak / planned, 1);
 }
 
 async function measureDefaults() {
   const taosd = await startWithTables('');
-  let rows = 0;
+  let loaded;
   const { cpuMs, peak } = await costOf(taosd, async () => {
-    rows = await loadUntilSplit(taosd);
+    loaded = await loadUntilSplit(taosd);
     await settle(taosd);
   });
+  const { rows, rowsInSplit } = loaded;
   await expectCount(taosd, rows);
   const [bytes, vgroups] = [segmentBytes(taosd), await vgroupCount(taosd)];
-  console.log(`${rows} rows, ${mib(bytes)}, split on the way into ${vgroups} vgroups`);
-  reportPeak('load', peak, { bytes, vgroups });
+  console.log(
+    `${rows} rows, ${mib(bytes)}, split into ${vgroups} vgroups during ${rowsInSplit} of them`,
+  );
+  reportPeak('load', peak, { bytes, vgroups, rowsInSplit });
   await stopServers();
   return { rows, vgroups, cpuMs };
 }

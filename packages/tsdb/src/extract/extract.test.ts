@@ -87,6 +87,15 @@ test('files that the new store would merge at once arrive merged', () => {
   expect(stats).toMatchObject({ files: 1, compactionBacklog: 0 });
 });
 
+test('a merge that is due in the source too is left to the new store', () => {
+  expect(
+    checkedCopy(
+      storeWith(4, () => 1),
+      (tid) => tid > 300,
+    ).files,
+  ).toBe(4);
+});
+
 test('a damaged block is not copied under a new checksum', () => {
   const { fs, model } = storeWith(1, () => 3);
   const handle = fs.open(

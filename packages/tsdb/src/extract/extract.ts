@@ -77,7 +77,7 @@ export class Extract {
 
   /**
    * Returns the inputs of each segment, in the manifest's order. Merging is slow, so it is done only
-   * where the new store would otherwise begin with it.
+   * where leaving tables out would make the new store begin with it.
    */
   *#plan(): Generator<undefined, SegmentFile[][]> {
     const { files, isWanted, sizes, maxFileBytes } = this.#source;
@@ -86,7 +86,12 @@ export class Extract {
       const entry = yield* predictEntry(file, isWanted);
       if (entry !== undefined) inputs.set(entry, [file]);
     }
+    // These are due with or without a split. Under load they would prolong it, and its WAL with it.
+    const due = new Set(
+      planCompactions(files.manifest.segments, sizes).map(([first]) => first!.partition),
+    );
     for (const plan of planCompactions([...inputs.keys()], sizes)) {
+      if (due.has(plan[0]!.partition)) continue;
       if (plan.reduce((sum, { info }) => sum + info.sizeBytes, 0) > maxFileBytes) continue;
       const merged = plan.flatMap((entry) => inputs.get(entry)!);
       inputs.set(plan[0]!, merged);
