@@ -137,6 +137,11 @@ function reportPeak(name, peak, { bytes, vgroups, rowsInSplit = 0 }) {
   report(`${name}, disk: peak ${mib(peak)}, sizing guide ${mib(planned)}`, peak / planned, 1);
 }
 
+/** The CPU time of the merges that a load leaves for later. They depend much on where it stops. */
+async function pendingMergeMs(taosd) {
+  return (await costOf(taosd, () => taosd.rows(`compact database ${DB}`))).cpuMs;
+}
+
 async function measureDefaults() {
   const taosd = await startWithTables('');
   let loaded;
@@ -151,8 +156,9 @@ async function measureDefaults() {
     `${rows} rows, ${mib(bytes)}, split into ${vgroups} vgroups during ${rowsInSplit} of them`,
   );
   reportPeak('load', peak, { bytes, vgroups, rowsInSplit });
+  const mergedMs = cpuMs + (await pendingMergeMs(taosd));
   await stopServers();
-  return { rows, vgroups, cpuMs };
+  return { rows, vgroups, cpuMs, mergedMs };
 }
 
 async function measureWithoutSplit(taosd, defaults) {
@@ -160,8 +166,13 @@ async function measureWithoutSplit(taosd, defaults) {
     await load(taosd, (rows) => rows >= defaults.rows);
     await settle(taosd);
   });
-  const times = `${defaults.cpuMs / 1000} s with the split, ${cpuMs / 1000} s without`;
-  report(`load, CPU: ${times}`, defaults.cpuMs / cpuMs, MAX_CPU_RATIO);
+  reportCpu('load', defaults.cpuMs, cpuMs);
+  reportCpu('load and pending merges', defaults.mergedMs, cpuMs + (await pendingMergeMs(taosd)));
+}
+
+function reportCpu(name, splitMs, plainMs) {
+  const times = `${splitMs / 1000} s with the split, ${plainMs / 1000} s without`;
+  report(`${name}, CPU: ${times}`, splitMs / plainMs, MAX_CPU_RATIO);
 }
 
 async function measureSplitIntoFour(taosd, { rows, vgroups }) {
