@@ -35,7 +35,7 @@ const PAGE_BLOCKS = 64;
  * block has runs to come.
  */
 const PAGE_RUNS = 512;
-/** The number of runs at which a page ends in any case. */
+/** The number of runs at which a page ends despite unfinished shared blocks. */
 export const PAGE_RUNS_MAX = 16_384;
 /** A page also ends when unfinished blocks buffer this many bytes. */
 const BUFFER_BYTES = 8 << 20;
