@@ -8,7 +8,11 @@ import { purgeChanges } from '../undo/purge-changes.ts';
 import { closedTimes } from './kept-items.ts';
 
 /** Does nothing unless a disk is short. */
-export async function giveUpSpace(context: Context): Promise<void> {
+export function giveUpSpace(context: Context): Promise<void> {
+  return context.cluster.shortages.purging(() => purgeOldest(context));
+}
+
+async function purgeOldest(context: Context): Promise<void> {
   const { shortages } = context.cluster;
   const { dnodes, vgroups } = stateOf(context);
   const short = [...dnodes.keys()].filter((id) => shortages.has(id));

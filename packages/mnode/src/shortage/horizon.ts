@@ -22,6 +22,8 @@ export interface Round {
 export class Horizon {
   /** Infinity if all that is kept is not enough. */
   time: number = Age.leaving;
+  /** The time up to which the mnode has done its part. */
+  purgedTo: number = Age.leaving;
   /** The outcome of the last round. A loss cannot be undone, so two rounds must agree on it. */
   #proposed: number = Age.leaving;
   #proposedAt: number | undefined;
@@ -34,6 +36,7 @@ export class Horizon {
   /** Called when the disk is not short. What was stuck stays so, or each shortage would wait for it again. */
   rest(): void {
     this.time = Age.leaving;
+    this.purgedTo = Age.leaving;
     this.#proposed = Age.leaving;
     this.#proposedAt = undefined;
   }

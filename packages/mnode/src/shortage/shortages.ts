@@ -60,7 +60,21 @@ export class Shortages {
       shortages.set(number, { account, spaces, horizon });
     }
     this.#byDnode.set(dnodeId, shortages);
-    return Array.from(shortages, ([disk, { horizon }]) => ({ disk, time: horizon.time }));
+    // Otherwise newer WAL could end the shortage before an older change is purged.
+    return Array.from(shortages, ([disk, { horizon }]) => ({
+      disk,
+      time: Math.min(horizon.time, horizon.purgedTo),
+    }));
+  }
+
+  /** Runs the mnode's purges, and then lets the dnodes follow. They must even if the purges fail. */
+  async purging(purge: () => Promise<void>): Promise<void> {
+    const times = Array.from(this.#horizons.values(), (one) => [one, one.time] as const);
+    try {
+      await purge();
+    } finally {
+      for (const [horizon, time] of times) horizon.purgedTo = Math.min(time, horizon.time);
+    }
   }
 
   /** Whether any disk of a dnode is short. */
