@@ -15,7 +15,9 @@ async function settingsOn(fs): Promise<unknown[][]> {
 
 test('a new cluster is never taken for an upgraded one', async () => {
   const disk = new MemoryFileSystem();
-  const watched = new FaultyFileSystem(disk);
+  // A server also asks its disk in memory for these.
+  const { lister, capacity } = disk;
+  const watched = Object.assign(new FaultyFileSystem(disk), { lister, capacity });
   const crashes: MemoryFileSystem[] = [];
   watched.onOperation = (operation, path) => {
     if (operation === 'write' && path.includes('/mnode/wal/')) crashes.push(copyFiles(disk));
