@@ -122,6 +122,7 @@ test.for(Array.from({ length: CASES }, (_, i) => FIRST_SEED + i))('seed %i', asy
   onTestFailed(() => void process.stderr.write(`${life.script.join('\n')}\n`));
   for (let step = 0; step < STEPS; step++) await life.step();
   await life.expectRows();
+  for (const { log } of cluster.dnodes) expect(log.text.match(/.*ENOSPC.*/u)?.[0]).toBeUndefined();
 
   await cluster.advance(10_000);
   await cluster.advanceUntil(1000, async () => {

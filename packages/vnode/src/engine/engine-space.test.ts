@@ -46,6 +46,11 @@ test.each<[free: number, Sizes, DiskState, string[]]>([
   [30, { live: 960, undo: 1 }, 'ok', []],
   [140, { dropped: 500 }, 'ok', ['ask', 'wait']],
   [140, { garbage: 500 }, 'ok', ['ask', 'wait']],
+  [30, { wal: 30, undo: 500 }, 'ok', ['flush', 'ask', 'wait']],
+  [30, { wal: 31, undo: 500 }, 'ok', ['ask', 'wait']],
+  [30, { wal: 31 }, 'ok', ['flush', 'ask', 'wait']],
+  [30, { wal: 10, retainedWal: 500 }, 'ok', ['ask', 'wait']],
+  [400, { wal: 101, retainedWal: 400 }, 'ok', ['flush']],
   [0, { wal: 10 }, 'full', []],
   [0, { retainedWal: 500 }, 'full', ['wait']],
 ])('%i MiB free, %j, %s: %j', (free, sizes, state, actions) => {
@@ -61,4 +66,10 @@ test('writes wait once for each shortage', () => {
   expect(actionsAfter(1000)).toEqual([]);
   world.free = 30;
   expect(actionsAfter(1000)).toContain('wait');
+});
+
+test('a flush waits no longer than the writes', () => {
+  const { actionsAfter } = open(30, { wal: 10, retainedWal: 500 });
+  expect(actionsAfter(0)).not.toContain('flush');
+  expect(actionsAfter(MAX_SPACE_WAIT_MS)).toEqual(['flush']);
 });

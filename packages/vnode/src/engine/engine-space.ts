@@ -111,7 +111,8 @@ export class EngineSpace<Vnode extends SpaceUser> {
     const large = isTight ? users.filter(({ space }) => space.wal >= MIN_FLUSH_BYTES) : [];
     large.sort((a, b) => b.space.wal - a.space.wal);
     const isFlushing = large.some(({ vnode }) => vnode.isFlushing);
-    const next = isFlushing ? undefined : large.find(({ vnode }) => vnode.canFlush);
+    const ready = large.filter(({ vnode, space }) => vnode.canFlush && !this.#defers(space, now));
+    const next = isFlushing ? undefined : ready[0];
     if (next !== undefined) host.flush(next.vnode);
 
     const isFlushBehind = walShare > WAIT_SHARE && (isFlushing || next !== undefined);
@@ -123,6 +124,17 @@ export class EngineSpace<Vnode extends SpaceUser> {
     const mustAsk = this.#holdsWrites && host.diskState() === 'ok';
     const asked = mustAsk ? users.filter(({ vnode }) => vnode.replica.askForPause()) : [];
     return next !== undefined || asked.length > 0;
+  }
+
+  /**
+   * Whether an early flush should wait, like the writes, for the space that is being freed. One whose
+   * WAL is retained frees nothing, and would take the room of the rows that leaders have already sent.
+   */
+  #defers({ wal, retainedWal }: VnodeSpace, now: number): boolean {
+    const isOverdue = now - (this.#blockedSince ?? now) >= MAX_SPACE_WAIT_MS;
+    if (isOverdue || !this.#mayBeRelieved) return false;
+    const { account } = this.#host;
+    return retainedWal > 0 || wal > account.settledBytes - account.total('written');
   }
 
   /** Whether space is critically short, and enough of it can be freed. Otherwise waiting is useless. */
