@@ -62,7 +62,7 @@ test('a shortage gives up the oldest of any kind, and no more than it needs', as
   expect(await afterLacking(undo + 0.8)).toEqual(['c', 'e']);
   await untilSpace(cluster, { retained_wal: 1 });
   expect(await afterLacking(2)).toEqual(['e']);
-  await untilSpace(cluster, { dropped: 2 });
+  await untilSpace(cluster, { retained_wal: 0, dropped: 2 });
   await sql(first, 'undrop table d.e');
   expect(await sql(first, 'select count(*) from d.s')).toEqual([[4 * ROWS_PER_MIB]]);
   const metrics = await (

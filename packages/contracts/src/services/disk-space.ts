@@ -85,6 +85,6 @@ export const accountReport = struct({
 });
 export type AccountReport = TypeOf<typeof accountReport>;
 
-/** The mnode's decision for a disk that is short; see `DiskAccount.horizon`. */
+/** The mnode's decision for a disk that is short, or just was; see `DiskAccount.horizon`. */
 export const diskHorizon = struct({ disk: count, time: f64 });
 export type DiskHorizon = TypeOf<typeof diskHorizon>;

@@ -4,16 +4,19 @@ import type { Dropped, Undoable } from '@tdnode/contracts';
 import { stateOf, type Context } from '../context.ts';
 import { purgeWhere } from '../dropped/purge.ts';
 import { closedPart } from '../dropped/undrop.ts';
-import { purgeChanges } from '../undo/purge-changes.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { purgeChanges, withDescendants } from '../undo/purge-changes.ts';
 import { closedTimes } from './kept-items.ts';
+import type { Shortages } from './shortages.ts';
 
 /** Does nothing unless a disk is short. */
 export function giveUpSpace(context: Context): Promise<void> {
-  return context.cluster.shortages.purging(() => purgeOldest(context));
+  return context.cluster.shortages.purging(context.clock, (decided) =>
+    purgeOldest(context, decided),
+  );
 }
 
-async function purgeOldest(context: Context): Promise<void> {
-  const { shortages } = context.cluster;
+async function purgeOldest(context: Context, shortages: Shortages): Promise<void> {
   const { dnodes, vgroups } = stateOf(context);
   const short = [...dnodes.keys()].filter((id) => shortages.has(id));
   if (short.length === 0) return;
@@ -23,30 +26,31 @@ async function purgeOldest(context: Context): Promise<void> {
       return vgroup !== undefined && time <= shortages.ofVgroup(vgroup);
     });
   // A split copies a dropped column's values, but not the undo log.
-  const holdersOf = ({ effect, vgIds }: Undoable): readonly number[] => {
-    const all = vgroups.find(vgIds[0] ?? 0)?.db.vgroups ?? [];
-    const parts = effect.kind === 'column' ? all.filter(({ marks }) => marks.parent !== 0) : [];
-    return [...vgIds, ...parts.map(({ vgId }) => vgId)];
-  };
-  await purgeChanges(context, 'a disk is full', (all) =>
-    all.filter((change) => isBehind(change.madeAt, holdersOf(change))),
+  const holdersOf = ({ effect, vgIds }: Undoable, db: DbState): readonly number[] =>
+    effect.kind === 'column' ? [...withDescendants(db, vgIds)] : vgIds;
+  await purgeChanges(context, 'a disk is full', (all, db) =>
+    all.filter((change) => isBehind(change.madeAt, holdersOf(change, db))),
   );
   await purgeWhere(context, 'a disk is full', (entry) =>
-    entry.what === 'database' ? isLost(context, entry) : isBehind(entry.droppedAt, entry.vgIds),
+    entry.what === 'database' ? isLost(shortages, entry) : isBehind(entry.droppedAt, entry.vgIds),
   );
-  for (const id of short) await removeClosedVnodes(context, id);
+  for (const id of short) await removeClosedVnodes(context, shortages, id);
 }
 
 /** A dropped database cannot be undropped without a majority of each vgroup's copies. */
-function isLost({ cluster: { shortages } }: Context, entry: Dropped): boolean {
+function isLost(shortages: Shortages, entry: Dropped): boolean {
   return closedPart(undefined, entry, entry.name).vgroups.some(({ vgId, replicas }) => {
     const losers = replicas.filter((id) => entry.droppedAt <= shortages.ofClosed(id, vgId));
     return losers.length * 2 >= replicas.length;
   });
 }
 
-async function removeClosedVnodes(context: Context, dnodeId: number): Promise<void> {
-  const { liveness, shortages } = context.cluster;
+async function removeClosedVnodes(
+  context: Context,
+  shortages: Shortages,
+  dnodeId: number,
+): Promise<void> {
+  const { liveness } = context.cluster;
   const timeOf = closedTimes(stateOf(context));
   const closed = liveness.of(dnodeId).disks.flatMap(({ account }) => account?.closed ?? []);
   for (const { vgId } of closed) {

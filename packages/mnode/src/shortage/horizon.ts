@@ -8,6 +8,9 @@ export const STALL_MS = 10_000;
 /** Reports closer together than this, as during an election, may repeat the same passing state. */
 const CONFIRM_MS = 500;
 
+/** A dnode is told of a purge for this long, in which each of its vnodes reviews its WAL several times. */
+export const FOLLOW_MS = 10_000;
+
 /** What one status report says of a disk that is short. */
 export interface Round {
   readonly shortfall: number;
@@ -22,8 +25,9 @@ export interface Round {
 export class Horizon {
   /** Infinity if all that is kept is not enough. */
   time: number = Age.leaving;
-  /** The time up to which the mnode has done its part. */
-  purgedTo: number = Age.leaving;
+  /** The finite time up to which the mnode has lately done its part, and when it did. */
+  #purged: { readonly time: number; readonly at: number } | undefined;
+  #hasPurgedAll = false;
   /** The outcome of the last round. A loss cannot be undone, so two rounds must agree on it. */
   #proposed: number = Age.leaving;
   #proposedAt: number | undefined;
@@ -36,7 +40,7 @@ export class Horizon {
   /** Called when the disk is not short. What was stuck stays so, or each shortage would wait for it again. */
   rest(): void {
     this.time = Age.leaving;
-    this.purgedTo = Age.leaving;
+    this.#hasPurgedAll = false;
     this.#proposed = Age.leaving;
     this.#proposedAt = undefined;
   }
@@ -56,6 +60,25 @@ export class Horizon {
     this.time = time;
     this.#proposed = needed;
     this.#proposedAt = now;
+  }
+
+  /** Called when the mnode has purged its part up to `time`. */
+  notePurged(time: number, now: number): void {
+    this.#hasPurgedAll = time === Infinity && this.time === Infinity;
+    if (time < Infinity && time >= this.#purgedTime(now)) this.#purged = { time, at: now };
+  }
+
+  /**
+   * Returns the time up to which vnodes drop retained WAL. It follows the purges, so that newer WAL
+   * cannot save an older drop. It outlasts the shortage, so that a newer drop cannot save older WAL.
+   */
+  forVnodes(now: number): number {
+    return this.#hasPurgedAll && this.time === Infinity ? Infinity : this.#purgedTime(now);
+  }
+
+  #purgedTime(now: number): number {
+    const purged = this.#purged;
+    return purged !== undefined && now - purged.at < FOLLOW_MS ? purged.time : Age.leaving;
   }
 
   #noteProgress({ items, isFreeing }: Round, now: number): void {

@@ -1,23 +1,27 @@
+import type { Clock } from '@tdnode/common';
 import { Level, type DiskHorizon, type StatusReport, type VnodeSpace } from '@tdnode/contracts';
 import { isShortOfSpace } from '../balance/score.ts';
 import type { Liveness } from '../cluster/liveness.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
 import { levelInForce, type SdbState } from '../sdb/state.ts';
 import { Horizon } from './horizon.ts';
-import { keptItemsOf, type ShortDisk } from './kept-items.ts';
+import { Age, keptItemsOf, type ShortDisk } from './kept-items.ts';
 
 /** The horizon of a disk that is not short: nothing is that old. */
 const NO_HORIZON = -Infinity;
 
 interface Shortage extends ShortDisk {
+  readonly disk: number;
   readonly horizon: Horizon;
+  /** The horizon's time after that report. */
+  readonly time: number;
 }
 
 /** Knows which disks are short, and up to which time each gives up what it keeps. See docs/internals/disk-space.md. */
 export class Shortages {
   readonly #liveness: Liveness;
-  /** By dnode id and disk number. A dnode that reports no accounts has no entry. */
-  readonly #byDnode = new Map<number, ReadonlyMap<number, Shortage>>();
+  /** By dnode id. A dnode that reports no accounts has no entry. */
+  readonly #byDnode = new Map<number, readonly Shortage[]>();
   /** By dnode id and folder. */
   readonly #horizons = new Map<string, Horizon>();
 
@@ -37,11 +41,11 @@ export class Shortages {
     if (levelInForce(state) < Level.diskAccounts) return undefined;
     if (disks[0]?.account === undefined) return [];
 
-    const shortages = new Map<number, Shortage>();
+    const shortages: Shortage[] = [];
     for (const [number, { folder, account, state: health }] of disks.entries()) {
       // A disk that is down would free nothing.
       if (account === undefined || health === 'failed' || health === 'stalled') continue;
-      const key = `${dnodeId} ${folder}`;
+      const key = keyOf(dnodeId, folder);
       if (account.shortfall === 0) {
         this.#horizons.get(key)?.rest();
         continue;
@@ -57,23 +61,31 @@ export class Shortages {
         isFreeing: account.use.garbage > 0 && account.use.inProgress > 0,
       };
       horizon.advance(round, now);
-      shortages.set(number, { account, spaces, horizon });
+      shortages.push({ account, spaces, disk: number, horizon, time: horizon.time });
     }
     this.#byDnode.set(dnodeId, shortages);
-    // Otherwise newer WAL could end the shortage before an older change is purged.
-    return Array.from(shortages, ([disk, { horizon }]) => ({
-      disk,
-      time: Math.min(horizon.time, horizon.purgedTo),
-    }));
+    return disks.flatMap(({ folder }, disk) => {
+      const time = this.#horizons.get(keyOf(dnodeId, folder))?.forVnodes(now) ?? Age.leaving;
+      return time === Age.leaving ? [] : [{ disk, time }];
+    });
   }
 
-  /** Runs the mnode's purges, and then lets the dnodes follow. They must even if the purges fail. */
-  async purging(purge: () => Promise<void>): Promise<void> {
-    const times = Array.from(this.#horizons.values(), (one) => [one, one.time] as const);
+  /**
+   * Runs the mnode's purges, and then lets the dnodes follow. They must even if the purges fail.
+   * `purge` gets a copy that no report changes, since its first step may end the shortage.
+   */
+  async purging(
+    clock: Pick<Clock, 'monotonic'>,
+    purge: (decided: Shortages) => Promise<void>,
+  ): Promise<void> {
+    const decided = new Shortages(this.#liveness);
+    for (const [id, shortages] of this.#byDnode)
+      decided.#byDnode.set(id, this.#liveness.isOnline(id) ? shortages : []);
     try {
-      await purge();
+      await purge(decided);
     } finally {
-      for (const [horizon, time] of times) horizon.purgedTo = Math.min(time, horizon.time);
+      for (const shortages of decided.#byDnode.values())
+        for (const { horizon, time } of shortages) horizon.notePurged(time, clock.monotonic());
     }
   }
 
@@ -92,11 +104,19 @@ export class Shortages {
     return Math.max(...replicas.map((id) => this.ofVnode(id, vgId)));
   }
 
-  /** Returns the horizon of the disk that has a vnode in vnode_bak/, or that has deleted it. */
+  /** Returns the horizon of the disk that has a dropped vnode. */
   ofClosed(dnodeId: number, vgId: number): number {
-    const { disks } = this.#liveness.of(dnodeId);
-    const holder = disks.find(({ account }) => account?.closed.some((one) => one.vgId === vgId));
-    return this.#horizonWhere(dnodeId, ({ account }) => (holder?.account ?? account) === account);
+    const { disks, vnodes } = this.#liveness.of(dnodeId);
+    const ofDisk = (number: number): number =>
+      this.#horizonWhere(dnodeId, ({ disk }) => disk === number);
+    const listed = disks.findIndex(({ account }) =>
+      account?.closed.some((one) => one.vgId === vgId),
+    );
+    const holder = listed >= 0 ? listed : vnodes.get(vgId)?.space?.disk;
+    if (holder !== undefined) return ofDisk(holder);
+    // It is deleted, or not surveyed yet. Any disk may have it, so each must have given it up.
+    const accounted = disks.flatMap(({ account }, number) => (account === undefined ? [] : number));
+    return Math.min(ofDisk(0), ...accounted.map(ofDisk));
   }
 
   #horizonWhere(dnodeId: number, isConcerned: (shortage: Shortage) => boolean): number {
@@ -105,7 +125,11 @@ export class Shortages {
     // An earlier release says that it is short of space, but not by how much.
     if (shortages === undefined)
       return isShortOfSpace(this.#liveness.of(dnodeId)) ? Infinity : NO_HORIZON;
-    const concerned = [...shortages.values()].filter(isConcerned);
-    return Math.max(NO_HORIZON, ...concerned.map(({ horizon }) => horizon.time));
+    const concerned = shortages.filter(isConcerned);
+    return Math.max(NO_HORIZON, ...concerned.map(({ time }) => time));
   }
+}
+
+function keyOf(dnodeId: number, folder: string): string {
+  return `${dnodeId} ${folder}`;
 }

@@ -16,11 +16,11 @@ export type PurgeReason = 'it was requested' | 'dropGrace has passed' | 'a disk 
 export async function purgeChanges(
   context: Context,
   reason: PurgeReason | 'the database has too many',
-  choose: (changes: readonly Undoable[]) => readonly Undoable[],
+  choose: (changes: readonly Undoable[], db: DbState) => readonly Undoable[],
 ): Promise<number> {
   let count = 0;
   for (const db of stateOf(context).dbs.values()) {
-    const chosen = db.undoables.size === 0 ? [] : choose([...db.undoables.values()]);
+    const chosen = db.undoables.size === 0 ? [] : choose([...db.undoables.values()], db);
     if (chosen.length === 0) continue;
     const isUrgent = reason === 'it was requested' || reason === 'a disk is full';
     // Vnodes rewrite the files with deleted rows unasked, but do not look for purged columns.
@@ -50,12 +50,19 @@ function logPurge(
   );
 }
 
-function compactionMarks(db: DbState, purged: readonly Undoable[]): SdbRecord[] {
-  const vgIds = new Set(purged.flatMap((one) => one.vgIds));
-  // Splits have copied the values, perhaps several times. The loop also visits the ids that it adds.
+/** Adds the vgroups to which splits and restores have copied the rows of `sources`. */
+export function withDescendants(db: DbState, sources: readonly number[]): Set<number> {
+  const vgIds = new Set(sources);
+  // The loop also visits the ids that it adds.
   for (const source of vgIds)
     for (const { vgId, marks } of db.vgroups)
       if (marks.parent === source || marks.replaces === source) vgIds.add(vgId);
+  return vgIds;
+}
+
+function compactionMarks(db: DbState, purged: readonly Undoable[]): SdbRecord[] {
+  const sources = purged.flatMap((one) => one.vgIds);
+  const vgIds = withDescendants(db, sources);
   return db.vgroups
     .filter(({ vgId }) => vgIds.has(vgId))
     .map((vgroup) => marksRecord({ db, vgroup }, { needsCompaction: true }));

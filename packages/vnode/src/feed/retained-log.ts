@@ -213,11 +213,14 @@ export class RetainedLog {
     return Math.max(from, this.#givenUpBefore);
   }
 
-  /** Gives up as many of the oldest flushed files as a shortage needs. Returns whether there were any. */
+  /** Gives up the oldest flushed files for a shortage. Returns whether there were any. */
   #giveUp(flushed: number): boolean {
-    const account = this.#account;
-    const old = this.flushedPieces(flushed).filter(({ lastTime }) => lastTime <= account.horizon);
-    let lacking = old.length === 0 ? 0 : account.shortfall();
+    const { horizon } = this.#account;
+    const old = this.flushedPieces(flushed).filter(({ lastTime }) => lastTime <= horizon);
+    if (old.length === 0) return false;
+    // All before a time that the mnode has chosen goes, even if newer data has ended the shortage.
+    const isChosen = horizon > 0 && horizon < Infinity;
+    let lacking = isChosen ? Infinity : this.#account.shortfall();
     if (lacking === 0) return false;
     for (const { lastVersion, bytes } of old) {
       if (lacking <= 0) break;
