@@ -197,6 +197,8 @@ export const Level = {
   diskAccounts: 39,
   /** An undo log replaces links with the deleted rows, and a snapshot sends a linked file once. */
   undoExtracts: 39,
+  /** Each sealed undo file has a receipt, which reveals its loss. */
+  undoReceipts: 39,
   /** Any replica can serve an undo. */
   undoReplicas: 39,
   /** A purge rewrites only the files concerned, and vnodes free the space of purged tables unasked. */

@@ -256,7 +256,7 @@ test('a purge, of the change or of its table, and the end of dropGrace remove th
     await site.change(`delete from m where v = ${v}`);
     const id = await site.lastId();
     await site.timed('flush database d');
-    expect(site.undoFiles()).toHaveLength(1);
+    expect(site.undoFiles().filter((name) => name.endsWith('.undo'))).toHaveLength(1);
     await end();
     await site.server.advanceUntil(1000, () => site.undoFiles().length === 0);
     expect(await site.refusal(`undo ${id}`)).toContain('is not in show dropped');
@@ -276,7 +276,7 @@ test("a program's many small deletes do not push out a large one", async () => {
     async () => (await site.server.sql('show dropped')).length === 200,
   );
   await site.timed('flush database d');
-  expect(site.undoFiles()).toHaveLength(200);
+  expect(site.undoFiles().filter((name) => name.endsWith('.undo'))).toHaveLength(200);
   expect((await site.timed(`undo ${slip}`)).rows).toBe(5);
 });
 

@@ -107,7 +107,8 @@ async function undoRows(
   }
   const lostVgIds = page.value;
   // A delete's count includes the rows that only a rollup had.
-  const hasRollup = rollupsOfSchema(database, change.schemaUid).length > 0;
+  const hasRollup =
+    effect.verb === 'delete' && rollupsOfSchema(database, change.schemaUid).length > 0;
   if (lostVgIds.length === 0 && (hasRollup || counts.total >= effect.rows)) return [];
   const where = lostVgIds.length === 0 ? 'the vgroups' : `vgroup ${lostVgIds.join(', ')}`;
   return [

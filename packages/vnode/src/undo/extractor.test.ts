@@ -54,6 +54,7 @@ const kinds = (host: UndoVnode) =>
   host
     .undoFiles()
     .map((name) => name.split('.')[1]!)
+    .filter((kind) => kind !== 'was')
     .sort();
 const bytesOf = ({ vnode }: UndoVnode) => {
   const { bytes, replacedBytes } = vnode.undo.usage();

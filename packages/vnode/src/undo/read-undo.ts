@@ -60,9 +60,11 @@ export function readUndoRows(
   const { undo } = vnode;
   if (vnode.openError !== undefined) throw vnode.openError;
   if (undo.isSaving(undoId)) return { kind: 'later', next: request.position };
-  const files = undo.files.filesOf(undoId);
-  if (files.length === 0 && request.position === undefined)
-    return { kind: 'none', isLost: undo.files.isLost(undoId) };
+  const listed = undo.files.filesOf(undoId);
+  // The files that are left are served, since no other replica may have their rows.
+  const files = listed.filter(({ isMissing }) => isMissing !== true);
+  const isLost = files.length < listed.length || undo.files.isLost(undoId);
+  if (files.length === 0 && request.position === undefined) return { kind: 'none', isLost };
   const dnodeId = dnodeOf(vnode.replica.id);
   const position = request.position ?? {
     dnodeId,
@@ -93,7 +95,7 @@ export function readUndoRows(
   // This also notices a file that a replay or a snapshot has replaced since the first page.
   if (position.crc !== undefined) requireWhole(path, position.crc, files[at]!.crc);
   const following = files[at + 1];
-  if (following === undefined) return { kind: 'end' };
+  if (following === undefined) return isLost ? { kind: 'none', isLost } : { kind: 'end' };
   const next = { ...position, file: following.first, offset: 0, crc: 0 };
   return readUndoRows(vnode, fs, { undoId, position: next });
 }

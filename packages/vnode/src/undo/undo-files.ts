@@ -14,7 +14,10 @@ import {
   linkName,
   lostName,
   parseName,
+  receiptName,
+  sealedName,
   segmentKey,
+  type UndoName,
 } from './undo-names.ts';
 import type { SizedFile } from './undo-usage.ts';
 
@@ -36,6 +39,8 @@ export interface UndoFile {
   name: string;
   /** Its length so far, until it is sealed. A sealed file is synced, and never changes. */
   unsealedBytes: number | undefined;
+  /** Whether `load` found only its receipt. */
+  readonly isMissing?: boolean;
 }
 
 interface StatementFiles {
@@ -43,6 +48,8 @@ interface StatementFiles {
   readonly files: UndoFile[];
   /** By the name of each link to a segment file: that link, or the extract that has replaced it. */
   readonly links: Map<string, NamedFile>;
+  /** The names of the sealed files' receipts. */
+  readonly receipts: Set<string>;
 }
 
 /** The files that belong to a snapshot. They stay on disk until `release`, which may be repeated. */
@@ -88,12 +95,7 @@ export class UndoFiles {
     this.#lost.clear();
     for (const id of this.#unmarked) this.#lost.add(id);
     for (const { kind, undoId } of known) if (kind === 'lost') this.#lost.add(undoId);
-    for (const file of known) {
-      if (file.kind !== 'frames' || file.last > flushedVersion || this.isLost(file.undoId))
-        continue;
-      const { undoId, first, last, crc, name } = file;
-      this.#statementOf(undoId).files.push({ first, last, crc, name, unsealedBytes: undefined });
-    }
+    this.#loadSealed(known, flushedVersion);
     for (const file of known) {
       if (file.kind !== 'link' && file.kind !== 'extract') continue;
       const links = this.#statements.get(file.undoId)?.links;
@@ -105,6 +107,22 @@ export class UndoFiles {
     // The last process may have been killed before its sync.
     this.#hasUnsyncedNames = names.length > 0;
     this.#unlink(names.filter((name) => !wanted.has(name)));
+  }
+
+  /** A file is listed even if only its receipt is left, so that its readers notice the loss. */
+  #loadSealed(known: readonly UndoName[], flushedVersion: number): void {
+    const present = new Set(known.map(({ name }) => name));
+    for (const file of known) {
+      if (file.kind !== 'frames' && file.kind !== 'receipt') continue;
+      const { undoId, first, last, crc } = file;
+      if (last > flushedVersion || this.isLost(undoId)) continue;
+      const name = sealedName(undoId, file);
+      const { files, receipts } = this.#statementOf(undoId);
+      if (file.kind === 'receipt') receipts.add(file.name);
+      const sealed = { first, last, crc, name, unsealedBytes: undefined };
+      if (file.kind === 'frames') files.push(sealed);
+      else if (!present.has(name)) files.push({ ...sealed, isMissing: true });
+    }
   }
 
   /** The statements that have files. */
@@ -172,7 +190,7 @@ export class UndoFiles {
 
   /** The name of a statement's file or link that has disappeared from the disk, if any. */
   missingFileOf(undoId: number): string | undefined {
-    return this.#namesOf(undoId).find((name) => !this.#fs.exists(`${this.dir}/${name}`));
+    return this.#namesWithRows(undoId).find((name) => !this.#fs.exists(`${this.dir}/${name}`));
   }
 
   /** Appends bytes of the WAL record `version` to a statement's unsealed file, which it may create. */
@@ -247,11 +265,19 @@ export class UndoFiles {
     } finally {
       handle.close();
     }
-    const name = `${undoId}-${file.first}-${file.last}-${file.crc}.undo`;
+    const name = sealedName(undoId, file);
     this.#fs.rename(`${this.dir}/${file.name}`, `${this.dir}/${name}`);
     file.name = name;
     file.unsealedBytes = undefined;
     return true;
+  }
+
+  /** Gives the file that was just sealed its receipt. `syncNames` must follow. */
+  addReceipt(undoId: number): void {
+    const { files, receipts } = this.#statementOf(undoId);
+    const name = receiptName(files.at(-1)!.name);
+    receipts.add(name);
+    this.#createEmpty(name);
   }
 
   /** Makes the names of files and links durable, and that of the folder itself. */
@@ -310,10 +336,12 @@ export class UndoFiles {
     const pinned = this.lostIds().map((id) => emptyFile(lostName(id)));
     const sent = segments && new Set(segments.map(segmentKey));
     const names = new Set<string>();
-    for (const { files, links } of this.#statements.values()) {
+    for (const { files, links, receipts } of this.#statements.values()) {
       const flushed = files.filter((file) => file.unsealedBytes === undefined);
       const covered = flushed.filter(({ last }) => last <= version);
       if (covered.length === 0) continue;
+      for (const { name } of covered)
+        if (receipts.has(receiptName(name))) pinned.push(emptyFile(receiptName(name)));
       for (const { name, crc } of [...covered, ...links.values()]) {
         if (sent?.has(contentKey(name)) === true) {
           pinned.push(emptyFile(aliasName(name)));
@@ -356,6 +384,10 @@ export class UndoFiles {
 
   #namesOf(undoId: number): string[] {
     if (this.isLost(undoId)) return [lostName(undoId)];
+    return [...(this.#statements.get(undoId)?.receipts ?? []), ...this.#namesWithRows(undoId)];
+  }
+
+  #namesWithRows(undoId: number): string[] {
     const links = this.#statements.get(undoId)?.links.values() ?? [];
     return [...this.filesOf(undoId), ...links].map(({ name }) => name);
   }
@@ -363,7 +395,7 @@ export class UndoFiles {
   #statementOf(undoId: number): StatementFiles {
     let statement = this.#statements.get(undoId);
     if (statement === undefined) {
-      statement = { files: [], links: new Map() };
+      statement = { files: [], links: new Map(), receipts: new Set() };
       this.#statements.set(undoId, statement);
     }
     return statement;

@@ -34,7 +34,7 @@ describe.each(STAGES)('while the rows %s', (_, reachStage) => {
     expect(IDS.filter((id) => host.page(id).kind !== 'none')).toEqual(left);
     host.inEveryState(() => {
       expect(IDS.flatMap((id) => host.savedTimes(id) ?? [])).toEqual(left);
-      expect(host.undoFiles().map((name) => parseInt(name))).toEqual(left);
+      expect([...new Set(host.undoFiles().map((name) => parseInt(name)))]).toEqual(left);
     });
   });
 
@@ -261,4 +261,28 @@ test.each<[string, (host: UndoVnode, name: string) => void]>([
   expect(statementsInSnapshot(host, 'replica')).toEqual([2, 3]);
   expect(host.saved(1)).toBeUndefined();
   expect(host.warnings.join()).toContain(`.undo is ${what}`);
+});
+
+test.each([0, 1, 2])('the loss of file %i of three is noticed after restarts', (at) => {
+  const host = new UndoVnode().fill(10);
+  for (const time of [1, 2, 3]) {
+    host.delete(1, time);
+    host.vnode.flush();
+  }
+  host.fs.unlink(`/v/undo/${host.vnode.undo.files.filesOf(1)[at]!.name}`);
+  host.restart();
+  host.inEveryState(() => {
+    let rows = 0;
+    let page = host.page(1);
+    for (; page.kind === 'rows'; page = host.page(1, page.next)) rows += page.batch.rows;
+    expect([rows, page]).toEqual([2, { kind: 'none', isLost: true }]);
+  });
+});
+
+test('a lost receipt costs no rows', () => {
+  const host = withDeletes();
+  host.vnode.flush();
+  host.fs.unlink(`/v/undo/${host.undoFiles().find((name) => name.endsWith('.was'))}`);
+  expect(statementsInSnapshot(host, 'replica')).toEqual(IDS);
+  host.inEveryState(() => expect(host.savedTimes(1)).toEqual([1]));
 });

@@ -3,7 +3,12 @@ import type { SegmentEntry } from '@tdnode/tsdb';
 
 /** What a name says. `link` is the name of the link that the file stands for. */
 export type UndoName = { readonly undoId: number; readonly name: string } & (
-  | { readonly kind: 'frames'; readonly first: number; readonly last: number; readonly crc: number }
+  | {
+      readonly kind: 'frames' | 'receipt';
+      readonly first: number;
+      readonly last: number;
+      readonly crc: number;
+    }
   | { readonly kind: 'link' | 'extract' | 'alias'; readonly link: string; readonly crc: number }
   | { readonly kind: 'lost' }
 );
@@ -19,6 +24,8 @@ export function parseName(name: string): UndoName | undefined {
   switch (`${numbers.length} ${extension}`) {
     case '4 undo':
       return { kind: 'frames', undoId, name, first: second, last: third, crc: fourth };
+    case '4 was':
+      return { kind: 'receipt', undoId, name, first: second, last: third, crc: fourth };
     case '3 seg':
       return { kind: 'link', ...ofLink, crc: third };
     case '3 same':
@@ -32,6 +39,19 @@ export function parseName(name: string): UndoName | undefined {
     default:
       return undefined;
   }
+}
+
+/** The name of a statement's sealed file of frames. */
+export function sealedName(
+  undoId: number,
+  { first, last, crc }: { readonly first: number; readonly last: number; readonly crc: number },
+): string {
+  return `${undoId}-${first}-${last}-${crc}.undo`;
+}
+
+/** The name of the empty file that proves that a sealed file has existed. */
+export function receiptName(sealed: string): string {
+  return sealed.replace('.undo', '.was');
 }
 
 /** Identifies a segment file, whatever names it has. */
