@@ -109,9 +109,7 @@ export class LeaderFinder {
     };
     if (this.#leader !== undefined) tryFirst([this.#leader]);
     let hasAnswered = false;
-    let last: TaosError = new TaosError(ErrorCode.MND_NOT_READY, undefined, {
-      detail: 'this dnode does not know where the mnodes are yet',
-    });
+    let last: TaosError | undefined;
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       if (tried.has(next)) continue;
       if (isEarly && hasAnswered && !mayAnswer(next)) break;
@@ -128,6 +126,9 @@ export class LeaderFinder {
         else last = error;
       }
     }
+    last ??= new TaosError(ErrorCode.MND_NOT_READY, undefined, {
+      detail: 'this dnode does not know where the mnodes are yet',
+    });
     return { error: last };
   }
 }

@@ -35,9 +35,11 @@ export type WriteFrame =
   | { readonly kind: 'written'; readonly request: number; readonly result: WriteResult }
   | { readonly kind: 'failed'; readonly request: number; readonly error: Error };
 
-/** Encodes the header that precedes a write's payload. */
+const writer = new ByteWriter();
+
+/** Encodes the header that precedes a write's payload. Like the responses, it is valid until the next is encoded. */
 export function writeFrameHeader(request: number, vgId: VgId, type: WriteKind): Uint8Array {
-  const writer = new ByteWriter(WRITE_HEADER_BYTES);
+  writer.reset();
   writer.u8(FrameKind.write);
   writer.u8(KINDS.indexOf(type));
   writer.u16(0);
@@ -48,7 +50,7 @@ export function writeFrameHeader(request: number, vgId: VgId, type: WriteKind): 
 
 /** Encodes the response to a successful write. */
 export function writtenFrame(request: number, { version, discarded }: WriteResult): Uint8Array {
-  const writer = new ByteWriter(24);
+  writer.reset();
   writer.u8(FrameKind.written);
   writer.align(8);
   writer.f64(request);
@@ -59,7 +61,7 @@ export function writtenFrame(request: number, { version, discarded }: WriteResul
 
 /** Encodes the response to a failed write. */
 export function failedFrame(request: number, error: unknown): Uint8Array {
-  const writer = new ByteWriter();
+  writer.reset();
   writer.u8(FrameKind.failed);
   writer.align(8);
   writer.f64(request);

@@ -155,7 +155,8 @@ export class VnodeRouter {
   #routeWrite(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
     const { map, local, hasLocal } = this.#options;
     if (map.isAlone && hasLocal(vgId)) return local.write(vgId, kind, payload);
-    const own = payload.slice(); // the caller may reuse its buffer before the retries end
+    // The caller may reuse its buffer before the retries end. A short copy comes from Buffer's pool.
+    const own = Buffer.from(payload);
     const send = (bytes: Uint8Array, isIdempotent: boolean): Promise<WriteResult> =>
       this.#call(vgId, isIdempotent, (vnode) => vnode.write(vgId, kind, bytes));
     switch (kind) {

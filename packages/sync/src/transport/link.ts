@@ -299,7 +299,7 @@ export class Link {
   }
 }
 
-/** Returns the message 8-byte aligned, copying it only if necessary. */
+/** Returns the message 8-byte aligned, copying it only if necessary. Buffer's pool is aligned too. */
 function aligned(data: Buffer): Uint8Array {
-  return (data.byteOffset & 7) === 0 ? data : new Uint8Array(data);
+  return (data.byteOffset & 7) === 0 ? data : Buffer.from(data);
 }

@@ -53,6 +53,9 @@ export class ResponseRouter {
    */
   #split(output: Output, transfer: readonly ArrayBuffer[]): void {
     const { late = [], sent = [], roles = [] } = output;
+    // The usual output of a short write stays as it is, and can thus be flattened.
+    if (output.responses.length === 1 && late.length + sent.length + roles.length === 0)
+      return this.#route(output.responses[0]![0], output, transfer);
     const parts = new Map<number, { responses: BatchResponse[]; late: LateResponse[] }>();
     const partOf = (batchId: number): { responses: BatchResponse[]; late: LateResponse[] } => {
       const requester = batchId % MAX_REQUESTERS;
