@@ -17,3 +17,4 @@ export { readConfig, restoreConfig, vnodeFolder } from './engine/vnode-folder.ts
 export { ambiguousCopies, findVnodes } from './engine/vnode-copies.ts';
 export { Handovers } from './engine/handovers.ts';
 export type { EngineStats } from './engine/stats-changes.ts';
+export { MAX_REQUESTERS } from './engine/protocol.ts';

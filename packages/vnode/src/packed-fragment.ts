@@ -27,6 +27,8 @@ const FILTER_AT = 4;
 
 /** Serialized fragments, by shape. */
 const serialized = new WeakMap<object, string>();
+/** The fragment that was packed last. Its other vgroups follow, and share the result. */
+let last: { readonly fragment: ShapedFragment; readonly packed: PackedFragment } | undefined;
 
 /**
  * Returns the form of a fragment to send to another thread. Only fragments of cached plans are
@@ -36,6 +38,7 @@ export function packFragment(fragment: RunnableFragment): RunnableFragment | Pac
   if (fragment.kind !== 'rows' && fragment.kind !== 'aggregate') return fragment;
   const { shape, tables, filter, scan } = fragment;
   if (shape === undefined) return fragment;
+  if (last?.fragment === fragment) return last.packed;
   let common = serialized.get(shape);
   if (common === undefined) {
     common = serialize({ ...fragment, filter: undefined }).toString('latin1');
@@ -44,6 +47,7 @@ export function packFragment(fragment: RunnableFragment): RunnableFragment | Pac
   const uid = tables.kind === 'one' ? tables.uid : tables.stableUid;
   const packed: PackedFragment = [common, uid, scan.from, scan.to];
   if (filter !== undefined) flatten(filter, packed);
+  last = { fragment, packed };
   return packed;
 }
 

@@ -51,7 +51,7 @@ export interface EngineClientServices {
  * belongs to engine `vgId % engines`.
  *
  * Writes and inbound replication frames (messages between replicas) are batched by each engine's
- * `Outbox`. Any other message is sent at once, after the pending batch.
+ * `Outbox`. Any other message is sent within the tick, after the pending batch.
  */
 export class EngineClient {
   /** The vnodes of this dnode. */

@@ -26,7 +26,7 @@ import { EngineLinks } from './engine-links.ts';
 import { engineServicesOf, startPurgingDropped } from './engine-services.ts';
 import { ResponseRouter } from './response-router.ts';
 import { Engine } from './engine.ts';
-import { flattenResponse, restoreRequest, type PostedToEngine } from './flat-messages.ts';
+import { flattenResponse, restoreRequests, type PostedToEngine } from './flat-messages.ts';
 import { nodeScheduler, type PostFromEngine, type Scheduler } from './port.ts';
 import type { ToEngine } from './protocol.ts';
 import type { EngineData } from './start-engines.ts';
@@ -80,11 +80,12 @@ const engine = new Engine({ ...services, post: router.post, shortcut: links });
 
 /** Passes `first` and the messages queued behind it on the port to the engine. */
 function drain(from: MessagePort, first: PostedToEngine): void {
-  const messages = [restoreRequest(first)];
+  const messages: ToEngine[] = [];
+  restoreRequests(first, messages);
   while (messages.length < DRAIN_MESSAGES_MAX) {
     const next = receiveMessageOnPort(from) as { message: PostedToEngine } | undefined;
     if (next === undefined) break;
-    messages.push(restoreRequest(next.message));
+    restoreRequests(next.message, messages);
   }
   for (const message of messages) {
     if (message.kind === 'attach') attach(message);

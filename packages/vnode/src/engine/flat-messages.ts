@@ -7,7 +7,7 @@ import type { VgId } from '@tdnode/common';
 import type { PackedQuery } from './engine-calls.ts';
 import type { BatchResponse, FromEngine, ToEngine } from './protocol.ts';
 
-const Form = { work: 0, query: 1, output: 2, rows: 3 } as const;
+const Form = { work: 0, query: 1, output: 2, rows: 3, several: 4 } as const;
 /** How many keys each form carries: of the message, or for a query of its request. */
 const KEY_COUNTS = { work: 4, query: 3, output: 2, rows: 4 } as const;
 
@@ -25,8 +25,9 @@ type FlatQuery = [
 type FlatOutput = [form: typeof Form.output, response: BatchResponse];
 type FlatRows = [form: typeof Form.rows, stream: number, batch: Uint8Array];
 
+type PostedRequest = ToEngine | FlatWork | FlatQuery;
 /** What a port to an engine carries. */
-export type PostedToEngine = ToEngine | FlatWork | FlatQuery;
+export type PostedToEngine = PostedRequest | [form: typeof Form.several, requests: PostedRequest[]];
 /** What a port from an engine carries. */
 export type PostedFromEngine = FromEngine | FlatOutput | FlatRows;
 
@@ -36,7 +37,7 @@ function hasKeys(value: object, count: number): boolean {
 }
 
 /** Flattens the writes of one vnode, and a query for the leader. */
-export function flattenRequest(message: ToEngine): PostedToEngine {
+export function flattenRequest(message: ToEngine): PostedRequest {
   if (message.kind === 'work' && message.vgIds.length === 1 && hasKeys(message, KEY_COUNTS.work))
     return [Form.work, message.batchId, message.vgIds[0]!, message.chunks[0]!];
   if (message.kind !== 'read' || message.method !== 'query') return message;
@@ -47,13 +48,26 @@ export function flattenRequest(message: ToEngine): PostedToEngine {
 }
 
 /** The inverse of `flattenRequest`. */
-export function restoreRequest(posted: PostedToEngine): ToEngine {
+export function restoreRequest(posted: PostedRequest): ToEngine {
   if (!Array.isArray(posted)) return posted;
   if (posted[0] === Form.work)
     return { kind: 'work', batchId: posted[1], vgIds: [posted[2]], chunks: [posted[3]] };
   const owner = { user: posted[5], id: posted[6], since: posted[7] };
   const request = { vgId: posted[3], fragment: posted[4], owner };
   return { kind: 'read', stream: posted[1], name: posted[2], method: 'query', request };
+}
+
+/** Flattens messages that are posted as one. */
+export function flattenRequests(messages: readonly ToEngine[]): PostedToEngine {
+  if (messages.length === 1) return flattenRequest(messages[0]!);
+  return [Form.several, messages.map(flattenRequest)];
+}
+
+/** Appends all that was posted as one to `messages`. */
+export function restoreRequests(posted: PostedToEngine, messages: ToEngine[]): void {
+  if (Array.isArray(posted) && posted[0] === Form.several)
+    for (const request of posted[1]) messages.push(restoreRequest(request));
+  else messages.push(restoreRequest(posted));
 }
 
 /** Flattens the response to one batch of writes, and a single last batch of rows. */
