@@ -5,6 +5,7 @@
 import type { AnyCall } from './call.ts';
 import { change } from './changes.ts';
 import { failureShape } from './failure.ts';
+import { Level } from './levels.ts';
 import { sdbRecord } from './records/record.ts';
 import { callsWithFallback, untypedCalls } from './release-0.2/fallbacks.ts';
 import { isStream } from './service.ts';
@@ -16,7 +17,7 @@ import { imageCalls } from './services/images.ts';
 import { rowWrite, rowsWritten } from './services/row-write.ts';
 import { sqlHead, sqlHello, sqlRequest, sqlWelcome } from './services/sql.ts';
 import { status } from './services/status.ts';
-import { vnodeCalls, vnodeWrite } from './services/vnode.ts';
+import { sharedQuery, vnodeCalls, vnodeWrite } from './services/vnode.ts';
 import * as joining from './services/joining.ts';
 
 /** Every call between dnodes. */
@@ -56,5 +57,6 @@ export function describeLevel(level: number): string[] {
       return `${call.name}/${call.since} ${call.cluster}: ${call.request.describe(level)} -> ${response}`;
     });
   const shapes = Object.entries(otherShapes).map(([key, one]) => `${key}: ${one.describe(level)}`);
+  if (level >= Level.sharedFragments) shapes.push(`sharedQuery: ${sharedQuery.describe(level)}`);
   return [...calls, ...shapes].sort();
 }

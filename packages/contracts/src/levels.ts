@@ -207,6 +207,8 @@ export const Level = {
   splitTimes: 39,
   /** A split copies only the tables that move. */
   partialSplits: 39,
+  /** A forwarded fragment serves several vgroups, and their results share a frame. */
+  sharedFragments: 39,
 } as const;
 
 /** The highest level that this build supports. */

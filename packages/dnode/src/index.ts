@@ -5,6 +5,7 @@ export type { ReadinessCheck } from './health/readiness.ts';
 export { Dnode } from './service.ts';
 export type { DnodeOptions } from './service.ts';
 export { serveMnode } from './serve/serve-mnode.ts';
+export type { TransportTotals } from './forwarding/transport-counts.ts';
 export type { DnodeHealth } from './health/dnode-health.ts';
 export type { VnodeState } from './vnodes/vnode-executor.ts';
 export { mnodeConfig } from './state/mnode-config.ts';

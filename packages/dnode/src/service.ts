@@ -69,6 +69,7 @@ import { MnodeRouter } from './mnode/mnode-router.ts';
 import { endPointOf } from './state/own-end-point.ts';
 import { checkReadiness, type ReadinessCheck } from './health/readiness.ts';
 import { mnodeRemedy } from './mnode/mnode-remedy.ts';
+import { TransportCounts } from './forwarding/transport-counts.ts';
 import { ReplicationNetwork } from './network/replication-network.ts';
 import type { SqlBackend } from './serve/serve-sql.ts';
 import { StallMeter } from './health/stall-meter.ts';
@@ -319,6 +320,7 @@ export class Dnode {
 
   /** How the HTTP workers reach the vnodes. */
   readonly workers: WorkerAccess;
+  readonly transports = new TransportCounts();
 
   /** Every vnode of the cluster. */
   get vnodes(): VnodeService {
@@ -641,6 +643,7 @@ export class Dnode {
       files,
       clock,
       logger,
+      counts: this.transports,
       onDnodeLost: (dnodeId) => {
         this.#saveLostAt(files, dnodeId);
         this.#host.mnode?.dnodeLost(dnodeId);
@@ -668,7 +671,7 @@ export class Dnode {
     const map = this.#map;
     return new VnodeRouter({
       self: () => this.#membership.dnodeId,
-      local: this.#engines.vnodes,
+      local: this.transports.counted(this.#engines.vnodes, 'local'),
       hasLocal: (vgId) => this.#executor.has(vgId),
       placements: this.#mnodes,
       mayBeReachable: (dnodeId) => this.#replication.mayBeReachable(dnodeId),
@@ -676,7 +679,10 @@ export class Dnode {
       hasArbitrator: () => this.settings.config.arbitrator !== '',
       connectionTo: (dnodeId) => this.#replication.connectionTo(dnodeId),
       map,
-      remote: (dnodeId) => remoteVnodes(this.#rpc.calls, () => map.endPointOf(dnodeId)),
+      remote: (dnodeId) => {
+        const vnodes = remoteVnodes(this.#rpc.calls, () => map.endPointOf(dnodeId));
+        return this.transports.counted(vnodes, 'rpc', 'no_connection');
+      },
       clock,
       electionTimeoutMs: config.electionTimeout,
       featureLevel: this.features.current,

@@ -41,6 +41,7 @@ export function startWorker({ core, log }: LocalDnode): LocalWorker {
   const dnode = new WorkerDnode({
     requester: 1,
     socketOf: (descriptor) => sockets[descriptor]!,
+    transports: host.transports.shared,
     logger: log,
     config,
     main: channel,

@@ -80,6 +80,7 @@ function page(
     httpThreadConnections: () => [3, 2],
     protocolCounts: () => ({ points: 11, refusedPoints: 12, refusedSeries: 13, unstoredItems: 14 }),
     featureLevel: () => 36,
+    transports: () => ({ requests: [], fallbacks: [], queryFrames: 0 }),
     mnodeDamagedFiles: () => 1,
     vnodes: async () => vnodes.map((vnode) => ({ ...follower, ...vnode })),
     health: () => ({ isOnline: true, mnodeRole: 'slave', disks: [disk.status()], peers: [] }),

@@ -4,7 +4,7 @@
  */
 import { mayAccess, release } from '@tdnode/common';
 import type { UserMeta } from '@tdnode/contracts';
-import type { DnodeHealth, VnodeState } from '@tdnode/dnode';
+import type { DnodeHealth, TransportTotals, VnodeState } from '@tdnode/dnode';
 import type { ClusterHealth } from '@tdnode/mnode';
 import type { CertificateValidity } from '@tdnode/rpc';
 import {
@@ -23,6 +23,7 @@ import { registerInflows, type InflowFigures } from './inflow-metrics.ts';
 import { registerMemory } from './memory-metrics.ts';
 import type { MemoryReport } from './memory-report.ts';
 import { latencyBounds, type StatementMeter } from './statement-meter.ts';
+import { registerTransports } from './transport-metrics.ts';
 import { registerVnodes } from './vnode-metrics.ts';
 
 /** One continuous query that this dnode runs. */
@@ -48,6 +49,7 @@ export interface MetricsSources {
   dnodeId(): number;
   featureLevel(): number;
   memory(): MemoryReport;
+  transports(): TransportTotals;
   health(): DnodeHealth;
   /** Undefined unless the mnode leader is here. */
   cluster(): ClusterHealth | undefined;
@@ -156,6 +158,7 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   const fillBackups = registerBackups(registry);
   const fillAlerts = registerAlerts(registry);
   const fillMemory = registerMemory(registry);
+  const fillTransports = registerTransports(registry);
   const fillHealth = registerHealth(registry);
   return async (user) => {
     const vnodes = await sources.vnodes();
@@ -173,6 +176,7 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
       sources.health(),
       cluster && { ...cluster, vgroups: visibleTo(user, cluster.vgroups) },
     );
+    fillTransports(sources.transports());
     fillMemory(sources.memory());
     return { contentType: registry.contentType, text: await registry.metrics() };
   };

@@ -114,6 +114,32 @@ const owner = advisory(
   struct({ user: count, id: count, since: advisory(Level.admission, f64) }),
 );
 
+const queryOptions = {
+  atLeast,
+  /** The last split that the query knows. It reads the tables that the vgroup had then. */
+  lastSplit: optional(count),
+  owner,
+  /** The sender and number of the `query` frame that may have started this fragment already. */
+  started: advisory(Level.forwardedQueries, struct({ dnodeId: count, id: f64 })),
+  /** Whether it also reads the expired rows that have not been removed. */
+  readsExpired: advisory(Level.retentionCutoff, bool),
+  /** It reads just these tables, under these names, even if they have been renamed or dropped. */
+  tables: advisory(Level.pipeIds, list(struct({ uid: f64, name: string }))),
+};
+
+const fragmentValues = struct({ uid: f64, filter: maybe(condition), from: f64, to: f64 });
+/** All that differs between the fragments of one cached plan. */
+export type FragmentValues = TypeOf<typeof fragmentValues>;
+
+/** Requests of `vnode.query` that have the same fragment. Exists since `Level.sharedFragments`. */
+export const sharedQuery = struct({
+  /** An encoded `runnableFragment`. */
+  fragment: blob(MAX_LARGE_BYTES),
+  /** If set, they replace those of the fragment. */
+  values: maybe(fragmentValues),
+  requests: list(struct({ vgId, ...queryOptions })),
+});
+
 /**
  * Addresses one replica, which responds once it has applied `version` and redirects if that takes
  * over 100 ms.
@@ -137,16 +163,7 @@ export const vnodeCalls = service('vnode', {
     request: struct({
       vgId,
       fragment: runnableFragment,
-      atLeast,
-      /** The last split that the query knows. It reads the tables that the vgroup had then. */
-      lastSplit: optional(count),
-      owner,
-      /** The sender and number of the `query` frame that may have started this fragment already. */
-      started: advisory(Level.forwardedQueries, struct({ dnodeId: count, id: f64 })),
-      /** Whether it also reads the expired rows that have not been removed. */
-      readsExpired: advisory(Level.retentionCutoff, bool),
-      /** It reads just these tables, under these names, even if they have been renamed or dropped. */
-      tables: advisory(Level.pipeIds, list(struct({ uid: f64, name: string }))),
+      ...queryOptions,
     }),
     isIdempotent: true,
     lane: 'query',

@@ -1,29 +1,33 @@
-import { decode } from '@tdnode/codec';
-import { InFlightMap, TaosError, threadWatch, type Clock } from '@tdnode/common';
+import { InFlightMap, TaosError, threadWatch, type Clock, type Timer } from '@tdnode/common';
 import {
-  vnodeCalls,
+  Level,
   type QueryRequest,
   type ResponseStream,
   type VnodeService,
 } from '@tdnode/contracts';
 import {
+  CONGESTED,
   MAX_FORWARDED_BYTES,
   QueryFrameKind,
+  type QueryEntry,
   type QueryFrame,
   type SendQueryFrame,
 } from './query-frames.ts';
+import { decodeRequests } from './query-requests.ts';
 
 /** Fragments held for one dnode. Further ones start only when they arrive by RPC. */
-const MAX_HELD = 128;
+const MAX_HELD = 512;
 /** How long a fragment waits to be taken over. An RPC that comes later starts it again. */
 const HOLD_MS = 30_000;
+/** How long a result waits for the others of its frame: two time slices of an engine. */
+const GATHER_MS = 10;
 
 /** Dependencies of `IncomingQueries`. */
 export interface IncomingQueriesOptions {
   /** The vnodes of this dnode. */
   readonly vnodes: Pick<VnodeService, 'query'>;
   readonly send: SendQueryFrame;
-  readonly clock: Pick<Clock, 'monotonic'>;
+  readonly clock: Pick<Clock, 'monotonic' | 'after'>;
 }
 
 interface HeldQuery {
@@ -33,9 +37,23 @@ interface HeldQuery {
   readonly deadline: number;
 }
 
+/** The response to one `query` frame, while its results are gathered. */
+interface Response {
+  readonly to: number;
+  readonly level: number;
+  /** The number of fragments that have yet to produce anything. */
+  running: number;
+  /** Unsent results. Their streams stay held, for an RPC that may be on its way. */
+  results: QueryEntry[];
+  /** The size of `results`; at most `MAX_FORWARDED_BYTES`. */
+  bytes: number;
+  timer: Timer | undefined;
+}
+
 /**
- * Runs the fragments that the `QueryForwarder` of another dnode sends. A small result that is
- * complete at once returns in a frame. Any other stream is held, unread, for an RPC to take over.
+ * Runs the fragments that the `QueryForwarder` of another dnode sends. The small results that are
+ * complete at once return together in a frame. Any other stream is held, unread, for an RPC to take
+ * over.
  */
 export class IncomingQueries {
   readonly #options: IncomingQueriesOptions;
@@ -47,19 +65,11 @@ export class IncomingQueries {
   }
 
   /** Handles a `query` or `cancel` frame. */
-  receive(from: number, frame: Required<QueryFrame>): void {
-    const { id } = frame;
-    let held = this.#held.get(from);
-    if (held === undefined) this.#held.set(from, (held = new InFlightMap()));
-    held.take(id)?.stream.cancel();
-    if (frame.kind === QueryFrameKind.cancel) return;
-    const { send, clock } = this.#options;
-    const now = clock.monotonic();
-    threadWatch.begin('(a query for another dnode)', now);
-    const stream = held.size < MAX_HELD ? this.#start(frame) : undefined;
-    if (stream !== undefined) held.set(id, { id, stream, deadline: now + HOLD_MS });
-    if (stream?.atOnce === undefined) send(from, { kind: QueryFrameKind.useRpc, id });
-    else void stream.atOnce().then((batches) => this.#respond(from, id, batches));
+  receive(from: number, { kind, level, entries }: Required<QueryFrame>): void {
+    for (const entry of entries) {
+      if (kind === QueryFrameKind.cancel) this.#heldFor(from).take(entry.id)?.stream.cancel();
+      else this.#start(from, level, entry);
+    }
   }
 
   /** Removes and returns the stream that an RPC continues, if it is held. */
@@ -79,24 +89,78 @@ export class IncomingQueries {
         if (deadline <= now) held.take(id)?.stream.cancel();
   }
 
-  #start({ level, items: [bytes] }: Required<QueryFrame>): ResponseStream | undefined {
-    try {
-      return bytes && this.#options.vnodes.query(decode(vnodeCalls.query.request, bytes, level));
-    } catch (error) {
-      if (error instanceof TaosError) return undefined; // the RPC meets and reports the same error
-      throw error;
+  #heldFor(dnodeId: number): InFlightMap<HeldQuery> {
+    let held = this.#held.get(dnodeId);
+    if (held === undefined) this.#held.set(dnodeId, (held = new InFlightMap()));
+    return held;
+  }
+
+  #start(to: number, level: number, { id, items: [bytes] }: QueryEntry): void {
+    const now = this.#options.clock.monotonic();
+    threadWatch.begin('(a query for another dnode)', now);
+    const response: Response = { to, level, running: 0, results: [], bytes: 0, timer: undefined };
+    const requests = bytes && unlessRefused(() => decodeRequests(bytes, level));
+    // The number of requests is unknown, so any others continue by RPC when they are overdue.
+    if (requests === undefined) return this.#decline(response, id);
+    requests.forEach((request, i) => this.#run(response, id + i, request, now + HOLD_MS));
+  }
+
+  #run(response: Response, id: number, request: QueryRequest, deadline: number): void {
+    const held = this.#heldFor(response.to);
+    held.take(id)?.stream.cancel();
+    if (held.size >= MAX_HELD) return this.#decline(response, id, CONGESTED);
+    const stream = unlessRefused(() => this.#options.vnodes.query(request));
+    if (stream !== undefined) held.set(id, { id, stream, deadline });
+    if (stream?.atOnce === undefined) return this.#decline(response, id);
+    response.running++;
+    void stream.atOnce().then((batches) => this.#finish(response, id, batches));
+  }
+
+  #finish(response: Response, id: number, batches: readonly Uint8Array[] | undefined): void {
+    // Otherwise it was cancelled, or already taken over.
+    if (this.#heldFor(response.to).get(id) !== undefined) this.#gather(response, id, batches);
+    if (--response.running === 0) this.#sendResults(response);
+    else if (response.results.length > 0)
+      response.timer ??= this.#options.clock.after(GATHER_MS, () => this.#sendResults(response));
+  }
+
+  #gather(response: Response, id: number, items: readonly Uint8Array[] | undefined): void {
+    if (items === undefined) return this.#decline(response, id);
+    const bytes = items.reduce((sum, { length }) => sum + length, 0);
+    if (bytes > MAX_FORWARDED_BYTES) return this.#decline(response, id);
+    if (response.bytes + bytes > MAX_FORWARDED_BYTES) this.#sendResults(response);
+    response.results.push({ id, items });
+    response.bytes += bytes;
+  }
+
+  #sendResults(response: Response): void {
+    const held = this.#heldFor(response.to);
+    const entries = response.results.filter(({ id }) => held.get(id) !== undefined);
+    response.timer?.cancel();
+    response.timer = undefined;
+    response.results = [];
+    response.bytes = 0;
+    if (entries.length === 0) return;
+    const isSent = this.#options.send(response.to, { kind: QueryFrameKind.result, entries });
+    for (const { id } of entries) {
+      if (isSent) held.take(id)?.stream.cancel();
+      else this.#decline(response, id, CONGESTED);
     }
   }
 
-  #respond(to: number, id: number, items: readonly Uint8Array[] | undefined): void {
-    const held = this.#held.get(to);
-    if (held?.get(id) === undefined) return; // cancelled, or already taken over
-    const { send } = this.#options;
-    const isSmall =
-      items !== undefined &&
-      items.reduce((sum, { length }) => sum + length, 0) <= MAX_FORWARDED_BYTES;
-    if (isSmall && send(to, { kind: QueryFrameKind.result, id, items }))
-      held.take(id)?.stream.cancel();
-    else send(to, { kind: QueryFrameKind.useRpc, id });
+  /** Tells the sender to continue a query by RPC. If this frame is lost, it does so a little later. */
+  #decline({ to, level }: Response, id: number, cause: QueryEntry['items'] = []): void {
+    const items = level < Level.sharedFragments ? [] : cause;
+    this.#options.send(to, { kind: QueryFrameKind.useRpc, entries: [{ id, items }] });
+  }
+}
+
+/** Returns undefined for a TaosError, which the RPC that follows meets again and reports. */
+function unlessRefused<T>(step: () => T): T | undefined {
+  try {
+    return step();
+  } catch (error) {
+    if (error instanceof TaosError) return undefined;
+    throw error;
   }
 }

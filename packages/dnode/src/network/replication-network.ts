@@ -11,7 +11,7 @@ import {
   type VgId,
   type Timer,
 } from '@tdnode/common';
-import { vnodeCalls, type DnodeAddress, type VnodeService } from '@tdnode/contracts';
+import { Level, vnodeCalls, type DnodeAddress, type VnodeService } from '@tdnode/contracts';
 import { MNODE_VGID } from '@tdnode/mnode';
 import { directRoute, type Route } from '@tdnode/rpc';
 import {
@@ -31,11 +31,12 @@ import { KnownArbitrator } from '../state/known-arbitrator.ts';
 import type { MnodeHost } from '../mnode/mnode-host.ts';
 import { QueryForwarder } from '../forwarding/query-forwarder.ts';
 import {
-  QueryFrameKind,
   encodeQueryFrame,
+  isResponse,
   readQueryFrame,
   type SendQueryFrame,
 } from '../forwarding/query-frames.ts';
+import type { TransportCounts } from '../forwarding/transport-counts.ts';
 import { NO_VGROUP } from '../forwarding/write-frames.ts';
 import { ThreadOffers, type ThreadSharing } from './thread-offers.ts';
 import { WriteForwarder } from '../forwarding/write-forwarder.ts';
@@ -68,6 +69,7 @@ export interface ReplicationNetworkOptions {
   readonly route?: Route | undefined;
   /** Stores the address of the arbitrator that has proved that it knows the cluster secret. */
   readonly files: IdentityFiles;
+  readonly counts: TransportCounts;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Called when a connected dnode has become unreachable. */
@@ -104,7 +106,7 @@ export class ReplicationNetwork {
 
   constructor(options: ReplicationNetworkOptions) {
     this.#options = options;
-    const { engines, map, clock, files, logger, rpc, identity } = options;
+    const { engines, map, clock, files, logger, rpc, identity, counts } = options;
     this.#arbitrator = new KnownArbitrator(files, logger, clock);
     this.#writes = new WriteForwarder({
       electionTimeoutMs: options.config.electionTimeout,
@@ -117,8 +119,12 @@ export class ReplicationNetwork {
     this.#queries = new QueryForwarder({
       self: () => identity().dnodeId,
       featureLevel: rpc.featureLevel,
-      byRpc: (dnodeId, request) =>
-        rpc.calls.stream(map.endPointOf(dnodeId), vnodeCalls.query, request),
+      since: Level.forwardedQueries,
+      byRpc: (dnodeId, request) => {
+        counts.add('query', 'rpc');
+        return rpc.calls.stream(map.endPointOf(dnodeId), vnodeCalls.query, request);
+      },
+      counts,
       send,
       clock,
       random: systemRandom,
@@ -193,9 +199,16 @@ export class ReplicationNetwork {
   /** Returns the calls that use the connection to a dnode, or undefined while it is disconnected. */
   connectionTo(dnodeId: number): Pick<VnodeService, 'write' | 'query'> | undefined {
     if (this.#transport?.isUp(dnodeId) !== true) return undefined;
+    const { counts } = this.#options;
     return {
-      write: (vgId, kind, payload) => this.#writes.write(dnodeId, vgId, kind, payload),
-      query: (request) => this.#queries.query(dnodeId, request),
+      write: (vgId, kind, payload) => {
+        counts.add('write', 'forwarded');
+        return this.#writes.write(dnodeId, vgId, kind, payload);
+      },
+      query: (request) => {
+        counts.add('query', 'forwarded');
+        return this.#queries.query(dnodeId, request);
+      },
     };
   }
 
@@ -243,8 +256,7 @@ export class ReplicationNetwork {
     if (this.offers.receive(from, bytes)) return;
     const frame = readQueryFrame(bytes);
     if (frame === undefined) this.#writes.receive(from, bytes);
-    else if (frame.kind === QueryFrameKind.result || frame.kind === QueryFrameKind.useRpc)
-      this.#queries.receive(from, frame);
+    else if (isResponse(frame)) this.#queries.receive(from, frame);
     else if (!this.#isClosed) this.#incomingQueries.receive(from, frame);
   }
 

@@ -21,6 +21,7 @@ import {
 } from '@tdnode/contracts';
 import { ThreadLinks } from '@tdnode/sync';
 import { toEnginePort, type DirectEngineClient } from '@tdnode/vnode';
+import { TransportCounts } from '../forwarding/transport-counts.ts';
 import { WorkerLink } from '../forwarding/worker-link.ts';
 import { MnodeRouter } from '../mnode/mnode-router.ts';
 import { VnodeRouter } from '../routing/vnode-router.ts';
@@ -38,6 +39,8 @@ export interface WorkerDnodeOptions {
   readonly engines: DirectEngineClient;
   /** Opens the socket that `ThreadSharing.detach` has taken from the main thread. */
   readonly socketOf: (descriptor: number) => Socket;
+  /** The buffer of the dnode's `TransportCounts`. */
+  readonly transports: SharedArrayBuffer;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly featureLevel: () => number;
@@ -87,9 +90,10 @@ export class WorkerDnode {
       areWritesInOrder: () => false,
     });
     this.mnode = mnode;
-    const local = this.#localVnodes();
+    const counts = new TransportCounts(options.transports, requester);
     const linkOptions = {
-      vnodes: local,
+      vnodes: this.#localVnodes(options.engines.vnodes),
+      counts,
       clock,
       featureLevel,
       electionTimeoutMs: config.electionTimeout,
@@ -100,7 +104,7 @@ export class WorkerDnode {
       handlerOf: (link) => new WorkerLink(link, linkOptions),
     });
     main.handle(adoptLink, (descriptor) => this.#links.adopt(socketOf(descriptor)));
-    const { vnodes } = this.#newRouter(mnode, local);
+    const { vnodes } = this.#newRouter(mnode, counts);
     this.vnodes = {
       ...vnodes,
       // The main thread orders and numbers the changes of the whole process (`ChangeOrder`).
@@ -144,18 +148,22 @@ export class WorkerDnode {
     return this.#links.close();
   }
 
-  #newRouter(placements: MnodeRouter, local: VnodeService): VnodeRouter {
+  #newRouter(placements: MnodeRouter, counts: TransportCounts): VnodeRouter {
     const { requester, config, main, clock, featureLevel } = this.#options;
     const absences = clientOf(absenceCalls, main);
     return new VnodeRouter({
       self: () => this.#view.dnodeId,
-      local,
+      local: this.#localVnodes(counts.counted(this.#options.engines.vnodes, 'local')),
       hasLocal: (vgId) => this.#vgIds.has(vgId),
       placements,
       mayBeReachable: (dnodeId) => !this.#view.unreachable.includes(dnodeId),
       absences: { isDown: (dnodeId, leastMs) => absences.isDown({ dnodeId, leastMs }) },
       hasArbitrator: () => this.#view.hasArbitrator,
-      remote: (dnodeId) => relayedVnodes(main, () => dnodeId),
+      remote: (dnodeId) =>
+        counts.counted(
+          relayedVnodes(main, () => dnodeId),
+          'no_thread_connection',
+        ),
       connectionTo: (dnodeId) => this.#links.to(dnodeId, requester - 1),
       map: this.#map,
       clock,
@@ -166,11 +174,10 @@ export class WorkerDnode {
   }
 
   /** The main thread takes the calls for an engine that is not running, since it supervises them. */
-  #localVnodes(): VnodeService {
+  #localVnodes(direct: VnodeService): VnodeService {
     const { main, engines } = this.#options;
     const relayed = relayedVnodes(main, () => this.#view.dnodeId);
-    const serviceOf = (vgId: VgId): VnodeService =>
-      engines.reaches(vgId) ? engines.vnodes : relayed;
+    const serviceOf = (vgId: VgId): VnodeService => (engines.reaches(vgId) ? direct : relayed);
     return {
       ...routed(vnodeCalls, (invoke, { vgId }) => invoke(serviceOf(vgId))),
       write: (vgId, kind, payload) => serviceOf(vgId).write(vgId, kind, payload),

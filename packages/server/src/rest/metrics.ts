@@ -73,6 +73,7 @@ export function metricsSource(
     memory: () => core.memory.report(),
     dnodeId: () => dnode.dnodeId,
     featureLevel: dnode.features.current,
+    transports: () => dnode.transports.totals(),
     mnodeDamagedFiles: () => dnode.mnodeDamagedFiles,
     health: () => dnode.health(),
     cluster: () => dnode.clusterHealth(),

@@ -41,6 +41,8 @@ export interface HttpWorkerData {
   readonly pool: PoolHandle;
   /** The cells of the `ConnectionCounts` of each port. */
   readonly connections: Readonly<Record<ClientPort, SharedArrayBuffer>>;
+  /** The buffer of the dnode's `TransportCounts`. */
+  readonly transports: SharedArrayBuffer;
   /** The feature level, read through `sharedLevel`. */
   readonly featureLevel: SharedArrayBuffer;
   /** The buffer of the cluster's `SharedSettings`. */
@@ -197,6 +199,7 @@ export class HttpWorkers implements HttpWorkerPool {
       remotes: this.#options.remotes.config,
       pool: share,
       connections: { rest: rest.cells, postgres: postgres.cells },
+      transports: dnode.transports.shared,
       featureLevel: dnode.features.shared,
       settings: dnode.settings.shared.buffer,
     };

@@ -88,6 +88,7 @@ const dnode = new WorkerDnode({
   config,
   main: channel,
   engines,
+  transports: (workerData as HttpWorkerData).transports,
   socketOf: (fd) => new Socket({ fd }),
   clock,
   logger,
