@@ -70,6 +70,18 @@ export function hasShortBlocks({ info }: SegmentEntry, { shortRows }: Compaction
   return info.tidLast > info.tidFirst && info.blocks > 1 && info.rows < info.blocks * shortRows;
 }
 
+/** Whether the runs of these files are short on average, so that a merge gains much. */
+export function hasShortRuns(files: readonly SegmentEntry[], rules: CompactionRules): boolean {
+  let rows = 0;
+  let runs = 0;
+  for (const { info } of files) {
+    rows += info.rows;
+    // The manifest has no run count, so assume that every table in the tid range has a run.
+    runs += Math.max(info.blocks, Math.min(info.rows, info.tidLast - info.tidFirst + 1));
+  }
+  return rows < runs * rules.shortRows;
+}
+
 function byPartition(segments: readonly SegmentEntry[]): SegmentEntry[][] {
   const partitions: SegmentEntry[][] = [];
   for (const entry of segments) {
@@ -86,14 +98,7 @@ function planPartition(
 ): SegmentEntry[] | undefined {
   for (let end = segments.length; end >= SMALL_FILES_MIN; end--) {
     const window = tier(segments, end);
-    let rows = 0;
-    let runs = 0;
-    for (const { info } of window) {
-      rows += info.rows;
-      // The manifest has no run count, so assume that every table in the tid range has a run.
-      runs += Math.max(info.blocks, Math.min(info.rows, info.tidLast - info.tidFirst + 1));
-    }
-    const isShort = rows < runs * rules.shortRows;
+    const isShort = hasShortRuns(window, rules);
     if (window.length >= (isShort ? SMALL_FILES_MIN : FULL_FILES_MIN)) return window;
   }
   return undefined;

@@ -1,6 +1,6 @@
 import { CorruptionError, type Clock } from '@tdnode/common';
 import { fitPlan, type CompactionPlan } from '../compact/fit.ts';
-import { hasShortBlocks, planCompactions, planRewrites } from '../compact/plan.ts';
+import { hasShortBlocks, hasShortRuns, planCompactions, planRewrites } from '../compact/plan.ts';
 import type { StoreHealer } from '../heal/store-healer.ts';
 import type { FileSet } from '../manifest/file-set.ts';
 import type { SegmentEntry } from '../manifest/manifest.ts';
@@ -202,10 +202,15 @@ export class CompactionPlanner {
   #plan(): CompactionPlan[] {
     const { context, meter } = this.#host;
     const mergeable = this.#mergeable();
-    // Neighbours are merged on the way, which saves rewriting them again.
+    const merges = planCompactions(mergeable, context.sizes);
+    const inMerges = new Set(merges.flat());
+    // These would soon be rewritten again. Any other file is cleaned alone, which decodes no long run.
+    const awaitsMerge = (file: SegmentEntry): boolean =>
+      inMerges.has(file) || hasShortRuns([file], context.sizes);
     const together = planRewrites(
       mergeable,
-      (file) => file.seq < this.#requestedBelow.all || this.#isWorthCleaning(file),
+      (file) =>
+        file.seq < this.#requestedBelow.all || (this.#isWorthCleaning(file) && awaitsMerge(file)),
     );
     const taken = new Set(together.flat());
     const alone = this.#compactable()
@@ -217,7 +222,7 @@ export class CompactionPlanner {
     const conversions = mergeable.filter(({ seq }) => this.#oldFormat.has(seq));
     return [
       ...rewrites.sort((a, b) => freed(b) - freed(a)).map(rewriteOf),
-      ...planCompactions(mergeable, context.sizes).map(mergeOf),
+      ...merges.map(mergeOf),
       ...conversions.map((file) => rewriteOf([file])),
     ];
   }
