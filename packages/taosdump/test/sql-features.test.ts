@@ -154,5 +154,11 @@ test('a restored dump has the states of expired rows', async () => {
     expect((await dump('-i dump --rename d=dumped')).err).not.toContain('rollup');
   await expectRollupsGoOn(dnode, ['dumped']);
   await run('create tsma century on dumped.m function(min(v)) interval(100y) keep 40000');
-  expect((await dump('-o open dumped')).out).toContain('rollup dumped.century has not stored');
+  const { out } = await dump('-o open dumped');
+  // The warning rests on these two results.
+  expect(await sql(dnode, 'select * from dumped.`$tsma$century`')).toEqual([]);
+  expect(
+    await sql(dnode, 'select count(*) from dumped.m where ts < now - 10d interval(100y)'),
+  ).toMatchObject([expect.arrayContaining([2])]);
+  expect(out).toContain('rollup dumped.century has not stored');
 });
