@@ -260,3 +260,16 @@ test('no file is read to measure a store in which nothing was dropped', () => {
   });
   expect(rig.opened('read')).toBe(0);
 });
+
+test.each([
+  { files: 3, rows: 2000, left: 3 },
+  { files: 3, rows: 2, left: 1 },
+  { files: 16, rows: 2000, left: 1 },
+])('cleaning $files files with runs of $rows rows writes $left', ({ files, rows, left }) => {
+  const rig = new Rig();
+  for (let i = 0; i < files; i++) rig.file(i * rows, [rows, rows]);
+  rig.model.drop(1);
+  rig.store.compact('garbage');
+  rig.run(3);
+  expect([rig.files.length, rig.opened('create') - files]).toEqual([left, left]);
+});
