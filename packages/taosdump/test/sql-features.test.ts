@@ -1,7 +1,7 @@
 /** Features of SQL through taosdump and the shell, on a dnode that is not the mnode leader. */
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { startCluster } from '@tdnode/testcluster';
+import { startCluster, startDnode } from '@tdnode/testcluster';
 import { sql, until, temporaryFolder } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { runTool, type ToolName, type ToolResult } from '../../cli/test/local-tools.ts';
@@ -153,12 +153,23 @@ test('a restored dump has the states of expired rows', async () => {
   for (let i = 0; i < 2; i++)
     expect((await dump('-i dump --rename d=dumped')).err).not.toContain('rollup');
   await expectRollupsGoOn(dnode, ['dumped']);
-  await run('create tsma century on dumped.m function(min(v)) interval(100y) keep 40000');
-  const { out } = await dump('-o open dumped');
-  // The warning rests on these two results.
-  expect(await sql(dnode, 'select * from dumped.`$tsma$century`')).toEqual([]);
-  expect(
-    await sql(dnode, 'select count(*) from dumped.m where ts < now - 10d interval(100y)'),
-  ).toMatchObject([expect.arrayContaining([2])]);
-  expect(out).toContain('rollup dumped.century has not stored');
 });
+
+test.each(['UTC', 'Asia/Shanghai'])(
+  'a dump warns of expired rows that a rollup has not stored, in %s',
+  async (timezone) => {
+    // Without continuous queries, the rollup stays behind.
+    const paused = await startDnode({ stream: 0, timezone });
+    for (const text of [
+      'create database d days 1',
+      'create table d.t (ts timestamp, v int)',
+      'insert into d.t values (now - 50d, 1) (now - 3d, 2)',
+      'create tsma century on d.t function(min(v)) interval(100y) keep 40000',
+      'alter database d keep 10',
+    ])
+      await sql(paused, text);
+    const words = ['-h', 'localhost', '-P', String(paused.port), '-o', 'open', 'd'];
+    const { out } = await runTool('taosdump', words, folder);
+    expect(out).toContain('rollup d.century has not stored');
+  },
+);

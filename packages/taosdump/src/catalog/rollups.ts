@@ -72,9 +72,10 @@ export async function hasUnstoredRows(client: SqlClient, stored: StatementDef): 
   const source = printTableName({ db, name: rollup.on.name });
   const states = printTableName({ db, name: stateSupertableName(rollup.name) });
   const firstRow = await timeOf(`select /*+ skip_tsma() */ first(_c0) from ${source}`);
-  const lastState = (await timeOf(`select last(_c0) from ${states}`)) ?? -1n;
-  const range = `_c0 >= ${lastState} and _c0 < ${firstRow ?? 'now'}`;
+  const lastState = await timeOf(`select last(_c0) from ${states}`);
+  const range = `_c0 >= ${lastState ?? 0} and _c0 < ${firstRow ?? 'now'}`;
   const { amount, unit } = rollup.interval;
   const windows = `select _wstart as w, count(*) as n from ${source} where ${range} interval(${amount}${unit})`;
-  return ((await timeOf(`select max(w) from (${windows})`)) ?? lastState) > lastState;
+  const lastWindow = await timeOf(`select max(w) from (${windows})`);
+  return lastWindow !== undefined && lastWindow > (lastState ?? -Infinity);
 }
