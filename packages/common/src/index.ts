@@ -159,6 +159,7 @@ export type { DecodeOptions } from './text/decode.ts';
 export { matchesLike, withEscape, withEscapedWildcards, withWrittenEscapes } from './names/like.ts';
 export { InFlightMap } from './in-flight/in-flight-map.ts';
 export { RecentValues } from './names/recent-values.ts';
+export { HashSet } from './names/hash-set.ts';
 export { NameMap } from './names/name-map.ts';
 export type { NameList } from './names/name-map.ts';
 export { tableKey } from './names/table-key.ts';

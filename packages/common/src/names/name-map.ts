@@ -143,7 +143,24 @@ export class NameMap {
 
   /** Calls `visit` with every name (a view, valid for the call) and its value, in order of insertion. */
   forEach(visit: (name: Uint8Array, value: number) => void): void {
-    for (let entry = 0; entry < this.#entries; entry++) {
+    this.#visit(0, this.#entries, visit);
+  }
+
+  /** Like `forEach`, for the block of `count` consecutive entries that has this name, if any does. */
+  forEachNear(
+    name: Uint8Array,
+    count: number,
+    visit: (name: Uint8Array, value: number) => void,
+  ): void {
+    const slot = this.#slotOf(name, 0, name.length, hashName(name, 0, name.length));
+    if (slot < 0) return;
+    const entry = this.#slots[slot]! - 1;
+    const from = entry - (entry % count);
+    this.#visit(from, Math.min(this.#entries, from + count), visit);
+  }
+
+  #visit(from: number, to: number, visit: (name: Uint8Array, value: number) => void): void {
+    for (let entry = from; entry < to; entry++) {
       const value = this.#values[entry]!;
       if (value < 0) continue;
       const start = this.#starts[entry]!;
