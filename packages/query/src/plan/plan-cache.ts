@@ -13,7 +13,7 @@ import { isVolatile } from '../logical/expr.ts';
 import type { ScanNode } from '../logical/nodes.ts';
 import { FragmentColumns } from '../physical/fragment-columns.ts';
 import { selectorOf, targetsOf } from '../physical/lowering.ts';
-import type { Gather, PhysicalNode, PlanTarget, QueryPlan } from '../physical/nodes.ts';
+import type { Gather, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { scanFilterOf, type ScanFilter } from '../physical/scan-filter.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import { PreparedFilter } from './prepared-filter.ts';
@@ -64,7 +64,7 @@ export class PlanCache {
       filter: filter.condition,
       scan: { columns: fragment.scan.columns, from: filter.from, to: filter.to },
     });
-    return { ...plan, root: withTargets(plan.root, targets, filter, environment.now) };
+    return { ...plan, root: withTargets(plan.root, { table, targets }, filter, environment.now) };
   }
 
   /** Caches the plan of a select, if the planner has found it reusable. */
@@ -132,16 +132,16 @@ function boundFilter(
   return columns.list.length > read.length || conditions.some(isVolatile) ? undefined : filter;
 }
 
-/** A plan without branches, for other fragments and another time range. */
+/** A plan without branches, for another table or user, and another time range. */
 function withTargets(
   node: PhysicalNode,
-  targets: readonly PlanTarget[],
+  leaf: Pick<Gather, 'table' | 'targets'>,
   filter: ScanFilter,
   now: number,
 ): PhysicalNode {
-  if (node.kind === 'gather') return { ...node, targets };
+  if (node.kind === 'gather') return { ...node, ...leaf };
   if (!('input' in node)) return node;
-  const input = withTargets(node.input, targets, filter, now);
+  const input = withTargets(node.input, leaf, filter, now);
   if (node.kind !== 'fill') return { ...node, input };
   return { ...node, input, range: fillRangeOf(filter, node.window, now, node.range.reachesNow) };
 }
