@@ -15,7 +15,7 @@ const SCRIPTS = {
   pipe: 'copying to a second server',
   postgres: "PostgreSQL's protocol beside REST and PostgreSQL",
   'replicated-ingest': 'three replicas beside one',
-  'scale-out': 'one host grows to three and six under load',
+  'scale-out': 'short requests on three hosts; one host grows to six under load',
   'short-cluster': 'CPU time of short requests in a cluster',
   soak: 'an hour of mixed load, to find leaks',
   split: 'CPU time, disk space and bytes written by splits',

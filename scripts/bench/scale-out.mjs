@@ -6,13 +6,18 @@
  * It fails if a request fails, a row is missing, or a dnode has over 1.3 times its share. The shares
  * are computed from the vnodes' own sizes and row counts, not from the planner's estimates, so a
  * size takes `splitGrace` to come to rest; `--grace` shortens that. Linux only.
+ *
+ * Before that, it compares short requests with those on separate servers. `--only requests` or
+ * `--only growth` runs one part.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ownProgram } from '@tdnode/launch';
 import { readFlags } from './flags.mjs';
 import { DB, growServers, startServers, stopServers } from './own-server.mjs';
+import { compareRequests } from './scale-requests.mjs';
 
 const flags = readFlags({
+  only: '',
   hosts: '1,3,6',
   tables: 600,
   rate: 30_000,
@@ -151,31 +156,44 @@ async function measure(servers, clients) {
   };
 }
 
-const sizes = flags.hosts.split(',').map(Number);
-const settings = { monitor: 1, splitGrace: flags.grace };
-const servers = await startServers(sizes[0], { port: flags.port, program: flags.taosd, settings });
-const [first] = servers;
-await first.sql(`create database ${DB} ${flags.options}`);
-await first.rows('create table meters (ts timestamp, current float, voltage int) tags (g int)');
-await first.rows(`create table ${tables.map((t) => `d${t} using meters tags (${t})`).join(' ')}`);
+async function grow() {
+  const sizes = flags.hosts.split(',').map(Number);
+  const settings = { monitor: 1, splitGrace: flags.grace };
+  const servers = await startServers(sizes[0], {
+    port: flags.port,
+    program: flags.taosd,
+    settings,
+  });
+  const [first] = servers;
+  await first.sql(`create database ${DB} ${flags.options}`);
+  await first.rows('create table meters (ts timestamp, current float, voltage int) tags (g int)');
+  await first.rows(`create table ${tables.map((t) => `d${t} using meters tags (${t})`).join(' ')}`);
 
-const clients = new Clients(servers);
-const results = [];
-for (const hosts of sizes) {
-  console.log(`hosts: ${hosts}`);
-  if (hosts > servers.length) servers.push(...(await growServers(hosts)));
-  await untilRest(first, clients);
-  results.push(await measure(servers, clients));
+  const clients = new Clients(servers);
+  const results = [];
+  for (const hosts of sizes) {
+    console.log(`hosts: ${hosts}`);
+    if (hosts > servers.length) servers.push(...(await growServers(hosts)));
+    await untilRest(first, clients);
+    results.push(await measure(servers, clients));
+  }
+  await clients.stop();
+  const [[stored]] = await first.rows('select count(*) from meters');
+  await stopServers();
+
+  console.table(results);
+  console.log(
+    `${stored} of ${clients.rows} rows; ${clients.failures.length} of ${clients.requests} requests failed, the slowest took ${Math.round(clients.slowestMs)} ms`,
+  );
+  for (const failure of new Set(clients.failures)) console.log(`  ${failure}`);
+  const isEven = results.every(
+    (one) => Math.max(one['bytes skew'], one['writes skew']) <= MOST_SKEW,
+  );
+  if (!isEven) console.log(`a dnode has over ${MOST_SKEW} times its share`);
+  process.exitCode = isEven && stored === clients.rows && clients.failures.length === 0 ? 0 : 1;
 }
-await clients.stop();
-const [[stored]] = await first.rows('select count(*) from meters');
-await stopServers();
 
-console.table(results);
-console.log(
-  `${stored} of ${clients.rows} rows; ${clients.failures.length} of ${clients.requests} requests failed, the slowest took ${Math.round(clients.slowestMs)} ms`,
-);
-for (const failure of new Set(clients.failures)) console.log(`  ${failure}`);
-const isEven = results.every((one) => Math.max(one['bytes skew'], one['writes skew']) <= MOST_SKEW);
-if (!isEven) console.log(`a dnode has over ${MOST_SKEW} times its share`);
-process.exitCode = isEven && stored === clients.rows && clients.failures.length === 0 ? 0 : 1;
+if (!['', 'requests', 'growth'].includes(flags.only))
+  throw new Error(`--only: ${flags.only} is neither requests nor growth`);
+if (flags.only !== 'growth') await compareRequests(flags);
+if (flags.only !== 'requests') await grow();
