@@ -23,7 +23,7 @@ import {
 } from '@tdnode/codec';
 import { ByteReader, ByteWriter, type TagValue } from '@tdnode/common';
 import { Level } from './levels.ts';
-import { columns, schema, skippedTagValue, tagValue, uids } from './values.ts';
+import { columns, schema, hashedTagValue, tagValue, uids } from './values.ts';
 
 /** A table to create. */
 export interface NewTable {
@@ -183,14 +183,17 @@ export function decodeChanges(payload: Uint8Array): readonly Change[] {
   return decodeStored(changeList, payload, 'change payload');
 }
 
-const namesOnly = list(withOwnLevel(union({ createTables: createTables(bytes, skippedTagValue) })));
+const namesOnly = list(withOwnLevel(union({ createTables: createTables(bytes, hashedTagValue) })));
+
+/** A change that `decodeTableNames` returns. */
+export type CreatedTables = TypeOf<typeof namesOnly>[number];
 
 /** A payload that only creates tables, inside a record. Finding its level needs no decoding. */
 export const createPayload = payloadOf(namesOnly);
 
 /**
- * Decodes a payload that only creates tables, skipping the tag values. Names are views of their
- * exact bytes. Throws like `decodeChanges`.
+ * Decodes a payload that only creates tables, with hashes in place of tag values. Names are views of
+ * their exact bytes. Throws like `decodeChanges`.
  */
 export function decodeTableNames(payload: Uint8Array): TypeOf<typeof namesOnly> {
   return decodeStored(namesOnly, payload, 'change payload');

@@ -18,12 +18,14 @@ import { rowWrite, rowsWritten } from './services/row-write.ts';
 import { sqlHead, sqlHello, sqlRequest, sqlWelcome } from './services/sql.ts';
 import { status } from './services/status.ts';
 import { sharedQuery, vnodeCalls, vnodeWrite } from './services/vnode.ts';
+import { directoryCalls } from './services/directory.ts';
 import * as joining from './services/joining.ts';
 
 /** Every call between dnodes. */
 export const allCalls: readonly AnyCall[] = [
   catalogCalls,
   cacheCalls,
+  directoryCalls,
   commandCalls,
   operationCalls,
   feedCalls,

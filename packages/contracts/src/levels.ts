@@ -191,6 +191,10 @@ export const Level = {
   // Release 0.6.0
   /** Partial states tell a sum of opposite infinities from no sum, and `spread` keeps 64 bits. */
   exactStates: 39,
+  /** Selects plan from cached metadata, under leases that the mnode recalls. */
+  readLeases: 39,
+  /** The mnode knows which tag values each vgroup may have. */
+  tagDirectory: 39,
   /** A split chooses its tables by their bytes and recent writes. */
   tableLoads: 39,
   /** Dnodes report their disks' bytes by purpose, and the mnode orders what a shortage gives up. */

@@ -25,3 +25,7 @@ export const MAX_CHANGES_KEPT = 4096;
 export const CHANGE_WAIT_MS = 10_000;
 /** How long cached users and names are used after a poll for changes. It outlasts the next poll. */
 export const CACHE_LEASE_MS = CHANGE_WAIT_MS + 5_000;
+/** How long selects use cached metadata without asking, and so how long a silent dnode delays a change. */
+export const READ_LEASE_MS = 500;
+/** The most tag values that the mnode knows of one vgroup. */
+export const MAX_TAG_VALUES = 2 ** 19;

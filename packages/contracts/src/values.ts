@@ -45,6 +45,8 @@ import {
   type VgId,
 } from '@tdnode/common';
 import { Level } from './levels.ts';
+import { readTextHash, valueHashOf } from './tag-value-hash.ts';
+import { MAX_LARGE_BYTES } from './limits.ts';
 
 const MAX_RESULT_COLUMNS = 4_500;
 const MAX_NAME_BYTES = 256;
@@ -132,13 +134,16 @@ export const tagValue = leaf<TagValue>('tagValue', writeTagValue, readTagValue);
 /** One value per tag of a supertable. */
 export const tagValues = list(tagValue, TAGS_MAX);
 
-/** Like `tagValue`, but skips the value and reads it as NULL. */
-export const skippedTagValue: Shape<TagValue> = {
-  ...tagValue,
+/** Only for reading: like `tagValue`, but gives the `valueHashOf` the value, or undefined for NULL. */
+export const hashedTagValue: Shape<number | undefined> = {
+  ...(tagValue as Shape<number | undefined>),
   read(reader) {
-    const tag = reader.u8();
-    if (tag !== ValueTag.null) reader.skip(tag === ValueTag.bytes ? reader.varint() : 8);
-    return null;
+    if (reader.peek() === ValueTag.bytes) {
+      reader.skip(1);
+      return readTextHash(reader, reader.varint());
+    }
+    const value = readTagValue(reader);
+    return value === null ? undefined : valueHashOf(value);
   },
 };
 
@@ -179,6 +184,25 @@ function sharedCopy(value: Uint8Array): Uint8Array {
   recentTags.add(value, 0, value.length, copy);
   return copy;
 }
+
+const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array =>
+  new Uint8Array(buffer, byteOffset, byteLength);
+
+/** Doubles in little-endian bytes, which are read as a copy. */
+export const f64Array = mapped<Float64Array, Uint8Array>(
+  'f64s',
+  blob(MAX_LARGE_BYTES),
+  bytesOf,
+  (raw) => new Float64Array(new Uint8Array(raw).buffer, 0, raw.length >> 3),
+);
+
+/** Like `f64Array`. */
+export const u32Array = mapped<Uint32Array, Uint8Array>(
+  'u32s',
+  blob(MAX_LARGE_BYTES),
+  bytesOf,
+  (raw) => new Uint32Array(new Uint8Array(raw).buffer, 0, raw.length >> 2),
+);
 
 /** A column or a tag. */
 export const column = structOf<Column>({ colId: u16, type: sqlType, bytes: u16, name: string });

@@ -52,6 +52,7 @@ import type { StatementParts } from './statements/dispatcher.ts';
 import { StatementBinder } from './statements/statement-binder.ts';
 import { StatementRunner } from './statements/statement-runner.ts';
 import { Writes } from './write/writes.ts';
+import { SelectCatalog } from './catalog/select-catalog.ts';
 
 /**
  * The only route from clients to data. It joins the parts that log in, write, query and run
@@ -68,8 +69,11 @@ export class Coordinator implements DataService {
 
   constructor(options: CoordinatorOptions) {
     const work = options.work ?? new RunningWork(options.clock, undefined, options.pool);
+    const writes = new Writes(options);
+    const { freshness } = options.mnode;
     const environment: SelectEnvironment = {
       mnode: options.mnode,
+      catalog: freshness && new SelectCatalog(writes.cache, freshness, options),
       vnodes: options.vnodes,
       featureLevel: options.featureLevel,
       version: options.version,
@@ -87,7 +91,7 @@ export class Coordinator implements DataService {
       work,
       sessions: new Sessions(options),
       queries: new Queries(options, environment, work),
-      writes: new Writes(options),
+      writes,
     };
     this.#logins = new Logins(options);
     this.#statements = new StatementRunner(options, this.#parts);
@@ -214,7 +218,7 @@ export class Coordinator implements DataService {
   }
 
   catalog(user: string): Catalog {
-    return new Catalog(this.#options.mnode, this.#parts.writes, user);
+    return new Catalog(this.#parts.environment, this.#parts.writes, user);
   }
 
   openAccount(user: string, signal?: StopSignal): Account {

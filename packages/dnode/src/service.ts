@@ -291,6 +291,8 @@ export class Dnode {
     this.#rpc = this.#newRpc(identity !== undefined);
     this.#mnodes = new MnodeRouter({
       remote: this.#remoteMnode(),
+      clock,
+      cachesOf: (dnodeId) => clientOf(cacheCalls, this.#rpc.calls, () => map.endPointOf(dnodeId)),
       featureLevel: this.features.current,
       notReady: () => this.#membership.notReady(),
       claim: () => this.#foreign.claim,
@@ -328,7 +330,7 @@ export class Dnode {
   }
 
   /** The cluster's metadata. */
-  get mnode(): MnodeService & Pick<MnodeRouter, 'trackDelivery' | 'grantLease'> {
+  get mnode(): MnodeService & Pick<MnodeRouter, 'trackDelivery' | 'grantLease' | 'freshness'> {
     return this.#mnodes;
   }
 

@@ -6,11 +6,13 @@ import { ThreadCalls, type ThreadMessage } from '@tdnode/rpc';
 import type { LocalDnode } from '@tdnode/testcluster';
 import { DirectEngineClient } from '@tdnode/vnode';
 import { onTestFinished } from 'vitest';
+import { cacheCalls, clientOf } from '@tdnode/contracts';
 
 /** A worker of one dnode. */
 export interface LocalWorker {
   /** The names of its calls to the main thread. */
   readonly calls: string[];
+  readonly coordinator: Coordinator;
   /** Runs a statement, and returns the number of rows that it has written or read. */
   run(text: string): Promise<number>;
   /** Stops serving other dnodes, as at a shutdown. */
@@ -52,6 +54,8 @@ export function startWorker({ core, log }: LocalDnode): LocalWorker {
   const stopChanges = serveMnode(main, {
     current: () => host.mnode,
     onChange: (listener) => host.mnode.onChange(listener),
+    freshness: host.mnode.freshness,
+    worker: clientOf(cacheCalls, main),
     grantLease: () => host.mnode.grantLease(host.dnodeId),
     push: (news) => dnode.applyChanges(news),
   });
@@ -72,7 +76,7 @@ export function startWorker({ core, log }: LocalDnode): LocalWorker {
     await dnode.drain();
     await dnode.close();
   };
-  return { calls, stop, run: (text) => rowCountOf(coordinator, text) };
+  return { calls, coordinator, stop, run: (text) => rowCountOf(coordinator, text) };
 }
 
 async function rowCountOf(coordinator: Coordinator, text: string): Promise<number> {

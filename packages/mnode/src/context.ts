@@ -4,6 +4,7 @@ import { ErrorCode, TaosError, invalidOperation, type ResourcePool } from '@tdno
 import type {
   CacheService,
   DnodeOperations,
+  ReadChange,
   SdbRecord,
   Session,
   StreamProgress,
@@ -31,6 +32,8 @@ export interface Context extends ClusterContext {
   readonly work: ClusterWork;
   readonly operations: (dnodeId: number) => DnodeOperations;
   readonly caches: (dnodeId: number) => CacheService;
+  /** For a change that no record makes. */
+  readonly invalidate: (change: ReadChange) => void;
   readonly streamRuns: LocalRuns<StreamProgress>;
   /** Pays for the memory of jobs. */
   readonly pool?: ResourcePool | undefined;
@@ -69,6 +72,12 @@ export async function commit(
 
 export function stateOf(context: Pick<Context, 'sdb'>): SdbState {
   return context.sdb.state;
+}
+
+/** The ids of the other dnodes that have joined. */
+export function otherDnodes(context: Context): number[] {
+  const joined = [...stateOf(context).dnodes.values()].filter(({ hasJoined }) => hasJoined);
+  return joined.map(({ id }) => id).filter((id) => id !== context.dnode.id);
 }
 
 /**

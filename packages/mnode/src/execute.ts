@@ -47,8 +47,6 @@ import { createView, dropView } from './views/views.ts';
 export interface HandlerServices {
   /** The statement's text, for messages that quote it. */
   readonly sql: string;
-  /** Invalidates a user's cached credentials. */
-  readonly invalidateUser: (name: string) => void;
   readonly leadership: Leadership;
 }
 
@@ -88,25 +86,6 @@ function withSql<S>(
   run: (context: Context, statement: S, session: Session, sql: string) => Promise<AdminResult>,
 ): Handler<S> {
   return (context, statement, session, { sql }) => run(context, statement, session, sql);
-}
-
-/** Wraps a handler so that the affected user's cached credentials are invalidated afterwards. */
-function changingUser<S>(
-  run: Handler<S>,
-  userOf: (statement: S, context: Context) => string | undefined,
-): Handler<S> {
-  return async (context, statement, session, services) => {
-    const user = userOf(statement, context);
-    try {
-      return await run(context, statement, session, services);
-    } finally {
-      if (user !== undefined) services.invalidateUser(user);
-    }
-  };
-}
-
-function tokenOwner({ name }: { readonly name: string }, context: Context): string | undefined {
-  return tokens.ownerOfToken(context, name);
 }
 
 const startJob: Handler<JobStatement> = (_context, statement, session, { leadership }) =>
@@ -175,16 +154,16 @@ export const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   showCreateUser,
 
   createUser: users.createUser,
-  alterUser: changingUser(users.alterUser, ({ name }) => name),
-  dropUser: changingUser(users.dropUser, ({ name }) => name),
-  grant: changingUser(grantRights, ({ user }) => user),
-  revoke: changingUser(revokeRights, ({ user }) => user),
+  alterUser: users.alterUser,
+  dropUser: users.dropUser,
+  grant: grantRights,
+  revoke: revokeRights,
   alterInflow: (context, statement, session, { leadership }) =>
     alterInflow(context, statement, session, leadership.feeds.inflowChanges),
   dropInflow,
-  createToken: changingUser(tokens.createToken, ({ user }) => user),
-  alterToken: changingUser(tokens.alterToken, tokenOwner),
-  dropToken: changingUser(tokens.dropToken, tokenOwner),
+  createToken: tokens.createToken,
+  alterToken: tokens.alterToken,
+  dropToken: tokens.dropToken,
   createAccount: users.refuseAccounts,
   alterAccount: users.refuseAccounts,
   dropAccount: users.refuseAccounts,

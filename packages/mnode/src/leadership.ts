@@ -9,6 +9,7 @@ import { Feeds } from './feed/feeds.ts';
 import type { JobService, OpenJobs } from './job-service.ts';
 import { notReady } from './sdb/refusals.ts';
 import { giveUpSpace } from './shortage/give-up.ts';
+import { TagRebuilds } from './directory/tag-rebuilds.ts';
 
 /**
  * The services and background work of one mnode leadership term. Each term gets a new instance,
@@ -22,6 +23,7 @@ export class Leadership {
   readonly #context: Context;
   readonly #stop = new AbortController();
   readonly #cleanup: Cleanup;
+  readonly #tagRebuilds: TagRebuilds;
   readonly #expiry: TableExpiry;
   /** Wall time minus monotonic time at the start of this term. */
   readonly #wallClockOffsetMs: number;
@@ -35,6 +37,7 @@ export class Leadership {
     const { clock } = context;
     this.#context = context;
     this.#cleanup = new Cleanup(context);
+    this.#tagRebuilds = new TagRebuilds(context);
     this.rowExpiry = new RowExpiry(context);
     this.#expiry = new TableExpiry(context, this.#stop.signal);
     this.#wallClockOffsetMs = clock.now() - clock.monotonic();
@@ -66,6 +69,7 @@ export class Leadership {
     this.#inBackground('freeing space', () => this.#cleanup.step(now));
     this.#inBackground('keeping the WAL for subscribers', () => this.feeds.updateHolds());
     this.#inBackground('copying retained WAL', () => this.feeds.fillAll());
+    this.#inBackground('listing tag values', () => this.#tagRebuilds.step());
     this.jobs.tick();
   }
 

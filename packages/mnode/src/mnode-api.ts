@@ -1,16 +1,17 @@
 /** The public API of the mnode. DESIGN.md describes when the dnode makes each call. */
 import type { Clock, FileSystem, Logger, ResourcePool } from '@tdnode/common';
 import type {
-  DnodeCommands,
   CacheService,
+  DnodeCommands,
   DnodeOperations,
   ImageService,
+  JoinCaller,
   JoinResponse,
   MemberChange,
   MnodeService,
-  StatusResponse,
+  ReadChange,
   StatusReport,
-  JoinCaller,
+  StatusResponse,
   StreamDefinition,
   StreamProgress,
   TransferDefinition,
@@ -151,6 +152,17 @@ export interface Mnode extends MnodeService {
    * it reports again.
    */
   dnodeLost(dnodeId: number): void;
+  /** Whether this mnode leads, and no other can have been elected without its knowledge. */
+  readonly hasLease: boolean;
+  /** Resolves when that is known for the time of the call. Rejects like `requireLeader`. */
+  awaitLease(): Promise<void>;
+  /** The ids of the other dnodes that have joined. */
+  otherDnodes(): number[];
+  /** See `CatalogFreshness`. */
+  isLagging(db: string): boolean;
+  laggingDatabases(): string[];
+  /** Like `onChange`, but is called once per batch, with the changes that only selects need. */
+  onOutdated(listener: (changes: readonly ReadChange[]) => void): () => void;
   /** See `CacheLeases.grant`. */
   grantLease(dnodeId: number | undefined): number;
   /** Returns this dnode's report for vgId 1. */

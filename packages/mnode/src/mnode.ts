@@ -22,12 +22,14 @@ import {
 } from '@tdnode/common';
 import {
   Level,
+  directoryCalls,
   feedCalls,
   lookUpInTwoCalls,
   routed,
   type AdminResult,
   type CatalogChange,
   type DbMeta,
+  type DirectoryService,
   type DnodeState,
   type FeedService,
   type JoinCaller,
@@ -35,6 +37,7 @@ import {
   type LoginClient,
   type LookedUp,
   type MemberChange,
+  type ReadChange,
   type ScramChallenge,
   type ScramLogin,
   type ScramProof,
@@ -74,7 +77,7 @@ import {
   findVgroup,
   hasCorruptCheckpoint,
 } from './cluster/view.ts';
-import { requireDb, requireUser, type Context } from './context.ts';
+import { otherDnodes, requireDb, requireUser, type Context } from './context.ts';
 import { ChangeSender } from './delivery/change-sender.ts';
 import { executeStatement } from './execute.ts';
 import { clusterHealth, type ClusterHealth } from './cluster/health.ts';
@@ -90,6 +93,8 @@ import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
 import { Sdb, hasMnodeFiles } from './sdb/sdb.ts';
 import { levelInForce } from './sdb/state.ts';
 import { idsToSkip } from './sdb/skipped-ids.ts';
+import { directoryService } from './directory/directory-service.ts';
+import type { Invalidation } from './sdb/invalidations.ts';
 
 export type { Mnode, MnodeOptions } from './mnode-api.ts';
 
@@ -150,6 +155,7 @@ function missingMetadata(dir: string): CorruptionError {
 class LocalMnode implements Mnode {
   readonly #context: Context;
   readonly #listeners = new Set<(change: CatalogChange) => void>();
+  readonly #batchListeners = new Set<(changes: readonly ReadChange[]) => void>();
   readonly #verified: VerifiedCredentials;
   readonly #logins: Logins;
   readonly #childTables: ChildTableBatcher;
@@ -166,9 +172,7 @@ class LocalMnode implements Mnode {
     this.#openJobs = options.openJobs;
     this.#verified = options.verified ?? new VerifiedCredentials(clock);
     this.#logins = new Logins(clock, this.#verified);
-    const notify = (change: CatalogChange): void => {
-      for (const listener of this.#listeners) listener(change);
-    };
+    sdb.onOutdated = (invalidations) => this.#invalidate(invalidations);
     const { ping, courier, isConnected = () => true, transferRuns = new Map() } = options;
     const cluster = new Cluster({
       sdb,
@@ -176,7 +180,6 @@ class LocalMnode implements Mnode {
       clock,
       logger,
       dnode,
-      notify,
       commands,
       images,
       ping,
@@ -195,6 +198,7 @@ class LocalMnode implements Mnode {
       commands,
       logger,
       isOnline,
+      onLagging: ({ db }) => this.#invalidate([{ kind: 'description', db: db.name }]),
       configOf: ({ db, vgroup }) => vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
       unavailability: (place) =>
         cluster.isAwaitingReports ? undefined : unavailabilityOf(cluster, place),
@@ -209,7 +213,7 @@ class LocalMnode implements Mnode {
       logger,
       dnode,
       variables,
-      notify,
+      invalidate: (change) => this.#invalidate([change]),
       commands,
       ping,
       courier,
@@ -325,7 +329,7 @@ class LocalMnode implements Mnode {
       sender.abandon();
     }
     this.#replication?.onLeader?.(isLeader);
-    this.#context.notify({ db: '', table: undefined });
+    this.#invalidate([{ db: '', table: undefined }]);
   }
 
   /**
@@ -384,7 +388,6 @@ class LocalMnode implements Mnode {
       return await executeStatement({ outcome, ...this.#context }, statement, session, {
         sql,
         leadership: this.#leadership,
-        invalidateUser: (name) => this.#context.notify({ db: '', table: undefined, user: name }),
       });
     } catch (error) {
       outcome.isCommitted = false;
@@ -469,9 +472,9 @@ class LocalMnode implements Mnode {
   }
 
   async database(name: string): Promise<DbMeta | undefined> {
-    const { sdb, clock } = this.#context;
-    // Every query begins here. A deposed leader would lack the newest tables and vgroups.
-    if (!sdb.hasLease) await sdb.awaitLease(clock.monotonic());
+    const { sdb } = this.#context;
+    // A deposed leader would lack the newest tables and vgroups.
+    if (!sdb.hasLease) await this.awaitLease();
     const meta = this.#databaseNow(name);
     await sdb.settled();
     return meta;
@@ -498,7 +501,7 @@ class LocalMnode implements Mnode {
   }
 
   async tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]> {
-    this.requireLeader();
+    if (!this.hasLease) await this.awaitLease();
     const state = requireDb(this.#context, db, internal);
     await awaitDelivery(this.#context, state, names);
     return names.map((name) => tableMeta(state, name));
@@ -520,11 +523,6 @@ class LocalMnode implements Mnode {
     const views = all?.size ? names.flatMap((name) => all.get(name) ?? []) : [];
     const found = await lookUpInTwoCalls(this, db, names);
     return found && views.length > 0 ? { ...found, views: [...new Set(views)] } : found;
-  }
-
-  peekDatabase(name: string): DbMeta | undefined {
-    const { sdb } = this.#context;
-    return sdb.hasLease && sdb.isSettled ? this.#databaseNow(name) : undefined;
   }
 
   peekTable(db: string, name: string): TableMeta | undefined {
@@ -571,6 +569,34 @@ class LocalMnode implements Mnode {
       await this.#context.sdb.settled();
     }
   });
+
+  readonly directory: DirectoryService = routed(directoryCalls, async (invoke) => {
+    if (!this.hasLease) await this.awaitLease();
+    const response = await invoke(directoryService(this.#context));
+    await this.#context.sdb.settled();
+    return response;
+  });
+
+  get hasLease(): boolean {
+    return this.#context.sdb.hasLease;
+  }
+
+  awaitLease(): Promise<void> {
+    return this.#context.sdb.awaitLease(this.#context.clock.monotonic());
+  }
+
+  otherDnodes(): number[] {
+    return otherDnodes(this.#context);
+  }
+
+  isLagging(db: string): boolean {
+    const { sdb, sender } = this.#context;
+    return sdb.state.dbs.get(db)?.vgroups.some((vgroup) => sender.isLagging(vgroup)) === true;
+  }
+
+  laggingDatabases(): string[] {
+    return [...this.#context.sdb.state.dbs.keys()].filter((db) => this.isLagging(db));
+  }
 
   replicasOf(vgId: number): readonly number[] | undefined {
     const place = findVgroup(this.#context.sdb.state, vgId);
@@ -654,6 +680,20 @@ class LocalMnode implements Mnode {
   onChange(listener: (change: CatalogChange) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
+  }
+
+  onOutdated(listener: (changes: readonly ReadChange[]) => void): () => void {
+    this.#batchListeners.add(listener);
+    return () => void this.#batchListeners.delete(listener);
+  }
+
+  #invalidate(invalidations: readonly Invalidation[]): void {
+    const ofSelects: ReadChange[] = [];
+    for (const change of invalidations) {
+      if ('kind' in change) ofSelects.push(change);
+      else for (const listener of this.#listeners) listener(change);
+    }
+    for (const listener of this.#batchListeners) listener(ofSelects);
   }
 
   async close(): Promise<void> {

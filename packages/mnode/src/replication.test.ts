@@ -145,7 +145,7 @@ test('a partitioned leader looks up no database once its lease has ended', async
   await group.sql('create database d');
   const old = group.leader!.mnode!;
   group.cut(1);
-  await group.until(() => old.peekDatabase?.('d') === undefined);
+  await group.until(() => !old.hasLease);
   expect(old.isLeader).toBe(true);
   await expect(group.waitFor(old.database('d'))).rejects.toMatchObject({
     code: ErrorCode.MND_NOT_READY,

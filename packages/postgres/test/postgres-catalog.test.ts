@@ -83,6 +83,8 @@ describe.each(['0.3', 'postgres'])('with the results of %s', (results) => {
     [`${ATTRIBUTES}, pg_class where relname = 'recent' and attname = 'v'`, 'v;v'],
     [`${JOINED} where relname = 'recent' union select ${JOINED} where relname = 'costly'`, 'n;v'],
   ])('a view is planned only for its own columns: %s', async (rest, columns) => {
+    // A cached lookup would not be seen.
+    await server.dnode.core.dnode.mnode.invalidate([{ db: 'other', table: undefined }]);
     const lookUp = vi.spyOn(server.environment.mnode, 'lookUp');
     onTestFinished(() => lookUp.mockRestore());
     expect(await ask(`select ${rest} order by 1`)).toBe(columns);

@@ -136,8 +136,12 @@ test('an insert asks the mnode only for a table that is unknown or has changed',
   const calls: string[] = [];
   // Like the mnode of another dnode, whose notifications are late.
   const mnode = new Proxy(server.environment.mnode, {
-    get(target, name: 'tables' | 'peekTable' | 'peekUser' | 'onChange') {
-      if (name === 'peekTable') return undefined;
+    get(
+      target,
+      name: 'tables' | 'peekTable' | 'freshness' | 'directory' | 'peekUser' | 'onChange',
+    ) {
+      if (name === 'peekTable' || name === 'freshness') return undefined;
+      if (name === 'directory') return target.directory;
       if (name === 'onChange') return () => () => {};
       if (name !== 'peekUser') calls.push(name);
       return target[name]!.bind(target);

@@ -73,3 +73,4 @@ export { readBoolean, readValue } from './scalar/postgres/read-value.ts';
 export { floatText, postgresTexts } from './scalar/postgres/write-value.ts';
 export { isTemporal } from './scalar/value-types.ts';
 export type { PlanSteps } from './plan/plan-steps.ts';
+export { chooseVgroups } from './physical/choose-vgroups.ts';

@@ -185,7 +185,10 @@ export function rowsOf(batch: Batch): unknown[][] {
   );
 }
 
-async function allRowsOf(batches: AsyncIterable<Batch> | Iterable<Batch>): Promise<unknown[][]> {
+/** Reads a whole result. */
+export async function allRowsOf(
+  batches: AsyncIterable<Batch> | Iterable<Batch>,
+): Promise<unknown[][]> {
   const rows: unknown[][] = [];
   for await (const batch of batches) rows.push(...rowsOf(batch));
   return rows;

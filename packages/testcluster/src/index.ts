@@ -3,6 +3,7 @@ export { LocalCluster, startCluster, startDnode, type ClusterOptions } from './c
 export {
   DirectServer,
   closeAndCopy,
+  allRowsOf,
   copyFiles,
   openWithTables,
   putVnodeBack,

@@ -2,7 +2,9 @@ import { setMaxListeners } from 'node:events';
 import { backoffMs, withJitter, type Backoff, type Clock, type Random } from '@tdnode/common';
 import {
   CACHE_LEASE_MS,
+  NO_POSITION,
   catalogCalls,
+  changesAfter,
   type CatalogChange,
   type CatalogUpdate,
   type ChangePosition,
@@ -10,9 +12,6 @@ import {
 import type { LeaderFinder } from './leader-finder.ts';
 
 const BACKOFF: Backoff = { firstMs: 100, maxMs: 2_000 };
-
-/** A position in no log, so a poll with it is answered at once. */
-const NO_POSITION: ChangePosition = { epoch: '', sequence: 0 };
 
 /** Dependencies of `CatalogWatcher`. */
 export interface CatalogWatcherOptions {
@@ -77,14 +76,9 @@ export class CatalogWatcher {
 
   /** Delivers the new changes of a response. */
   apply(news: CatalogUpdate): void {
-    const { epoch, sequence } = this.#position;
-    if (news.epoch === epoch && news.sequence <= sequence) return;
-    // Responses may overlap: only the changes after the known position are new.
-    const isGap =
-      news.isReset || news.epoch !== epoch || news.sequence - news.changes.length > sequence;
-    this.#position = { epoch: news.epoch, sequence: news.sequence };
-    if (isGap) this.#notify({ db: '', table: undefined });
-    else for (const change of news.changes.slice(sequence - news.sequence)) this.#notify(change);
+    const changes = changesAfter(this.#position, news) ?? [{ db: '', table: undefined }];
+    if (changes.length > 0) this.#position = { epoch: news.epoch, sequence: news.sequence };
+    for (const change of changes) this.#notify(change);
   }
 
   /** Delivers all changes so far and renews the lease, without waiting for the running poll. */

@@ -2,13 +2,17 @@ import type { TagValue } from '@tdnode/common';
 import {
   NetworkError,
   catalogCalls,
+  directoryCalls,
   feedCalls,
   implement,
   type AdminResult,
   type Call,
   type CatalogChange,
   type CatalogUpdate,
+  type ChangePosition,
+  type Confirmation,
   type DbMeta,
+  type DirectoryService,
   type FeedService,
   type LoginClient,
   type LookedUp,
@@ -42,6 +46,11 @@ export class MnodeClient implements MnodeService {
     feedCalls,
     (call) => (request) => this.#finder.call(call as Call<unknown, unknown>, request),
   );
+  readonly directory: DirectoryService = implement(
+    directoryCalls,
+    (call) => (request) => this.#finder.call(call as Call<unknown, unknown>, request),
+  );
+  readonly #dnodeId: (() => number) | undefined;
   readonly #finder: LeaderFinder;
   readonly #changes: CatalogWatcher;
   readonly #users: UserCache;
@@ -51,6 +60,7 @@ export class MnodeClient implements MnodeService {
     options: LeaderFinderOptions &
       CatalogWatcherOptions & { readonly verified?: VerifiedCredentials },
   ) {
+    this.#dnodeId = options.dnodeId;
     this.#finder = new LeaderFinder(options);
     this.#users = new UserCache(options.clock, options.verified);
     this.#changes = new CatalogWatcher(this.#finder, options, {
@@ -152,6 +162,12 @@ export class MnodeClient implements MnodeService {
   async ensureSeries(wanted: SeriesRequest): Promise<readonly SeriesTable[]> {
     const request = { ...wanted, place: this.#changes.position };
     return this.#unwrap(await this.#finder.call(catalogCalls.ensureSeries, request));
+  }
+
+  /** Delivers the catalog changes so far, and returns what else selects need to trust their caches. */
+  async confirm(readPlace: ChangePosition): Promise<Confirmation> {
+    const request = { place: this.#changes.position, readPlace, dnodeId: this.#dnodeId?.() ?? 0 };
+    return this.#unwrap(await this.#finder.call(catalogCalls.confirm, request));
   }
 
   /**

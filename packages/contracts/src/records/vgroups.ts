@@ -15,7 +15,7 @@ import {
 import { dnodeOf, incarnationOf, replicaIdOf } from '@tdnode/common';
 import { changePayload } from '../changes.ts';
 import { Level } from '../levels.ts';
-import { uids } from '../values.ts';
+import { u32Array, uids } from '../values.ts';
 
 /**
  * A planned change of a vgroup's members. Its progress follows from the vgroup's own WAL and the
@@ -100,6 +100,14 @@ export const vgroupRecords = {
   trimChanges: variant(31, { ...vgroup, trimmed: f64 }),
   moveTables: variant(41, { db: string, from: u32, to: u32, uids }),
   setMarks: variant(42, { ...vgroup, marks }),
+  /** Replaces the hashes of the tag values that its tables were found or created with. */
+  setTagValues: variant(
+    150,
+    { vgId: u32, isInherited: bool, hashes: u32Array },
+    { since: Level.tagDirectory },
+  ),
+  /** Adds the hashes of tag values that its tables are about to get. */
+  assignTagValues: variant(151, { vgId: u32, hashes: u32Array }, { since: Level.tagDirectory }),
   /** Appends a payload to the queue. */
   queueChange: variant(43, { ...vgroup, payload: changePayload }),
 };

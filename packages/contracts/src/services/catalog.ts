@@ -216,6 +216,45 @@ const update = {
 export const catalogUpdate = struct(update);
 export type CatalogUpdate = TypeOf<typeof catalogUpdate>;
 
+/** Like `CatalogUpdate`, for any kind of change. */
+export type News<Change> = Omit<CatalogUpdate, 'changes'> & { readonly changes: readonly Change[] };
+
+/** A position in no list. */
+export const NO_POSITION: ChangePosition = { epoch: '', sequence: 0 };
+
+/** The changes that follow a position, since responses may overlap. Undefined if some were missed. */
+export function changesAfter<Change>(
+  { epoch, sequence }: ChangePosition,
+  news: News<Change>,
+): readonly Change[] | undefined {
+  if (news.epoch !== epoch) return undefined;
+  if (news.sequence <= sequence) return [];
+  const isGap = news.isReset || news.sequence - news.changes.length > sequence;
+  return isGap ? undefined : news.changes.slice(sequence - news.sequence);
+}
+
+/** A change of what only selects cache. */
+const readChange = union({
+  /** The `DbMeta`. */
+  description: variant(0, { db: name }),
+  /** The views, and the tables that grants cover. */
+  lookups: variant(1, { db: name }),
+  tagPages: variant(2, { db: name }),
+  /** A vgroup gains these values of `tagValueHash`. */
+  tagValues: variant(3, { db: name, vgId: count, hashes: list(u32) }),
+  everything: variant(4, {}),
+});
+export type ReadChange = TypeOf<typeof readChange>;
+
+const confirmation = struct({
+  readNews: struct({ ...update, changes: list(readChange, MAX_CHANGES_KEPT) }),
+  /** See `CatalogFreshness.isLagging`. */
+  lagging: list(name),
+  /** How long selects may use the caches, counted from the sending of the request. */
+  leaseMs: f64,
+});
+export type Confirmation = TypeOf<typeof confirmation>;
+
 /**
  * A supertable as the caller knew it when it read tag values. Its tags may have changed since, so
  * values are matched by id.
@@ -351,6 +390,14 @@ export const catalogCalls = service('mnode', {
     maxBytes: MAX_LIST_BYTES,
     deadlineMs: 120_000,
   }),
+  /** Responds at once with the changes of both lists, and perhaps a read lease. */
+  confirm: call({
+    since: Level.readLeases,
+    request: struct({ place, readPlace: place, dnodeId: count }),
+    response: struct({ value: confirmation, news: catalogUpdate }),
+    isIdempotent: true,
+    maxBytes: MAX_LIST_BYTES,
+  }),
   /**
    * Responds as soon as there is a change after the position, or with none after CHANGE_WAIT_MS.
    */
@@ -369,7 +416,7 @@ export const catalogCalls = service('mnode', {
 
 /** Served by every dnode, for the changes that cannot wait for its next poll. */
 export const cacheCalls = service('dnode', {
-  /** Responds once the caches of all its threads have applied the changes. */
+  /** Responds once all its threads have applied the changes and given up their read leases. */
   invalidate: call({
     since: Level.renames,
     request: list(catalogChange, MAX_CHANGES_KEPT),

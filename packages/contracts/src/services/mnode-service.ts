@@ -5,6 +5,7 @@ import type {
   CatalogChange,
   DbMeta,
   LookedUp,
+  ReadChange,
   ScramChallenge,
   ScramLogin,
   ScramProof,
@@ -17,6 +18,7 @@ import type {
   UserMeta,
 } from './catalog.ts';
 import type { FeedService } from './feed.ts';
+import type { DirectoryService } from './directory.ts';
 
 /** The client whose password is checked. Hashing takes time, which is shared fairly between clients. */
 export interface LoginClient {
@@ -31,6 +33,17 @@ export interface LoginClient {
 /** Builds a `TaggedSupertable` with the tag ids of `schema`. */
 export function taggedSupertable(name: string, uid: number, schema: Schema): TaggedSupertable {
   return { name, uid, tagIds: schema.tags.map(({ colId }) => colId) };
+}
+
+/** Tells a thread whether its caches have the effects of all statements that have returned. */
+export interface CatalogFreshness {
+  readonly isCurrent: boolean;
+  /** Resolves when the listeners have got the changes up to this call. Needs feature level `readLeases`. */
+  confirm(): Promise<void>;
+  /** Whether a vgroup may lack a finished statement's changes, which a lookup at the mnode delivers. */
+  isLagging(db: string): boolean;
+  /** For the changes that `MnodeService.onChange` leaves out. */
+  onChange(listener: (change: ReadChange) => void): void;
 }
 
 /** The metadata operations of a coordinator. Each method throws TaosError on failure. */
@@ -67,8 +80,6 @@ export interface MnodeService {
    * `permitted`. Throws MND_NO_RIGHTS for what the user has only other rights on.
    */
   lookUp(db: string, names: readonly string[], user?: TableUser): Promise<LookedUp | undefined>;
-  /** Like `peekTable`, for a database. */
-  readonly peekDatabase?: (name: string) => DbMeta | undefined;
   /**
    * Looks up one table synchronously. Undefined if it does not exist or needs `tables`. Remote
    * clients omit this method.
@@ -97,6 +108,9 @@ export interface MnodeService {
   ensureSeries(request: SeriesRequest, rowsFollow?: boolean): Promise<readonly SeriesTable[]>;
   /** Topics, offsets and consumer groups. */
   readonly feed: FeedService;
+  readonly directory: DirectoryService;
+  /** Without it, selects cache nothing. */
+  readonly freshness?: CatalogFreshness;
   /**
    * Calls `listener` after each change that invalidates caches. Returns a function that
    * unsubscribes.

@@ -30,9 +30,10 @@ import {
   type CallClient,
   type CallServer,
   type RequestOf,
+  type ResponseOf,
   type Service,
 } from '../service.ts';
-import { tagValue, vgId } from '../values.ts';
+import { f64Array, tagValue, u32Array, vgId } from '../values.ts';
 import { diskUsage } from './disk-usage.ts';
 import { feedFrame, feedRead } from './feed-read.ts';
 import { undoPage, undoPosition } from './undo.ts';
@@ -40,21 +41,6 @@ import { vnodeStats } from './vnode-state.ts';
 
 const MAX_UIDS = 1_000_000;
 const MAX_TAGS = 1024;
-
-const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array =>
-  new Uint8Array(buffer, byteOffset, byteLength);
-const f64Array = mapped<Float64Array, Uint8Array>(
-  'f64s',
-  blob(MAX_LARGE_BYTES),
-  bytesOf,
-  (raw) => new Float64Array(new Uint8Array(raw).buffer, 0, raw.length >> 3),
-);
-const u32Array = mapped<Uint32Array, Uint8Array>(
-  'u32s',
-  blob(MAX_LARGE_BYTES),
-  bytesOf,
-  (raw) => new Uint32Array(new Uint8Array(raw).buffer, 0, raw.length >> 2),
-);
 
 /** The tables of a vnode at one moment. */
 const catalog = struct({
@@ -326,6 +312,16 @@ export const vnodeCalls = service('vnode', {
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES,
   }),
+  /**
+   * The `tagValueHash` of every value in the tables that the changes up to `lastChange` have created.
+   * `hashes` is undefined above MAX_TAG_VALUES. `lastSplit` is as for `query`.
+   */
+  tagValues: call({
+    since: Level.tagDirectory,
+    request: struct({ vgId, lastSplit: count }),
+    response: struct({ lastChange: f64, hashes: maybe(u32Array) }),
+    isIdempotent: true,
+  }),
   /** An entry for each owner that has rows. `lastSplit` is as for `query`. */
   diskUsage: call({
     since: Level.diskUsage,
@@ -360,6 +356,8 @@ export type QueryRequest = RequestOf<typeof vnodeCalls.query>;
 export type FeedRequest = RequestOf<typeof vnodeCalls.feed>;
 export type DigestRequest = RequestOf<typeof vnodeCalls.digest>;
 export type SeriesSearch = RequestOf<typeof vnodeCalls.findSeries>;
+/** The response to `vnode.tagValues`. */
+export type VnodeTagValues = ResponseOf<typeof vnodeCalls.tagValues>;
 export type TableMatch = RequestOf<typeof vnodeCalls.matchTables>;
 export type LeavingQuery = RequestOf<typeof vnodeCalls.hasLeftCondition>;
 export type FlushRequest = RequestOf<typeof vnodeCalls.flush>;

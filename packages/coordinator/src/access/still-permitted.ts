@@ -20,7 +20,7 @@ function alternativesOf(condition: Condition): readonly Condition[] {
 /** Whether a new tag may have taken one of a supertable's permitted child tables away after `afterMs`. */
 export async function hasLostChildTable(
   { kind, uid: schemaUid, permitted: condition }: TableMeta,
-  { vgroups }: DbMeta,
+  { vgroups }: Pick<DbMeta, 'vgroups'>,
   afterMs: number,
   vnodes: Pick<VnodeService, 'hasLeftCondition'>,
 ): Promise<boolean> {

@@ -28,18 +28,19 @@ export async function lookUpFor(
   wanted: TableUser,
   db: string,
   names: readonly string[],
+  source: Pick<MnodeService, 'lookUp'> = mnode,
 ): Promise<UserLookup> {
   const { logins, rights } = wanted;
   const users: UserMeta[] = [];
   for (const login of logins) users.push(mnode.peekUser?.(login) ?? (await mnode.user(login)));
   if (users.every((user) => hasWholeDatabase(user, db, rights)))
-    return { found: await mnode.lookUp(db, names), isLimited: false };
+    return { found: await source.lookUp(db, names), isLimited: false };
   // A system database needs no right, unless a real one has its name.
   if (SYSTEM_DATABASES.includes(db) && (await mnode.database(db)) === undefined)
     return { found: undefined, isLimited: false };
   const accesses = rights.map((right) => ({ db, right, isPerTable: true }));
   for (const user of users) requireAccess(user, accesses);
-  return { found: await mnode.lookUp(db, names, wanted), isLimited: true };
+  return { found: await source.lookUp(db, names, wanted), isLimited: true };
 }
 
 /**
@@ -78,5 +79,7 @@ export function mnodeFor(
     peekUser: (...args) => mnode.peekUser?.(...args),
     onChange: (listener) => mnode.onChange(listener),
     feed: mnode.feed,
+    // No grant is tested for them.
+    directory: { ...mnode.directory, neighbours: async () => [] },
   };
 }

@@ -16,6 +16,8 @@ export class CacheInvalidator {
   readonly close: () => void;
   readonly #invalidate: (change: CatalogChange) => void;
   readonly #lookups = new Set<{ readonly db: string; readonly changes: CatalogChange[] }>();
+  /** The stored results whose changes have yet to be passed on again. */
+  #outdated = 0;
 
   constructor(mnode: Pick<MnodeService, 'onChange'>, invalidate: (change: CatalogChange) => void) {
     this.#invalidate = invalidate;
@@ -25,6 +27,11 @@ export class CacheInvalidator {
       for (const { db, changes } of this.#lookups)
         if (change.db === '' || change.db === db) changes.push(change);
     });
+  }
+
+  /** Whether the cache reflects all changes that have arrived. */
+  get isExact(): boolean {
+    return this.#outdated === 0;
   }
 
   /**
@@ -42,12 +49,18 @@ export class CacheInvalidator {
         const result = await lookUp();
         if (changes.length > 0 && attempt < MAX_ATTEMPTS) continue;
         store(result);
-        if (changes.length > 0)
-          void yieldToEventLoop().then(() => changes.forEach(this.#invalidate));
+        if (changes.length > 0) void this.#repeatSoon(changes);
         return result;
       } finally {
         this.#lookups.delete(lookup);
       }
     }
+  }
+
+  async #repeatSoon(changes: readonly CatalogChange[]): Promise<void> {
+    this.#outdated++;
+    await yieldToEventLoop();
+    changes.forEach(this.#invalidate);
+    this.#outdated--;
   }
 }

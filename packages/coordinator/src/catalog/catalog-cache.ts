@@ -1,4 +1,11 @@
-import { ByteWriter, NameMap, updateOf, type DbOptions, type TagValue } from '@tdnode/common';
+import {
+  ByteWriter,
+  NameMap,
+  updateOf,
+  type DbOptions,
+  type TagValue,
+  type VgId,
+} from '@tdnode/common';
 import {
   tagValues,
   type CatalogChange,
@@ -43,7 +50,7 @@ const keyWriter = new ByteWriter();
  * The mnode's change notifications evict a table or a whole database. Evicting a supertable
  * invalidates its schema slot, so its child tables are looked up again. A full cache is cleared
  * completely. Any entry may be stale: a vnode then rejects the write, and the write is retried (see
- * write/run-write.ts).
+ * write/run-write.ts). Selects read it through `SelectCatalog`, which knows when none is.
  */
 export class CatalogCache implements InsertCatalog {
   readonly invalidator: CacheInvalidator;
@@ -68,6 +75,8 @@ export class CatalogCache implements InsertCatalog {
   #uidBySupertable = new Map<string, Map<string, number>>();
   /** The child tables that were found by their tags, by the encoded values. */
   readonly #series = new WeakMap<TableSchema, NameMap>();
+  /** The first table that was added with each schema. */
+  readonly #examples = new WeakMap<TableSchema, TableMeta>();
   #seriesKeyBytes = 0;
   #generation = 0;
   #isEvicting = false;
@@ -139,6 +148,39 @@ export class CatalogCache implements InsertCatalog {
   #peek(database: number, name: InsertName): number {
     const meta = this.#mnode.peekTable?.(this.databaseName(database), decodeName(name));
     return meta === undefined ? -1 : this.addTable(meta);
+  }
+
+  /** A cached table as the mnode has described it. */
+  tableMeta(db: string, name: string): TableMeta | undefined {
+    const names = this.#databases[this.databaseOrdinal(db)]?.tables;
+    const table = names === undefined ? -1 : find(names, storedName(name));
+    const schema = table < 0 ? undefined : this.#schemas[this.#schemaOf[table]!];
+    if (schema === undefined) return undefined;
+    const example = this.#examples.get(schema)!;
+    const uid = this.uid(table);
+    const vgId = this.vgId(table) as VgId;
+    if (example.kind === 'normal') return { ...example, name, vgId };
+    if (this.isSupertable(table))
+      return { ...example, uid, name, vgId, kind: 'stable', stableName: undefined };
+    return {
+      ...example,
+      uid,
+      name,
+      vgId,
+      kind: 'child',
+      stableName: example.stableName ?? example.name,
+    };
+  }
+
+  /** False if the database is cached as it was before or after another split. */
+  hasSplitsOf(database: DbMeta): boolean {
+    const cached = this.#databases[this.databaseOrdinal(database.name)];
+    return cached === undefined || splitsOf(cached.meta) === splitsOf(database);
+  }
+
+  /** Whether tables that nobody has asked for yet are welcome. */
+  get hasSpareRoom(): boolean {
+    return this.#tables < this.#maxTables / 2;
   }
 
   /** The child table of a supertable that had these tags when it was cached, or -1. */
@@ -260,6 +302,12 @@ export class CatalogCache implements InsertCatalog {
     const supertable = meta.kind === 'stable' ? meta.name : meta.stableName;
     if (supertable !== undefined) {
       const supertables = this.#uidBySupertable.get(meta.db);
+      const former = supertables?.get(supertable);
+      // The news of its drop may still be on its way, and would then find only the new supertable.
+      if (former !== undefined && former !== uid) {
+        this.#invalidateSchema(former);
+        this.#generation++;
+      }
       if (supertables === undefined)
         this.#uidBySupertable.set(meta.db, new Map([[supertable, uid]]));
       else supertables.set(supertable, uid);
@@ -275,6 +323,7 @@ export class CatalogCache implements InsertCatalog {
     const { precision } = options;
     const update = updateOf(options);
     this.#schemas.push({ ordinal, schemaUid: uid, schema, precision, update, database });
+    this.#examples.set(this.#schemas[ordinal]!, meta);
     this.#schemaByUid.set(uid, ordinal);
     if (meta.keepDays !== undefined || rollups.some(({ sourceUid }) => sourceUid === uid))
       this.#limitedSchemas.set(uid, { database: dbMeta, table: meta });
@@ -342,6 +391,11 @@ export class CatalogCache implements InsertCatalog {
     supertables.set(this.#supertableFlags);
     this.#supertableFlags = supertables;
   }
+}
+
+/** A number that grows with each split. */
+function splitsOf({ vgroups, hidden = [] }: DbMeta): number {
+  return [...vgroups, ...hidden].reduce((sum, { lastSplit = 0 }) => sum + lastSplit, 0);
 }
 
 /** A name exactly as it is stored, for a lookup. */

@@ -1,9 +1,17 @@
 /** The catalog as one user may see it. */
 import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
-import type { DbMeta, MnodeService, TableMeta, UserMeta } from '@tdnode/contracts';
-import { mnodeFor } from '../access/user-tables.ts';
+import type {
+  DbMeta,
+  LookedUp,
+  MnodeService,
+  TableMeta,
+  TableUser,
+  UserMeta,
+} from '@tdnode/contracts';
 import type { CatalogCache } from './catalog-cache.ts';
 import { cachedTarget, loadTargets, type WriteTarget } from './write-targets.ts';
+import { lookUpFor } from '../access/user-tables.ts';
+import type { SelectCatalog } from './select-catalog.ts';
 
 /** The cache that a user's writes use, with the view of the mnode that fills it. */
 interface CachedCatalogs {
@@ -16,12 +24,21 @@ interface CachedCatalogs {
 /** Looks up databases and tables. Rights are checked first, so a refusal does not reveal what exists. */
 export class Catalog {
   readonly #mnode: MnodeService;
+  readonly #selects: SelectCatalog | undefined;
   readonly #writes: CachedCatalogs;
   readonly #user: string;
 
-  constructor(mnode: MnodeService, writes: CachedCatalogs, user: string) {
+  constructor(
+    {
+      mnode,
+      catalog,
+    }: { readonly mnode: MnodeService; readonly catalog?: SelectCatalog | undefined },
+    writes: CachedCatalogs,
+    user: string,
+  ) {
     this.#writes = writes;
     this.#mnode = mnode;
+    this.#selects = catalog;
     this.#user = user;
   }
 
@@ -30,8 +47,7 @@ export class Catalog {
    * to it.
    */
   async database(name: string): Promise<DbMeta | undefined> {
-    const mnode = this.#mnodeOf(await this.#requireAccess(name));
-    return mnode.database(name);
+    return (await this.#lookUp(name, []))?.database;
   }
 
   /** Like `database`, but throws MND_DB_NOT_SELECTED if there is no such database. */
@@ -76,9 +92,9 @@ export class Catalog {
    * has no right to the database.
    */
   async tables(db: string, names: readonly string[]): Promise<TableMeta[]> {
-    const mnode = this.#mnodeOf(await this.#requireAccess(db));
-    const tables = names.length === 0 ? [] : await mnode.tables(db, names);
-    return tables.filter((table) => table !== undefined);
+    const found = await this.#lookUp(db, names);
+    if (found === undefined && names.length > 0) throw noDatabase(db);
+    return found?.tables.filter((table) => table !== undefined) ?? [];
   }
 
   async #requireAccess(db: string, right: 'any' | 'insert' = 'any'): Promise<UserMeta> {
@@ -87,8 +103,12 @@ export class Catalog {
     return user;
   }
 
-  #mnodeOf({ name, tableGrants }: UserMeta): MnodeService {
-    return tableGrants === undefined ? this.#mnode : mnodeFor(this.#mnode, name, 'any');
+  async #lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
+    const cache = this.#selects?.isUsable === true ? this.#selects : undefined;
+    await cache?.confirm();
+    await this.#requireAccess(db);
+    const user: TableUser = { logins: [this.#user], rights: ['any'] };
+    return (await lookUpFor(this.#mnode, user, db, names, cache)).found;
   }
 }
 

@@ -10,6 +10,7 @@ import type { ChildTable, InsertNeeds } from '@tdnode/sql';
 import { ensureSeries, refusalOf, type SeriesEnvironment } from '../tables/series-tables.ts';
 import type { CatalogCache } from './catalog-cache.ts';
 import { refuseView } from './require-table.ts';
+import { neighboursOf } from './neighbours.ts';
 
 /**
  * Loads the databases and tables that one insert needs into the catalog cache, and creates missing
@@ -117,7 +118,10 @@ export class TableLoader {
     if (wanted.length === 0) return false;
     const { db } = wanted[0]!;
     const names = wanted.map((table) => table.name);
-    const metas = await this.#loadTables(db, () => this.#mnode.tables(db, names));
+    const metas = await this.#loadTables(db, async () => {
+      const found = await this.#mnode.tables(db, names);
+      return [...found, ...(await neighboursOf(found, this.#cache, this.#environment))];
+    });
     metas.forEach((meta, i) => {
       if (meta === undefined) this.#missing.add(tableKey(db, names[i]!));
     });

@@ -3,16 +3,28 @@ import { ErrorCode, TaosError, yieldToEventLoop, type NeededRight } from '@tdnod
 import type { LookedUp, MnodeService, Session, ViewDefinition } from '@tdnode/contracts';
 import { expandViews, tableUseKey, tablesOf, type SelectStatement } from '@tdnode/sql';
 import { lookUpFor, type UserLookup } from '../access/user-tables.ts';
+import type { SelectCatalog } from '../catalog/select-catalog.ts';
 
 /** Where metadata comes from, and for whom. */
 export interface MetadataSource {
   readonly mnode: MnodeService;
+  /** Without it, every select asks the mnode, and goes to all vgroups. */
+  readonly catalog?: SelectCatalog | undefined;
   /** A view that is planned only for its columns. It hides what is stored under its name. */
   readonly described?: PlacedView;
   /** The table of an `update` or `delete`, and the rights that it needs in place of `read`. */
   readonly changed?: ChangedTable;
   /** The caller has checked the rights on whole databases, or supplies the table itself. */
   readonly skipsRights?: true;
+}
+
+/** The cache that a select may use. Corrections and stored statements ask the mnode. */
+export function catalogOf({
+  catalog,
+  changed,
+  skipsRights,
+}: MetadataSource): SelectCatalog | undefined {
+  return catalog?.isUsable === true && changed === undefined && !skipsRights ? catalog : undefined;
 }
 
 /** See `MetadataSource.changed`. */
@@ -98,11 +110,14 @@ async function hidesStored(
 async function lookUpGroup(
   { db, names, readers, rights }: NameGroup,
   { user }: Session,
-  { mnode, skipsRights }: MetadataSource,
+  source: MetadataSource,
 ): Promise<UserLookup> {
+  const { mnode, skipsRights } = source;
   if (skipsRights) return { found: await mnode.lookUp(db, names), isLimited: false };
+  const catalog = catalogOf(source);
+  await catalog?.confirm();
   try {
-    return await lookUpFor(mnode, { logins: readers ?? [user], rights }, db, names);
+    return await lookUpFor(mnode, { logins: readers ?? [user], rights }, db, names, catalog);
   } catch (error) {
     const isOwnerGone =
       readers !== undefined &&

@@ -1,4 +1,4 @@
-/** Reads the metadata that a SELECT is planned with. Nothing is cached here, so none is stale. */
+/** Reads the metadata that a SELECT is planned with. */
 import {
   SqlType,
   invalidOperation,
@@ -8,12 +8,12 @@ import {
   type Precision,
   type TaosError,
 } from '@tdnode/common';
-import { Level, type DbMeta, type MnodeService, type Session } from '@tdnode/contracts';
+import { Level, type DbMeta, type Session } from '@tdnode/contracts';
 import type { Listing, PlanEnvironment, PlanTable } from '@tdnode/query';
 import { tableUseKey, type SelectStatement } from '@tdnode/sql';
-import { mnodeFor } from '../access/user-tables.ts';
 import { namedTables } from '../catalog/named-tables.ts';
-import type { LookedUpSelect, MetadataSource } from './look-up-select.ts';
+import { catalogOf, type LookedUpSelect, type MetadataSource } from './look-up-select.ts';
+import { lookUpFor } from '../access/user-tables.ts';
 
 /** The databases and tables that one SELECT names. */
 export interface SelectMetadata {
@@ -33,21 +33,20 @@ interface PrecisionRules {
 
 const noListing = (): undefined => undefined;
 
-/**
- * The metadata of a select from one table, if the mnode is on this thread and need not wait, and the
- * user may read the whole database.
- */
+/** The metadata of a select from one table, if it is cached and the user may read the whole database. */
 export function peekMetadata(
   statement: SelectStatement,
   session: Session,
-  mnode: MnodeService,
+  source: MetadataSource,
 ): SelectMetadata | undefined {
   const from = statement.shape && statement.branches[0]!.from[0]!;
   if (from?.kind !== 'table') return undefined;
-  const database = mnode.peekDatabase?.(from.db ?? session.db ?? '');
-  const table = database && mnode.peekTable?.(database.name, from.name);
+  const catalog = catalogOf(source);
+  if (catalog?.isCurrent !== true) return undefined;
+  const database = catalog.peekDatabase(from.db ?? session.db ?? '');
+  const table = database && catalog.peekTable(database, from.name);
   if (database === undefined || table === undefined) return undefined;
-  const user = mnode.peekUser?.(session.user);
+  const user = source.mnode.peekUser?.(session.user);
   if (user === undefined || !mayAccess(user, { db: database.name, right: 'read' }))
     return undefined;
   if (database.vgroups.length > 1 && namedTables(statement) !== undefined) return undefined;
@@ -87,8 +86,10 @@ export async function readMetadata(
   const [first] = databases;
   const children = first && first.vgroups.length > 1 ? namedTables(statement) : undefined;
   // The vgroups in a plan must not reveal that a hidden table exists.
-  const mnode = isLimited ? mnodeFor(source.mnode, session.user, 'any') : source.mnode;
-  const named = children && vgroupsOf(await mnode.tables(first!.name, children), first!);
+  const user = { logins: isLimited ? [session.user] : [], rights: ['any'] as const };
+  const lookup =
+    children && (await lookUpFor(source.mnode, user, first!.name, children, catalogOf(source)));
+  const named = lookup?.found && vgroupsOf(lookup.found.tables, first!);
   return {
     databases,
     precision,

@@ -24,12 +24,7 @@ import {
   type Session,
   type VnodeService,
 } from '@tdnode/contracts';
-import {
-  type PlanCache,
-  type PlanEnvironment,
-  type PlanTarget,
-  type QueryPlan,
-} from '@tdnode/query';
+import type { PlanCache, PlanEnvironment, PlanTarget, QueryPlan } from '@tdnode/query';
 import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
 import { requireStillReadable } from '../access/rights.ts';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
@@ -46,7 +41,8 @@ import type { RightsCheck, SqlResult } from '../sql-service.ts';
 import { isSystemDatabase, readListing } from '../system/system-databases.ts';
 import type { ListedView } from '../system/system-table.ts';
 import { lookUpSelect, type MetadataSource } from './look-up-select.ts';
-import { recheckSelect, type OpenSelect } from './recheck-select.ts';
+import { notingVgroups, recheckSelect, type OpenSelect } from './recheck-select.ts';
+import { withChosenVgroups } from './select-vgroups.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {
@@ -103,7 +99,7 @@ export function executeSelect(
     const plan = cachedPlan(run);
     return plan ? startQuery(plan, run) : makePlan(run).then((made) => startQuery(made, run));
   };
-  const metadata = peekMetadata(written, session, environment.mnode);
+  const metadata = peekMetadata(written, session, environment);
   return metadata === undefined
     ? resolveSelect(written, session, environment, account).then((resolved) =>
         start(resolved).catch((error: unknown) => rethrowWithMissingDb(error, resolved)),
@@ -149,7 +145,15 @@ interface SelectRun extends ResolvedSelect {
   warning?: string | undefined;
 }
 
-function startQuery(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
+function startQuery(whole: QueryPlan, run: SelectRun): Promise<SelectResult> {
+  // A warning about missing history depends on the vgroups that are read.
+  const plan = withChosenVgroups(whole, run, { isShown: hasRollups(run.planEnvironment) });
+  return plan instanceof Promise
+    ? plan.then((one) => startChosen(one, run))
+    : startChosen(plan, run);
+}
+
+function startChosen(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
   return hasRollups(run.planEnvironment) ? startWithRollups(plan, run) : startPlan(plan, run);
 }
 
@@ -248,7 +252,8 @@ export async function executeExplain(
     throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
       detail: "explain analyze needs the right to read a view's tables, not only the view",
     });
-  const raw = await makePlan({ statement, session, planEnvironment, environment, account });
+  const run = { statement, session, planEnvironment, environment, account };
+  const raw = await withChosenVgroups(await makePlan(run), run, { isShown: true });
   const { plan } = planRollups(raw, statement, planEnvironment, environment.usableRollups);
   const batches = analyze
     ? explainAnalyze(plan, { ...environment, vnodes: planEnvironment.vnodes }, account)
@@ -352,13 +357,17 @@ async function readEnvironment(
   const metadata = await readMetadata(lookedUp, session, environment, (db, name) =>
     readListing({ db, name }, statement, session, { ...environment, views }, account),
   );
+  const asked = new Set<number>();
   const checkRights: RightsCheck = () => {
-    if (lookedUp.isLimited) return recheckSelect(open, session, environment);
+    if (lookedUp.isLimited) return recheckSelect(open, asked, session, environment);
     const names = metadata.databases.map(({ name }) => name);
     const ofViews = lookedUp.views.map(({ db }) => db);
     return requireStillReadable([...names, ...ofViews], session, environment.mnode);
   };
-  return environmentOver(metadata, session, environment, checkRights);
+  const planned = environmentOver(metadata, session, environment, checkRights);
+  return lookedUp.isLimited
+    ? { ...planned, vnodes: notingVgroups(planned.vnodes, asked) }
+    : planned;
 }
 
 /** The longest `keep` of the databases and their rollups. */

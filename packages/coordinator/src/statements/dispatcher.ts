@@ -1,6 +1,7 @@
 import { Account, newOwner, syntaxError, withWarnings } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
 import {
+  accessesOf,
   isCreateStored,
   parseStored,
   type AlterTable,
@@ -29,6 +30,7 @@ import type { Queries } from '../select/queries.ts';
 import { type Sessions, clientOf, type ZonedSession } from '../sessions/sessions.ts';
 import { requireValuesFit, roundingWarning, wideColumnOf } from '../tables/widen-to-double.ts';
 import type { Writes } from '../write/writes.ts';
+import { catalogOf } from '../select/look-up-select.ts';
 
 /** The parts of a coordinator that statements use. */
 export interface StatementParts {
@@ -74,6 +76,8 @@ export class Dispatcher {
       case 'select':
       case 'explain':
       case 'subscribe':
+        // The cached user may lack a right that has just been granted.
+        if (accessesOf(statement, session.db).length > 0) await catalogOf(environment)?.confirm();
         await requireRights(statement, session, mnode);
         return queries.execute(statement, text, session, context);
       case 'show':

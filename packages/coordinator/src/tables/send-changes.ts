@@ -1,7 +1,13 @@
 /** Sends changes to the vgroups of their tables, and follows the tables that a split moves. */
 import { retryAfterSplit } from '@tdnode/client';
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
-import { encodeChanges, type Change, type TableMeta } from '@tdnode/contracts';
+import {
+  encodeChanges,
+  withAnnouncedTags,
+  type Change,
+  type TableMeta,
+  type TagAssignment,
+} from '@tdnode/contracts';
 import { placedVnodes } from '../catalog/placed-vnodes.ts';
 import type { TableScope } from './table-scope.ts';
 
@@ -27,14 +33,18 @@ export async function sendToTables<Edit extends TableEdit>(
   changesOf: (edit: Edit) => readonly Change[],
   onApplied?: OnApplied<Edit>,
 ): Promise<void> {
+  const { mnode, vnodes, featureLevel } = scope.environment;
   // A retry leaves out what has succeeded, since deleting again could remove newer rows.
   const pending = new Map(edits.map((edit) => [edit, edit.table.vgId]));
   const sendTo = async (vgId: VgId, own: readonly Edit[]): Promise<void> => {
     for (const record of inRecords(own, changesOf)) {
       scope.account.throwIfAborted();
-      await scope.environment.vnodes.write(vgId, 'change', markedPayload(scope, record.changes));
-      for (const edit of record.edits) pending.delete(edit);
-      onApplied?.(record.edits);
+      const announcer = { directory: mnode.directory, level: featureLevel() };
+      await withAnnouncedTags(announcer, vgId, record.assignments, async () => {
+        await vnodes.write(vgId, 'change', markedPayload(scope, record.changes));
+        for (const edit of record.edits) pending.delete(edit);
+        onApplied?.(record.edits);
+      });
     }
   };
   let isRetry = false;
@@ -100,21 +110,32 @@ function byVgroup<Edit>(vgIds: ReadonlyMap<Edit, VgId>): Map<VgId, Edit[]> {
   return groups;
 }
 
-function* inRecords<Edit>(
+/** What one WAL record does. */
+interface EditRecord<Edit> {
+  readonly edits: readonly Edit[];
+  readonly changes: readonly Change[];
+  readonly assignments: readonly TagAssignment[];
+}
+
+function* inRecords<Edit extends TableEdit>(
   edits: readonly Edit[],
   changesOf: (edit: Edit) => readonly Change[],
-): Generator<{ readonly edits: readonly Edit[]; readonly changes: readonly Change[] }> {
+): Generator<EditRecord<Edit>> {
   for (let next = 0; next < edits.length;) {
     const first = next;
     const changes: Change[] = [];
+    const assignments: TagAssignment[] = [];
     let tagBytes = 0;
-    while (next < edits.length && changes.length < RECORD_CHANGES && tagBytes < RECORD_TAG_BYTES)
-      for (const change of changesOf(edits[next++]!)) {
+    while (next < edits.length && changes.length < RECORD_CHANGES && tagBytes < RECORD_TAG_BYTES) {
+      const edit = edits[next++]!;
+      for (const change of changesOf(edit)) {
         changes.push(change);
-        if (change.kind === 'setTag' && change.value instanceof Uint8Array)
-          tagBytes += change.value.length;
+        if (change.kind !== 'setTag') continue;
+        assignments.push({ ...change, schemaUid: edit.table.schemaUid });
+        if (change.value instanceof Uint8Array) tagBytes += change.value.length;
       }
-    yield { edits: edits.slice(first, next), changes };
+    }
+    yield { edits: edits.slice(first, next), changes, assignments };
   }
 }
 

@@ -98,6 +98,7 @@ class World {
   readonly clock = { ...systemClock, now: () => this.#now++, monotonic: () => 0 };
 
   readonly mnode = {
+    directory: { neighbours: async () => [] },
     execute: () => Promise.reject(new TaosError(866)),
     database: async (name: string) => this.dbs.get(name),
     tables: async (db: string, names: readonly string[]) => {

@@ -15,6 +15,7 @@ import type { TagInput } from './tables/bind-columns.ts';
 import type { RowWriter } from './tables/row-writer.ts';
 import { WriteGuard } from './write-guard.ts';
 import { Writers } from './writers.ts';
+import type { CatalogCache } from '../catalog/catalog-cache.ts';
 
 /** What the slow query log shows for a write without SQL. */
 const TYPED_WRITE = Buffer.from('insert (typed rows)');
@@ -45,6 +46,11 @@ export class Writes {
     this.#options = options;
     const parts = { ...this.#common, mnode, vnodes, cacheBytes, isOfOneUser: false };
     this.#shared = new Writers(options, parts);
+  }
+
+  /** The tables that are cached for all users. */
+  get cache(): CatalogCache {
+    return this.#shared.cache;
   }
 
   /** The points written and refused since startup. */

@@ -35,6 +35,7 @@ function routerOf(answer: AdminResult = affected): {
         return answer;
       },
       onChange: () => () => {},
+      onOutdated: () => () => {},
     } as unknown as Mnode;
     router.setLocal(local);
   };

@@ -1,13 +1,15 @@
-import { isLeaderChangeError, isRepeatable, type MnodeClient } from '@tdnode/client';
+import { isLeaderChangeError, isRepeatable } from '@tdnode/client';
 import { ErrorCode, TaosError, updateOf, type TagValue } from '@tdnode/common';
 import {
   Level,
+  directoryCalls,
   feedCalls,
   lookUpInTwoCalls,
   routed,
   type AdminResult,
   type CatalogChange,
   type DbMeta,
+  type DirectoryService,
   type FeedService,
   type LoginClient,
   type LookedUp,
@@ -25,13 +27,11 @@ import {
 } from '@tdnode/contracts';
 import type { Mnode } from '@tdnode/mnode';
 import type { VgroupPlacements } from '../routing/vnode-router.ts';
+import { ReadLease, type ReadLeaseOptions } from './read-lease.ts';
 
 /** Dependencies of `MnodeRouter`. */
-export interface MnodeRouterOptions {
-  readonly remote: MnodeClient;
+export interface MnodeRouterOptions extends ReadLeaseOptions {
   readonly featureLevel: () => number;
-  /** Returns the error for all requests until this dnode has joined a cluster, then undefined. */
-  readonly notReady: () => TaosError | undefined;
   /** While this returns a reason, only `show` statements run; see `ForeignContacts`. */
   readonly claim?: () => string | undefined;
   /**
@@ -43,6 +43,8 @@ export interface MnodeRouterOptions {
 
 interface Placement {
   readonly db: string;
+  /** The number of the lookup that returned it. */
+  readonly lookup: number;
   readonly keepsFirst: boolean;
   readonly replicas: readonly number[];
 }
@@ -55,6 +57,7 @@ interface Placement {
  * Until the dnode has joined a cluster, every call fails with `MND_NOT_READY` and the reason.
  */
 export class MnodeRouter implements MnodeService, VgroupPlacements {
+  readonly freshness: ReadLease;
   readonly #options: MnodeRouterOptions;
   readonly #listeners = new Set<(change: CatalogChange) => void>();
   /** Vgroup placements from database metadata; used only while the leader is remote. */
@@ -63,10 +66,12 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   readonly #deliveries = new Set<Promise<void>>();
   #local: Mnode | undefined;
   #stopListening: (() => void) | undefined;
+  #lookups = 0;
   #isClosed = false;
 
   constructor(options: MnodeRouterOptions) {
     this.#options = options;
+    this.freshness = new ReadLease(options);
   }
 
   /** The local mnode, while it is the leader. */
@@ -81,6 +86,7 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   setLocal(mnode: Mnode | undefined): void {
     if (mnode === this.#local) return;
     this.#local = mnode;
+    this.freshness.setLocal(mnode);
     this.#placements.clear();
     this.#listen();
     this.#notify({ db: '', table: undefined });
@@ -111,6 +117,8 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
       this.#options.remote.forgetUsers(change);
       this.#notify(change);
     }
+    this.freshness.recall();
+    await this.freshness.granted.recalled();
     await this.changesDelivered();
   }
 
@@ -129,15 +137,15 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   }
 
   authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta> {
-    return this.#callLeader((service) => service.authenticate(user, password, client));
+    return this.#route((service) => service.authenticate(user, password, client));
   }
 
   scramChallenge(user: string): Promise<ScramChallenge> {
-    return this.#callLeader((service) => service.scramChallenge(user));
+    return this.#route((service) => service.scramChallenge(user));
   }
 
   authenticateScram(proof: ScramProof, client: LoginClient): Promise<ScramLogin> {
-    return this.#callLeader((service) => service.authenticateScram(proof, client));
+    return this.#route((service) => service.authenticateScram(proof, client));
   }
 
   peekUser(name: string, password?: string): UserMeta | undefined {
@@ -146,12 +154,13 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   }
 
   user(name: string): Promise<UserMeta> {
-    return this.#callLeader((service) => service.user(name));
+    return this.#route((service) => service.user(name));
   }
 
   async database(name: string): Promise<DbMeta | undefined> {
+    const lookup = ++this.#lookups;
     const meta = await this.#callLeader((service) => service.database(name));
-    if (this.#local === undefined) this.#recordPlacements(name, meta);
+    if (this.#local === undefined) this.#recordPlacements(name, meta, lookup);
     return meta;
   }
 
@@ -166,19 +175,16 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   ): Promise<LookedUp | undefined> {
     if (user === undefined && this.#options.featureLevel() < Level.lookUp)
       return lookUpInTwoCalls(this, db, names);
+    const lookup = ++this.#lookups;
     const found = await this.#callLeader((service) => service.lookUp(db, names, user));
     if (this.#local !== undefined) return found;
-    this.#recordPlacements(db, found?.database);
+    this.#recordPlacements(db, found?.database, lookup);
     await this.#withPlacements(db, found?.tables ?? []);
     return found;
   }
 
-  peekDatabase(name: string): DbMeta | undefined {
-    return this.#local?.peekDatabase?.(name);
-  }
-
   peekTable(db: string, name: string): TableMeta | undefined {
-    return this.#local?.peekTable?.(db, name);
+    return this.freshness.granted.isRecalling ? undefined : this.#local?.peekTable?.(db, name);
   }
 
   async ensureChildTables(
@@ -205,6 +211,10 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
 
   readonly feed: FeedService = routed(feedCalls, (invoke) =>
     this.#callLeader(async (service) => invoke(service.feed)),
+  );
+
+  readonly directory: DirectoryService = routed(directoryCalls, (invoke) =>
+    this.#callLeader(async (service) => invoke(service.directory)),
   );
 
   onChange(listener: (change: CatalogChange) => void): () => void {
@@ -237,16 +247,25 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
     this.#options.remote.close();
   }
 
+  /** Like `#route`, but the caller learns nothing that another thread's selects could still miss. */
+  async #callLeader<T>(
+    request: (service: MnodeService) => Promise<T>,
+    isIdempotent = true,
+  ): Promise<T> {
+    try {
+      return await this.#route(request, isIdempotent);
+    } finally {
+      await this.freshness.granted.recalled();
+    }
+  }
+
   /**
    * Calls the local mnode if it is the leader, and otherwise the remote client. If the local call
    * fails because the mnode has just gained or lost leadership, it is passed to the remote client,
    * which retries until its deadline. A call whose outcome is unknown is passed on only if it is
    * idempotent.
    */
-  async #callLeader<T>(
-    request: (service: MnodeService) => Promise<T>,
-    isIdempotent = true,
-  ): Promise<T> {
+  async #route<T>(request: (service: MnodeService) => Promise<T>, isIdempotent = true): Promise<T> {
     const { remote, notReady } = this.#options;
     if (this.#local !== undefined) {
       try {
@@ -275,12 +294,15 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
     return tables;
   }
 
-  #recordPlacements(db: string, meta: DbMeta | undefined): void {
-    for (const [vgId, placement] of this.#placements)
-      if (placement.db === db) this.#placements.delete(vgId);
+  #recordPlacements(db: string, meta: DbMeta | undefined, lookup: number): void {
+    const known = [...this.#placements].filter(([, placement]) => placement.db === db);
+    // A late response must not remove a vgroup that caches have learned of since.
+    const isLate = known.some(([, placement]) => placement.lookup > lookup);
+    if (!isLate) for (const [vgId] of known) this.#placements.delete(vgId);
     const keepsFirst = meta !== undefined && updateOf(meta.options) === 0;
     for (const { vgId, replicas } of [...(meta?.vgroups ?? []), ...(meta?.hidden ?? [])])
-      this.#placements.set(vgId, { db, keepsFirst, replicas });
+      if (!isLate || !this.#placements.has(vgId))
+        this.#placements.set(vgId, { db, lookup, keepsFirst, replicas });
   }
 
   #listen(): void {
@@ -292,6 +314,8 @@ export class MnodeRouter implements MnodeService, VgroupPlacements {
   }
 
   #notify(change: CatalogChange): void {
+    // The news may come from another leader than the lease.
+    if (change.db === '') this.freshness.expire();
     for (const listener of this.#listeners) listener(change);
   }
 }

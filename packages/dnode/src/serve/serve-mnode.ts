@@ -2,10 +2,13 @@
 import { systemClock } from '@tdnode/common';
 import {
   catalogCalls,
+  directoryCalls,
   feedCalls,
   routed,
   serve,
+  type CacheService,
   type CallServer,
+  type CatalogChange,
   type CatalogUpdate,
   type FeedService,
   type MnodeService,
@@ -13,7 +16,8 @@ import {
 import type { Mnode } from '@tdnode/mnode';
 import type { MnodeRouter } from '../mnode/mnode-router.ts';
 import { notHere } from '../mnode/not-here.ts';
-import { ChangeLog } from './change-log.ts';
+import { ChangeLog } from '../mnode/change-log.ts';
+import type { ReadLease } from '../mnode/read-lease.ts';
 
 /** Supplies the mnode service that executes the metadata calls of one server. */
 export interface MnodeSource<S extends MnodeService = MnodeService> extends Pick<
@@ -24,6 +28,10 @@ export interface MnodeSource<S extends MnodeService = MnodeService> extends Pick
   readonly current: () => S;
   /** Returns for how long a caller that has all changes so far may use its caches, in ms. */
   readonly grantLease: (dnodeId: number | undefined) => number;
+  /** Grants the read leases. */
+  readonly freshness: ReadLease;
+  /** The caches of the caller, if that is an HTTP worker. */
+  readonly worker?: CacheService;
   /** Awaited before a statement returns, whether it failed or not. */
   readonly afterStatement?: () => Promise<void>;
   /** Called with each change, for a client that does not poll (`MnodeClient.applyChanges`). */
@@ -46,38 +54,61 @@ export function localLeaderSource(
     },
     onChange: (listener) => router.onChange(listener),
     grantLease: (dnodeId) => router.grantLease(dnodeId),
+    freshness: router.freshness,
     afterStatement: () => router.changesDelivered(),
   };
 }
 
 /** Returns a feed service that forwards each call to the source's current service. */
-export function feedOf({ current }: MnodeSource): FeedService {
-  return routed(feedCalls, async (invoke) => invoke(current().feed));
+export function feedOf(source: MnodeSource): FeedService {
+  return routed(feedCalls, (invoke) => ask(source, ({ feed }) => invoke(feed)));
+}
+
+/** The caller learns nothing that another thread's selects could still miss. */
+async function ask<T>(
+  { current, freshness }: MnodeSource,
+  request: (service: MnodeService) => T | Promise<T>,
+): Promise<T> {
+  const service = current();
+  try {
+    return await request(service);
+  } finally {
+    await freshness.granted.recalled();
+  }
 }
 
 /**
- * Registers the handlers of `catalogCalls` and `feedCalls`. Returns a function that stops recording
+ * Registers the handlers of the mnode's calls. Returns a function that stops recording
  * catalog changes and ends the pending polls for them.
  */
 export function serveMnode(server: CallServer, source: MnodeSource): () => void {
   const { current } = source;
-  const changes = new ChangeLog();
+  const changes = new ChangeLog<CatalogChange>();
   const stop = source.onChange((change) => {
     const news = changes.add(change);
     source.push?.(news);
   });
   serve(server, feedCalls, feedOf(source));
+  serve(
+    server,
+    directoryCalls,
+    routed(directoryCalls, (invoke) => ask(source, ({ directory }) => invoke(directory))),
+  );
   serve(server, catalogCalls, {
     execute: async ({ sql, session, place }) => {
-      const value = await current().execute(sql, session).finally(source.afterStatement);
+      const value = await ask(source, (mnode) => mnode.execute(sql, session)).finally(
+        source.afterStatement,
+      );
       return { value, news: changes.since(place) };
     },
     ensureChildTables: async ({ db, stable: supertable, tables, session, place }) => {
-      const value = await current().ensureChildTables(db, supertable, tables, session);
+      const value = await ask(source, (mnode) =>
+        mnode.ensureChildTables(db, supertable, tables, session),
+      );
       return { value, news: changes.since(place) };
     },
     ensureSeries: async ({ place, ...request }) => {
-      const value = await current().ensureSeries(request);
+      const value = await ask(source, (mnode) => mnode.ensureSeries(request));
       return { value, news: changes.since(place) };
     },
     authenticate: ({ user, password, address }, { signal }) => {
@@ -88,9 +119,16 @@ export function serveMnode(server: CallServer, source: MnodeSource): () => void 
     authenticateScram: ({ proof, address }, { signal }) =>
       current().authenticateScram(proof, { address, isGone: () => signal.aborted }),
     user: ({ name }) => current().user(name),
-    database: ({ name }) => current().database(name),
-    tables: ({ db, names }) => current().tables(db, names),
-    lookUp: ({ db, names, user }) => current().lookUp(db, names, user),
+    database: ({ name }) => ask(source, (mnode) => mnode.database(name)),
+    tables: ({ db, names }) => ask(source, (mnode) => mnode.tables(db, names)),
+    lookUp: ({ db, names, user }) => ask(source, (mnode) => mnode.lookUp(db, names, user)),
+    confirm: async ({ place, readPlace, dnodeId }) => {
+      current();
+      await source.freshness.confirm();
+      current(); // the leadership may have ended meanwhile
+      const value = source.freshness.grant(source.worker ?? dnodeId, readPlace);
+      return { value, news: changes.since(place) };
+    },
     changes: async (place, { signal }) => {
       current();
       const arrivedAt = systemClock.monotonic();

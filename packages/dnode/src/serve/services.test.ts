@@ -39,6 +39,7 @@ import { newCertificate } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { listeningServer, newClient, type NodeSettings } from '../../../rpc/test/nodes.ts';
 import { serveMnode } from './serve-mnode.ts';
+import { ReadLease } from '../mnode/read-lease.ts';
 
 const closing: (() => Promise<void> | void)[] = [];
 afterEach(async () => {
@@ -255,6 +256,7 @@ async function listeningMnode(mnode: TestMnode, requireLeader = (): void => {}):
     stop = serveMnode(server, {
       current: () => (requireLeader(), mnode.service),
       onChange: mnode.service.onChange,
+      freshness: new ReadLease({ clock: systemClock }),
       grantLease: () => 60_000,
     });
   });

@@ -9,8 +9,10 @@ import {
   type VgId,
 } from '@tdnode/common';
 import {
+  cacheCalls,
   clientOf,
   routed,
+  serve,
   vnodeCalls,
   vnodeWrite,
   type CallClient,
@@ -85,12 +87,14 @@ export class WorkerDnode {
     });
     const mnode = new MnodeRouter({
       remote: this.#remoteMnode,
+      clock,
       featureLevel,
       notReady: () => undefined, // the main thread refuses the call
       areWritesInOrder: () => false,
     });
     this.mnode = mnode;
     const counts = new TransportCounts(options.transports, requester);
+    serve(main, cacheCalls, { invalidate: (changes) => mnode.invalidate(changes) });
     const linkOptions = {
       vnodes: this.#localVnodes(options.engines.vnodes),
       counts,

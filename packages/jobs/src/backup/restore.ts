@@ -414,7 +414,6 @@ async function restore(
     if (records.length > 0)
       await building.commit([...records, ...doneRecords(context, job, message)]);
     if (settings.length > 0) await context.cluster.settings.publish();
-    if (users.length > 0) context.notify({ db: '', table: undefined });
     work.onRestored?.();
     job.doneBytes = job.totalBytes;
     return message;

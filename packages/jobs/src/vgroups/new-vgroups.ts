@@ -224,15 +224,7 @@ export class NewVgroups {
       });
     this.#mayBeCommitted = true;
     for (const { vgId } of this.#vgroups) context.cluster.liveness.expectVgroup(vgId);
-    const changed = new Set(records.flatMap((record) => ('db' in record ? [record.db] : [])));
-    const committed = commit(context, records);
-    const notify = (): void => changed.forEach((db) => context.notify({ db, table: undefined }));
-    try {
-      // Waiting writes need the new placement, but not the delivery of changes that `commit` waits for.
-      await Promise.all([context.sdb.settled().then(notify, () => undefined), committed]);
-    } finally {
-      notify();
-    }
+    await commit(context, records);
     context.cluster.wake();
   }
 

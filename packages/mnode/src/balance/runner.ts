@@ -108,7 +108,7 @@ export class BalanceRunner {
     if (now - this.#plannedAt >= planIntervalMs) {
       this.#plannedAt = now;
       this.#planner.observe(now);
-      await this.#propose(this.#planner.newlySpread());
+      await this.#context.sdb.propose(this.#planner.newlySpread());
       const { moves, layout } = this.#planner.plan();
       await this.#beginMoves(moves);
       await this.#finishDrops();
@@ -142,12 +142,12 @@ export class BalanceRunner {
       if (record !== undefined) records.push(record);
     }
     this.#changed.clear();
-    await this.#propose(records);
+    await this.#context.sdb.propose(records);
   }
 
   async #mirrorMembersOf(place: VgroupPlace): Promise<void> {
     const record = this.#membersRecord(place);
-    if (record !== undefined) await this.#propose([record]);
+    if (record !== undefined) await this.#context.sdb.propose([record]);
   }
 
   #membersRecord({ db, vgroup }: VgroupPlace): SdbRecord | undefined {
@@ -178,7 +178,7 @@ export class BalanceRunner {
       );
       return { kind: 'setMove', db: db.name, vgId, move: newMove(vgroup, move) };
     });
-    await this.#propose(records);
+    await this.#context.sdb.propose(records);
   }
 
   /** Removes dropping dnodes that are empty. */
@@ -194,7 +194,7 @@ export class BalanceRunner {
         continue;
       }
       if (strandedOn(state, id).length > 0) continue;
-      await this.#propose([{ kind: 'dropDnode', id }]);
+      await this.#context.sdb.propose([{ kind: 'dropDnode', id }]);
       this.#log(`dnode ${id} (${endPoint}) is empty and dropped`);
     }
   }
@@ -222,10 +222,10 @@ export class BalanceRunner {
     if (change?.kind === 'add') {
       const life = nextIncarnation(state.lastMnodeIncarnation);
       const mnode = { dnodeId: change.dnodeId, created: clock.now(), life };
-      await this.#propose([{ kind: 'putMnode', mnode }]);
+      await this.#context.sdb.propose([{ kind: 'putMnode', mnode }]);
       this.#log(`dnode ${change.dnodeId} gets an mnode`);
     } else if (change?.kind === 'remove' && memberOn(members, change.dnodeId) === undefined) {
-      await this.#propose([{ kind: 'dropMnode', dnodeId: change.dnodeId }]);
+      await this.#context.sdb.propose([{ kind: 'dropMnode', dnodeId: change.dnodeId }]);
       this.#log(`dnode ${change.dnodeId} no longer has an mnode`);
     }
     const leaving = change?.kind === 'remove' ? change.dnodeId : 0;
@@ -317,13 +317,6 @@ export class BalanceRunner {
     } catch (error) {
       logDeferred(this.#context.logger, `vgId:${vgId} keeps its master for now`, error);
     }
-  }
-
-  async #propose(records: readonly SdbRecord[]): Promise<void> {
-    if (records.length === 0) return;
-    await this.#context.sdb.propose(records);
-    for (const record of records)
-      if (record.kind === 'setReplicas') this.#context.notify({ db: record.db, table: undefined });
   }
 
   #log(text: string): void {

@@ -16,6 +16,7 @@ import {
 } from '@tdnode/common';
 import {
   encodeChanges,
+  withAnnouncedTags,
   type AdminResult,
   type Change,
   type SdbRecord,
@@ -57,6 +58,8 @@ import { requireTable, awaitDelivery } from './tables.ts';
 import { tagConverter, type TagConverter } from './tag-literal.ts';
 import { lengthened, widened } from './widen-column.ts';
 import { rowLimitOf } from './row-limit.ts';
+import { levelInForce } from '../sdb/state.ts';
+import { directoryService } from '../directory/directory-service.ts';
 
 /** The altered schema, and the columns of the statement's result. */
 interface SchemaChange {
@@ -160,12 +163,7 @@ async function setOptions(
     ...(kept === undefined ? [] : [kept.record]),
     ...optionRecords(context, db, uid, options),
   ];
-  try {
-    if (records.length > 0) await commit(context, records, kept?.commands);
-  } finally {
-    // Writers cache a supertable's `keep`.
-    if (kept !== undefined) context.notify({ db: db.name, table: name });
-  }
+  if (records.length > 0) await commit(context, records, kept?.commands);
   return done;
 }
 
@@ -208,12 +206,7 @@ export async function replaceSchema(
   const states = rollupsOf(db)
     .filter(({ source }) => source === entry)
     .flatMap(({ table, definition }) => widenStates(db.name, table, definition, schema.columns));
-  try {
-    await commit(context, [...before, ...states, record, ...after]);
-  } finally {
-    for (const state of states) context.notify({ db: db.name, table: state.name });
-    context.notify({ db: db.name, table: name });
-  }
+  await commit(context, [...before, ...states, record, ...after]);
 }
 
 function changeSchema(
@@ -397,8 +390,8 @@ function renameTag({ name, newName, quoted }: RenameTag, entry: SchemaState): Sc
 }
 
 /**
- * Tag values live in the vnode, like rows. The mnode logs nothing, and the statement fails if the
- * vgroup is unavailable or rejects the change.
+ * Tag values live in the vnode, like rows. The mnode logs only their hashes, and the statement
+ * fails if the vgroup is unavailable or rejects the change.
  */
 async function setTag(
   context: Context,
@@ -416,7 +409,11 @@ async function setTag(
     reason = cluster.isAwaitingReports ? undefined : unavailabilityOf(cluster, { db, vgroup }),
   ] = await awaitDelivery(context, db, [table.name]);
   if (reason !== undefined) throw reason;
-  await vnodes.write(table.vgId, 'change', payload);
+  const announcer = { directory: directoryService(context), level: levelInForce(stateOf(context)) };
+  const assignments = changes.map((change) => ({ ...change, schemaUid: table.schemaUid }));
+  await withAnnouncedTags(announcer, table.vgId, assignments, () =>
+    vnodes.write(table.vgId, 'change', payload),
+  );
   return done;
 }
 

@@ -150,11 +150,7 @@ export async function addChildren(
     const options = children
       .slice(0, at)
       .flatMap((child, i) => optionRecords(context, db, firstUid + i, child));
-    try {
-      reasons = await commit(context, [...places.records, record, ...options], [], rowsFollow);
-    } finally {
-      if (places.changesVgroups) context.notify({ db: db.name, table: undefined });
-    }
+    reasons = await commit(context, [...places.records, record, ...options], [], rowsFollow);
   }
   if (places.refused > 0) throw vgroupsFullError(db);
   return reasons;
@@ -172,7 +168,7 @@ function placeChildren(
   const runs = Array.from(placed, ([vgId, tables]) => ({ vgId, count: tables.length }));
   const fill = { room: db.room, current: db.current };
   return {
-    places: { runs, fill, records: [], refused: 0, changesVgroups: false },
+    places: { runs, fill, records: [], refused: 0 },
     children: [...placed.values()].flat(),
   };
 }

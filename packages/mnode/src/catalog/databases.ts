@@ -58,7 +58,6 @@ export async function createDatabase(
     ...records,
     ...expiryChange(context, statement, options.keep[2]),
   ]);
-  context.notify({ db: name, table: undefined });
   const warning = optionsWarning(context, statement);
   // Schemaless writes and imports also create databases, and show this result to no one.
   if (warning !== undefined) context.logger.warn('MND', warning);
@@ -84,15 +83,11 @@ export async function alterDatabase(
     kind: 'alter' as const,
     config: vnodeConfig(context, after, vgId, replicas),
   }));
-  try {
-    await commit(
-      context,
-      [{ kind: 'putDb', name, created: db.created, options }, ...records, ...expiry],
-      commands,
-    );
-  } finally {
-    context.notify({ db: name, table: undefined });
-  }
+  await commit(
+    context,
+    [{ kind: 'putDb', name, created: db.created, options }, ...records, ...expiry],
+    commands,
+  );
   context.cluster.wake();
   return done;
 }
@@ -135,9 +130,6 @@ export async function dropDatabase(
   const db = databaseToDrop(context, statement);
   if (db === undefined) return done;
   const vgIds = db.vgroups.map((vgroup) => vgroup.vgId);
-  const granted = [...stateOf(context).users.values()]
-    .filter(({ grants }) => grants?.some((grant) => grant.db === name) === true)
-    .map((user) => user.name);
   const commands = db.vgroups.map((vgroup) => ({
     kind: 'drop' as const,
     vgId: vgroup.vgId,
@@ -145,17 +137,7 @@ export async function dropDatabase(
   }));
   const drop = softDropRecord(context, name) ?? { kind: 'dropDb', name, vgIds };
   const orphans = orphanRecords(stateOf(context), db, context.clock.now());
-  try {
-    await commit(
-      context,
-      [drop, ...orphans, ...databaseLossRecords(context, name, drop)],
-      commands,
-    );
-  } finally {
-    context.notify({ db: name, table: undefined });
-    // The drop also removed these users' grants, so their cached rights are invalidated.
-    for (const user of granted) context.notify({ db: '', table: undefined, user });
-  }
+  await commit(context, [drop, ...orphans, ...databaseLossRecords(context, name, drop)], commands);
   return done;
 }
 

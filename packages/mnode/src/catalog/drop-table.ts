@@ -110,24 +110,16 @@ export async function dropAll(
     commands.push({ kind: 'drop', vgId, dnodeIds: holdersOf(vgroup) });
   }
   const dbs = new Set(emptied.values());
-  try {
-    await commit(
-      context,
-      [
-        ...dropLossRecords(context, tables, ranges),
-        ...records,
-        ...dropRemovalRecords(context, tables, copiedFrom),
-      ],
-      commands,
-    );
-    if (hides) for (const db of dbs) await removeHiddenVgroups(context, db);
-  } finally {
-    for (const { name } of dbs) context.notify({ db: name, table: undefined });
-    if (tables.length === 1) context.notify({ db: tables[0]!.db, table: tables[0]!.name });
-    else
-      for (const db of new Set(tables.map((table) => table.db)))
-        context.notify({ db, table: undefined });
-  }
+  await commit(
+    context,
+    [
+      ...dropLossRecords(context, tables, ranges),
+      ...records,
+      ...dropRemovalRecords(context, tables, copiedFrom),
+    ],
+    commands,
+  );
+  if (hides) for (const db of dbs) await removeHiddenVgroups(context, db);
 }
 
 function finalDrop({ kind, db, name, uid, vgId }: TableMeta): SdbRecord {

@@ -42,7 +42,6 @@ export async function dropVgroup(
     ],
     [{ kind: 'drop', vgId, dnodeIds: holdersOf(vgroup) }],
   );
-  context.notify({ db: db.name, table: undefined });
   context.cluster.wake();
   return done;
 }

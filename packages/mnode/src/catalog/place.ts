@@ -1,6 +1,6 @@
 /** Assigns new tables to vgroups, creating vgroups as the placement plan requires. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { FillMark, SdbRecord } from '@tdnode/contracts';
+import { Level, type FillMark, type SdbRecord } from '@tdnode/contracts';
 import {
   planEvenPlacement,
   planPlacement,
@@ -24,6 +24,7 @@ import { stateOf, type Context } from '../context.ts';
 import { firstChanges } from '../sdb/change-queue.ts';
 import { isHidden, shownVgroups, type DbState, type VgroupState } from '../sdb/db-state.ts';
 import { isSpread } from '../sdb/spread.ts';
+import { levelInForce } from '../sdb/state.ts';
 
 export interface TableAssignment {
   /** `count` tables go to `vgId`, in this order. */
@@ -33,8 +34,6 @@ export interface TableAssignment {
   readonly records: readonly SdbRecord[];
   /** Number of tables that fit nowhere. */
   readonly refused: number;
-  /** Whether vgroups are added, or hidden ones used again. */
-  readonly changesVgroups: boolean;
 }
 
 /** Plans the vgroups for `count` new tables of `db`, without changing the state. */
@@ -55,10 +54,16 @@ export function placeTables(context: Context, db: DbState, count: number): Table
     records: added.flatMap(({ vgId, replicas }) => [
       { kind: 'addVgroup', db: db.name, vgId, replicas },
       firstChanges(db, vgId),
+      ...firstTagValues(context, vgId),
     ]),
     refused: plan.refused,
-    changesVgroups: plan.newVgroups > 0,
   };
+}
+
+/** A new vgroup is known to have none. */
+function firstTagValues(context: Context, vgId: number): SdbRecord[] {
+  if (levelInForce(stateOf(context)) < Level.tagDirectory) return [];
+  return [{ kind: 'setTagValues', vgId, isInherited: false, hashes: new Uint32Array(0) }];
 }
 
 /**

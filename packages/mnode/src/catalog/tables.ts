@@ -82,7 +82,6 @@ export async function createSupertable(
     ...extraRecords(db, uid),
   ];
   await commit(context, records, kept?.commands);
-  context.notify({ db: db.name, table: name });
   return done;
 }
 
@@ -114,7 +113,6 @@ export async function createTable(
     ...optionRecords(context, db, uid, statement),
     ...extraRecords(db, uid),
   ]);
-  context.notify({ db: db.name, table: places.changesVgroups ? undefined : name });
   return done;
 }
 

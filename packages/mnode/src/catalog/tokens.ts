@@ -133,11 +133,6 @@ export async function dropToken(
   return done;
 }
 
-/** Returns the name of the user that owns a token, or undefined. */
-export function ownerOfToken(context: Context, name: string): string | undefined {
-  return findToken(context, name)?.user.name;
-}
-
 interface OwnedToken {
   readonly user: UserState;
   readonly token: TokenState;

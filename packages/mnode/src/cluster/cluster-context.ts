@@ -1,11 +1,5 @@
 import type { Clock, Logger, VgId } from '@tdnode/common';
-import type {
-  CatalogChange,
-  DnodeCommands,
-  ImageService,
-  TransferProgress,
-  VnodeConfig,
-} from '@tdnode/contracts';
+import type { DnodeCommands, ImageService, TransferProgress, VnodeConfig } from '@tdnode/contracts';
 import type { MnodeConfig } from '../config.ts';
 import { supertableKeepsOf, type DbState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
@@ -34,8 +28,6 @@ export interface ClusterContext {
   readonly logger: Logger;
   readonly dnode: DnodeInfo;
   readonly transferRuns: LocalRuns<TransferProgress>;
-  /** Invalidates catalog caches. */
-  readonly notify: (change: CatalogChange) => void;
   readonly commands: (dnodeId: number) => DnodeCommands;
   readonly images: (dnodeId: number) => ImageService;
   /**

@@ -31,7 +31,7 @@ import { Handicaps } from './handicaps.ts';
 import { JoiningMnodes } from './joining-mnodes.ts';
 import { LevelGate } from './level-gate.ts';
 import { Liveness } from './liveness.ts';
-import { MONITOR_DATABASE, planMonitorReplicas } from './monitor-replicas.ts';
+import { planMonitorReplicas } from './monitor-replicas.ts';
 import { obstacleToExpiry, type Obstacle } from './obstacles.ts';
 import { Prober } from './prober.ts';
 import { RepairTimer } from './repair-timer.ts';
@@ -311,12 +311,11 @@ export class Cluster implements ClusterView {
   }
 
   async #fitMonitorReplicas(): Promise<void> {
-    const { sdb, config, notify } = this.#context;
+    const { sdb, config } = this.#context;
     if (!sdb.isLeader || this.isAwaitingReports) return;
     const records = planMonitorReplicas(this, config.cluster.numOfMnodes);
     if (records.length === 0) return;
     await sdb.propose(records);
-    notify({ db: MONITOR_DATABASE, table: undefined });
     this.#runner.wake();
   }
 

@@ -34,6 +34,8 @@ export interface SenderServices extends CommandRoutes {
   readonly sdb: Sdb;
   readonly vnodes: VnodeService;
   readonly logger: Logger;
+  /** Called when a statement is about to return although this vgroup lacks its changes. */
+  onLagging(place: VgroupPlace): void;
   configOf(place: VgroupPlace): VnodeConfig;
   /** Returns the error for a vgroup that cannot serve, or undefined if it may. */
   unavailability(place: VgroupPlace): TaosError | undefined;
@@ -72,6 +74,10 @@ interface DeliveryState {
   isNew: boolean;
   /** Changes up to this number are committed and due for delivery. */
   target: number;
+  /** The vnode has caught up with this leader, and no attempt has failed since. */
+  isPrompt: boolean;
+  /** The `target` for which `onLagging` was last called. */
+  reported: number;
   waiters: Waiter[];
   isRunning: boolean;
   /** The error of the last attempt, so that it is logged only once. */
@@ -102,6 +108,11 @@ export class ChangeSender {
     const delivery = this.#deliveries.get(vgroup.vgId);
     const { isNumbered, trimmed } = vgroup.changes;
     return !isNumbered || (delivery?.confirmed ?? trimmed) < lastChangeOf(vgroup);
+  }
+
+  /** Whether it may lack the changes of a statement that has returned. */
+  isLagging(vgroup: VgroupState): boolean {
+    return this.#deliveries.get(vgroup.vgId)?.isPrompt !== true && this.mayLackChanges(vgroup);
   }
 
   /**
@@ -212,6 +223,8 @@ export class ChangeSender {
         ...flags,
         confirmed: changes.trimmed,
         target: 0,
+        reported: 0,
+        isPrompt: false,
         waiters: [],
         failure: undefined,
       };
@@ -249,6 +262,7 @@ export class ChangeSender {
         await this.#step(vgId, delivery);
         refusals = 0;
         delivery.failure = undefined;
+        delivery.isPrompt ||= delivery.confirmed >= delivery.target;
         settle(delivery, ({ number }) => number <= delivery.confirmed, undefined);
       } catch (error) {
         delivery.isInDoubt = true;
@@ -264,8 +278,12 @@ export class ChangeSender {
 
   #fail(vgId: number, delivery: DeliveryState, error: unknown): void {
     const { sdb, logger } = this.#services;
+    const place = sdb.state.vgroups.find(vgId);
     // A vgroup that was dropped meanwhile needs nothing.
-    if (sdb.state.vgroups.find(vgId) === undefined) return settle(delivery, () => true, undefined);
+    if (place === undefined) return settle(delivery, () => true, undefined);
+    delivery.isPrompt = false;
+    if (delivery.target > delivery.reported) this.#services.onLagging(place);
+    delivery.reported = delivery.target;
     const reason = errorMessageOf(error);
     if (reason !== delivery.failure && this.#deliveries.get(vgId) === delivery)
       logger.warn('MND', `vgId:${vgId} will get its schema changes later: ${reason}`);

@@ -19,15 +19,11 @@ export async function removeHiddenVgroups(context: Context, db: DbState): Promis
       !context.jobsNeed({ db, vgroup }),
   );
   if (unneeded.length === 0) return;
-  try {
-    await commit(
-      context,
-      unneeded.map(({ vgId }) => ({ kind: 'dropVgroup', db: db.name, vgId })),
-      unneeded.map((vgroup) => ({ kind: 'drop', vgId: vgroup.vgId, dnodeIds: holdersOf(vgroup) })),
-    );
-  } finally {
-    context.notify({ db: db.name, table: undefined });
-  }
+  await commit(
+    context,
+    unneeded.map(({ vgId }) => ({ kind: 'dropVgroup', db: db.name, vgId })),
+    unneeded.map((vgroup) => ({ kind: 'drop', vgId: vgroup.vgId, dnodeIds: holdersOf(vgroup) })),
+  );
   if (context.config.dropGraceMs > 0)
     for (const { vgId } of unneeded) await removeVnodes(context, vgId);
 }

@@ -110,11 +110,7 @@ async function undropLast(context: Context, find: FindDropped, name: string): Pr
       ...undropLossRecords(context, entry, name),
     ]);
   };
-  try {
-    await withReopened(context, { db: db ?? closed, vgroups: closed.vgroups }, adopt);
-  } finally {
-    context.notify({ db: db?.name ?? '', table: undefined });
-  }
+  await withReopened(context, { db: db ?? closed, vgroups: closed.vgroups }, adopt);
   await sender.catchUp(stateOf(context).dbs.get(db?.name ?? name)?.vgroups ?? []);
   cluster.wake();
 }

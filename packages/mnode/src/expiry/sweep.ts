@@ -47,7 +47,6 @@ export class Sweep {
   readonly #signal: AbortSignal;
   /** The tables at the start. A position is an index of this list. */
   readonly #list: TableList;
-  #hasDropped = false;
 
   constructor(context: Context, db: DbState, nowMs: number, signal: AbortSignal) {
     this.#context = context;
@@ -70,8 +69,6 @@ export class Sweep {
         );
       }
     }
-    // Once is enough: until then, vnodes refuse the writers that have cached a dropped table.
-    if (this.#hasDropped) context.notify({ db: this.#db.name, table: undefined });
   }
 
   /** The positions of the tables that are old enough to expire. */
@@ -183,7 +180,6 @@ export class Sweep {
       else records.push({ kind: 'setTtl', db, uid, days: 0, setAt: 0 }, undoable);
     }
     const withRows = metas.filter(({ uid }) => ttls.has(uid));
-    this.#hasDropped = true;
     await commit(context, [...records, ...finalDropNotes(context, this.#db, withRows)]);
     const names = tables.slice(0, NAMED).map(({ name }) => name);
     const more = tables.length > NAMED ? ` and ${tables.length - NAMED} more` : '';

@@ -7,7 +7,7 @@
 import { ErrorCode, TaosError, errorMessageOf, invalidOperation } from '@tdnode/common';
 import { Level, MAX_CHANGES_KEPT, type CatalogChange } from '@tdnode/contracts';
 import { isConnectionRefused } from '@tdnode/rpc';
-import { stateOf, type Context } from '../context.ts';
+import { otherDnodes, stateOf, type Context } from '../context.ts';
 import { levelInForce } from '../sdb/state.ts';
 
 /** A dnode that stops during a call breaks the connection, and refuses the next one. */
@@ -47,14 +47,12 @@ async function sendToOthers(
   context: Context,
   changes: readonly CatalogChange[],
 ): Promise<string[]> {
-  const others = [...stateOf(context).dnodes.values()].filter(
-    ({ id, hasJoined }) => hasJoined && id !== context.dnode.id,
-  );
+  const others = otherDnodes(context);
   if (levelInForce(stateOf(context)) >= Level.cacheLeases) {
-    await Promise.all(others.map(({ id }) => sendOrOutwait(context, id, changes)));
+    await Promise.all(others.map((id) => sendOrOutwait(context, id, changes)));
     return [];
   }
-  const failures = await Promise.all(others.map(({ id }) => send(context, id, changes)));
+  const failures = await Promise.all(others.map((id) => send(context, id, changes)));
   return failures.filter((failure) => failure !== undefined);
 }
 

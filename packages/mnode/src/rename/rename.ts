@@ -76,11 +76,7 @@ async function execute(
   context: Context,
   { records, commands, changes }: RenamePlan,
 ): Promise<void> {
-  try {
-    await commit(context, records, commands);
-  } finally {
-    for (const change of changes) context.notify(change);
-  }
+  await commit(context, records, commands);
   await invalidateCaches(context, changes);
 }
 

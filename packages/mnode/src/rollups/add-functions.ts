@@ -30,11 +30,7 @@ export async function addFunctions(
   const functions = withAdded(rollup, bindFunctions(rollup.source, written), from);
   if (functions.length === rollup.definition.functions.length) return;
   const records = family.flatMap((one) => growthRecords(context, db, one, { functions, from }));
-  try {
-    await commit(context, records);
-  } finally {
-    context.notify({ db: db.name, table: undefined });
-  }
+  await commit(context, records);
 }
 
 /** The rollup and all that are built on it. Throws unless they can gain a function together. */

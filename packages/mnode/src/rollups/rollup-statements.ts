@@ -95,11 +95,7 @@ export async function createRollup(
       ? completeBaseRecords(context, db, rollup, days ?? db.options.keep[2])
       : []),
   ];
-  try {
-    await commit(context, records, kept?.commands);
-  } finally {
-    context.notify({ db: db.name, table: undefined });
-  }
+  await commit(context, records, kept?.commands);
   return done;
 }
 
@@ -207,11 +203,7 @@ export async function alterRollup(
   }
   const { db, rollup: found } = find();
   const { record, commands } = rollupKeep(context, db, found.table.uid, change.days);
-  try {
-    await commit(context, [record], commands);
-  } finally {
-    context.notify({ db: db.name, table: undefined });
-  }
+  await commit(context, [record], commands);
   return done;
 }
 

@@ -5,6 +5,7 @@ import { vgroupOf, countTables, schemaOfTable, type DbState } from './db-state.t
 import { purge, putDropped, softDrop, undrop, type Apply } from './dropped.ts';
 import type { SdbState } from './state.ts';
 import { visitTableRows } from './table-rows.ts';
+import { inheritTagValues } from './tag-values.ts';
 
 type OperationRecord = RecordOf<
   | 'softDrop'
@@ -54,6 +55,7 @@ export function applyOperation(state: SdbState, record: OperationRecord, apply: 
 function moveTables(db: DbState, { from, to, uids }: RecordOf<'moveTables'>): void {
   const source = vgroupOf(db, from);
   const target = vgroupOf(db, to);
+  inheritTagValues(source.tagValues, target.tagValues);
   for (const ordinal of db.tables.move(new Set(uids), to)) {
     const schema = schemaOfTable(db, ordinal);
     countTables(schema, source, -1);

@@ -30,6 +30,7 @@ import {
 import { MNODE_VGID } from './replication.ts';
 import type { SdbState } from './state.ts';
 import { applySourceRecord } from './stream-sources.ts';
+import { addCreatedValues, applyTagValues, unknownTagValues } from './tag-values.ts';
 
 const FINISHED_JOBS_KEPT = 100;
 
@@ -150,6 +151,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   moveTables: operation,
   setMarks: operation,
   queueChange: operation,
+  setTagValues,
+  assignTagValues: setTagValues,
 
   softDrop: operation,
   undrop: operation,
@@ -212,6 +215,12 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   dropView: inDb((db, { name }) => void db.views.delete(name)),
 };
 
+function setTagValues(state: SdbState, record: RecordOf<'setTagValues' | 'assignTagValues'>): void {
+  const place = state.vgroups.find(record.vgId);
+  assert(place !== undefined, `record ${record.kind} must name an existing vgroup: ${record.vgId}`);
+  applyTagValues(place.vgroup.tagValues, record);
+}
+
 function putJob({ jobs }: SdbState, { job }: RecordOf<'putJob'>): void {
   jobs.set(job.id, job);
   const finished = [...jobs.values()].filter(({ state }) => state !== 'running');
@@ -224,9 +233,13 @@ function skipIds(state: SdbState, { ids }: RecordOf<'skipIds'>): void {
   state.nextDnodeId = Math.max(state.nextDnodeId, ids.dnodeIds.to);
   state.nextUid = Math.max(state.nextUid, ids.nextUid);
   // After a takeover, vnodes may have changes of the lost leader under the numbers that come next,
-  // so every change queue must be renumbered.
-  for (const { vgroups } of state.dbs.values())
-    for (const { changes } of vgroups) changes.isNumbered = false;
+  // so every change queue must be renumbered. They may also have tags that only it knew of.
+  for (const { vgroups } of state.dbs.values()) {
+    for (const { changes, tagValues } of vgroups) {
+      changes.isNumbered = false;
+      tagValues.stored = undefined;
+    }
+  }
 }
 
 function putNormal(db: DbState, { uid, vgId, fill }: RecordOf<'putNormal'>): void {
@@ -252,6 +265,8 @@ function applyToQueue(db: DbState, record: RecordOf<'owe' | 'setChanges' | 'trim
       payloads: copies(record.payloads),
     };
     vgroup.owed = [];
+    // A queue is replaced when the vnode has changes that this state lacks.
+    vgroup.tagValues.stored = undefined;
   } else {
     vgroup.changes.payloads.splice(0, record.trimmed - vgroup.changes.trimmed);
     vgroup.changes.trimmed = record.trimmed;
@@ -272,6 +287,7 @@ function addVgroup(state: SdbState, db: DbState, { vgId, replicas }: RecordOf<'a
     hidesWhenEmpty: false,
     marks: NO_MARKS,
     sealed: [],
+    tagValues: unknownTagValues(),
   };
   db.vgroups.push(vgroup);
   state.vgroups.add(db, vgroup);
@@ -365,6 +381,7 @@ function addChildren(state: SdbState, db: DbState, run: ChildRun, created: numbe
       if (uid >= state.nextUid) state.nextUid = uid + 1;
     }
     countTables(schema, vgroup, change.tables.length);
+    addCreatedValues(vgroup.tagValues, change);
   }
 }
 

@@ -16,6 +16,7 @@ import { databaseDefinitions, userRecords } from './definitions.ts';
 import { MNODE_VGID } from './replication.ts';
 import { emptyState, type SdbState } from './state.ts';
 import type { TableList } from './table-index.ts';
+import { tagValueRecords } from './tag-values.ts';
 
 /** The checkpoint's file name in the mnode's folder. */
 export const CHECKPOINT_FILE = 'checkpoint';
@@ -191,8 +192,11 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   for (const ids of state.skipped) records.push({ kind: 'skipIds', ids });
   for (const dropped of state.dropped.values())
     records.push({ kind: 'putDropped', db: '', dropped });
+  const dbs = [...state.dbs.values()];
+  const vgroups = dbs.flatMap((db) => db.vgroups);
   return records.concat(
-    [...state.dbs.values()].flatMap(databaseDefinitions),
+    dbs.flatMap(databaseDefinitions),
+    vgroups.flatMap(({ vgId, tagValues }) => tagValueRecords(vgId, tagValues)),
     alertStateRecords(state.alerts),
   );
 }

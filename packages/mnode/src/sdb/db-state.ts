@@ -21,6 +21,7 @@ import type {
 } from '@tdnode/contracts';
 import { emptyFeed, type FeedState } from './feed-state.ts';
 import { TableIndex } from './table-index.ts';
+import type { TagValues } from './tag-values.ts';
 
 /** A supertable, or the schema of one normal table. */
 export interface SchemaState {
@@ -81,6 +82,7 @@ export interface VgroupState {
   marks: VgroupMarks;
   /** The uids of the tables whose writes wait for `TableExpiry`. */
   sealed: readonly number[];
+  readonly tagValues: TagValues;
 }
 
 /** The marks (split, compaction and balancing state) of a new vgroup. */

@@ -32,6 +32,7 @@ import {
 } from './replication.ts';
 import { SdbMachine, type MachineOptions } from './sdb-machine.ts';
 import { levelInForce, type SdbState } from './state.ts';
+import { invalidationsOf, type Invalidation } from './invalidations.ts';
 
 /** The dependencies and settings of an `Sdb`. */
 export interface SdbOptions extends Pick<MachineOptions, 'early'> {
@@ -84,6 +85,8 @@ const NEW_TABLES: ReadonlySet<SdbRecord['kind']> = new Set(['putChildren', 'putN
 export class Sdb {
   /** Called when this mnode gains or loses leadership. */
   onLeader: (isLeader: boolean) => void = () => {};
+  /** Called when the leader has applied a change that concerns caches, before it is committed. */
+  onOutdated: (invalidations: readonly Invalidation[]) => void = () => {};
   readonly #logger: Logger;
   readonly #machine: SdbMachine;
   readonly #replica: Replica;
@@ -242,11 +245,13 @@ export class Sdb {
     const noSpace = replica.spaceRefusal();
     if (noSpace !== undefined && records.some(({ kind }) => NEW_TABLES.has(kind))) throw noSpace;
     const { bytes, length } = this.#encoder.encode(records);
+    const invalidations = invalidationsOf(this.state, records);
     replica.beginBatch();
     const version = replica.add(bytes, 0, length, BATCH);
     replica.writeBatch();
     this.#machine.applyBatch(version, length, records);
     this.#persistSoon();
+    if (invalidations.length > 0) this.onOutdated(invalidations);
     return version;
   }
 

@@ -166,6 +166,15 @@ export class TableIndex {
     this.#names.forEach(visit);
   }
 
+  /** Like `forEach`, for at most `count` tables that were added around the named one. */
+  forEachNear(
+    name: string,
+    count: number,
+    visit: (name: Uint8Array, ordinal: number) => void,
+  ): void {
+    this.#names.forEachNear(nameBytes.subarray(0, encodeName(name)), count, visit);
+  }
+
   /** Returns a snapshot that can be read incrementally while the index changes. */
   list(): TableList {
     const rows = this.#rows;

@@ -197,6 +197,10 @@ export class FakeVnodes implements VnodeService {
     return { bytes: uids.map(() => 0), writes: uids.map(() => 0) };
   }
 
+  async tagValues({ vgId }: { vgId: VgId }): ReturnType<VnodeService['tagValues']> {
+    return { lastChange: this.#vnode(vgId).lastChange, hashes: undefined };
+  }
+
   async diskUsage(): Promise<[]> {
     return [];
   }

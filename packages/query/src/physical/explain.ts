@@ -47,10 +47,14 @@ function textOver(input: Pick<PhysicalNode, 'columns'>, program: Program): strin
   return programText(program, (step) => nameOf(input, step.colId));
 }
 
+function choiceText({ targets, chosenFrom }: Gather): string {
+  return chosenFrom === undefined ? '' : `; tags choose ${targets.length} of ${chosenFrom} vgroups`;
+}
+
 function operatorText(node: PhysicalNode): string {
   switch (node.kind) {
     case 'gather':
-      return `Gather ${mergeText(node.merge)}`;
+      return `Gather ${mergeText(node.merge)}${choiceText(node)}`;
     case 'values':
       return `Values ${node.rows.length} rows`;
     case 'filter':

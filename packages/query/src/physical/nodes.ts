@@ -62,6 +62,8 @@ export interface Gather extends Operator {
   readonly kind: 'gather';
   readonly table: PlanTable;
   readonly targets: readonly PlanTarget[];
+  /** The number of vgroups before a condition on tags ruled some out. */
+  readonly chosenFrom?: number;
   readonly merge: { readonly kind: 'concat' } | OrderedMerge | AggregateMerge;
 }
 
@@ -249,6 +251,16 @@ export function inputsOf(node: PhysicalNode): readonly PhysicalNode[] {
   if ('input' in node) return [node.input];
   if ('left' in node) return [node.left, node.right];
   return node.kind === 'set' ? node.inputs : [];
+}
+
+/** A copy of the operators with other leaves. */
+export function mapGathers(node: PhysicalNode, map: (gather: Gather) => Gather): PhysicalNode {
+  if (node.kind === 'gather') return map(node);
+  if ('input' in node) return { ...node, input: mapGathers(node.input, map) };
+  if ('left' in node)
+    return { ...node, left: mapGathers(node.left, map), right: mapGathers(node.right, map) };
+  if (node.kind === 'values') return node;
+  return { ...node, inputs: node.inputs.map((input) => mapGathers(input, map)) };
 }
 
 /** All targets of a plan, in the same order for a copy of the plan. */

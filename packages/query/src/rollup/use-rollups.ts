@@ -8,7 +8,7 @@ import { BUILD_LEVEL, type Fragment, type RollupMeta, type RollupRead } from '@t
 import { sumOrNull } from '../functions/sum.ts';
 import { findFunction } from '../functions/table.ts';
 import { windowCutter } from '../operators/window.ts';
-import type { Gather, PhysicalNode, PlanTarget, QueryPlan } from '../physical/nodes.ts';
+import { mapGathers, type PlanTarget, type QueryPlan } from '../physical/nodes.ts';
 import { MIN_TIME } from '../types/all-time.ts';
 import { finerTimesOf } from '../types/finer-times.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
@@ -61,15 +61,6 @@ export function useRollups(
     return { ...gather, targets: targets.map((target) => withRollups(target, candidates)) };
   });
   return { plan: { ...plan, root }, reads };
-}
-
-function mapGathers(node: PhysicalNode, map: (gather: Gather) => Gather): PhysicalNode {
-  if (node.kind === 'gather') return map(node);
-  if ('input' in node) return { ...node, input: mapGathers(node.input, map) };
-  if ('left' in node)
-    return { ...node, left: mapGathers(node.left, map), right: mapGathers(node.right, map) };
-  if (node.kind === 'values') return node;
-  return { ...node, inputs: node.inputs.map((input) => mapGathers(input, map)) };
 }
 
 /** The table's rollups, the coarsest first. */

@@ -9,6 +9,7 @@ import {
   type PoolHandle,
 } from '@tdnode/common';
 import {
+  cacheCalls,
   clientOf,
   operationCalls,
   serve,
@@ -282,6 +283,8 @@ export class HttpWorkers implements HttpWorkerPool {
     const stopChanges = serveMnode(channel, {
       current: () => dnode.mnode,
       onChange: (listener) => dnode.mnode.onChange(listener),
+      freshness: dnode.mnode.freshness,
+      worker: clientOf(cacheCalls, channel),
       grantLease: () => dnode.mnode.grantLease(dnode.dnodeId),
       push: (news) => dnode.mnode.trackDelivery(applied(handle, handle.calls.news(news))),
     });

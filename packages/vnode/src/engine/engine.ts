@@ -13,7 +13,6 @@ import {
   type DiskAccount,
   type Random,
   type ResourcePool,
-  type TagValue,
   type VgId,
 } from '@tdnode/common';
 import {
@@ -63,6 +62,7 @@ import { VnodeDisks, type DiskServices } from './vnode-disks.ts';
 import { createVnodeFolder, setVnodeAside, writeConfig } from './vnode-folder.ts';
 import { VnodeSlots } from './vnode-slots.ts';
 import { EngineSpace } from './engine-space.ts';
+import { readTagValues } from '../tag-values.ts';
 
 /** The length of one time slice of queries. */
 const SLICE_MS = 5;
@@ -252,7 +252,13 @@ export class Engine {
       ...this.#images.handlers(),
       tids: ({ vgId, uids }) =>
         this.#withLease(vgId, ({ meta }) => Uint32Array.from(uids, (uid) => meta.tables.find(uid))),
-      tags: ({ vgId, uid }) => this.#withLease(vgId, (vnode) => this.#readTags(vnode, uid)),
+      tags: ({ vgId, uid }) =>
+        this.#withLease(vgId, (vnode) => this.#onceCommitted(vnode, vnode.meta.tagsOf(uid))),
+      tagValues: ({ vgId, lastSplit }) =>
+        this.#withLease(vgId, async (vnode) => {
+          const values = await readTagValues(vnode.meta, lastSplit);
+          return this.#onceCommitted(this.#leaderVnode(vgId), values);
+        }),
       findSeries: (search) => this.#withLease(search.vgId, () => this.#findSeries(search)),
       matchTables: (match) => this.#withLease(match.vgId, ({ meta }) => matchTables(meta, match)),
       hasLeftCondition: (query) =>
@@ -621,10 +627,9 @@ export class Engine {
     }
   }
 
-  #readTags(vnode: Vnode, uid: number): Promise<TagValue[] | undefined> {
-    const tags = vnode.meta.tagsOf(uid);
+  #onceCommitted<T>(vnode: Vnode, response: T): Promise<T> {
     return new Promise((resolve, reject) =>
-      this.#replication.gate.pass(vnode, () => resolve(tags), reject),
+      this.#replication.gate.pass(vnode, () => resolve(response), reject),
     );
   }
 
@@ -632,10 +637,7 @@ export class Engine {
     for (;;) {
       const vnode = this.#leaderVnode(search.vgId);
       const uids = findSeries(vnode.meta, search);
-      if (uids !== undefined)
-        return new Promise((resolve, reject) =>
-          this.#replication.gate.pass(vnode, () => resolve(uids), reject),
-        );
+      if (uids !== undefined) return this.#onceCommitted(vnode, uids);
       await yieldToEventLoop();
     }
   }

@@ -91,6 +91,15 @@ export function startOfText(tags: Uint8Array, at: number): number {
   return end + 1;
 }
 
+/** Calls `visit` with each value that is not NULL. */
+export function visitTags(
+  tags: Uint8Array,
+  visit: (colId: number, value: NonNullable<TagValue>) => void,
+): void {
+  const reader = new ByteReader(tags);
+  for (let count = reader.u8(); count > 0; count--) visit(reader.u16(), tagValue.read(reader, 0)!);
+}
+
 /** The inverse of `bytesOfTagValue`. */
 export function tagValueOf(bytes: Uint8Array): TagValue {
   return bytes.length === 0 ? null : tagValue.read(new ByteReader(bytes), 0);
@@ -112,10 +121,8 @@ export function bytesOfTagValue(value: TagValue): Uint8Array {
  * module.
  */
 export function replaceTag(tags: Uint8Array, colId: number, value: TagValue): Uint8Array {
-  const reader = new ByteReader(tags);
   const kept: [number, TagValue][] = [];
-  for (let count = reader.u8(); count > 0; count--)
-    kept.push([reader.u16(), tagValue.read(reader, 0)]);
+  visitTags(tags, (id, old) => kept.push([id, old]));
   const others = kept.filter(([id]) => id !== colId);
   scratch.reset();
   scratch.u8(others.length + (value === null ? 0 : 1));

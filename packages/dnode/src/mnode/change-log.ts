@@ -2,19 +2,18 @@ import { randomBytes } from 'node:crypto';
 import {
   CHANGE_WAIT_MS,
   MAX_CHANGES_KEPT,
-  type CatalogChange,
-  type CatalogUpdate,
   type ChangePosition,
+  type News,
 } from '@tdnode/contracts';
 
 /**
- * The mnode's recent catalog changes, which other dnodes poll to invalidate their caches. A
+ * The mnode's recent changes, which other dnodes fetch to invalidate their caches. A
  * position in this log is a sequence number and an `epoch`, the random id of this instance. After a
  * leader change or restart the epoch differs, so clients discard their caches once.
  */
-export class ChangeLog {
+export class ChangeLog<Change> {
   readonly #epoch = randomBytes(8).toString('hex');
-  readonly #changes: CatalogChange[] = [];
+  readonly #changes: Change[] = [];
   /** The sequence number of the last change. */
   #sequence = 0;
   readonly #waiting = new Set<() => void>();
@@ -22,7 +21,7 @@ export class ChangeLog {
   /**
    * Appends a change and wakes the pollers. Returns the update for a client that was up to date.
    */
-  add(change: CatalogChange): CatalogUpdate {
+  add(change: Change): News<Change> {
     this.#changes.push(change);
     this.#sequence++;
     if (this.#changes.length > 2 * MAX_CHANGES_KEPT) this.#changes.splice(0, MAX_CHANGES_KEPT);
@@ -34,7 +33,7 @@ export class ChangeLog {
    * Returns the changes after a position. If the position is from another epoch or too old, returns
    * `isReset` instead, which tells the client to discard its caches.
    */
-  since(position: ChangePosition): CatalogUpdate {
+  since(position: ChangePosition): News<Change> {
     const missing = this.#sequence - position.sequence;
     const here = { epoch: this.#epoch, sequence: this.#sequence };
     const isKnown = position.epoch === this.#epoch && missing >= 0;

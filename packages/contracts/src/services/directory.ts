@@ -1,0 +1,68 @@
+/** The calls that tell a select where tables and tag values are (docs/internals/protocols/catalog.md). */
+import { count, f64, list, nothing, struct, u32, type TypeOf } from '@tdnode/codec';
+import type { TagValue, VgId } from '@tdnode/common';
+import { call, service } from '../call.ts';
+import { Level } from '../levels.ts';
+import type { Service } from '../service.ts';
+import { name, u32Array, vgId } from '../values.ts';
+import { valueHashOf } from '../tag-value-hash.ts';
+
+/** The values of `tagValueHash` in the inclusive range. A vgroup that is not listed may have any. */
+const tagPage = struct({
+  from: u32,
+  to: u32,
+  /** `hashes` ascend, and cover the tables that the vgroup has after its split to `lastSplit`. */
+  vgroups: list(struct({ vgId: count, lastSplit: count, hashes: u32Array })),
+});
+export type TagPage = TypeOf<typeof tagPage>;
+
+/** A value that a child table is about to get. */
+const assignedTag = struct({ schemaUid: f64, colId: count, valueHash: f64 });
+export type AssignedTag = TypeOf<typeof assignedTag>;
+
+const directoryCall = { since: Level.tagDirectory, isIdempotent: true };
+
+/** Served by the mnode leader. The caller checks the user's rights. */
+export const directoryCalls = service('directory', {
+  /** The child tables of this supertable that were created around the named one. */
+  neighbours: call({
+    ...directoryCall,
+    since: Level.readLeases,
+    request: struct({ db: name, name, schemaUid: f64 }),
+    response: list(struct({ name, uid: f64, vgId })),
+  }),
+  /** The page that has this hash. */
+  tagPage: call({ ...directoryCall, request: struct({ db: name, hash: u32 }), response: tagPage }),
+  /** Must return before the change `setTag` is sent to that vgroup. */
+  assignTags: call({
+    ...directoryCall,
+    request: struct({ vgId, tags: list(assignedTag) }),
+    response: nothing,
+  }),
+  /** Follows that change, which may have taken a table out of a grant. */
+  tagsChanged: call({ ...directoryCall, request: struct({ vgId }), response: nothing }),
+});
+export type DirectoryService = Service<typeof directoryCalls>;
+
+/** A `setTag` change of a child table of this supertable. */
+export interface TagAssignment {
+  readonly schemaUid: number;
+  readonly colId: number;
+  readonly value: TagValue;
+}
+
+/** Every write of `setTag` changes runs in this, or selects would not look for their values there. */
+export async function withAnnouncedTags(
+  { directory, level }: { readonly directory: DirectoryService; readonly level: number },
+  target: VgId,
+  assignments: readonly TagAssignment[],
+  write: () => Promise<unknown>,
+): Promise<void> {
+  const isAnnounced = assignments.length > 0 && level >= Level.tagDirectory;
+  const tags = assignments.flatMap(({ schemaUid, colId, value }) =>
+    value === null ? [] : [{ schemaUid, colId, valueHash: valueHashOf(value) }],
+  );
+  if (isAnnounced) await directory.assignTags({ vgId: target, tags });
+  await write();
+  if (isAnnounced) await directory.tagsChanged({ vgId: target });
+}

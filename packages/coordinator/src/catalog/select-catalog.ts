@@ -1,0 +1,199 @@
+import {
+  Level,
+  type CatalogChange,
+  type CatalogFreshness,
+  type Condition,
+  type DbMeta,
+  type LookedUp,
+  type MnodeService,
+  type ReadChange,
+  type TableMeta,
+  type TableUser,
+} from '@tdnode/contracts';
+import type { CatalogCache } from './catalog-cache.ts';
+import { TagPages } from './tag-pages.ts';
+import { neighboursOf } from './neighbours.ts';
+
+/** Tag values and whole lookups may each take this much, or a quarter of the tables' limit. */
+const MAX_PART_BYTES = 16 * 1024 * 1024;
+/** The memory for a column, or for a part of a condition. */
+const ITEM_BYTES = 100;
+
+/** The part of `CoordinatorOptions` that it needs. */
+interface CatalogSource {
+  readonly mnode: MnodeService;
+  readonly featureLevel: () => number;
+  readonly catalogBytes?: number;
+}
+
+/** A lookup with views or grants on tables, which the cache of tables cannot answer. */
+type WholeLookup = Omit<LookedUp, 'database'>;
+
+/**
+ * Answers the lookups of selects from the tables that writes cache too, and keeps what only selects
+ * need. A statement may use it while it `isCurrent`, or after `confirm`.
+ */
+export class SelectCatalog {
+  readonly tags: TagPages;
+  readonly #tables: CatalogCache;
+  readonly #source: CatalogSource;
+  readonly #freshness: CatalogFreshness;
+  readonly #partBytes: number;
+  /** With the progress of rollups, whose frequent changes must not evict any table. */
+  readonly #descriptions = new Map<string, DbMeta>();
+  /** By database and `keyOf`. */
+  readonly #lookups = new Map<string, Map<string, WholeLookup>>();
+  /** What has been added to them since they were last cleared. */
+  #lookupBytes = 0;
+  /** Increases with every change, so that a response that one has overtaken is not kept. */
+  #generation = 0;
+
+  constructor(tables: CatalogCache, freshness: CatalogFreshness, options: CatalogSource) {
+    const { mnode, catalogBytes = Infinity } = options;
+    this.#tables = tables;
+    this.#source = options;
+    this.#freshness = freshness;
+    this.#partBytes = Math.min(MAX_PART_BYTES, catalogBytes / 4);
+    this.tags = new TagPages(mnode.directory, this.#partBytes);
+    mnode.onChange((change) => this.#onCatalogChange(change));
+    freshness.onChange((change) => this.#onReadChange(change));
+  }
+
+  /** False until the cluster is upgraded, because an older mnode reports too few changes. */
+  get isUsable(): boolean {
+    return this.#source.featureLevel() >= Level.readLeases;
+  }
+
+  /** Whether it has the effects of all statements that have returned. */
+  get isCurrent(): boolean {
+    return this.#freshness.isCurrent;
+  }
+
+  /** Resolves once it has the effects of the statements that have returned so far. */
+  confirm(): Promise<void> {
+    return this.#freshness.confirm();
+  }
+
+  /** Undefined if the mnode must be asked about this database and its tables. */
+  peekDatabase(db: string): DbMeta | undefined {
+    const isTrusted = this.#tables.invalidator.isExact && !this.#freshness.isLagging(db);
+    return isTrusted ? this.#descriptions.get(db) : undefined;
+  }
+
+  /** A table of what `peekDatabase` has just returned. */
+  peekTable(database: DbMeta, name: string): TableMeta | undefined {
+    return this.#tables.tableMeta(database.name, name);
+  }
+
+  /** Like `MnodeService.lookUp`. */
+  async lookUp(
+    db: string,
+    names: readonly string[],
+    user?: TableUser,
+  ): Promise<LookedUp | undefined> {
+    return this.#peek(db, names, user) ?? this.#fetch(db, names, user);
+  }
+
+  #peek(db: string, names: readonly string[], user?: TableUser): LookedUp | undefined {
+    const database = this.peekDatabase(db);
+    if (database === undefined) return undefined;
+    if (user === undefined) {
+      const tables = names.map((name) => this.peekTable(database, name));
+      if (!tables.includes(undefined)) return { database, tables };
+    }
+    const whole = this.#lookups.get(db)?.get(keyOf(names, user));
+    return whole && { ...whole, database };
+  }
+
+  async #fetch(
+    db: string,
+    names: readonly string[],
+    user?: TableUser,
+  ): Promise<LookedUp | undefined> {
+    const generation = this.#generation;
+    const found = await this.#source.mnode.lookUp(db, names, user);
+    if (found === undefined) return undefined;
+    const { database, ...whole } = found;
+    const neighbours =
+      user === undefined ? await neighboursOf(found.tables, this.#tables, this.#source) : [];
+    // With a split whose news has yet to arrive, it would not fit the vgroups of the cached tables.
+    if (generation !== this.#generation || !this.#tables.hasSplitsOf(database)) return found;
+    this.#tables.clearIfFull();
+    this.#tables.addDatabase(database);
+    this.#descriptions.set(db, database);
+    if (user !== undefined || found.views !== undefined) this.#keep(db, names, user, whole);
+    else
+      for (const table of [...found.tables, ...neighbours])
+        if (table !== undefined) this.#tables.addTable(table);
+    return found;
+  }
+
+  #keep(
+    db: string,
+    names: readonly string[],
+    user: TableUser | undefined,
+    whole: WholeLookup,
+  ): void {
+    const { tables, views = [] } = whole;
+    // No change announces a new child table, so an absent name must be asked for again.
+    const isFound = (name: string, at: number): boolean =>
+      tables[at] !== undefined || views.some((view) => view.name === name);
+    if (!names.every(isFound)) return;
+    this.#lookupBytes += bytesOf(whole);
+    if (this.#lookupBytes > this.#partBytes) return this.#clearLookups();
+    const own = this.#lookups.get(db) ?? new Map<string, WholeLookup>();
+    this.#lookups.set(db, own.set(keyOf(names, user), whole));
+  }
+
+  #clearLookups(): void {
+    this.#lookups.clear();
+    this.#lookupBytes = 0;
+  }
+
+  #onCatalogChange({ db, table, user }: CatalogChange): void {
+    this.#generation++;
+    if (db === '') this.#clearLookups();
+    else this.#lookups.delete(db);
+    if (table !== undefined || user !== undefined) return;
+    if (db === '') this.#descriptions.clear();
+    else this.#descriptions.delete(db);
+    this.tags.evict(db);
+  }
+
+  #onReadChange(change: ReadChange): void {
+    switch (change.kind) {
+      case 'tagValues':
+        return this.tags.add(change.db, change.vgId, change.hashes);
+      case 'tagPages':
+        return this.tags.evict(change.db);
+      case 'description':
+        this.#generation++;
+        return void this.#descriptions.delete(change.db);
+      case 'lookups':
+        this.#generation++;
+        return void this.#lookups.delete(change.db);
+      case 'everything':
+        return this.#onCatalogChange({ db: '', table: undefined });
+    }
+  }
+}
+
+function keyOf(names: readonly string[], user: TableUser | undefined): string {
+  return JSON.stringify([names, user?.logins, user?.rights]);
+}
+
+function bytesOf({ tables, views = [] }: WholeLookup): number {
+  let items = 1;
+  for (const table of tables) {
+    if (table === undefined) continue;
+    const { schema, permitted } = table;
+    items += schema.columns.length + schema.tags.length + (permitted ? itemsIn(permitted) : 0);
+  }
+  return views.reduce((sum, { sql }) => sum + 2 * sql.length, items * ITEM_BYTES);
+}
+
+function itemsIn(condition: Condition): number {
+  if ('parts' in condition) return condition.parts.reduce((sum, part) => sum + itemsIn(part), 1);
+  if (condition.kind === 'table') return condition.program.steps.length;
+  return condition.kind === 'test' && 'names' in condition.test ? condition.test.names.length : 1;
+}
