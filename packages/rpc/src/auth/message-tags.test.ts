@@ -32,14 +32,3 @@ test('modified, repeated and out-of-sequence messages, and those of another conn
       false,
     );
 });
-
-test.each([1024, 1025])('every byte of the tag counts for a message of %i bytes', (length) => {
-  const [sender, receiver] = ends();
-  const message = new Uint8Array(length);
-  for (let at = 0; at < 16; at++) {
-    const tag = sender!.next(message);
-    tag[at]! ^= 1;
-    expect(receiver!.isNext(tag, message)).toBe(false);
-  }
-  expect(receiver!.isNext(sender!.next(message), message)).toBe(true);
-});

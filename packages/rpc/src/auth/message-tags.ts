@@ -1,7 +1,7 @@
-import { createCipheriv, hkdfSync } from 'node:crypto';
-import { MAX_SHORT_BYTES, TAG_BYTES, shortTag } from './short-tag.ts';
+import { createCipheriv, hkdfSync, timingSafeEqual } from 'node:crypto';
 
-export { TAG_BYTES };
+/** The size of a Poly1305 tag. */
+export const TAG_BYTES = 16;
 
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
@@ -31,8 +31,6 @@ export class MessageTags {
   /** Returns the tag of the next message, which is the concatenation of `parts`. */
   next(...parts: readonly Uint8Array[]): Uint8Array {
     this.#number.setFloat64(0, ++this.#count, true);
-    const length = parts.reduce((sum, part) => sum + part.length, 0);
-    if (length <= MAX_SHORT_BYTES) return shortTag(this.#key, this.#nonce, parts);
     const cipher = createCipheriv('chacha20-poly1305', this.#key, this.#nonce, {
       authTagLength: TAG_BYTES,
     });
@@ -44,10 +42,6 @@ export class MessageTags {
   /** Verifies the tag of the next message, and advances the sequence. */
   isNext(tag: Uint8Array, ...parts: readonly Uint8Array[]): boolean {
     const wanted = this.next(...parts);
-    if (tag.length !== TAG_BYTES) return false;
-    // In constant time. `timingSafeEqual` would first move the small array off V8's heap.
-    let difference = 0;
-    for (let i = 0; i < TAG_BYTES; i++) difference |= tag[i]! ^ wanted[i]!;
-    return difference === 0;
+    return tag.length === TAG_BYTES && timingSafeEqual(tag, wanted);
   }
 }
