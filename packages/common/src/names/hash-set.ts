@@ -13,8 +13,9 @@ export class HashSet {
   #bits = 0;
   #size = 0;
 
+  /** `hashes` must be distinct. */
   constructor(hashes: Uint32Array = new Uint32Array(0)) {
-    this.#fill(hashes, hashes.length);
+    this.#fill(hashes.toSorted());
   }
 
   get size(): number {
@@ -35,15 +36,14 @@ export class HashSet {
     }
     // The last slot stays empty, and so ends every search.
     if (at === this.#slots.length) this.#addSpareSlots();
-    if (++this.#size * 2 > 1 << this.#bits) this.#fill(this.#slots, this.#size);
+    if (++this.#size * 2 > 1 << this.#bits) this.#fill(this.between());
   }
 
   /** The hashes in the inclusive range, ascending. */
   between(from = 0, to = 0xffffffff): Uint32Array<ArrayBuffer> {
-    const found = this.#slots.slice(this.#slotOf(from), this.#slotOf(to) + 1);
-    let count = 0;
-    for (const hash of found) if (hash !== EMPTY && hash <= to) found[count++] = hash;
-    return found.slice(0, count);
+    const end = this.#slotOf(to) + (this.has(to) ? 1 : 0);
+    const found = this.#slots.slice(this.#slotOf(from), end);
+    return found.slice(0, closeGaps(new Int32Array(found.buffer)));
   }
 
   /** The slot that has the hash, or that it would take. */
@@ -54,11 +54,15 @@ export class HashSet {
     return at;
   }
 
-  #fill(hashes: Uint32Array, count: number): void {
-    this.#bits = Math.max(MIN_BITS, Math.ceil(Math.log2(count * 2)));
+  #fill(ascending: Uint32Array): void {
+    this.#size = ascending.length;
+    this.#bits = Math.max(MIN_BITS, Math.ceil(Math.log2(this.#size * 2)));
     this.#slots = new Uint32Array((1 << this.#bits) + SPARE_SLOTS);
-    this.#size = 0;
-    for (const hash of hashes) if (hash !== EMPTY) this.add(hash);
+    for (let i = 0, at = 0; i < ascending.length; i++) {
+      at = Math.max(at, ascending[i]! >>> (32 - this.#bits));
+      this.#slots[at++] = ascending[i]!;
+      if (at === this.#slots.length) this.#addSpareSlots();
+    }
   }
 
   #addSpareSlots(): void {
@@ -66,4 +70,16 @@ export class HashSet {
     longer.set(this.#slots);
     this.#slots = longer;
   }
+}
+
+/** Moves the used slots to the front, and returns their number. Signed integers are never boxed. */
+function closeGaps(slots: Int32Array): number {
+  let count = 0;
+  for (let at = 0; at < slots.length; at++) {
+    const hash = slots[at]!;
+    slots[count] = hash;
+    // Adds 1 unless it is 0. A branch would be mispredicted for every other slot.
+    count += (hash | -hash) >>> 31;
+  }
+  return count;
 }
