@@ -38,6 +38,9 @@ interface Device {
   readonly surveyor: Surveyor;
   readonly reserveBytes: number;
   report?: AccountReport;
+  /** The free space at the last report, and how often it has risen. */
+  freeMib: number;
+  rises: number;
 }
 
 /** The main thread's part in the disks' accounts: it sums them up, and passes on the mnode's decisions. It never waits for a disk. */
@@ -61,6 +64,8 @@ export class DiskAccounts {
       this.#devices.set(account.number, {
         account,
         share: account.newShare(),
+        freeMib: 0,
+        rises: 0,
         surveyor: new Surveyor(options, folders),
         reserveBytes: folders.reduce((sum, one) => sum + (one.shared.reserve?.bytes ?? 0), 0),
       });
@@ -112,8 +117,11 @@ export class DiskAccounts {
       for (const purpose of VNODE_PURPOSES) use[purpose] += space![purpose];
 
     const open = new Set(vnodes.map(({ vgId }) => vgId));
-    // The free space is part of it because a purge of vnode_bak/ changes nothing else.
-    const state = [open.size, use.live, use.expired, Math.round(account.settledBytes / 2 ** 20)];
+    // A purge of vnode_bak/ changes only the free space. A fall tells nothing, since every write causes one.
+    const freeMib = Math.round(account.settledBytes / 2 ** 20);
+    if (freeMib > device.freeMib) device.rises++;
+    device.freeMib = freeMib;
+    const state = [open.size, use.live, use.expired, device.rises];
     const isDeciding = account.lastShortfall > 0 && account.horizon < Infinity;
     const survey = surveyor.read(open, state.join(), isDeciding);
     for (const purpose of PURPOSES) use[purpose] += survey.use[purpose] ?? 0;
