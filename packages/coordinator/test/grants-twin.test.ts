@@ -4,7 +4,7 @@
  */
 import { connect } from '@tdnode/client';
 import { startCluster, startDnode, type LocalDnode } from '@tdnode/testcluster';
-import { Dice, WITH_POSTGRES, isFull } from '@tdnode/testkit';
+import { Dice, NO_FAILOVER, WITH_POSTGRES, isFull } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { logIn } from '../../postgres/test/logins.ts';
 import { SocketClient } from '../../websocket/test/websocket-client.ts';
@@ -281,7 +281,10 @@ async function rebuildTwin(twin: Login, model: Model): Promise<void> {
 }
 
 test.each(SEEDS)('seed %i', async (seed) => {
-  const cluster = await startCluster({ dnodes: 2, settings: { ...WITH_POSTGRES, numOfMnodes: 1 } });
+  const cluster = await startCluster({
+    dnodes: 2,
+    settings: { ...WITH_POSTGRES, ...NO_FAILOVER, numOfMnodes: 1 },
+  });
   const twinDnode = await startDnode(WITH_POSTGRES, cluster.clock);
   const [root, twin] = [new Login(cluster.first, 'root'), new Login(twinDnode, 'root')];
   const dice = new Dice(seed);

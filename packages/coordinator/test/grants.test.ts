@@ -1,13 +1,16 @@
 /** Grants on tables and views, `insert`, limited tokens, and users without rights. Each test has the database `d` anew. */
 import { connect } from '@tdnode/client';
 import { startCluster, startDnode } from '@tdnode/testcluster';
-import { WITH_POSTGRES, until } from '@tdnode/testkit';
+import { NO_FAILOVER, WITH_POSTGRES, until } from '@tdnode/testkit';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { logIn } from '../../postgres/test/logins.ts';
 import { TmqClient } from '../../websocket/test/tmq-client.ts';
 import { Login, NO_RIGHTS, NO_TABLE, PASSWORD, createUser } from './login.ts';
 
-const cluster = await startCluster({ dnodes: 2, settings: { ...WITH_POSTGRES, numOfMnodes: 1 } });
+const cluster = await startCluster({
+  dnodes: 2,
+  settings: { ...WITH_POSTGRES, ...NO_FAILOVER, numOfMnodes: 1 },
+});
 /** It has no mnode, and root's changes go to the other dnode. */
 const dnode = cluster.dnodes[1]!;
 const root = new Login(cluster.first, 'root');
