@@ -213,6 +213,8 @@ export const Level = {
   partialSplits: 39,
   /** A forwarded fragment serves several vgroups, and their results share a frame. */
   sharedFragments: 39,
+  /** A stored statement may have `pivot`, and `last_row` with a filter. */
+  pivot: 39,
 } as const;
 
 /** The highest level that this build supports. */

@@ -89,7 +89,7 @@ test.each(['common', 'syntax', 'time-types', 'writes', 'parameters'])(
   },
 );
 
-test.each(['own', 'own-results', 'own-writes', 'own-parameters', 'catalog'])(
+test.each(['own', 'own-results', 'own-writes', 'own-parameters', 'catalog', 'pivot'])(
   "TDnode's own replies: %s",
   async (name) => {
     const { file, text } = dialogue(name);

@@ -85,6 +85,11 @@ test.each<[dialect: number, sql: string]>([
     3,
     'select k % 9000, _wstart, sum(v) from m where ts >= 1700000000000 partition by k % 9000 interval(60d) fill(prev)',
   ],
+  [
+    3,
+    'select * from m pivot (sum(v), last(s), max(u) for g in (0, 2, 5, 7, 8, 9, 10, 11) group by time_bucket(2s, ts))',
+  ],
+  [3, `select * from m pivot (count(*) for v in (${[...Array(16).keys()].join()}) group by s)`],
   [3, 'select s, k from long union select s, k from m'],
   [3, 'select s, z from long except select s, z from m where g <> 5'],
   [3, 'select s, z from m except select s, z from d'],

@@ -10,6 +10,7 @@ const GUIDE_GROUPS = [
   ['write/corrections.md'],
   ['query/select.md', 'query/windows.md', 'query/joins.md'],
   ['query/views.md'],
+  ['query/pivot.md'],
   ['automate/topics.md'],
 ];
 

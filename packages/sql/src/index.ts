@@ -28,7 +28,13 @@ export { MAX_CACHED_LENGTH, TreeShapes } from './parse-cache/shapes.ts';
 export { ParseCache } from './parse-cache/parse-cache.ts';
 export { accessesOf, accessesOfStream, rightToInsert } from './access/accesses-of.ts';
 export { columnNamesOf, soleCondition } from './access/columns-of.ts';
-export { SYSTEM_DATABASES, skipsRollups, tableUseKey, tablesOf } from './access/tables-of.ts';
+export {
+  SYSTEM_DATABASES,
+  selectsIn,
+  skipsRollups,
+  tableUseKey,
+  tablesOf,
+} from './access/tables-of.ts';
 export { filterText, sourcePaths, templateParts } from './parser/source.ts';
 export { printCreateSource } from './printer/source.ts';
 export { isCreateStored, parseStatement } from './parser/statement.ts';

@@ -9,7 +9,7 @@ import {
 import { errorOf, failureOf } from '@tdnode/contracts';
 import { runPlan, targetsOfPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
-import { environmentOf, planInSlices, type PlanRequest } from './planning.ts';
+import { environmentOf, planInSlices, replayOf, type PlanRequest } from './planning.ts';
 import {
   MAX_BATCHES_IN_FLIGHT,
   creditOf,
@@ -78,7 +78,9 @@ export class MergeService {
   async #plan(request: PlanRequest, account: Account): Promise<void> {
     const { post } = this.#environment;
     try {
-      const plan = await planInSlices(request.statement, environmentOf(request), account);
+      const plan = await planInSlices(request.statement, environmentOf(request), account, {
+        run: replayOf(request),
+      });
       post({ kind: 'answer', batches: [serialize(plan)], isLast: true }, []);
     } catch (error) {
       post({ kind: 'answer', batches: [], isLast: true, failure: failureOf(error) }, []);

@@ -33,7 +33,7 @@ export function planInSlices(
   {
     run,
     maxStepUnits,
-  }: { readonly run?: RunForPlanner; readonly maxStepUnits?: number | undefined } = {},
+  }: { readonly run?: RunForPlanner | undefined; readonly maxStepUnits?: number | undefined } = {},
 ): Promise<QueryPlan> {
   return runInSlices(planInSteps(statement, environment, maxStepUnits), account, run);
 }
@@ -73,6 +73,15 @@ export interface PlanRequest {
   readonly listings: ReadonlyMap<string, Listing | undefined>;
   /** By database. */
   readonly vgroups: ReadonlyMap<string, readonly number[]>;
+  /** The results that planning cannot do without, in the order in which it asks for them. */
+  readonly required?: (ResultRows | undefined)[];
+}
+
+/** Answers the planner on a thread that runs no plans for it. */
+export function replayOf({ required = [] }: PlanRequest): RunForPlanner | undefined {
+  if (required.length === 0) return undefined;
+  let next = 0;
+  return (plan) => Promise.resolve(plan.isRequired && required[next++]);
 }
 
 /** Looks up everything that the statement names. */

@@ -50,10 +50,14 @@ export function peekMetadata(
   if (user === undefined || !mayAccess(user, { db: database.name, right: 'read' }))
     return undefined;
   if (database.vgroups.length > 1 && namedTables(statement) !== undefined) return undefined;
+  const planned =
+    database.rollups === undefined
+      ? table
+      : plannedTable(table, database, database.options.precision);
   return {
     databases: [database],
     precision: database.options.precision,
-    table: () => table,
+    table: () => planned,
     listing: noListing,
     vgroups: () => vgIdsOf(database),
   };
@@ -114,10 +118,11 @@ function plannedTable(
       'tables of different precision',
       `${table.name} has TIMESTAMP tags and is granted with a condition: query it separately`,
     );
+  const own = rollups.filter(({ sourceUid }) => sourceUid === schemaUid);
   return {
     ...table,
     ...(options.precision !== precision && { coarserPrecision: options.precision }),
-    ...(rollups.some(({ sourceUid }) => sourceUid === schemaUid) && { hasRollups: true }),
+    ...(own.length > 0 && { rollupIntervals: own.map(({ interval }) => interval) }),
   };
 }
 

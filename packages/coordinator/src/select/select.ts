@@ -30,7 +30,12 @@ import { requireStillReadable } from '../access/rights.ts';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
 import { EXPLAIN_COLUMNS, explain, explainAnalyze } from './explain.ts';
 import type { MergeThreads } from '../merge/merge-threads.ts';
-import { planInSlices, planRequestOf, type RunForPlanner } from '../merge/planning.ts';
+import {
+  planInSlices,
+  planRequestOf,
+  type PlanRequest,
+  type RunForPlanner,
+} from '../merge/planning.ts';
 import { runMerge } from '../merge/run-merge.ts';
 import { placedVnodes, type PlacedVnodes } from '../catalog/placed-vnodes.ts';
 import { readForPlanner } from './planner-rows.ts';
@@ -289,17 +294,21 @@ async function makePlan(selectRun: SelectRun): Promise<QueryPlan> {
   const { statement, planEnvironment, environment, account } = selectRun;
   const { plans, merges } = environment;
   const maxUnits = merges && LOCAL_STEP_UNITS;
+  const required: PlanRequest['required'] = [];
   let plan: QueryPlan;
   try {
     if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
       await account.pause(SHORT_STATEMENT_ITERATIONS);
     account.resume();
-    const run: RunForPlanner = async (part) =>
-      readForPlanner((await startQuery(part, selectRun)).batches, part, account);
+    const run: RunForPlanner = async (part) => {
+      const rows = await readForPlanner((await startQuery(part, selectRun)).batches, part, account);
+      if (part.isRequired) required.push(rows);
+      return rows;
+    };
     plan = await planInSlices(statement, planEnvironment, account, { run, maxStepUnits: maxUnits });
   } catch (error) {
     if (merges === undefined || !isTooComplex(error)) throw error;
-    plan = await merges.plan(planRequestOf(statement, planEnvironment), account);
+    plan = await merges.plan({ ...planRequestOf(statement, planEnvironment), required }, account);
   }
   plans?.add(statement, planEnvironment, plan);
   return plan;

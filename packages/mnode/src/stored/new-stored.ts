@@ -1,5 +1,14 @@
+import { invalidOperation } from '@tdnode/common';
 import { checkStoredLength, Level, type Session, type StoredStatement } from '@tdnode/contracts';
-import { hasEnclosedJoin, type CreateStored } from '@tdnode/sql';
+import {
+  expressionsOf,
+  hasEnclosedJoin,
+  queryOfStored,
+  selectsIn,
+  someExpression,
+  type CreateStored,
+  type Expression,
+} from '@tdnode/sql';
 import { requireLevel, requireSuperRight, requireUser, type Context } from '../context.ts';
 
 /**
@@ -17,6 +26,7 @@ export function newStored(
   checkStoredLength(sql);
   if (hasEnclosedJoin(sql))
     requireLevel(context, Level.enclosedJoins, 'a stored join in parentheses');
+  checkPivots(context, statement);
   const now = context.clock.now();
   const { owner: user = session.user, created = now } = statement.origin ?? {};
   if (user !== session.user) requireSuperRight(context, session);
@@ -24,4 +34,24 @@ export function newStored(
   const { db: sessionDb = '', timezone, dialect } = session;
   // The clock of the original's cluster may be ahead.
   return { sql, user, sessionDb, timezone, dialect, created: Math.min(created, now) };
+}
+
+function checkPivots(context: Context, statement: CreateStored): void {
+  const query = queryOfStored(statement);
+  if (query === undefined) return;
+  for (const branch of [...selectsIn(query)].flatMap(({ branches }) => branches)) {
+    if (expressionsOf(branch).some((one) => someExpression(one, isFilteredLastRow)))
+      requireLevel(context, Level.pivot, 'a stored last_row with a filter');
+    if (branch.pivot === undefined) continue;
+    requireLevel(context, Level.pivot, 'a stored pivot');
+    if (branch.pivot.lists.some((list) => list.query !== undefined))
+      throw invalidOperation(
+        'invalid pivot',
+        'the columns of a stored statement must be known: list the values instead of in (select ...)',
+      );
+  }
+}
+
+function isFilteredLastRow(part: Expression): boolean {
+  return part.kind === 'call' && part.name === 'last_row' && part.filter !== undefined;
 }

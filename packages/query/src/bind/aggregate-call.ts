@@ -6,8 +6,9 @@ import { SqlType, invalidOperation, syntaxError } from '@tdnode/common';
 import type { Call, Expression } from '@tdnode/sql';
 import type { FunctionDefinition } from '../functions/aggregator.ts';
 import { tolerantIncrease } from '../functions/consecutive.ts';
+import { valueAtLast } from '../functions/row-value.ts';
 import { findFunction } from '../functions/table.ts';
-import type { Expr } from '../logical/expr.ts';
+import type { Expr, Exprs } from '../logical/expr.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
 import { BIGINT, NULL, isTemporal, typeOf } from '../scalar/value-types.ts';
 import { asNumberLiteral, foldNumber } from './constant.ts';
@@ -43,7 +44,13 @@ export function bindPlainCall(written: Call, site: Site): BoundCall {
       'also select a timestamp column in the subquery',
     );
   const first = bindArgument(argument, definition, site);
-  const input = withFilter(first && packed(first, call, definition, site), call, site);
+  const whole = first && packed(first, call, definition, site);
+  const condition = context.exprs.and(bindConjuncts(call.filter, site, 'filter'));
+  if (condition !== undefined && definition.family === 'last_row')
+    return lastRowWhere(condition, whole!, context.exprs);
+  if (condition !== undefined && findFunction(call.name)!.seesNull)
+    throw invalidOperation('invalid parameters', `${call.name} takes no filter: use where`);
+  const input = condition === undefined ? whole : withFilter(whole, condition, context.exprs);
   const parameters = bindParameters(definition, constants, context.environment);
   const given = (definition.packs === undefined ? input : first) ?? BIGINT;
   const own = intervalForm(definition, given);
@@ -192,13 +199,14 @@ function bindArgument(
   return input;
 }
 
+/** Packs the value, so that a NULL differs from a row that fails the filter. */
+function lastRowWhere(condition: Expr, value: Expr, exprs: Exprs): BoundCall {
+  const input = withFilter(exprs.call('row value', [exprs.boolean(true), value]), condition, exprs);
+  return { definition: valueAtLast, input, parameters: [value.type], result: typeOf(value) };
+}
+
 /** `f(x) filter (where c)` is `f(case when c then x end)`. */
-function withFilter(input: Expr | undefined, { name, filter }: Call, site: Site): Expr | undefined {
-  const { exprs } = site.context;
-  const condition = exprs.and(bindConjuncts(filter, site, 'filter'));
-  if (condition === undefined) return input;
-  if (findFunction(name)!.seesNull)
-    throw invalidOperation('invalid parameters', `${name} takes no filter: use where`);
+function withFilter(input: Expr | undefined, condition: Expr, exprs: Exprs): Expr {
   return exprs.call('case', [
     condition,
     input ?? exprs.constant(1, BIGINT),

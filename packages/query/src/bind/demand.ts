@@ -28,7 +28,9 @@ export function isDemanded(demand: Demand, name: string, type: SqlType, position
 
 /** What a select needs of its sources, if its stars stand for `ofStars`. */
 export function demandOf(select: SelectBranch, ofStars: Demand): Demand {
-  const hasStar = select.items.some(({ expression }) => expression.kind === 'star');
+  const hasStar = select.pivot
+    ? select.pivot.keys.length === 0
+    : select.items.some(({ expression }) => expression.kind === 'star');
   if (hasStar && ofStars === undefined) return undefined;
   const expressions = expressionsOf(select);
   if (expressions.some((one) => someExpression(one, takesAllColumns))) return undefined;
@@ -42,6 +44,7 @@ export function demandOf(select: SelectBranch, ofStars: Demand): Demand {
 export function hasOptionalStars(select: SelectStatement): boolean {
   const isPlain = (branch: SelectBranch): boolean =>
     branch.items.some(({ expression }) => expression.kind === 'star') &&
+    branch.pivot === undefined &&
     !branch.distinct &&
     !branch.tagsOnly &&
     !isAggregated(branch) &&

@@ -99,11 +99,15 @@ export function tagsOf({ members, table }: Scope): ReadonlySet<Field> | undefine
 }
 
 /**
- * The groups of a supertable are sorted by key, and so are groups by tags, unless a subquery orders,
+ * The groups of a supertable or pivot are sorted by key, and so are groups by tags, unless a subquery orders,
  * joins or aggregates the rows.
  */
-export function groupOrderOf(keys: readonly Expr[], { node, scope }: Relation): AggregateOrder {
-  const isSorted = scope.isSupertable || keys.every((key) => isStoredTag(node, key));
+export function groupOrderOf(
+  keys: readonly Expr[],
+  { node, scope }: Relation,
+  isPivot = false,
+): AggregateOrder {
+  const isSorted = isPivot || scope.isSupertable || keys.every((key) => isStoredTag(node, key));
   return { groups: isSorted ? 'ascending' : 'appearance', windowsDescending: false, entries: [] };
 }
 
@@ -163,6 +167,7 @@ export function finishAggregation(
   const order = groupOrderOf(
     node.keys.map(({ expr }) => expr),
     from,
+    select.pivot !== undefined,
   );
   const isNewestFirst =
     context.dialect.hasTailNewestFirst && calls.some(({ name }) => name === 'tail');

@@ -239,11 +239,12 @@ const NAME_BYTES_MAX = 64;
 /** The most UTF-8 bytes per UTF-16 code unit. */
 const UNIT_BYTES_MAX = 3;
 
-function shortened(name: string): string {
-  if (name.length * UNIT_BYTES_MAX <= NAME_BYTES_MAX) return name;
+/** The name, cut so that it fits a column's with `spareBytes` more. */
+export function shortened(name: string, spareBytes = 0): string {
+  let end = NAME_BYTES_MAX - spareBytes;
+  if (name.length * UNIT_BYTES_MAX <= end) return name;
   const bytes = new TextEncoder().encode(name);
-  if (bytes.length <= NAME_BYTES_MAX) return name;
-  let end = NAME_BYTES_MAX;
+  if (bytes.length <= end) return name;
   while ((bytes[end]! & 0xc0) === 0x80) end--; // Never cut inside a character.
   return new TextDecoder().decode(bytes.subarray(0, end));
 }

@@ -30,6 +30,7 @@ import type { SelectParts } from './grouping.ts';
 import { expandedSelect } from './items.ts';
 import { bindFrom, type BoundFrom } from './join.ts';
 import { hasOneRow, onlyRowOf } from './only-row.ts';
+import { selectOfPivot } from './pivot.ts';
 import type { Scope } from './scope.ts';
 import { SelectBinder } from './select-binder.ts';
 import { both, isAggregated } from './syntax.ts';
@@ -134,11 +135,14 @@ function explicitOver(
     on === undefined
       ? branch
       : { ...branch, where: branch.where === undefined ? on : both(on, branch.where) };
-  const written = dialect.written?.(whole, scope) ?? whole;
+  const { pivot } = branch;
+  const plain = pivot === undefined ? whole : selectOfPivot(whole, pivot, scope, context);
+  const written = dialect.written?.(plain, scope) ?? plain;
   const axis = scope.table === undefined ? chooseTimeAxis(written, from, context) : undefined;
   if (scope.table === undefined) scope.useTime(axis?.time);
   const expanded = expandedSelect(written, scope, environment.keepColumnName, isValue, ofStars);
-  return { select: dialect.explicit(expanded, scope), axis };
+  // A pivot has the same rows and columns in all dialects.
+  return { select: pivot === undefined ? dialect.explicit(expanded, scope) : expanded, axis };
 }
 
 function inputsOf({ keys, companions, calls }: AggregateNode): Expr[] {

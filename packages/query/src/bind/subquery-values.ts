@@ -26,6 +26,10 @@ export class SubqueryValues {
     this.#results.set(select, result);
   }
 
+  resultOf(select: SelectStatement): SubqueryResult | undefined {
+    return this.#results.get(select);
+  }
+
   /**
    * The value of the expression; undefined if it must become a join. A scalar subquery is a field
    * until `inline` replaces it, so that it is compared as a column is, not converted as a literal.

@@ -8,6 +8,7 @@ import {
 import type { PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { sortRows } from './rows/sort-rows.ts';
 import { runWindowFunctions } from './window/run-window.ts';
+import { runPivot } from './operators/pivot.ts';
 import { runFill } from './operators/run-fill.ts';
 import { hashJoin } from './join/hash-join.ts';
 import { localPartials } from './merge/local-aggregate.ts';
@@ -83,6 +84,8 @@ function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Ro
       return stepped(rowStepOf(node, host.memory), read(node.input), host);
     case 'sequence':
       return stepped(new SequenceStep(node), read(node.input), host);
+    case 'pivot':
+      return runPivot(node, read(node.input), host);
     case 'fill':
       return runFill(node, read(node.input), host);
     case 'sort': {

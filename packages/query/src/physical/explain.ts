@@ -67,6 +67,8 @@ function operatorText(node: PhysicalNode): string {
       );
       return `Limit ${counts.join(', ')}${node.keys.length === 0 ? '' : `, by ${namesOf(node.input, node.keys)}`}`;
     }
+    case 'pivot':
+      return `Pivot ${node.cells.length} columns for ${nameOf(node.input, node.keyCount)}`;
     case 'sequence':
       return `Sequence of ${node.columns.at(-1)!.name}`;
     case 'fill': {

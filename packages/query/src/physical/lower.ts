@@ -24,6 +24,7 @@ import { canInline } from '../rules/lift-projection.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import { lowerAggregate } from './lower-aggregate.ts';
 import { lowerJoin } from './lower-join.ts';
+import { lowerPivot } from './lower-pivot.ts';
 import { lowerSort, pushTop } from './lower-sort.ts';
 import {
   Layout,
@@ -44,6 +45,7 @@ import { pushTableCount } from './push-table-count.ts';
 const MAX_JOINED_ROW_BYTES = 1024;
 
 const PUSH_DOWNS: readonly PushDown[] = [
+  lowerPivot,
   pushAggregate,
   pushTableCount,
   pushSeries,

@@ -4,7 +4,13 @@
  * and times between operators are ticks.
  */
 import type { Precision, TagValue } from '@tdnode/common';
-import type { AggregateFragment, Fragment, IntervalWindow, Program } from '@tdnode/contracts';
+import type {
+  AggregateFragment,
+  Condition,
+  Fragment,
+  IntervalWindow,
+  Program,
+} from '@tdnode/contracts';
 import type { JoinPeriods } from '../logical/join-periods.ts';
 import type {
   AggregateOrder,
@@ -26,6 +32,8 @@ export interface QueryPlan {
   readonly memoryBudgetBytes: number;
   /** Another where clause, or another run, changes only the scan's filter and the range of a fill. */
   readonly isReusable?: true;
+  /** The planner has asked for its result, and cannot do without it. */
+  readonly isRequired?: true;
 }
 
 export type PhysicalNode =
@@ -36,6 +44,7 @@ export type PhysicalNode =
   | Limit
   | Fill
   | Sequence
+  | Pivot
   | Sort
   | Aggregate
   | WindowFunctions
@@ -64,6 +73,8 @@ export interface Gather extends Operator {
   readonly targets: readonly PlanTarget[];
   /** The number of vgroups before a condition on tags ruled some out. */
   readonly chosenFrom?: number;
+  /** The part of the fragment's filter that is not from the where clause; the plan cache keeps it. */
+  readonly addedFilter?: Condition | undefined;
   readonly merge: { readonly kind: 'concat' } | OrderedMerge | AggregateMerge;
 }
 
@@ -110,6 +121,27 @@ export interface Sequence extends UnaryOperator {
   readonly stop: number;
   /** The column of the amount, or the program of the next value. */
   readonly step: number | Program;
+}
+
+/**
+ * Its input has the keys, then a label, then results, and at most one row for each group and label.
+ * It returns the keys and the cells of each group, in ascending order of the keys.
+ */
+export interface Pivot extends UnaryOperator {
+  readonly kind: 'pivot';
+  readonly keyCount: number;
+  /** All labels that the input can have. */
+  readonly labels: readonly TagValue[];
+  readonly cells: readonly PivotCell[];
+  /** There is a row even if the input has none. */
+  readonly hasOneGroup: boolean;
+}
+
+/** An input column, in the row whose label has this position in `labels`. */
+export interface PivotCell {
+  readonly column: number;
+  readonly label: number;
+  readonly ofNoRows: 0 | null;
 }
 
 /** In programs of operators, the colId of a column is its position in the input. */

@@ -11,21 +11,29 @@ import { DIALECTS } from '../dialect/dialects.ts';
 import { isSeries } from '../dialect/shared.ts';
 import { isVolatile } from '../logical/expr.ts';
 import type { ScanNode } from '../logical/nodes.ts';
+import { withinPermitted } from '../operators/tag-filter.ts';
 import { FragmentColumns } from '../physical/fragment-columns.ts';
 import { selectorOf, targetsOf } from '../physical/lowering.ts';
+import { inputsOf, mapGathers } from '../physical/nodes.ts';
 import type { Gather, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { scanFilterOf, type ScanFilter } from '../physical/scan-filter.ts';
 import type { PlanEnvironment, PlanTable } from '../types/metadata.ts';
 import { PreparedFilter } from './prepared-filter.ts';
 
+/** One read of the table. Only a pivot has several. */
+interface CachedLeaf {
+  readonly gather: Gather;
+  readonly fragment: RowsFragment | AggregateFragment;
+  /** Undefined if the dialect adds conditions of its own. */
+  readonly filter: PreparedFilter | undefined;
+}
+
 interface CachedPlan {
   readonly plan: QueryPlan;
-  readonly fragment: RowsFragment | AggregateFragment;
+  readonly leaves: readonly CachedLeaf[];
   readonly relation: Relation<ScanNode>;
   /** With positions and aliases resolved. */
   readonly groupBy: readonly Expression[];
-  /** Undefined if the dialect adds conditions of its own. */
-  readonly filter: PreparedFilter | undefined;
   readonly settings: Pick<PlanEnvironment, 'precision' | 'dialect' | 'timeZone' | 'historyDays'>;
 }
 
@@ -53,18 +61,29 @@ export class PlanCache {
     const table = environment.table(from.db, from.name);
     if (table === undefined || !isValid(cached, table, environment)) return undefined;
     const { where } = branch!;
-    const filter =
-      cached.filter?.bind(where, environment) ??
-      boundedStep('planning a select', () => boundFilter(cached, where, environment), maxUnits);
-    if (filter === undefined) return undefined;
-    const { plan, fragment } = cached;
-    const targets = targetsOf(table, environment, {
-      ...fragment,
-      tables: selectorOf(table),
-      filter: filter.condition,
-      scan: { columns: fragment.scan.columns, from: filter.from, to: filter.to },
-    });
-    return { ...plan, root: withTargets(plan.root, { table, targets }, filter, environment.now) };
+    const { plan, leaves } = cached;
+    const gathers: Gather[] = [];
+    let filter: ScanFilter | undefined;
+    for (const leaf of leaves) {
+      filter =
+        leaf.filter?.bind(where, environment) ??
+        boundedStep(
+          'planning a select',
+          () => boundFilter(cached, leaf, where, environment),
+          maxUnits,
+        );
+      if (filter === undefined) return undefined;
+      const { gather, fragment } = leaf;
+      const { addedFilter } = gather;
+      const targets = targetsOf(table, environment, {
+        ...fragment,
+        tables: selectorOf(table),
+        filter: addedFilter ? withinPermitted(filter.condition, addedFilter) : filter.condition,
+        scan: { columns: fragment.scan.columns, from: filter.from, to: filter.to },
+      });
+      gathers.push({ ...gather, table, targets });
+    }
+    return { ...plan, root: withGathers(plan.root, gathers, filter!, environment.now) };
   }
 
   /** Caches the plan of a select, if the planner has found it reusable. */
@@ -72,8 +91,12 @@ export class PlanCache {
     const [branch] = branches;
     const [from] = branch?.from ?? [];
     if (shape === undefined || branch === undefined || from?.kind !== 'table') return;
-    const fragment = onlyGather(plan.root)?.targets[0]?.fragment;
-    if (plan.isReusable !== true || (fragment?.kind !== 'rows' && fragment?.kind !== 'aggregate'))
+    const gathers = plan.isReusable === true ? gathersOf(plan.root) : [];
+    const fragments = gathers.map(({ targets }) => targets[0]?.fragment);
+    if (
+      gathers.length === 0 ||
+      !fragments.every((one) => one?.kind === 'rows' || one?.kind === 'aggregate')
+    )
       return;
     const relation = bindTable(from, environment);
     const written = DIALECTS[environment.dialect].written?.(branch, relation.scope) ?? branch;
@@ -81,17 +104,16 @@ export class PlanCache {
     const groupBy = isSeries(select) ? [] : select.groupBy;
     const { precision, dialect, timeZone, historyDays } = environment;
     const added = DIALECTS[dialect].where({ where: undefined, groupBy }, relation.scope);
-    this.#plans.set(shape, {
-      plan,
+    const leaves = fragments.map((fragment, at) => ({
+      gather: gathers[at]!,
       fragment: { ...fragment, shape: {} },
-      relation,
-      groupBy,
       filter:
         added === undefined
           ? new PreparedFilter(branch.where, relation, fragment.scan.columns, DIALECTS[dialect])
           : undefined,
-      settings: { precision, dialect, timeZone, historyDays },
-    });
+    }));
+    const settings = { precision, dialect, timeZone, historyDays };
+    this.#plans.set(shape, { plan, leaves, relation, groupBy, settings });
   }
 }
 
@@ -107,6 +129,7 @@ function isValid(
     table.db === planned.db &&
     (table.schemaUid ?? table.uid) === (planned.schemaUid ?? planned.uid) &&
     table.schema.version === planned.schema.version &&
+    table.rollupIntervals?.join() === planned.rollupIntervals?.join() &&
     precision === settings.precision &&
     dialect === settings.dialect &&
     historyDays === settings.historyDays &&
@@ -116,7 +139,8 @@ function isValid(
 
 /** Binds any where clause. Undefined if the cached fragment cannot take it. */
 function boundFilter(
-  { fragment, relation: { node, scope }, groupBy }: CachedPlan,
+  { relation: { node, scope }, groupBy }: CachedPlan,
+  { fragment }: CachedLeaf,
   written: Expression | undefined,
   environment: PlanEnvironment,
 ): ScanFilter | undefined {
@@ -132,22 +156,20 @@ function boundFilter(
   return columns.list.length > read.length || conditions.some(isVolatile) ? undefined : filter;
 }
 
-/** A plan without branches, for another table or user, and another time range. */
-function withTargets(
+/** A plan with other leaves, which it takes out of `gathers` in order, and another time range. */
+function withGathers(
   node: PhysicalNode,
-  leaf: Pick<Gather, 'table' | 'targets'>,
+  gathers: Gather[],
   filter: ScanFilter,
   now: number,
 ): PhysicalNode {
-  if (node.kind === 'gather') return { ...node, ...leaf };
-  if (!('input' in node)) return node;
-  const input = withTargets(node.input, leaf, filter, now);
+  if (node.kind === 'gather') return gathers.shift()!;
+  if (!('input' in node)) return mapGathers(node, () => gathers.shift()!);
+  const input = withGathers(node.input, gathers, filter, now);
   if (node.kind !== 'fill') return { ...node, input };
   return { ...node, input, range: fillRangeOf(filter, node.window, now, node.range.reachesNow) };
 }
 
-/** The leaf of a plan without branches. */
-function onlyGather(node: PhysicalNode): Gather | undefined {
-  if (node.kind === 'gather') return node;
-  return 'input' in node ? onlyGather(node.input) : undefined;
+function gathersOf(node: PhysicalNode): Gather[] {
+  return node.kind === 'gather' ? [node] : inputsOf(node).flatMap(gathersOf);
 }

@@ -56,7 +56,9 @@ export function* planJoins(
 
 /** A rollup's history reaches a join only through an aggregate below it, however few the rows are. */
 function readsRollups(root: LogicalNode): boolean {
-  return nodesOf(root).some((node) => node.kind === 'scan' && node.table.hasRollups === true);
+  return nodesOf(root).some(
+    (node) => node.kind === 'scan' && node.table.rollupIntervals !== undefined,
+  );
 }
 
 function* countRows(

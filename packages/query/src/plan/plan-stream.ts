@@ -28,6 +28,7 @@ import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 import type { PlanColumn, PlanEnvironment } from '../types/metadata.ts';
 import { timeRangeOf } from './plan-delete.ts';
+import { inputsOf } from '../physical/nodes.ts';
 import { planSelect } from './plan-select.ts';
 import { basicLayout, itemOf, listedLayout, type StreamTarget } from './stream-columns.ts';
 import {
@@ -198,7 +199,7 @@ function allowedFunctions({ branch, options }: StreamForm): FunctionDefinition[]
 /** The intervals of a select. */
 function cutterOf(select: SelectStatement, environment: PlanEnvironment): WindowCutter {
   let node = planSelect(select, environment).root;
-  while (node.kind === 'project') node = node.input;
+  while (['project', 'pivot', 'set'].includes(node.kind)) node = inputsOf(node)[0]!;
   const window =
     'merge' in node && node.merge.kind === 'aggregate' ? node.merge.shape.window : undefined;
   if (!isIntervalWindow(window)) throw invalidOperation(NEEDS_INTERVAL);

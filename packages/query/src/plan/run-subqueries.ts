@@ -1,5 +1,5 @@
-/** Runs the uncorrelated subqueries in a statement's conditions, before it is bound. */
-import { isTooComplex, TaosError } from '@tdnode/common';
+/** Runs the uncorrelated subqueries in a statement's conditions and pivots, before it is bound. */
+import { invalidOperation, isTooComplex, TaosError } from '@tdnode/common';
 import {
   expressionsOf,
   someExpression,
@@ -9,14 +9,22 @@ import {
   type Subquery,
 } from '@tdnode/sql';
 import type { BindContext, BoundQuery } from '../bind/context.ts';
+import { MAX_PIVOT_COLUMNS } from '../bind/pivot.ts';
 import { Scope } from '../bind/scope.ts';
 import { bindQueryOf, decidingRows, firstRows, literalOf, onlyColumn } from '../bind/subquery.ts';
-import type { SubqueryValues } from '../bind/subquery-values.ts';
+import type { SubqueryResult, SubqueryValues } from '../bind/subquery-values.ts';
 import { fieldsOfRow } from '../bind/syntax.ts';
+import { newField } from '../logical/expr.ts';
+import { aggregated, filtered, sorted } from '../logical/nodes.ts';
 import type { PlanOf, PlanSteps } from './plan-steps.ts';
 
 /** A subquery of `in` with more rows stays a join. */
 const MAX_LISTED = 1024;
+
+interface Found {
+  readonly expression: Subquery | InSubquery;
+  readonly isOfPivot: boolean;
+}
 
 /** Adds the results to `values`, innermost first. */
 export function* runSubqueries(
@@ -25,9 +33,13 @@ export function* runSubqueries(
   values: SubqueryValues,
   planOf: PlanOf,
 ): PlanSteps<void> {
-  const found = new Map<SelectStatement, Subquery | InSubquery>();
+  const found = new Map<SelectStatement, Found>();
   collect(select, found, new Set());
-  for (const expression of found.values()) {
+  for (const { expression, isOfPivot } of found.values()) {
+    if (isOfPivot) {
+      values.add(expression.select, yield* pivotValues(expression, context, planOf));
+      continue;
+    }
     const query = boundAlone(expression, context);
     if (query === undefined || (expression.kind === 'subquery' && literalOf(query))) continue;
     const value = expression.kind === 'exists' ? context.exprs.boolean(true) : onlyColumn(query);
@@ -40,9 +52,39 @@ export function* runSubqueries(
   }
 }
 
+/** The distinct values other than NULL, in the subquery's order if it has one, and otherwise ascending. */
+function* pivotValues(
+  subquery: Subquery | InSubquery,
+  context: BindContext,
+  planOf: PlanOf,
+): PlanSteps<SubqueryResult> {
+  const { exprs } = context;
+  const query = bindQueryOf(subquery, new Scope([]), context);
+  const expr = onlyColumn(query);
+  const field = newField('value', expr);
+  const distinct = aggregated(
+    filtered(query.node, [exprs.isNotNull(expr)], exprs),
+    [{ field, expr }],
+    [],
+  );
+  const { branches, tail = branches.at(-1)! } = subquery.select;
+  const node = sorted(
+    distinct,
+    tail.orderBy.length > 0 ? [] : [{ expr: field, descending: false }],
+  );
+  const plan = yield* planOf(firstRows(node, MAX_PIVOT_COLUMNS + 1), [field]);
+  const [rows] = (yield [{ ...plan, isRequired: true }]) ?? [];
+  if (rows === undefined || rows.length > MAX_PIVOT_COLUMNS)
+    throw invalidOperation(
+      'invalid pivot',
+      `its subquery must be a simple one, with at most ${MAX_PIVOT_COLUMNS} short values`,
+    );
+  return { type: field, values: rows.map(([first = null]) => first) };
+}
+
 function collect(
   select: SelectStatement,
-  found: Map<SelectStatement, Subquery | InSubquery>,
+  found: Map<SelectStatement, Found>,
   seen: Set<SelectStatement>,
 ): void {
   if (seen.has(select)) return;
@@ -56,7 +98,9 @@ function collect(
         if (!('select' in part)) return false;
         collect(part.select, found, seen);
         const isOfRows = part.kind === 'inSubquery' && fieldsOfRow(part.operand) !== undefined;
-        if (isCondition && !isOfRows) found.set(part.select, part);
+        const isOfPivot = branch.pivot?.lists.some(({ query }) => query === part) === true;
+        if (isOfPivot || (isCondition && !isOfRows))
+          found.set(part.select, { expression: part, isOfPivot });
         return false;
       });
     }

@@ -28,8 +28,8 @@ export interface PlanTable {
   readonly schema: Schema;
   /** Its database's precision, if that is coarser than the statement's. */
   readonly coarserPrecision?: Precision;
-  /** Only the plan of a join depends on it, so a select from one table may omit it. */
-  readonly hasRollups?: true;
+  /** The intervals of its rollups, such as `1h`, if it has any. */
+  readonly rollupIntervals?: readonly string[];
   /** The condition on the tags of the child tables that the user may read. Default: all. */
   readonly permitted?: Condition;
 }

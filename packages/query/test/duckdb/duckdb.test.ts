@@ -10,10 +10,11 @@ import { Agent, request } from 'undici';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { difference, type Row } from './compare.ts';
 import { makeDataSet, type DataSet } from './data.ts';
-import { makeCase, type Case } from './query.ts';
+import { makeCase, type Case, type Special } from './query.ts';
 
 const FIRST = Number(process.env['TDNODE_SEED'] ?? 0);
 const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500));
+const ONLY = process.env['TDNODE_ONLY'] as Special | undefined;
 /** The number of consecutive cases that share a data set. */
 const PER_DATA_SET = 500;
 const AT_ONCE = 4;
@@ -116,7 +117,7 @@ test.each(slices)('cases %i to %i', async (from, to) => {
   let [nonEmpty, ambiguous] = [0, 0];
   let lastCramped: Promise<unknown> = Promise.resolve();
   const check = async (duck: DuckDBConnection, seed: number): Promise<void> => {
-    const one = makeCase(seed);
+    const one = makeCase(seed, ONLY);
     // The last of three dnodes has no mnode, and one of the vgroups.
     const { dnodes } = seed % 2 === 0 ? single : triple;
     const run = (text: string, dnode = dnodes.at(-1)!): Promise<Row[] | string> =>

@@ -1,6 +1,7 @@
 /** A whole random query for a seed: common table expressions, then a select or a set operation. */
 import { lookupSelect } from './lookups.ts';
 import { periodSelect } from './periods.ts';
+import { pivotSelect } from './pivots.ts';
 import { original, rewritten } from './rewrites.ts';
 import { select } from './select.ts';
 import { seriesSelect } from './series.ts';
@@ -26,13 +27,19 @@ export interface Case extends Pick<Query, 'td' | 'columns' | 'orderedBy'> {
   readonly isLarge: boolean;
 }
 
-export function makeCase(seed: number): Case {
+/** The generators of one kind of query each, by the names that `TDNODE_ONLY` takes. */
+const SPECIALS = { lookups: lookupSelect, periods: periodSelect, pivots: pivotSelect };
+export type Special = keyof typeof SPECIALS;
+
+export function makeCase(seed: number, only?: Special): Case {
   const dice = new Dice(seed);
   let names = 0;
-  const theme = dice.chance(0.02) ? 'size' : dice.chance(0.3) ? 'time' : 'any';
+  const drawn = dice.chance(0.02) ? 'size' : dice.chance(0.3) ? 'time' : 'any';
+  const theme = only === undefined ? drawn : 'any';
   const isSeries = theme === 'time' && dice.chance(0.15);
-  const special =
-    theme === 'any' && dice.chance(0.2) ? dice.pick([lookupSelect, periodSelect]) : undefined;
+  const isSpecial = only !== undefined || (theme === 'any' && dice.chance(0.3));
+  const specials = only === undefined ? Object.values(SPECIALS) : [SPECIALS[only]];
+  const special = isSpecial ? dice.pick(specials) : undefined;
   const maker: Maker = {
     dice,
     dialect: !isSeries && !special && dice.chance(0.15) ? 2 : 3,

@@ -1,10 +1,13 @@
 /** Walking and rebuilding expressions. The select of a subquery is not a part of the expression around it. */
+import { selectOfRows } from './branch.ts';
 import type {
   Call,
   Expression,
   Over,
   ParameterReference,
+  PivotClause,
   SelectBranch,
+  Subquery,
   WindowClause,
 } from './query.ts';
 
@@ -102,7 +105,27 @@ export function mapClauses(branch: SelectBranch, of: Mapping): SelectBranch {
       namedWindows: namedWindows.map(({ name, over }) => ({ name, over: mapOver(over, of) })),
     }),
     ...(qualify && { qualify: of(qualify) }),
+    ...(branch.pivot && { pivot: mapPivot(branch.pivot, of) }),
   };
+}
+
+function mapPivot({ aggregates, lists, keys }: PivotClause, of: Mapping): PivotClause {
+  return {
+    aggregates: mapItems(aggregates, of),
+    lists: lists.map(({ subject, values, query }) => ({
+      subject: of(subject),
+      values: mapItems(values, of),
+      ...(query && { query: mapQuery(query, of) }),
+    })),
+    keys: mapItems(keys, of),
+  };
+}
+
+/** A mapping may replace a subquery by its value. */
+function mapQuery(query: Subquery, of: Mapping): Subquery {
+  const mapped = of(query);
+  if (mapped.kind === 'subquery') return mapped;
+  return { ...query, select: selectOfRows(['value'], [[mapped]], query) };
 }
 
 function mapWindow(window: WindowClause, of: Mapping): WindowClause {
@@ -174,7 +197,16 @@ export function expressionsOf(branch: SelectBranch): Expression[] {
   [where, having, qualify].forEach(add);
   for (const list of [groupBy, partitionBy, branch.distinctOn, branch.range]) list?.forEach(add);
   partsOfWindow(branch.window).forEach(add);
+  if (branch.pivot !== undefined) partsOfPivot(branch.pivot).forEach(add);
   return found;
+}
+
+function partsOfPivot({ aggregates, lists, keys }: PivotClause): (Expression | undefined)[] {
+  const items = [...aggregates, ...keys, ...lists.flatMap(({ values }) => values)];
+  return [
+    ...items.map(({ expression }) => expression),
+    ...lists.flatMap(({ subject, query }) => [subject, query]),
+  ];
 }
 
 function partsOfOver(over: Over | undefined): readonly Expression[] {

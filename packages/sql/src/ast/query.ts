@@ -82,7 +82,27 @@ export interface SelectBranch extends Span {
    * The branch is in parentheses, so its `order by` and `limit` are not those of the whole union.
    */
   readonly enclosed?: true;
+  /** `source pivot (…)` is a subquery `select * from source` with this clause and no other. */
+  readonly pivot?: PivotClause;
 }
+
+/** `pivot (aggregates for lists group by keys)`. */
+export interface PivotClause {
+  readonly aggregates: readonly PivotItem[];
+  readonly lists: readonly PivotList[];
+  /** Empty: all columns that the clause does not mention. */
+  readonly keys: readonly PivotItem[];
+}
+
+/** `subject in (values)`, or `subject in (query)`. */
+export interface PivotList {
+  readonly subject: Expression;
+  readonly values: readonly PivotItem[];
+  readonly query?: Subquery;
+}
+
+/** An aggregate, value or key of a pivot. */
+export type PivotItem = Pick<SelectItem, 'expression' | 'alias'>;
 
 /** One entry of the `window` clause. */
 export interface NamedWindow {

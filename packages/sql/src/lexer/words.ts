@@ -122,6 +122,7 @@ const contextual = [
   'pause',
   'pipe',
   'pipes',
+  'pivot',
   'position',
   'preceding',
   'prefix',

@@ -104,6 +104,8 @@ export class Cursor {
   operations = 0;
   /** The number of selects that enclose the current token, excluding the outermost. */
   selects = 0;
+  /** The number of pivots consumed so far. */
+  pivots = 0;
   /** The common table expressions in scope; a later one hides an earlier one of the same name. */
   commonTables: readonly CommonTable[] = [];
   /** Characters that references to common table expressions have added to the statement. */

@@ -118,7 +118,7 @@ function parseComparison(cursor: Cursor): Expression {
 }
 
 /** operation ::= sum (('||' | '&' | '|' | '^' | '<<' | '>>') sum)* */
-function parseOperation(cursor: Cursor): Expression {
+export function parseOperation(cursor: Cursor): Expression {
   return parseRun(cursor, parseSum, otherOperator);
 }
 
@@ -400,7 +400,7 @@ function parseAny(cursor: Cursor, op: Comparison, operand: Expression): Expressi
 }
 
 /** subquery ::= '(' query ')' */
-function parseSubquery(cursor: Cursor): Subquery {
+export function parseSubquery(cursor: Cursor): Subquery {
   const { start } = cursor;
   if (cursor.parseSubquery === undefined)
     cursor.fail('a value (this statement takes no subqueries)');

@@ -8,12 +8,15 @@ import { skipFunctionSchema } from '../postgres/expression.ts';
 import type { CommonTable, Cursor } from './cursor.ts';
 import { parseExpression } from './expression.ts';
 import { atFetch } from './limit.ts';
-import { atEnclosedJoin } from './lookahead.ts';
+import { atEnclosedJoin, atPivot } from './lookahead.ts';
 import { parseName, parseSigned, parseReadTableName } from './name.ts';
+import { parsePivot } from './pivot.ts';
 import { atWindow } from './windows.ts';
 
 /** The most items in one `from` clause, since joins are planned and run recursively. */
 const MAX_SOURCES = 256;
+/** A pivot nests its source without parentheses, so the limit on their depth does not count it. */
+const MAX_PIVOTS = 64;
 /**
  * Each reference to a common table expression is planned separately, so chains of them could grow
  * exponentially.
@@ -28,11 +31,40 @@ export function parseFrom(cursor: Cursor): ast.FromItem[] {
   return from;
 }
 
-/** joins ::= operand (joinType 'join' operand joinCondition)* */
+/** joins ::= operand (joinType 'join' operand joinCondition pivoted?)* */
 function parseJoins(cursor: Cursor): ast.FromItem[] {
-  const items = parseOperand(cursor);
-  while (atJoin(cursor)) append(items, parseJoin(cursor));
+  let items = parseOperand(cursor);
+  while (atJoin(cursor)) {
+    append(items, parseJoin(cursor));
+    if (atPivot(cursor)) items = parsePivoted(cursor, items);
+  }
   return items;
+}
+
+/** pivoted ::= pivot (alias names?)? */
+function parsePivoted(cursor: Cursor, from: readonly ast.FromItem[]): ast.FromItem[] {
+  if (++cursor.pivots > MAX_PIVOTS)
+    throw invalidOperation(
+      'too many nested subqueries',
+      `a statement takes at most ${MAX_PIVOTS} pivots`,
+    );
+  const pivot = cursor.nested(parsePivot);
+  const branch = { ...allFrom(from[0]!), from, pivot, end: cursor.previousEnd };
+  return [asSource(cursor, branch, parseAlias(cursor), branch.start)];
+}
+
+/** The subquery for a select that other syntax stands for. Column names may follow its alias. */
+function asSource(
+  cursor: Cursor,
+  branch: ast.SelectBranch,
+  alias: string | undefined,
+  start: number,
+): ast.FromSelect {
+  const hasNames = alias !== undefined && cursor.kind === TokenKind.LEFT_PAREN;
+  const names = hasNames && { columns: cursor.listInParens(parseName) };
+  const span = { start, end: cursor.previousEnd };
+  const select: ast.SelectStatement = { kind: 'select', branches: [branch], ...span };
+  return { kind: 'subquery', select, alias, ...names, ...span };
 }
 
 function append(items: ast.FromItem[], more: readonly ast.FromItem[]): void {
@@ -40,21 +72,22 @@ function append(items: ast.FromItem[], more: readonly ast.FromItem[]): void {
     throw invalidOperation('too many tables in from clause', `at most ${MAX_SOURCES}`);
 }
 
-/** operand ::= source | '(' joins ')' (alias names?)? — with an alias, it is `(select * from joins) alias` */
+/** operand ::= (source | enclosed) pivoted* */
 function parseOperand(cursor: Cursor): ast.FromItem[] {
-  if (!atEnclosedJoin(cursor)) return [parseSource(cursor)];
+  let items = atEnclosedJoin(cursor) ? parseEnclosed(cursor) : [parseSource(cursor)];
+  while (atPivot(cursor)) items = parsePivoted(cursor, items);
+  return items;
+}
+
+/** enclosed ::= '(' joins ')' (alias names?)? — with an alias, it is `(select * from joins) alias` */
+function parseEnclosed(cursor: Cursor): ast.FromItem[] {
   const { start } = cursor;
   cursor.next();
   const from = cursor.nested(parseJoins);
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
   const alias = parseAlias(cursor);
   if (alias === undefined) return from;
-  const names = cursor.kind === TokenKind.LEFT_PAREN && { columns: cursor.listInParens(parseName) };
-  const span = { start, end: cursor.previousEnd };
-  const branches = [{ ...allFrom(from[0]!), from }];
-  return [
-    { kind: 'subquery', select: { kind: 'select', branches, ...span }, alias, ...names, ...span },
-  ];
+  return [asSource(cursor, { ...allFrom(from[0]!), from }, alias, start)];
 }
 
 const SIDES = ['inner', 'left', 'right', 'full', 'cross'] as const;
@@ -173,6 +206,7 @@ function atClause(cursor: Cursor): boolean {
     (['range', 'every', 'window_offset'] as const).some((word) => cursor.atClause(word)) ||
     (cursor.atWord('jlimit') && cursor.peek().kind === TokenKind.INTEGER) ||
     atFetch(cursor) ||
+    atPivot(cursor) ||
     atJoin(cursor) ||
     atWindow(cursor) ||
     atSetOperator(cursor) ||

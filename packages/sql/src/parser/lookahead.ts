@@ -83,6 +83,17 @@ export function atEnclosedJoin(cursor: Cursor): boolean {
   return false;
 }
 
+/** Whether a pivot begins here. Unlike the alias `pivot (a, b)`, it has more than names in its parentheses. */
+export function atPivot(cursor: Cursor): boolean {
+  if (!cursor.atClause('pivot')) return false;
+  const lexer = cursor.forkLexer();
+  lexer.advance();
+  lexer.advance();
+  for (; !isOver(lexer) && lexer.kind !== TokenKind.RIGHT_PAREN; lexer.advance())
+    if (lexer.kind === TokenKind.LEFT_PAREN) return true;
+  return false;
+}
+
 /** After the word `case`, at a sign: whether this is `case -a when …`, and not a sum with a column named case. */
 export function atSignedSubject(cursor: Cursor): boolean {
   const { kind } = cursor;

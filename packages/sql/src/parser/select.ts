@@ -5,7 +5,7 @@
 import { invalidOperation, traitsOf } from '@tdnode/common';
 import { NO_CLAUSES, allFrom, selectOfRows, type Clauses } from '../ast/branch.ts';
 import type * as ast from '../ast/query.ts';
-import { dequote, lowerOutsideQuotes } from '../lexer/quoted.ts';
+import { lowerOutsideQuotes } from '../lexer/quoted.ts';
 import { withoutMarks } from '../lexer/bound-mark.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { parseOver } from './call-clauses.ts';
@@ -14,8 +14,9 @@ import { parseDuration, parseWindowDuration } from './duration.ts';
 import { parseExpression } from './expression.ts';
 import { atSetOperator, parseFrom } from './from.ts';
 import { parseBy, parseOrderItem } from './keys.ts';
-import { atFetch, parseLimit, parseRowLimit } from './limit.ts';
-import { parseLabel, parseName } from './name.ts';
+import { parseLimit, parseRowLimit } from './limit.ts';
+import { parseName } from './name.ts';
+import { parseResultAlias } from './result-alias.ts';
 import { atWindow, parseDurationClause, parseFill, parseWindow } from './windows.ts';
 
 /** The most selects in a union. */
@@ -258,7 +259,7 @@ function parseItem(cursor: Cursor): ast.SelectItem {
   const text = defaultColumnName(cursor, expression);
   if (cursor.start === cursor.previousEnd && /^\[[\d\s:+-]*\]$/.test(cursor.text()))
     cursor.fail('an alias; there are no subscripts, so use substr for a part of a string');
-  const alias = parseAlias(cursor);
+  const alias = atSetOperator(cursor) ? undefined : parseResultAlias(cursor);
   return { expression, alias, text, start, end: cursor.previousEnd };
 }
 
@@ -269,21 +270,6 @@ function parseItem(cursor: Cursor): ast.SelectItem {
 function defaultColumnName(cursor: Cursor, expression: ast.Expression): string {
   if (expression.kind === 'string') return expression.value;
   return lowerOutsideQuotes(withoutMarks(cursor.slice(expression.start, expression.end)));
-}
-
-/** alias ::= name — a quoted one keeps its case */
-function parseAlias(cursor: Cursor): string | undefined {
-  if (cursor.postgres) {
-    const isBare = cursor.kind === TokenKind.QUOTED_NAME || cursor.atPostgresName();
-    const isClause = atSetOperator(cursor) || cursor.atKeyword('offset') || atFetch(cursor);
-    return cursor.optionalKeyword('as') || (isBare && !isClause) ? parseLabel(cursor) : undefined;
-  }
-  if (!cursor.optionalKeyword('as') && (!cursor.atName() || atSetOperator(cursor)))
-    return undefined;
-  if (cursor.kind !== TokenKind.STRING) return parseName(cursor, 'an alias');
-  const alias = dequote(cursor.text());
-  cursor.next();
-  return alias;
 }
 
 /** key ::= reference | expression — a literal by itself is a name: `order by 1`, `group by 'a'` */

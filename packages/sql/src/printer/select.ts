@@ -66,7 +66,10 @@ function printPartition({ partitionBy, partitionAliases }: ast.SelectBranch, pri
   return `partition by ${keys.join(', ')}`;
 }
 
-function printItem({ expression, text, alias }: ast.SelectItem, print: Print): string {
+function printItem(
+  { expression, text, alias }: Omit<ast.SelectItem, 'start' | 'end'>,
+  print: Print,
+): string {
   const printed = print(expression);
   // Spaces mean nothing, but are a part of the column's name, so the item keeps its own.
   const isRespaced = text !== printed && withoutSpaces(text) === withoutSpaces(printed);
@@ -107,9 +110,31 @@ function printFrom(items: readonly ast.FromItem[], print: Print): string {
 
 function printSource(item: ast.FromItem, print: Print): string {
   return joined([
-    item.kind === 'table' ? printTableName(item) : `(${printQuery(item.select, print)})`,
+    item.kind === 'table' ? printTableName(item) : printNested(item.select, print),
     item.alias !== undefined && `as ${printName(item.alias)}`,
     item.kind === 'subquery' && item.columns && printNames(item.columns),
+  ]);
+}
+
+function printNested(select: ast.SelectStatement, print: Print): string {
+  const { from, pivot } = select.branches[0]!;
+  if (pivot === undefined) return `(${printQuery(select, print)})`;
+  const source = printFrom(from, print);
+  return `${from.length === 1 ? source : `(${source})`} pivot (${printPivot(pivot, print)})`;
+}
+
+function printPivot({ aggregates, lists, keys }: ast.PivotClause, print: Print): string {
+  const items = (list: readonly ast.PivotItem[]): string =>
+    list.map((item) => printItem({ ...item, text: '' }, print)).join(', ');
+  const printList = ({ subject, values, query }: ast.PivotList): string => {
+    const operand = subject.kind === 'column' ? print(subject) : `(${print(subject)})`;
+    return `${operand} in (${query ? printQuery(query.select, print) : items(values)})`;
+  };
+  return joined([
+    items(aggregates),
+    'for',
+    ...lists.map(printList),
+    keys.length > 0 && `group by ${items(keys)}`,
   ]);
 }
 

@@ -87,6 +87,9 @@ class Resolver<Column> {
     if (this.#visited.has(select)) return;
     this.#visited.add(select);
     for (const branch of branches) {
+      // Such a pivot groups by all other columns.
+      if (branch.pivot?.keys.length === 0)
+        this.uses.push(findIn(this.#sourcesOf(branch.from, undefined), ALL));
       for (const [at, item] of branch.from.entries()) {
         if (item.kind === 'subquery') this.visit(item.select, outer, item.columns !== undefined);
         const joined = branch.from.slice(0, at + (item.join?.sources ?? 1));
@@ -138,6 +141,8 @@ class Resolver<Column> {
     let results = this.#results.get(branch);
     if (results !== undefined) return results;
     this.#results.set(branch, (results = new Results()));
+    // A pivot passes no column through, and only the binder knows the names of its own.
+    if (branch.pivot !== undefined) return results;
     for (const { expression, alias, text } of branch.items) {
       if (alias === undefined) for (const name of namesOfCols(expression)) results.addName(name);
       const star = expandedStar(expression);
