@@ -6,6 +6,7 @@ import { conjunctsOf, isVolatile } from '../logical/expr.ts';
 import type { Expr, Exprs } from '../logical/expr.ts';
 import { filtered } from '../logical/nodes.ts';
 import type { FilterNode, LogicalNode } from '../logical/nodes.ts';
+import { isTag } from '../logical/time-axes.ts';
 import { dependsOnlyOn, splitMovable } from './rule.ts';
 import type { Rule } from './rule.ts';
 
@@ -38,9 +39,14 @@ export const pushFilter: Rule = (node, exprs) => {
       return filtered({ ...input, inputs }, kept, exprs);
     }
     case 'aggregate': {
-      // Functions of consecutive rows would see other neighbours.
-      if (input.lookBack !== undefined || input.interp !== undefined) return undefined;
-      const keys = input.keys.filter(({ expr }) => !isVolatile(expr));
+      // Such a series may span tables and groups.
+      if (input.lookBack !== undefined && !input.followsTables) return undefined;
+      // Functions of consecutive rows would see other neighbours, unless whole tables are left out.
+      const usesNeighbours = (input.lookBack ?? input.interp) !== undefined;
+      const keys = input.keys.filter(({ expr }) =>
+        usesNeighbours ? isTag(input.input, expr) : !isVolatile(expr),
+      );
+      if (usesNeighbours && keys.length === 0) return undefined;
       const inline = exprs.inliner(keys);
       const fields = keys.map(({ field }) => field);
       return belowKeys(node, fields, exprs, (pushed) => ({
@@ -48,6 +54,13 @@ export const pushFilter: Rule = (node, exprs) => {
         input: filtered(input.input, pushed.map(inline), exprs),
       }));
     }
+    case 'fill':
+      // An open range ends with the last row of any group, and without keys no group can go missing.
+      if (input.range.isOpen || input.keys.length === 0) return undefined;
+      return belowKeys(node, input.keys, exprs, (pushed) => ({
+        ...input,
+        input: filtered(input.input, pushed, exprs),
+      }));
     case 'window':
       return belowKeys(node, input.partitionBy, exprs, (pushed) => ({
         ...input,
