@@ -38,11 +38,12 @@ export interface Table {
   readonly sharesTimes: boolean;
 }
 
-/** The number of rows in each child table. No two rows of `sb` have the same time, and `se` has no tables. `sl` is large enough to spill. */
+/** The number of rows in each child table. No two rows of `sb` have the same time, and `se` has no tables. `sd` has enough rows per table for plans by tag, and `sl` is large enough to spill. */
 const SUPERTABLES = {
   sa: [12, 9, 0, 14, 1, 8, 10],
   sb: [10, 0, 12, 6, 9],
   sc: [260, 30],
+  sd: [50, 45, 90, 0, 70, 1, 50, 40, 80],
   se: [],
   sl: [900, 900, 900, 900, 900, 900],
 };
@@ -94,6 +95,12 @@ export function literalText(dice: Dice, type: Type): string {
   return (dice.between(-6, 14) / 4).toFixed(2);
 }
 
+/** `site` is unique. `g` is shared by every second, third or fourth table, which may or may not share a vgroup. */
+function deviceTags(table: number, seed: number): string {
+  const site = [...new Set(TEXTS)].map((text) => `'${text}'`)[table] ?? 'null';
+  return `${table % [3, 2, 3, 4][seed % 4]!}, ${site}`;
+}
+
 export interface DataSet {
   readonly ticksPerMs: number;
   /** The statements that create it in TDnode, in the database `db`, and in DuckDB. */
@@ -142,7 +149,8 @@ export function makeDataSet(seed: number, db: string): DataSet {
     );
     const taken = new Set<number>();
     for (const [i, size] of sizes.entries()) {
-      const [name, tags] = [parent + i, cells(TAGS, 0.25)];
+      const name = parent + i;
+      const tags = parent === 'sd' || parent === 'sl' ? deviceTags(i, seed) : cells(TAGS, 0.25);
       td.push(`create table ${db}.${name} using ${db}.${parent} tags (${tags})`);
       fill(name, size, tags, parent === 'sb' ? taken : new Set());
       duck.push(

@@ -1,9 +1,11 @@
 /**
  * Random queries that combine clauses give DuckDB's results, as generated, rewritten and prepared. Even
- * cases run on one dnode and odd ones on three. Case n is made from the seed n alone;
+ * cases run on one dnode and odd ones on three, and each also with another layout of vgroups or plans.
+ * Case n is made from the seed n alone;
  * `TDNODE_SEED` is the first case and `TDNODE_CASES` their number.
  */
 import { DuckDBInstance, DuckDBTimestampValue, type DuckDBConnection } from '@duckdb/node-api';
+import { Level } from '@tdnode/contracts';
 import { LocalCluster, type LocalDnode } from '@tdnode/testcluster';
 import { sql, isFull, NO_FAILOVER, type SqlResponse } from '@tdnode/testkit';
 import { Agent, request } from 'undici';
@@ -18,6 +20,9 @@ const ONLY = process.env['TDNODE_ONLY'] as Special | undefined;
 /** The number of consecutive cases that share a data set. */
 const PER_DATA_SET = 500;
 const AT_ONCE = 4;
+/** The cases from one split to the next, and the most times that a case is repeated during one. */
+const PER_SPLIT = 50;
+const MAX_REPEATS = 200;
 /** What does not spill, and may thus be refused for lack of memory. */
 const MUST_FIT = / over \(|median\(|string_agg|session\(|_window|\(distinct /;
 const SHOWN_FAILURES = Number(process.env['TDNODE_SHOWN'] ?? 20);
@@ -31,9 +36,21 @@ const settings = {
   ...NO_FAILOVER,
 };
 const [single, triple] = [new LocalCluster({ settings }), new LocalCluster({ settings })];
-/** Large cases and joins also run here, one at a time. They spill, and even small joins are arranged by size. */
+/** Large cases, joins and queries by device also run here, one at a time. They spill, and even small joins are arranged by size. */
 const cramped = new LocalCluster({ settings: { ...settings, queryBufferSize: 2 } });
-const clusters = [single, triple, cramped];
+/** With this memory, `sd` counts as large, so the planner looks at its tags and sends small sides to it. */
+const oneVgroup = { ...settings, maxVgroupsPerDb: 1, queryBufferSize: 12 };
+const undivided = new LocalCluster({ settings: oneVgroup });
+/** At this level, the vnodes run only scans and the lowest aggregates. */
+const central = new LocalCluster({ settings: { ...settings, maxFeatureLevel: Level.pivot - 1 } });
+/** Its two dnodes start each data set with one vgroup. */
+const splitting = new LocalCluster({ settings: oneVgroup });
+const LAYOUTS = [
+  ['in one vgroup', undivided],
+  ['without parts', central],
+  ['in split vgroups', splitting],
+] as const;
+const clusters = [single, triple, cramped, undivided, central, splitting];
 const dispatcher = new Agent();
 let instance: DuckDBInstance;
 let connections: DuckDBConnection[];
@@ -49,7 +66,7 @@ beforeAll(async () => {
   // On so few rows, optimizing takes longer than it saves.
   for (const duck of connections) await duck.run('pragma disable_optimizer');
   for (const duck of connections) await duck.run('set order_by_non_integer_literal = true');
-  for (const cluster of [...clusters, triple, triple]) await cluster.join();
+  for (const cluster of [...clusters, triple, triple, splitting]) await cluster.join();
 });
 afterAll(async () => {
   await dispatcher.close();
@@ -99,6 +116,23 @@ function isAmbiguous(result: Row[] | string): boolean {
   return typeof result === 'string' && result.includes('ambiguous time: the window could use');
 }
 
+/** Splits the vgroup with the most tables, and runs a query again and again until that is done. */
+async function duringSplit<T>(db: string, run: () => Promise<T>): Promise<T[]> {
+  const vgroups = await sql(splitting.first, `show ${db}.vgroups`);
+  const [vgId] = vgroups.toSorted((a, b) => Number(b[1]) - Number(a[1]))[0]!;
+  const split = { isOver: false };
+  const results: T[] = [];
+  const repeat = async (): Promise<void> => {
+    while (!split.isOver && results.length < MAX_REPEATS) results.push(await run());
+  };
+  const job = sql(splitting.first, `split vgroup ${Number(vgId)}`).finally(
+    () => (split.isOver = true),
+  );
+  await Promise.all([job, repeat()]);
+  expect(await sql(splitting.first, `show ${db}.vgroups`)).toHaveLength(vgroups.length + 1);
+  return results;
+}
+
 const slices: [from: number, to: number][] = [];
 for (let from = FIRST; from < END; from = slices.at(-1)![1] + 1)
   slices.push([from, Math.min(END, from - (from % PER_DATA_SET) + PER_DATA_SET) - 1]);
@@ -110,14 +144,17 @@ test.each(slices)('cases %i to %i', async (from, to) => {
   for (const statement of data.duck) await connections[0]!.run(statement);
   for (const { first } of clusters) for (const statement of data.td) await sql(first, statement);
   expect(await sql(single.first, `show ${db}.vgroups`)).toHaveLength(3);
+  expect(await sql(undivided.first, `show ${db}.vgroups`)).toHaveLength(1);
   for (const dnode of triple.dnodes)
     expect((await triple.stateOf(dnode))?.vnodes).toBeGreaterThan(0);
 
   const failed: number[] = [];
   let [nonEmpty, ambiguous] = [0, 0];
   let lastCramped: Promise<unknown> = Promise.resolve();
+  let lastSplit: Promise<(Row[] | string)[]> = Promise.resolve([]);
   const check = async (duck: DuckDBConnection, seed: number): Promise<void> => {
-    const one = makeCase(seed, ONLY);
+    const startsSplit = seed % PER_SPLIT === 0;
+    const one = makeCase(seed, ONLY ?? (startsSplit ? 'devices' : undefined));
     // The last of three dnodes has no mnode, and one of the vgroups.
     const { dnodes } = seed % 2 === 0 ? single : triple;
     const run = (text: string, dnode = dnodes.at(-1)!): Promise<Row[] | string> =>
@@ -129,12 +166,19 @@ test.each(slices)('cases %i to %i', async (from, to) => {
       const again = (): Promise<Row[] | string> => run(one.td);
       results.set('prepared', results.get('as generated')!.then(again).then(again));
     }
+    const [layout, other] = LAYOUTS[seed % LAYOUTS.length]!;
+    results.set(layout, run(one.td, other.dnodes.at(-1)));
+    if (startsSplit) {
+      lastSplit = lastSplit.then(() => duringSplit(db, () => run(one.td, splitting.dnodes.at(-1))));
+      for (const [at, rows] of (await lastSplit).entries())
+        results.set(`during a split, run ${at}`, Promise.resolve(rows));
+    }
     const answer =
       one.duck === undefined
         ? results.get('as generated')!
         : duckRows(duck, one.duck).catch((error: unknown) => `DuckDB refused: ${String(error)}`);
     const crampedResult =
-      one.isLarge || / join |exists| in \(select/.test(one.td)
+      one.isLarge || one.isByDevice || / join |exists| in \(select/.test(one.td)
         ? lastCramped.then(() => run(seed % 4 < 2 ? one.td : one.rewritten, cramped.first))
         : undefined;
     if (crampedResult !== undefined) {

@@ -1,4 +1,5 @@
 /** A whole random query for a seed: common table expressions, then a select or a set operation. */
+import { deviceSelect } from './devices.ts';
 import { lookupSelect } from './lookups.ts';
 import { periodSelect } from './periods.ts';
 import { pivotSelect } from './pivots.ts';
@@ -25,10 +26,17 @@ export interface Case extends Pick<Query, 'td' | 'columns' | 'orderedBy'> {
   readonly duck: string | undefined;
   /** Whether it may read enough rows to spill. */
   readonly isLarge: boolean;
+  /** Whether most of its work goes table by table. */
+  readonly isByDevice: boolean;
 }
 
 /** The generators of one kind of query each, by the names that `TDNODE_ONLY` takes. */
-const SPECIALS = { lookups: lookupSelect, periods: periodSelect, pivots: pivotSelect };
+const SPECIALS = {
+  devices: deviceSelect,
+  lookups: lookupSelect,
+  periods: periodSelect,
+  pivots: pivotSelect,
+};
 export type Special = keyof typeof SPECIALS;
 
 export function makeCase(seed: number, only?: Special): Case {
@@ -37,8 +45,9 @@ export function makeCase(seed: number, only?: Special): Case {
   const drawn = dice.chance(0.02) ? 'size' : dice.chance(0.3) ? 'time' : 'any';
   const theme = only === undefined ? drawn : 'any';
   const isSeries = theme === 'time' && dice.chance(0.15);
-  const isSpecial = only !== undefined || (theme === 'any' && dice.chance(0.3));
-  const specials = only === undefined ? Object.values(SPECIALS) : [SPECIALS[only]];
+  const isSpecial = only !== undefined || (theme === 'any' && dice.chance(0.45));
+  const specials =
+    only === undefined ? [deviceSelect, ...Object.values(SPECIALS)] : [SPECIALS[only]];
   const special = isSpecial ? dice.pick(specials) : undefined;
   const maker: Maker = {
     dice,
@@ -70,7 +79,8 @@ export function makeCase(seed: number, only?: Special): Case {
     columns: query.columns,
     orderedBy: query.orderedBy,
     dialect: maker.dialect,
-    isLarge: theme === 'size',
+    isLarge: theme === 'size' || / from sl\b/.test(td),
+    isByDevice: special === deviceSelect,
   };
 }
 

@@ -12,7 +12,12 @@ export function direction(dice: Dice): Sql {
 }
 
 /** Functions that depend on the order of peers are used only if `key` tells all rows apart. `isBare`: only columns, no expressions. */
-export function windowCall(site: Site, key: readonly Value[] | undefined, isBare: boolean): Value {
+export function windowCall(
+  site: Site,
+  key: readonly Value[] | undefined,
+  isBare: boolean,
+  partition?: readonly Value[],
+): Value {
   const { maker } = site;
   const { dice } = maker;
   const value = (): Value => (isBare ? anyColumn(site) : anyValue(site));
@@ -20,7 +25,10 @@ export function windowCall(site: Site, key: readonly Value[] | undefined, isBare
     const argument = anyColumn(site);
     return isBare ? typed(argument.type, sql`max(${argument})`) : aggregateCall(site);
   };
-  const partitionBy = clause('partition by', dice.several(0, dice.chance(0.2) ? 2 : 1, value));
+  const partitionBy = clause(
+    'partition by',
+    partition ?? dice.several(0, dice.chance(0.2) ? 2 : 1, value),
+  );
   const over = (keys: readonly Value[], frame: Sql | string = ''): Sql =>
     sql`over (${partitionBy}${clause(
       'order by',
