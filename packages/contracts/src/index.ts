@@ -2,16 +2,12 @@ export * from './call.ts';
 export * from './changes.ts';
 export * from './failure.ts';
 export type * from './fragment/condition.ts';
-export {
-  NO_INPUT,
-  TIME_INPUT,
-  fragment as fragmentShape,
-  runnableFragment,
-  tableRows,
-} from './fragment/fragment.ts';
+export { NO_INPUT, TIME_INPUT, fragment as fragmentShape } from './fragment/fragment.ts';
 export type * from './fragment/fragment.ts';
 export * from './fragment/function-names.ts';
+export type * from './fragment/operators.ts';
 export type * from './fragment/program.ts';
+export * from './fragment/runnable.ts';
 export type * from './fragment/window.ts';
 export * from './levels.ts';
 export * from './limits.ts';

@@ -191,6 +191,8 @@ export const Level = {
   // Release 0.6.0
   /** Partial states tell a sum of opposite infinities from no sum, and `spread` keeps 64 bits. */
   exactStates: 39,
+  /** Vnodes run the operators of a plan that keep tables apart. */
+  planParts: 39,
   /** Selects plan from cached metadata, under leases that the mnode recalls. */
   readLeases: 39,
   /** The mnode knows which tag values each vgroup may have. */

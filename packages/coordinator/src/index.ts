@@ -11,7 +11,7 @@ export type { DataService, QueryResult } from './data-service.ts';
 export { firstColumnStrings } from './select/first-column-strings.ts';
 export { Audit } from './access/audit.ts';
 export { recordedText } from './access/recorded-text.ts';
-export type { MergePort, SpillFolder } from './merge/merge-port.ts';
+export type { MergePort } from './merge/merge-port.ts';
 export type { FromMerge } from './merge/protocol.ts';
 export { MergeService } from './merge/merge-service.ts';
 export { MergeThreads } from './merge/merge-threads.ts';

@@ -24,7 +24,7 @@ export type {
   PlanEnvironment,
   PlanTable,
 } from './types/metadata.ts';
-export { isPassedThrough, partsOfPlan, targetsOfPlan } from './physical/nodes.ts';
+export { isPassedThrough, branchesOfPlan, targetsOfPlan } from './physical/nodes.ts';
 export type { PlanTarget, QueryPlan } from './physical/nodes.ts';
 export { windowCutter } from './operators/window.ts';
 export { windowOfRollup } from './rollup/fit.ts';
@@ -34,6 +34,14 @@ export { useRollups, type TableHistoryRead } from './rollup/use-rollups.ts';
 export { sumOrNull } from './functions/sum.ts';
 export { runFragment, type RunFragment } from './exec/fragment/run-fragment.ts';
 export { canMergeSynchronously, mergeSynchronously } from './exec/merge/merge-synchronously.ts';
+export { runPart, type AsyncSlice, type PartServices } from './exec/part/run-part.ts';
+export { distribute, type DistributedPlan } from './distribute/distribute.ts';
+export {
+  findSpan,
+  findUsefulSpan,
+  type TagQuestion,
+  type TagSpan,
+} from './distribute/tag-spans.ts';
 export { runPlan } from './exec/run-plan.ts';
 export type { PlanHost } from './exec/host/plan-host.ts';
 export { planGrantCondition } from './plan/plan-grant.ts';

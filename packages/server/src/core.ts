@@ -122,7 +122,7 @@ async function openBase(
     disks: disks.all,
     secondaryDirs: disks.secondaryDirs,
     mountPoint: disks.mountPoint,
-    startEngines: (options) => threads.startEngines(options),
+    startEngines: (options) => threads.startEngines({ ...options, spill: spillFolderOf(config) }),
     cores,
     pool,
     ledger: memory.ledger,

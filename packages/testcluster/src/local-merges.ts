@@ -1,20 +1,16 @@
 import {
   ErrorCode,
-  ScratchDisk,
   StopController,
   TaosError,
+  spillDisk,
   type FileSystem,
   type Logger,
   type ResourcePool,
+  type ScratchDisk,
+  type SpillFolder,
 } from '@tdnode/common';
 import { failureOf } from '@tdnode/contracts';
-import {
-  MergeService,
-  MergeThreads,
-  type MergePort,
-  type SpillFolder,
-  type FromMerge,
-} from '@tdnode/coordinator';
+import { MergeService, MergeThreads, type MergePort, type FromMerge } from '@tdnode/coordinator';
 
 /** Runs large plans and merges on this thread, through the messages of a merge thread. */
 export function localMerges(
@@ -22,7 +18,7 @@ export function localMerges(
   spill: SpillFolder & { readonly fs: FileSystem },
   logger: Logger,
 ): MergeThreads {
-  const disk = pool.capBytes('disk') === 0 ? undefined : new ScratchDisk(spill);
+  const disk = spillDisk(pool, spill, spill.fs);
   return new MergeThreads(logger, () => localPort(pool, disk), pool, disk);
 }
 

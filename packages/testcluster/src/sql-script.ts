@@ -13,7 +13,7 @@ import {
   type Precision,
   type SqlDialect,
 } from '@tdnode/common';
-import { BUILD_LEVEL, Level, fragmentShape, type VnodeService } from '@tdnode/contracts';
+import { BUILD_LEVEL, Level, runnableFragment, type VnodeService } from '@tdnode/contracts';
 import type { Coordinator } from '@tdnode/coordinator';
 import { ManualClock, MemoryFileSystem, type ScriptCommand } from '@tdnode/testkit';
 import { DirectServer } from './direct-server.ts';
@@ -182,9 +182,8 @@ function* generateInserts(clause: string, rows: number): Generator<string> {
 /** Passes fragments through their encoding, which throws for anything above `level`. */
 function withEncodedFragments(vnodes: VnodeService, level: number): VnodeService {
   const query: VnodeService['query'] = (request) => {
-    if (request.fragment.kind === 'counted') return vnodes.query(request);
-    const bytes = encode(fragmentShape, request.fragment, level);
-    return vnodes.query({ ...request, fragment: decode(fragmentShape, bytes, level) });
+    const bytes = encode(runnableFragment, request.fragment, level);
+    return vnodes.query({ ...request, fragment: decode(runnableFragment, bytes, level) });
   };
   return { ...vnodes, query };
 }

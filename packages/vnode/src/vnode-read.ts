@@ -1,7 +1,7 @@
 /** The read path of a vnode: the streaming calls, which run fragments, feeds and digests. */
 import { ErrorCode, TaosError, typeName } from '@tdnode/common';
 import type { RunnableFragment } from '@tdnode/contracts';
-import { storedColumns, type RunFragment } from '@tdnode/query';
+import { runPart, storedColumns, type PartServices, type RunFragment } from '@tdnode/query';
 import { runDigest } from './digest/run-digest.ts';
 import type { EngineRead, PackedQuery } from './engine/engine-calls.ts';
 import { readFeed } from './feed/read-feed.ts';
@@ -11,18 +11,24 @@ import { findWidenedColumn } from './meta/widened-column.ts';
 import { unpackFragment } from './packed-fragment.ts';
 import { ListedScan, VnodeScan } from './vnode-scan.ts';
 import type { Vnode } from './vnode.ts';
+import type { RunningFragment } from './engine/fragment-runner.ts';
 
-/** Yields the frames of a streaming call, and undefined where other work may run. */
+/** What runs fragments and parts for one streaming call. */
+export interface ReadServices extends PartServices {
+  readonly runFragment: RunFragment;
+}
+
+/** Yields the frames of a streaming call. */
 export function* readVnode(
   vnode: Vnode,
   read: EngineRead,
-  runFragment: RunFragment,
-): Generator<Uint8Array | undefined> {
+  services: ReadServices,
+): RunningFragment {
   if (vnode.openError !== undefined) throw vnode.openError;
   const { tables } = vnode.meta;
   const scan = tables.beginScan();
   try {
-    yield* framesOf(vnode, read, runFragment);
+    yield* framesOf(vnode, read, services);
   } catch (error) {
     vnode.healer.noteError(error);
     throw error;
@@ -34,13 +40,13 @@ export function* readVnode(
 function framesOf(
   vnode: Vnode,
   { method, request }: EngineRead,
-  runFragment: RunFragment,
-): Generator<Uint8Array | undefined> {
+  services: ReadServices,
+): RunningFragment {
   switch (method) {
     case 'query':
-      return readRows(vnode, request, runFragment);
+      return readRows(vnode, request, services);
     case 'feed':
-      return readFeed(vnode, request, runFragment);
+      return readFeed(vnode, request, services.runFragment);
     case 'digest':
       return runDigest(vnode.readViews, request, vnode.clock);
   }
@@ -55,20 +61,22 @@ function framesOf(
 function* readRows(
   vnode: Vnode,
   { fragment, lastSplit = 0, readsExpired, tables }: PackedQuery,
-  runFragment: RunFragment,
-): Generator<Uint8Array | undefined> {
+  services: ReadServices,
+): RunningFragment {
   const { marks } = vnode.meta;
   if (marks.lastSplit < lastSplit && vnode.replica.role !== 'master') throw vnode.redirect();
-  const unpacked = unpackFragment(fragment);
-  requirePlannedTypes(vnode.meta, unpacked);
+  const work = unpackFragment(fragment);
+  const source = work.kind === 'part' ? work.source : work;
+  requirePlannedTypes(vnode.meta, source);
   const scan =
     tables === undefined
       ? new VnodeScan(vnode, lastSplit, readsExpired)
       : new ListedScan(vnode, tables, lastSplit, readsExpired);
-  for (const batch of runFragment(unpacked, scan)) {
+  const batches = services.runFragment(source, scan);
+  for (const batch of work.kind === 'part' ? runPart(work, batches, services) : batches) {
     if (marks.purgedSplit > lastSplit) break;
     yield batch;
-    requirePlannedTypes(vnode.meta, unpacked);
+    requirePlannedTypes(vnode.meta, source);
   }
   if (marks.purgedSplit > lastSplit) throw outdatedPlacement(marks.purgedSplit);
 }

@@ -68,13 +68,23 @@ export function sessionsAreFull(growth: Growth): TaosError | undefined {
   return isFull ? full(held.byAll, NAMES[resource]) : undefined;
 }
 
+const QUEUE_TIMEOUT = '(queueTimeout)';
+
+/** Whether work has failed for its own need of memory or temporary space, and not by waiting for others. */
+export function isTooLarge(error: unknown): boolean {
+  if (!(error instanceof TaosError) || error.detail?.includes(QUEUE_TIMEOUT) === true) return false;
+  return (
+    error.code === ErrorCode.QRY_NOT_ENOUGH_BUFFER || error.code === ErrorCode.QRY_NO_DISKSPACE
+  );
+}
+
 /** The error of work whose turn has not come in time. It names the limit that is fuller. */
 export function waitedTooLong(pool: ResourcePool, resource: Resource, { user }: Owner): TaosError {
   const userShare = isMemory(resource) ? pool.memoryOf(user) / pool.userCapBytes : 0;
   const share = pool.takenBytes(resource) / pool.limitBytes(resource);
   const name = userShare > share ? USER_MEMORY : NAMES[resource];
   return refused(
-    `the request waited ${pool.maxWaitMs / 1000} s (queueTimeout) for ${name}: retry later, or close results, statements or consumers`,
+    `the request waited ${pool.maxWaitMs / 1000} s ${QUEUE_TIMEOUT} for ${name}: retry later, or close results, statements or consumers`,
   );
 }
 

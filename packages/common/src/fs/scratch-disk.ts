@@ -4,6 +4,7 @@ import type { Claim } from '../accounts/claim.ts';
 import { ErrorCode } from '../errors/codes.ts';
 import { TaosError } from '../errors/taos-error.ts';
 import type { FileHandle, FileSystem } from './file-system.ts';
+import type { ResourcePool } from '../accounts/resource-pool.ts';
 
 /** An append-only temporary file with random reads. */
 export interface ScratchFile {
@@ -27,6 +28,18 @@ export interface ScratchDiskOptions {
   readonly reserveBytes: number;
   /** The free bytes below which a data folder, which may share the disk, refuses writes. */
   readonly dataReserveBytes?: number;
+}
+
+/** The folder of temporary files, in a form that can be passed to a thread. */
+export type SpillFolder = Omit<ScratchDiskOptions, 'fs'>;
+
+/** Returns the disk of temporary files, or undefined if `maxTmpDirGB` allows none. */
+export function spillDisk(
+  pool: ResourcePool,
+  spill: SpillFolder,
+  fs: FileSystem,
+): ScratchDisk | undefined {
+  return pool.capBytes('disk') === 0 ? undefined : new ScratchDisk({ ...spill, fs });
 }
 
 /** Free space is checked each time a file has grown by this much. */

@@ -18,17 +18,16 @@ import {
   type TypeOf,
 } from '@tdnode/codec';
 import { Level } from '../levels.ts';
-import { MAX_LARGE_BYTES } from '../limits.ts';
 import { feedHistory } from '../services/feed-position.ts';
 import { rollupBase } from '../services/rollups.ts';
-import { batchOf, precision, sqlType, tagValue } from '../values.ts';
+import { precision, sqlType, tagValue } from '../values.ts';
 import { condition } from './condition.ts';
 import { aggregateName } from './function-names.ts';
 import { program } from './program.ts';
 import { intervalWindow, window } from './window.ts';
 
 /** An inclusive range of stored timestamps; empty if `from > to`. */
-const bounds = { from: f64, to: f64 };
+export const bounds = { from: f64, to: f64 };
 /** A range of time. */
 export const timeRange = struct(bounds);
 export type TimeRange = TypeOf<typeof timeRange>;
@@ -236,7 +235,21 @@ const common = {
   shape: transient<object>(),
 };
 
-const operators = {
+const aggregated = {
+  functions: list(functionCall),
+  groupBy: list(groupKey),
+  window: maybe(window),
+  /** Values returned from the row that a selector picks. */
+  companions: list(groupKey),
+  /** The index of that selector; -1 without companions. */
+  companionOf: f64,
+};
+/** What the fragments of an aggregate have in common. */
+export const aggregateShape = struct(aggregated);
+export type AggregateShape = TypeOf<typeof aggregateShape>;
+
+/** The kinds of fragments. */
+export const fragments = {
   /** Projected rows. Without an order they come table by table; with one, the last output is the key. */
   rows: variant(0, {
     ...common,
@@ -291,13 +304,7 @@ const operators = {
   aggregate: variant(4, {
     ...common,
     scan,
-    functions: list(functionCall),
-    groupBy: list(groupKey),
-    window: maybe(window),
-    /** Values returned from the row that a selector picks. */
-    companions: list(groupKey),
-    /** The index of that selector; -1 without companions. */
-    companionOf: f64,
+    ...aggregated,
     /** Set if the functions are `interp`, which take values at points in time. */
     interp: maybe(interpolation),
     /** Calls continue from each table's last value before the scanned range. */
@@ -311,8 +318,11 @@ const operators = {
   }),
 };
 
-/** The part of a plan that runs in vnodes. */
-export const fragment = union(operators);
+/** A fragment that is known to be an aggregate. */
+export const aggregateFragment = union({ aggregate: fragments.aggregate });
+
+/** A leaf of a plan, which reads the tables of one vnode. */
+export const fragment = union(fragments);
 export type Fragment = TypeOf<typeof fragment>;
 
 export type RowsFragment = Member<Fragment, 'rows'>;
@@ -320,37 +330,3 @@ export type SeriesFragment = Member<Fragment, 'series'>;
 export type TagsFragment = Member<Fragment, 'tags'>;
 export type CountTablesFragment = Member<Fragment, 'count-tables'>;
 export type AggregateFragment = Member<Fragment, 'aggregate'>;
-
-/** What is read of some supertables whose columns and tags have the same ids and types. */
-const supertableGroup = struct({
-  uids: list(f64),
-  /** On tags only. */
-  filter: maybe(condition),
-  columns: list(struct({ colId: f64, type: sqlType })),
-  tags: list(struct({ colId: f64, type: sqlType })),
-});
-export type SupertableGroup = TypeOf<typeof supertableGroup>;
-
-/** Consecutive rows of one child table: their stored times, then the columns of its group. */
-export const tableRows = struct({
-  supertableUid: f64,
-  tags: list(tagValue),
-  batch: batchOf(MAX_LARGE_BYTES, { isTrusted: false }),
-});
-export type TableRows = TypeOf<typeof tableRows>;
-
-/** A fragment of a plan, or one of two others that a vnode runs in the same way. */
-export const runnableFragment = union({
-  ...operators,
-  /** The rows of many supertables. Each frame is a sequence of `tableRows` instead of a batch. */
-  supertables: variant(
-    254,
-    { ...bounds, groups: list(supertableGroup), memoryBudgetBytes: f64 },
-    { since: Level.supertablesFragment },
-  ),
-  /** For `explain analyze`: its last batch is a row of scan counters. */
-  counted: variant(255, { fragment }),
-});
-export type RunnableFragment = TypeOf<typeof runnableFragment>;
-export type SupertablesFragment = Member<RunnableFragment, 'supertables'>;
-export type CountedFragment = Member<RunnableFragment, 'counted'>;

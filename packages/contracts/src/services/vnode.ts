@@ -21,7 +21,7 @@ import {
 import type { VgId } from '@tdnode/common';
 import { call, service, stream } from '../call.ts';
 import { condition } from '../fragment/condition.ts';
-import { runnableFragment } from '../fragment/fragment.ts';
+import { runnableFragment } from '../fragment/runnable.ts';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import {

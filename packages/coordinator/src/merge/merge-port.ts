@@ -4,23 +4,13 @@
  */
 import { Worker } from 'node:worker_threads';
 import {
-  ScratchDisk,
-  nodeFileSystem,
-  threadEntry,
   reportIfBug,
+  threadEntry,
   type PoolHandle,
   type ResourcePool,
+  type SpillFolder,
 } from '@tdnode/common';
 import type { FromMerge, ToMerge } from './protocol.ts';
-
-/** The folder that sorts spill to. */
-export interface SpillFolder {
-  readonly folder: string;
-  /** The bytes to leave free on its disk. */
-  readonly reserveBytes: number;
-  /** The bytes that paused results leave free, if that is more. */
-  readonly dataReserveBytes?: number;
-}
 
 /** The `workerData` of a merge thread. */
 export interface MergeThreadData {
@@ -71,11 +61,4 @@ export function startMergeThread(pool: ResourcePool, spill: SpillFolder): MergeP
       void worker.terminate();
     },
   };
-}
-
-/** Returns the disk of temporary files, or undefined if `maxTmpDirGB` allows none. */
-export function spillDisk(pool: ResourcePool, spill: SpillFolder): ScratchDisk | undefined {
-  return pool.capBytes('disk') === 0
-    ? undefined
-    : new ScratchDisk({ fs: nodeFileSystem, ...spill });
 }

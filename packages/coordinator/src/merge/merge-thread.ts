@@ -1,8 +1,8 @@
 /** The entry point of a merge thread: connects a `MergeService` to the parent port. */
 import { setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import { ResourcePool, assert, collectWhenTight } from '@tdnode/common';
-import { spillDisk, type MergeThreadData } from './merge-port.ts';
+import { ResourcePool, assert, collectWhenTight, nodeFileSystem, spillDisk } from '@tdnode/common';
+import type { MergeThreadData } from './merge-port.ts';
 import { MergeService } from './merge-service.ts';
 import type { ToMerge } from './protocol.ts';
 
@@ -11,15 +11,23 @@ import type { ToMerge } from './protocol.ts';
  * Linux, where priority is per thread instead of per process.
  */
 const NICENESS = 5;
+/** How long after its last query the thread frees that query's memory. */
+const COLLECT_AFTER_MS = 1000;
 
 const port = parentPort;
 assert(port !== null, 'merge-thread is the entry of a worker thread');
 if (process.platform === 'linux') setPriority(0, NICENESS);
 const { handle, spill } = workerData as MergeThreadData;
 const pool = new ResourcePool(handle);
-const disk = spillDisk(pool, spill);
+const disk = spillDisk(pool, spill, nodeFileSystem);
+let collection: NodeJS.Timeout | undefined;
 const service = new MergeService({
-  post: (message, transfer) => port.postMessage(message, transfer as ArrayBuffer[]),
+  post: (message, transfer) => {
+    port.postMessage(message, transfer as ArrayBuffer[]);
+    clearTimeout(collection);
+    if (message.kind === 'answer' && message.isLast)
+      collection = setTimeout(() => globalThis.gc?.(), COLLECT_AFTER_MS);
+  },
   pool,
   ...(disk === undefined ? {} : { newFile: (account) => disk.newFile(account) }),
 });

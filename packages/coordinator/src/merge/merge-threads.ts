@@ -4,30 +4,35 @@ import {
   PAGE_BYTES,
   TaosError,
   decodeOwnBatch,
+  nodeFileSystem,
+  spillDisk,
   type Account,
   type Batch,
   type Logger,
   type ResourcePool,
   type ScratchDisk,
+  type SpillFolder,
 } from '@tdnode/common';
 import { errorOf } from '@tdnode/contracts';
 import type { QueryPlan } from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
 import { InputForwarder } from './input-forwarder.ts';
-import { spillDisk, startMergeThread, type MergePort, type SpillFolder } from './merge-port.ts';
+import { startMergeThread, type MergePort } from './merge-port.ts';
 import type { PlanInputs } from './plan-inputs.ts';
 import type { PlanRequest } from './planning.ts';
 import { CREDIT_STEP, type FromMerge } from './protocol.ts';
 
 /** The memory that a thread takes. */
 const THREAD_BYTES = 15 * 1024 * 1024;
-/** How long an idle thread is kept. */
+/** How long an idle thread is kept, unless it is the last one and memory is plentiful. */
 const IDLE_MS = 10_000;
-/** A thread that received more input than this is not reused, so that its memory is freed. */
+/** While memory is short, a thread that received more input than this ends, which frees all of it at once. */
 const MAX_REUSE_BYTES = 32 * 1024 * 1024;
 
 /** The size of a plan in memory, as a multiple of its serialized form. */
 const PLAN_EXPANSION = 3;
+
+type MemoryState = Pick<ResourcePool, 'isNearlyFull' | 'pressure'>;
 
 interface Thread {
   readonly port: MergePort;
@@ -41,7 +46,8 @@ type Job = PlanRequest | { readonly plan: QueryPlan; readonly inputs: PlanInputs
 
 /**
  * A pool of threads for large plans and merges, one query per thread. The main thread stays responsive,
- * terminating a thread frees all its memory, and a full heap fails only that query.
+ * terminating a thread frees all its memory, and a full heap fails only that query. One idle
+ * thread is kept for its compiled code, since a new one is several times slower at first.
  *
  * Only a few threads compute at once, and other queries wait for the resource `threads`. A thread
  * gives that back with its first result batch, because it then runs at its client's pace. Slow
@@ -53,12 +59,12 @@ export class MergeThreads {
   readonly #logger: Logger;
   readonly #start: () => MergePort;
   readonly #idle: Thread[] = [];
-  readonly #memory: { readonly isNearlyFull: boolean };
+  readonly #memory: MemoryState;
 
   constructor(
     logger: Logger,
     start: () => MergePort,
-    memory = { isNearlyFull: false },
+    memory: MemoryState = { isNearlyFull: false, pressure: 0 },
     disk?: ScratchDisk,
   ) {
     this.disk = disk;
@@ -73,7 +79,7 @@ export class MergeThreads {
       logger,
       () => startMergeThread(pool, spill),
       pool,
-      spillDisk(pool, spill),
+      spillDisk(pool, spill, nodeFileSystem),
     );
   }
 
@@ -113,7 +119,7 @@ export class MergeThreads {
   /** Ends the idle threads. */
   close(): void {
     for (const { port, idleTimer } of this.#idle.splice(0)) {
-      clearTimeout(idleTimer);
+      clearInterval(idleTimer);
       port.terminate();
     }
   }
@@ -121,7 +127,7 @@ export class MergeThreads {
   /** Runs the job on an idle or new thread, and yields the encoded result. */
   async *#runOnThread(job: Job, account: Account): AsyncGenerator<Uint8Array> {
     const thread = this.#idle.pop() ?? this.#startThread();
-    clearTimeout(thread.idleTimer);
+    clearInterval(thread.idleTimer);
     const { port } = thread;
     const taken = (count: number): void => port.post({ kind: 'credit', count }, []);
     const output = new BatchQueue({ taken }, CREDIT_STEP);
@@ -150,8 +156,13 @@ export class MergeThreads {
     } finally {
       account.removeEventListener('abort', onAbort);
       forwarder?.end();
-      this.#release(thread, isDone && (forwarder?.sentBytes ?? 0) <= MAX_REUSE_BYTES);
+      const isLarge = (forwarder?.sentBytes ?? 0) > MAX_REUSE_BYTES;
+      this.#release(thread, isDone && !(isLarge && this.#isMemoryShort));
     }
+  }
+
+  get #isMemoryShort(): boolean {
+    return this.#memory.isNearlyFull || this.#memory.pressure > 0;
   }
 
   #startThread(): Thread {
@@ -165,6 +176,7 @@ export class MergeThreads {
 
   #release(thread: Thread, isKept: boolean): void {
     const forget = (): void => {
+      clearInterval(thread.idleTimer);
       const at = this.#idle.indexOf(thread);
       if (at >= 0) this.#idle.splice(at, 1);
     };
@@ -174,7 +186,8 @@ export class MergeThreads {
       return;
     }
     this.#idle.push(thread);
-    thread.idleTimer = setTimeout(() => {
+    thread.idleTimer = setInterval(() => {
+      if (this.#idle.length === 1 && !this.#isMemoryShort) return;
       forget();
       thread.port.terminate();
     }, IDLE_MS).unref();

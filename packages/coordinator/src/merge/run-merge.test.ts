@@ -22,7 +22,7 @@ import { failureOf } from '@tdnode/contracts';
 import { QueryMemory, planSelect, type PlanEnvironment, type PlanHost } from '@tdnode/query';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import { MemoryFileSystem, until } from '@tdnode/testkit';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { MergePort } from './merge-port.ts';
 import { BatchQueue } from './batch-queue.ts';
 import { MergeService } from './merge-service.ts';
@@ -82,7 +82,8 @@ class Ports {
 
 class World {
   readonly ports = new Ports();
-  readonly merges = new MergeThreads(silentLogger, this.ports.start);
+  readonly memory = { isNearlyFull: false, pressure: 0 };
+  readonly merges = new MergeThreads(silentLogger, this.ports.start, this.memory);
   readonly abort = new AbortController();
   open = 0;
 
@@ -165,6 +166,18 @@ test('a thread that exits fails only its own query', async () => {
   await expect(world.rows(host)).rejects.toMatchObject({ code: ErrorCode.QRY_APP_ERROR });
   await expect(world.rows(world.host(60))).resolves.toHaveLength(90 * BATCH_ROWS);
   expect(world.ports.started).toBe(2);
+});
+
+test('one idle thread is kept until memory is short', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const world = new World();
+  await Promise.all([world.rows(world.host(60)), world.rows(world.host(60))]);
+  vi.advanceTimersByTime(3_600_000);
+  expect(world.ports).toMatchObject({ started: 2, ended: 1 });
+  world.memory.pressure = 0.1;
+  vi.advanceTimersByTime(10_000);
+  expect(world.ports.ended).toBe(2);
 });
 
 test('an idle thread that exits is not reused', async () => {

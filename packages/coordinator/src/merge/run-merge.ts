@@ -1,7 +1,7 @@
 import type { Account, Batch } from '@tdnode/common';
 import {
   isPassedThrough,
-  partsOfPlan,
+  branchesOfPlan,
   runPlan,
   type PlanHost,
   type PlanTarget,
@@ -28,8 +28,8 @@ export function runMerge(
   merges: MergeThreads | undefined,
 ): AsyncGenerator<Batch> {
   if (merges === undefined || isPassedThrough(plan)) return runPlan(plan, host);
-  const parts = partsOfPlan(plan);
-  return parts.length > 1 ? branches(parts, host, merges) : mergeLocallyFirst(plan, host, merges);
+  const plans = branchesOfPlan(plan);
+  return plans.length > 1 ? branches(plans, host, merges) : mergeLocallyFirst(plan, host, merges);
 }
 
 async function* branches(

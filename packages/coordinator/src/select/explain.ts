@@ -37,7 +37,8 @@ export async function* explainAnalyze(
   const measured = new Map<PlanTarget, string>();
   const fragments = new QueryFragments(vnodes, account);
   const open = (target: PlanTarget): AsyncIterable<Uint8Array> => {
-    const stream = fragments.stream(target, { kind: 'counted', fragment: target.fragment });
+    const source = { kind: 'counted', fragment: target.fragment } as const;
+    const stream = fragments.stream(target, target.part ? { ...target.part, source } : source);
     return withoutCounts(stream, clock, (text) => measured.set(target, text));
   };
   const host = { open, account, pause: account.pause, isDue: account.isDue };

@@ -26,7 +26,10 @@ export class QueryFragments {
   }
 
   /** Returns a target's stream, starting its fragment on first use. */
-  stream(target: PlanTarget, fragment: RunnableFragment = target.fragment): ResponseStream {
+  stream(
+    target: PlanTarget,
+    fragment: RunnableFragment = target.part ?? target.fragment,
+  ): ResponseStream {
     const existing = this.#streams.get(target);
     if (existing !== undefined) return existing;
     this.#account.throwIfAborted();

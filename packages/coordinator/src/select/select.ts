@@ -24,7 +24,13 @@ import {
   type Session,
   type VnodeService,
 } from '@tdnode/contracts';
-import type { PlanCache, PlanEnvironment, PlanTarget, QueryPlan } from '@tdnode/query';
+import type {
+  DistributedPlan,
+  PlanCache,
+  PlanEnvironment,
+  PlanTarget,
+  QueryPlan,
+} from '@tdnode/query';
 import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
 import { requireStillReadable } from '../access/rights.ts';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
@@ -48,6 +54,13 @@ import type { ListedView } from '../system/system-table.ts';
 import { lookUpSelect, type MetadataSource } from './look-up-select.ts';
 import { notingVgroups, recheckSelect, type OpenSelect } from './recheck-select.ts';
 import { withChosenVgroups } from './select-vgroups.ts';
+import {
+  draftParts,
+  settleParts,
+  withFallback,
+  type PartsContext,
+  type SpanHints,
+} from './select-parts.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {
@@ -82,6 +95,7 @@ export interface SelectEnvironment extends MetadataSource {
   readonly needsOnlyColumns?: true;
   /** The plan cache. Without it, every select is planned. */
   readonly plans?: PlanCache;
+  readonly spanHints?: SpanHints;
 }
 
 /** A query's result. A small one is an array, and others are streamed as the caller reads them. */
@@ -177,7 +191,39 @@ async function startWithRollups(raw: QueryPlan, run: SelectRun): Promise<SelectR
   return run.warning === undefined ? result : { ...result, warning: run.warning };
 }
 
-async function startPlan(
+function startPlan(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
+  const draft = draftParts(plan, run.planEnvironment);
+  return draft === undefined ? startAsGiven(plan, run) : startInParts(plan, draft, run);
+}
+
+async function startInParts(
+  whole: QueryPlan,
+  draft: DistributedPlan,
+  run: SelectRun,
+): Promise<SelectResult> {
+  const { statement, session, planEnvironment, environment, account } = run;
+  const parts = await settleParts(whole, draft, partsContextOf(run, environment.spanHints));
+  if (parts === undefined) return startAsGiven(whole, run);
+  const fragments = new QueryFragments(planEnvironment.vnodes, account);
+  const databases = (): readonly string[] => databasesOf(statement, session);
+  const batches = withFallback(
+    batchesOf(parts.plan, databases, environment, fragments, account),
+    parts.holds,
+    async () => (await startAsGiven(whole, run)).batches,
+  );
+  const { columns, precision } = whole;
+  const { checkRights } = planEnvironment;
+  return { kind: 'rows', columns, precision, dialect: session.dialect, checkRights, batches };
+}
+
+function partsContextOf(select: SelectRun, hints: SpanHints | undefined): PartsContext {
+  const { planEnvironment, environment, account } = select;
+  const run: RunForPlanner = async (plan) =>
+    readForPlanner((await startAsGiven(plan, select)).batches, plan, account);
+  return { environment: planEnvironment, run, hints, nowMs: environment.clock.monotonic() };
+}
+
+async function startAsGiven(
   plan: QueryPlan,
   { statement, session, planEnvironment, environment, account }: SelectRun,
 ): Promise<SelectResult> {
@@ -259,7 +305,10 @@ export async function executeExplain(
     });
   const run = { statement, session, planEnvironment, environment, account };
   const raw = await withChosenVgroups(await makePlan(run), run, { isShown: true });
-  const { plan } = planRollups(raw, statement, planEnvironment, environment.usableRollups);
+  const whole = planRollups(raw, statement, planEnvironment, environment.usableRollups).plan;
+  const draft = draftParts(whole, planEnvironment);
+  const parts = draft && (await settleParts(whole, draft, partsContextOf(run, undefined)));
+  const plan = parts?.plan ?? whole;
   const batches = analyze
     ? explainAnalyze(plan, { ...environment, vnodes: planEnvironment.vnodes }, account)
     : explain(plan);

@@ -13,7 +13,8 @@ import { runFill } from './operators/run-fill.ts';
 import { hashJoin } from './join/hash-join.ts';
 import { localPartials } from './merge/local-aggregate.ts';
 import { mergeJoin } from './join/merge-join.ts';
-import { mergeResults, valueBatches } from './merge/merge-results.ts';
+import { valueBatches } from '../physical/value-batches.ts';
+import { mergeResults } from './merge/merge-results.ts';
 import { UNITS_PER_ROW, type PlanHost, type RunningHost } from './host/plan-host.ts';
 import { QueryMemory } from './host/query-memory.ts';
 import { rowStepOf } from './rows/row-steps.ts';
@@ -26,7 +27,7 @@ import { withTicks } from './rows/result-ticks.ts';
 const UNITS_PER_PAUSE = 500_000;
 
 /** Stops the operators that outlive their plan. It reaches no client. */
-const PLAN_ENDED = new Error('the plan has ended');
+export const PLAN_ENDED = new Error('the plan has ended');
 
 type Rows = AsyncIterable<Batch>;
 
@@ -71,6 +72,8 @@ function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Ro
       return inTicks(
         mergeResults(node, [localPartials(node, read(node.input), precision, host)], host),
       );
+    case 'partInput':
+      return node.sent === undefined ? inTicks(host.source!()) : listed(node.sent);
     case 'values':
       return listed(valueBatches(node));
     case 'limit':
@@ -114,7 +117,7 @@ function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Ro
 /**
  * The rows of an input, with regular pauses in which other work runs and a cancelled query ends.
  */
-async function* paced(
+export async function* paced(
   node: PhysicalNode,
   precision: Precision,
   host: RunningHost,

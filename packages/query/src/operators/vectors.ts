@@ -9,6 +9,16 @@ export const NO_ROW = -1;
 /** Row numbers, which may include `NO_ROW`. */
 export type Selection = Int32Array | Uint32Array;
 
+/** From this many equal strings on, one call for all their bytes is cheaper than a loop. */
+const LONG_RUN = 64;
+
+/** The row numbers below `length`. */
+export function ascending(length: number): Uint32Array {
+  const rows = new Uint32Array(length);
+  for (let row = 0; row < length; row++) rows[row] = row;
+  return rows;
+}
+
 /** Rows `[from, to)`. Numbers share the memory of the vector. */
 export function sliceVector(vector: Vector, from: number, to: number): Vector {
   const nullCount = vector.nullCount === 0 ? 0 : -1;
@@ -60,20 +70,38 @@ function takeStrings(vector: StrVector, rows: Selection): StrVector {
   const offsets = new Uint32Array(count + 1);
   const nulls = new Uint8Array((count + 7) >> 3);
   let nullCount = 0;
-  for (let i = 0, end = 0; i < count; i++) {
+  for (let i = 0, end = 0; i < count;) {
     const row = rows[i]!;
     if (row < 0 || isNullString(vector, row)) {
       nulls[i >> 3]! |= 1 << (i & 7);
       nullCount++;
-    } else end += starts[row + 1]! - starts[row]!;
-    offsets[i + 1] = end;
+      offsets[++i] = end;
+      continue;
+    }
+    const length = starts[row + 1]! - starts[row]!;
+    do offsets[++i] = end += length;
+    while (i < count && rows[i] === row);
   }
   const bytes = new Uint8Array(offsets[count]!);
-  for (let i = 0, at = 0; i < count; i++) {
-    const end = offsets[i + 1]!;
-    if (at < end) for (let from = starts[rows[i]!]!; at < end;) bytes[at++] = source[from++]!;
+  for (let i = 0, at = 0; i < count;) {
+    const row = rows[i]!;
+    const start = at;
+    const end = offsets[++i]!;
+    if (at < end) for (let from = starts[row]!; at < end;) bytes[at++] = source[from++]!;
+    while (i < count && rows[i] === row) i++;
+    if (at < offsets[i]!) repeatBytes(bytes, start, end, (at = offsets[i]!));
   }
   return { kind: 'str', offsets, bytes, nulls: nullCount > 0 ? nulls : undefined, nullCount };
+}
+
+/** Continues the bytes `[start, end)` with copies of them, up to `to`. */
+function repeatBytes(bytes: Uint8Array, start: number, end: number, to: number): void {
+  const length = end - start;
+  if (to - start < length * LONG_RUN)
+    for (let at = end; at < to; at++) bytes[at] = bytes[at - length]!;
+  else
+    for (let at = end; at < to; at += at - start)
+      bytes.copyWithin(at, start, start + Math.min(at - start, to - at));
 }
 
 /** Column `at` of all batches as one vector. */
@@ -130,12 +158,15 @@ function concatStrings(runs: readonly Run<StrVector>[]): StrVector {
   for (const { vector, from, to } of runs) {
     const shift = offsets[at]! - vector.offsets[from]!;
     bytes.set(vector.bytes.subarray(vector.offsets[from], vector.offsets[to]), offsets[at]);
-    for (let row = from; row < to; row++, at++) {
-      offsets[at + 1] = vector.offsets[row + 1]! + shift;
+    const own = vector.offsets;
+    for (let row = from + 1, next = at + 1; row <= to; row++) offsets[next++] = own[row]! + shift;
+    for (let row = from; vector.nulls !== undefined && row < to; row++) {
       if (!isNullString(vector, row)) continue;
-      nulls[at >> 3]! |= 1 << (at & 7);
+      const target = at + row - from;
+      nulls[target >> 3]! |= 1 << (target & 7);
       nullCount++;
     }
+    at += to - from;
   }
   return { kind: 'str', offsets, bytes, nulls: nullCount > 0 ? nulls : undefined, nullCount };
 }
@@ -158,7 +189,7 @@ export function sameRowsEnd(vectors: readonly Vector[], from: number, to: number
   return to;
 }
 
-/** The first row in `[from, to)` whose value differs from that of `row`, or `to`. */
+/** The first row in `[from, to)` whose value differs from that of the rows from `row` on, or `to`. */
 function firstOther(vector: Vector, row: number, from: number, to: number): number {
   let at = from;
   if (vector.kind === 'f64' && !isNull(vector, row)) {
@@ -169,11 +200,28 @@ function firstOther(vector: Vector, row: number, from: number, to: number): numb
     const { offsets, bytes } = vector;
     const start = offsets[row]!;
     const length = offsets[row + 1]! - start;
+    // Halving steps find the end of a long run.
+    for (let step = to - at; step >= LONG_RUN; step >>= 1)
+      if (at + step <= to && repeatsPrevious(vector, at, at + step)) at += step;
     for (; at < to && length === offsets[at + 1]! - offsets[at]!; at++)
       for (let i = 0, own = offsets[at]!; i < length; i++)
         if (bytes[own + i] !== bytes[start + i]) return at;
   } else while (at < to && isSameValue(vector, row, at)) at++;
   return at;
+}
+
+/** Whether each of the strings `[from, to)` equals the one before it. */
+function repeatsPrevious({ offsets, bytes }: StrVector, from: number, to: number): boolean {
+  const start = offsets[from]!;
+  const end = offsets[to]!;
+  const length = start - offsets[from - 1]!;
+  if (
+    Buffer.compare(bytes.subarray(start, end), bytes.subarray(start - length, end - length)) !== 0
+  )
+    return false;
+  for (let row = from + 1, next = start + length; row <= to; row++, next += length)
+    if (offsets[row] !== next) return false;
+  return true;
 }
 
 function isSameValue(vector: Vector, a: number, b: number): boolean {

@@ -14,7 +14,8 @@ import type { AggregateCall, AggregateNode, WindowShape } from '../logical/nodes
 import { isIntervalWindow } from '../operators/window.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import type { FragmentColumns } from './fragment-columns.ts';
-import type { AggregateMerge, AggregateOutput } from './nodes.ts';
+import type { Aggregate, AggregateMerge, AggregateOutput } from './nodes.ts';
+import { ignoresOrder } from '../functions/aggregator.ts';
 
 type Call = Omit<AggregateCall, 'field'>;
 
@@ -46,6 +47,23 @@ export function needsWholeGroups(
   if (window !== undefined && !isIntervalWindow(window.shape)) return true;
   if (interp !== undefined && !followsTables) return true;
   return calls.some(({ name }) => findFunction(name)!.onSupertables !== 'yes');
+}
+
+/** Whether an aggregate operator has the same result without sorting its rows, however they are divided. */
+export function takesRowsAsGiven({ partitioning, time, merge }: Aggregate): boolean {
+  const { functions, companionOf } = merge.shape;
+  if (partitioning !== undefined || companionOf >= 0) return false;
+  // Sorting the rows by time changes the order in which their groups appear.
+  if (time !== undefined && followsAppearance(merge)) return false;
+  return functions.every(({ name }) => {
+    const definition = findFunction(name)!;
+    return definition.family === 'aggregate' && ignoresOrder(definition);
+  });
+}
+
+/** Whether the order of an aggregate's rows depends on that of its input. */
+export function followsAppearance({ shape, order }: AggregateMerge): boolean {
+  return order.groups === 'appearance' && shape.groupBy.length > 0;
 }
 
 /** The merge for these fields. `isWhole`: one fragment has all rows of a group. */

@@ -1,10 +1,11 @@
 /** A plan as lines of text, for `explain`: one operator per line, with its inputs indented below it. */
-import type { Program } from '@tdnode/contracts';
+import type { AggregateFragment, Program } from '@tdnode/contracts';
 import type { Frame, RowLimit } from '../types/metadata.ts';
 import type { TimeMatch } from '../types/time-match.ts';
 import { FragmentText, directionText } from './fragment-text.ts';
 import {
   inputsOf,
+  treeOf,
   type Gather,
   type HashJoin,
   type MergeJoin,
@@ -21,21 +22,40 @@ export type Measured = (target: PlanTarget) => string | undefined;
 
 /** The lines of a plan. */
 export function explainPlan({ root }: QueryPlan, measured: Measured = () => undefined): string[] {
-  const lines: string[] = [];
-  const visit = (node: PhysicalNode, indent: string): void => {
-    lines.push(indent + operatorText(node));
-    for (const input of inputsOf(node)) visit(input, `${indent}  `);
-    if (node.kind !== 'gather') return;
-    for (const target of node.targets) {
-      lines.push(
-        `${indent}  vgroup ${target.vgId}: ${FragmentText.ofTable(target.fragment, node.table).toString()}`,
-      );
-      const counts = measured(target);
-      if (counts !== undefined) lines.push(`${indent}    ${counts}`);
-    }
-  };
-  visit(root, '');
-  return lines;
+  return linesOf(root, measured, []);
+}
+
+/** `source` are the lines of the source of the part that the node belongs to. */
+function linesOf(node: PhysicalNode, measured: Measured, source: readonly string[]): string[] {
+  if (node.kind === 'partInput' && node.sent === undefined) return [...source];
+  const below =
+    node.kind === 'gather'
+      ? vnodeLines(node, measured)
+      : inputsOf(node).flatMap((input) => linesOf(input, measured, source));
+  return headed(operatorText(node), below);
+}
+
+function headed(head: string, lines: readonly string[]): string[] {
+  return [head, ...lines.map((line) => `  ${line}`)];
+}
+
+/** What the vnodes run. The operators of a part are the same in all of them, and are shown once. */
+function vnodeLines({ targets, table }: Gather, measured: Measured): string[] {
+  const fragments = targets.flatMap((target) => {
+    const text = FragmentText.ofTable(target.fragment, table).toString();
+    const counts = measured(target);
+    return headed(`vgroup ${target.vgId}: ${text}`, counts === undefined ? [] : [counts]);
+  });
+  const part = targets[0]?.part;
+  if (part === undefined) return fragments;
+  const root = treeOf(part);
+  const lines = linesOf(root, measured, fragments);
+  if (part.partial === undefined) return lines;
+  return headed(`Partial aggregate ${aggregateText(part.partial.fragment, root)}`, lines);
+}
+
+function aggregateText(fragment: AggregateFragment, input: PhysicalNode): string {
+  return FragmentText.ofColumns(fragment, (at) => nameOf(input, at)).work();
 }
 
 /** A column's name. A computed column is named by its position. */
@@ -54,7 +74,9 @@ function choiceText({ targets, chosenFrom }: Gather): string {
 function operatorText(node: PhysicalNode): string {
   switch (node.kind) {
     case 'gather':
-      return `Gather ${mergeText(node.merge)}${choiceText(node)}`;
+      return `Gather ${mergeText(node.merge)}${node.sortedBy === undefined ? '' : ', in order'}${choiceText(node)}`;
+    case 'partInput':
+      return `Values ${node.sent!.reduce((sum, { rows }) => sum + rows, 0)} rows`;
     case 'values':
       return `Values ${node.rows.length} rows`;
     case 'filter':
@@ -80,7 +102,7 @@ function operatorText(node: PhysicalNode): string {
     case 'sort':
       return `Sort by ${orderText(node.input, node.keys)}${node.limit === undefined ? '' : `, the first ${node.limit}`}`;
     case 'aggregate':
-      return `Aggregate ${FragmentText.ofColumns(node.fragment, (at) => nameOf(node.input, at)).work()}${node.partitioning === undefined ? '' : ', group by group'}`;
+      return `Aggregate ${aggregateText(node.fragment, node.input)}${node.partitioning === undefined ? '' : ', group by group'}`;
     case 'window': {
       const calls = node.calls.map(
         ({ name, args, frame }) => `${name}(${namesOf(node.input, args)})${frameText(frame)}`,

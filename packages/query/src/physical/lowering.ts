@@ -102,7 +102,15 @@ export function partitioningOf(
   const { groups, keys: sortKeys } = orderOf(input);
   const together = groups.length > 0 ? groups : sortKeys.slice(0, 1).map(({ expr }) => expr);
   const contiguous = together.every((expr) => keys.includes(expr)) ? together : [];
+  const isArranged =
+    groups.every((expr) => keys.includes(expr)) &&
+    keys.every((expr) => groups.includes(expr)) &&
+    order.every(
+      ({ expr, descending }, i) =>
+        expr === sortKeys[i]?.expr && descending === sortKeys[i].descending,
+    );
   return {
+    isArranged,
     keys: keys.map((key) => layout.add(key)),
     order: layout.sortColumns(order),
     contiguous: contiguous.map((key) => layout.add(key)),

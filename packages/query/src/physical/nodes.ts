@@ -1,28 +1,29 @@
 /**
  * The physical plan: a tree of operators that run at the coordinator, whose leaves gather fragments
  * from vnodes. It is plain data and can be sent to another thread. Columns are known by position,
- * and times between operators are ticks.
+ * and times between operators are ticks. `contracts` declares the operators that vnodes can run too.
  */
-import type { Precision, TagValue } from '@tdnode/common';
+import type { Batch, Precision, TagValue } from '@tdnode/common';
 import type {
-  AggregateFragment,
   Condition,
   Fragment,
-  IntervalWindow,
-  Program,
+  Merge,
+  PartOperator,
+  PlanPart,
+  SentRows,
+  SortColumn,
 } from '@tdnode/contracts';
-import type { JoinPeriods } from '../logical/join-periods.ts';
-import type {
-  AggregateOrder,
-  FillMethod,
-  FillRange,
-  Frame,
-  JoinType,
-  PlanColumn,
-  PlanTable,
-  RowLimit,
-} from '../types/metadata.ts';
-import type { TimeMatch } from '../types/time-match.ts';
+import type { PlanColumn, PlanTable } from '../types/metadata.ts';
+
+export type {
+  AggregateMerge,
+  AggregateOutput,
+  AggregateShape,
+  FillRole,
+  Partitioning,
+  SortColumn,
+  WindowFunctionCall,
+} from '@tdnode/contracts';
 
 /** A planned query. */
 export interface QueryPlan {
@@ -39,6 +40,7 @@ export interface QueryPlan {
 export type PhysicalNode =
   | Gather
   | Values
+  | PartInput
   | Filter
   | Project
   | Limit
@@ -56,6 +58,9 @@ interface Operator {
   readonly columns: readonly PlanColumn[];
 }
 
+/** The declared fields of an operator. */
+type Declared<Kind> = Omit<Extract<PartOperator, { kind: Kind }>, 'columns' | 'right'>;
+
 interface UnaryOperator extends Operator {
   readonly input: PhysicalNode;
 }
@@ -64,6 +69,8 @@ interface UnaryOperator extends Operator {
 export interface PlanTarget {
   readonly vgId: number;
   readonly fragment: Fragment;
+  /** If set, the vnode runs this, which has the fragment as its source. */
+  readonly part?: PlanPart;
 }
 
 /** Runs a fragment in vnodes and merges what they send. */
@@ -75,52 +82,25 @@ export interface Gather extends Operator {
   readonly chosenFrom?: number;
   /** The part of the fragment's filter that is not from the where clause; the plan cache keeps it. */
   readonly addedFilter?: Condition | undefined;
-  readonly merge: { readonly kind: 'concat' } | OrderedMerge | AggregateMerge;
+  /**
+   * If set, each target's rows are sorted by these columns, and are interleaved in that order before
+   * the merge. Columns that only serve as keys come last, and are dropped.
+   */
+  readonly sortedBy?: readonly SortColumn[];
+  readonly merge: Merge;
 }
 
-/** Streams that are ordered by their last column, which is not passed on. */
-export interface OrderedMerge {
-  readonly kind: 'ordered';
-  readonly descending: boolean;
-  /** The most rows that are needed. */
-  readonly limit: number | undefined;
-}
-
-/** Partial states, merged by group and window. */
-export interface AggregateMerge {
-  readonly kind: 'aggregate';
-  readonly shape: AggregateShape;
-  readonly outputs: readonly AggregateOutput[];
-  readonly order: AggregateOrder;
-  readonly dropsEmptyRows: boolean;
-  readonly needsInput: boolean;
-}
-
-/** What the fragments of an aggregate have in common. */
-export type AggregateShape = Pick<
-  AggregateFragment,
-  'functions' | 'groupBy' | 'window' | 'companions' | 'companionOf'
->;
-
-/** Where a column of an aggregate's result comes from. */
-export type AggregateOutput =
-  /** The bounds of the window, and the time of the row that a selector took. */
-  | { readonly kind: 'start' | 'end' | 'time' }
-  | { readonly kind: 'function' | 'group' | 'companion'; readonly index: number };
+export type OrderedMerge = Extract<Merge, { kind: 'ordered' }>;
 
 export interface Values extends Operator {
   readonly kind: 'values';
   readonly rows: readonly (readonly (TagValue | string)[])[];
 }
 
-/** See `SequenceNode`. The value follows the input columns `shown`. */
-export interface Sequence extends UnaryOperator {
-  readonly kind: 'sequence';
-  readonly shown: readonly number[];
-  readonly start: number;
-  readonly stop: number;
-  /** The column of the amount, or the program of the next value. */
-  readonly step: number | Program;
+/** A leaf of a part: the rows that were sent with it, or else those of its source. */
+export interface PartInput extends Operator {
+  readonly kind: 'partInput';
+  readonly sent: readonly Batch[] | undefined;
 }
 
 /**
@@ -144,126 +124,24 @@ export interface PivotCell {
   readonly ofNoRows: 0 | null;
 }
 
-/** In programs of operators, the colId of a column is its position in the input. */
-export interface Filter extends UnaryOperator {
-  readonly kind: 'filter';
-  readonly condition: Program;
-  /** The input columns that are passed on. */
-  readonly shown: readonly number[];
-}
-
-export interface Project extends UnaryOperator {
-  readonly kind: 'project';
-  readonly outputs: readonly (number | Program)[];
-}
-
-export interface Limit extends UnaryOperator {
-  readonly kind: 'limit';
-  readonly keys: readonly number[];
-  readonly rows: RowLimit;
-  readonly groups: RowLimit;
-}
-
-export interface Fill extends UnaryOperator {
-  readonly kind: 'fill';
-  readonly window: IntervalWindow;
-  readonly range: FillRange;
-  readonly isForced: boolean;
-  /** The role of each column. */
-  readonly roles: readonly FillRole[];
-}
-
-export type FillRole =
-  | { readonly kind: 'key' | 'start' | 'end' }
-  | { readonly kind: 'filled'; readonly mode: FillMethod; readonly value: TagValue };
-
-export interface SortColumn {
-  readonly column: number;
-  readonly descending: boolean;
-  /** NULL counts as greater than all values, instead of less. */
-  readonly nullsHigh?: boolean;
-}
-
-export interface Sort extends UnaryOperator {
-  readonly kind: 'sort';
-  readonly keys: readonly SortColumn[];
-  readonly shown: readonly number[];
-  readonly limit: number | undefined;
-}
-
-/**
- * The arrangement that an operator requires: rows with equal `keys` are contiguous, and sorted by
- * `order`.
- */
-export interface Partitioning {
-  readonly keys: readonly number[];
-  readonly order: readonly SortColumn[];
-  /**
-   * The keys whose equal values already arrive together, so that not all rows have to be buffered.
-   */
-  readonly contiguous: readonly number[];
-}
-
-/** Runs an aggregate fragment at the coordinator. The colId of a column, or of a tag, is its position in the input. */
-export interface Aggregate extends UnaryOperator {
-  readonly kind: 'aggregate';
-  readonly fragment: AggregateFragment;
-  readonly merge: AggregateMerge;
-  /** The column that orders the rows; undefined: they are numbered as they arrive. */
-  readonly time: number | undefined;
-  /** Each partition is presented as one table. Undefined: the functions can take their rows in pieces. */
-  readonly partitioning: Partitioning | undefined;
-  /** Columns that tell series apart. The query fails if a partition has more than one. */
-  readonly series: readonly number[];
-}
-
-/** Appends the result of each call to the input columns. */
-export interface WindowFunctions extends UnaryOperator {
-  readonly kind: 'window';
-  readonly partitioning: Partitioning;
-  readonly calls: readonly WindowFunctionCall[];
-}
-
-export interface WindowFunctionCall {
-  readonly name: string;
-  readonly args: readonly number[];
-  readonly parameters: readonly number[];
-  readonly frame: Frame;
-}
+export interface Sequence extends UnaryOperator, Declared<'sequence'> {}
+export interface Filter extends UnaryOperator, Declared<'filter'> {}
+export interface Project extends UnaryOperator, Declared<'project'> {}
+export interface Limit extends UnaryOperator, Declared<'limit'> {}
+export interface Fill extends UnaryOperator, Declared<'fill'> {}
+export interface Sort extends UnaryOperator, Declared<'sort'> {}
+export interface Aggregate extends UnaryOperator, Declared<'aggregate'> {}
+export interface WindowFunctions extends UnaryOperator, Declared<'window'> {}
 
 interface Join extends Operator {
   readonly left: PhysicalNode;
   readonly right: PhysicalNode;
-  /** Columns that must be equal, and not NULL. */
-  readonly leftKeys: readonly number[];
-  readonly rightKeys: readonly number[];
-  /** Positions among the left columns followed by the right ones, or one of the join's own columns. */
-  readonly outputs: readonly (number | 'mark' | 'rowNumber')[];
 }
 
-/** Looks up the right rows of each left row by its keys and time. Rows keep the order of the left input. */
-export interface HashJoin extends Join {
-  readonly kind: 'hashJoin';
-  /**
-   * What it tries to keep in memory: all right rows, all left rows, or, of inputs that are both in
-   * time order, the rows near the current time.
-   */
-  readonly holds: 'right' | 'left' | 'nearby';
-  readonly type: JoinType;
-  /** Over the left columns followed by the right ones. A mark is NULL if no pair passes and one gives NULL. */
-  readonly condition: Program | undefined;
-  readonly near:
-    | { readonly left: number; readonly right: number; readonly match: TimeMatch }
-    | undefined;
-  /** Instead of `near`: only rows whose periods overlap are candidates for the condition. */
-  readonly periods: JoinPeriods<number> | undefined;
-  readonly limit: number | undefined;
-  /** A NULL in the only key makes the mark NULL instead of false, as `in` requires. */
-  readonly isNullAware: boolean;
-}
+export interface HashJoin extends Join, Declared<'hashJoin'> {}
 
 /** An inner join of two streams that are sorted by their first column, a time. */
-export interface MergeJoin extends Join {
+export interface MergeJoin extends Join, Pick<HashJoin, 'leftKeys' | 'rightKeys'> {
   readonly kind: 'mergeJoin';
   readonly outputs: readonly number[];
   readonly descending: boolean;
@@ -285,14 +163,31 @@ export function inputsOf(node: PhysicalNode): readonly PhysicalNode[] {
   return node.kind === 'set' ? node.inputs : [];
 }
 
+/** A copy of a node with other inputs. */
+export function mapInputs(
+  node: PhysicalNode,
+  map: (input: PhysicalNode) => PhysicalNode,
+): PhysicalNode {
+  if ('input' in node) return { ...node, input: map(node.input) };
+  if ('left' in node) return { ...node, left: map(node.left), right: map(node.right) };
+  return node.kind === 'set' ? { ...node, inputs: node.inputs.map(map) } : node;
+}
+
 /** A copy of the operators with other leaves. */
 export function mapGathers(node: PhysicalNode, map: (gather: Gather) => Gather): PhysicalNode {
-  if (node.kind === 'gather') return map(node);
-  if ('input' in node) return { ...node, input: mapGathers(node.input, map) };
-  if ('left' in node)
-    return { ...node, left: mapGathers(node.left, map), right: mapGathers(node.right, map) };
-  if (node.kind === 'values') return node;
-  return { ...node, inputs: node.inputs.map((input) => mapGathers(input, map)) };
+  return node.kind === 'gather' ? map(node) : mapInputs(node, (input) => mapGathers(input, map));
+}
+
+/** The operators of a part, or of the rows sent with it, as a tree. */
+export function treeOf(list: Pick<PlanPart, 'columns' | 'operators'> | SentRows): PhysicalNode {
+  const sent = 'batches' in list ? list.batches : undefined;
+  let node: PhysicalNode = { kind: 'partInput', columns: list.columns, sent };
+  for (const operator of list.operators)
+    node =
+      operator.kind === 'hashJoin'
+        ? { ...operator, left: node, right: treeOf(operator.right) }
+        : { ...operator, input: node };
+  return node;
 }
 
 /** All targets of a plan, in the same order for a copy of the plan. */
@@ -306,7 +201,7 @@ function targetsBelow(node: PhysicalNode): readonly PlanTarget[] {
 }
 
 /** The plans whose concatenated results are the result of this one. */
-export function partsOfPlan(plan: QueryPlan): readonly QueryPlan[] {
+export function branchesOfPlan(plan: QueryPlan): readonly QueryPlan[] {
   const { root } = plan;
   if (root.kind !== 'set' || root.operator !== 'union') return [plan];
   return root.inputs.map((input) => ({ ...plan, root: input }));
@@ -315,5 +210,6 @@ export function partsOfPlan(plan: QueryPlan): readonly QueryPlan[] {
 /** Whether the coordinator does no more than pass on what vnodes send, or what the plan holds. */
 export function isPassedThrough({ root }: QueryPlan): boolean {
   const node = root.kind === 'limit' && root.keys.length === 0 ? root.input : root;
-  return node.kind === 'values' || (node.kind === 'gather' && node.merge.kind === 'concat');
+  if (node.kind !== 'gather') return node.kind === 'values';
+  return node.merge.kind === 'concat' && node.sortedBy === undefined;
 }

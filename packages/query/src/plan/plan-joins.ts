@@ -3,13 +3,14 @@
  * from block statistics. An input that is far smaller than the other is then read at once, so that
  * its keys and times can filter the other's scan.
  */
+import { Level } from '@tdnode/contracts';
 import { canFail, newField, type Expr, type Exprs } from '../logical/expr.ts';
 import { joinKeysOf } from '../logical/join-keys.ts';
 import { joinPeriodsOf } from '../logical/join-periods.ts';
 import { aggregated, inputsOf, limited, mapInputs, nodesOf } from '../logical/nodes.ts';
 import type { JoinNode, LogicalNode, ScanNode, ValuesNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
-import { countable, expectedRows, SMALL_SHARE } from '../logical/sizes.ts';
+import { SMALL_SHARE, countable, expectedRows, largeRowsOf } from '../logical/sizes.ts';
 import type { QueryPlan } from '../physical/nodes.ts';
 import { aggregateBelowJoin } from '../rules/aggregate-below-join.ts';
 import { nearTimes, overlapping, withKeys } from '../rules/filter-by-keys.ts';
@@ -18,11 +19,8 @@ import { isExchangeable, orderJoins } from '../rules/order-joins.ts';
 import { FILTER_RULES, rewriter } from '../rules/rewriter.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import type { PlanSteps, ResultRows } from './plan-steps.ts';
+import { keepsRightRows } from '../types/metadata.ts';
 
-/** Any plan is fast enough for fewer rows, so such joins stay as they are written. */
-const LARGE_ROWS = 32_768;
-/** A query with little memory has fewer rows to spare: one for this many bytes. */
-const BUDGET_PER_ROW = 32_768;
 /** The most values of an input that is read during planning. */
 const MAX_KNOWN_VALUES = 131_072;
 /** A plan with more scans is not worth a request for each. */
@@ -45,7 +43,7 @@ export function* planJoins(
   const scans = nodesOf(node).filter((one) => one.kind === 'scan');
   if (scans.length > MAX_COUNTED_SCANS) return node;
   const sizes = yield* countRows(scans, exprs, planOf);
-  const largeRows = Math.min(LARGE_ROWS, memoryBudgetBytes / BUDGET_PER_ROW);
+  const largeRows = largeRowsOf(memoryBudgetBytes);
   if (sizes === undefined) return node;
   if (![...sizes.values()].some((rows) => rows >= largeRows) && !readsRollups(node)) return node;
   return yield* new JoinPlanner(sizes, { largeRows, exprs, planOf, pushFilters }).plan(
@@ -154,7 +152,7 @@ class JoinPlanner {
   *#arrangeJoin(join: JoinNode): PlanSteps<LogicalNode> {
     const [left, right] = [this.#rowsOf(join.left), this.#rowsOf(join.right)];
     if (left >= this.#tools.largeRows && right <= left * SMALL_SHARE)
-      return isExchangeable(join) ? yield* this.#filteredBy(join, 'right') : join;
+      return yield* this.#withSmallRight(join);
     if (right < this.#tools.largeRows || left > right / 2) return join;
     const { type, near, limit, rowNumber, mark } = join;
     // The mark of `in` also depends on rows whose keys match nothing.
@@ -171,6 +169,15 @@ class JoinPlanner {
         right: known.left,
       };
     return { ...known, isLeftSmall: true };
+  }
+
+  /** Known right rows filter the left ones of an inner join, and can be sent to the vnodes for others too. */
+  *#withSmallRight(join: JoinNode): PlanSteps<JoinNode> {
+    if (isExchangeable(join)) return yield* this.#filteredBy(join, 'right');
+    if (this.#tools.exprs.featureLevel < Level.planParts || keepsRightRows(join.type)) return join;
+    const fields = fieldsOf(join.right).filter((field) => this.#read.has(field));
+    const rows = fields.length === 0 ? undefined : yield* this.#rows(join.right, fields);
+    return rows === undefined ? join : { ...join, right: { kind: 'values', fields, rows } };
   }
 
   /** The join with one input replaced by its rows, and the other filtered by them. */

@@ -1,11 +1,12 @@
 import { BATCH_BYTES, batchRows, decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Batch, SqlType } from '@tdnode/common';
 import { ColumnBuilder } from '../column-builder.ts';
-import { concatColumn } from '../operators/vectors.ts';
+import { ascending, concatColumn } from '../operators/vectors.ts';
 import type { SortColumn } from '../physical/nodes.ts';
 import { compareByKey, comparisonOf, inTurn, type Comparison } from './row-order.ts';
 import { selectFirst } from './select-first.ts';
-import { sortWithPauses } from './sort-with-pauses.ts';
+import { sortWithPauses, type Ordering } from './sort-with-pauses.ts';
+import { numberKeys } from './radix-sort.ts';
 
 /**
  * Sort overhead per row (its batch, its row number there, and two index entries), and per row and
@@ -74,7 +75,7 @@ export class SortBuffer {
   *keepFirst(count: number): Generator<number, Batch> {
     const index = this.#index();
     const order = ascending(this.rows);
-    yield* selectFirst(order, count, this.#comparison(index));
+    yield* selectFirst(order, count, this.#ordering(index).compare);
     const last = this.#take(index, order.subarray(count - 1, count));
     if (count === this.rows) return last;
     const isKept = new Uint8Array(this.rows);
@@ -92,7 +93,8 @@ export class SortBuffer {
   /** Yields the first `count` rows in sort order, at most `maxRows` per batch. */
   async *sorted(count: number, maxRows: number, pause: () => Promise<void>): AsyncGenerator<Batch> {
     const index = this.#index();
-    const order = await sortWithPauses(this.rows, this.#comparison(index), pause);
+    const order = ascending(this.rows);
+    await sortWithPauses(order, this.#ordering(index), pause);
     const size = Math.min(maxRows, this.#batchRows());
     for (const batch of this.#taken(index, order.subarray(0, count), size)) {
       yield batch;
@@ -103,7 +105,7 @@ export class SortBuffer {
   /** Like `sorted`, for a few thousand rows. */
   sortedAtOnce(count: number): Iterable<Batch> {
     const index = this.#index();
-    const order = ascending(this.rows).sort(this.#comparison(index));
+    const order = ascending(this.rows).sort(this.#ordering(index).compare);
     return this.#taken(index, order.subarray(0, count), this.#batchRows());
   }
 
@@ -138,23 +140,20 @@ export class SortBuffer {
     return { rows: rows.length, columns };
   }
 
-  #comparison({ batches, batchOf, rowOf }: RowIndex): Comparison {
+  #ordering({ batches, batchOf, rowOf }: RowIndex): Ordering {
     const { keys, types } = this.#shape;
-    return inTurn(
-      keys.map((key): Comparison => {
-        const vectors = batches.map(({ columns }) => columns[key.column]!);
-        // Numeric keys are extracted into one contiguous array.
-        return vectors.every((vector) => vector.kind === 'f64')
-          ? comparisonOf(key, concatColumn(batches, key.column, types[key.column]!))
-          : (a, b) =>
-              compareByKey(key, vectors[batchOf[a]!]!, rowOf[a]!, vectors[batchOf[b]!]!, rowOf[b]!);
-      }),
+    // Numeric keys are extracted into one contiguous array each.
+    const extracted = keys.map(({ column }) =>
+      batches.every(({ columns }) => columns[column]!.kind === 'f64')
+        ? concatColumn(batches, column, types[column]!)
+        : undefined,
     );
+    const comparisons = keys.map((key, k): Comparison => {
+      if (extracted[k] !== undefined) return comparisonOf(key, extracted[k]);
+      const vectors = batches.map(({ columns }) => columns[key.column]!);
+      return (a, b) =>
+        compareByKey(key, vectors[batchOf[a]!]!, rowOf[a]!, vectors[batchOf[b]!]!, rowOf[b]!);
+    });
+    return { compare: inTurn(comparisons), numbers: numberKeys(keys, extracted) };
   }
-}
-
-function ascending(length: number): Uint32Array {
-  const rows = new Uint32Array(length);
-  for (let row = 0; row < length; row++) rows[row] = row;
-  return rows;
 }

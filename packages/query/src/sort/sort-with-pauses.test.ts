@@ -10,11 +10,14 @@ test.each([0, 1, 8192, 8193, 50_000])(
     const compare = (a: number, b: number): number => values[a]! - values[b]! || a - b;
     let comparisons = 0;
     let most = 0;
-    const order = await sortWithPauses(
-      length,
-      (a, b) => {
-        comparisons++;
-        return compare(a, b);
+    const order = Uint32Array.from({ length }, (_, i) => i);
+    await sortWithPauses(
+      order,
+      {
+        compare: (a, b) => {
+          comparisons++;
+          return compare(a, b);
+        },
       },
       async () => {
         most = Math.max(most, comparisons);

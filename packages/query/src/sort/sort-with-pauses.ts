@@ -1,22 +1,37 @@
+import { MAX_RADIX_ROWS, MIN_RADIX_ROWS, radixSort, type NumberKey } from './radix-sort.ts';
+import type { Comparison } from './row-order.ts';
+
 /** Indexes sorted or merged between two pauses. */
 const STEP_SIZE = 8192;
 
+/** An order of rows. `compare` breaks ties by the row numbers, and `numbers` are its keys if all are doubles. */
+export interface Ordering {
+  readonly compare: Comparison;
+  readonly numbers?: readonly NumberKey[] | undefined;
+}
+
 /**
- * Sorts the indexes below `length` with a merge sort that pauses regularly, so that it never blocks
- * the thread for more than a few ms. `compare` must not report ties.
+ * Sorts ascending row numbers in place, with a merge sort that pauses regularly, so that it never
+ * blocks the thread for more than a few ms.
  */
 export async function sortWithPauses(
-  length: number,
-  compare: (a: number, b: number) => number,
+  rows: Uint32Array,
+  { compare, numbers }: Ordering,
   pause: () => Promise<void>,
-): Promise<Uint32Array> {
-  let order = Uint32Array.from({ length }, (_, i) => i);
-  for (let from = 0; from < length; from += STEP_SIZE) {
-    order.subarray(from, from + STEP_SIZE).sort(compare);
-    if (from + STEP_SIZE < length) await pause();
+): Promise<void> {
+  const { length } = rows;
+  const runRows =
+    numbers === undefined ? STEP_SIZE : Math.ceil(MAX_RADIX_ROWS / Math.max(1, numbers.length));
+  for (let from = 0; from < length; from += runRows) {
+    const run = rows.subarray(from, from + runRows);
+    if (numbers === undefined || run.length < MIN_RADIX_ROWS) run.sort(compare);
+    else radixSort(run, numbers);
+    if (from + runRows < length) await pause();
   }
-  let other = new Uint32Array(length > STEP_SIZE ? length : 0);
-  for (let width = STEP_SIZE; width < length; width *= 2) {
+  if (length <= runRows) return;
+  let order = rows;
+  let other: Uint32Array = new Uint32Array(length);
+  for (let width = runRows; width < length; width *= 2) {
     for (let from = 0; from < length; from += 2 * width) {
       const merge = new Merge(
         order,
@@ -27,7 +42,7 @@ export async function sortWithPauses(
     }
     [order, other] = [other, order];
   }
-  return order;
+  if (order !== rows) rows.set(order);
 }
 
 /** An incremental merge of two adjacent runs. */

@@ -12,7 +12,7 @@ import type {
   TimeZone,
 } from '@tdnode/common';
 import type { ParameterTypes } from '@tdnode/sql';
-import type { Condition, FillMode, TimeRange } from '@tdnode/contracts';
+import type { Condition, JoinType } from '@tdnode/contracts';
 
 /** A table or supertable as the mnode describes it. */
 export interface PlanTable {
@@ -101,59 +101,14 @@ export interface PlanColumn {
   readonly isComputed?: boolean;
 }
 
-export interface RowLimit {
-  /** Undefined for no limit. */
-  readonly limit: number | undefined;
-  readonly offset: number;
-}
-
-/** The order of an aggregate's rows. */
-export interface AggregateOrder {
-  readonly groups: 'ascending' | 'descending' | 'appearance';
-  readonly windowsDescending: boolean;
-  /**
-   * The order of the entries of functions such as `top` within a window; later keys break ties.
-   * Empty means by time.
-   */
-  readonly entries: readonly { readonly by: 'time' | 'value'; readonly descending: boolean }[];
-}
-
-/**
- * How a column is filled. `near` takes the nearer of `prev` and `next`. `linear` interpolates all
- * NULLs, and `linear between rows` only the windows without a row, between the adjacent rows.
- */
-export type FillMethod = FillMode | 'near' | 'linear between rows';
-
-/**
- * The times whose windows are filled. If `from` is `MIN_TIME`, each group starts at its first
- * window; if `to` is `MAX_TIME`, it ends at its last.
- */
-export interface FillRange extends TimeRange {
-  /**
-   * The query has no upper bound: `to` is now, and windows extend to the last row if that is later.
-   */
-  readonly isOpen: boolean;
-  /** `fill(null_open)` and similar modes: a query without any bound is filled up to now too. */
-  readonly reachesNow: boolean;
-}
-
-/**
- * The rows that a window function sees. Offsets are from the current row, negative before it, and
- * infinite if unbounded.
- */
-export interface Frame {
-  /** `range`: offsets are in values of the last sort key, and 0 includes all rows with equal keys. */
-  readonly unit: 'rows' | 'range';
-  readonly from: number;
-  readonly to: number;
-}
-
-/**
- * `anti`: the left rows without a match. `single`: a left join that fails if a row has several
- * matches. `mark`: each left row once, with whether it has a match. `right` arises only when the
- * planner exchanges the inputs of a left join.
- */
-export type JoinType = 'inner' | 'left' | 'right' | 'full' | 'anti' | 'single' | 'mark';
+export type {
+  AggregateOrder,
+  FillMethod,
+  FillRange,
+  JoinType,
+  RowLimit,
+  WindowFrame as Frame,
+} from '@tdnode/contracts';
 
 /** Whether a join ends with the right rows that have no match. Its rows are then in no order. */
 export function keepsRightRows(type: JoinType): boolean {

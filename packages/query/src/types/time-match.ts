@@ -1,11 +1,8 @@
 /** Which right rows of an asof or window join are near a left row. */
+import type { TimeMatch } from '@tdnode/contracts';
 
-export type AsofOperator = '>=' | '>' | '=' | '<' | '<=';
-
-/** The nearest with `left op right` and at most `tolerance` away, or those within offsets. All are ticks. */
-export type TimeMatch =
-  | { readonly kind: 'asof'; readonly op: AsofOperator; readonly tolerance: number }
-  | { readonly kind: 'window'; readonly from: number; readonly to: number };
+export type { TimeMatch } from '@tdnode/contracts';
+export type AsofOperator = Extract<TimeMatch, { kind: 'asof' }>['op'];
 
 /** The least and the greatest `right - left` of a match, which may be infinite. */
 export function offsetsOf(match: TimeMatch): { readonly from: number; readonly to: number } {

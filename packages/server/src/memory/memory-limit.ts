@@ -1,7 +1,13 @@
 /** The memory limit of this dnode and the caps within it, from taos.cfg, the cgroup and the host. */
-import { PAGE_BYTES, ResourcePool, memoryCaps, parameters, systemResources } from '@tdnode/common';
+import {
+  PAGE_BYTES,
+  ResourcePool,
+  memoryCaps,
+  parameters,
+  systemResources,
+  type SpillFolder,
+} from '@tdnode/common';
 import type { Config, MemoryCaps } from '@tdnode/common';
-import type { SpillFolder } from '@tdnode/coordinator';
 import { StartupError } from '../startup-error.ts';
 
 const MIB = 1024 ** 2;

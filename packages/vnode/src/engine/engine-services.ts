@@ -1,5 +1,5 @@
 /** Turns the settings that an engine was started with into its services. */
-import { MemoryLedger, ResourcePool, type Logger } from '@tdnode/common';
+import { MemoryLedger, ResourcePool, spillDisk, type Logger } from '@tdnode/common';
 import { sharedLevel } from '@tdnode/contracts';
 import { runFragment } from '@tdnode/query';
 import { CLUSTER_STATE_BYTES, ClusterStateCell } from './cluster-state.ts';
@@ -22,6 +22,7 @@ export function engineServicesOf(
 ): Omit<EngineServices, 'post'> {
   const { dataDir, keepDropped, count, clusterState, featureLevel, dnodeId } = data;
   const state = stateOf(data);
+  const pool = data.memory && new ResourcePool(data.memory);
   return {
     place: { fs, dataDir, keepDropped },
     secondaryDirs: data.secondaryDirs,
@@ -35,7 +36,8 @@ export function engineServicesOf(
     logger,
     scheduler,
     runFragment,
-    pool: data.memory === undefined ? undefined : new ResourcePool(data.memory),
+    pool,
+    scratch: pool && data.spill && spillDisk(pool, data.spill, fs),
     index: data.index,
     count,
     ledger: data.ledger === undefined ? MemoryLedger.of(count) : new MemoryLedger(data.ledger),

@@ -13,6 +13,7 @@ import {
   type DiskAccount,
   type Random,
   type ResourcePool,
+  type ScratchDisk,
   type VgId,
 } from '@tdnode/common';
 import {
@@ -92,6 +93,8 @@ export interface EngineServices extends DiskServices {
   readonly runFragment: (...args: [...Parameters<RunFragment>, Account]) => ReturnType<RunFragment>;
   /** What the accounts of reads draw on. If omitted, only each fragment's own budget applies. */
   readonly pool?: ResourcePool | undefined;
+  /** Where the operators of queries spill. If omitted, they do not. */
+  readonly scratch?: ScratchDisk | undefined;
   /** This engine owns the vnodes with `vgId % count === index`. */
   readonly index: number;
   readonly count: number;
@@ -600,11 +603,15 @@ export class Engine {
       );
     const start = (): void => {
       try {
-        const { pool, runFragment } = this.#services;
+        const { pool, runFragment, scratch } = this.#services;
         const account = new Account(pool, 'owner' in request ? request.owner : undefined);
         const vnode = this.#slots.get(vgId);
         const open = (): RunningFragment =>
-          readVnode(vnode, message, (fragment, scan) => runFragment(fragment, scan, account));
+          readVnode(vnode, message, {
+            runFragment: (fragment, scan) => runFragment(fragment, scan, account),
+            account,
+            scratch,
+          });
         // The feed and digests read only committed versions.
         const gate: StreamHead['gate'] =
           message.method === 'query'

@@ -8,6 +8,7 @@ import {
   type Clock,
 } from '@tdnode/common';
 import { cursorBytes } from '@tdnode/tsdb';
+import type { AsyncSlice } from '@tdnode/query';
 import {
   MAX_REQUESTERS,
   MIN_TRANSFER_BYTES,
@@ -19,9 +20,14 @@ import {
 } from './protocol.ts';
 import type { PostFromEngine } from './port.ts';
 
-/** A running fragment. Yields encoded batches, or undefined where it may be interrupted. */
-export type RunningFragment = Generator<Uint8Array | undefined>;
+/**
+ * A running fragment. Yields encoded batches, or undefined where it may be interrupted. A part also
+ * yields the slices of its operators, and must not be resumed before they have run.
+ */
+export type RunningFragment = Generator<Uint8Array | AsyncSlice | undefined>;
 
+/** About as long as the slices that fragments count for themselves. */
+const ASYNC_SLICE_MS = 1;
 /** Time slices after which a fragment counts as long-running. */
 const LONG_RUNNING_SLICES = 16;
 /** A fragment does not run ahead of its reader by more than this, besides one batch. */
@@ -50,11 +56,13 @@ class Stream {
   fragment: RunningFragment;
   slices = 0;
   hasSent = false;
+  /** What must run before the fragment goes on. */
+  asyncSlice: AsyncSlice | undefined;
   /**
-   * Ready for a time slice, waiting for its reader, queued for memory, or ended with batches that
-   * are not read yet.
+   * Ready for a time slice, in an asynchronous one, waiting for its reader, queued for memory, or
+   * ended with batches that are not read yet.
    */
-  state: 'ready' | 'waiting' | 'queued' | 'ended' = 'ready';
+  state: 'ready' | 'running' | 'waiting' | 'queued' | 'ended' = 'ready';
   /** The sizes of the batches that the reader has not consumed. */
   readonly #unread: number[] = [];
   #unreadBytes = 0;
@@ -98,6 +106,7 @@ class Stream {
   restart(): void {
     this.fragment.return(undefined);
     this.fragment = this.head.restart!();
+    this.asyncSlice = undefined;
     this.takeBatches(Infinity);
     this.cursorBytes = 0;
     this.#ahead?.set(0);
@@ -126,7 +135,7 @@ class Stream {
 export interface RunnerListener {
   /** A fragment has thrown, and may have found damage to repair. */
   onFailure(vgId: number, cause: unknown): void;
-  /** A fragment's turn for memory has come, so `pump` has work again. */
+  /** A fragment's turn for memory has come, or its asynchronous slice has ended, so `pump` may have work again. */
   onRunnable(): void;
 }
 
@@ -209,6 +218,10 @@ export class FragmentRunner {
     do {
       const stream = this.#next();
       if (stream === undefined) break;
+      if (stream.asyncSlice !== undefined) {
+        void this.#runAsync(stream, stream.asyncSlice, deadline - now);
+        break;
+      }
       const began = now;
       threadWatch.begin(stream.head.name, began);
       this.#step(stream, deadline);
@@ -217,6 +230,28 @@ export class FragmentRunner {
       if (stream.state === 'ended' && !stream.hasUnreadPages) this.cancel(stream.head.id);
     } while (now < deadline);
     threadWatch.begin('(background work)', now);
+  }
+
+  /**
+   * Runs a slice as microtasks, once the engine has finished its current task. Nothing else is
+   * started meanwhile, and `pump` then goes on with the time that it had left.
+   */
+  async #runAsync(stream: Stream, slice: AsyncSlice, leftMs: number): Promise<void> {
+    const { id, name, account } = stream.head;
+    stream.asyncSlice = undefined;
+    stream.state = 'running';
+    await Promise.resolve();
+    const began = this.#clock.monotonic();
+    threadWatch.begin(name, began);
+    await slice(() => this.#clock.monotonic() >= began + ASYNC_SLICE_MS);
+    const tookMs = this.#clock.monotonic() - began;
+    account.addCpu(tookMs);
+    if (this.#streams.get(id) === stream) {
+      this.#enqueue(stream);
+      if (tookMs < leftMs) this.pump(began + leftMs);
+    }
+    this.#listener?.onRunnable();
+    threadWatch.idle(this.#clock.monotonic());
   }
 
   #queueOf({ slices }: Stream): FairQueue<number, Stream> {
@@ -268,6 +303,10 @@ export class FragmentRunner {
         const step = stream.fragment.next();
         isLast = step.done === true;
         if (isLast || step.value === undefined) break;
+        if (typeof step.value === 'function') {
+          stream.asyncSlice = step.value;
+          break;
+        }
         batches.push(owned(step.value));
         stream.addBatch(step.value.length);
         if (this.#clock.monotonic() >= deadline) break;

@@ -3,11 +3,12 @@ import type {
   Clock,
   DiskHealth,
   FileSystem,
-  SharedDisk,
   Logger,
   MemoryLedger,
-  ResourcePool,
   PoolHandle,
+  ResourcePool,
+  SharedDisk,
+  SpillFolder,
 } from '@tdnode/common';
 import { EngineClient } from './engine-client.ts';
 import type { EngineStarter } from './engine-supervisor.ts';
@@ -48,6 +49,8 @@ export interface EnginesOptions {
   readonly onLost?: (error: Error) => void;
   /** What the accounts of reads draw on. If omitted, only each fragment's own budget applies. */
   readonly pool?: ResourcePool;
+  /** Where queries spill. If omitted, they do not. */
+  readonly spill?: SpillFolder;
   /**
    * The engines' share of the memory limit, and one row per engine for its usage. If omitted, only
    * `cache` × `blocks` limits memtables.
@@ -73,6 +76,7 @@ export interface EngineData {
   readonly dnodeId: number | undefined;
   readonly electionTimeoutMs: number | undefined;
   readonly memory: PoolHandle | undefined;
+  readonly spill: SpillFolder | undefined;
   readonly ledger: SharedArrayBuffer | undefined;
 }
 
@@ -120,6 +124,7 @@ export function startEngines(
         dnodeId,
         electionTimeoutMs: options.electionTimeoutMs,
         memory,
+        spill: options.spill,
         ledger: options.ledger?.buffer,
       };
       return openPort(data, () => memory && pool?.releaseThread(memory));

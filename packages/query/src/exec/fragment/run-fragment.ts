@@ -1,5 +1,5 @@
 import { Account, boundedSteps } from '@tdnode/common';
-import type { CountedFragment, RunnableFragment } from '@tdnode/contracts';
+import type { CountedFragment, ScanningFragment } from '@tdnode/contracts';
 import { runRollups } from './run-rollups.ts';
 import type { Scan } from '../../scan.ts';
 import { withComputed } from '../scan/computing-scan.ts';
@@ -18,7 +18,7 @@ import { withShortBlocks } from '../scan/short-blocks.ts';
 
 /** `runFragment` with its account bound. */
 export type RunFragment = (
-  fragment: RunnableFragment,
+  fragment: ScanningFragment,
   source: Scan,
 ) => Generator<Uint8Array | undefined>;
 
@@ -27,7 +27,7 @@ export type RunFragment = (
  * each time slice of about a millisecond. `return()` closes all cursors.
  */
 export function* runFragment(
-  work: RunnableFragment,
+  work: ScanningFragment,
   source: Scan,
   account = new Account(),
 ): Generator<Uint8Array | undefined> {
@@ -41,7 +41,7 @@ export function* runFragment(
 }
 
 function run(
-  work: RunnableFragment,
+  work: ScanningFragment,
   stored: Scan,
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {

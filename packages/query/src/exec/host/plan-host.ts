@@ -1,5 +1,5 @@
 /** The interface between a running plan and its thread. */
-import type { Account, ScratchFile } from '@tdnode/common';
+import type { Account, Batch, ScratchFile } from '@tdnode/common';
 import type { PlanTarget } from '../../physical/nodes.ts';
 import type { QueryMemory } from './query-memory.ts';
 
@@ -9,6 +9,10 @@ export const UNITS_PER_ROW = 64;
 /** The host as operators see it, with the query's memory. */
 export interface RunningHost extends PlanHost {
   readonly memory: QueryMemory;
+  /** For a part: the rows of its source. */
+  readonly source?: () => AsyncIterable<Batch>;
+  /** Operators take more rows than this from disk, since they cannot pause within a column. Default: no limit. */
+  readonly maxRowsAtOnce?: number;
 }
 
 /** The services that `runPlan` needs. */

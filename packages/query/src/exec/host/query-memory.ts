@@ -11,19 +11,23 @@ const MIN_SPILL_BYTES = 4 * 1024 * 1024;
  * its account.
  */
 export class QueryMemory {
+  /** What operators plan with, and spill to stay within. */
   readonly budgetBytes: number;
   readonly account: Account;
+  readonly #limitBytes: number;
   #bytes = 0;
   #isReleased = false;
 
-  constructor(budgetBytes: number, account: Account) {
-    this.budgetBytes = budgetBytes;
+  /** Operators that can spill keep to a `share` of the limit. */
+  constructor(limitBytes: number, account: Account, share = 1) {
+    this.#limitBytes = limitBytes;
+    this.budgetBytes = limitBytes * share;
     this.account = account;
   }
 
   /** What is left of the budget. */
   get unusedBytes(): number {
-    return this.budgetBytes - this.#bytes;
+    return this.#limitBytes - this.#bytes;
   }
 
   /** Creates an empty claim for one data structure. */
@@ -69,9 +73,9 @@ export class QueryMemory {
   }
 
   #check(held: number): TaosError | undefined {
-    if (held > this.budgetBytes)
+    if (held > this.#limitBytes)
       return refused(
-        `the query would hold ${held} bytes, its budget is ${this.budgetBytes}: narrow the time range, add a limit, or use fewer groups`,
+        `the query would hold ${held} bytes, its budget is ${this.#limitBytes}: narrow the time range, add a limit, or use fewer groups`,
       );
     if (held > SMALL_QUERY_BYTES && isHeapFull())
       return refused(

@@ -1,6 +1,6 @@
 /**
- * Runs an aggregate's fragment at the coordinator. It yields partial states as a vnode would, so
- * the same merge applies.
+ * Runs an aggregate's fragment over the rows of another operator. It yields partial states as it
+ * would over a scan, so the same merge applies.
  */
 import { batchBytes, type Batch, type Precision } from '@tdnode/common';
 import { needsWholeSeries } from '../../functions/consecutive.ts';
@@ -11,7 +11,9 @@ import { arrange, partitionsOf, PIECE_ROWS } from '../rows/partitions.ts';
 import type { Partitions } from '../rows/partitions.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { runFragment } from '../fragment/run-fragment.ts';
-import { timesOf } from '../rows/time-order.ts';
+import { rowTimes } from '../rows/time-order.ts';
+import { foldRows } from './fold-rows.ts';
+import { takesRowsAsGiven } from '../../physical/aggregate-shape.ts';
 
 /** The share of the query's budget for rows that wait. The merge of their states needs the rest. */
 const SHARE_OF_PIECE = 1 / 8;
@@ -24,20 +26,24 @@ export async function* localPartials(
   host: RunningHost,
 ): AsyncGenerator<Uint8Array> {
   const { fragment, partitioning, time } = node;
-  const numbering = new RowNumbering();
+  if (takesRowsAsGiven(node))
+    return yield* foldRows(
+      { fragment, time, firstOf: [] },
+      node.input.columns,
+      input,
+      precision,
+      host,
+    );
+  const timesOfRows = rowTimes(time, precision);
   const pieces =
     partitioning === undefined
       ? piecesOf(node, input, host)
       : partitionsOf(input, node.input.columns, partitioning, host);
   for await (const { rows, bounds } of pieces) {
     if (node.series.length > 0) requireOneSeries(rows, bounds, node.series);
-    const times =
-      time === undefined
-        ? numbering.next(rows.rows)
-        : timesOf(rows.columns[time]!, rows.rows, precision);
     for (const bytes of runFragment(
       fragment,
-      new PartitionScan(rows, bounds, times),
+      new PartitionScan(rows, bounds, timesOfRows(rows)),
       host.memory.account,
     )) {
       if (bytes === undefined) await host.pause();
@@ -51,21 +57,6 @@ function requireOneSeries(rows: Batch, bounds: Uint32Array, series: readonly num
   for (let partition = 1; partition < bounds.length; partition++)
     for (let row = bounds[partition - 1]! + 1; row < bounds[partition]!; row++)
       if (!isSameRow(vectors, row - 1, row)) throw needsWholeSeries();
-}
-
-/** Row numbers that substitute for timestamps if the input has none. */
-class RowNumbering {
-  #numbers = new Float64Array(0);
-  #given = 0;
-
-  /** The numbers of the next rows, valid until the next call. */
-  next(count: number): Float64Array {
-    if (this.#numbers.length < count) this.#numbers = new Float64Array(count);
-    const [numbers, first] = [this.#numbers, this.#given];
-    for (let i = 0; i < count; i++) numbers[i] = first + i;
-    this.#given += count;
-    return numbers.subarray(0, count);
-  }
 }
 
 /**

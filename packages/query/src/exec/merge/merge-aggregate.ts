@@ -283,6 +283,7 @@ export function linkMethodOf({ overlaps }: WindowCutter): 'link' | 'linkOverlapp
   return overlaps ? 'linkOverlapping' : 'link';
 }
 
-function copyOf(value: TagValue): TagValue {
+/** The value without the memory of its batch. */
+export function copyOf(value: TagValue): TagValue {
   return value instanceof Uint8Array ? value.slice() : value;
 }

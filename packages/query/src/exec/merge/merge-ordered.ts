@@ -1,12 +1,13 @@
 import { SqlType, batchRows, decodeBatch } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
-import type { OrderedMerge } from '../../physical/nodes.ts';
+import type { Gather, OrderedMerge, SortColumn } from '../../physical/nodes.ts';
 import type { PlanColumn } from '../../types/metadata.ts';
 import { mergeInOrder } from '../../sort/merge-in-order.ts';
 import { RowOrder } from '../../sort/row-order.ts';
 import { sortRows } from '../rows/sort-rows.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { isUnorderedMarker } from '../rows/unordered.ts';
+import { partialTypes } from './sort-partials.ts';
 
 type Stream = AsyncIterator<Uint8Array>;
 
@@ -35,6 +36,24 @@ export async function* mergeOrdered(
   yield* mergeInOrder(started, new RowOrder(keys), { types, size, pause });
 }
 
+/** Merges the sorted rows or partial states of parts, and drops the columns that only order them. */
+export async function* interleaved(
+  streams: readonly Stream[],
+  { merge, columns }: Pick<Gather, 'merge' | 'columns'>,
+  keys: readonly SortColumn[],
+  { pause }: Pick<RunningHost, 'pause'>,
+): AsyncGenerator<Batch> {
+  const started = streams.map((stream) => new StartedStream(stream));
+  await Promise.all(started.map((stream) => stream.start()));
+  const sample = started.find(({ first }) => first !== undefined)?.first;
+  if (sample === undefined) return;
+  const types =
+    merge.kind === 'aggregate'
+      ? partialTypes(merge.shape, decodeBatch(sample))
+      : columns.map(({ type }) => type);
+  yield* mergeInOrder(started, new RowOrder(keys), { types, size: batchRows(types.length), pause });
+}
+
 /** A stream whose first batch is read ahead, to learn whether it is sorted. */
 class StartedStream implements AsyncIterator<Batch> {
   readonly #stream: Stream;
@@ -42,6 +61,11 @@ class StartedStream implements AsyncIterator<Batch> {
 
   constructor(stream: Stream) {
     this.#stream = stream;
+  }
+
+  /** The batch that has been read ahead. */
+  get first(): Uint8Array | undefined {
+    return this.#first?.done === true ? undefined : this.#first?.value;
   }
 
   /** Reads the first batch. Returns false if the stream is unsorted. */

@@ -58,10 +58,25 @@ export async function* mergePartials(
     if (batch.rows === 0) ordered.push({ read: read.slice(1), stream });
     else others.push({ read, stream });
   }
+  if (ordered.length === 0) return yield* mergeStates(merge, columns, batchesOf(others), host);
   const merging = new Merging(merge, columns, host);
   try {
-    if (ordered.length === 0) yield* merging.ofAny(batchesOf(others));
-    else yield* merging.ofOrdered(inOrder(ordered, others, merge, host));
+    yield* merging.ofOrdered(inOrder(ordered, others, merge, host));
+  } finally {
+    merging.close();
+  }
+}
+
+/** The result of states in any order. */
+export async function* mergeStates(
+  merge: AggregateMerge,
+  columns: readonly PlanColumn[],
+  states: AsyncGenerator<Batch>,
+  host: Host,
+): AsyncGenerator<Batch> {
+  const merging = new Merging(merge, columns, host);
+  try {
+    yield* merging.ofAny(states);
   } finally {
     merging.close();
   }

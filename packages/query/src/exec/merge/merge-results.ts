@@ -1,10 +1,9 @@
 /** Turns the output of fragments into result rows. */
-import { batchRows, decodeOwnBatch } from '@tdnode/common';
+import { decodeOwnBatch } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
-import { ColumnBuilder } from '../../column-builder.ts';
-import type { Gather, Values } from '../../physical/nodes.ts';
-import { mergeOrdered } from './merge-ordered.ts';
-import { mergePartials } from './merge-partials.ts';
+import type { Gather } from '../../physical/nodes.ts';
+import { interleaved, mergeOrdered } from './merge-ordered.ts';
+import { mergePartials, mergeStates } from './merge-partials.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 
 /** The services that a merge needs from its host. */
@@ -16,13 +15,16 @@ type Stream = AsyncIterator<Uint8Array>;
  * closes all streams.
  */
 export async function* mergeResults(
-  { merge, columns }: Pick<Gather, 'merge' | 'columns'>,
+  { merge, columns, sortedBy }: Pick<Gather, 'merge' | 'columns' | 'sortedBy'>,
   streams: readonly AsyncIterable<Uint8Array>[],
   host: MergeHost,
 ): AsyncGenerator<Batch> {
   const iterators = streams.map((stream) => stream[Symbol.asyncIterator]());
   try {
-    if (merge.kind === 'ordered') yield* mergeOrdered(iterators, merge, columns, host);
+    if (sortedBy !== undefined) {
+      const rows = interleaved(iterators, { merge, columns }, sortedBy, host);
+      yield* merge.kind === 'aggregate' ? mergeStates(merge, columns, rows, host) : rows;
+    } else if (merge.kind === 'ordered') yield* mergeOrdered(iterators, merge, columns, host);
     else if (merge.kind === 'aggregate')
       yield* mergePartials(merge, columns, iterators, start(iterators), host);
     else {
@@ -45,21 +47,4 @@ function start(streams: readonly Stream[]): Promise<IteratorResult<Uint8Array>>[
   // A later stream's failure is reported when it is read, not as an unhandled rejection.
   for (const first of started) first.catch(() => undefined);
   return started;
-}
-
-/** The literal rows of a `Values` node, as batches. */
-export function valueBatches({ rows, columns }: Values): Batch[] {
-  const size = batchRows(columns.length);
-  const batches: Batch[] = [];
-  for (let from = 0; from < rows.length; from += size) {
-    const part = rows.slice(from, from + size);
-    const vectors = columns.map(({ type }, i) => {
-      const builder = new ColumnBuilder(part.length, type);
-      for (const { [i]: value = null } of part)
-        builder.appendValue(typeof value === 'string' ? Buffer.from(value) : value, 1);
-      return builder.finish();
-    });
-    batches.push({ rows: part.length, columns: vectors });
-  }
-  return batches;
 }

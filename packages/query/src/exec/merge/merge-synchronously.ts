@@ -7,7 +7,7 @@ import { Account, assert, decodeBatch, decodeOwnBatch, workDone, type Batch } fr
 import type { Gather, PhysicalNode, QueryPlan } from '../../physical/nodes.ts';
 import { fillRows } from '../operators/fill.ts';
 import { AggregateMerger } from './merge-aggregate.ts';
-import { valueBatches } from './merge-results.ts';
+import { valueBatches } from '../../physical/value-batches.ts';
 import { resultOfOneBatch } from './one-batch.ts';
 import { QueryMemory } from '../host/query-memory.ts';
 import { rowStepOf } from '../rows/row-steps.ts';
@@ -37,7 +37,7 @@ export function canMergeSynchronously({ root }: QueryPlan): boolean {
     node = node.input;
   return node.kind === 'values'
     ? node.rows.length <= MAX_ROWS
-    : node.kind === 'gather' && node.merge.kind !== 'ordered';
+    : node.kind === 'gather' && node.merge.kind !== 'ordered' && node.sortedBy === undefined;
 }
 
 /**

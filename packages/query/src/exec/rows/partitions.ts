@@ -7,6 +7,7 @@
 import { batchBytes, type Batch, type Vector } from '@tdnode/common';
 import { grownInts } from '../../functions/aggregator.ts';
 import {
+  ascending,
   concatColumn,
   isSameRow,
   sameRowsEnd,
@@ -21,6 +22,7 @@ import { claimOrSpill } from './row-store.ts';
 import { sortRows } from './sort-rows.ts';
 import { Groups } from './groups.ts';
 import type { RunningHost } from '../host/plan-host.ts';
+import { numberKeys } from '../../sort/radix-sort.ts';
 
 /** Whole partitions. `rows` is not limited to the length of a batch. */
 export interface Partitions {
@@ -57,12 +59,13 @@ export async function* partitionsOf<Piece = never>(
   host: RunningHost,
   split?: (sorted: AsyncIterable<Batch>) => AsyncIterable<Piece>,
 ): AsyncGenerator<Partitions | Piece> {
-  const { keys, order, contiguous } = partitioning;
+  const { keys, order, contiguous, isArranged } = partitioning;
   const source = input[Symbol.asyncIterator]();
   const claim = host.memory.claim();
   const canSpill = split !== undefined || (keys.length > 0 && contiguous.length === 0);
   const maxBytes =
     host.newFile === undefined ? Infinity : host.memory.budgetBytes * SHARE_IN_MEMORY;
+  const maxRows = host.newFile === undefined ? Infinity : (host.maxRowsAtOnce ?? Infinity);
   let held: Batch[] = [];
   let [rows, bytes] = [0, 0];
   try {
@@ -78,11 +81,12 @@ export async function* partitionsOf<Piece = never>(
       rows += batch.rows;
       bytes += bytesToArrange(batch);
       if (!canSpill) claim.set(bytes);
-      else if (bytes > maxBytes || !claimOrSpill(claim, bytes, host)) {
+      else if (bytes > maxBytes || rows > maxRows || !claimOrSpill(claim, bytes, host)) {
         claim.set(0);
         const rest = followedBy(held, source);
         const sorting = byKeys(keys, split ? order : [], columns);
-        const sorted = sorting.keys.length === 0 ? rest : sortRows(rest, sorting, host);
+        const sorted =
+          isArranged || sorting.keys.length === 0 ? rest : sortRows(rest, sorting, host);
         yield* (
           split?.(sorted) ??
           partitionsOf(sorted, columns, { ...partitioning, contiguous: keys }, host)
@@ -102,8 +106,13 @@ function lastRunStart({ rows, columns }: Batch, keys: readonly number[]): number
   if (keys.length === 0) return 0;
   const vectors = keys.map((at) => columns[at]!);
   if (isSameRow(vectors, 0, rows - 1)) return 0;
+  // Equal values are contiguous, so the start can be found by bisection.
   let start = rows - 1;
-  while (isSameRow(vectors, start - 1, start)) start--;
+  for (let before = 0; before + 1 < start;) {
+    const middle = (before + start) >>> 1;
+    if (isSameRow(vectors, middle, start)) start = middle;
+    else before = middle;
+  }
   return start;
 }
 
@@ -144,17 +153,16 @@ export async function arrange(
   const rows = { rows: count, columns };
   const groups = new Groups(keys.length);
   const vectors = keys.map((at) => columns[at]!);
-  const rowOrder = new RowOrder(order);
-  const asGiven = await boundsAsGiven(rows, vectors, groups, rowOrder, pauseIfLarge);
-  if (asGiven !== undefined) return { rows, bounds: asGiven, groups };
-  const groupOf = new Uint32Array(count);
-  for (let from = 0; from < count; from += PIECE_ROWS) {
-    numberGroups(vectors, groups, groupOf, from, Math.min(count, from + PIECE_ROWS));
-    await pauseIfLarge();
-  }
-  const { bounds, selection } = byGroup(groupOf, groups.count);
+  const asGiven = await boundsAsGiven(rows, vectors, groups, new RowOrder(order), pauseIfLarge);
+  if (asGiven?.isSorted === true) return { rows, bounds: asGiven.bounds, groups };
+  const { bounds, selection } =
+    asGiven === undefined
+      ? byGroup(await groupsOfRows(vectors, count, groups, pauseIfLarge), groups.count)
+      : { bounds: asGiven.bounds, selection: ascending(count) };
   if (order.length > 0) await sortPartitions(rows, order, bounds, selection, pause);
   for (const [at, vector] of columns.entries()) {
+    // Rows that stay within their partitions keep their keys, except for the sign of a zero.
+    if (asGiven !== undefined && keys.includes(at) && vector.kind === 'str') continue;
     columns[at] = takeRows(vector, selection);
     await pauseIfLarge();
   }
@@ -162,7 +170,7 @@ export async function arrange(
 }
 
 /**
- * The bounds of the partitions if each is already contiguous and sorted, as the tables of a scan
+ * The bounds of the partitions if each is already contiguous, as the tables of a scan
  * are. Otherwise undefined, and `groups` has the keys of the rows before the first one that is out
  * of place.
  */
@@ -172,14 +180,15 @@ async function boundsAsGiven(
   groups: Groups,
   order: RowOrder,
   pauseIfLarge: () => Promise<void>,
-): Promise<Uint32Array | undefined> {
+): Promise<{ bounds: Uint32Array; isSorted: boolean } | undefined> {
+  let isSorted = true;
   let starts: Int32Array = new Int32Array(0);
   for (let row = 0, last = -1; row < rows.rows;) {
     for (const to = Math.min(rows.rows, row + PIECE_ROWS); row < to;) {
       const group = groups.groupAt(keys, row);
       const end = sameRowsEnd(keys, row, to);
-      if (group < last || !order.isSorted(rows, group === last ? row - 1 : row, end))
-        return undefined;
+      if (group < last) return undefined;
+      isSorted &&= order.isSorted(rows, group === last ? row - 1 : row, end);
       if (group > last) (starts = grownInts(starts, group + 1))[group] = row;
       last = group;
       row = end;
@@ -189,7 +198,21 @@ async function boundsAsGiven(
   const bounds = new Uint32Array(groups.count + 1);
   bounds.set(starts.subarray(0, groups.count));
   bounds[groups.count] = rows.rows;
-  return bounds;
+  return { bounds, isSorted };
+}
+
+async function groupsOfRows(
+  keys: readonly Vector[],
+  count: number,
+  groups: Groups,
+  pauseIfLarge: () => Promise<void>,
+): Promise<Uint32Array> {
+  const groupOf = new Uint32Array(count);
+  for (let from = 0; from < count; from += PIECE_ROWS) {
+    numberGroups(keys, groups, groupOf, from, Math.min(count, from + PIECE_ROWS));
+    await pauseIfLarge();
+  }
+  return groupOf;
 }
 
 function numberGroups(
@@ -228,16 +251,16 @@ async function sortPartitions(
   pause: () => Promise<void>,
 ): Promise<void> {
   const compare = inTurn(order.map((key) => comparisonOf(key, rows.columns[key.column]!)));
+  const ordering = {
+    compare,
+    numbers: numberKeys(
+      order,
+      order.map(({ column }) => rows.columns[column]),
+    ),
+  };
   for (let p = 0, paused = 0; p + 1 < bounds.length; p++) {
     const part = selection.subarray(bounds[p], bounds[p + 1]);
-    if (!isInOrder(part, compare)) {
-      const sorted = await sortWithPauses(
-        part.length,
-        (a, b) => compare(part[a]!, part[b]!),
-        pause,
-      );
-      part.set(sorted.map((at) => part[at]!));
-    }
+    if (!isInOrder(part, compare)) await sortWithPauses(part, ordering, pause);
     if (bounds[p + 1]! - paused < PIECE_ROWS) continue;
     paused = bounds[p + 1]!;
     await pause();

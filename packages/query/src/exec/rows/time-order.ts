@@ -5,6 +5,7 @@ import {
   NULL_BIGINT,
   storedNanoseconds,
   storedTicks,
+  type Batch,
   type Precision,
   type Vector,
 } from '@tdnode/common';
@@ -26,4 +27,24 @@ export function timesOf(vector: Vector, rows: number, precision: Precision): Flo
   return data.map((value) =>
     value !== value ? NULL_TIME : precision === 'ns' ? storedTicks(value) : value,
   );
+}
+
+/**
+ * Returns the stored times of consecutive batches: those of the column `time`, or else the numbers
+ * of the rows, which are valid until the next call.
+ */
+export function rowTimes(
+  time: number | undefined,
+  precision: Precision,
+): (batch: Batch) => Float64Array {
+  if (time !== undefined) return ({ rows, columns }) => timesOf(columns[time]!, rows, precision);
+  let numbers = new Float64Array(0);
+  let given = 0;
+  return ({ rows }) => {
+    if (numbers.length < rows) numbers = new Float64Array(rows);
+    const own = numbers.subarray(0, rows);
+    for (let row = 0, first = given; row < rows; row++) own[row] = first + row;
+    given += rows;
+    return own;
+  };
 }

@@ -78,6 +78,7 @@ export async function* storingLargePartitions(
 ): AsyncGenerator<Partitions | StoredPartition> {
   const claim = host.memory.claim();
   const held: Batch[] = [];
+  let heldRows = 0;
   let stored: StoredPartition | undefined;
   try {
     for await (const part of partsOf(sorted, partitioning.keys)) {
@@ -87,11 +88,14 @@ export async function* storingLargePartitions(
         yield stored ?? (await arrange(held, input.columns, partitioning, host));
         stored?.close();
         stored = undefined;
+        heldRows = 0;
         claim.set(0);
       } else {
         held.push(part.rows);
         const bytes = claim.bytes + bytesToArrange(part.rows);
-        if (stored === undefined && bytes <= maxBytes && claim.trySet(bytes)) continue;
+        heldRows += part.rows.rows;
+        const isSmall = bytes <= maxBytes && heldRows <= (host.maxRowsAtOnce ?? Infinity);
+        if (stored === undefined && isSmall && claim.trySet(bytes)) continue;
         stored ??= new StoredPartition(partitioning.order, host);
         for (const batch of held.splice(0)) stored.add(batch);
         claim.set(0);

@@ -1,0 +1,165 @@
+/**
+ * Moves each gather of a finished plan above the operators that keep vgroups apart, which the vnodes
+ * then run as a part. An aggregate, a sort with a limit, or a limit above those is split into a
+ * partial and a final form. The result has the same rows in the same order. Pure.
+ */
+import type { Precision } from '@tdnode/common';
+import type { Fragment, PartialAggregate, PlanPart } from '@tdnode/contracts';
+import { partialColumnsOf } from '../functions/table.ts';
+import { followsAppearance, takesRowsAsGiven } from '../physical/aggregate-shape.ts';
+import {
+  inputsOf,
+  mapInputs,
+  type Aggregate,
+  type Gather,
+  type Limit,
+  type PhysicalNode,
+  type QueryPlan,
+  type Sort,
+} from '../physical/nodes.ts';
+import type { RowLimit } from '../types/metadata.ts';
+import { distributionOf, ofSort, type Demand } from './derive.ts';
+import type { Distribution } from './distribution.ts';
+import type { SpanLookup, TagQuestion } from './tag-spans.ts';
+import { isWorthwhile, retainsValues } from './worthwhile.ts';
+
+const NO_LIMIT: RowLimit = { limit: undefined, offset: 0 };
+/** Beyond this many, the sorts of a plan's parts would get too little memory each to be efficient. */
+const MAX_SHARES = 8;
+
+/** A plan with parts, which is right only as long as the answers to its questions are. */
+export interface DistributedPlan {
+  readonly plan: QueryPlan;
+  readonly questions: readonly TagQuestion[];
+}
+
+/** Undefined if the plan is best left as it is. */
+export function distribute(plan: QueryPlan, lookUp: SpanLookup): DistributedPlan | undefined {
+  if (!hasWorkToMove(plan.root)) return undefined;
+  const distributor = new Distributor(plan.precision, lookUp);
+  const root = distributor.rewrite(plan.root);
+  if (distributor.parts.length === 0) return undefined;
+  return {
+    plan: { ...plan, root },
+    questions: distributor.parts.flatMap(({ questions }) => questions),
+  };
+}
+
+/** A quick test, which most short queries fail. */
+function hasWorkToMove(node: PhysicalNode): boolean {
+  if (node.kind === 'gather') return retainsValues(node.merge);
+  if (node.kind === 'project' || (node.kind === 'limit' && node.keys.length === 0))
+    return hasWorkToMove(node.input);
+  return inputsOf(node).length > 0;
+}
+
+class Distributor {
+  readonly parts: Distribution[] = [];
+  readonly #precision: Precision;
+  readonly #inOrder: Demand;
+
+  constructor(precision: Precision, lookUp: SpanLookup) {
+    this.#precision = precision;
+    this.#inOrder = { keepsOrder: true, lookUp };
+  }
+
+  readonly rewrite = (node: PhysicalNode): PhysicalNode =>
+    this.#gather(distributionOf(node, this.#inOrder), node) ??
+    this.#split(node) ??
+    mapInputs(node, this.rewrite);
+
+  #split(node: PhysicalNode): PhysicalNode | undefined {
+    if (node.kind === 'aggregate') return this.#splitAggregate(node);
+    if (node.kind === 'sort') return this.#splitTop(node);
+    return node.kind === 'limit' ? this.#splitLimit(node) : undefined;
+  }
+
+  #splitAggregate(node: Aggregate): Gather | undefined {
+    if (!takesRowsAsGiven(node)) return undefined;
+    const { fragment, time, merge } = node;
+    const input = distributionOf(node.input, {
+      ...this.#inOrder,
+      keepsOrder: followsAppearance(merge),
+    });
+    if (input === undefined) return undefined;
+    // States that are interleaved by their first rows make the groups appear as those rows would.
+    const firstOf = input.sortedBy.map(({ column }) => column);
+    const width = fragment.functions.reduce(
+      (sum, call) => sum + partialColumnsOf(call),
+      fragment.groupBy.length,
+    );
+    const sortedBy = input.sortedBy.map((key, i) => ({ ...key, column: width + i }));
+    const bytes = fragment.pieces!.bytes / input.source.targets.length;
+    const partial = {
+      fragment: { ...fragment, pieces: { bytes, order: undefined } },
+      time,
+      firstOf,
+    };
+    const gather = this.#gather({ ...input, sortedBy }, node, partial);
+    return gather && { ...gather, merge };
+  }
+
+  #splitTop(node: Sort): Limit | undefined {
+    const { limit, columns } = node;
+    const input = limit === undefined ? undefined : this.#gather(ofSort(node, this.#inOrder), node);
+    return (
+      input && {
+        kind: 'limit',
+        input,
+        keys: [],
+        rows: { limit, offset: 0 },
+        groups: NO_LIMIT,
+        columns,
+      }
+    );
+  }
+
+  /** Each vgroup sends as many rows and groups as the limit skips and takes. */
+  #splitLimit(node: Limit): Limit | undefined {
+    const rows = distributionOf(node.input, this.#inOrder);
+    if (rows === undefined) return undefined;
+    const partial = {
+      kind: 'limit',
+      keys: node.keys,
+      rows: withSkipped(node.rows),
+      groups: withSkipped(node.groups),
+      columns: rows.columns,
+    } as const;
+    const input = this.#gather({ ...rows, operators: [...rows.operators, partial] }, node);
+    return input && { ...node, input };
+  }
+
+  /** The gather that replaces a node, unless that is not worthwhile. */
+  #gather(
+    rows: Distribution | undefined,
+    { columns }: PhysicalNode,
+    partial?: PartialAggregate,
+  ): Gather | undefined {
+    if (rows === undefined || !isWorthwhile(rows, partial !== undefined)) return undefined;
+    this.parts.push(rows);
+    const { source, operators, sortedBy } = rows;
+    // Sorts fill their memory and keep it until the end, all at the same time.
+    const sorts = operators.some((one) => one.kind === 'sort' && one.limit === undefined);
+    const common = {
+      kind: 'part',
+      merge: source.merge,
+      columns: source.columns,
+      operators,
+      partial,
+      precision: this.#precision,
+      memoryShare: sorts ? 1 / Math.min(MAX_SHARES, source.targets.length) : 1,
+    } as const;
+    // The vgroups of a dnode share one request if they have the very same part.
+    const parts = new Map<Fragment, PlanPart>();
+    const targets = source.targets.map(({ vgId, fragment }) => {
+      if (!parts.has(fragment)) parts.set(fragment, { source: fragment, ...common });
+      return { vgId, fragment, part: parts.get(fragment)! };
+    });
+    const gather: Gather = { ...source, targets, merge: { kind: 'concat' }, columns };
+    return sortedBy.length === 0 ? gather : { ...gather, sortedBy };
+  }
+}
+
+function withSkipped({ limit, offset }: RowLimit): RowLimit {
+  return { limit: limit === undefined ? undefined : offset + limit, offset: 0 };
+}

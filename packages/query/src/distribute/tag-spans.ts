@@ -1,0 +1,139 @@
+/** Finds out from the vnodes whether tags tell tables apart, or at least vgroups. */
+import { SqlType, ticksPerSecond } from '@tdnode/common';
+import { NO_INPUT, type Condition, type Fragment, type GroupKey } from '@tdnode/contracts';
+import { largeRowsOf } from '../logical/sizes.ts';
+import { KeyTable } from '../operators/key-table.ts';
+import type { AggregateMerge, Gather, PlanTarget, QueryPlan } from '../physical/nodes.ts';
+import type { PlanSteps } from '../plan/plan-steps.ts';
+import { ALL_TIME } from '../logical/ranges.ts';
+
+/** The most tables whose tags are compared. */
+const MAX_TABLES = 32_768;
+/** Comparing the tags of a table costs about as much as gathering this many rows. */
+const ROWS_PER_TABLE = 32;
+
+/** The rows with equal values lie in one table, in one vgroup, or anywhere. */
+export type TagSpan = 'table' | 'vgroup' | 'any';
+
+/** Asks for the span of some tags among the tables that a gather reads. */
+export interface TagQuestion extends Pick<Gather, 'table' | 'targets'> {
+  readonly tags: readonly Extract<GroupKey, { kind: 'tag' }>[];
+}
+
+export type SpanLookup = (question: TagQuestion) => TagSpan;
+
+type Settings = Pick<QueryPlan, 'precision' | 'memoryBudgetBytes'>;
+
+/** The span, or `any` if the tables have too few rows for the answer to pay. */
+export function* findUsefulSpan(question: TagQuestion, settings: Settings): PlanSteps<TagSpan> {
+  const [counted] = (yield [countPlan(question, settings)]) ?? [];
+  const rows = Number(counted?.[0]?.[0] ?? 0);
+  if (rows < largeRowsOf(settings.memoryBudgetBytes)) return 'any';
+  const maxTables = Math.min(MAX_TABLES, Math.ceil(rows / ROWS_PER_TABLE));
+  const span = yield* findSpan(question, settings, maxTables);
+  // One vnode would hold all rows at once, which the coordinator does as quickly.
+  return span === 'vgroup' && question.targets.length === 1 ? 'any' : span;
+}
+
+/** The span as it is now, or `any` if there are more than `maxTables`. */
+export function* findSpan(
+  question: TagQuestion,
+  settings: Settings,
+  maxTables = MAX_TABLES,
+): PlanSteps<TagSpan> {
+  const plans = question.targets.map((target) =>
+    tagsPlan(question, target, maxTables + 1, settings),
+  );
+  const lists = yield plans;
+  if (lists === undefined) return 'any';
+  const values = new KeyTable(question.tags.length);
+  let tables = 0;
+  for (const list of lists) {
+    if (list === undefined || (tables += list.length) > maxTables) return 'any';
+    const ofEarlierVgroups = values.count;
+    if (list.some((row) => values.group(row) < ofEarlierVgroups)) return 'any';
+  }
+  return values.count === tables ? 'table' : 'vgroup';
+}
+
+/** What a fragment needs to read the same tables as another. */
+function sameTables({
+  tables,
+  filter,
+  memoryBudgetBytes,
+  rescaling,
+}: Fragment): Pick<Fragment, 'tables' | 'filter' | 'memoryBudgetBytes' | 'rescaling'> {
+  return {
+    tables,
+    filter: filter && onTables(filter),
+    memoryBudgetBytes,
+    ...(rescaling && { rescaling }),
+  };
+}
+
+/** The condition with its tests of columns taken as true. */
+function onTables(condition: Condition): Condition {
+  if ('parts' in condition) return { kind: condition.kind, parts: condition.parts.map(onTables) };
+  const isOnRows = condition.kind === 'test' && condition.operand.source === 'column';
+  return isOnRows ? { kind: 'constant', value: true } : condition;
+}
+
+function tagsPlan(
+  { table, tags }: TagQuestion,
+  target: PlanTarget,
+  limit: number,
+  settings: Settings,
+): QueryPlan {
+  const fragment: Fragment = {
+    kind: 'tags',
+    outputs: tags,
+    distinct: false,
+    order: 'none',
+    descending: false,
+    limit,
+    ...sameTables(target.fragment),
+  };
+  const columns = tags.map(({ type }) => ({ name: '', type, bytes: 0 }));
+  const targets = [{ vgId: target.vgId, fragment }];
+  return planOf({ kind: 'gather', table, targets, merge: { kind: 'concat' }, columns }, settings);
+}
+
+/** Counts the rows in the time range from block statistics. */
+function countPlan({ table, targets }: TagQuestion, settings: Settings): QueryPlan {
+  const asked = targets[0]!.fragment;
+  const { from, to } = 'scan' in asked ? asked.scan : ALL_TIME;
+  const count = {
+    name: 'count',
+    input: NO_INPUT,
+    type: SqlType.BIGINT,
+    parameters: [],
+    ticksPerSecond: ticksPerSecond(settings.precision),
+    isWhole: false,
+    tracksRow: false,
+    carries: false,
+  };
+  const merge: AggregateMerge = {
+    kind: 'aggregate',
+    shape: { functions: [count], groupBy: [], window: undefined, companions: [], companionOf: -1 },
+    outputs: [{ kind: 'function', index: 0 }],
+    order: { groups: 'appearance', windowsDescending: false, entries: [] },
+    dropsEmptyRows: false,
+    needsInput: false,
+  };
+  const fragment: Fragment = {
+    kind: 'aggregate',
+    scan: { columns: [], from, to },
+    interp: undefined,
+    lookBack: undefined,
+    windowLimit: undefined,
+    ...merge.shape,
+    ...sameTables(asked),
+  };
+  const columns = [{ name: '', type: SqlType.BIGINT, bytes: 8 }];
+  const own = targets.map(({ vgId }) => ({ vgId, fragment }));
+  return planOf({ kind: 'gather', table, targets: own, merge, columns }, settings);
+}
+
+function planOf(root: Gather, { precision, memoryBudgetBytes }: Settings): QueryPlan {
+  return { root, columns: root.columns, precision, memoryBudgetBytes };
+}

@@ -1,0 +1,179 @@
+/**
+ * Runs a part of a plan in a vnode. The engine resumes fragments synchronously, and operators are
+ * asynchronous generators, so the two take turns: the source fills a queue, and the operators then
+ * run until they pause or have emptied it. They never touch the vnode's storage.
+ */
+import type { Account, ScratchDisk } from '@tdnode/common';
+import type { PlanPart } from '@tdnode/contracts';
+import { QueryMemory } from '../host/query-memory.ts';
+import { PLAN_ENDED } from '../run-plan.ts';
+import { partResults } from './part-results.ts';
+
+/** The bytes of input, or of results, at which the other side gets its turn. */
+const TURN_BYTES = 256 * 1024;
+/** One pass over a column of this many rows takes about as long as a garbage collection. */
+const MAX_ROWS_AT_ONCE = 2 * 1024 * 1024;
+
+/** A time slice that runs as microtasks, and ends soon after `isDue` is true. It never rejects. */
+export type AsyncSlice = (isDue: () => boolean) => Promise<void>;
+
+/** What the operators of a part draw on. */
+export interface PartServices {
+  readonly account: Account;
+  /** If undefined, nothing spills. */
+  readonly scratch: ScratchDisk | undefined;
+}
+
+/**
+ * `source` is the part's running source. Yields encoded batches, undefined between time slices, and
+ * slices that the caller must run before it goes on. `return()` ends the source and the operators.
+ */
+export function* runPart(
+  part: PlanPart,
+  source: Generator<Uint8Array | undefined>,
+  services: PartServices,
+): Generator<Uint8Array | AsyncSlice | undefined> {
+  const run = new PartRun(part, source, services);
+  try {
+    while (!run.isDone) {
+      while (run.needsInput) if (!run.readSource()) yield undefined;
+      yield run.slice;
+      yield* run.takeResults();
+    }
+    if (part.source.kind === 'counted') yield* run.counters();
+  } finally {
+    run.close();
+  }
+}
+
+class PartRun {
+  readonly #source: Generator<Uint8Array | undefined>;
+  readonly #memory: QueryMemory;
+  readonly #queue: Uint8Array[] = [];
+  /** The last batch of a counted source is not for the operators, so one is held back. */
+  readonly #heldBack: number;
+  #hasSourceEnded = false;
+  readonly #results: Uint8Array[] = [];
+  #resultBytes = 0;
+  #failure: { readonly error: unknown } | undefined;
+  /** What the operators wait for, besides their next slice. */
+  #state: 'starved' | 'paused' | 'done' = 'starved';
+  /** Continue the operators that wait. */
+  readonly #waiting: (() => void)[] = [];
+  #endSlice: (() => void) | undefined;
+  #isDue: () => boolean = () => false;
+
+  constructor(
+    part: PlanPart,
+    source: Generator<Uint8Array | undefined>,
+    { account, scratch }: PartServices,
+  ) {
+    const fragment = part.source.kind === 'counted' ? part.source.fragment : part.source;
+    this.#source = source;
+    this.#heldBack = part.source.kind === 'counted' ? 1 : 0;
+    this.#memory = new QueryMemory(fragment.memoryBudgetBytes, account, part.memoryShare);
+    const results = partResults(part, this.#input(), {
+      memory: this.#memory,
+      pause: () => this.#wait('paused'),
+      isDue: () => this.#isDue(),
+      maxRowsAtOnce: MAX_ROWS_AT_ONCE,
+      ...(scratch && { newFile: () => scratch.newFile(account) }),
+    });
+    void this.#collect(results);
+  }
+
+  get isDone(): boolean {
+    return this.#state === 'done';
+  }
+
+  get needsInput(): boolean {
+    return this.#state === 'starved' && !this.#hasInput;
+  }
+
+  /** Whether the next batch is there, or it is known that there is none. */
+  get #hasInput(): boolean {
+    return this.#queue.length > this.#heldBack || this.#hasSourceEnded;
+  }
+
+  /** Runs the source for one time slice at most. Returns whether the operators can go on. */
+  readSource(): boolean {
+    for (let bytes = 0; bytes < TURN_BYTES;) {
+      const step = this.#source.next();
+      this.#hasSourceEnded = step.done === true;
+      if (step.done === true || step.value === undefined) break;
+      this.#queue.push(step.value);
+      bytes += step.value.length;
+    }
+    return this.#hasInput;
+  }
+
+  readonly slice: AsyncSlice = (isDue) =>
+    new Promise((resolve) => {
+      this.#isDue = isDue;
+      this.#endSlice = resolve;
+      if (this.isDone) resolve();
+      this.#resume();
+    });
+
+  /** Yields the batches of the last slice, and throws if that has failed. */
+  *takeResults(): Generator<Uint8Array> {
+    this.#resultBytes = 0;
+    yield* this.#results.splice(0);
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  /** Yields the last batch of a counted source. It runs to its end, even if a limit needs no more rows. */
+  *counters(): Generator<Uint8Array | undefined> {
+    let last = this.#queue.at(-1);
+    for (const bytes of this.#source) {
+      last = bytes ?? last;
+      yield undefined;
+    }
+    yield last;
+  }
+
+  /** Operators that still run fail where they wait, which closes their files. */
+  close(): void {
+    this.#state = 'done';
+    this.#resume();
+    this.#source.return(undefined);
+    this.#memory.release();
+  }
+
+  async *#input(): AsyncGenerator<Uint8Array> {
+    for (;;) {
+      while (!this.#hasInput) await this.#wait('starved');
+      if (this.#queue.length <= this.#heldBack) return;
+      yield this.#queue.shift()!;
+    }
+  }
+
+  async #collect(results: AsyncIterable<Uint8Array>): Promise<void> {
+    try {
+      await this.#wait('starved');
+      for await (const bytes of results) {
+        this.#results.push(bytes);
+        this.#resultBytes += bytes.length;
+        if (this.#resultBytes >= TURN_BYTES) await this.#wait('paused');
+      }
+    } catch (error) {
+      this.#failure = { error };
+    }
+    this.#state = 'done';
+    this.#endSlice?.();
+  }
+
+  /** Ends the current slice, and resolves in the next. */
+  async #wait(state: 'starved' | 'paused'): Promise<void> {
+    if (!this.isDone) {
+      this.#state = state;
+      this.#endSlice?.();
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    }
+    if (this.isDone) throw PLAN_ENDED;
+  }
+
+  #resume(): void {
+    for (const resume of this.#waiting.splice(0)) resume();
+  }
+}
