@@ -1,4 +1,4 @@
-import type { Scan } from '../../scan.ts';
+import type { Scan, ScanSpec } from '../../scan.ts';
 import { valueOfKey, type AggregateRun } from './aggregate-run.ts';
 import { KeyTable } from '../../operators/key-table.ts';
 import type { QueryMemory } from '../host/query-memory.ts';
@@ -8,6 +8,9 @@ import type { FilteredTable } from '../scan/table-list.ts';
 const SAMPLE_TABLES = 1024;
 /** Fewer tables are read quickly in any order. */
 const FEW_TABLES = 16;
+/** The tables whose first block is looked at, and the average rows from which those count as long. */
+const PROBED_TABLES = 4;
+const LONG_BLOCK_ROWS = 256;
 /** Estimated size of one table in the list. */
 const TABLE_BYTES = 100;
 
@@ -28,7 +31,8 @@ export function* tablesByKey(
   const list: FilteredTable[] = [];
   const keys = new KeyTable(fragment.groupBy.length);
   const claim = memory.claim();
-  const { from, to } = fragment.scan;
+  const { columns, from, to } = fragment.scan;
+  const spec = { colIds, columns, from, to, descending: false };
   for (let step = tables.next(); ; step = tables.next()) {
     const isLast = step.done === true;
     if (!isLast && step.value === undefined) yield undefined;
@@ -37,13 +41,8 @@ export function* tablesByKey(
       const bytes = list.length * TABLE_BYTES + 2 * keys.byteSize;
       const sharesBlocks =
         tids.length >= FEW_TABLES &&
-        scan.sets?.openBatches(tids, {
-          colIds,
-          columns: fragment.scan.columns,
-          from,
-          to,
-          descending: false,
-        }) !== undefined;
+        scan.sets?.openBatches(tids, spec) !== undefined &&
+        !haveLongBlocks(list.slice(keys.count), scan, spec);
       if (sharesBlocks || bytes > fragment.pieces!.bytes / 2 || !claim.trySet(bytes)) break;
       for (const { table } of list.slice(keys.count))
         keys.group(fragment.groupBy.map((key) => valueOfKey(key, table)));
@@ -57,4 +56,18 @@ export function* tablesByKey(
   }
   claim.set(0);
   return undefined;
+}
+
+/** A scan offers batches if most tables of its vnode are short, which these need not be. */
+function haveLongBlocks(tables: readonly FilteredTable[], scan: Scan, spec: ScanSpec): boolean {
+  let rows = 0;
+  for (let i = 0; i < PROBED_TABLES; i++) {
+    const cursor = scan.open(tables[Math.floor((i * tables.length) / PROBED_TABLES)]!.table, spec);
+    try {
+      rows += cursor.next()?.rows ?? 0;
+    } finally {
+      cursor.close();
+    }
+  }
+  return rows >= PROBED_TABLES * LONG_BLOCK_ROWS;
 }
