@@ -20,6 +20,8 @@ import { concatColumn } from '../operators/vectors.ts';
 import type { Frames } from './frames.ts';
 import { mergedFrames } from './merged-frames.ts';
 import { copiesOf, rankedFrames } from './ranked-frames.ts';
+import { loops } from '../scalar/arithmetic.ts';
+import { countValues } from '../functions/ranges.ts';
 
 /** Rows aggregated between two yield points, and the most frames that have a state at once. */
 const ROWS_PER_STEP = 65_536;
@@ -45,28 +47,16 @@ export function* framedAggregate(
     return yield* wideSums(input, frames, type as IntegerResultType);
   if (input.kind !== 'f64' || isStringType(type))
     return yield* byAggregator(call, input, frames, type);
-  if (name === 'min' || name === 'max')
-    return numbers(slide(input.data, frames, name === 'min' ? Math.min : Math.max));
+  if (name === 'min' || name === 'max') return numbers(slide(input.data, frames, name)!);
   if (name !== 'sum' && name !== 'avg') return yield* byAggregator(call, input, frames, type);
-  const sums = slidingSums(input.data, frames);
+  const sums = slide(input.data, frames, 'sum');
   if (sums === undefined) return yield* byAggregator(call, input, frames, type);
-  if (name === 'avg') return numbers(counts(input, frames).map((count, row) => sums[row]! / count));
+  if (name === 'avg') loops['/'](sums, counts(input, frames), sums, 0);
   return numbers(sums);
 }
 
 function numbers(data: Float64Array): Vector {
   return { kind: 'f64', data, nullCount: -1 };
-}
-
-/** Undefined if opposite infinities meet, because `slide` takes their sum for that of no values. */
-function slidingSums(data: Float64Array, frames: Frames): Float64Array | undefined {
-  let undefinedSums = 0;
-  const sums = slide(data, frames, (a, b) => {
-    const sum = a + b;
-    if (sum !== sum) undefinedSums++;
-    return sum;
-  });
-  return undefinedSums === 0 ? sums : undefined;
 }
 
 /** Sums beyond 2⁵³. Integers are exact, so a row that leaves the frame can be subtracted. */
@@ -97,10 +87,14 @@ function isSummedExactly(input: Vector, rows: number): boolean {
 }
 
 function counts(input: Vector | undefined, { from, to }: Frames): Float64Array {
+  const result = new Float64Array(from.length);
+  if (input === undefined || countValues(input, 0, from.length) === from.length) {
+    for (let row = 0; row < from.length; row++) result[row] = to[row]! - from[row]!;
+    return result;
+  }
   const before = new Uint32Array(from.length + 1);
   for (let row = 0; row < from.length; row++)
-    before[row + 1] = before[row]! + Number(input === undefined || !isNull(input, row));
-  const result = new Float64Array(from.length);
+    before[row + 1] = before[row]! + Number(!isNull(input, row));
   for (let row = 0; row < from.length; row++) result[row] = before[to[row]!]! - before[from[row]!]!;
   return result;
 }
@@ -108,28 +102,49 @@ function counts(input: Vector | undefined, { from, to }: Frames): Float64Array {
 /**
  * Combines the values of each frame without ever subtracting, so that a large value leaves no
  * rounding error behind. The frame is split at `middle`: `suffixes[i]` combines the rows
- * `[i, middle)`, and `back` the rows from `middle` on. NaN is NULL.
+ * `[i, middle)`, and `back` the rows from `middle` on. NaN is NULL, so the result is undefined
+ * for a sum in which opposite infinities may meet.
  */
-function slide(
-  data: Float64Array,
-  { from, to }: Frames,
-  combine: (a: number, b: number) => number,
-): Float64Array {
-  const join = (a: number, b: number): number => (a !== a ? b : b !== b ? a : combine(a, b));
+function slide(data: Float64Array, { from, to }: Frames, name: Sliding): Float64Array | undefined {
+  if (name === 'sum' && !isSummedWithoutNaN(data, from.length)) return undefined;
   const result = new Float64Array(from.length);
   const suffixes = new Float64Array(from.length + 1);
-  let [middle, end, back] = [0, 0, NaN];
+  let middle = 0;
+  let end = 0;
+  let back = NaN;
   for (let row = 0; row < from.length; row++) {
     const first = from[row]!;
-    for (; end < to[row]!; end++) back = join(back, data[end]!);
+    for (; end < to[row]!; end++) back = combine(name, back, data[end]!);
     if (first > middle) {
-      [middle, back] = [end, NaN];
+      middle = end;
+      back = NaN;
       for (let at = end - 1, suffix = NaN; at >= first; at--)
-        suffixes[at] = suffix = join(data[at]!, suffix);
+        suffixes[at] = suffix = combine(name, data[at]!, suffix);
     }
-    result[row] = first < middle ? join(suffixes[first]!, back) : back;
+    result[row] = first < middle ? combine(name, suffixes[first]!, back) : back;
   }
   return result;
+}
+
+type Sliding = 'sum' | 'min' | 'max';
+
+function combine(name: Sliding, a: number, b: number): number {
+  if (a !== a) return b;
+  if (b !== b) return a;
+  if (name === 'sum') return a + b;
+  return name === 'min' ? Math.min(a, b) : Math.max(a, b);
+}
+
+/** Whether the positive values or the negative ones have a finite sum. */
+function isSummedWithoutNaN(data: Float64Array, rows: number): boolean {
+  let positive = 0;
+  let negative = 0;
+  for (let row = 0; row < rows; row++) {
+    const value = data[row]!;
+    if (value > 0) positive += value;
+    else if (value < 0) negative += value;
+  }
+  return Number.isFinite(positive) || Number.isFinite(negative);
 }
 
 /** The rows of all distinct frames together. */

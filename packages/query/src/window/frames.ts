@@ -57,8 +57,10 @@ export class WindowRows {
     edges: Int32Array,
   ): void {
     if (unit === 'rows' || !Number.isFinite(offset)) {
+      // As an integer, also if it is infinite.
+      const shift = Math.min(end - first, Math.max(first - end, offset + Number(isEnd))) | 0;
       for (let row = first; row < end; row++)
-        edges[row] = Math.min(end, Math.max(first, row + offset + Number(isEnd)));
+        edges[row] = Math.min(end, Math.max(first, row + shift));
       return;
     }
     const key = this.#keys.at(-1);
@@ -68,8 +70,7 @@ export class WindowRows {
       // A row without a value has only its peers at any finite distance.
       if (offset === 0 || key === undefined || isNull(key, start)) edge = isEnd ? peersEnd : start;
       else while (edge < end && this.#isBefore(key, edge, start, offset, isEnd)) edge++;
-      edges.fill(edge, start, peersEnd);
-      start = peersEnd;
+      while (start < peersEnd) edges[start++] = edge;
     }
   }
 

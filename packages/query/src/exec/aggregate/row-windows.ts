@@ -10,6 +10,7 @@ import { isNull, valueOf } from '../../functions/cells.ts';
 import type { SelectedRows } from '../../operators/block-rows.ts';
 import type { ScanBlock } from '../../scan.ts';
 import type { BlockRange } from '../scan/block-range.ts';
+import { sameRowsEnd } from '../../operators/vectors.ts';
 
 /**
  * Receives the rows `[from, to)` of the range that belong to this window. The rows may be empty.
@@ -73,6 +74,7 @@ class States implements RowWindows {
 
   cut(block: ScanBlock, rows: SelectedRows, { from, to }: BlockRange, take: Take): void {
     const vector = block.column(this.#index);
+    const vectors = [vector];
     let start = from;
     for (let i = from; i < to; i++) {
       const row = rowAt(rows, i);
@@ -86,6 +88,7 @@ class States implements RowWindows {
       take(this.#window++, start, i);
       start = i;
       this.#state = value instanceof Uint8Array ? value.slice() : value;
+      if (rows.selection === undefined) i = sameRowsEnd(vectors, i, to) - 1;
     }
     take(this.#window, start, to);
   }

@@ -171,6 +171,7 @@ function search(
       hint <= to &&
       (times[hint - 1]! < time || (skipsEqual && times[hint - 1] === time)));
   if (isAtOrAfterHint) {
+    if (hint === to || times[hint]! > time) return hint;
     let step = 1;
     for (low = hint; low + step <= to && times[low + step - 1]! < time; step *= 2) low += step;
     if (low + step <= to && times[low + step - 1]! > time) high = low + step - 1;

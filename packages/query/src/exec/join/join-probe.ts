@@ -121,6 +121,17 @@ export class Probe {
       this.#leftRows += left.rows;
       return;
     }
+    if (
+      !isDecidedByKeys &&
+      type === 'inner' &&
+      this.#enough > 0 &&
+      left.rows <= size &&
+      haveOneEach(runs)
+    ) {
+      yield this.#withOnlyCandidates(left, from, condition);
+      this.#leftRows += left.rows;
+      return;
+    }
     const [leftRows, rightRows, isLast] = [
       new Int32Array(size),
       new Int32Array(size),
@@ -173,10 +184,10 @@ export class Probe {
   #test(
     condition: Program,
     left: Batch,
-    leftRows: Int32Array,
+    leftRows: Int32Array | undefined,
     rightRows: Int32Array,
   ): Float64Array {
-    const pairs = leftRows.length;
+    const pairs = rightRows.length;
     const column = (at: number): Vector => this.#column(at, left, leftRows, rightRows);
     const before = workDone();
     const flags = boundedStep('testing a join condition', () =>
@@ -200,6 +211,22 @@ export class Probe {
     }
     this.#pairs += left.rows;
     return this.#output(left, to.subarray(0, count), from.subarray(0, count), undefined);
+  }
+
+  /** For an inner join on unique keys: tests each left row with its one candidate. Reuses the array. */
+  #withOnlyCandidates(left: Batch, rightRows: Int32Array, condition: Program): Batch {
+    const { used } = this;
+    const flags = this.#test(condition, left, undefined, rightRows);
+    const leftRows = new Int32Array(left.rows);
+    let count = 0;
+    for (let row = 0; row < left.rows; row++) {
+      if (flags[row] !== 1) continue;
+      if (used !== undefined) used[rightRows[row]!] = 1;
+      rightRows[count] = rightRows[row]!;
+      leftRows[count++] = row;
+    }
+    this.#pairs += left.rows;
+    return this.#output(left, leftRows.subarray(0, count), rightRows.subarray(0, count), undefined);
   }
 
   /** Tests the pairs, and compacts those that the join type keeps in place. */
@@ -250,11 +277,16 @@ export class Probe {
     );
   }
 
-  #column(at: number, left: Batch, leftRows: Int32Array, rightRows: Int32Array): Vector {
+  /** Undefined `leftRows` are all of them, in their order. */
+  #column(
+    at: number,
+    left: Batch,
+    leftRows: Int32Array | undefined,
+    rightRows: Int32Array,
+  ): Vector {
     const width = left.columns.length;
-    return at < width
-      ? takeRows(left.columns[at]!, leftRows)
-      : takeRows(this.right.columns[at - width]!, rightRows);
+    if (at >= width) return takeRows(this.right.columns[at - width]!, rightRows);
+    return leftRows === undefined ? left.columns[at]! : takeRows(left.columns[at]!, leftRows);
   }
 
   #output(
@@ -272,9 +304,7 @@ export class Probe {
           data: Float64Array.from(leftRows, (row) => this.#leftRows + row),
           nullCount: 0,
         };
-      return isEachOnce && output < left.columns.length
-        ? left.columns[output]!
-        : this.#column(output, left, leftRows, rightRows);
+      return this.#column(output, left, isEachOnce ? undefined : leftRows, rightRows);
     });
     return { rows: leftRows.length, columns };
   }
@@ -282,6 +312,11 @@ export class Probe {
 
 function isCounting(rows: Int32Array): boolean {
   for (let i = 0; i < rows.length; i++) if (rows[i] !== i) return false;
+  return true;
+}
+
+function haveOneEach({ from, to }: Runs): boolean {
+  for (let i = 0; i < from.length; i++) if (to[i]! - from[i]! !== 1) return false;
   return true;
 }
 

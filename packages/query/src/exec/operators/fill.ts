@@ -21,7 +21,7 @@ import { isNull, valueOf } from '../../functions/cells.ts';
 import { lowerBound, upperBound } from '../../functions/ranges.ts';
 import { isOnNumberLine } from '../../functions/types.ts';
 import { ColumnBuilder } from '../../column-builder.ts';
-import { NO_ROW, concatBatches, isSameRow, takeRows } from '../../operators/vectors.ts';
+import { NO_ROW, concatBatches, sameRowsEnd, takeRows } from '../../operators/vectors.ts';
 import { windowCutter } from '../../operators/window.ts';
 import type { Fill, FillRole } from '../../physical/nodes.ts';
 import { MAX_TIME, MIN_TIME } from '../../types/all-time.ts';
@@ -51,8 +51,7 @@ export function* fillRows(
     window.precision,
   );
   const bounds = [0];
-  for (let row = 1; row <= all.rows; row++)
-    if (row === all.rows || !isSameRow(keys, row - 1, row)) bounds.push(row);
+  for (let row = 0; row < all.rows;) bounds.push((row = sameRowsEnd(keys, row, all.rows)));
   if (all.rows === 0 && isForced && keys.length === 0) bounds.push(0);
   if (bounds.length === 1) return;
   const hasOpenStart = range.from === MIN_TIME;

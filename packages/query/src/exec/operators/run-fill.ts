@@ -10,6 +10,8 @@ import { timesOf } from '../rows/time-order.ts';
 
 /** The share of the query's budget from which groups are filled without waiting for the others. */
 const SHARE_OF_PIECE = 1 / 16;
+/** A piece is copied without a pause. */
+const MAX_PIECE_BYTES = 4 * 1024 * 1024;
 
 /** Fills some whole groups at a time. */
 export async function* runFill(
@@ -49,7 +51,7 @@ export async function* runFill(
   const claim = memory.claim();
   const held: Batch[] = [];
   for await (let batch of input) {
-    let cut = claim.bytes < pieceBytes ? batch.rows : 0;
+    let cut = claim.bytes < Math.min(pieceBytes, MAX_PIECE_BYTES) ? batch.rows : 0;
     while (cut < batch.rows && !groups.startsRun(held.at(-1), batch, cut)) cut++;
     if (cut < batch.rows) {
       yield* fillRows(node, [...held.splice(0), sliceBatch(batch, 0, cut)], memory, expect);
