@@ -127,7 +127,9 @@ function inIntervals(maker: Maker, rows: Rows): Rows {
   const window = intervalWindow(dice, time, id);
   const range = dice.chance(0.6) ? timeRange(maker, time) : undefined;
   const fill = range && fillClause(dice, range, window.interval!, id);
-  const number = rows.columns.findLast(({ type }) => type === 'int') ?? sql`length(${device[0]!})`;
+  const number =
+    rows.columns.findLast(({ type }) => type === 'int') ??
+    sql`${{ td: 'char_length', duck: 'length' }}(${device[0]!})`;
   const filled =
     fill?.mode === 'linear'
       ? typed('inexact', sql`avg(${number})`)

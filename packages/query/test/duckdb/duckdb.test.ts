@@ -42,7 +42,9 @@ const cramped = new LocalCluster({ settings: { ...settings, queryBufferSize: 2 }
 const oneVgroup = { ...settings, maxVgroupsPerDb: 1, queryBufferSize: 12 };
 const undivided = new LocalCluster({ settings: oneVgroup });
 /** At this level, the vnodes run only scans and the lowest aggregates. */
-const central = new LocalCluster({ settings: { ...settings, maxFeatureLevel: Level.pivot - 1 } });
+const central = new LocalCluster({
+  settings: { ...settings, maxFeatureLevel: Level.planParts - 1 },
+});
 /** Its two dnodes start each data set with one vgroup. */
 const splitting = new LocalCluster({ settings: oneVgroup });
 const LAYOUTS = [

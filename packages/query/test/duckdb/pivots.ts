@@ -51,10 +51,12 @@ export function pivotSelect(maker: Maker): Sql & Pick<Query, 'columns' | 'ordere
   const subjects = new Set(dice.several(1, dice.chance(0.2) ? 2 : 1, () => dice.pick(SUBJECTS)));
   const lists = [...subjects].map((subject, at) => listOf(dice, subject, table, at === 0));
   const keys = [...new Set(dice.several(1, 2, () => dice.pick(KEYS)))];
-  const calls = dice.several(1, 2, () => {
+  const drawn = dice.several(1, 2, () => {
     if (table === 'sb' && dice.chance(0.5)) return dice.pick(EDGES);
     return dice.chance(0.2) ? dice.pick(CALLS) : aggregateCall(site, false);
   });
+  // DuckDB refuses two equal aggregates.
+  const calls = [...new Map(drawn.map((call) => [call.duck, call])).values()];
   const where = clause('where', dice.chance(0.3) ? [condition(site, 0)] : []);
   const limit = dice.chance(0.15) ? ' limit 1000' : '';
   const source =
