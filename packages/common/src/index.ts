@@ -307,7 +307,7 @@ export { isHeapFull } from './threads/heap-limit.ts';
 export { freeBatch, freeBuffers } from './threads/free-buffers.ts';
 export { RateLimit } from './threads/rate-limit.ts';
 export { IDLE_TICK_MS, Ticker } from './threads/ticker.ts';
-export { collectWhenIdle } from './threads/idle-garbage.ts';
+export { collectKeepingCode, collectWhenIdle } from './threads/idle-garbage.ts';
 export { collectWhenTight } from './threads/early-garbage.ts';
 export { STALL_MS, nameOfWork, threadWatch } from './threads/thread-watch.ts';
 export type { ThreadStall } from './threads/thread-watch.ts';

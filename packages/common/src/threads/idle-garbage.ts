@@ -1,10 +1,11 @@
 /**
  * Explicit garbage collection, for when a thread goes idle. V8 collects only
  * under allocation pressure, so on an idle server the garbage of a startup or a large query would
- * stay for hours and make up a sixth of the server's memory. A collection pauses the thread for 10
- * to 30 ms regardless of the number of tables, because rows and names are in typed arrays.
+ * stay for hours and make up a sixth of the server's memory. A collection takes 10 to 30 ms
+ * regardless of the number of tables, because rows and names are in typed arrays.
  */
 import { performance } from 'node:perf_hooks';
+import { measureMemory } from 'node:vm';
 
 /** Interval at which the event loop utilization is sampled. */
 const SAMPLE_MS = 5000;
@@ -33,19 +34,34 @@ export class IdleDetector {
 }
 
 /**
+ * Starts an ordinary, incremental collection, as a measurement of the heap does. A forced one would
+ * also drop the hidden classes of all objects that exist only during a query, and with them the
+ * optimized code of the query's operators.
+ */
+export function collectKeepingCode(): void {
+  const emitWarning = process.emitWarning.bind(process);
+  // Node.js reports the first call as experimental, which is nothing that an operator could act on.
+  process.emitWarning = () => {};
+  try {
+    void measureMemory({ execution: 'eager' });
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+}
+
+/**
  * Collects this thread's garbage whenever it becomes idle. Has no effect unless `--expose-gc` was
  * set before the thread started. Does not keep the process alive.
  */
 export function collectWhenIdle(): void {
-  const { gc: collect } = globalThis;
-  if (collect === undefined) return;
+  if (globalThis.gc === undefined) return;
   const detector = new IdleDetector();
   let before = performance.eventLoopUtilization();
   const poll = (): void => {
     const now = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(now, before);
     before = now;
-    if (detector.shouldCollect(utilization)) collect();
+    if (detector.shouldCollect(utilization)) collectKeepingCode();
   };
   setInterval(poll, SAMPLE_MS).unref();
 }

@@ -1,7 +1,14 @@
 /** The entry point of a merge thread: connects a `MergeService` to the parent port. */
 import { setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import { ResourcePool, assert, collectWhenTight, nodeFileSystem, spillDisk } from '@tdnode/common';
+import {
+  ResourcePool,
+  assert,
+  collectKeepingCode,
+  collectWhenTight,
+  nodeFileSystem,
+  spillDisk,
+} from '@tdnode/common';
 import type { MergeThreadData } from './merge-port.ts';
 import { MergeService } from './merge-service.ts';
 import type { ToMerge } from './protocol.ts';
@@ -26,7 +33,7 @@ const service = new MergeService({
     port.postMessage(message, transfer as ArrayBuffer[]);
     clearTimeout(collection);
     if (message.kind === 'answer' && message.isLast)
-      collection = setTimeout(() => globalThis.gc?.(), COLLECT_AFTER_MS);
+      collection = setTimeout(collectKeepingCode, COLLECT_AFTER_MS);
   },
   pool,
   ...(disk === undefined ? {} : { newFile: (account) => disk.newFile(account) }),
