@@ -54,12 +54,15 @@ const partOperator = union({
 });
 export type PartOperator = TypeOf<typeof partOperator>;
 
-/** The first half of an aggregate operator that ignores the order of its rows. */
+/** The first half of an aggregate operator that takes its rows in pieces. */
 const partialAggregate = struct({
   fragment: aggregateFragment,
   time: maybe(count),
-  /** Input columns that follow the states, with their values in the first row of each group. */
-  firstOf: list(count),
+  /**
+   * If set, the states are sorted by the first rows of their groups, and are followed by the time of
+   * that row (0 without `time`) and by its values in these input columns.
+   */
+  firstOf: maybe(list(count)),
 });
 export type PartialAggregate = TypeOf<typeof partialAggregate>;
 

@@ -1,7 +1,11 @@
 /** Derives the distribution of a node's rows. It has one if every operator below it keeps vgroups apart. */
 import { batchBytes } from '@tdnode/common';
 import type { PartOperator, Program, SentRows } from '@tdnode/contracts';
-import { followsAppearance, takesRowsAsGiven } from '../physical/aggregate-shape.ts';
+import {
+  followsAppearance,
+  keyPositionsOf,
+  takesRowsAsGiven,
+} from '../physical/aggregate-shape.ts';
 import type {
   Aggregate,
   Gather,
@@ -132,7 +136,7 @@ function ofRowOperator(
 }
 
 /** The input with the span of some of its columns. Undefined if equal values may lie in several vgroups. */
-function partitioned(
+export function partitioned(
   input: Distribution | undefined,
   keys: readonly number[],
   lookUp: SpanLookup | undefined,
@@ -209,21 +213,20 @@ function ofWindow(
   return followedBy({ ...input, isByTable }, node, passed, () => ({ ...node, partitioning }));
 }
 
+/** Whether the states of any division of the rows merge to the same results, in any order. */
+export function ignoresDivision({ partitioning, fragment }: Aggregate): boolean {
+  return partitioning === undefined && takesRowsAsGiven(fragment) && fragment.companionOf < 0;
+}
+
 function ofAggregate(aggregate: Aggregate, demand: Demand): Distribution | undefined {
   const { input: below, ...node } = aggregate;
-  const { fragment, merge, time } = node;
+  const { merge, time } = node;
   const isByAppearance = followsAppearance(merge);
-  const positions = fragment.groupBy.map((key) =>
-    key.kind === 'column'
-      ? fragment.scan.columns[key.index]!.colId
-      : key.kind === 'tag'
-        ? key.colId
-        : -1,
-  );
+  const positions = keyPositionsOf(node);
   // A partition may leave out keys, so that it has the steps between their groups.
   const dividing = positions.filter((at) => node.partitioning?.keys.includes(at) ?? true);
   // An aggregate that can be split needs no questions.
-  const lookUp = takesRowsAsGiven(aggregate) ? undefined : demand.lookUp;
+  const lookUp = ignoresDivision(aggregate) ? undefined : demand.lookUp;
   const keepsOrder = demand.keepsOrder && isByAppearance;
   const input = partitioned(distributionOf(below, { ...demand, keepsOrder }), dividing, lookUp);
   if (input === undefined) return undefined;

@@ -98,7 +98,7 @@ const LAYERS: ((input: string) => string)[] = [
   (input) =>
     `select _wstart as ts, p, count(*) as s, sum(x) as x from (${input}) partition by p session(ts, 5s)`,
   (input) => `select max(ts) as ts, p, s, sum(x) as x from (${input}) group by s, p`,
-  (input) => `select first(ts) as ts, p, count(*) as s, last(x) as x from (${input}) group by p`,
+  (input) => `select last(ts) as ts, p, count(*) as s, first(x) as x from (${input}) group by p`,
   (input) =>
     `select a.ts as ts, a.p as p, o.k as s, a.x as x from (${input}) a join t0 o on a.x = o.v`,
   (input) =>
@@ -121,6 +121,8 @@ const TOPS: ((input: string) => string)[] = [
   (input) => `select _wstart, sum(x) from (${input}) interval(15s)`,
   (input) => `select _wstart, s, sum(x) from (${input}) partition by s interval(15s)`,
   (input) => `select max(x), p, ts from (${input})`,
+  (input) => `select p, min(x), s, ts from (${input}) group by p`,
+  (input) => `select p, first(x), last(ts) from (${input}) group by p`,
   (input) => `select first(x), last(x) from (${input})`,
 ];
 
@@ -154,6 +156,9 @@ test.each([
   'select count(*) from (select v - lag(v) over (partition by dev order by ts) as d from st) where d > 1',
   'select site, sum(d) from (select site, diff(v) as d from st partition by tbname) group by site',
   'select s, sum(n) from (select first(k) as s, count(*) as n from st partition by tbname state_window(k)) group by s',
+  'select _wstart, site, sum(d) from (select ts, site, diff(v) as d from st partition by tbname) partition by site interval(100d)',
+  'select t, last(d) from (select ts, tbname as t, diff(v) as d from st partition by tbname) group by t',
+  'select max(d), t from (select ts, tbname as t, diff(v) as d from st partition by tbname)',
   'select tbname, percentile(v, 50) from st partition by tbname',
   'select rack, _wstart, avg(v) as a from st partition by rack interval(5s) order by a desc limit 3',
   'select sum(m.v * o.v) from st m left asof join t0 o on m.ts >= o.ts',

@@ -5,8 +5,6 @@
  */
 import type { Precision } from '@tdnode/common';
 import type { Fragment, PartialAggregate, PlanPart } from '@tdnode/contracts';
-import { partialColumnsOf } from '../functions/table.ts';
-import { followsAppearance, takesRowsAsGiven } from '../physical/aggregate-shape.ts';
 import {
   inputsOf,
   mapInputs,
@@ -22,6 +20,7 @@ import { distributionOf, ofSort, type Demand } from './derive.ts';
 import type { Distribution } from './distribution.ts';
 import type { SpanLookup, TagQuestion } from './tag-spans.ts';
 import { isWorthwhile, retainsValues } from './worthwhile.ts';
+import { splitAggregate } from './split-aggregate.ts';
 
 const NO_LIMIT: RowLimit = { limit: undefined, offset: 0 };
 /** Beyond this many, the sorts of a plan's parts would get too little memory each to be efficient. */
@@ -75,28 +74,9 @@ class Distributor {
   }
 
   #splitAggregate(node: Aggregate): Gather | undefined {
-    if (!takesRowsAsGiven(node)) return undefined;
-    const { fragment, time, merge } = node;
-    const input = distributionOf(node.input, {
-      ...this.#inOrder,
-      keepsOrder: followsAppearance(merge),
-    });
-    if (input === undefined) return undefined;
-    // States that are interleaved by their first rows make the groups appear as those rows would.
-    const firstOf = input.sortedBy.map(({ column }) => column);
-    const width = fragment.functions.reduce(
-      (sum, call) => sum + partialColumnsOf(call),
-      fragment.groupBy.length,
-    );
-    const sortedBy = input.sortedBy.map((key, i) => ({ ...key, column: width + i }));
-    const bytes = fragment.pieces!.bytes / input.source.targets.length;
-    const partial = {
-      fragment: { ...fragment, pieces: { bytes, order: undefined } },
-      time,
-      firstOf,
-    };
-    const gather = this.#gather({ ...input, sortedBy }, node, partial);
-    return gather && { ...gather, merge };
+    const split = splitAggregate(node, this.#inOrder.lookUp);
+    const gather = this.#gather(split?.input, node, split?.partial);
+    return gather && { ...gather, merge: node.merge };
   }
 
   #splitTop(node: Sort): Limit | undefined {

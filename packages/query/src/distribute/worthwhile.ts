@@ -7,8 +7,9 @@ import type { Distribution } from './distribution.ts';
 export function retainsValues(merge: Merge): boolean {
   if (merge.kind !== 'aggregate') return false;
   return merge.shape.functions.some((call) => {
-    const { resultOf, family, create } = findFunction(call.name)!;
-    return family === 'aggregate' && !resultOf && create(call).heldBytes !== undefined;
+    const definition = findFunction(call.name)!;
+    if (definition.family !== 'aggregate' || definition.resultOf !== undefined) return false;
+    return definition.create(call).heldBytes !== undefined;
   });
 }
 

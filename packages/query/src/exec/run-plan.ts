@@ -22,6 +22,7 @@ import type { RowStep } from './rows/row-steps.ts';
 import { SequenceStep } from './operators/sequence.ts';
 import { compareSets } from './operators/set-operation.ts';
 import { withTicks } from './rows/result-ticks.ts';
+import { followsAppearance } from '../physical/aggregate-shape.ts';
 
 /** The counted work after which an operator pauses within one batch. */
 const UNITS_PER_PAUSE = 500_000;
@@ -68,10 +69,11 @@ function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Ro
       }));
       return inTicks(mergeResults(node, streams, host));
     }
-    case 'aggregate':
-      return inTicks(
-        mergeResults(node, [localPartials(node, read(node.input), precision, host)], host),
-      );
+    case 'aggregate': {
+      const ordersGroups = followsAppearance(node.merge);
+      const states = localPartials(node, read(node.input), { precision, ordersGroups }, host);
+      return inTicks(mergeResults(node, [states], host));
+    }
     case 'partInput':
       return node.sent === undefined ? inTicks(host.source!()) : listed(node.sent);
     case 'values':

@@ -1,5 +1,5 @@
 /** An aggregate node as a fragment and its merge, wherever the fragment runs. */
-import { ticksPerSecond } from '@tdnode/common';
+import { assert, isStringType, ticksPerSecond } from '@tdnode/common';
 import {
   Level,
   NO_INPUT,
@@ -14,7 +14,7 @@ import type { AggregateCall, AggregateNode, WindowShape } from '../logical/nodes
 import { isIntervalWindow } from '../operators/window.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import type { FragmentColumns } from './fragment-columns.ts';
-import type { Aggregate, AggregateMerge, AggregateOutput } from './nodes.ts';
+import type { Aggregate, AggregateMerge, AggregateOutput, AggregateShape } from './nodes.ts';
 import { ignoresOrder } from '../functions/aggregator.ts';
 
 type Call = Omit<AggregateCall, 'field'>;
@@ -49,15 +49,22 @@ export function needsWholeGroups(
   return calls.some(({ name }) => findFunction(name)!.onSupertables !== 'yes');
 }
 
-/** Whether an aggregate operator has the same result without sorting its rows, however they are divided. */
-export function takesRowsAsGiven({ partitioning, time, merge }: Aggregate): boolean {
-  const { functions, companionOf } = merge.shape;
-  if (partitioning !== undefined || companionOf >= 0) return false;
-  // Sorting the rows by time changes the order in which their groups appear.
-  if (time !== undefined && followsAppearance(merge)) return false;
-  return functions.every(({ name }) => {
+/** Whether each group has the same result, ties included, if its rows are not sorted by time. */
+export function takesRowsAsGiven({ functions }: AggregateShape): boolean {
+  return functions.every(({ name, type, tracksRow }) => {
     const definition = findFunction(name)!;
+    if (tracksRow && isStringType(type)) return false;
     return definition.family === 'aggregate' && ignoresOrder(definition);
+  });
+}
+
+/** The input column of each group key of an aggregate operator. */
+export function keyPositionsOf({ fragment, time }: Pick<Aggregate, 'fragment' | 'time'>): number[] {
+  return fragment.groupBy.map((key) => {
+    assert(key.kind !== 'tbname', "an operator's input has no tables");
+    const { colId } = key.kind === 'tag' ? key : fragment.scan.columns[key.index]!;
+    // The only column that it computes is a copy of the time.
+    return colId < 0 ? time! : colId;
   });
 }
 

@@ -135,3 +135,24 @@ test('the last batches stay charged until the reader has taken them', () => {
   world.runner.cancel(1);
   expect(world.pool.takenBytes('buffers')).toBe(0);
 });
+
+test('asynchronous slices share the deadline of their pump, and end with their stream', async () => {
+  const world = new World();
+  let slices = 0;
+  function* part(): RunningFragment {
+    for (;;)
+      yield async (isDue) => {
+        slices++;
+        while (!isDue()) world.clock.advance(0.25);
+      };
+  }
+  const settled = () => new Promise((resolve) => setImmediate(resolve));
+  for (let id = 1; id <= 20; id++) world.run(id, part());
+  world.pump(5);
+  await settled();
+  expect(slices).toBe(5);
+  world.pump(5);
+  for (let id = 1; id <= 20; id++) world.runner.cancel(id);
+  await settled();
+  expect(world.runner.isRunnable).toBe(false);
+});

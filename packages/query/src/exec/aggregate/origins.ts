@@ -2,12 +2,12 @@
  * Tracks which rows a selector chose, so that other values of those rows can be sent with its
  * results.
  */
-import { batchBytes, type TagValue, type Vector } from '@tdnode/common';
+import { batchBytes, f64Vector, type F64Vector, type TagValue, type Vector } from '@tdnode/common';
 import type { GroupKey } from '@tdnode/contracts';
 import { valueOf } from '../../functions/cells.ts';
 import { lowerBound } from '../../functions/ranges.ts';
 import type { SelectedRows } from '../../operators/block-rows.ts';
-import { takeRows } from '../../operators/vectors.ts';
+import { ascending, takeRows } from '../../operators/vectors.ts';
 import type { ScanBlock, ScanTable } from '../../scan.ts';
 
 /** A table and, if some companions are columns, a range of its rows with distinct times. */
@@ -50,14 +50,13 @@ export class Origins {
 
   /** Copies the selected rows of a block, which `ofRows` then refers to. */
   keep(block: ScanBlock, { selection, from, count }: SelectedRows): void {
-    const rows =
-      selection?.subarray(0, count) ?? Uint32Array.from({ length: count }, (_, i) => from + i);
-    const times = block.ts();
+    const rows = selection?.subarray(0, count) ?? ascending(from + count).subarray(from);
+    const times = takeRows(f64Vector(block.ts(), 0), rows) as F64Vector;
     const columns = this.#companions.map((source) =>
       source.kind === 'column' ? takeRows(block.column(source.index), rows) : undefined,
     );
     this.#rows = {
-      ts: Float64Array.from(rows, (row) => times[row]!),
+      ts: times.data,
       columns,
       base: selection === undefined ? from : 0,
     };

@@ -18,22 +18,22 @@ import { takesRowsAsGiven } from '../../physical/aggregate-shape.ts';
 /** The share of the query's budget for rows that wait. The merge of their states needs the rest. */
 const SHARE_OF_PIECE = 1 / 8;
 
-/** The partial states of an aggregate over the rows of its input. */
+type LocalAggregate = Pick<Aggregate, 'input' | 'fragment' | 'time' | 'partitioning' | 'series'>;
+
+/**
+ * The partial states of an aggregate over the rows of its input. With `ordersGroups`, they come in
+ * the order in which their groups appear, by time if the aggregate has one.
+ */
 export async function* localPartials(
-  node: Aggregate,
+  node: LocalAggregate,
   input: AsyncIterable<Batch>,
-  precision: Precision,
+  { precision, ordersGroups }: { readonly precision: Precision; readonly ordersGroups: boolean },
   host: RunningHost,
 ): AsyncGenerator<Uint8Array> {
   const { fragment, partitioning, time } = node;
-  if (takesRowsAsGiven(node))
-    return yield* foldRows(
-      { fragment, time, firstOf: [] },
-      node.input.columns,
-      input,
-      precision,
-      host,
-    );
+  const needsSort = partitioning !== undefined || (ordersGroups && time !== undefined);
+  if (!needsSort && takesRowsAsGiven(fragment))
+    return yield* foldRows(node, input, precision, host);
   const timesOfRows = rowTimes(time, precision);
   const pieces =
     partitioning === undefined
@@ -64,7 +64,7 @@ function requireOneSeries(rows: Batch, bounds: Uint32Array, series: readonly num
  * it.
  */
 async function* piecesOf(
-  { input: { columns }, time }: Aggregate,
+  { input: { columns }, time }: LocalAggregate,
   input: AsyncIterable<Batch>,
   host: RunningHost,
 ): AsyncGenerator<Partitions> {

@@ -283,7 +283,6 @@ export function linkMethodOf({ overlaps }: WindowCutter): 'link' | 'linkOverlapp
   return overlaps ? 'linkOverlapping' : 'link';
 }
 
-/** The value without the memory of its batch. */
-export function copyOf(value: TagValue): TagValue {
+function copyOf(value: TagValue): TagValue {
   return value instanceof Uint8Array ? value.slice() : value;
 }

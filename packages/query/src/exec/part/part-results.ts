@@ -5,9 +5,10 @@ import { concatBatches } from '../../operators/vectors.ts';
 import { treeOf } from '../../physical/nodes.ts';
 import type { PlanColumn } from '../../types/metadata.ts';
 import type { RunningHost } from '../host/plan-host.ts';
-import { foldRows } from '../merge/fold-rows.ts';
 import { mergeResults } from '../merge/merge-results.ts';
 import { paced } from '../run-plan.ts';
+import { localPartials } from '../merge/local-aggregate.ts';
+import { FirstRows } from './first-rows.ts';
 
 /** A smaller batch, as a filter leaves it, waits for more rows. */
 const MIN_SENT_BYTES = 16 * 1024;
@@ -26,9 +27,12 @@ export function partResults(
   };
   const root = treeOf(part);
   const rows = paced(root, precision, host);
-  return partial === undefined
-    ? combined(rows, root.columns)
-    : foldRows(partial, root.columns, rows, precision, host);
+  if (partial === undefined) return combined(rows, root.columns);
+  const aggregate = { input: root, partitioning: undefined, series: [], ...partial };
+  const firstRows = partial.firstOf && new FirstRows(partial, root.columns, host);
+  const input = firstRows?.watch(rows, precision) ?? rows;
+  const states = localPartials(aggregate, input, { precision, ordersGroups: false }, host);
+  return firstRows?.inOrder(states) ?? states;
 }
 
 /** The cuts depend only on the rows, so that another replica can continue the stream. */

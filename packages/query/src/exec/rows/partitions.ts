@@ -130,7 +130,11 @@ function byKeys(
   };
 }
 
-async function* followedBy(first: Batch[], rest: AsyncIterator<Batch>): AsyncGenerator<Batch> {
+/** Yields and removes the batches of a list, and then those of an iterator. */
+export async function* followedBy(
+  first: Batch[],
+  rest: AsyncIterator<Batch>,
+): AsyncGenerator<Batch> {
   for (let batch = first.shift(); batch !== undefined; batch = first.shift()) yield batch;
   for (let step = await rest.next(); step.done !== true; step = await rest.next()) yield step.value;
 }
