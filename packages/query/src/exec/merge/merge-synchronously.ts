@@ -6,6 +6,7 @@
 import { Account, assert, decodeBatch, decodeOwnBatch, workDone, type Batch } from '@tdnode/common';
 import type { Gather, PhysicalNode, QueryPlan } from '../../physical/nodes.ts';
 import { fillRows } from '../operators/fill.ts';
+import { isSmallPivot, pivotRows } from '../operators/pivot.ts';
 import { AggregateMerger } from './merge-aggregate.ts';
 import { valueBatches } from '../../physical/value-batches.ts';
 import { resultOfOneBatch } from './one-batch.ts';
@@ -35,6 +36,7 @@ export function canMergeSynchronously({ root }: QueryPlan): boolean {
     node.kind === 'fill'
   )
     node = node.input;
+  if (node.kind === 'pivot') return isSmallPivot(node);
   return node.kind === 'values'
     ? node.rows.length <= MAX_ROWS
     : node.kind === 'gather' && node.merge.kind !== 'ordered' && node.sortedBy === undefined;
@@ -51,12 +53,18 @@ export function mergeSynchronously(
 ): readonly Batch[] | undefined {
   const memory = new QueryMemory(plan.memoryBudgetBytes, account);
   const workBefore = workDone();
+  let nextPart = 0;
   const rowsOf = (node: PhysicalNode, isProcessed: boolean): readonly Batch[] => {
     if (node.kind === 'values') return valueBatches(node);
     if (node.kind === 'fill')
       return [...fillRows(node, rowsOf(node.input, true), memory, checkRowCount)];
+    if (node.kind === 'pivot') return pivotRows(node, rowsOf(node.input, true));
+    // Only the union below a pivot gets here.
+    if (node.kind === 'set') return node.inputs.flatMap((input) => rowsOf(input, true));
     if (node.kind === 'gather') {
-      const batches = gathered(node, parts, memory, isProcessed);
+      const own = parts.slice(nextPart, nextPart + node.targets.length);
+      nextPart += own.length;
+      const batches = gathered(node, own, memory, isProcessed);
       return plan.precision === 'ns'
         ? batches.map((batch) => withTicks(batch, node.columns))
         : batches;

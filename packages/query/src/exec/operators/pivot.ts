@@ -10,7 +10,7 @@ import {
   sliceBatch,
   takeRows,
 } from '../../operators/vectors.ts';
-import type { Pivot, PivotCell } from '../../physical/nodes.ts';
+import { inputsOf, type PhysicalNode, type Pivot, type PivotCell } from '../../physical/nodes.ts';
 import type { PlanColumn } from '../../types/metadata.ts';
 import type { RunningHost } from '../host/plan-host.ts';
 import { bytesToArrange } from '../rows/partitions.ts';
@@ -19,6 +19,8 @@ import { sortRows } from '../rows/sort-rows.ts';
 
 /** The share of the query's budget that rows may take if they can spill. The merges below need memory too. */
 const SHARE_IN_MEMORY = 1 / 4;
+/** With more, even a small input could give a large result. */
+const FEW_CELLS = 32;
 
 /**
  * Makes one row of the rows of each group, with columns for each label. Rows that do not fit in
@@ -35,11 +37,35 @@ export async function* runPivot(
       else if (host.isDue()) await host.pause();
 }
 
-/** Replaces each label by its position in the node's list. */
+/**
+ * Whether the pivot is narrow and groups only by tags. Its scans then have few states, and can all
+ * start at once.
+ */
+export function isSmallPivot({ cells, input }: Pivot): boolean {
+  const isByTags = (node: PhysicalNode): boolean => {
+    if (node.kind === 'set' || node.kind === 'project') return inputsOf(node).every(isByTags);
+    if (node.kind !== 'gather' || node.merge.kind !== 'aggregate') return false;
+    const { window, groupBy } = node.merge.shape;
+    return window === undefined && groupBy.every(({ kind }) => kind !== 'column');
+  };
+  return cells.length <= FEW_CELLS && isByTags(input);
+}
+
+/** `runPivot` in one go, for a small input. */
+export function pivotRows(node: Pivot, input: readonly Batch[]): Batch[] {
+  return [...pivoted(node, input.map(numberer(node)))].filter((batch) => batch !== undefined);
+}
+
 async function* numbered(node: Pivot, input: AsyncIterable<Batch>): AsyncGenerator<Batch> {
+  const withNumbers = numberer(node);
+  for await (const batch of input) yield withNumbers(batch);
+}
+
+/** A function that replaces each label by its position in the node's list. */
+function numberer(node: Pivot): (batch: Batch) => Batch {
   const labels = new KeyTable(1);
   for (const label of node.labels) labels.group([label]);
-  for await (const { rows, columns } of input) {
+  return ({ rows, columns }) => {
     const vectors = [columns[node.keyCount]!];
     const positions = new Float64Array(rows);
     for (let from = 0; from < rows;) {
@@ -47,8 +73,8 @@ async function* numbered(node: Pivot, input: AsyncIterable<Batch>): AsyncGenerat
       positions.fill(labels.find(vectors, from), from, to);
       from = to;
     }
-    yield { rows, columns: columns.with(node.keyCount, f64Vector(positions, 0)) };
-  }
+    return { rows, columns: columns.with(node.keyCount, f64Vector(positions, 0)) };
+  };
 }
 
 function numberedColumns({ input, keyCount }: Pivot): PlanColumn[] {
