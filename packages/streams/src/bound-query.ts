@@ -4,6 +4,7 @@
  */
 import { ErrorCode, TaosError, assert, timeZone, clockAsOf, type Batch } from '@tdnode/common';
 import {
+  WHOLE_SOURCE,
   sessionOfStored,
   type RollupBase,
   type StreamDefinition,
@@ -20,6 +21,7 @@ import {
 import {
   UNPARTITIONED,
   partitionsOf,
+  tableAt,
   windowOf,
   type Partition,
   type PartitionColumns,
@@ -282,10 +284,28 @@ export class BoundQuery {
     for (const { table: source, from, to } of retractions)
       if (to >= piece.from && from < piece.rowsEnd)
         tests.push([source, (start) => start <= to && plan.windows.end(start) > from]);
-    if (plan.partitions?.kind === 'table') return tests;
     // A row may have had any keys before it was changed.
-    const isEmptied = (start: number): boolean => tests.some(([, test]) => test(start));
-    return table.keyedPartitions().map((partition) => [partition, isEmptied]);
+    if (plan.partitions?.kind !== 'table') return inEach(table.keyedPartitions(), tests);
+    const common = tests.filter(([source]) => source === WHOLE_SOURCE);
+    if (common.length === 0) return tests;
+    const members = await this.members({ signal, onProgress });
+    return [...tests, ...inEach(members.keys(), common)];
+  }
+
+  /** The source's tables by partition. Empty unless partitions consist of whole tables. */
+  async members({ signal, onProgress }: TimeSlice): Promise<Map<string, string[]>> {
+    const { plan, reader } = this.parts;
+    const members = new Map<string, string[]>();
+    if (plan.membersSelect === undefined) return members;
+    for await (const batch of readBatches(plan.membersSelect, reader, signal)) {
+      onProgress();
+      for (let row = 0; row < batch.rows; row++) {
+        const partition = this.#partitionColumns.tableAt(batch, 1, row).name;
+        if (!members.has(partition)) members.set(partition, []);
+        members.get(partition)!.push(tableAt(batch, 0, row).name);
+      }
+    }
+    return members;
   }
 
   /** The first window of a range that `rewrite` may change, or the end of the range. */
@@ -409,6 +429,12 @@ export class BoundQuery {
     const types = new Map(source.schema.columns.map(({ name, type }) => [name, type]));
     return schema.columns.some(({ name, type }) => type !== (types.get(name) ?? type));
   }
+}
+
+/** Applies all these tests to each partition. */
+function inEach(partitions: Iterable<string>, tests: readonly Emptied[]): Emptied[] {
+  const isEmptied = (start: number): boolean => tests.some(([, test]) => test(start));
+  return Array.from(partitions, (partition) => [partition, isEmptied]);
 }
 
 function merge(all: TableFailures, some: TableFailures): void {

@@ -1,6 +1,6 @@
 /** One select that cuts the rows of some partitions into windows again, and corrects their results. */
 import { assert, ticksPerSecond, timeArithmetic, type Batch } from '@tdnode/common';
-import type { TimeSpan } from '@tdnode/contracts';
+import { WHOLE_SOURCE, type TimeSpan } from '@tdnode/contracts';
 import { storedTime } from '@tdnode/coordinator';
 import type { BoundQuery, TimeSlice } from './bound-query.ts';
 import { StoredStarts, type Cut, type OpenWindow, type RowWindow } from './partition-cut.ts';
@@ -174,7 +174,9 @@ export class Recut {
     const overlaps = ({ from, to }: TimeSpan): boolean => from < next && to >= start;
     if (!coverage.recalculations.some(overlaps)) return false;
     const isByTable = query.parts.plan.partitions?.kind === 'table';
-    return !retractions.some((one) => overlaps(one) && (!isByTable || one.table === partition));
+    const isOwn = ({ table }: Retraction): boolean =>
+      !isByTable || table === WHOLE_SOURCE || table === partition;
+    return !retractions.some((one) => overlaps(one) && isOwn(one));
   }
 }
 

@@ -10,7 +10,7 @@
  * The first start after it may go, but the second holds too. Changes must be handled oldest first.
  */
 import { timeArithmetic } from '@tdnode/common';
-import type { TimeSpan } from '@tdnode/contracts';
+import { WHOLE_SOURCE, type TimeSpan } from '@tdnode/contracts';
 import type { Outcome } from './bound-query.ts';
 import { groupCuts, type Cut, type OpenWindow } from './partition-cut.ts';
 import { Recut, type RecutScope } from './recut.ts';
@@ -87,8 +87,11 @@ export class RowWindows {
     const retracted = retractions.filter(
       ({ from, to }) => from < changed.end && to >= changed.from,
     );
-    if (plan.partitions?.kind === 'table')
-      return new Set([...partitions, ...retracted.map((one) => one.table)]);
+    if (plan.partitions?.kind === 'table') {
+      const named = retracted.map((one) => one.table);
+      const tables = named.includes(WHOLE_SOURCE) ? (await query.members(slice)).keys() : named;
+      return new Set([...partitions, ...tables]);
+    }
     // The feed does not say which keys a row had before it was deleted or updated.
     if (retracted.length === 0 && plan.partitions?.hasValueKeys !== true) return partitions;
     return new Set([...partitions, ...table.keyedPartitions(), ...this.#open.keys()]);

@@ -5,6 +5,7 @@
 import type { Precision } from '@tdnode/common';
 import {
   OLDEST_OFFSET,
+  WHOLE_SOURCE,
   offsetsOf,
   positionsOf,
   type FeedEvent,
@@ -38,10 +39,11 @@ const RECOVERIES_MAX = 64;
 export type Gap = 'replaced' | 'removed' | 'abandoned';
 
 /**
- * Encloses rows of a source table that were deleted by value, or that were themselves results and
- * were taken back. A window that this leaves without rows loses its result.
+ * Encloses rows of a source table that a correction has deleted, that have left their partition, or
+ * that were themselves results and were taken back. A window that this leaves without rows loses its result.
  */
 export interface Retraction extends TimeSpan {
+  /** `WHOLE_SOURCE` stands for all tables. */
   readonly table: string;
 }
 
@@ -82,6 +84,8 @@ export interface FeedReader {
   readonly source: TableMeta;
   readonly precision: Precision;
   readonly isRollup: boolean;
+  /** The tags whose new values move all rows of a table to another partition. */
+  readonly keyTagIds: readonly number[];
   /** For a recursive rollup, the uid of its base's state supertable. */
   readonly baseUid?: number | undefined;
 }
@@ -184,7 +188,11 @@ export class StreamFeed {
       spans: heads.flatMap(({ spans }) => spans!),
       retractions: deleted
         .filter(({ isRetraction }) => isRetraction)
-        .map(({ name, from, to }) => ({ table: name, from, to })),
+        .map(({ uid, name, from, to }) => ({
+          table: uid === this.#source.schemaUid ? WHOLE_SOURCE : name,
+          from,
+          to,
+        })),
       deletes: deleted
         .filter(({ isRetraction }) => !isRetraction)
         .map((event) => this.#inTicks(event)),
@@ -241,7 +249,8 @@ export class StreamFeed {
 
   /** Whether the source includes the table of this event of its schema. */
   #concerns(event: FeedEvent): boolean {
-    return this.#source.kind === 'stable' || ('uid' in event && event.uid === this.#source.uid);
+    const { kind, uid, schemaUid } = this.#source;
+    return kind === 'stable' || ('uid' in event && (event.uid === uid || event.uid === schemaUid));
   }
 
   /** In ms and us, a bound that came from `<` or `>` lies between two ticks. */
@@ -260,7 +269,11 @@ export class StreamFeed {
     const selection = { kind: 'times', schemaUid } as const;
     // Only a split and a restore make a vgroup that begins with rows.
     const restore = parent === 0 && origin > 1 ? { restoredAt: origin } : {};
-    const events = this.#reader.isRollup ? { withEvents: true } : {};
+    const { isRollup, keyTagIds } = this.#reader;
+    const events = {
+      ...(isRollup && { withEvents: true }),
+      ...(keyTagIds.length > 0 && { keyTagIds }),
+    };
     const heads: FeedHead[] = [];
     // The unread deletes of a lost vgroup are in no feed, and its last rows may be gone.
     const isReplacement = replaces !== undefined && !this.#positions.has(vgId);

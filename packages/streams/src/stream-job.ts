@@ -166,10 +166,13 @@ export class StreamJob {
     const {
       source,
       base,
+      plan,
       planEnvironment: { precision },
     } = query.parts;
     const isRollup = rollup !== undefined;
-    const reader = { uid, source, precision, isRollup, baseUid: base?.uid };
+    // An interval is computed for all partitions at once, so it never has a row in two.
+    const keyTagIds = (plan.rowWindows && plan.partitions?.keyTagIds) ?? [];
+    const reader = { uid, source, precision, isRollup, keyTagIds, baseUid: base?.uid };
     const feed = await StreamFeed.open(reader, host.environment);
     const coverage = await SourceCoverage.open(query.parts, feed);
     const start = isRollup

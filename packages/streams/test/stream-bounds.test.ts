@@ -67,19 +67,22 @@ test('recalculate removes the emptied results in its range, and no others', asyn
 });
 
 test('a delete by value empties only its own windows of its own table', async () => {
-  const { run, put, ago, values } = await open();
-  await run(put('a', [7, 1], [6, 99], [5, 3]), put('b', [6, 20]), EACH);
-  const single = (table: string, days: number) => `delete from ${table} where ts = ${ago(days)}`;
-  await run(single('a', 7), single('a', 5), single('b', 6));
+  const { run, put, values } = await open();
+  await run(put('a', [8, 0], [6, 99]), put('b', [8, 0]), EACH);
+  // Results that have neither rows nor a loss, as after a dump.
+  await run(put('e_a', [7, 1], [5, 3]), put('e_b', [6, 20]));
   await run('delete from m where v = 99', put('c using m tags (3)', [7, 1], [6, 1], [5, 1]));
-  expect([await values('e_a'), await values('e_b')]).toEqual([[1, 3], [20]]);
+  expect([await values('e_a'), await values('e_b')]).toEqual([
+    [0, 1, 3],
+    [0, 20],
+  ]);
 });
 
 test("a query of a child table keeps its results when its sibling's rows are deleted by value", async () => {
-  const { run, put, ago, values } = await open();
-  await run(put('a', [6, 1]), put('b', [6, 99]), DAILY.replace('from m', 'from a'));
-  await run(`delete from a where ts = ${ago(6)}`, 'delete from b where v = 99');
-  expect(await values('r')).toEqual([1]);
+  const { run, put, values } = await open();
+  await run(put('a', [7, 0]), put('b', [6, 99]), DAILY.replace('from m', 'from a'));
+  await run(put('r', [6, 1]), 'delete from b where v = 99');
+  expect(await values('r')).toEqual([0, 1]);
 });
 
 test('the last results are computed again after a restart if they were deleted, but no earlier ones', async () => {

@@ -119,17 +119,14 @@ test('a table keeps its name and its results when its tags change', async () => 
   ]);
 });
 
-test.each(['interval(1m)', 'session(ts, 5s)'])(
-  'after set tag, recalculate moves the results of %s to the new partition',
-  async (window) => {
-    const { apply, lines } = await open();
-    await apply(`create stream s into r as select sum(v) from m partition by g ${window}`, ROWS);
-    await apply('alter table b set tag g = 1');
-    expect(await lines('select * from r')).toEqual(['#0 4 1', '#0 5 2']);
-    await apply('recalculate stream s from #0');
-    expect(await lines('select * from r')).toEqual(['#0 9 1']);
-  },
-);
+test('after set tag, recalculate moves intervals to the new partition', async () => {
+  const { apply, lines } = await open();
+  await apply('create stream s into r as select sum(v) from m partition by g interval(1m)', ROWS);
+  await apply('alter table b set tag g = 1');
+  expect(await lines('select * from r')).toEqual(['#0 4 1', '#0 5 2']);
+  await apply('recalculate stream s from #0');
+  expect(await lines('select * from r')).toEqual(['#0 9 1']);
+});
 
 test('an existing supertable takes converted results in the listed columns, and keeps its other rows', async () => {
   const { server, apply, lines } = await open();

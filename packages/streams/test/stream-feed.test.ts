@@ -231,7 +231,7 @@ test.each(['delete from a where ts > 0', 'drop table a'])(
     for (const table of ['one', 'each_a'])
       expect(await server.sql(`select v from out.${table}`)).toEqual([[7]]);
     expect(await server.sql('select v from out.each_b')).toEqual([[1]]);
-    await server.sql(`delete from out.one where ts = ${past}`);
+    await server.sql(`delete from out.one where ts <= ${past}`);
     await settle(server);
     expect(await server.sql('select v from out.total')).toEqual([[7]]);
     await server.close();
@@ -248,10 +248,10 @@ test('an undrop recomputes the windows from the first to the last row of its tab
   await server.sql('drop table b');
   await server.sql('create table out.r as select count(*) as n from d.m interval(1s)');
   await settle(server);
-  await server.sql(`delete from a where ts = ${early}`);
+  await server.sql('update out.r set n = 9 where n = 2');
   await server.sql('undrop table b');
   await settle(server);
-  expect((await server.sql('select n from out.r')).flat()).toEqual([2, 1, 1]);
+  expect((await server.sql('select n from out.r')).flat()).toEqual([9, 1, 1]);
   await server.close();
 });
 

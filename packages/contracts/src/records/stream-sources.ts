@@ -22,6 +22,15 @@ export const sourceLoss = struct({
 });
 export type SourceLoss = TypeOf<typeof sourceLoss>;
 
+/** Whether a delete names single rows, which are wrong rather than old. Results follow it, and outlast any other. */
+export function isCorrection(deleted: {
+  readonly from: number;
+  readonly to: number;
+  readonly isRetraction?: boolean;
+}): boolean {
+  return deleted.isRetraction === true || deleted.from === deleted.to;
+}
+
 /** The shape of a `StreamSource`. */
 export const streamSource = struct({
   /** Expiry removes no row from this window start on. Omitted until the query has run: it holds all. */

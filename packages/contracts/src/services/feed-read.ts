@@ -65,6 +65,8 @@ export const feedRead = {
   supertable: advisory(Level.pipes, string),
   /** For `database`: the last column has each table's uid as text, and dropped tables are not skipped. */
   withIds: advisory(Level.pipeIds, bool),
+  /** For `times`: a new value of one of these tags is a retraction of all rows of its table. */
+  keyTagIds: advisory(Level.streamRetags, list(count)),
 };
 
 export type TimeSpan = TypeOf<typeof timeRange>;

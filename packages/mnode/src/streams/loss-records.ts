@@ -8,6 +8,7 @@ import {
   Level,
   NOT_DROPPED,
   WHOLE_SOURCE,
+  isCorrection,
   type Deletion,
   type SdbRecord,
   type SourceLoss,
@@ -30,9 +31,8 @@ export type RowRanges = ReadonlyMap<number, TimeRange>;
 
 /** The records for a delete of a time range. */
 export function deleteLossRecords(context: Context, deletion: Deletion): SdbRecord[] {
-  const { schemaUid, tables = [WHOLE_SOURCE], from, to, isRetraction = false } = deletion;
-  // These name single rows, which are wrong rather than old. Results may do without them.
-  if (isRetraction || from === to) return [];
+  const { schemaUid, tables = [WHOLE_SOURCE], from, to } = deletion;
+  if (isCorrection(deletion)) return [];
   // A delete of all older rows gives them up. Any other may make room for corrected ones.
   const counts = from > 0 ? deletion.rows : undefined;
   const losses = tables.map((table, at) => {

@@ -105,6 +105,8 @@ export interface StreamPlan {
   readonly occupiedOf: RangeSelect;
   /** If tables are the partitions, lists the partition columns of all, also of the empty ones. */
   readonly tablesSelect: SelectStatement | undefined;
+  /** If partitions consist of whole tables, lists the name and the keys of each table. */
+  readonly membersSelect: SelectStatement | undefined;
   /** Whether `tags` may list this name. */
   readonly hasTagValue: (name: string) => boolean;
 }
@@ -150,6 +152,7 @@ export function planStream(
   const ends = rowWindows === undefined ? [] : [itemOf(columnNamed('_wend', branch))];
   const anyValues = withoutValueConditions(branch, scope);
   const tables = { ...branch, items: layout.trailing, ...ALL_TABLES };
+  const members = membersBranch(branch, scope, partitions);
   const { from, to } = timeRangeOf(branch.where, source, environment);
   return {
     columns,
@@ -173,6 +176,7 @@ export function planStream(
     selectOf: ranged({ ...layout.branch, items: [...layout.branch.items, ...ends] }),
     occupiedOf: ranged((rowWindows ? lastRowBranch : countingBranch)(anyValues, scope, partitions)),
     tablesSelect: partitions?.kind === 'table' ? statementOf(tables) : undefined,
+    membersSelect: members && statementOf(members),
     hasTagValue: (name) => name === GROUP_ID || keyNamed(name, form, scope) !== undefined,
   };
 }
@@ -261,6 +265,16 @@ function lastRowBranch(
 ): SelectBranch {
   const items = [ofTimes('last', branch, scope), ...(partitions?.identity ?? [])];
   return { ...branch, ...NO_WINDOW, items: items.map(itemOf) };
+}
+
+function membersBranch(
+  branch: SelectBranch,
+  scope: Scope,
+  partitions: BoundPartitions | undefined,
+): SelectBranch | undefined {
+  if (partitions === undefined || partitions.hasValueKeys || !scope.isSupertable) return undefined;
+  const items = [columnNamed('tbname', branch), ...partitions.identity];
+  return { ...branch, ...ALL_TABLES, items: items.map(itemOf) };
 }
 
 function onlyBranch(

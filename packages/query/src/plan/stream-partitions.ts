@@ -1,6 +1,7 @@
 /** How a continuous query divides its results among child tables, and what names and tags these get. */
 import { invalidOperation, type Column } from '@tdnode/common';
 import {
+  hasColumn,
   isColumn,
   mapParts,
   parseExpressionText,
@@ -31,6 +32,8 @@ export interface StreamPartitions {
   readonly keyCount: number;
   /** Whether a row's partition depends on its values, so that a correction can move it. */
   readonly hasValueKeys: boolean;
+  /** The tags of the source on which a row's partition depends. */
+  readonly keyTagIds: readonly number[];
   readonly hasSubtable: boolean;
   /** Set if `subtable` may be no more than constants around the only key. */
   readonly template: NameTemplate | undefined;
@@ -82,6 +85,7 @@ export function bindPartitions(
     kind: isByTable ? 'table' : 'keys',
     keyCount: keys.length,
     hasValueKeys,
+    keyTagIds: sourceTags.filter(({ name }) => hasColumn(keys, name)).map(({ colId }) => colId),
     hasSubtable: subtable !== undefined,
     template: subtable && keys.length <= 1 ? templateOf(subtable, isByTable) : undefined,
     groupIdAt: tags.findIndex(({ expression }) => expression === undefined),

@@ -7,6 +7,7 @@ import { asLiterals } from '../ast/bound.ts';
 import type { ColumnDefinition } from '../ast/name.ts';
 import type { Expression, SelectBranch, SelectItem } from '../ast/query.ts';
 import type { StreamClauses } from '../ast/table.ts';
+import { someExpression } from '../ast/map-parts.ts';
 import { printExpression } from '../printer/expression.ts';
 import type { ColumnShape } from '../schema-growth.ts';
 
@@ -73,4 +74,9 @@ export function definitionOfShape({ name, type, bytes }: ColumnShape): ColumnDef
 /** Whether the expression is the column, tag or pseudo column of this name. */
 export function isColumn(expression: Expression, name: string | undefined): boolean {
   return expression.kind === 'column' && expression.name === name;
+}
+
+/** Whether one of the expressions has such a part. */
+export function hasColumn(expressions: readonly Expression[], name: string): boolean {
+  return expressions.some((one) => someExpression(one, (part) => isColumn(part, name)));
 }

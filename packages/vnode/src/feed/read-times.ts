@@ -1,5 +1,11 @@
 /** Serves the selection `times`: when the rows lie that have changed in some records. */
-import type { FeedEvent, FeedHead, FeedRequest, TimeSpan } from '@tdnode/contracts';
+import {
+  isCorrection,
+  type FeedEvent,
+  type FeedHead,
+  type FeedRequest,
+  type TimeSpan,
+} from '@tdnode/contracts';
 import { rowRangeOf } from '../row-ranges.ts';
 import type { Vnode } from '../vnode.ts';
 import { erasuresOf, eventsOf, hasRestore, schemaUidOf } from './events.ts';
@@ -15,7 +21,10 @@ const INSPECTED_TABLES_MAX = 10_000;
 const EVENTS_MAX = 10_000;
 
 /** The records in `[from, end)`, and the supertable or normal table whose rows count. */
-export interface TimesRead extends Pick<FeedRequest, 'from' | 'restoredAt' | 'withEvents'> {
+export interface TimesRead extends Pick<
+  FeedRequest,
+  'from' | 'restoredAt' | 'withEvents' | 'keyTagIds'
+> {
   readonly end: number;
   readonly schemaUid: number;
 }
@@ -27,13 +36,13 @@ type Times = Required<Pick<FeedHead, 'next' | 'spans' | 'events' | 'keptFrom' | 
  * Yields where other work may run.
  */
 export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefined, Times> {
-  const { from, end, schemaUid } = request;
+  const { from, end, schemaUid, keyTagIds = [] } = request;
   const { precision } = vnode.options;
   const { meta } = vnode;
   const read: ReadChunk = (offset, limit) => {
     const chunk = readChunk(vnode, offset, { end: limit });
     const logged = eventsOf(meta, chunk).filter(
-      ({ kind }) => kind === 'undropped' || kind === 'deleted',
+      ({ kind }) => kind === 'undropped' || kind === 'deleted' || kind === 'tagChanged',
     );
     return { ...chunk, events: [...logged, ...erasuresOf(meta, chunk)] };
   };
@@ -46,7 +55,11 @@ export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefine
     spans = joinSpans([...spans, ...(times.spans.get(schemaUid) ?? [])], precision);
     for (const event of times.events) {
       if (event.kind === 'undropped') undropped.add(event.uid);
-      if (isWanted(vnode, event, request)) events.push(event);
+      if (event.kind !== 'tagChanged') events.push(...asReported(vnode, event, request));
+      else if (keyTagIds.includes(event.colId)) {
+        events.push(...movedRows(vnode, event, schemaUid));
+        yield undefined;
+      }
     }
     ({ next } = times);
     yield undefined;
@@ -58,16 +71,31 @@ export function* readTimes(vnode: Vnode, request: TimesRead): Generator<undefine
   return { next, spans, events, keptFrom, removedBefore };
 }
 
-function isWanted(
+/** The event as this reader gets it, if it does. */
+function asReported(
   { meta }: Vnode,
   event: FeedEvent,
   { schemaUid, withEvents }: TimesRead,
-): boolean {
-  if (event.kind === 'restored') return false;
+): FeedEvent[] {
+  if (event.kind === 'restored') return [];
   const own = schemaUidOf(meta, event.uid);
   // A table that the vnode no longer has may be one of this schema that a split has moved.
-  if (withEvents === true) return own === schemaUid || own === undefined;
-  return own === schemaUid && event.kind === 'deleted' && event.isRetraction;
+  if (withEvents === true) return own === schemaUid || own === undefined ? [event] : [];
+  if (own !== schemaUid || event.kind !== 'deleted') return [];
+  // The mnode has recorded any other delete as a loss.
+  return isCorrection(event) ? [{ ...event, isRetraction: true }] : [];
+}
+
+/** The retraction of a table's rows from the partition that it has left. */
+function movedRows(
+  vnode: Vnode,
+  { offset, uid, name }: Extract<FeedEvent, { kind: 'tagChanged' }>,
+  schemaUid: number,
+): FeedEvent[] {
+  if (schemaUidOf(vnode.meta, uid) !== schemaUid) return [];
+  const range = rowRangeOf(vnode, vnode.meta.tables.find(uid));
+  if (range === undefined) return [];
+  return [{ kind: 'deleted', offset, uid, name, ...range, isRetraction: true }];
 }
 
 /**
