@@ -37,3 +37,11 @@ test.each(['session(ts, 10m)', 'state_window(v)'])(
     expect(await site.health()).toMatchObject({ error: null });
   },
 );
+
+test('a stream by tag lets its tables be renamed', async () => {
+  const site = await openSite();
+  const select = 'select _wstart, sum(v) as x from m partition by g interval(1h)';
+  await site.run(...ROWS, streamOf(select));
+  await site.run('alter table a rename to c', put('c', [0.5, 100]));
+  await site.expectSame('select _c0, x from r', select);
+});

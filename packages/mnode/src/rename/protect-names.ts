@@ -63,6 +63,8 @@ function useOfName(needs: Needs, table: TableMeta, readsSupertable: boolean): st
   if (entry.kind !== 'view' && needs.reads(table.db, ({ uid }) => uid === table.uid))
     return 'reads';
   if (table.kind !== 'child' || !readsSupertable) return undefined;
+  // Without `tbname`, its partitions do not depend on the names of tables.
+  if (!entry.sql.toLowerCase().includes('tbname')) return undefined;
   if (target?.kind === 'stable') return 'names a result table after';
   return hasNameAsString(entry, table.name) ? 'compares tbname with the name of' : undefined;
 }
@@ -103,5 +105,5 @@ function hasNameAsString({ sql }: StoredEntry, name: string): boolean {
   const text = sql.toLowerCase();
   const isQuotedWith = (quote: string): boolean =>
     text.includes(quote + name.toLowerCase() + quote);
-  return text.includes('tbname') && (isQuotedWith("'") || isQuotedWith('"'));
+  return isQuotedWith("'") || isQuotedWith('"');
 }
