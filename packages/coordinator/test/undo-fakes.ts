@@ -161,6 +161,7 @@ export class UndoFakes {
       },
       feed: {
         findUndoable: async () => ({ db: 'd', undoable, droppedColumns }),
+        reportUndo: async () => [],
         forgetUndoable: async () => (this.isListed = false),
         tableNames: async ({ tables }) => tables.map(({ uid }) => this.names[uid]),
         streamProgress: async () => ({

@@ -22,6 +22,16 @@ describe.each([
       await site.expectSame('select _c0, x from r', select);
     },
   );
+
+  test.each(['a', 'm'])('late rows count after a delete from %s is undone', async (target) => {
+    const site = await openSite("precision 'ns'");
+    await site.run(...ROWS, streamOf(select));
+    const undo = await site.change(`delete from ${target} where ts < now - 6m`);
+    await site.run(put('a', [0.15, 100], [2, 6]));
+    await site.restart();
+    await site.run(undo, put('a', [2.1, 1000]));
+    await site.expectSame('select _c0, x from r', select);
+  });
 });
 
 test.each(['session(ts, 10m)', 'state_window(v)'])(
@@ -44,4 +54,31 @@ test('a stream by tag lets its tables be renamed', async () => {
   await site.run(...ROWS, streamOf(select));
   await site.run('alter table a rename to c', put('c', [0.5, 100]));
   await site.expectSame('select _c0, x from r', select);
+});
+
+test.each([0, 12])(
+  'an undo leaves the loss of an earlier delete, before %i others',
+  async (others) => {
+    const site = await openSite();
+    await site.run(...ROWS, streamOf('select sum(v) as x from a interval(1h)'));
+    await site.run(`delete from a where ts < ${hour(0.15)}`);
+    const undo = await site.change(`delete from a where ts < ${hour(3)}`);
+    for (let i = 0; i < others; i++) {
+      await site.rows(put('b', [9, 1]));
+      await site.rows(`delete from m where ts > ${hour(8)}`);
+    }
+    await site.run(undo, put('a', [0.5, 1000]));
+    expect(await site.rows('select x from r')).toEqual([[111], [1]]);
+  },
+);
+
+test.each([
+  ['partition by g', true],
+  ['where g = 1', true],
+  ['partition by tbname', false],
+])('with %s, an undo of tags names the stream: %s', async (clause, isNamed) => {
+  const site = await openSite();
+  await site.run(...ROWS, streamOf(`select sum(v) as x from m ${clause} interval(1h)`));
+  const warning = await site.warningOf(await site.change('update m set g = 1 where true'));
+  expect(warning).toEqual(isNamed ? expect.stringContaining('recalculate stream d.r') : undefined);
 });

@@ -1,5 +1,5 @@
 /** What the mnode stores about the source of a continuous query. Times are as the source stores them. */
-import { f64, list, optional, string, struct, variant, type TypeOf } from '@tdnode/codec';
+import { f64, list, optional, since, string, struct, variant, type TypeOf } from '@tdnode/codec';
 import { Level } from '../levels.ts';
 
 /** The `table` of a loss that concerns the whole source. */
@@ -19,6 +19,8 @@ export const sourceLoss = struct({
   dropId: f64,
   /** If set, the loss ends when the range has this many rows again. */
   rows: optional(f64),
+  /** If set, the loss ends when this change is undone. */
+  undoId: since(Level.undoneLosses, f64),
 });
 export type SourceLoss = TypeOf<typeof sourceLoss>;
 

@@ -114,6 +114,8 @@ const deletion = struct({
   isRetraction: advisory(Level.streamSources, bool),
   /** How many rows it deletes from each of `tables`, or from the schema, if they were counted. */
   rows: advisory(Level.streamSources, list(maybe(f64))),
+  /** The id under which it can be undone. */
+  undoId: advisory(Level.undoneLosses, f64),
 });
 export type Deletion = TypeOf<typeof deletion>;
 

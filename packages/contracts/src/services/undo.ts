@@ -52,6 +52,16 @@ export const undoCalls = service('feed', {
       droppedColumns: list(struct({ id: f64, name: string })),
     }),
   }),
+  /**
+   * Tells the continuous queries that a deleted range has all its rows again, or that tags are back.
+   * Returns those that may keep results from the meantime.
+   */
+  reportUndo: call({
+    ...options,
+    since: Level.undoneLosses,
+    request: struct({ db: string, id: f64 }),
+    response: list(struct({ db: string, name: string })),
+  }),
   /** Removes a statement that has been undone. */
   forgetUndoable: call({ ...options, request: struct({ db: string, id: f64 }), response: nothing }),
   /** The current name of each table or supertable; undefined if it is dropped. */

@@ -102,12 +102,12 @@ export async function dropTables(
  * cannot escape them, or the continuous queries, through a crash.
  */
 async function announceDelete(
-  { environment: { mnode, featureLevel }, db, copiedFrom = 0 }: TableScope,
+  { environment: { mnode, featureLevel }, db, copiedFrom = 0, keepDeleted }: TableScope,
   rows: Omit<Deletion, 'db' | 'copiedFrom'>,
   work: () => Promise<void>,
 ): Promise<void> {
   if (featureLevel() < Level.pipes) return work();
-  const deletion = { db, copiedFrom, ...rows };
+  const deletion = { db, copiedFrom, ...rows, ...(keepDeleted && { undoId: keepDeleted.undoId }) };
   const ended = await mnode.feed.recordDelete({ deletion, ended: [] });
   try {
     await work();

@@ -2,7 +2,7 @@
 import { levelNotReached } from '@tdnode/codec';
 import { ErrorCode, TaosError, requireAccess, requireAccessTo, withWarnings } from '@tdnode/common';
 import { Level, type UndoEffect } from '@tdnode/contracts';
-import type { Undo } from '@tdnode/sql';
+import { printTableName, type Undo } from '@tdnode/sql';
 import { rollupsOfSchema } from '../history/stored-states.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import type { SqlResult } from '../sql-service.ts';
@@ -63,11 +63,12 @@ export async function executeUndo(
   const losses = effect.kind === 'rows' ? await undoRows(run, effect, into) : [];
   if (effect.kind === 'tags') await undoTags(run, effect);
   const { restored, total } = run.counts;
+  const stale = into === undefined && losses.length === 0 ? await tellStreams(run) : [];
   // What did not come back may still be wanted, in another table or after an undrop.
   if (into === undefined && restored === total && losses.length === 0)
     await mnode.feed.forgetUndoable({ db, id });
   const warnings = [...losses, ...leftOut(run, effect.kind === 'rows' ? 'rows' : 'tables')];
-  return withWarnings({ kind: 'affected', rows: restored } as const, warnings);
+  return withWarnings({ kind: 'affected', rows: restored } as const, [...warnings, ...stale]);
 }
 
 async function openRun(
@@ -114,6 +115,22 @@ async function undoRows(
   return [
     `only ${counts.total} of ${effect.rows} rows were found: ${where} could not keep the others, because of a full or damaged disk, or a restore`,
   ];
+}
+
+/** Returns a warning for each continuous query that does not follow by itself. */
+async function tellStreams({ change, database, environment, counts }: UndoRun): Promise<string[]> {
+  const { mnode, featureLevel } = environment.select;
+  // A row that was written since takes the place of the deleted one.
+  const isDue =
+    change.effect.kind === 'tags' ? counts.restored > 0 : counts.expired + counts.dropped === 0;
+  if (!isDue || featureLevel() < Level.undoneLosses) return [];
+  const tables = await mnode.feed.reportUndo({ db: database.name, id: change.id });
+  return tables
+    .map((table) => printTableName(table))
+    .map(
+      (table) =>
+        `${table} keeps the windows that it computed with the undone tags; to correct them, run: recalculate stream ${table} from <time>`,
+    );
 }
 
 async function restorerOf(

@@ -4,14 +4,32 @@ import { NOT_DROPPED, WHOLE_SOURCE, type SourceLoss, type TimeRange } from '@tdn
 
 /** A query reads its whole list every few seconds. */
 const LOSSES_MAX = 1000;
+/** So many of the last deletes leave the losses that they include in the list, for the case that they are undone. */
+const SEPARATE_DELETES = 10;
 
 /** Appends losses, and leaves out the earlier ones that they include, as a daily delete of old rows does. */
 export function withLosses(
   earlier: readonly SourceLoss[],
   added: readonly SourceLoss[],
 ): SourceLoss[] {
-  const others = earlier.filter((loss) => !added.some((one) => includes(one, loss)));
-  return boundedLosses([...others, ...added]);
+  const final = added.filter(({ undoId }) => undoId === undefined);
+  const all = [...earlier.filter((loss) => !final.some((one) => includes(one, loss))), ...added];
+  const undoIds = [...new Set(all.flatMap(({ undoId }) => undoId ?? []))];
+  const absorbing = all.length > LOSSES_MAX ? undoIds : undoIds.slice(0, -SEPARATE_DELETES);
+  return boundedLosses(absorbed(all, new Set(absorbing)));
+}
+
+/** Lets the losses of these changes replace the earlier ones that they include. An undo then no longer ends them. */
+function absorbed(losses: readonly SourceLoss[], undoIds: ReadonlySet<number>): SourceLoss[] {
+  let kept: SourceLoss[] = [];
+  for (const loss of losses) {
+    const { undoId, ...final } = loss;
+    const isIncluded = (one: SourceLoss): boolean => includes(loss, one);
+    if (undoId !== undefined && undoIds.has(undoId) && kept.some(isIncluded))
+      kept = [...kept.filter((one) => !isIncluded(one)), final];
+    else kept.push(loss);
+  }
+  return kept;
 }
 
 /** Cuts a range out of the losses. */

@@ -7,7 +7,7 @@ import {
   type StreamState,
 } from '@tdnode/contracts';
 import { assert } from '@tdnode/common';
-import { parseStatement, tablesOf } from '@tdnode/sql';
+import { parseStatement, tablesOf, type SelectStatement } from '@tdnode/sql';
 import { schemaOfTable, type DbState, type SchemaState } from './db-state.ts';
 import { rollupOf } from './rollups.ts';
 import { withLosses } from './source-losses.ts';
@@ -93,15 +93,20 @@ export function applySourceRecord(
   streams.set(record.uid, { ...stream, source });
 }
 
+/** Parses the text of a continuous query. */
+export function selectOfStream({ sql, dialect = 2 }: StreamState): SelectStatement {
+  const select = parseStatement(sql, { dialect, hasKeyAliases: true });
+  assert(select.kind === 'select', 'a continuous query is a select');
+  return select;
+}
+
 function sourceNameOf(resultDb: DbState, stream: StreamState): SourceName {
-  const { rollup, sql, dialect = 2 } = stream;
+  const { rollup } = stream;
   if (rollup !== undefined)
     return { db: resultDb.name, name: resultDb.schemaByUid.get(rollup.sourceUid)?.name ?? '' };
   const known = sourceNames.get(stream);
   if (known !== undefined) return known;
-  const select = parseStatement(sql, { dialect, hasKeyAliases: true });
-  assert(select.kind === 'select', 'a continuous query is a select');
-  const { db = stream.db, name } = tablesOf(select)[0]!;
+  const { db = stream.db, name } = tablesOf(selectOfStream(stream))[0]!;
   sourceNames.set(stream, { db, name });
   return { db, name };
 }

@@ -12,8 +12,10 @@ import {
   type Deletion,
   type SdbRecord,
   type SourceLoss,
+  type StreamSource,
   type TableMeta,
   type TimeRange,
+  type Undoable,
 } from '@tdnode/contracts';
 import { findVgroup, unavailabilityOf } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
@@ -31,13 +33,15 @@ export type RowRanges = ReadonlyMap<number, TimeRange>;
 
 /** The records for a delete of a time range. */
 export function deleteLossRecords(context: Context, deletion: Deletion): SdbRecord[] {
-  const { schemaUid, tables = [WHOLE_SOURCE], from, to } = deletion;
+  const { schemaUid, tables = [WHOLE_SOURCE], from, to, undoId } = deletion;
   if (isCorrection(deletion)) return [];
   // A delete of all older rows gives them up. Any other may make room for corrected ones.
   const counts = from > 0 ? deletion.rows : undefined;
+  const endsWithUndo = undoId !== undefined && levelInForce(stateOf(context)) >= Level.undoneLosses;
+  const common = { from, to, dropId: NOT_DROPPED, ...(endsWithUndo && { undoId }) };
   const losses = tables.map((table, at) => {
     const rows = counts?.[at];
-    return { table, from, to, dropId: NOT_DROPPED, ...(rows !== undefined && { rows }) };
+    return { table, ...common, ...(rows !== undefined && { rows }) };
   });
   return readersOf(context)
     .filter(({ schema }) => schema.uid === schemaUid)
@@ -137,6 +141,30 @@ export function undropLossRecords(
       records.push({ kind: 'setStreamSource', db, uid, source: { ...source, losses } });
     }
   return records;
+}
+
+/** The records that end the losses of a delete whose rows are back. */
+export function undoLossRecords(context: Context, { id, schemaUid }: Undoable): SdbRecord[] {
+  const isBack = ({ undoId }: SourceLoss): boolean => undoId === id;
+  return readersOf(context).flatMap(({ key, schema, stream: { source } }) => {
+    if (schema.uid !== schemaUid || source === undefined || !source.losses.some(isBack)) return [];
+    return { kind: 'setStreamSource', ...key, source: withLossesEnded(context, source, isBack) };
+  });
+}
+
+/** The windows of ended losses are computed again, because they have skipped late rows and corrections. */
+function withLossesEnded(
+  { sdb }: Context,
+  source: StreamSource,
+  hasEnded: (loss: SourceLoss) => boolean,
+): StreamSource {
+  const ended = source.losses.filter(hasEnded);
+  const losses = source.losses.filter((loss) => !hasEnded(loss));
+  // Windows before the hold are left to expiry.
+  const from = Math.max(Math.min(...ended.map((loss) => loss.from)), source.heldFrom ?? -Infinity);
+  const to = Math.max(...ended.map((loss) => loss.to));
+  const added = from <= to ? [{ id: sdb.version + 1, from, to }] : [];
+  return { ...source, losses, recalculations: [...source.recalculations, ...added] };
 }
 
 /** The id of a dropped database may also be the uid of a table. */

@@ -1,9 +1,11 @@
 /** The handlers of `undoCalls`. */
 import type { Service, undoCalls } from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
-import { commit, type Context } from '../context.ts';
+import { commit, stateOf, type Context } from '../context.ts';
 import { currentNames } from '../pipes/current-names.ts';
 import { droppedColumnOf } from '../sdb/kept-columns.ts';
+import { undoLossRecords } from '../streams/loss-records.ts';
+import { resultsByTags } from '../streams/tag-readers.ts';
 import {
   findUndoable,
   newUndoable,
@@ -46,6 +48,17 @@ export function undoService(context: Context): Service<typeof undoCalls> {
         return column === undefined ? [] : { id: other.id, name: column.name };
       });
       return { db: db.name, undoable, droppedColumns };
+    },
+
+    async reportUndo({ db, id }) {
+      const undoable = dbByName(context, db).undoables.get(id);
+      // It was purged while the undo ran, so some rows may not have come back.
+      if (undoable === undefined) return [];
+      const { schemaUid, effect } = undoable;
+      if (effect.kind === 'tags') return resultsByTags(stateOf(context), schemaUid, effect.tagIds);
+      const records = undoLossRecords(context, undoable);
+      if (records.length > 0) await commit(context, records);
+      return [];
     },
 
     async forgetUndoable({ db: name, id }) {

@@ -1,0 +1,21 @@
+import { hasColumn } from '@tdnode/sql';
+import type { SdbState } from '../sdb/state.ts';
+import { selectOfStream, sourceReaders } from '../sdb/stream-sources.ts';
+
+/** The result tables whose stored windows depend on the values that these tags had when they were computed. */
+export function resultsByTags(
+  state: SdbState,
+  schemaUid: number,
+  tagIds: readonly number[],
+): { db: string; name: string }[] {
+  return sourceReaders(state).flatMap(({ key, stream, schema: source }) => {
+    if (source.uid !== schemaUid || stream.rollup !== undefined) return [];
+    const { partitionBy, where, window } = selectOfStream(stream).branches[0]!;
+    // Other windows are cut again, and the results of one table take its new tags.
+    const keepsKeys = window?.kind === 'interval' && !hasColumn(partitionBy, 'tbname');
+    const clauses = [...(keepsKeys ? partitionBy : []), ...(where === undefined ? [] : [where])];
+    const tags = source.schema.tags.filter(({ colId }) => tagIds.includes(colId));
+    if (!tags.some(({ name }) => hasColumn(clauses, name))) return [];
+    return { db: key.db, name: state.dbs.get(key.db)!.schemaByUid.get(key.uid)!.name };
+  });
+}
