@@ -48,7 +48,7 @@ export { planGrantCondition } from './plan/plan-grant.ts';
 export { filterOfTable, withinPermitted } from './operators/tag-filter.ts';
 export { planIdentity, type ColumnIdentity } from './plan/plan-identity.ts';
 export { planStream } from './plan/plan-stream.ts';
-export type { RowWindowPlan, StreamPlan } from './plan/plan-stream.ts';
+export type { RowWindowPlan, EdgeSelects, StreamPlan } from './plan/plan-stream.ts';
 export type { StreamPartitions } from './plan/stream-partitions.ts';
 export type { WindowCutter } from './operators/window-cutter.ts';
 export { boundingRange, deletedRange, storedTable } from './plan/plan-delete.ts';

@@ -15,16 +15,14 @@ import { definitionOfShape, parseStatement, type SelectStatement } from '@tdnode
 import {
   planEnvironmentOf,
   requireStreamRights,
-  storedTime,
   type SelectEnvironment,
 } from '@tdnode/coordinator';
+import { Computation } from './computation.ts';
 import {
-  UNPARTITIONED,
   partitionsOf,
-  tableAt,
   windowOf,
+  withWindows,
   type Partition,
-  type PartitionColumns,
   type WindowRange,
 } from './result-batch.ts';
 import { fitResultTable, resultMeta, stateLayout } from './result-layout.ts';
@@ -33,14 +31,15 @@ import { ResultTable, type ResultWriter, type Results } from './result-table.ts'
 import { dependentKeepDays, findBase, rollupSelect } from './rollup-inputs.ts';
 import { RollupSources, SourceChangedError } from './rollup-sources.ts';
 import { windowAt, type Piece } from './schedule.ts';
+import { SourcePartitions } from './source-partitions.ts';
 import type { Retraction } from './stream-feed.ts';
 import {
   GENERATED_DIALECT,
   firstTime,
   firstTimeBetween,
   readBatches,
-  withTables,
   type Reader,
+  type TimeSlice,
 } from './stream-reads.ts';
 
 /** How often windows are computed in one go while source tables are being renamed or dropped. */
@@ -50,13 +49,6 @@ const ATTEMPTS_MAX = 3;
 export interface StreamHost {
   readonly environment: SelectEnvironment;
   readonly writer: ResultWriter;
-}
-
-/** One time slice of a query on the runner. */
-export interface TimeSlice {
-  readonly signal: AbortSignal;
-  /** Called for each batch, to show that the slice is not hung. */
-  readonly onProgress: () => void;
 }
 
 /** The outcome of computing a range of windows. */
@@ -113,6 +105,7 @@ export interface QueryParts {
 /** Valid for one version of each schema; `refreshed` returns its successor. */
 export class BoundQuery {
   readonly parts: QueryParts;
+  readonly partitions: SourcePartitions;
 
   /** Plans the query and alters its result table to fit. Throws TaosError if either is impossible. */
   static async open(
@@ -180,6 +173,7 @@ export class BoundQuery {
 
   private constructor(parts: QueryParts) {
     this.parts = parts;
+    this.partitions = new SourcePartitions(parts);
   }
 
   /** Checks the user's rights, and returns this query, or a new one if a table has changed or moved. */
@@ -207,7 +201,8 @@ export class BoundQuery {
         if (!known.has(start)) empty.push(start);
       return empty;
     };
-    for await (const results of this.#compute(piece, slice, coverage)) {
+    const computation = new Computation(this, piece, slice);
+    for await (const results of this.#storable(computation, slice, coverage)) {
       isEmpty = false;
       const { batch, partitions } = results;
       const filled = plan.fillsNull ? partitions[0]!.rows.map((row) => windowOf(batch, row)) : [];
@@ -215,6 +210,7 @@ export class BoundQuery {
       merge(failures, await table.write(results, empty));
     }
     if (plan.fillsNull) await table.write(undefined, emptyBefore(piece.end, []));
+    merge(failures, computation.failures);
     return { isEmpty, failures, skipped: [] };
   }
 
@@ -234,10 +230,12 @@ export class BoundQuery {
     const { plan, table } = this.parts;
     const { coverage, only } = scope;
     const failures: TableFailures = new Map();
-    const isWanted = (name: string): boolean => only?.has(name) ?? true;
+    const isWanted = (name: string): boolean =>
+      only === undefined || only.has(name) || only.has(WHOLE_SOURCE);
+    const computation = new Computation(this, piece, slice, only);
     const stored = await table.read(piece, slice.signal);
     let isEmpty = stored.tables.size === 0;
-    for await (const { batch, partitions: all } of this.#compute(piece, slice, coverage)) {
+    for await (const { batch, partitions: all } of this.#storable(computation, slice, coverage)) {
       isEmpty = false;
       if (stored.tables.size > 0 || this.parts.sources !== undefined)
         stored.isIncomplete = await coverage.findIncomplete(piece, slice.signal);
@@ -249,9 +247,13 @@ export class BoundQuery {
     if (stored.tables.size > 0) {
       await coverage.confirmWholeFrom(piece);
       stored.isIncomplete = await coverage.findIncomplete(piece, slice.signal);
-      for (const [name, isEmptied] of await this.#emptied(piece, slice, scope))
-        if (isWanted(name)) await table.clear(name, isEmptied, stored, plan.fillsNull);
+      for (const [name, isEmptied] of await this.#emptied(piece, slice, scope)) {
+        const isStale = (start: number): boolean =>
+          isEmptied(start) && !computation.hasFailed(name, start);
+        if (isWanted(name)) await table.clear(name, isStale, stored, plan.fillsNull);
+      }
     }
+    merge(failures, computation.failures);
     return { isEmpty, failures, skipped: skippedStates ?? [...stored.skipped] };
   }
 
@@ -288,24 +290,8 @@ export class BoundQuery {
     if (plan.partitions?.kind !== 'table') return inEach(table.keyedPartitions(), tests);
     const common = tests.filter(([source]) => source === WHOLE_SOURCE);
     if (common.length === 0) return tests;
-    const members = await this.members({ signal, onProgress });
+    const members = await this.partitions.members({ signal, onProgress });
     return [...tests, ...inEach(members.keys(), common)];
-  }
-
-  /** The source's tables by partition. Empty unless partitions consist of whole tables. */
-  async members({ signal, onProgress }: TimeSlice): Promise<Map<string, string[]>> {
-    const { plan, reader } = this.parts;
-    const members = new Map<string, string[]>();
-    if (plan.membersSelect === undefined) return members;
-    for await (const batch of readBatches(plan.membersSelect, reader, signal)) {
-      onProgress();
-      for (let row = 0; row < batch.rows; row++) {
-        const partition = this.#partitionColumns.tableAt(batch, 1, row).name;
-        if (!members.has(partition)) members.set(partition, []);
-        members.get(partition)!.push(tableAt(batch, 0, row).name);
-      }
-    }
-    return members;
   }
 
   /** The first window of a range that `rewrite` may change, or the end of the range. */
@@ -355,36 +341,12 @@ export class BoundQuery {
     for await (const batch of readBatches(plan.tablesSelect, reader, slice.signal)) {
       slice.onProgress();
       const sources = Array.from({ length: batch.rows }, (_, row) =>
-        this.#partitionColumns.tableAt(batch, 0, row),
+        this.partitions.columns.tableAt(batch, 0, row),
       );
       tables += sources.length;
       problem = (await table.childTables.copyTags(sources)) ?? problem;
     }
     return { tables, problem };
-  }
-
-  /** Restricts a select of the source to these partitions, as far as a condition can. */
-  restricted(select: SelectStatement, partitions: readonly string[]): SelectStatement {
-    return this.parts.plan.partitions?.kind === 'table' ? withTables(select, partitions) : select;
-  }
-
-  /** Runs a select of one time per partition, such as `lastBoundOf`, for all or `only` for some. */
-  async timesOf(
-    select: SelectStatement,
-    { signal, onProgress }: TimeSlice,
-    only?: readonly string[],
-  ): Promise<Map<string, number>> {
-    const times = new Map<string, number>();
-    if (only?.length === 0) return times;
-    const restricted = only === undefined ? select : this.restricted(select, only);
-    for await (const batch of readBatches(restricted, this.parts.reader, signal)) {
-      onProgress();
-      for (let row = 0; row < batch.rows; row++) {
-        const time = storedTime(batch.columns[0]!, row);
-        if (time !== undefined) times.set(this.#partitionColumns.tableAt(batch, 1, row).name, time);
-      }
-    }
-    return times;
   }
 
   /** The batches of a select from `selectOf`. Throws TaosError if they no longer fit the plan. */
@@ -402,22 +364,22 @@ export class BoundQuery {
 
   /** The rows of such a batch whose windows start in a range. */
   partitionsOf(batch: Batch, range: WindowRange): Partition[] {
-    return partitionsOf(batch, this.parts.plan.columns.length, range, this.#partitionColumns);
+    return partitionsOf(batch, this.parts.plan.columns.length, range, this.partitions.columns);
   }
 
-  get #partitionColumns(): PartitionColumns {
-    return this.parts.table.childTables?.names ?? UNPARTITIONED;
-  }
-
-  async *#compute(piece: Piece, slice: TimeSlice, coverage: Coverage): AsyncGenerator<Results> {
-    const { definition, plan, sources } = this.parts;
+  async *#storable(
+    computation: Computation,
+    slice: TimeSlice,
+    coverage: Coverage,
+  ): AsyncGenerator<Results> {
+    const { sources } = this.parts;
     await sources?.prepare(slice.signal);
-    for await (const batch of this.read(plan.selectOf(piece.from, piece.rowsEnd), slice)) {
-      const wholeFrom = await coverage.confirmWholeFrom(piece);
+    for await (const { batch, partitions: all } of computation.results()) {
+      const wholeFrom = await coverage.confirmWholeFrom(computation.piece);
       // A rollup's first state of a window keeps what queries find there, which would otherwise expire.
-      const from = definition.rollup === undefined ? Math.max(piece.from, wholeFrom) : piece.from;
-      const named = this.partitionsOf(batch, { from, end: piece.end });
-      if (named.length > 0) yield { batch, partitions: (await sources?.byUid(named)) ?? named };
+      const partitions =
+        (await sources?.byUid(all)) ?? withWindows(batch, all, (start) => start >= wholeFrom);
+      if (partitions.length > 0) yield { batch, partitions };
     }
   }
 

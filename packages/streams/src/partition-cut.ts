@@ -1,4 +1,4 @@
-/** Decides which of a partition's newly cut session, state or event windows are stored. Pure. */
+/** The times in which a partition's session, state or event windows are cut again, and its stored windows. Pure. */
 import type { SourceLoss } from '@tdnode/contracts';
 import type { WindowRange } from './result-batch.ts';
 

@@ -65,6 +65,18 @@ export function partitionsOf(
   return [...partitions.values()];
 }
 
+/** Keeps the rows whose windows pass a test, and the partitions that have some. */
+export function withWindows(
+  batch: Batch,
+  partitions: readonly Partition[],
+  passes: (start: number, partition: string) => boolean,
+): Partition[] {
+  return partitions.flatMap((partition) => {
+    const rows = partition.rows.filter((row) => passes(windowOf(batch, row), partition.name));
+    return rows.length === 0 ? [] : { ...partition, rows };
+  });
+}
+
 /** The table whose name is in column `at` of a row, followed by its tags. */
 export function tableAt(batch: Batch, at: number, row: number): TaggedTable {
   return {

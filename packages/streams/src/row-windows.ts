@@ -9,16 +9,25 @@
  * Whether a window starts at a row depends on no later row, so the last start before a change holds.
  * The first start after it may go, but the second holds too. Changes must be handled oldest first.
  */
-import { timeArithmetic } from '@tdnode/common';
+import { timeArithmetic, type TaosError } from '@tdnode/common';
 import { WHOLE_SOURCE, type TimeSpan } from '@tdnode/contracts';
 import type { Outcome } from './bound-query.ts';
+import { endOfTime } from './end-of-time.ts';
 import { groupCuts, type Cut, type OpenWindow } from './partition-cut.ts';
-import { Recut, type RecutScope } from './recut.ts';
+import { recut, type RecutOutcome, type RecutScope } from './recut.ts';
 import type { TableFailures } from './result-child-tables.ts';
-import { endOfTime, oldestKept } from './stream-start.ts';
+import { inSelects, type Members } from './source-partitions.ts';
+import { oldestKept } from './stream-start.ts';
+import { asValueError, describeValueError, halves } from './value-errors.ts';
 
-/** Maximum partitions that one select names. */
-const PARTITIONS_MAX = 1000;
+/** What one `rewrite` has found so far. */
+interface Pass {
+  readonly scope: RecutScope;
+  readonly failures: TableFailures;
+  readonly skipped: Set<number>;
+  /** Listed once a select has failed. */
+  members?: Members;
+}
 
 /** Corrects the results of one query, and knows the open windows that it has not stored. */
 export class RowWindows {
@@ -48,21 +57,50 @@ export class RowWindows {
     const distanceMsOf = ({ from }: Cut): number =>
       times.toMs(scope.changed.from) - times.toMs(from);
     const partitions = [...(only ?? (await this.#changedPartitions(scope)))];
-    const failures: TableFailures = new Map();
-    const skipped = new Set<number>();
-    for (let at = 0; at < partitions.length; at += PARTITIONS_MAX) {
-      const cuts = await this.#cutsOf(partitions.slice(at, at + PARTITIONS_MAX), scope);
-      const groups = groupCuts(cuts, distanceMsOf, endOfTime(parts));
-      for (const group of groups) {
-        const outcome = await Recut.run(group, scope);
-        for (const cut of group)
-          if (outcome.straddled.has(cut)) groups.push([cut]);
-          else this.#noteOpen(cut, outcome.open.get(cut.partition));
-        for (const [partition, reason] of outcome.failures) failures.set(partition, reason);
-        for (const start of outcome.skipped) skipped.add(start);
-      }
+    const pass: Pass = { scope, failures: new Map(), skipped: new Set() };
+    for (const some of inSelects(partitions)) {
+      const cuts = await this.#cutsOf(some, scope);
+      for (const group of groupCuts(cuts, distanceMsOf, endOfTime(parts)))
+        await this.#recut(group, pass);
     }
-    return { isEmpty: partitions.length === 0, failures, skipped: [...skipped] };
+    return {
+      isEmpty: partitions.length === 0,
+      failures: pass.failures,
+      skipped: [...pass.skipped],
+    };
+  }
+
+  async #recut(cuts: readonly Cut[], pass: Pass): Promise<void> {
+    const { query, slice } = pass.scope;
+    let outcome: RecutOutcome;
+    try {
+      outcome = await recut(cuts, pass.scope, pass.members);
+    } catch (error) {
+      return this.#narrow(cuts, pass, await asValueError(error, query.partitions, slice));
+    }
+    for (const [partition, reason] of outcome.failures) pass.failures.set(partition, reason);
+    for (const start of outcome.skipped) pass.skipped.add(start);
+    for (const { cut, isStraddled, open } of outcome.partitions) {
+      if (isStraddled) await this.#recut([cut], pass);
+      else this.#noteOpen(cut, open);
+    }
+  }
+
+  /** Searches for the partitions whose values make the select fail, and corrects the others. */
+  async #narrow(cuts: readonly Cut[], pass: Pass, error: TaosError): Promise<void> {
+    const { query, slice, changed } = pass.scope;
+    if (pass.members === undefined) {
+      pass.members = await query.partitions.members(slice);
+      // No condition tells these partitions apart.
+      if (pass.members.size === 0) throw error;
+      await this.#recut(cuts, pass);
+    } else if (cuts.length > 1) {
+      for (const half of halves(cuts)) await this.#recut(half, pass);
+    } else {
+      const { partition } = cuts[0]!;
+      const windows = `the windows from about ${query.partitions.printTime(changed.from)}`;
+      pass.failures.set(partition, describeValueError(error, partition, windows));
+    }
   }
 
   /** A known open window stays if the cut ended before it. */
@@ -80,7 +118,10 @@ export class RowWindows {
     retractions,
   }: RecutScope): Promise<Set<string>> {
     const { plan, table } = query.parts;
-    const occupied = await query.timesOf(plan.occupiedOf(changed.from, changed.end), slice);
+    const occupied = await query.partitions.timesOf(
+      plan.occupiedOf(changed.from, changed.end),
+      slice,
+    );
     const partitions = new Set(occupied.keys());
     for (const [partition, { end }] of this.#open)
       if (end >= changed.from && end < changed.end) partitions.add(partition);
@@ -89,7 +130,9 @@ export class RowWindows {
     );
     if (plan.partitions?.kind === 'table') {
       const named = retracted.map((one) => one.table);
-      const tables = named.includes(WHOLE_SOURCE) ? (await query.members(slice)).keys() : named;
+      const tables = named.includes(WHOLE_SOURCE)
+        ? (await query.partitions.members(slice)).keys()
+        : named;
       return new Set([...partitions, ...tables]);
     }
     // The feed does not say which keys a row had before it was deleted or updated.
@@ -112,7 +155,11 @@ export class RowWindows {
     const closesEarlier = kind === 'state' && definition.options?.maxDelayMs === undefined;
     const unknown = partitions.filter((partition) => knownStart(partition) === undefined);
     const bounded = kind === 'event' ? partitions : skipsHistory && closesEarlier ? unknown : [];
-    const lastBounds = await query.timesOf(lastBoundOf(oldest, changed.from), slice, bounded);
+    const lastBounds = await query.partitions.timesOf(
+      lastBoundOf(oldest, changed.from),
+      slice,
+      bounded,
+    );
     return partitions.map((partition) => {
       const start = knownStart(partition);
       const lastBound = lastBounds.get(partition);

@@ -164,8 +164,9 @@ export class SourceCoverage implements Coverage {
       plan.windows.first(times.fromMs(ms - (ms % HOLD_STEP_MS)));
     const writable = stepped(Math.max(cutoffMs, times.toMs(oldestKept)));
     const first = Math.min(stepped(times.toMs(pending)), writable);
-    // `increase` starts from the reading before its window.
-    const heldFrom = plan.looksBack ? plan.windows.first(times.add(first, -1)) : first;
+    // `increase` and `twa` start from the reading before their window.
+    const readsEarlier = plan.looksBack || plan.neighbours !== undefined;
+    const heldFrom = readsEarlier ? plan.windows.first(times.add(first, -1)) : first;
     if (heldFrom !== this.#source.heldFrom) await this.#update({ heldFrom });
   }
 

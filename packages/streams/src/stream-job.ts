@@ -11,16 +11,12 @@
  * Open intervals, and all session, state and event windows, are written as corrections: the feed
  * says where rows have changed, and the results there are computed again and compared.
  */
-import { formatTimestamp, ticksOfStored, timeArithmetic } from '@tdnode/common';
+import { timeArithmetic } from '@tdnode/common';
 import type { StreamDefinition, TimeSpan } from '@tdnode/contracts';
-import {
-  BoundQuery,
-  type Outcome,
-  type RewriteScope,
-  type StreamHost,
-  type TimeSlice,
-} from './bound-query.ts';
+import { BoundQuery, type Outcome, type RewriteScope, type StreamHost } from './bound-query.ts';
+import { endOfTime } from './end-of-time.ts';
 import { FailedTables } from './failed-tables.ts';
+import { neighboursOfChanges } from './neighbours.ts';
 import { OpenWindows } from './open-windows.ts';
 import type { WindowRange } from './result-batch.ts';
 import { removeStates } from './rollup-removals.ts';
@@ -37,15 +33,8 @@ import {
 } from './schedule.ts';
 import { SourceCoverage } from './source-coverage.ts';
 import { StreamFeed, type Gap, type Retraction, type WrittenRows } from './stream-feed.ts';
-import { lastTime } from './stream-reads.ts';
-import {
-  endOfTime,
-  nowOf,
-  oldestKept,
-  rollupStart,
-  streamStart,
-  type StreamStart,
-} from './stream-start.ts';
+import { lastTime, type TimeSlice } from './stream-reads.ts';
+import { nowOf, oldestKept, rollupStart, streamStart, type StreamStart } from './stream-start.ts';
 
 /** Maximum windows per run. With `partition by`, each has a row per table. */
 const WINDOWS_MAX = 4096;
@@ -193,7 +182,7 @@ export class StreamJob {
       plan,
       planEnvironment: { precision },
     } = query.parts;
-    const { windows, tags, looksAround, rowWindows } = plan;
+    const { windows, tags, rowWindows } = plan;
     const maxDelayMs = definition.options?.maxDelayMs;
     // A change waits for one poll to be found, and for another to be computed.
     this.#pollMs = Math.max(AT_ONCE_POLL_MS, Math.min((maxDelayMs ?? Infinity) / 2, POLL_MS));
@@ -207,8 +196,8 @@ export class StreamJob {
     this.#coverage = coverage;
     this.#isRollup = definition.rollup !== undefined;
     this.#query = query;
-    const most = tags === undefined ? WINDOWS_MAX : PARTITIONED_WINDOWS_MAX;
-    this.#cursor = { windows, next, to, precision, windowsMax: looksAround ? 1 : most };
+    const windowsMax = tags === undefined ? WINDOWS_MAX : PARTITIONED_WINDOWS_MAX;
+    this.#cursor = { windows, next, to, precision, windowsMax };
     const times = timeArithmetic(precision);
     const count = tags === undefined ? UNSURE_WINDOWS : UNSURE_PARTITIONED_WINDOWS;
     const guessed = hasResults
@@ -322,7 +311,7 @@ export class StreamJob {
     await this.#coverage.endRefilled(written.spans, slice.signal);
     if (this.#coverage.isNew)
       await this.#coverage.adoptResults(await this.#computed(), slice.signal);
-    await this.#collect(written, slice.signal);
+    await this.#collect(written, slice);
     this.#feed.accept(written);
     if (written.gap !== undefined)
       this.#host.onNotice(`${GAP_CAUSES[written.gap]}, so all its windows are computed again`);
@@ -332,13 +321,15 @@ export class StreamJob {
   }
 
   /** Adds the windows of these changes and of pending recalculations to the backlog. */
-  async #collect(written: WrittenRows, signal: AbortSignal): Promise<void> {
+  async #collect(written: WrittenRows, slice: TimeSlice): Promise<void> {
+    const { signal } = slice;
     const { clock } = this.#host.environment;
     const { windows } = this.#cursor;
     const { recalculations, recomputableFrom, wholeFrom } = this.#coverage;
     const { from: oldest, end } = await this.#computed();
     const closed = this.#rowWindows?.closedBy(nowOf(this.#query.parts)) ?? [];
-    const spans = [...this.#outdatedBy(written), ...recalculations, ...closed];
+    const changed = [...this.#outdatedBy(written), ...recalculations];
+    const spans = [...changed, ...closed, ...(await this.#neighboursOf(changed, slice))];
     const ranges = windowsOver(windows, spans, { from: Math.max(oldest, recomputableFrom), end });
     const removed = { from: oldest, end: Math.min(recomputableFrom, end) };
     const expired = windowsOver(windows, [...written.spans, ...recalculations], removed);
@@ -408,6 +399,17 @@ export class StreamJob {
     const history = definition.options?.fillsHistory === false ? planEnvironment.now : -Infinity;
     if (gap !== undefined || hasUndrop) all.push({ from: history, to: Infinity });
     return plan.looksBack ? all.map(({ from }) => ({ from, to: Infinity })) : all;
+  }
+
+  /** The times of the rows whose windows read changed rows beyond their bounds. */
+  async #neighboursOf(changed: readonly TimeSpan[], slice: TimeSlice): Promise<TimeSpan[]> {
+    const { definition, plan, planEnvironment, table } = this.#query.parts;
+    const times = await neighboursOfChanges(this.#query.partitions, changed, slice);
+    const history = { from: 0, end: plan.windows.first(planEnvironment.now) };
+    const skipsSome =
+      definition.options?.fillsHistory === false && times.some((time) => time < history.end);
+    const first = skipsSome ? await table.firstStored(history, slice.signal) : -Infinity;
+    return times.filter((time) => time >= first).map((time) => ({ from: time, to: time }));
   }
 
   /** The windows that have been computed, and whose results are kept. */
@@ -499,7 +501,7 @@ export class StreamJob {
     await sources?.prepare(slice.signal);
     const tables = Math.max(1, sources?.count ?? this.#tags.tables, table.childTables?.count ?? 0);
     const fitting = Math.min(WINDOWS_MAX, Math.ceil(COMPARED_ROWS_MAX / tables));
-    const piece = firstPiece(plan.windows, range, plan.looksAround ? 1 : fitting);
+    const piece = firstPiece(plan.windows, range, fitting);
     const outcome = await this.#query.rewrite(piece, slice, { ...scope, coverage: this.#coverage });
     const rest = { from: piece.end, end: range.end };
     const next = outcome.isEmpty ? await this.#query.firstToRewrite(rest, slice.signal) : piece.end;
@@ -511,8 +513,8 @@ export class StreamJob {
     this.#failed.add(failures, range, environment.clock.monotonic() + retryMs);
     if (skipped.length === 0) return;
     if (this.#isRollup) return this.#noteExpired(Math.min(...skipped));
-    const from = this.#printTime(Math.min(...skipped));
-    const to = this.#printTime(this.#cursor.windows.end(Math.max(...skipped)));
+    const from = this.#query.partitions.printTime(Math.min(...skipped));
+    const to = this.#query.partitions.printTime(this.#cursor.windows.end(Math.max(...skipped)));
     onNotice(
       `late rows and corrections from ${from} to ${to} are skipped, because the stored results may include rows that were deleted, dropped or have expired; recalculate stream computes them from the rows that are left`,
     );
@@ -521,12 +523,7 @@ export class StreamJob {
   #noteExpired(from: number): void {
     const to = this.#coverage.recomputableFrom;
     this.#host.onNotice(
-      `rows from ${this.#printTime(from)} to ${this.#printTime(to)} are skipped, because other rows of their windows have expired`,
+      `rows from ${this.#query.partitions.printTime(from)} to ${this.#query.partitions.printTime(to)} are skipped, because other rows of their windows have expired`,
     );
-  }
-
-  #printTime(time: number): string {
-    const { zone } = this.#query.parts.reader.session;
-    return `'${formatTimestamp(ticksOfStored(time), this.#cursor.precision, zone)}'`;
   }
 }

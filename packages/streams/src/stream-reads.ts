@@ -34,6 +34,13 @@ export interface Reader {
   readonly environment: SelectEnvironment;
 }
 
+/** One time slice of a query on the runner. */
+export interface TimeSlice {
+  readonly signal: AbortSignal;
+  /** Called for each batch, to show that the slice is not hung. */
+  readonly onProgress: () => void;
+}
+
 /** The batches of a select. Throws when `signal` is aborted, since a cancelled fragment ends like a complete one. */
 export async function* readBatches(
   select: SelectStatement,

@@ -1,6 +1,7 @@
 /** Where a continuous query begins or resumes. */
 import { ErrorCode, MS_PER_DAY, TaosError, timeArithmetic } from '@tdnode/common';
 import type { BoundQuery, QueryParts } from './bound-query.ts';
+import { endOfTime } from './end-of-time.ts';
 import { windowAfter, windowAt, windowFrom } from './schedule.ts';
 import { firstTime, lastTime } from './stream-reads.ts';
 
@@ -12,11 +13,6 @@ export interface StreamStart {
   /** Without stored progress, the windows from here on are compared, whatever results there are. */
   readonly unsureFrom?: number;
 }
-
-/** No row can be this late, and microseconds can store it. */
-const END_OF_TIME_MS = Date.UTC(2200, 0, 1);
-/** The last day that nanoseconds can store. */
-const END_OF_NANOSECONDS_MS = Date.UTC(2115, 11, 30);
 
 /** The start of the oldest window whose result is kept, or needed by a recursive rollup. */
 export async function oldestKept({ parts }: BoundQuery): Promise<number> {
@@ -91,14 +87,6 @@ export async function rollupStart(
       });
   }
   return { next, hasResults: false };
-}
-
-/** A stored time after every row. */
-export function endOfTime({ planEnvironment }: QueryParts): number {
-  const { precision } = planEnvironment;
-  return timeArithmetic(precision).fromMs(
-    precision === 'ns' ? END_OF_NANOSECONDS_MS : END_OF_TIME_MS,
-  );
 }
 
 /** The clock, as a stored time. */

@@ -44,7 +44,7 @@ test.each(['session(ts, 10m)', 'state_window(v)'])(
       await site.run(`alter table a set tag g = ${g}`, put('a', [10 - g, 4]));
       await site.expectSame('select _c0, x, g from r', select);
     }
-    expect(await site.health()).toMatchObject({ error: null });
+    expect(await site.health()).toMatchObject({ error: '' });
   },
 );
 

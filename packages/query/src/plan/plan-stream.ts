@@ -54,6 +54,17 @@ export interface RowWindowPlan {
   readonly lastBoundOf: RangeSelect;
 }
 
+/** The selects of the time of each partition's first or last row. The partition's keys follow it. */
+export type EdgeSelects = Readonly<Record<'first' | 'last', RangeSelect>>;
+
+/** How the rows around a window are found. */
+export interface NeighbourPlan {
+  /** For each call that reads such rows, over those in which its argument is not NULL. */
+  readonly ofCalls: readonly EdgeSelects[];
+  /** Over all rows, whatever their values. */
+  readonly ofAnyRows: EdgeSelects;
+}
+
 /**
  * The plan of a continuous query: the schema of its target table, its windows, and the select for a
  * range of them.
@@ -88,11 +99,8 @@ export interface StreamPlan {
   readonly to: number | undefined;
   /** Windows without rows have a row of NULLs. */
   readonly fillsNull: boolean;
-  /**
-   * Results depend on adjacent windows, so computing windows together differs from computing each
-   * alone.
-   */
-  readonly looksAround: boolean;
+  /** Set if results depend on the nearest rows outside their window, as that of `twa` does. */
+  readonly neighbours: NeighbourPlan | undefined;
   /** A late row changes the window of the table's next row too, however much later that is. */
   readonly looksBack: boolean;
   /** Its result may include partial windows. */
@@ -146,9 +154,11 @@ export function planStream(
   const ranged = (one: SelectBranch): RangeSelect => {
     return (first, end) => statementOf(bounded(one, scope, { first, end }));
   };
-  const rowWindows = rowWindowsOf(branch, environment, (bound) =>
-    ranged(lastRowBranch(bound, scope, partitions)),
-  );
+  const edgesOf = (rows: SelectBranch): EdgeSelects => ({
+    first: ranged(edgeBranch('first', rows, scope, partitions)),
+    last: ranged(edgeBranch('last', rows, scope, partitions)),
+  });
+  const rowWindows = rowWindowsOf(branch, environment, (bound) => edgesOf(bound).last);
   const ends = rowWindows === undefined ? [] : [itemOf(columnNamed('_wend', branch))];
   const anyValues = withoutValueConditions(branch, scope);
   const tables = { ...branch, items: layout.trailing, ...ALL_TABLES };
@@ -171,10 +181,12 @@ export function planStream(
     from: from === MIN_TIME ? undefined : from,
     to: to === MAX_TIME ? undefined : to,
     fillsNull,
-    looksAround: rowWindows === undefined && functions.some(({ order }) => order === 'adjacent'),
+    neighbours: neighboursOf(branch, scope, edgesOf),
     looksBack: functions.some(({ consecutive }) => consecutive !== undefined),
     selectOf: ranged({ ...layout.branch, items: [...layout.branch.items, ...ends] }),
-    occupiedOf: ranged((rowWindows ? lastRowBranch : countingBranch)(anyValues, scope, partitions)),
+    occupiedOf: rowWindows
+      ? edgesOf(anyValues).last
+      : ranged(countingBranch(anyValues, scope, partitions)),
     tablesSelect: partitions?.kind === 'table' ? statementOf(tables) : undefined,
     membersSelect: members && statementOf(members),
     hasTagValue: (name) => name === GROUP_ID || keyNamed(name, form, scope) !== undefined,
@@ -231,6 +243,23 @@ function rowWindowsOf(
   return { kind: window.kind, gap: 0, lastBoundOf };
 }
 
+function neighboursOf(
+  branch: SelectBranch,
+  scope: Scope,
+  edgesOf: (rows: SelectBranch) => EdgeSelects,
+): NeighbourPlan | undefined {
+  const calls = callsOf(branch).filter(({ definition }) => definition.order === 'adjacent');
+  if (branch.window?.kind !== 'interval' || calls.length === 0) return undefined;
+  const ofCalls = calls.map(({ call }) => {
+    const value = call.args[0]!;
+    const isTime = value.kind === 'column' && scope.find(value) === scope.time;
+    return edgesOf(
+      isTime ? branch : { ...branch, where: both(branch.where, nullTest(value, true)) },
+    );
+  });
+  return { ofCalls, ofAnyRows: edgesOf(withoutValueConditions(branch, scope)) };
+}
+
 /** Keeps the conditions on times, tags and table names. */
 function withoutValueConditions(branch: SelectBranch, scope: Scope): SelectBranch {
   const isValue = (part: Expression): boolean =>
@@ -257,13 +286,14 @@ function countingBranch(
   return { ...branch, items: items.map(itemOf), partitionBy };
 }
 
-/** The time of each partition's last row, and its keys. */
-function lastRowBranch(
+/** The time of each partition's first or last row, and its keys. */
+function edgeBranch(
+  edge: keyof EdgeSelects,
   branch: SelectBranch,
   scope: Scope,
   partitions: BoundPartitions | undefined,
 ): SelectBranch {
-  const items = [ofTimes('last', branch, scope), ...(partitions?.identity ?? [])];
+  const items = [ofTimes(edge, branch, scope), ...(partitions?.identity ?? [])];
   return { ...branch, ...NO_WINDOW, items: items.map(itemOf) };
 }
 

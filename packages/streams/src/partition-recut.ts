@@ -1,0 +1,75 @@
+import type { Cut, Loss, OpenWindow, RowWindow, StoredStarts } from './partition-cut.ts';
+import type { WindowRange } from './result-batch.ts';
+
+/** Returns a window as an open one, or undefined if it is due. */
+export type OpenTest = (partition: string, window: RowWindow) => OpenWindow | undefined;
+
+/** Decides which of a partition's newly cut windows are stored, and which stored ones may go. Pure. */
+export class PartitionRecut {
+  readonly cut: Cut;
+  /** The first window that is not due. */
+  open: OpenWindow | undefined;
+  /**
+   * A window reaches over the cut's start, as after a table has changed its partition. The cut is
+   * then left undone, and needs a select that begins exactly there.
+   */
+  isStraddled = false;
+  /** The changed windows that are left out, because a stored one has counted their rows. */
+  readonly skipped: number[] = [];
+  readonly #starts: StoredStarts;
+  readonly #changedFrom: number;
+  readonly #asOpen: OpenTest;
+  /** The starts of the new windows that are only what a loss has left of stored ones. */
+  readonly #remnants = new Set<number>();
+
+  constructor(cut: Cut, starts: StoredStarts, changedFrom: number, asOpen: OpenTest) {
+    this.cut = cut;
+    this.#starts = starts;
+    this.#changedFrom = changedFrom;
+    this.#asOpen = asOpen;
+  }
+
+  /** Takes the next new windows, and returns those that are to be compared with the stored ones. */
+  choose<Window extends RowWindow>(windows: readonly Window[], losses: readonly Loss[]): Window[] {
+    // Merged tables can change their state twice at one time. The later window is the one that lasts.
+    const byStart = new Map<number, Window>();
+    for (const window of windows) {
+      const { start, end } = window;
+      this.isStraddled ||= start < this.cut.from && end > this.cut.from;
+      if (!this.#isInCut(start) || end < this.cut.historyEnd) continue;
+      const open = this.#asOpen(this.cut.partition, window);
+      this.open ??= open;
+      if (open !== undefined) continue;
+      if (this.#starts.isRemnant(window, losses)) this.#remnants.add(start);
+      const repeatsRows = this.#remnants.has(start) && !this.#starts.has(start);
+      if (!repeatsRows) byStart.set(start, window);
+      else if (end >= this.#changedFrom) this.skipped.push(start);
+    }
+    return [...byStart.values()];
+  }
+
+  /** Whether a stored window must not be replaced by the new one with the same start. */
+  mustKeep(start: number): boolean {
+    return this.#remnants.has(start);
+  }
+
+  /** Whether this cut decides about a stored window that has no successor. */
+  hasCovered(start: number, losses: readonly Loss[]): boolean {
+    // No change has reached it, so there is nothing to report either.
+    if (start < this.#changedFrom && this.hasLoss(start, losses)) return false;
+    return this.#isInCut(start);
+  }
+
+  hasLoss(start: number, losses: readonly Loss[]): boolean {
+    return this.#starts.lostAt(start, losses) > -Infinity;
+  }
+
+  /** The times that a stored window may span. */
+  reachOf(start: number): WindowRange {
+    return { from: start, end: this.#starts.after(start) };
+  }
+
+  #isInCut(start: number): boolean {
+    return !this.isStraddled && start >= this.cut.from && start < this.cut.end;
+  }
+}

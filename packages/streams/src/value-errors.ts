@@ -1,0 +1,34 @@
+/** Errors that the values of some rows cause, such as an overflow. They must not stop the other partitions. */
+import { ErrorCode, TaosError } from '@tdnode/common';
+import { WHOLE_SOURCE } from '@tdnode/contracts';
+import type { SourcePartitions } from './source-partitions.ts';
+import { readBatches, type TimeSlice } from './stream-reads.ts';
+
+/** Returns an error of the query's select if rows have caused it, and throws any other. */
+export async function asValueError(
+  error: unknown,
+  { parts }: SourcePartitions,
+  slice: TimeSlice,
+): Promise<TaosError> {
+  if (!(error instanceof TaosError) || error.code !== ErrorCode.TSC_INVALID_OPERATION) throw error;
+  // An error of the select itself, such as a missing column, comes without rows too.
+  for await (const _ of readBatches(parts.plan.selectOf(0, 0), parts.reader, slice.signal))
+    slice.onProgress();
+  return error;
+}
+
+/** The text for the status. `windows` says which have failed. */
+export function describeValueError(
+  { message, detail }: TaosError,
+  partition: string,
+  windows: string,
+): string {
+  const table = partition === WHOLE_SOURCE ? '' : ` of table ${partition}`;
+  return `cannot compute ${windows}${table}: ${detail ?? message}`;
+}
+
+/** The search for the cause goes on in each half. */
+export function halves<T>(items: readonly T[]): T[][] {
+  const middle = Math.ceil(items.length / 2);
+  return [items.slice(0, middle), items.slice(middle)];
+}

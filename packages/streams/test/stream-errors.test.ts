@@ -1,0 +1,35 @@
+/** A value that makes a stream's select fail concerns only its own partition and windows. */
+import { expect, test } from 'vitest';
+import { openSite, put, streamOf } from './stream-site.ts';
+
+/** Its cube overflows a BIGINT. */
+const HUGE = 2_000_000_000;
+const FIRST_HOUR = "'2020-09-01 00:00:00.000' to '2020-09-01 01:00:00.000'";
+
+test.each([
+  ['partition by tbname interval(1h)', [1, 8, 27, 64], `${FIRST_HOUR} of table b: `],
+  ['partition by g interval(1h)', [1, 8, 27, 64], `${FIRST_HOUR} of table r_`],
+  ['partition by s interval(1h)', [8, 27, 64], `${FIRST_HOUR}: `],
+  ['interval(1h)', [8, 27, 64], `${FIRST_HOUR}: `],
+  ['partition by tbname session(ts, 5m)', [1, 27, 64], 'of table b: '],
+  ['partition by g session(ts, 5m)', [1, 27, 64], 'of table r_'],
+])('%s', async (clauses, sound, place) => {
+  const site = await openSite();
+  const select = `select _wstart, sum(v * v * v) as x from m ${clauses}`;
+  await site.run(put('a', [0, 1], [2, 3]), put('b', [0.5, HUGE], [1, 2]), streamOf(select));
+  await site.restart();
+  await site.run(put('a', [3, 4]));
+  expect((await site.rows('select x from r order by x')).flat()).toEqual(sound);
+  expect(await site.health()).toEqual({ status: 'failing', error: expect.stringContaining(place) });
+  await site.run(`update b set v = 5 where v = ${HUGE}`);
+  await site.expectSame('select _c0, x from r', select);
+  expect(await site.health()).toMatchObject({ status: 'running' });
+});
+
+test('a window keeps its result while a late row makes it fail', async () => {
+  const site = await openSite();
+  const select = 'select sum(v * v * v) as x from m partition by tbname interval(1h)';
+  await site.run(put('a', [0, 1]), put('b', [0, 2]), `create table r as ${select}`);
+  await site.run(put('a', [0.5, 1]), put('b', [0.5, HUGE]));
+  expect(await site.rows('select x from r order by x')).toEqual([[2], [8]]);
+});
