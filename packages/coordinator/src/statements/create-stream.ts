@@ -67,8 +67,14 @@ async function completeStream(
   const planEnvironment = await planEnvironmentOf(select, session, environment);
   const db = await environment.mnode.database(table.db ?? session.db ?? '');
   const [existing] = db === undefined ? [] : await environment.mnode.tables(db.name, [table.name]);
+  const level = environment.featureLevel();
+  const known = statement.columns ?? existing?.schema.columns;
+  const resultColumns = known ?? (level >= Level.streamAliases ? 'new' : []);
   const planOf = ({ options, columns = [], tags = [] }: CreateStream): StreamPlan =>
-    planStream(select, planEnvironment, { options, target: { columns, tags } });
+    planStream(select, planEnvironment, {
+      options,
+      target: { columns, tags, existing: resultColumns },
+    });
   const isSource = tablesOf(select).some(
     ({ db: own = session.db, name }) => own === db?.name && name === table.name,
   );
@@ -86,7 +92,6 @@ async function completeStream(
       'databases of a continuous query have one precision',
       `${db.name} has precision ${db.options.precision}, the source table has ${planEnvironment.precision}`,
     );
-  const level = environment.featureLevel();
   if (level < Level.streamForms && (!plan.isBasic || statement.options?.maxDelayMs !== undefined))
     throw invalidOperation(
       'the cluster is not upgraded yet',

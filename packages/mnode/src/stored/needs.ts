@@ -148,7 +148,7 @@ export class Needs {
     const source = this.sources[0] ?? target;
     const form = { branch, options, dialect: this.entry.dialect };
     const results = isBasicStream(form, source.kind === 'stable')
-      ? basicResults(branch, source.schema.tags)
+      ? basicResults(branch, source.schema.tags, target.schema.columns)
       : listedResults(form, target.schema.tags);
     const { columns } = target.schema;
     return results.flatMap(({ expression }, at) => {

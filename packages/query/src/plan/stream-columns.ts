@@ -1,6 +1,5 @@
 /** The select list of a continuous query, and the columns and tags of the table that takes its rows. */
 import {
-  COLUMN_NAME_MAX,
   SqlType,
   invalidOperation,
   isTextType,
@@ -16,10 +15,13 @@ import {
   expandedStar,
   isColumn,
   listedResults,
+  plainColumnName,
   printExpression,
+  shortColumnName,
   someExpression,
   type ColumnDefinition,
   type Expression,
+  type ResultColumns,
   type SelectBranch,
   type SelectItem,
   type StreamForm,
@@ -34,6 +36,8 @@ type Declared = Pick<ColumnDefinition, 'name' | 'type' | 'length'>;
 export interface StreamTarget {
   readonly columns: readonly Declared[];
   readonly tags: readonly Declared[];
+  /** What the table has, if `columns` does not say. */
+  readonly existing?: ResultColumns;
 }
 
 /** What a layout follows from. */
@@ -53,9 +57,6 @@ export interface StreamLayout {
   readonly trailing: readonly SelectItem[];
 }
 
-/** Characters that TDengine 2 replaces with `_` in column names. */
-const NOT_IN_NAMES = /[()*,./\\+\-% ]/g;
-
 /** A select item that is named after its expression. */
 export function itemOf(expression: Expression): SelectItem {
   const { start, end } = expression;
@@ -73,17 +74,27 @@ export function basicLayout(input: LayoutInput): StreamLayout {
   const { branch: written, partitions, columnsOf } = input;
   if (partitions === undefined) {
     const branch = withStart(input);
-    return { branch, columns: named(columnsOf(branch), plainName), tags: undefined, trailing: [] };
+    return {
+      branch,
+      columns: named(columnsOf(branch), plainColumnName),
+      tags: undefined,
+      trailing: [],
+    };
   }
   const tags = partitions.copied!;
   const trailing = trailingItems(partitions);
-  const branch = withItems(input, [...basicResults(written, tags), ...trailing]);
+  const branch = withItems(input, [
+    ...basicResults(written, tags, input.target.existing ?? input.target.columns),
+    ...trailing,
+  ]);
   const [start, ...others] = columnsOf(branch);
   // The window's start has its alias, unless a result or tag has that name, and otherwise `ts`.
   const alias = written.items.find(({ expression }) => windowPartOf(expression) === 'start')?.alias;
-  const isTaken = others.some(({ name }) => plainName(name) === plainName(alias ?? 'ts'));
+  const isTaken = others.some(
+    ({ name }) => plainColumnName(name) === plainColumnName(alias ?? 'ts'),
+  );
   const time = { ...start!, name: isTaken ? 'ts' : (alias ?? 'ts') };
-  const columns = named([time, ...others.slice(0, -trailing.length)], plainName);
+  const columns = named([time, ...others.slice(0, -trailing.length)], plainColumnName);
   return { branch, columns, tags, trailing };
 }
 
@@ -120,7 +131,7 @@ export function listedLayout(input: LayoutInput): StreamLayout {
   const columns = all.slice(0, width).map((column, at) => ({ ...column, name: names[at]! }));
   return {
     branch,
-    columns: named(columns, shortName),
+    columns: named(columns, shortColumnName),
     tags: partitions && tagsOf(partitions, all.slice(width + partitions.identity.length)),
     trailing: converted.slice(results.length),
   };
@@ -156,7 +167,7 @@ function columnNames(input: LayoutInput, results: readonly PlanColumn[]): readon
     );
   }
   const { hasRecordedStreams } = traitsOf(dialect);
-  const names = results.map(({ name }) => (hasRecordedStreams ? name : plainName(name)));
+  const names = results.map(({ name }) => (hasRecordedStreams ? name : plainColumnName(name)));
   const { expression, alias } = branch.items[0]!;
   if (isColumn(expression, '_wstart')) return [alias ?? '_wstart', ...names];
   const taken = new Set([...names, ...(partitions?.tags ?? []).map(({ name }) => name)]);
@@ -233,13 +244,4 @@ function named(results: readonly PlanColumn[], nameOf: (name: string) => string)
       'give the results distinct aliases: select avg(a) as x',
     );
   return columns;
-}
-
-/** TDengine 2's column for a result: `avg(current)` is stored in `avg_current_`. */
-function plainName(resultName: string): string {
-  return shortName(resultName.toLowerCase().replace(NOT_IN_NAMES, '_'));
-}
-
-function shortName(name: string): string {
-  return Buffer.from(name).subarray(0, COLUMN_NAME_MAX).toString();
 }

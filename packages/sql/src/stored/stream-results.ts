@@ -2,7 +2,14 @@
  * Which items of a continuous query's select become columns of its table. The planner and the mnode,
  * which has no planner, must agree on that.
  */
-import { hasLength, traitsOf, typeName, type SqlDialect } from '@tdnode/common';
+import {
+  COLUMN_NAME_MAX,
+  SqlType,
+  hasLength,
+  traitsOf,
+  typeName,
+  type SqlDialect,
+} from '@tdnode/common';
 import { asLiterals } from '../ast/bound.ts';
 import type { ColumnDefinition } from '../ast/name.ts';
 import type { Expression, SelectBranch, SelectItem } from '../ast/query.ts';
@@ -20,6 +27,12 @@ export interface StreamForm {
 
 type Named = readonly { readonly name: string }[];
 
+/** The columns of a result table, or `new` if it gets those that its query needs. */
+export type ResultColumns = Named | 'new';
+
+/** Characters that TDengine 2 replaces with `_` in column names. */
+const NOT_IN_NAMES = /[()*,./\\+\-% ]/g;
+
 /**
  * Whether it is laid out like `create table … as select`: intervals of the whole source, or of each
  * table with that table's tags. Any other stream has its select list as its columns.
@@ -34,11 +47,38 @@ export function isBasicStream(form: StreamForm, readsSupertable: boolean): boole
   return key === undefined || (readsSupertable && isColumn(key, 'tbname') && second === undefined);
 }
 
-/** The results of a basic stream that follow the window's start. `tags` are those of its source. */
-export function basicResults({ items, partitionBy }: SelectBranch, tags: Named): SelectItem[] {
-  const ofTable = partitionBy.length === 0 ? [] : ['tbname', ...tags.map(({ name }) => name)];
-  const keys = ['_wstart', ...ofTable];
-  return items.filter(({ expression }) => !keys.some((name) => isColumn(expression, name)));
+/**
+ * The results of a basic stream that follow the window's start. `tags` are those of its source.
+ * `tbname` or a tag is one only under another name, and only if the table has that column: those
+ * from before level `streamAliases` have none.
+ */
+export function basicResults(
+  { items, partitionBy }: SelectBranch,
+  tags: readonly ColumnShape[],
+  columns: ResultColumns,
+): SelectItem[] {
+  const keys = partitionBy.length === 0 ? [] : ['tbname', ...tags.map(({ name }) => name)];
+  return items.filter(({ expression, alias }) => {
+    if (isColumn(expression, '_wstart')) return false;
+    const key = keys.find((name) => isColumn(expression, name));
+    if (key === undefined) return true;
+    // Only a tag can be JSON.
+    if (alias === undefined || tags.some(({ name, type }) => name === key && type === SqlType.JSON))
+      return false;
+    const column = plainColumnName(alias);
+    if (keys.includes(column)) return false;
+    return columns === 'new' || columns.some(({ name }) => name === column);
+  });
+}
+
+/** TDengine 2's column for a result: `avg(current)` is stored in `avg_current_`. */
+export function plainColumnName(resultName: string): string {
+  return shortColumnName(resultName.toLowerCase().replace(NOT_IN_NAMES, '_'));
+}
+
+/** Cuts a name to the length that a column's may have. */
+export function shortColumnName(name: string): string {
+  return Buffer.from(name).subarray(0, COLUMN_NAME_MAX).toString();
 }
 
 /**

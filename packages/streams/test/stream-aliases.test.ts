@@ -1,0 +1,25 @@
+/** `tbname` and tags that a continuous query by table selects under other names. */
+import { expect, test } from 'vitest';
+import { openSite, put, streamOf } from './stream-site.ts';
+
+const SELECT =
+  'select _wstart, tbname as device, g as place, g, sum(v) as x from m partition by tbname interval(1h)';
+
+test.each([
+  [3, streamOf(SELECT)],
+  [2, `create table r as ${SELECT}`],
+])('they are columns of a new table, in dialect %i', async (sqlDialect, create) => {
+  const site = await openSite('', { sqlDialect });
+  await site.run(put('a', [0, 5]), create);
+  expect(await site.rows('select device, place, x, g from r')).toEqual([['a', 1, 5, 1]]);
+  await expect(site.rows('alter stable r drop column x')).rejects.toThrow('continuous query');
+});
+
+test.each([
+  ['an existing table', {}, ['create table r (ts timestamp, x bigint) tags (g int)']],
+  ['a cluster that is not upgraded', { maxFeatureLevel: 38 }, []],
+])('%s does without them', async (_name, settings, before) => {
+  const site = await openSite('', settings);
+  await site.run(...before, put('a', [0, 5]), streamOf(SELECT));
+  expect(await site.rows('select * from r')).toEqual([[expect.anything(), 5, 1]]);
+});
