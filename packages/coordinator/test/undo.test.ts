@@ -158,7 +158,7 @@ test('the rows of a dropped table wait for its undrop', async () => {
 });
 
 test('a dropped column is undone before the changes of its rows, so that no value is lost', async () => {
-  const site = await openSite();
+  const site = await openSite('', { maxFeatureLevel: 38 });
   const before = await site.all();
   await site.change('alter table m drop column f');
   const dropped = await site.lastId();
@@ -172,6 +172,24 @@ test('a dropped column is undone before the changes of its rows, so that no valu
   for (const id of [updated, deleted]) await site.timed(`undo ${id}`);
   expect(await site.all()).toEqual(before);
 });
+
+test.each([0, 1, 2])(
+  'a dropped column survives the rewrites of its rows, with update %i',
+  async (update) => {
+    const site = await openSite(`update ${update}`);
+    const select = 'select s from m order by g, ts';
+    const before = await site.rows(select);
+    await site.change('alter table m drop column s');
+    const id = await site.lastId();
+    await site.change('update m set v = 0 where g = 1');
+    await site.change(`insert or replace into b (ts, v) values (${T0}, null)`);
+    await site.change(`insert or replace into b values (${T0 + 1000}, 7, 7)`);
+    await site.crash();
+    await site.timed('compact database d');
+    expect((await site.timed(`undo ${id}`)).warning).toBeUndefined();
+    expect(await site.rows(select)).toEqual(before);
+  },
+);
 
 test('a column or tag whose name is taken comes back under another', async () => {
   const site = await openSite();

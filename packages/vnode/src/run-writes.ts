@@ -123,6 +123,7 @@ function runCorrections(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     try {
       const mark = readMark(payloadOf(write));
       write.length = checkCorrection(vnode, payloadOf(write), mark);
+      vnode.duplicates.carryKeptColumns(write, mark);
       // Deleting is the way to free a full disk.
       if (mark.mode !== 'erase') write.error = vnode.replica.spaceRefusal();
     } catch (error) {

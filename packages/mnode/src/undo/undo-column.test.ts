@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest';
-import { DELETED, SampleCatalog } from '../testing/sample-catalog.ts';
-
-const UPDATED = { ...DELETED, verb: 'update' } as const;
+import { SampleCatalog } from '../testing/sample-catalog.ts';
 
 test.each([
   ['column v', ['putSchema', 'keepColumns']],
@@ -44,20 +42,6 @@ test.each([
     expect(await catalog.changeIds()).toContain(id);
   },
 );
-
-test.each([
-  ['column v', true],
-  ['tag site', false],
-])('the undo of the %s warns of later updates of its table: %s', async (what, warns) => {
-  const catalog = await SampleCatalog.open();
-  await catalog.begin(UPDATED);
-  const id = await catalog.change(`alter table s drop ${what}`);
-  const later = await catalog.begin(UPDATED);
-  await catalog.begin(DELETED);
-  await catalog.begin(UPDATED, 'o1');
-  const { warning } = await catalog.execute(`undo ${id}`);
-  expect(warning).toEqual(warns ? expect.stringContaining(`changes (${later})`) : undefined);
-});
 
 test('the mnode does not undo a delete', async () => {
   const catalog = await SampleCatalog.open();

@@ -1,11 +1,12 @@
 /** `undo` of a dropped column or tag. The coordinator undoes all other changes. */
 import { invalidOperation, withWarnings } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/contracts';
+import { Level, type AdminResult, type Session } from '@tdnode/contracts';
 import type { Undo } from '@tdnode/sql';
 import { replaceSchema } from '../catalog/alter-table.ts';
 import { isColumnName } from '../catalog/column.ts';
 import { done } from '../catalog/databases.ts';
-import type { Context } from '../context.ts';
+import { stateOf, type Context } from '../context.ts';
+import { levelInForce } from '../sdb/state.ts';
 import { withColumnBack } from './dropped-column.ts';
 import { findOwnUndoable, removalRecords } from './undoables.ts';
 
@@ -30,7 +31,8 @@ export async function undoColumnDrop(
   const { nextColId, nextTagId } = entry;
   const after = removalRecords(context, db, [undoable]);
   await replaceSchema(context, db, entry, { ...lists, nextColId, nextTagId }, { after });
-  // An update replaces whole rows, with the columns that the table has at that time.
+  if (levelInForce(stateOf(context)) >= Level.carriedColumns) return done;
+  // Under release 0.5.0, an update replaces whole rows with the columns that the table has at that time.
   const updates = [...db.undoables.values()].filter(
     (later) =>
       later.id > id &&
@@ -41,7 +43,7 @@ export async function undoColumnDrop(
   if (effect.isTag || updates.length === 0) return done;
   const ids = updates.map((later) => later.id).join(', ');
   return withWarnings(done, [
-    `${name} is NULL in the rows that were updated after its drop; undoing those changes (${ids}) brings its values back too`,
+    `${name} may be NULL in the rows that were updated after its drop; undoing those changes (${ids}) brings its values back too`,
   ]);
 }
 

@@ -5,15 +5,22 @@ import {
   updateOf,
   type Clock,
   type DbOptions,
+  type SubmitMark,
   type SubmitRule,
 } from '@tdnode/common';
 import { duplicatePolicyOf, isIoError, type Store } from '@tdnode/tsdb';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import type { Meta } from '../meta/meta.ts';
 import { requireRoomForTombstones, tidsOfGroup } from '../submit-check.ts';
-import { payloadOf, type CheckedSubmit } from '../vnode-write.ts';
+import { payloadOf, type CheckedSubmit, type VnodeWrite } from '../vnode-write.ts';
 import { CountingBudget } from './counting-budget.ts';
-import { resolveDuplicates, type Outcome, type Resolution } from './resolve.ts';
+import {
+  combine,
+  resolveDuplicates,
+  type Comparison,
+  type Outcome,
+  type Resolution,
+} from './resolve.ts';
 import { SentGroup } from './sent-group.ts';
 
 const OUTCOMES: Readonly<Record<SubmitRule, Outcome>> = {
@@ -83,6 +90,20 @@ export class Duplicates {
     return submit;
   }
 
+  /** Rewrites a step of an `update`, which replaces whole rows but cannot name the dropped columns. */
+  carryKeptColumns(write: VnodeWrite, mark: SubmitMark): void {
+    const { meta } = this.#vnode;
+    if (mark.mode !== 'replace' || !meta.hasKeptColumns) return;
+    const submit = this.#submitOf(write, mark);
+    const comparison = this.#comparison(submit, 'named');
+    if (comparison.groups.every((group) => group.namedColumns.length === group.allColumns.length))
+      return;
+    this.#rewrite(submit, {
+      discarded: 0,
+      rewritten: { payload: combine(comparison), mode: 'replace' },
+    });
+  }
+
   #wantedOutcome({ mark }: CheckedSubmit): Outcome {
     const { options } = this.#vnode;
     if (mark.rule !== undefined) return OUTCOMES[mark.rule];
@@ -101,17 +122,20 @@ export class Duplicates {
     }
   }
 
-  #compare({ write, groups, tids, mark }: CheckedSubmit, wanted: Outcome): Resolution {
+  #comparison({ write, groups, tids }: CheckedSubmit, wanted: Outcome): Comparison {
     const { store, meta, options } = this.#vnode;
-    const resolution = resolveDuplicates({
-      groups: groups.map(
-        (one, i) => new SentGroup(one, tids[i]!, meta.schema(one.schemaUid)!.schema),
-      ),
+    return {
+      groups: groups.map((one, i) => new SentGroup(one, tids[i]!, meta.schema(one.schemaUid)!)),
       payloadBytes: write.length,
       store,
       policy: duplicatePolicyOf(options.update),
       wanted,
-    });
+    };
+  }
+
+  #compare(submit: CheckedSubmit, wanted: Outcome): Resolution {
+    const { write, mark } = submit;
+    const resolution = resolveDuplicates(this.#comparison(submit, wanted));
     const { discarded } = resolution;
     this.#discarded += discarded;
     if (mark.rule === 'ignore' && discarded > 0) write.discarded = discarded;
@@ -133,6 +157,10 @@ export class Duplicates {
     write.bytes.set(payload, RECORD_HEADER_BYTES);
     write.at = 0;
     write.length = payload.length;
+    return this.#submitOf(write, mark);
+  }
+
+  #submitOf(write: VnodeWrite, mark: SubmitMark): CheckedSubmit {
     const groups = readSubmit(payloadOf(write));
     return { write, groups, tids: groups.map((one) => tidsOfGroup(this.#vnode.meta, one)), mark };
   }

@@ -121,7 +121,7 @@ function mustReplace(group: SentGroup, { store, policy, wanted }: Comparison): b
 }
 
 /** Returns groups with every row of the submit as it is to be stored. */
-function combine({ groups, store, wanted, payloadBytes }: Comparison): Uint8Array {
+export function combine({ groups, store, wanted, payloadBytes }: Comparison): Uint8Array {
   const writer = new SubmitWriter();
   const charge = sizeLimit(payloadBytes);
   for (const group of groups) {

@@ -9,10 +9,11 @@ import {
   type SubmitWriter,
 } from '@tdnode/common';
 import { WrittenRows, type FoundRows, type Store, type WantedValues } from '@tdnode/tsdb';
+import { storedColumnsOf, type MetaSchema } from '../meta/meta.ts';
 
 /** One group of a submit, whose rows can be looked up in the store and written anew. */
 export class SentGroup {
-  /** The schema's columns after the timestamp, and those of them that the group has. */
+  /** The stored columns after the timestamp, including the kept ones, and those of them that the group has. */
   readonly allColumns: readonly Column[];
   readonly namedColumns: readonly Column[];
   readonly #group: SubmitGroup;
@@ -20,12 +21,12 @@ export class SentGroup {
   readonly #schema: Schema;
   #written: WrittenRows | undefined;
 
-  constructor(group: SubmitGroup, tids: Uint32Array, schema: Schema) {
+  constructor(group: SubmitGroup, tids: Uint32Array, entry: MetaSchema) {
     this.#group = group;
     this.#tids = tids;
-    this.#schema = schema;
+    this.#schema = entry.schema;
     const named = new Set(group.columns.map(({ colId }) => colId));
-    this.allColumns = schema.columns.slice(1);
+    this.allColumns = storedColumnsOf(entry).slice(1);
     this.namedColumns = this.allColumns.filter(({ colId }) => named.has(colId));
   }
 
