@@ -4,6 +4,7 @@ import {
   f64,
   list,
   oneOf,
+  since,
   string,
   struct,
   u16,
@@ -51,8 +52,23 @@ export const undoableFields = {
   effect,
 };
 
+/** What an undo has left of one vgroup's rows: spans of stored times, by table. All others have returned. */
+export const undoRemainder = struct({
+  vgId: u32,
+  spans: list(struct({ uid: f64, from: f64, to: f64 })),
+});
+
+/** See `undoRemainder`. */
+export type UndoRemainder = TypeOf<typeof undoRemainder>;
+
 /** A statement that can be undone. Its `id` is taken from the uids, so it is never reused. */
-export const undoable = struct({ id: f64, madeAt: f64, ...undoableFields });
+export const undoable = struct({
+  id: f64,
+  madeAt: f64,
+  ...undoableFields,
+  /** Only for the vgroups that an undo has read to their end. */
+  remainders: since(Level.undoProgress, list(undoRemainder)),
+});
 
 /** See `undoable`. */
 export type Undoable = TypeOf<typeof undoable>;

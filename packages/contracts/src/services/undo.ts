@@ -18,7 +18,7 @@ import {
 import { call, service } from '../call.ts';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
-import { undoable, undoableFields } from '../records/undo.ts';
+import { undoRemainder, undoable, undoableFields } from '../records/undo.ts';
 import { batchOf, sqlType } from '../values.ts';
 
 const options = { since: Level.undo, isIdempotent: true, maxBytes: MAX_LARGE_BYTES };
@@ -50,7 +50,28 @@ export const undoCalls = service('feed', {
       db: string,
       undoable,
       droppedColumns: list(struct({ id: f64, name: string })),
+      /** The listed deletes and updates that came after it, and may have changed the same tables. */
+      laterIds: advisory(Level.undoProgress, list(f64)),
     }),
+  }),
+  /** The id of a user's newest listed statement, in any database. */
+  lastUndoable: call({
+    ...options,
+    since: Level.undoProgress,
+    request: struct({ user: string }),
+    response: maybe(f64),
+  }),
+  /** Records what an undo has left: of the rows of some vgroups, or of the tables whose tags were set. */
+  saveRemainders: call({
+    ...options,
+    since: Level.undoProgress,
+    request: struct({
+      db: string,
+      id: f64,
+      remainders: list(undoRemainder),
+      returnedTables: list(f64),
+    }),
+    response: nothing,
   }),
   /**
    * Tells the continuous queries that a deleted range has all its rows again, or that tags are back.

@@ -40,21 +40,26 @@ export async function* earlierRows(run: UndoRun): AsyncGenerator<EarlierRows, nu
 }
 
 async function* rowsOfVgroup(run: UndoRun, vgId: VgId): AsyncGenerator<EarlierRows, Outcome> {
-  const { counts } = run;
+  const { counts, progress } = run;
   const start = counts.copy();
+  progress?.beginVgroup(vgId);
   const pages = undoPages(run, vgId);
   let page = await pages.next();
   for (; page.done !== true; page = await pages.next()) {
-    if (page.value.isFirst) counts.rewind(start);
+    if (page.value.isFirst) {
+      counts.rewind(start);
+      progress?.beginVgroup(vgId);
+    }
     const rows = await withCurrentTables(run, page.value, vgId);
     if (rows !== undefined) yield rows;
   }
   counts.settle(start);
+  if (page.value === 'whole') progress?.endVgroup(vgId);
   return page.value;
 }
 
 async function withCurrentTables(
-  { change, database, environment, counts }: UndoRun,
+  { change, database, environment, counts, progress }: UndoRun,
   page: UndoRows,
   vgId: VgId,
 ): Promise<EarlierRows | undefined> {
@@ -62,12 +67,22 @@ async function withCurrentTables(
   const tables: EarlierRows['tables'][number][] = [];
   const kept: number[] = [];
   let first = 0;
-  for (const [i, { rows }] of page.tables.entries()) {
+  const times = (page.batch.columns[0] as F64Vector).data;
+  for (const [i, { uid, rows }] of page.tables.entries()) {
     const meta = metas[i];
-    if (meta !== undefined) {
-      tables.push({ meta, rows });
-      for (let row = first; row < first + rows; row++) kept.push(row);
-    } else if (page.schemaUid === change.schemaUid) counts.dropped += rows;
+    let pending = 0;
+    for (let row = first; row < first + rows; row++) {
+      if (progress?.isPending(uid, times[row]!) === false) continue;
+      pending++;
+      if (meta === undefined) progress?.leave(uid, times[row]!);
+      else kept.push(row);
+    }
+    if (meta !== undefined && pending > 0) tables.push({ meta, rows: pending });
+    // The states of rollups are not counted.
+    if (page.schemaUid === change.schemaUid) {
+      counts.returned += rows - pending;
+      if (meta === undefined) counts.dropped += pending;
+    }
     first += rows;
   }
   const { batch } = page;
@@ -95,4 +110,17 @@ async function withCurrentTables(
 /** The stored times of the rows. */
 export function timesOf({ before }: EarlierRows): Float64Array {
   return (before.columns[0] as F64Vector).data.subarray(0, before.rows);
+}
+
+/** The position of each row, by its table's uid and its stored time. */
+export function positionsOf(rows: EarlierRows): Map<number, Map<number, number>> {
+  const byTable = new Map<number, Map<number, number>>();
+  const times = timesOf(rows);
+  let row = 0;
+  for (const { meta, rows: count } of rows.tables) {
+    const byTime = byTable.get(meta.uid) ?? new Map<number, number>();
+    byTable.set(meta.uid, byTime);
+    for (const end = row + count; row < end; row++) byTime.set(times[row]!, row);
+  }
+  return byTable;
 }

@@ -9,7 +9,7 @@ import {
 } from '@tdnode/common';
 import { ColumnBuilder, takeBatch } from '@tdnode/query';
 import { MatchColumn } from '../correct/matches.ts';
-import { timesOf, type EarlierRows } from './earlier-rows.ts';
+import { positionsOf, type EarlierRows } from './earlier-rows.ts';
 
 /** The rows of one page of an `update`, by table and time. */
 export class EarlierValues {
@@ -17,7 +17,7 @@ export class EarlierValues {
   readonly #columns: readonly Column[];
   /** By position in `#columns`; undefined for a column that was added later. */
   readonly #saved: readonly ({ readonly before: Vector; readonly after: Vector } | undefined)[];
-  readonly #rowsByTable = new Map<number, Map<number, number>>();
+  readonly #rowsByTable: Map<number, Map<number, number>>;
   /** A set, because a row may be matched again after a conflict. */
   readonly #unchanged = new Set<number>();
 
@@ -31,13 +31,7 @@ export class EarlierValues {
       if (at === undefined) return undefined;
       return { before: before.columns[at]!, after: after.columns[at]! };
     });
-    const times = timesOf(rows);
-    let row = 0;
-    for (const { meta, rows: count } of rows.tables) {
-      const byTime = this.#rowsByTable.get(meta.uid) ?? new Map<number, number>();
-      this.#rowsByTable.set(meta.uid, byTime);
-      for (const end = row + count; row < end; row++) byTime.set(times[row]!, row);
-    }
+    this.#rowsByTable = positionsOf(rows);
   }
 
   /** The reverted rows in which the update had changed no value. */
@@ -85,6 +79,12 @@ export class EarlierValues {
   }
 }
 
-function isSameCell(left: Vector, leftRow: number, right: Vector, rightRow: number): boolean {
+/** Whether two vectors have the same value in these rows. */
+export function isSameCell(
+  left: Vector,
+  leftRow: number,
+  right: Vector,
+  rightRow: number,
+): boolean {
   return isSameValue(vectorValue(left, leftRow), vectorValue(right, rightRow));
 }

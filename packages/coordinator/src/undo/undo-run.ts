@@ -4,6 +4,7 @@ import type { DbMeta, TableMeta, Undoable } from '@tdnode/contracts';
 import type { CopyEnvironment } from '../copy/insert-select.ts';
 import type { CorrectionRun } from '../correct/correction.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
+import type { UndoProgress } from './undo-progress.ts';
 
 /** The dependencies of the statement. */
 export type UndoEnvironment = CopyEnvironment & CorrectionRun;
@@ -19,9 +20,21 @@ export class UndoCounts {
   expired = 0;
   /** In tables that are dropped. */
   dropped = 0;
+  /** Brought back by an earlier attempt, as its remainders say. */
+  returned = 0;
+  /** Those of `rewritten` and `expired` that were found to lack their earlier values. */
+  absent = 0;
 
   get total(): number {
-    return this.restored + this.rewritten + this.expired + this.dropped;
+    return this.restored + this.rewritten + this.expired + this.dropped + this.returned;
+  }
+
+  /** Counts the rows as returned that only looked rewritten, because they had their earlier values already. */
+  acceptPresent(): void {
+    const present =
+      this.rewritten - Math.min(this.rewritten, Math.max(0, this.absent - this.expired));
+    this.rewritten -= present;
+    this.returned += present;
   }
 
   copy(): UndoCounts {
@@ -57,6 +70,8 @@ export interface UndoRun {
   readonly session: ZonedSession;
   readonly environment: UndoEnvironment;
   readonly counts: UndoCounts;
+  /** Undefined for a copy into another table, and below level `undoProgress`. */
+  readonly progress?: UndoProgress | undefined;
 }
 
 /** Looks up tables by uid, each with the name that it probably has. A dropped one is undefined. */

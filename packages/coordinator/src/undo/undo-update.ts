@@ -45,7 +45,7 @@ async function undoPage(run: UndoRun, correction: Correction, rows: EarlierRows)
 }
 
 /** A condition that all these rows pass, and few others. */
-function conditionFor(correction: Correction, rows: EarlierRows): Expression {
+export function conditionFor(correction: Correction, rows: EarlierRows): Expression {
   const time = timeColumnOf(correction);
   const ticks = Array.from(new Set(timesOf(rows).slice().sort()), ticksOfStored);
   const conditions = [

@@ -2,14 +2,17 @@
 import { levelNotReached } from '@tdnode/codec';
 import { ErrorCode, TaosError, requireAccess, requireAccessTo, withWarnings } from '@tdnode/common';
 import { Level, type UndoEffect } from '@tdnode/contracts';
-import { printTableName, type Undo } from '@tdnode/sql';
+import { printStatement, printTableName, type Undo } from '@tdnode/sql';
 import { rollupsOfSchema } from '../history/stored-states.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
 import type { SqlResult } from '../sql-service.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
+import { failureOf } from '../write/write-errors.ts';
+import { noteAbsentRows } from './absent-rows.ts';
 import { earlierRows, type EarlierRows } from './earlier-rows.ts';
 import { undoDeletedRows } from './undo-delete.ts';
 import { openUndoCopy } from './undo-into.ts';
+import { UndoProgress } from './undo-progress.ts';
 import {
   UndoCounts,
   currentTables,
@@ -27,7 +30,7 @@ type Target = { readonly db: string; readonly name: string };
  * Checks the rights and runs the statement. The result counts rows or, for tags, tables. Throws TaosError.
  *
  * Invariants:
- * - A value that was written after the change stays, so an undo can be run again.
+ * - A value that was written after the change stays, and what has returned once is left alone.
  * - Tables are found by uid and columns by id, so a later one of the same name gets nothing.
  * - The change stays listed unless all that was found is back in its own tables, and no loss is known.
  */
@@ -38,15 +41,23 @@ export async function executeUndo(
 ): Promise<SqlResult> {
   const { mnode, featureLevel } = environment.select;
   if (featureLevel() < Level.undo) throw levelNotReached(Level.undo);
-  const { id, newName } = statement;
-  const { db, undoable: change, droppedColumns } = await mnode.feed.findUndoable({ id });
+  const { newName } = statement;
+  const id = statement.id === 'last' ? await lastIdOf(session, environment) : statement.id;
+  const {
+    db,
+    undoable: change,
+    droppedColumns,
+    laterIds = [],
+  } = await mnode.feed.findUndoable({ id });
   const { effect } = change;
   const into = statement.into && { db: statement.into.db ?? db, name: statement.into.name };
   const user = await mnode.user(session.user);
   requireAccessTo(`change ${id}`, user, { db, right: into === undefined ? 'write' : 'read' });
   if (into !== undefined) requireAccess(user, [{ db: into.db, right: 'write' }]);
   if (effect.kind === 'column') {
-    const { warning } = await mnode.execute(environment.text, session, statement);
+    const numbered = { ...statement, id };
+    const text = statement.id === id ? environment.text : printStatement(numbered);
+    const { warning } = await mnode.execute(text, session, numbered);
     return withWarnings({ kind: 'affected', rows: 0 } as const, [warning]);
   }
   if (newName !== undefined)
@@ -59,16 +70,54 @@ export async function executeUndo(
     throw undoFailed(
       `column ${dropped.name} is dropped; first run undo ${dropped.id} to keep its values, or purge change ${dropped.id} to give them up`,
     );
-  const run = await openRun({ db, change }, session, environment);
-  const losses = effect.kind === 'rows' ? await undoRows(run, effect, into) : [];
-  if (effect.kind === 'tags') await undoTags(run, effect);
-  const { restored, total } = run.counts;
-  const stale = into === undefined && losses.length === 0 ? await tellStreams(run) : [];
+  const isRecorded = into === undefined && featureLevel() >= Level.undoProgress;
+  const progress = isRecorded ? new UndoProgress(change) : undefined;
+  const run = { ...(await openRun({ db, change }, session, environment)), progress };
+  const warnings =
+    into !== undefined && effect.kind === 'rows'
+      ? [...(await undoRows(run, effect, into)), ...leftOut(run)]
+      : [...(await undoInPlace(run)), ...laterChanges(run, laterIds)];
+  return withWarnings({ kind: 'affected', rows: run.counts.restored } as const, warnings);
+}
+
+async function lastIdOf({ user }: ZonedSession, { select }: UndoEnvironment): Promise<number> {
+  if (select.featureLevel() < Level.undoProgress) throw levelNotReached(Level.undoProgress);
+  const id = await select.mnode.feed.lastUndoable({ user });
+  if (id === undefined) throw undoFailed(`show dropped lists no change of user ${user}`);
+  return id;
+}
+
+/** Brings rows or tags back to their own tables, and returns the warnings. */
+async function undoInPlace(run: UndoRun): Promise<string[]> {
+  const { change, database, environment } = run;
+  const { id, effect } = change;
+  let losses: string[] = [];
+  let divided: string[] = [];
+  try {
+    if (effect.kind === 'rows') losses = await undoRows(run, effect, undefined);
+    if (effect.kind === 'tags') divided = await undoTags(run, effect);
+  } catch (error) {
+    // The client needs the first error, also if the mnode fails too.
+    await failureOf(saveProgress(run));
+    throw error;
+  }
+  const stale = losses.length === 0 ? await tellStreams(run) : [];
+  const warnings = [...losses, ...leftOut(run)];
   // What did not come back may still be wanted, in another table or after an undrop.
-  if (into === undefined && restored === total && losses.length === 0)
-    await mnode.feed.forgetUndoable({ db, id });
-  const warnings = [...losses, ...leftOut(run, effect.kind === 'rows' ? 'rows' : 'tables')];
-  return withWarnings({ kind: 'affected', rows: restored } as const, [...warnings, ...stale]);
+  if (warnings.length > 0) await saveProgress(run);
+  else await environment.select.mnode.feed.forgetUndoable({ db: database.name, id });
+  return [...warnings, ...divided, ...stale];
+}
+
+async function saveProgress({ change, database, environment, progress }: UndoRun): Promise<void> {
+  if (progress === undefined) return;
+  const { remainders, returnedTables } = progress;
+  await environment.select.mnode.feed.saveRemainders({
+    db: database.name,
+    id: change.id,
+    remainders,
+    returnedTables,
+  });
 }
 
 async function openRun(
@@ -100,12 +149,15 @@ async function undoRows(
   let page: IteratorResult<EarlierRows, number[]>;
   try {
     for (page = await pages.next(); page.done !== true; page = await pages.next()) {
+      const wanted = counts.restored + page.value.before.rows;
       await restore(page.value);
+      if (counts.restored < wanted) await noteAbsentRows(run, page.value);
       run.environment.query.progress = `${counts.total} of ${effect.rows} rows`;
     }
   } catch (error) {
     throw afterProgress(error, `${counts.restored} rows were brought back before the error`);
   }
+  if (run.progress !== undefined) counts.acceptPresent();
   const lostVgIds = page.value;
   // A delete's count includes the rows that only a rollup had.
   const hasRollup =
@@ -142,7 +194,8 @@ async function restorerOf(
   return verb === 'update' ? openUpdateUndo(run) : (rows) => undoDeletedRows(run, rows);
 }
 
-function leftOut({ change: { id }, counts }: UndoRun, noun: 'rows' | 'tables'): string[] {
+function leftOut({ change: { id, effect }, counts }: UndoRun): string[] {
+  const noun = effect.kind === 'rows' ? 'rows' : 'tables';
   const { rewritten, expired, dropped } = counts;
   const copy = noun === 'rows' ? `; for their earlier values, run: undo ${id} into <table>` : '';
   const warnings: string[] = [];
@@ -154,4 +207,13 @@ function leftOut({ change: { id }, counts }: UndoRun, noun: 'rows' | 'tables'): 
     warnings.push(`${dropped} ${what}; undrop those, and run undo ${id} again`);
   }
   return warnings;
+}
+
+/** Values cannot tell an update from a later one that has set the same. */
+function laterChanges({ change: { effect }, counts }: UndoRun, ids: readonly number[]): string[] {
+  if (effect.kind !== 'rows' || ids.length === 0) return [];
+  const later = `later changes of the table (${ids.join(', ')}) may concern the same rows`;
+  if (effect.verb === 'update' && counts.restored > 0)
+    return [`${later}; where one had set the same values, it is undone too`];
+  return counts.rewritten > 0 ? [later] : [];
 }

@@ -16,6 +16,7 @@ export async function undoColumnDrop(
   { id, into, newName }: Undo,
   { user }: Session,
 ): Promise<AdminResult> {
+  if (id === 'last') throw failed('the mnode needs the id of the change');
   const { db, undoable } = findOwnUndoable(context, id, user);
   const { effect, schemaUid, table } = undoable;
   if (effect.kind !== 'column' || into !== undefined)

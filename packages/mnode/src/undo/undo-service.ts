@@ -1,9 +1,10 @@
 /** The handlers of `undoCalls`. */
-import type { Service, undoCalls } from '@tdnode/contracts';
+import type { RequestOf, Service, Undoable, undoCalls } from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { currentNames } from '../pipes/current-names.ts';
 import { droppedColumnOf } from '../sdb/kept-columns.ts';
+import { shownDatabases } from '../sdb/stranded.ts';
 import { undoLossRecords } from '../streams/loss-records.ts';
 import { resultsByTags } from '../streams/tag-readers.ts';
 import {
@@ -47,8 +48,17 @@ export function undoService(context: Context): Service<typeof undoCalls> {
         const column = other.schemaUid === undoable.schemaUid ? droppedColumnOf(other) : undefined;
         return column === undefined ? [] : { id: other.id, name: column.name };
       });
-      return { db: db.name, undoable, droppedColumns };
+      const later = [...db.undoables.values()].filter((other) => mayOverwrite(other, undoable));
+      return {
+        db: db.name,
+        undoable,
+        droppedColumns,
+        ...(later.length > 0 && { laterIds: later.map((one) => one.id) }),
+      };
     },
+
+    lastUndoable: async ({ user }) => lastIdOf(context, user),
+    saveRemainders: (request) => saveRemainders(context, request),
 
     async reportUndo({ db, id }) {
       const undoable = dbByName(context, db).undoables.get(id);
@@ -72,4 +82,34 @@ export function undoService(context: Context): Service<typeof undoCalls> {
       return tables.map(({ uid }) => names.get(uid));
     },
   };
+}
+
+function mayOverwrite(later: Undoable, { id, table, schemaUid }: Undoable): boolean {
+  if (later.id <= id || later.schemaUid !== schemaUid || later.effect.kind !== 'rows') return false;
+  return later.table.uid === table.uid || [later.table.uid, table.uid].includes(schemaUid);
+}
+
+function lastIdOf(context: Context, user: string): number | undefined {
+  let last: number | undefined;
+  for (const { undoables } of shownDatabases(stateOf(context)))
+    for (const one of undoables.values()) if (one.user === user) last = Math.max(last ?? 0, one.id);
+  return last;
+}
+
+async function saveRemainders(
+  context: Context,
+  { db, id, remainders, returnedTables }: RequestOf<typeof undoCalls.saveRemainders>,
+): Promise<void> {
+  const listed = dbByName(context, db).undoables.get(id);
+  if (listed === undefined) return;
+  const returned = new Set(returnedTables);
+  const effect =
+    listed.effect.kind === 'tags'
+      ? { ...listed.effect, tables: listed.effect.tables.filter(({ uid }) => !returned.has(uid)) }
+      : listed.effect;
+  const byVgroup = new Map(
+    [...(listed.remainders ?? []), ...remainders].map((one) => [one.vgId, one]),
+  );
+  const undoable = { ...listed, effect, remainders: [...byVgroup.values()] };
+  await commit(context, [{ kind: 'putUndoable', db, undoable }]);
 }

@@ -43,7 +43,8 @@ export interface Purge extends Span {
 /** `undo 17 [into [d.]t | as c]`, for a change that `show dropped` lists. */
 export interface Undo extends Span {
   readonly kind: 'undo';
-  readonly id: number;
+  /** `last` is the user's own newest change. */
+  readonly id: number | 'last';
   /** A new table for the earlier rows, which then do not return to their own. */
   readonly into: Pick<TableName, 'db' | 'name'> | undefined;
   /** Another name for a dropped column or tag. */

@@ -61,10 +61,10 @@ function parseUndrop(cursor: Cursor, start: number): ast.Undrop {
   return { kind: 'undrop', object, newName: newName?.name, start, end: cursor.previousEnd };
 }
 
-/** undo ::= 'undo' 'change'? INTEGER ('into' tableName | 'as' name)? */
+/** undo ::= 'undo' 'change'? (INTEGER | 'last') ('into' tableName | 'as' name)? */
 function parseUndo(cursor: Cursor, start: number): ast.Undo {
   optionalDroppedKeyword(cursor, 'change');
-  const id = parseChangeId(cursor);
+  const id = cursor.optionalWord('last') ? 'last' : parseChangeId(cursor);
   const table = cursor.optionalKeyword('into') ? parseNewTableName(cursor) : undefined;
   const into = table && { db: table.db, name: table.name };
   const isRenamed = into === undefined && cursor.optionalKeyword('as');

@@ -1,0 +1,48 @@
+import { build } from '@tdnode/sql';
+import { rowKeys } from '../correct/correction-step.ts';
+import { openCorrection, selectFrom } from '../correct/correction.ts';
+import { MatchColumn, readMatches } from '../correct/matches.ts';
+import { positionsOf, type EarlierRows } from './earlier-rows.ts';
+import { isSameCell } from './earlier-values.ts';
+import type { UndoRun } from './undo-run.ts';
+import { conditionFor } from './undo-update.ts';
+
+/** Finds out which rows of a page lack their earlier values, since a write only counts those that it leaves out. */
+export async function noteAbsentRows(run: UndoRun, rows: EarlierRows): Promise<void> {
+  const { progress, counts, table, session, environment } = run;
+  // The states of a rollup follow from the rows, or have nothing that could replace them.
+  if (progress === undefined || rows.tables[0]!.meta.schemaUid !== run.change.schemaUid) return;
+  const { before, after, columns } = rows;
+  // No value reaches the client, so the right to write is enough.
+  const reader = { ...session, user: 'root' };
+  const correction = await openCorrection(
+    build.deleteFrom(table, build.bool(true)),
+    reader,
+    environment,
+  );
+  const where = conditionFor(correction, rows);
+  const select = selectFrom(correction, [build.TBNAME, ...build.columns(columns)], { where });
+  const absent = positionsOf(rows);
+  for await (const matches of readMatches(correction, { select, assigned: [] })) {
+    const { uids, times } = rowKeys(matches, correction.planEnvironment.precision);
+    const isBack = (row: number, saved: number): boolean =>
+      before.columns.every((earlier, at) => {
+        const wasKept =
+          after !== undefined && isSameCell(earlier, saved, after.columns[at]!, saved);
+        return (
+          at === 0 ||
+          wasKept ||
+          isSameCell(earlier, saved, matches.columns[MatchColumn.values + at]!, row)
+        );
+      });
+    for (let row = 0; row < matches.rows; row++) {
+      const byTime = absent.get(uids[row]!);
+      const saved = byTime?.get(times[row]!);
+      if (saved !== undefined && isBack(row, saved)) byTime!.delete(times[row]!);
+    }
+  }
+  for (const [uid, byTime] of absent) {
+    for (const time of byTime.keys()) progress.leave(uid, time);
+    counts.absent += byTime.size;
+  }
+}
