@@ -140,7 +140,16 @@ export const change = withOwnLevel(
     /** The undo log discards the statements below `nextId`, other than these. */
     trimUndoLog: variant(27, { nextId: f64, keptIds: uids }, { since: Level.undo }),
     /** Replaces the list of a schema's dropped columns whose values stay in its rows. */
-    keepColumns: variant(28, { uid: f64, columns }, { since: Level.undo }),
+    keepColumns: variant(
+      28,
+      {
+        uid: f64,
+        columns,
+        /** A dropped column or tag is back with its values. */
+        hasReturned: since(Level.returnedColumns, bool),
+      },
+      { since: Level.undo },
+    ),
   }),
 );
 export type Change = TypeOf<typeof change>;

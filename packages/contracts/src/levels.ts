@@ -207,6 +207,8 @@ export const Level = {
   undoReceipts: 39,
   /** Any replica can serve an undo. */
   undoReplicas: 39,
+  /** The feed tells pipes of a column or tag whose drop was undone. */
+  returnedColumns: 39,
   /** The mnode records which rows of a change have not returned, and finds the last change of a user. */
   undoProgress: 39,
   /** Every leader carries the values of dropped columns through an `update`. */

@@ -34,5 +34,7 @@ export const feedEvent = union({
   renamed: variant(8, table, { since: Level.pipeIds }),
   /** For `withIds`: the response lacks rows of this table, which has been purged since. */
   unreadable: variant(9, table, { since: Level.pipeIds }),
+  /** The drop of a column or tag was undone. Its values are in no record. */
+  columnReturned: variant(10, table, { since: Level.returnedColumns }),
 });
 export type FeedEvent = TypeOf<typeof feedEvent>;

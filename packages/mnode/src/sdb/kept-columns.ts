@@ -9,7 +9,10 @@ export function droppedColumnOf({ effect }: Undoable): Column | undefined {
 }
 
 /** The change that lists a schema's columns among `undoables`. */
-export function keepColumnsChange(uid: number, undoables: Iterable<Undoable>): Change {
+export function keepColumnsChange(
+  uid: number,
+  undoables: Iterable<Undoable>,
+): Extract<Change, { kind: 'keepColumns' }> {
   const own = [...undoables].filter(({ schemaUid }) => schemaUid === uid);
   return { kind: 'keepColumns', uid, columns: own.flatMap((one) => droppedColumnOf(one) ?? []) };
 }

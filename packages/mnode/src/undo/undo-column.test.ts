@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { SampleCatalog } from '../testing/sample-catalog.ts';
 
 test.each([
-  ['column v', ['putSchema', 'keepColumns']],
-  ['tag site', ['putSchema']],
+  ['column v', ['putSchema', 'keepColumns', 'keepColumns']],
+  ['tag site', ['putSchema', 'keepColumns']],
 ])('the %s returns to its place and id, by the changes %j', async (what, kinds) => {
   const catalog = await SampleCatalog.open();
   const { columns, tags } = (await catalog.table('s')).schema;
@@ -12,6 +12,7 @@ test.each([
     expect(await catalog.execute(`undo ${id}`)).not.toHaveProperty('warning');
   });
   expect(sent.map(({ kind }) => kind)).toEqual(kinds);
+  expect(sent.at(-1)).toMatchObject({ hasReturned: true });
   expect((await catalog.table('s')).schema).toMatchObject({ columns, tags });
   expect(await catalog.changeIds()).toEqual([]);
 });

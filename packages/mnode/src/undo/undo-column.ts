@@ -1,14 +1,22 @@
 /** `undo` of a dropped column or tag. The coordinator undoes all other changes. */
 import { invalidOperation, withWarnings } from '@tdnode/common';
-import { Level, type AdminResult, type Session } from '@tdnode/contracts';
+import {
+  Level,
+  type AdminResult,
+  type SdbRecord,
+  type Session,
+  type Undoable,
+} from '@tdnode/contracts';
 import type { Undo } from '@tdnode/sql';
 import { replaceSchema } from '../catalog/alter-table.ts';
 import { isColumnName } from '../catalog/column.ts';
 import { done } from '../catalog/databases.ts';
 import { stateOf, type Context } from '../context.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { keepColumnsChange } from '../sdb/kept-columns.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { withColumnBack } from './dropped-column.ts';
-import { findOwnUndoable, removalRecords } from './undoables.ts';
+import { findOwnUndoable, removalRecords, toAllVgroups } from './undoables.ts';
 
 /** No purge may run meanwhile. */
 export async function undoColumnDrop(
@@ -30,7 +38,10 @@ export async function undoColumnDrop(
     throw invalidOperation('invalid column name', name);
   const lists = withColumnBack(entry.schema, { ...effect.column, name }, effect.isTag);
   const { nextColId, nextTagId } = entry;
-  const after = removalRecords(context, db, [undoable]);
+  const after = [
+    ...removalRecords(context, db, [undoable]),
+    ...returnRecords(context, db, undoable),
+  ];
   await replaceSchema(context, db, entry, { ...lists, nextColId, nextTagId }, { after });
   if (levelInForce(stateOf(context)) >= Level.carriedColumns) return done;
   // Under release 0.5.0, an update replaces whole rows with the columns that the table has at that time.
@@ -46,6 +57,13 @@ export async function undoColumnDrop(
   return withWarnings(done, [
     `${name} may be NULL in the rows that were updated after its drop; undoing those changes (${ids}) brings its values back too`,
   ]);
+}
+
+/** The records from which pipes learn that they have sent rows and tables without these values. */
+function returnRecords(context: Context, db: DbState, { id, schemaUid }: Undoable): SdbRecord[] {
+  if (levelInForce(stateOf(context)) < Level.returnedColumns) return [];
+  const others = [...db.undoables.values()].filter((one) => one.id !== id);
+  return toAllVgroups(db, [{ ...keepColumnsChange(schemaUid, others), hasReturned: true }]);
 }
 
 function failed(detail: string): Error {

@@ -72,7 +72,7 @@ export function removalRecords(
   const left = [...db.undoables.values()].filter(({ id }) => !ids.has(id));
   const drops = removed.filter((one) => droppedColumnOf(one) !== undefined);
   const schemaUids = new Set(drops.map(({ schemaUid }) => schemaUid));
-  const changes = Array.from(schemaUids, (uid) => keepColumnsChange(uid, left));
+  const changes: Change[] = Array.from(schemaUids, (uid) => keepColumnsChange(uid, left));
   if (removed.some(({ effect }) => effect.kind === 'rows')) changes.push(trimChange(context, left));
   return [{ kind: 'dropUndoables', db: db.name, ids: [...ids] }, ...toAllVgroups(db, changes)];
 }

@@ -36,6 +36,8 @@ export class Changes {
     for await (const group of groupsOf(this.#state.pipe, tablesOf(events, 'schemaChanged')))
       await this.#alter(group);
     await this.#setTags(events);
+    for await (const { layout } of groupsOf(this.#state.pipe, tablesOf(events, 'columnReturned')))
+      this.#state.mark({ table: layout, state: 'due' });
     await this.#markAlteredAndDropped(events);
     this.#markUnsent(part);
     this.#noteDeletes(part);

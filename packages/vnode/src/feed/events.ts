@@ -106,6 +106,8 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
       return [{ kind: 'purged', ...table(change.uid) }];
     case 'rename':
       return [{ kind: 'renamed', ...table(change.uid) }];
+    case 'keepColumns':
+      return change.hasReturned === true ? [{ kind: 'columnReturned', ...table(change.uid) }] : [];
     // A split changes where rows are, not whether they are visible.
     case 'release':
     case 'purgeMoved':
@@ -119,7 +121,6 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
     case 'corrected':
     case 'keepDeleted':
     case 'trimUndoLog':
-    case 'keepColumns':
       return [];
   }
 }
