@@ -23,3 +23,28 @@ test.each([
   expect(await column(`${name} from b`)).toEqual([30]);
   await end();
 });
+
+test.each([
+  { db: 'same_tags', site: 1, rows: [0, 1, 2, 3] },
+  { db: 'other_tags', site: 2, rows: [3] },
+  { db: 'renamed_copy', site: 2, rows: [3], atCentre: 'alter table a rename to mine' },
+])('a new table of an old name has the rows $rows: $db', async ({ db, site, rows, atCentre }) => {
+  const { here, there, settles, column, end } = await begin(db);
+  if (atCentre !== undefined) await there(atCentre);
+  await here('drop table a', `insert into a using m tags (${site}) values (${T + 2}, 3, 0)`);
+  await settles('superset');
+  expect(await column('v from a')).toEqual(rows);
+  expect(await column('site from m order by v')).toEqual([1, 1, 1, site]);
+  await end();
+});
+
+test('tables of one name that are sent together keep their own tags', async () => {
+  const { paused, settles, column, end } = await begin('together');
+  const insert = (site: number): string =>
+    `insert into b using m tags (${site}) values (${T + site}, ${site}, 0)`;
+  await paused(insert(3), 'drop table b', insert(4));
+  await settles('superset');
+  expect(await column('v from b')).toEqual([4]);
+  expect(await column('site from m order by v')).toEqual([1, 1, 1, 3, 4]);
+  await end();
+});

@@ -149,13 +149,16 @@ describe('define', () => {
   test.each([
     [[], ['held'], /^a,1,1$/],
     [[{ uid: A.uid, exists: true }], [], /^a_old\d+,1,1$/],
-    [[{ uid: A.uid, exists: false }], [], /^a,1,2$/],
-  ])("a new table with a copy's name and the holders %j", async (holders, conflicts, row) => {
-    const { plant, column } = await begin();
-    const options = { mode: 'overwrite', holders };
-    expect(await plant.define([{ ...B, name: 'a' }], options)).toEqual(conflicts);
-    expect(String(await column('tbname, v, site from m'))).toMatch(row);
-  });
+    [[{ uid: A.uid, exists: false }], [], /^a_old\d+,1,1$/],
+  ])(
+    "a new table with a copy's name, other tags and the holders %j",
+    async (holders, conflicts, row) => {
+      const { plant, column } = await begin();
+      const options = { mode: 'overwrite', holders };
+      expect(await plant.define([{ ...B, name: 'a' }], options)).toEqual(conflicts);
+      expect(String(await column('tbname, v, site from m'))).toMatch(row);
+    },
+  );
 
   test("takes over no table of another plant, and replaces no tag with the pipe's", async () => {
     const { plant, there, column } = await begin(TAGGED);

@@ -94,7 +94,7 @@ class Definer {
     const { layout, tables, mode } = this.#request;
     const matches = await this.#match(tables);
     const schema = new SchemaCopy(copies, layout, matches);
-    const children = await this.#placeChildren(matches);
+    const children = await this.#placeChildren(matches, schema);
     const found = await copies.find(
       supertable,
       children.map(({ name }) => name),
@@ -124,7 +124,7 @@ class Definer {
     await copies.tables.setTags(changes.filter(({ tags }) => tags.size > 0));
   }
 
-  async #placeChildren(matches: CopyMatches): Promise<Child[]> {
+  async #placeChildren(matches: CopyMatches, schema: SchemaCopy): Promise<Child[]> {
     const copies = this.#copies;
     const request = this.#request;
     const matchAgain = async (table: SentTable): Promise<CopyMatch | undefined> =>
@@ -135,7 +135,9 @@ class Definer {
       if (this.#isStopped(table, obstacleOf(copies, table, match, request))) continue;
       if (request.mode !== 'check' && isMisplaced(copies, table, match)) {
         // Placing an earlier table may have moved this one, or its holder.
-        if (this.#isStopped(table, await place(copies, table, await matchAgain(table), request)))
+        match = await matchAgain(table);
+        const mayInherit = await this.#mayInherit(table, match, schema, matches.meta!);
+        if (this.#isStopped(table, await place(copies, table, match, request, { mayInherit })))
           continue;
         match = await matchAgain(table);
       }
@@ -143,6 +145,26 @@ class Definer {
       children.push({ table, match, name });
     }
     return children;
+  }
+
+  /** Tags decide who may read rows, so two tables of one name share a copy only if their tags are equal. */
+  async #mayInherit(
+    table: SentTable,
+    match: CopyMatch | undefined,
+    schema: SchemaCopy,
+    supertable: TableMeta,
+  ): Promise<boolean> {
+    // A restored table is the same one, with the tags of an earlier time.
+    if (match?.kind !== 'unbound' || this.#request.isRestored === true) return true;
+    const copy = (await this.#copies.find(supertable, [match.name])).get(match.name);
+    const tags = tagsOf(schema.own, table.tags, this.#copies.sender.tag, supertable);
+    // The caller reports these as conflicts.
+    if (typeof copy !== 'object' || typeof tags === 'string') return true;
+    const reused = schema.fields('tag').known.filter(({ isReused }) => isReused);
+    // The value of an earlier tag of that name is no difference.
+    return differingTags(copy, tags).every(
+      ({ tag, sent }) => sent === null && reused.some(({ colId }) => colId === tag.colId),
+    );
   }
 
   /** What must be stored of an existing table, if anything. */

@@ -45,13 +45,14 @@ export function obstacleOf(
 
 /**
  * Afterwards the table must be matched again. It is then `copy`, `unbound` or `missing`, unless
- * there is a conflict.
+ * there is a conflict. Without `mayInherit`, it takes no copy of another table of its name.
  */
 export async function place(
   copies: Copies,
   table: Placed,
   match: CopyMatch | undefined,
   { holders = [], isDropped = false }: Definition,
+  { mayInherit = true } = {},
 ): Promise<Conflict | undefined> {
   if (match === undefined || match.kind === 'missing' || match.kind === 'conflict')
     return undefined;
@@ -73,7 +74,12 @@ export async function place(
       };
     // A table that was created again, or restored, continues the copy of its predecessor.
     // The last rows of the predecessor belong there too.
-    if (match.kind === 'unbound' && (!answer.exists || isDropped)) return undefined;
+    if (match.kind === 'unbound' && (!answer.exists || isDropped) && mayInherit) return undefined;
+    // The predecessor's copy has a name of the target's choice, and becomes the target's own.
+    if (match.kind === 'unbound' && match.name !== name && !answer.exists) {
+      await copies.record([], [holder.uid]);
+      return undefined;
+    }
     // Its holder was renamed at the source, and lets go of the name when it is defined.
     if (match.kind === 'unbound' && match.name !== name) return withoutCopy(table);
     refusal = await setAside(copies, holder, name);

@@ -56,10 +56,11 @@ export async function addTable(
   plant: Plant,
   schema: Schema,
   { id, name } = history.named('t'),
+  valueOf = (tag: Field) => history.valueOf(tag),
 ): Promise<Table> {
   const table = newTable(id, name, schema);
   const tags = tagsOf(schema);
-  for (const tag of tags) table.tags.set(tag.id, history.valueOf(tag));
+  for (const tag of tags) table.tags.set(tag.id, valueOf(tag));
   const using = `using ${schema.name} (${namesOf(tags).join()}) tags (${Array.from(table.tags.values(), literal).join()})`;
   await plant.run(`create table ${name} ${schema.isSupertable ? using : definitionOf(schema)}`);
   if (!plant.schemas.includes(schema)) plant.schemas.push(schema);
@@ -144,7 +145,7 @@ export async function undropTable(history: History, plant: Plant): Promise<void>
   markUndropped(history, plant, table, name);
 }
 
-/** Without `with deletes`, the new table continues the copy of the dropped one. */
+/** Without `with deletes`, the new table continues the copy of the dropped one, whose tags it has. */
 export async function createAgain(history: History, plant: Plant): Promise<void> {
   const table = history.dice.pick(plant.liveTables)!;
   const copy = plant.copyOf(table);
@@ -159,7 +160,7 @@ export async function createAgain(history: History, plant: Plant): Promise<void>
     copy.id = named.id;
     copy.schema.id = schema.id;
   }
-  await addTable(history, plant, schema, named);
+  await addTable(history, plant, schema, named, ({ id }) => table.tags.get(id) ?? null);
   // Which of the two gets the copy depends on whether the next rename or undrop arrives first.
   if (!plant.pipe.withDeletes) await history.settle();
 }
