@@ -1,0 +1,51 @@
+/** The model keeps up with the statements and with the manual. */
+import { readFileSync } from 'node:fs';
+import { parseStatement } from '@tdnode/sql';
+import { expect, test } from 'vitest';
+import type { EventName } from './events/all.ts';
+import { play } from './play.ts';
+import { RULES } from './rules.ts';
+
+const read = (path: string): string =>
+  readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8');
+const words = (text: string): string[] => text.trim().split(/\s+/u);
+
+/** In an order in which each finds an object. */
+const TOUR = words(`
+  recalculate split move insertSelect update deleteRange updateTag purgeChange updateTag undo dropTable undropTable
+  dropTable purgeTable restoreTable renameTable setTag flush compact compactVnodes trim alterUpdate
+`) as EventName[];
+
+/** These change no stored rows, tags or results. */
+const HARMLESS = words(`
+  alterAccount alterAlert alterCluster alterInflow alterLocal alterSource alterToken alterUser
+  createAccount createAlert createDnode createIndex createToken createUser createView describe
+  dropAccount dropAlert dropConsumerGroup dropIndex dropInflow dropStream dropToken dropTopic
+  dropTransfer dropUser dropView explain explainBalance explainChange explainDrop grant kill
+  resetQueryCache revoke select show showCreateDatabase showCreateRollup showCreateTable
+  showCreateUser showCreateView showTags subscribe use verifyBackup
+`);
+
+/** These can change data, and have only their own tests so far. Do not add to them. */
+const WITHOUT_EVENT = words(`
+  alterRollup alterTransfer balanceDatabase checkDatabase checkPipe createSource createTable
+  dropDatabase dropDnode dropRollup dropVgroup renameDatabase syncDatabase
+`);
+
+test('each kind of statement is played, or is listed here', async () => {
+  const steps = TOUR.map((event, seed) => ({ event, seed }));
+  const observers = ['rollup', 'slidingTotals', 'mirror', 'consumer'] as const;
+  const { script, failures } = await play({ seed: 1, isAged: false, update: 1, observers, steps });
+  expect(failures).toEqual([]);
+  const played = script
+    .filter((line) => !line.startsWith('--'))
+    .map((line) => parseStatement(line, { dialect: 3 }).kind);
+  // The compiler makes this switch name every kind.
+  const cases = read('packages/sql/src/access/accesses-of.ts').matchAll(/case '(\w+)'/gu);
+  const kinds = Array.from(cases, ([, kind]) => kind!);
+  expect([...new Set(played), ...HARMLESS, ...WITHOUT_EVENT].sort()).toEqual(kinds.sort());
+});
+
+test.each(Object.entries(RULES))('the manual states %s', (_name, { manual: [page, quote] }) => {
+  expect(read(`docs/${page}`)).toContain(quote);
+});

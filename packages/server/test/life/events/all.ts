@@ -1,0 +1,47 @@
+/** All events, by name. */
+import { DAY } from '../reference.ts';
+import { COLUMNS } from './columns.ts';
+import { CORRECTIONS } from './corrections.ts';
+import type { LifeEvent } from './event.ts';
+import { TABLES } from './tables.ts';
+import { UNDOS } from './undos.ts';
+import { UPKEEP, untilServing } from './upkeep.ts';
+import { WRITES } from './writes.ts';
+
+/** Closes windows, and lets rows expire. */
+const passDays: LifeEvent = {
+  weight: 3,
+  async play(world, dice) {
+    const days = 1 + dice.below(2);
+    world.note(`${days} days pass`);
+    world.reference.now += days * DAY;
+    world.cluster.clock.advance(days * DAY);
+    await world.round();
+    await untilServing(world);
+  },
+};
+
+/** Moves the intervals of retagged tables. The reference does not know what it leaves of a loss. */
+const recalculate: LifeEvent = {
+  weight: 1,
+  async play(world) {
+    const { marks, hasExpired } = world.reference;
+    if (hasExpired || [...marks].some(({ cause }) => cause !== 'retag')) return;
+    for (const { kind, name } of await world.list('show statements'))
+      if (kind === 'stream') await world.run(`recalculate stream ${String(name)} from now - 30d`);
+    marks.clear();
+  },
+};
+
+export const EVENTS = {
+  ...WRITES,
+  ...CORRECTIONS,
+  ...UNDOS,
+  ...TABLES,
+  ...COLUMNS,
+  ...UPKEEP,
+  passDays,
+  recalculate,
+};
+
+export type EventName = keyof typeof EVENTS;

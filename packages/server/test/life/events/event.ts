@@ -1,0 +1,53 @@
+/** What an event is, and the choices that events share. */
+import type { Dice } from '@tdnode/testkit';
+import { DAY, ROW_STEP, WRITTEN_DAYS, type Span, type Table } from '../reference.ts';
+import type { World } from '../world.ts';
+
+/**
+ * Does the same to the cluster and to the reference. It does nothing if it finds no object, so that
+ * any steps can be left out of a history.
+ */
+export interface LifeEvent {
+  readonly weight: number;
+  readonly play: (world: World, dice: Dice) => Promise<unknown>;
+}
+
+export const NAMES = ['a', 'b', 'c', 'e', 'f', 'g'];
+export const SITES = ['north', 'south'];
+
+/** Choosing by name keeps most choices the same while a history shrinks. */
+export function pickTable(
+  { reference }: World,
+  dice: Dice,
+  ...states: Table['state'][]
+): Table | undefined {
+  const tables = dice.shuffled(NAMES).map((name) => reference.lastNamed(name));
+  return tables.find((table) => table !== undefined && states.includes(table.state));
+}
+
+/** An event that needs a live table. */
+export function onTable(
+  weight: number,
+  play: (world: World, table: Table, dice: Dice) => Promise<unknown>,
+): LifeEvent {
+  return {
+    weight,
+    async play(world, dice) {
+      const table = pickTable(world, dice, 'live');
+      if (table !== undefined) await play(world, table, dice);
+    },
+  };
+}
+
+export function pickTime({ reference: { now } }: World, dice: Dice): number {
+  return now - (now % ROW_STEP) - dice.below((WRITTEN_DAYS * DAY) / ROW_STEP) * ROW_STEP;
+}
+
+export function pickSpan(world: World, dice: Dice): Span {
+  const from = pickTime(world, dice);
+  return { from, to: from + (1 + dice.below(8)) * ROW_STEP };
+}
+
+export function otherSite({ site }: Table): string {
+  return SITES.find((one) => one !== site)!;
+}

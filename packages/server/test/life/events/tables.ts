@@ -1,0 +1,98 @@
+/** Creating, dropping, renaming, retagging and restoring child tables. */
+import type { Dice } from '@tdnode/testkit';
+import { spanOf, type Table } from '../reference.ts';
+import type { World } from '../world.ts';
+import { NAMES, SITES, onTable, otherSite, pickTable, type LifeEvent } from './event.ts';
+import { insert } from './writes.ts';
+
+export async function createTable(
+  world: World,
+  name: string,
+  site: string,
+  dice: Dice,
+): Promise<void> {
+  await world.run(`create table ${name} using m tags ('${site}')`);
+  await insert(world, world.reference.create(name, site), dice);
+}
+
+function unusedName({ reference }: World, dice: Dice): string | undefined {
+  return dice.shuffled(NAMES).find((name) => reference.lastNamed(name) === undefined);
+}
+
+async function drop(world: World, table: Table): Promise<void> {
+  await world.run(`drop table ${table.name}`);
+  table.state = 'dropped';
+  world.reference.mark('drop', table, spanOf(table));
+}
+
+function recreate(siteOf: (former: Table) => string): LifeEvent {
+  return {
+    weight: 2,
+    async play(world, dice) {
+      const former = pickTable(world, dice, 'dropped', 'purged');
+      if (former !== undefined) await createTable(world, former.name, siteOf(former), dice);
+    },
+  };
+}
+
+export const TABLES = {
+  createTable: {
+    weight: 2,
+    async play(world, dice) {
+      const name = unusedName(world, dice);
+      if (name !== undefined) await createTable(world, name, dice.pick(SITES)!, dice);
+    },
+  },
+  recreateTable: recreate(({ site }) => site),
+  recreateWithOtherTags: recreate(otherSite),
+  dropTable: onTable(2, async (world, table) => {
+    // The other events need a table.
+    if (world.reference.live.length > 1) await drop(world, table);
+  }),
+  undropTable: {
+    weight: 3,
+    async play(world, dice) {
+      const table = pickTable(world, dice, 'dropped');
+      if (table === undefined) return;
+      await world.run(`undrop table ${table.name}`);
+      table.state = 'live';
+      world.reference.unmark('drop', table);
+      world.reference.noteWrite(spanOf(table));
+    },
+  },
+  purgeTable: {
+    weight: 1,
+    async play(world, dice) {
+      const name = pickTable(world, dice, 'dropped')?.name;
+      if (name === undefined) return;
+      await world.run(`purge table ${name}`);
+      for (const table of world.reference.tables) if (table.name === name) table.state = 'purged';
+    },
+  },
+  restoreTable: onTable(1, async (world, table) => {
+    const { reference } = world;
+    // A restored table has neither the states of a rollup nor the values of a dropped column.
+    if (reference.hasExpired || reference.spare.state === 'dropped') return;
+    await world.run('backup database d');
+    await drop(world, table);
+    await world.run(`restore table d.${table.name}`);
+    const restored = reference.create(table.name, table.site);
+    for (const row of table.rows.values()) reference.put(restored, row);
+  }),
+  renameTable: onTable(2, async (world, table, dice) => {
+    const name = unusedName(world, dice);
+    if (name === undefined) return;
+    await world.run(`alter table ${table.name} rename to ${name}`);
+    table.name = name;
+  }),
+  setTag: onTable(2, async (world, table) => {
+    await world.run(`alter table ${table.name} set tag site = '${otherSite(table)}'`);
+    world.reference.retag(table, otherSite(table));
+  }),
+  updateTag: onTable(2, async (world, table) => {
+    const after = otherSite(table);
+    const text = `update m set site = '${after}' where tbname = '${table.name}'`;
+    await world.change(text, { kind: 'tags', table, before: table.site, after });
+    world.reference.retag(table, after);
+  }),
+} satisfies Record<string, LifeEvent>;

@@ -1,0 +1,87 @@
+/** Undoing and purging changes, in any order. */
+import type { Change, Reference, TableRow } from '../reference.ts';
+import type { World } from '../world.ts';
+import type { LifeEvent } from './event.ts';
+
+type ChangeOfRows = Extract<Change, { rows: unknown }>;
+
+function onChange(
+  weight: number,
+  accepts: (change: Change, reference: Reference) => boolean,
+  play: (world: World, change: Change) => Promise<void>,
+): LifeEvent {
+  return {
+    weight,
+    async play(world, dice) {
+      const { reference } = world;
+      const changes = [...reference.changes].filter((change) => accepts(change, reference));
+      const change = dice.oneIn(2) ? changes.at(-1) : dice.pick(changes);
+      if (change !== undefined) await play(world, change);
+    },
+  };
+}
+
+/** A dropped column must return first. The reference does not know which expired rows are removed. */
+function canUndo(change: Change, { spare, recentFrom }: Reference): boolean {
+  if (change.kind === 'column' || change.kind === 'tags') return true;
+  return spare.state !== 'dropped' && change.rows.every(({ ts }) => ts >= recentFrom);
+}
+
+async function undo(world: World, change: Change): Promise<void> {
+  await world.run(`undo ${change.id}`);
+  change.wasTried = true;
+  if (bringBack(world.reference, change)) world.reference.changes.delete(change);
+}
+
+/** Returns whether all is back. */
+function bringBack(reference: Reference, change: Change): boolean {
+  switch (change.kind) {
+    case 'column':
+      reference.spare.state = 'live';
+      return true;
+    case 'tags': {
+      const { table, before, after } = change;
+      if (table.state !== 'live' || table.site !== after) return false;
+      reference.retag(table, before);
+      return true;
+    }
+    case 'update':
+    case 'delete': {
+      const isWhole = change.rows.every(({ table }) => table.state === 'live');
+      if (change.kind === 'delete' && isWhole)
+        for (const mark of change.marks) reference.marks.delete(mark);
+      change.rows = change.rows.filter((row) => !bringRowBack(reference, change, row));
+      return change.rows.length === 0;
+    }
+  }
+}
+
+function bringRowBack(reference: Reference, change: ChangeOfRows, row: TableRow): boolean {
+  const stored = row.table.rows.get(row.ts);
+  const left = change.kind === 'update' ? row.v + change.added : undefined;
+  if (row.table.state !== 'live') return false;
+  // A row that has its earlier values anyway counts as returned.
+  if (stored?.v !== left)
+    return (
+      stored?.v === row.v &&
+      (change.kind === 'update' || stored.spare === row.spare || reference.spare.state !== 'live')
+    );
+  reference.put(row.table, { ...(stored ?? row), v: row.v });
+  return true;
+}
+
+async function purge(world: World, change: Change): Promise<void> {
+  await world.run(`purge change ${change.id}`);
+  world.reference.changes.delete(change);
+  if (change.kind === 'column') world.reference.spare.state = 'purged';
+}
+
+export const UNDOS = {
+  undo: onChange(8, (change, reference) => !change.wasTried && canUndo(change, reference), undo),
+  undoAgain: onChange(
+    4,
+    (change, reference) => change.wasTried && canUndo(change, reference),
+    undo,
+  ),
+  purgeChange: onChange(1, ({ wasTried }) => !wasTried, purge),
+};

@@ -1,0 +1,71 @@
+/** What happens to files, vgroups and dnodes. None of it may change a result. */
+import { expect } from 'vitest';
+import type { World } from '../world.ts';
+import type { LifeEvent } from './event.ts';
+
+function statement(text: string): LifeEvent {
+  return { weight: 2, play: (world) => world.run(text) };
+}
+
+/** Waits until each vgroup has one vnode, which leads it. */
+export function untilServing(world: World): Promise<void> {
+  return world.settle(async () => {
+    const vnodes = await world.read('show cluster vnodes');
+    expect(vnodes.filter(([, , , status]) => status !== 'master')).toEqual([]);
+    await world.read('select count(*) from m');
+  });
+}
+
+function restart(how: 'kill' | 'stop'): LifeEvent {
+  return {
+    weight: 1,
+    async play(world, dice) {
+      const at = dice.below(world.cluster.dnodes.length);
+      const dnode = world.cluster.dnodes[at]!;
+      world.note(`${how} and start dnode ${at + 1}`);
+      await dnode[how]();
+      await dnode.start();
+      await world.cluster.untilReady(dnode);
+      await untilServing(world);
+    },
+  };
+}
+
+export const UPKEEP = {
+  flush: statement('flush database d'),
+  compact: statement('compact database d'),
+  compactVnodes: {
+    weight: 1,
+    async play(world, dice) {
+      const [vgId] = dice.pick(await world.read('show vgroups'))!;
+      await world.run(`compact vnodes in (${Number(vgId)})`);
+    },
+  },
+  trim: statement('trim database d'),
+  split: {
+    weight: 1,
+    async play(world, dice) {
+      const counts = await world.read(
+        "select vgroup_id from information_schema.ins_tables where db_name = 'd' group by vgroup_id having count(*) > 1 order by 1",
+      );
+      if (counts.length === 0) return;
+      await world.run(`split vgroup ${Number(dice.pick(counts)![0])}`);
+      await untilServing(world);
+    },
+  },
+  move: {
+    weight: 1,
+    async play(world, dice) {
+      const { vgId, v1_dnode: from } = dice.pick(await world.list('show vgroups'))!;
+      const to = from === 1 ? 2 : 1;
+      await world.run(`alter dnode ${Number(from)} balance 'vnode:${Number(vgId)}-dnode:${to}'`);
+      await world.settle(async () => {
+        const vgroups = await world.list('show vgroups');
+        expect(vgroups).toContainEqual(expect.objectContaining({ vgId, v1_dnode: to }));
+      });
+      await untilServing(world);
+    },
+  },
+  kill: restart('kill'),
+  restart: restart('stop'),
+} satisfies Record<string, LifeEvent>;

@@ -1,0 +1,85 @@
+/** The ways to write rows. */
+import type { Dice } from '@tdnode/testkit';
+import { expect } from 'vitest';
+import { rowsOf, type Table } from '../reference.ts';
+import { literal, type World } from '../world.ts';
+import { onTable, pickSpan, pickTable, pickTime } from './event.ts';
+
+/** Its square overflows a BIGINT. */
+const HUGE = 4_000_000_000;
+/** By the database's option `update`. */
+const DUPLICATES = ['ignore', 'overwrite', 'merge'] as const;
+const DUPLICATES_OF_VERB = {
+  insert: undefined,
+  'insert or ignore': 'ignore',
+  'insert or replace': 'merge',
+} as const;
+
+type Verb = keyof typeof DUPLICATES_OF_VERB;
+type Sent = readonly [ts: number, v: number, spare?: number];
+
+function store({ reference }: World, table: Table, verb: Verb, rows: Sent[]): void {
+  const duplicates = DUPLICATES_OF_VERB[verb] ?? DUPLICATES[reference.update];
+  for (const [ts, v, spare] of rows) {
+    const stored = table.rows.get(ts);
+    const kept = duplicates === 'merge' ? stored?.spare : undefined;
+    const isIgnored = stored !== undefined && duplicates === 'ignore';
+    reference.put(table, isIgnored ? stored : { ts, v, spare: spare ?? kept ?? null });
+  }
+}
+
+export async function insert(
+  world: World,
+  table: Table,
+  dice: Dice,
+  verb: Verb = 'insert',
+): Promise<void> {
+  const { spare } = world.reference;
+  const hasSpare = !dice.oneIn(4) && spare.state === 'live';
+  const times = new Set(Array.from({ length: 1 + dice.below(6) }, () => pickTime(world, dice)));
+  const rows = Array.from(times, (ts): Sent => {
+    const v = dice.below(100);
+    return hasSpare ? [ts, v, v + 100] : [ts, v];
+  });
+  const columns = hasSpare ? `ts, v, ${spare.name}` : 'ts, v';
+  const values = rows.map(([ts, ...rest]) => `(${literal(ts)}, ${rest.join(', ')})`);
+  await world.run(`${verb} into ${table.name} (${columns}) values ${values.join(' ')}`);
+  store(world, table, verb, rows);
+}
+
+export const WRITES = {
+  insert: onTable(8, insert),
+  insertOrIgnore: onTable(2, (...choice) => insert(...choice, 'insert or ignore')),
+  insertOrReplace: onTable(4, (...choice) => insert(...choice, 'insert or replace')),
+  insertHuge: onTable(1, async (world, table, dice) => {
+    const ts = pickTime(world, dice);
+    await world.run(`insert into ${table.name} (ts, v) values (${literal(ts)}, ${HUGE})`);
+    store(world, table, 'insert', [[ts, HUGE]]);
+  }),
+  insertSelect: onTable(2, async (world, table, dice) => {
+    const source = pickTable(world, dice, 'live')!;
+    const { from, to } = pickSpan(world, dice);
+    const select = `select ts, v + 1 from ${source.name} where ts between ${literal(from)} and ${literal(to)}`;
+    await world.run(`insert into ${table.name} (ts, v) ${select}`);
+    const found = rowsOf([source]).filter(({ ts }) => ts >= from && ts <= to);
+    const rows = found.map(({ ts, v }): Sent => [ts, v + 1]);
+    store(world, table, 'insert', rows);
+  }),
+  alterUpdate: {
+    weight: 1,
+    async play(world: World, dice: Dice) {
+      world.reference.update = dice.below(DUPLICATES.length);
+      await world.run(`alter database d update ${world.reference.update}`);
+    },
+  },
+  writeLine: onTable(2, async (world, table, dice) => {
+    const [ts, v] = [pickTime(world, dice), dice.below(100)];
+    // A point finds its table by its tags.
+    if (world.reference.live.some((one) => one !== table && one.site === table.site)) return;
+    const line = `m,site=${table.site} v=${v}i ${ts}`;
+    world.note(`line protocol: ${line}`);
+    const response = await world.post('/influxdb/v1/write?db=d&precision=ms', line);
+    expect(await response.text()).toBe('');
+    store(world, table, 'insert', [[ts, v]]);
+  }),
+};

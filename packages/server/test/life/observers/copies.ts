@@ -1,0 +1,97 @@
+/** The observers that get copies of the rows. */
+import { expect } from 'vitest';
+import { HttpStream } from '../../../../http/test/http-stream.ts';
+import { pipeToken, targets } from '../../../../pipes/test/pipe-harness.ts';
+import { lineOf, rowsOf, type Table } from '../reference.ts';
+import { literal, type World } from '../world.ts';
+import { expectContents, expectRows, type Observer } from './observer.ts';
+
+/** Creates a pipe to a new database of the same cluster. */
+async function createPipe(world: World, name: string, clauses: string): Promise<void> {
+  if ((await world.read('show pipes')).length === 0) {
+    const target = targets(`self ${world.dnode.rest} token=${await pipeToken(world.dnode)}`);
+    for (const dnode of world.cluster.dnodes) {
+      dnode.change(target);
+      dnode.reload();
+    }
+  }
+  await world.run(`create database ${name}`);
+  await world.run(`create pipe ${name} from stable d.m to self.${name}${clauses}`);
+}
+
+export const COPIES = {
+  /** Follows the rule `copiesOutlastExpiry`. */
+  mirror: {
+    lags: true,
+    async open(world, name) {
+      const { reference } = world;
+      await createPipe(world, name, ' with deletes');
+      return () =>
+        expectContents(
+          world,
+          `${name}.m where ts >= ${literal(reference.keptFrom)}`,
+          reference.visible,
+        );
+    },
+  },
+  /** Follows the rule `copiesOutlastDeletes`: it has all rows, and earlier ones under their tables' tags. */
+  archive: {
+    lags: true,
+    async open(world, name) {
+      const { reference } = world;
+      const written = new Map<Table, Set<string>>();
+      await createPipe(world, name, '');
+      return async () => {
+        for (const { table, ts, v } of rowsOf(reference.tables))
+          written.set(table, (written.get(table) ?? new Set<string>()).add([ts, v].join()));
+        const found = await world.read(`select site, ts, v from ${name}.m`);
+        const lines = new Set(found.map((row) => row.join()));
+        const wanted = reference.visible.map(({ table, ts, v }) => [table.site, ts, v]);
+        const isKnown = ([site, ...row]: readonly unknown[]): boolean =>
+          reference.tables
+            .filter((table) => table.site === site)
+            .flatMap(lineOf)
+            .some((table) => written.get(table)?.has(row.join()));
+        const unknown = found.filter((row) => !isKnown(row));
+        const missing = wanted.filter((row) => !lines.has(row.join()));
+        expectRows(unknown, missing);
+      };
+    },
+  },
+  /** Follows the rule `topicsDeliverWrites`: each row has arrived at some time. It resumes at each check. */
+  consumer: {
+    lags: true,
+    async open(world) {
+      const wanted = (): string[] => world.reference.visible.map(({ ts, v }) => [ts, v].join());
+      const received = new Set(wanted());
+      const missing = (): string[] => wanted().filter((row) => !received.has(row));
+      await world.run('create topic readings as select ts, v from m');
+      const parameters = { topic: 'readings', time: 'epoch' };
+      let stream = await HttpStream.open(world.dnode.rest, parameters);
+      stream.close();
+      return async () => {
+        if (missing().length === 0) return;
+        stream = await HttpStream.open(world.dnode.rest, { ...parameters, resume: stream.token });
+        try {
+          while (missing().length > 0) {
+            const message = await stream.next();
+            expect(message?.type, `lacks ${missing().join(' ')}: ${message?.desc}`).toBe('rows');
+            for (const row of message!.data!) received.add(row.join());
+          }
+        } finally {
+          stream.close();
+        }
+      };
+    },
+  },
+  backup: {
+    lags: false,
+    open: (world) => async () => {
+      await world.read('backup database d');
+      await world.read('restore database d as restored');
+      await expectContents(world, 'restored.m', world.reference.visible);
+      await world.read('drop database restored');
+      await world.read('purge database restored');
+    },
+  },
+} satisfies Record<string, Observer>;

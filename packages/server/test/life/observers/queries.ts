@@ -1,0 +1,66 @@
+/** The observers that read the source's own database. */
+import { expect } from 'vitest';
+import { rowsOf } from '../reference.ts';
+import { intervals, sum } from '../windows.ts';
+import { expectContents, expectRows, type Observer } from './observer.ts';
+
+const PASSWORD = 'Secret-12345';
+
+export const QUERIES = {
+  select: {
+    lags: false,
+    open: (world) => () => expectContents(world, 'm', world.reference.visible),
+  },
+  latest: {
+    lags: false,
+    open: (world) => async () => {
+      const latest = new Map(world.reference.visible.map((row) => [row.table.name, row]));
+      const wanted = Array.from(latest, ([name, { ts, v }]) => [name, ts, v]);
+      const found = await world.read('select tbname, last_row(ts), last(v) from m group by tbname');
+      expectRows(
+        found.filter(([, ts]) => ts !== null),
+        wanted,
+      );
+    },
+  },
+  restrictedUser: {
+    lags: false,
+    async open(world) {
+      await world.run(`create user north pass '${PASSWORD}'`);
+      await world.run("grant read on d.m with site = 'north' to north");
+      return () => {
+        const rows = world.reference.visible.filter(({ table }) => table.site === 'north');
+        return expectContents(world, 'm', rows, `north:${PASSWORD}`);
+      };
+    },
+  },
+  /** Follows the rule `rollupsOutlastExpiry`. Only the removal of final windows may lag. */
+  rollup: {
+    lags: false,
+    async open(world) {
+      const { reference } = world;
+      await world.run('create tsma daily on m function(sum(v)) interval(1d) keep 3650');
+      const check = async (): Promise<void> => {
+        const wanted = reference.live.flatMap((table) =>
+          intervals(1)(rowsOf([table])).map((window) => [table.name, window.from, sum(window)]),
+        );
+        const select = 'select tbname, _wstart, sum(v) from m partition by tbname interval(1d)';
+        expectRows(await world.read(select), wanted);
+      };
+      return () => (reference.hasExpired ? world.settle(check) : check());
+    },
+  },
+  /** No bytes are negative, no work keeps a reservation, and only listed changes keep earlier rows. */
+  diskAccounts: {
+    lags: true,
+    open: (world) => async () => {
+      const hasChanges = (await world.read('show dropped')).length > 0;
+      const unused = hasChanges ? ['in_progress'] : ['in_progress', 'undo'];
+      for (const { purpose, bytes } of await world.list('show cluster space')) {
+        const name = String(purpose);
+        if (unused.includes(name)) expect(bytes, name).toBe(0);
+        else expect(bytes, name).toBeGreaterThanOrEqual(0);
+      }
+    },
+  },
+} satisfies Record<string, Observer>;

@@ -1,0 +1,127 @@
+import { expect } from 'vitest';
+import {
+  ALL_TIMES,
+  DAY,
+  lineOf,
+  rowsOf,
+  type Reference,
+  type Row,
+  type Table,
+} from '../reference.ts';
+import { licenceAt, type Place } from '../rules.ts';
+import { neighboursOf, type Cutter, type Window } from '../windows.ts';
+import { literal, type Rows } from '../world.ts';
+
+/** What a continuous query computes, in the reference's terms. */
+export interface StreamMeaning {
+  readonly by: 'tbname' | 'site' | 'nothing';
+  readonly cut: Cutter;
+  /** The length of an interval. Undefined for other windows. */
+  readonly days?: number;
+  /** NaN if the select fails. */
+  readonly value: (window: Window, all: readonly Row[]) => number;
+  readonly readsNeighbours?: boolean;
+  /** Undefined if open windows are stored too. */
+  readonly isClosed?: (window: Window, now: number, all: readonly Row[]) => boolean;
+}
+
+/** The result of one window of one partition. Undefined stands for no row. */
+interface Slot {
+  readonly partition: string;
+  readonly start: number;
+  /** All results that the select has had. */
+  readonly earlier: Set<number | undefined>;
+  selected?: number | undefined;
+  stored?: number | undefined;
+  /** The result when no rule applied last, unless one has allowed it to change since. */
+  kept?: number | undefined;
+}
+
+/** Compares the stored results of a continuous query with the reference, under the rules. */
+export class StreamCheck {
+  readonly #reference: Reference;
+  readonly #meaning: StreamMeaning;
+  readonly #slots = new Map<string, Slot>();
+
+  constructor(reference: Reference, meaning: StreamMeaning) {
+    this.#reference = reference;
+    this.#meaning = meaning;
+  }
+
+  /** Each row has a partition, a window's start and a result. */
+  compare(stored: Rows): void {
+    for (const slot of this.#slots.values()) slot.selected = slot.stored = undefined;
+    this.#select();
+    for (const [partition, start, value] of stored)
+      this.#slotOf(String(partition), Number(start)).stored = Number(value);
+    const faults = [...this.#slots.values()].flatMap((slot) => {
+      const allowed = this.#allowedIn(slot);
+      if (allowed.some((value) => isClose(value, slot.stored))) return [];
+      return `${slot.partition} at ${literal(slot.start)} has ${slot.stored} instead of ${allowed.map(String).join(' or ')}`;
+    });
+    if (faults.length > 0) expect.fail(faults.join('\n'));
+  }
+
+  #select(): void {
+    const { cut, value, isClosed } = this.#meaning;
+    const { live, now } = this.#reference;
+    for (const partition of new Set(live.map((table) => this.#partitionOf(table)))) {
+      const rows = this.#rowsIn(partition);
+      for (const window of cut(rows).filter((one) => isClosed?.(one, now, rows) ?? true)) {
+        const slot = this.#slotOf(partition, window.from);
+        slot.selected = value(window, rows);
+        slot.earlier.add(slot.selected);
+      }
+    }
+  }
+
+  #allowedIn(slot: Slot): (number | undefined)[] {
+    const licence = licenceAt(this.#placeOf(slot));
+    if (licence === undefined) slot.kept = slot.selected;
+    else if (licence !== 'kept') slot.kept = undefined;
+    if (licence === undefined || slot.kept !== undefined) return [slot.kept];
+    return licence === 'any' ? [slot.stored] : [...slot.earlier];
+  }
+
+  #placeOf({ partition, start, selected }: Slot): Place {
+    const reference = this.#reference;
+    const { by, days, readsNeighbours = false } = this.#meaning;
+    const tables = this.#contributorsTo(partition);
+    const marks = [...reference.marks].filter(
+      ({ table }) => table === undefined || tables.includes(table),
+    );
+    const place = { reference, marks, isByTag: by === 'site', selectFails: Number.isNaN(selected) };
+    if (days === undefined) return { ...place, interval: undefined, reach: ALL_TIMES };
+    const interval = { from: start, to: start + days * DAY - 1 };
+    const { before, after } = neighboursOf(interval, this.#rowsIn(partition));
+    const reach = { from: before?.ts ?? -Infinity, to: after?.ts ?? Infinity };
+    return { ...place, interval, reach: readsNeighbours ? reach : undefined };
+  }
+
+  /** The tables whose rows a partition's results may include. */
+  #contributorsTo(partition: string): Table[] {
+    const { by } = this.#meaning;
+    if (by === 'tbname') return lineOf(this.#reference.lastNamed(partition));
+    return this.#reference.tables.filter(({ sites }) => by === 'nothing' || sites.has(partition));
+  }
+
+  #partitionOf({ name, site }: Table): string {
+    return { tbname: name, site, nothing: 'all' }[this.#meaning.by];
+  }
+
+  #rowsIn(partition: string): Row[] {
+    return rowsOf(this.#reference.live.filter((table) => this.#partitionOf(table) === partition));
+  }
+
+  #slotOf(partition: string, start: number): Slot {
+    const key = `${partition} ${start}`;
+    const slot = this.#slots.get(key) ?? { partition, start, earlier: new Set([undefined]) };
+    this.#slots.set(key, slot);
+    return slot;
+  }
+}
+
+function isClose(a: number | undefined, b: number | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return Math.abs(a - b) <= 1e-6 + 1e-12 * Math.abs(a);
+}

@@ -1,0 +1,174 @@
+/** What the supertable `d.m` must contain, as plain objects. It shares no code with the server. */
+
+export const HOUR = 3_600_000;
+export const DAY = 24 * HOUR;
+/** Rows lie on multiples of this. */
+export const ROW_STEP = 4 * HOUR;
+/** The time of day at which a history plays. The clock may run on for three hours without passing a row. */
+export const TIME_OF_DAY = 13 * HOUR;
+export const KEEP_DAYS = 6;
+/** How far back rows are written and corrected. */
+export const WRITTEN_DAYS = 3;
+
+/** Both ends are included. */
+export interface Span {
+  readonly from: number;
+  readonly to: number;
+}
+
+export const ALL_TIMES: Span = { from: -Infinity, to: Infinity };
+
+export interface Row {
+  readonly ts: number;
+  readonly v: number;
+  /** The value of the spare column, also while that is dropped. */
+  readonly spare: number | null;
+}
+
+/** A child table. The object is its identity. */
+export interface Table {
+  name: string;
+  site: string;
+  state: 'live' | 'dropped' | 'purged';
+  /** By time, with the expired ones. */
+  readonly rows: Map<number, Row>;
+  /** The sites whose stored results may include its rows. */
+  readonly sites: Set<string>;
+  /** The dropped table of the same name and tags that it continues. */
+  readonly predecessor: Table | undefined;
+}
+
+export interface TableRow extends Row {
+  readonly table: Table;
+}
+
+/** A statement that can be undone, with what has not returned yet. */
+export type Change = { readonly id: number; wasTried: boolean } & Effect;
+
+export type Effect =
+  | { readonly kind: 'delete'; rows: TableRow[]; readonly marks: readonly Mark[] }
+  | { readonly kind: 'update'; rows: TableRow[]; readonly added: number }
+  | {
+      readonly kind: 'tags';
+      readonly table: Table;
+      readonly before: string;
+      readonly after: string;
+    }
+  | { readonly kind: 'column' };
+
+/** A change that stored results need not follow. `rules.ts` says what each allows. */
+export interface Mark extends Span {
+  readonly cause: 'range' | 'drop' | 'retag';
+  /** Undefined for all tables. */
+  readonly table: Table | undefined;
+  readonly madeAt: number;
+  /** Whether rows were written into it since, or it took none. The server may then have ended it. */
+  mayBeRefilled: boolean;
+}
+
+export class Reference {
+  now: number;
+  /** The database's option. */
+  update: number;
+  /** Oldest first. */
+  readonly tables: Table[] = [];
+  readonly changes = new Set<Change>();
+  readonly marks = new Set<Mark>();
+  /** A column that no stored statement reads, so that it can be renamed and dropped. */
+  readonly spare = { name: 'w', state: 'live' as Table['state'] };
+
+  readonly #began: number;
+
+  constructor(now: number, update: number) {
+    this.update = update;
+    this.now = now;
+    this.#began = now;
+  }
+
+  /** Whether `keep` has passed a time at which a row could be written. */
+  get hasExpired(): boolean {
+    return this.keptFrom >= this.#began - WRITTEN_DAYS * DAY;
+  }
+
+  get keptFrom(): number {
+    return this.now - KEEP_DAYS * DAY;
+  }
+
+  /** No window has both a row from here on and an expired one. */
+  get recentFrom(): number {
+    return this.keptFrom + 2 * DAY;
+  }
+
+  get live(): Table[] {
+    return this.tables.filter(({ state }) => state === 'live');
+  }
+
+  /** The rows that a select finds. */
+  get visible(): TableRow[] {
+    return rowsOf(this.live).filter(({ ts }) => ts >= this.keptFrom);
+  }
+
+  /** The table that has this name, or had it last. */
+  lastNamed(name: string): Table | undefined {
+    const named = this.tables.filter((table) => table.name === name);
+    return named.find(({ state }) => state === 'live') ?? named.at(-1);
+  }
+
+  create(name: string, site: string): Table {
+    const former = this.lastNamed(name);
+    const predecessor = former?.site === site ? former : undefined;
+    const sites = new Set([site]);
+    const table: Table = { name, site, sites, predecessor, state: 'live', rows: new Map() };
+    this.tables.push(table);
+    return table;
+  }
+
+  put(table: Table, { ts, v, spare }: Row): void {
+    table.rows.set(ts, { ts, v, spare });
+    this.noteWrite({ from: ts, to: ts });
+  }
+
+  noteWrite(span: Span): void {
+    for (const mark of this.marks)
+      if (mark.cause === 'range' && overlap(mark, span)) mark.mayBeRefilled = true;
+  }
+
+  mark(cause: Mark['cause'], table: Table | undefined, span: Span): Mark {
+    const mark = { cause, table, ...span, madeAt: this.now, mayBeRefilled: false };
+    this.marks.add(mark);
+    return mark;
+  }
+
+  unmark(cause: Mark['cause'], table: Table): void {
+    for (const mark of this.marks)
+      if (mark.cause === cause && mark.table === table) this.marks.delete(mark);
+  }
+
+  retag(table: Table, site: string): void {
+    table.site = site;
+    table.sites.add(site);
+    this.mark('retag', table, spanOf(table));
+  }
+}
+
+/** In order of time. */
+export function rowsOf(tables: readonly Table[]): TableRow[] {
+  const rows = tables.flatMap((table) =>
+    [...table.rows.values()].map((row) => ({ ...row, table })),
+  );
+  return rows.toSorted((a, b) => a.ts - b.ts);
+}
+
+/** From a table's first to its last row. */
+export function spanOf({ rows }: Table): Span {
+  return { from: Math.min(...rows.keys()), to: Math.max(...rows.keys()) };
+}
+
+export function overlap(a: Span, b: Span): boolean {
+  return Math.max(a.from, b.from) <= Math.min(a.to, b.to);
+}
+
+/** A table and those that it continues. */
+export function lineOf(table: Table | undefined): Table[] {
+  return table === undefined ? [] : [table, ...lineOf(table.predecessor)];
+}

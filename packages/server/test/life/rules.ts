@@ -1,0 +1,93 @@
+/** Where an observer may differ from the select. Each rule quotes the manual, and a test finds the quote. */
+import { overlap, type Mark, type Reference, type Span } from './reference.ts';
+
+/**
+ * What a stored result may be, from the strictest to the laxest:
+ * - `kept`: what it was before the rule applied.
+ * - `earlier`: missing, or any result that its select has had.
+ * - `any`: anything.
+ */
+export const LICENCES = ['kept', 'earlier', 'any'] as const;
+export type Licence = (typeof LICENCES)[number];
+
+/** A window of one partition of a continuous query. */
+export interface Place {
+  readonly reference: Reference;
+  /** Undefined for a session, state or event window. */
+  readonly interval: Span | undefined;
+  /** The times of all rows on which its result depends, if that is more than the interval. */
+  readonly reach: Span | undefined;
+  /** Those of the partition's tables. */
+  readonly marks: readonly Mark[];
+  readonly isByTag: boolean;
+  readonly selectFails: boolean;
+}
+
+export interface Rule {
+  /** A page below `docs`, and words on it. */
+  readonly manual: readonly [page: string, quote: string];
+  /** Only for continuous queries. The other observers name the rule that they follow. */
+  readonly licence?: (place: Place) => Licence | false;
+}
+
+const STREAMS = 'automate/continuous-queries.md';
+const DETAILS = 'internals/details/automation.md';
+
+const isLoss = ({ cause }: Mark): boolean => cause !== 'retag';
+
+function lossesIn(span: Span | undefined, marks: Iterable<Mark>): Mark[] {
+  return [...marks].filter((mark) => span !== undefined && isLoss(mark) && overlap(mark, span));
+}
+
+export const RULES = {
+  resultsOutlastLosses: {
+    manual: [STREAMS, 'A stored result is never replaced by one that lacks rows'],
+    licence: ({ interval, marks }) => lossesIn(interval, marks).length > 0 && 'kept',
+  },
+  resultsOutlastExpiry: {
+    manual: [STREAMS, 'those from which rows were removed'],
+    licence: ({ interval, reference }) =>
+      interval !== undefined && interval.from < reference.keptFrom && 'kept',
+  },
+  refillEndsLoss: {
+    manual: [DETAILS, 'once its range has as many rows again'],
+    licence: ({ interval, marks }) =>
+      lossesIn(interval, marks).some(({ mayBeRefilled }) => mayBeRefilled) && 'earlier',
+  },
+  openWindowsLoseRows: {
+    manual: [DETAILS, 'A window that is still open when rows are deleted or dropped'],
+    licence: ({ interval, marks }) =>
+      lossesIn(interval, marks).some(({ madeAt }) => madeAt <= interval!.to) && 'earlier',
+  },
+  lossesReachNeighbours: {
+    manual: [DETAILS, 'a session, state or event window lasts until the next one'],
+    licence: ({ reach, marks }) => lossesIn(reach, marks).length > 0 && 'any',
+  },
+  expiryReachesNeighbours: {
+    manual: [DETAILS, "If the window's first rows expire or are deleted"],
+    licence: ({ reach, reference }) =>
+      reach !== undefined && reference.hasExpired && reach.from < reference.keptFrom && 'any',
+  },
+  intervalsKeepTheirPartition: {
+    manual: [STREAMS, 'for its new partition in the'],
+    licence: ({ interval, marks, isByTag }) =>
+      isByTag &&
+      interval !== undefined &&
+      marks.some((mark) => mark.cause === 'retag' && overlap(mark, interval)) &&
+      'earlier',
+  },
+  failedWindowsWait: {
+    manual: [STREAMS, 'only that window of that partition waits'],
+    licence: ({ selectFails }) => selectFails && 'earlier',
+  },
+  rollupsOutlastExpiry: { manual: ['automate/rollups.md', 'The rollup alone answers'] },
+  copiesOutlastExpiry: { manual: ['automate/pipes.md', 'remove nothing at the target'] },
+  copiesOutlastDeletes: { manual: ['automate/pipes.md', 'also copies [deletes and drops]'] },
+  topicsDeliverWrites: { manual: ['automate/topics.md', 'restored rows are not delivered'] },
+} satisfies Record<string, Rule>;
+
+/** The laxest licence that a rule gives, or undefined if the result must be that of the select. */
+export function licenceAt(place: Place): Licence | undefined {
+  const given = Object.values<Rule>(RULES).map(({ licence }) => licence?.(place));
+  return LICENCES.findLast((licence) => given.includes(licence));
+}
