@@ -210,8 +210,10 @@ export class StreamJob {
 
   /** Moves the cursor past the windows that have lost rows to expiry. */
   async #skipRemoved(signal: AbortSignal): Promise<void> {
-    const end = this.#coverage.wholeFrom;
-    const { next } = this.#cursor;
+    const { next, windows } = this.#cursor;
+    // A rollup's first state of such a window is final, so an open one must wait until it closes.
+    const open = this.#isRollup ? windows.first(nowOf(this.#query.parts)) : Infinity;
+    const end = Math.min(this.#coverage.wholeFrom, open);
     if (next >= end) return;
     const from = await this.#query.firstWithRows({ from: next, end }, signal);
     if (from < end) this.#noteExpired(from);

@@ -378,3 +378,18 @@ test('a longer keep brings back no outdated state', async () => {
   await run('alter tsma daily keep 100');
   expect(await states()).toEqual([2]);
 });
+
+test('a new rollup leaves an open window to the raw rows, although its first ones are removed', async () => {
+  await open('days 1');
+  await run(put('a', [9, 1], [1, 2]));
+  await expire(3, 1);
+  await run('create tsma monthly on m function(sum(v)) interval(1n)');
+  await run(put('a', [0.5, 4]));
+  await restart();
+  await run(put('a', [0, 8]));
+  expect(await server.sql('select sum(v) from m')).toEqual([[14]]);
+  expect(await states('monthly')).toEqual([]);
+  await server.advance(20 * DAY);
+  await run();
+  expect(await states('monthly')).toEqual([14]);
+});
