@@ -184,6 +184,16 @@ export class SourceCoverage implements Coverage {
     );
   }
 
+  /** Stores that these windows have skipped a change, so that the end of a loss has them computed again. */
+  async noteSkipped(starts: readonly number[]): Promise<void> {
+    const { losses, skipped: known } = this.#source;
+    if (starts.length === 0 || losses.length === 0) return;
+    if (this.#parts.host.environment.featureLevel() < Level.undoneLosses) return;
+    const from = Math.min(known?.from ?? Infinity, ...starts);
+    const to = Math.max(known?.to ?? -Infinity, ...starts);
+    if (from !== known?.from || to !== known.to) await this.#update({ skipped: { from, to } });
+  }
+
   /** Records a loss if there are results from before the source's oldest row. */
   async adoptResults(computed: WindowRange, signal: AbortSignal): Promise<void> {
     const first = await this.#rowAfterResults(computed, signal);
@@ -303,6 +313,7 @@ export class SourceCoverage implements Coverage {
 
 interface SourceChange {
   readonly heldFrom?: number;
+  readonly skipped?: TimeRange;
   readonly recalculated?: readonly number[];
   readonly refilled?: readonly SourceLoss[];
   readonly losses?: readonly SourceLoss[];

@@ -469,6 +469,7 @@ export class StreamJob {
     if (range !== undefined) {
       const began = clock.monotonic();
       const { next, ...outcome } = await this.#rewrite(range, slice, { retractions });
+      await this.#coverage.noteSkipped(outcome.skipped);
       this.#noteOutcome(outcome, { from: range.from, end: next });
       if (next < range.end) ranges[at] = { from: next, end: range.end };
       else ranges.splice(at, 1);

@@ -82,3 +82,14 @@ test.each([
   const warning = await site.warningOf(await site.change('update m set g = 1 where true'));
   expect(warning).toEqual(isNamed ? expect.stringContaining('recalculate stream d.r') : undefined);
 });
+
+test('a window that began before an undone delete catches up on what it has skipped', async () => {
+  const site = await openSite();
+  const select = 'select _wstart, sum(v) as x from a state_window(v >= 50)';
+  await site.run(put('a', [0, 1], [1, 60], [2, 70], [9, 80]), streamOf(select));
+  const undo = await site.change(`delete from a where ts > ${hour(8)}`);
+  await site.run('update a set v = 2 where v = 60');
+  await site.restart();
+  await site.run(undo);
+  await site.expectSame('select _c0, x from r', select);
+});

@@ -41,6 +41,8 @@ export const streamSource = struct({
   losses: list(sourceLoss),
   /** The ranges of `recalculate` that are still to be computed. */
   recalculations: list(struct({ id: f64, from: f64, to: f64 })),
+  /** Encloses the starts of the windows that have skipped a change because of a loss. */
+  skipped: since(Level.undoneLosses, struct({ from: f64, to: f64 })),
 });
 export type StreamSource = TypeOf<typeof streamSource>;
 

@@ -10,6 +10,7 @@ import {
   list,
   maybe,
   nothing,
+  since,
   string,
   struct,
   type ObjectOf,
@@ -170,6 +171,8 @@ export const sourceCalls = service('feed', {
       refilled: list(sourceLoss),
       /** The states that a rollup's query computes. If the rollup has gained more, nothing changes. */
       stateCount: advisory(Level.rollupCoverage, count),
+      /** Replaces that of the source. */
+      skipped: since(Level.undoneLosses, struct({ from: f64, to: f64 })),
     }),
   }),
 });

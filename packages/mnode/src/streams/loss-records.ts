@@ -137,8 +137,9 @@ export function undropLossRecords(
   for (const { name: db, streams } of stateOf(context).dbs.values())
     for (const { uid, source } of streams.values()) {
       if (source === undefined || !source.losses.some(isBack)) continue;
-      const losses = source.losses.filter((loss) => !isBack(loss));
-      records.push({ kind: 'setStreamSource', db, uid, source: { ...source, losses } });
+      // The feed tells of the table's own rows, and all are back at once.
+      const after = withLossesEnded(context, source, isBack, []);
+      records.push({ kind: 'setStreamSource', db, uid, source: after });
     }
   return records;
 }
@@ -148,23 +149,30 @@ export function undoLossRecords(context: Context, { id, schemaUid }: Undoable): 
   const isBack = ({ undoId }: SourceLoss): boolean => undoId === id;
   return readersOf(context).flatMap(({ key, schema, stream: { source } }) => {
     if (schema.uid !== schemaUid || source === undefined || !source.losses.some(isBack)) return [];
-    return { kind: 'setStreamSource', ...key, source: withLossesEnded(context, source, isBack) };
+    // The query may be reading the last returned rows right now, and still skip them.
+    const after = withLossesEnded(context, source, isBack, source.losses.filter(isBack));
+    return { kind: 'setStreamSource', ...key, source: after };
   });
 }
 
-/** The windows of ended losses are computed again, because they have skipped late rows and corrections. */
+/** Ends losses, and has the `outdated` times and the windows that have skipped changes computed again. */
 function withLossesEnded(
   { sdb }: Context,
-  source: StreamSource,
+  { skipped, ...source }: StreamSource,
   hasEnded: (loss: SourceLoss) => boolean,
+  outdated: readonly TimeRange[],
 ): StreamSource {
-  const ended = source.losses.filter(hasEnded);
   const losses = source.losses.filter((loss) => !hasEnded(loss));
+  const ranges = skipped === undefined ? outdated : [...outdated, skipped];
   // Windows before the hold are left to expiry.
-  const from = Math.max(Math.min(...ended.map((loss) => loss.from)), source.heldFrom ?? -Infinity);
-  const to = Math.max(...ended.map((loss) => loss.to));
+  const from = Math.max(
+    Math.min(...ranges.map((range) => range.from)),
+    source.heldFrom ?? -Infinity,
+  );
+  const to = Math.max(...ranges.map((range) => range.to));
   const added = from <= to ? [{ id: sdb.version + 1, from, to }] : [];
-  return { ...source, losses, recalculations: [...source.recalculations, ...added] };
+  const recalculations = [...source.recalculations, ...added];
+  return { ...source, losses, recalculations, ...(losses.length > 0 && skipped && { skipped }) };
 }
 
 /** The id of a dropped database may also be the uid of a table. */

@@ -17,7 +17,8 @@ export function sourceService(context: Context): Service<typeof sourceCalls> {
   return {
     streamSource: async ({ db, uid }) => storedSource(context, db, uid),
     usefulDays: async ({ db, schemaUid }) => usefulDays(context, db, schemaUid),
-    updateSource: async ({ db, uid, heldFrom, recalculated, losses, refilled, stateCount }) => {
+    updateSource: async (request) => {
+      const { db, uid, heldFrom, recalculated, losses, refilled, stateCount, skipped } = request;
       const before = storedSource(context, db, uid);
       const { rollup } = dbByName(context, db).streams.get(uid)!;
       // The caller has yet to learn of an added function, so the work that it reports is not done.
@@ -26,10 +27,13 @@ export function sourceService(context: Context): Service<typeof sourceCalls> {
         (loss) => !refilled.some((one) => isDeepStrictEqual(one, loss)),
       );
       const pending = before.recalculations.filter(({ id }) => !recalculated.includes(id));
-      const added = refilled.map(({ from, to }) => ({ id: context.sdb.version + 1, from, to }));
+      const outdated =
+        refilled.length > 0 && before.skipped ? [...refilled, before.skipped] : refilled;
+      const added = outdated.map(({ from, to }) => ({ id: context.sdb.version + 1, from, to }));
       const source = {
         ...before,
         ...(heldFrom === undefined ? {} : { heldFrom }),
+        ...(skipped && { skipped }),
         losses: withLosses(remaining, losses),
         recalculations: [...pending, ...added],
       };
