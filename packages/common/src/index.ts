@@ -169,7 +169,13 @@ export {
   parseMissingHistory,
   type MissingHistory,
 } from './errors/missing-history.ts';
-export { WARNING_HEADER, joinWarnings, warningHeaderOf, withWarnings } from './errors/warning.ts';
+export {
+  CHANGE_HEADER,
+  WARNING_HEADER,
+  joinWarnings,
+  warningHeaderOf,
+  withWarnings,
+} from './errors/warning.ts';
 export type { TimeZone } from './time/time-zone.ts';
 export {
   clockShiftMs,

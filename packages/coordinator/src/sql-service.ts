@@ -92,6 +92,8 @@ export type SqlResult =
       readonly rows: number;
       /** See `Inserted`. */
       readonly discarded?: number;
+      /** The id under which a `delete` or `update` can be undone. */
+      readonly changeId?: number;
       readonly repeatsTimeOf?: string;
       /** A risk that the statement leaves, and its remedy. */
       readonly warning?: string;

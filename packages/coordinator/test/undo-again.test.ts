@@ -72,3 +72,13 @@ test("undo last takes the user's own newest change", async () => {
   expect(await site.all()).toEqual(before.slice(0, 5));
   expect(await site.refusal('undo last', 'u')).toContain('no change of user u');
 });
+
+test('REST has the id of a change in a header', async () => {
+  const site = await openSite();
+  const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
+  const request = { method: 'POST', headers, body: 'delete from d.a where ts > 0' };
+  const idOf = async () =>
+    (await fetch(`${site.server.dnode.rest}/rest/sql`, request)).headers.get('x-taos-change');
+  expect(await idOf()).toBe(String(await site.lastId()));
+  expect(await idOf()).toBeNull();
+});

@@ -1,6 +1,12 @@
 /** Decodes the responses to statements and typed writes. */
 import { decode, malformed } from '@tdnode/codec';
-import { DISCARDED_HEADER, WARNING_HEADER, decodeBatch, type Batch } from '@tdnode/common';
+import {
+  CHANGE_HEADER,
+  DISCARDED_HEADER,
+  WARNING_HEADER,
+  decodeBatch,
+  type Batch,
+} from '@tdnode/common';
 import {
   REFUSED_ROWS_HEADER,
   rowsWritten,
@@ -50,11 +56,17 @@ async function* batchesOf(frames: AsyncIterable<Frame>): AsyncGenerator<Batch> {
 }
 
 /** What the server says about a result in its headers. */
-function remarksOf({ headers }: Reply): { readonly discarded?: number; readonly warning?: string } {
+function remarksOf({ headers }: Reply): {
+  readonly discarded?: number;
+  readonly changeId?: number;
+  readonly warning?: string;
+} {
   const warning = headers[WARNING_HEADER];
   const discarded = Number(headers[DISCARDED_HEADER] ?? 0);
+  const changeId = Number(headers[CHANGE_HEADER] ?? 0);
   return {
     ...(typeof warning === 'string' && { warning: decodeURIComponent(warning) }),
     ...(discarded > 0 && { discarded }),
+    ...(changeId > 0 && { changeId }),
   };
 }

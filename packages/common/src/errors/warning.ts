@@ -21,3 +21,6 @@ export function withWarnings<Result extends object>(
   const warning = joinWarnings([result.warning, ...warnings]);
   return warning === undefined ? result : { ...result, warning };
 }
+
+/** The HTTP response header with the id under which a `delete` or `update` can be undone. */
+export const CHANGE_HEADER = 'x-taos-change';

@@ -1,5 +1,5 @@
 /** Runs statements over REST. Aborting the request cancels the statement on the server. */
-import { DISCARDED_HEADER, WARNING_HEADER, type SqlDialect } from '@tdnode/common';
+import { CHANGE_HEADER, DISCARDED_HEADER, WARNING_HEADER, type SqlDialect } from '@tdnode/common';
 import { RFC_4180, RecordReader } from '@tdnode/importer';
 import { ResultReader } from '../model/result-reader.ts';
 import type { Row, Table } from '../model/table.ts';
@@ -13,6 +13,8 @@ export type StatementResult =
       readonly kind: 'affected';
       readonly rows: number;
       readonly discarded?: number;
+      /** The id under which a `delete` or `update` can be undone. */
+      readonly changeId?: number;
       /** A risk that the statement leaves; empty if there is none. */
       readonly warning?: string;
       readonly elapsedMs: number;
@@ -97,9 +99,11 @@ export async function runSql(
   const either =
     signal === undefined ? limitAbort.signal : AbortSignal.any([signal, limitAbort.signal]);
   let discarded = 0;
+  let changeId = 0;
   let warning = '';
   const onHeaders = (headers: Headers): void => {
     discarded = Number(headers.get(DISCARDED_HEADER));
+    changeId = Number(headers.get(CHANGE_HEADER));
     warning = decodeURIComponent(headers.get(WARNING_HEADER) ?? '');
   };
   const body = await postSql(session, sql, {
@@ -125,7 +129,14 @@ export async function runSql(
   const { table } = reader;
   const first = table.columns[0];
   if (first?.name === 'affected_rows' && table.columns.length === 1)
-    return { kind: 'affected', rows: first.numbers[0] ?? 0, discarded, warning, elapsedMs };
+    return {
+      kind: 'affected',
+      rows: first.numbers[0] ?? 0,
+      discarded,
+      changeId,
+      warning,
+      elapsedMs,
+    };
   return { kind: 'rows', sql, session, dialect, table, elapsedMs, truncatedBy, warning };
 }
 

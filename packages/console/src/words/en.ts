@@ -188,6 +188,7 @@ export const en = {
     hint: 'Ctrl + Enter runs the statement under the cursor, or all that are selected.',
     running: 'Running …',
     rows: (count: string) => counted(count, 'row'),
+    undoWith: (id: string) => `“undo ${id}” takes it back`,
     discarded: (count: string) =>
       ` ${counted(count, 'row')} discarded because the timestamp exists; “insert or replace” overwrites.`,
     changed: (count: string) => `Done. ${counted(count, 'row')} affected.`,
@@ -448,7 +449,7 @@ export const en = {
     newTable: 'Into a new table (optional)',
     newName: 'Under another name (optional)',
     rowsHelp: 'The earlier values return where nothing has been written since.',
-    inPart: (warning: string) => `The change was undone in part: ${warning}.`,
+    undoWarning: (warning: string) => `The undo has run, with a warning: ${warning}.`,
     columnHelp: 'It returns to its place, with its values.',
     purgeHelp: 'Its earlier values are deleted permanently. This cannot be undone.',
   },

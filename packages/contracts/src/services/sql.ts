@@ -121,7 +121,11 @@ export type SqlHead = TypeOf<typeof sqlHead>;
 
 /** A statement's result. */
 export type SqlCallResult =
-  | (Member<SqlHead, 'affected'> & { readonly discarded?: number; readonly warning?: string })
+  | (Member<SqlHead, 'affected'> & {
+      readonly discarded?: number;
+      readonly changeId?: number;
+      readonly warning?: string;
+    })
   | (Member<SqlHead, 'rows'> & {
       readonly batches: AsyncIterable<Batch> | Iterable<Batch>;
       readonly warning?: string;

@@ -41,7 +41,8 @@ export async function executeCorrection(
     slips && (undo.id === 0 ? slips : `${slips}; ${adviceFor(undo.id, correction)}`),
   ];
   if (undo.refusal !== undefined) warnings.push(`this cannot be undone, because ${undo.refusal}`);
-  return withWarnings({ kind: 'affected', rows } as const, [...warnings, ...correction.warnings]);
+  const result = { kind: 'affected', rows, ...(undo.id !== 0 && { changeId: undo.id }) } as const;
+  return withWarnings(result, [...warnings, ...correction.warnings]);
 }
 
 /** Returns the plan that finds the statement's rows, with the warning of its slips. Changes nothing. */

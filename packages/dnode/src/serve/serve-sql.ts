@@ -1,6 +1,7 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { decode, encode, type TypeOf } from '@tdnode/codec';
 import {
+  CHANGE_HEADER,
   DISCARDED_HEADER,
   ErrorCode,
   MISSING_HISTORY_HEADER,
@@ -258,14 +259,17 @@ function writeOf({ set, rule, isByTags, omitted }: RowImport): RowWrite {
 
 function headersOf({
   discarded,
+  changeId,
   warning,
 }: {
   readonly discarded?: number;
+  readonly changeId?: number;
   readonly warning?: string;
 }): OutgoingHttpHeaders {
   const headers: OutgoingHttpHeaders = { ...BINARY };
   if (warning !== undefined) headers[WARNING_HEADER] = warningHeaderOf(warning);
   if (discarded !== undefined) headers[DISCARDED_HEADER] = discarded;
+  if (changeId !== undefined) headers[CHANGE_HEADER] = changeId;
   return headers;
 }
 

@@ -4,6 +4,7 @@
  */
 import {
   TDENGINE_2,
+  CHANGE_HEADER,
   DISCARDED_HEADER,
   WARNING_HEADER,
   warningHeaderOf,
@@ -206,7 +207,7 @@ export class RestApi {
 
 function sendAffected(
   response: FastifyReply['raw'],
-  { rows, columns, discarded, warning }: Extract<SqlResult, { kind: 'affected' }>,
+  { rows, columns, discarded, changeId, warning }: Extract<SqlResult, { kind: 'affected' }>,
   format: 2 | 3,
   hasObjects: boolean,
 ): void {
@@ -217,6 +218,7 @@ function sendAffected(
   const headers = commonHeaders.slice();
   headers.push('Content-Length', String(Buffer.byteLength(json)));
   if (discarded !== undefined) headers.push(DISCARDED_HEADER, String(discarded));
+  if (changeId !== undefined) headers.push(CHANGE_HEADER, String(changeId));
   if (warning !== undefined) headers.push(WARNING_HEADER, warningHeaderOf(warning));
   response.writeHead(200, headers).end(json);
 }

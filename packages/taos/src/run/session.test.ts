@@ -340,3 +340,14 @@ test('a typed change with a likely slip runs only if the user confirms it', asyn
   await run.run(slip);
   expect(server.statements).toHaveLength(1);
 });
+
+test.each([true, false])(
+  'the id of a change is shown only if interactive: %s',
+  async (isInteractive) => {
+    const { run, screen } = session(() => ({ kind: 'affected', rows: 1, changeId: 17 }), {
+      isInteractive,
+    });
+    await run.run('delete from t where v = 1');
+    expect(screen.out.includes('run: undo 17\n')).toBe(isInteractive);
+  },
+);

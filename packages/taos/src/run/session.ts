@@ -212,7 +212,10 @@ export class Session {
     const result = await server.execute(sql, { dialect: this.#dialect, signal });
     if (result.warning !== undefined) screen.warn(`Warning: ${result.warning}\n`);
     if (result.kind === 'affected') {
-      const { rows, discarded = 0 } = result;
+      const { rows, discarded = 0, changeId } = result;
+      // Scripts may compare the output.
+      if (changeId !== undefined && isInteractive)
+        await screen.write(`To take this back, run: undo ${changeId}\n`);
       if (discarded > 0)
         screen.warn(
           `${discarded} row(s) were discarded because their timestamps exist already; insert or replace overwrites them\n`,

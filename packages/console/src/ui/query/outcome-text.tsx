@@ -12,7 +12,9 @@ export function summaryOf(query: Words['query'], result: StatementResult): strin
       : query.rows(countText(result.table.rows));
   const discarded = result.kind === 'affected' ? (result.discarded ?? 0) : 0;
   const loss = discarded === 0 ? '' : query.discarded(countText(discarded));
-  const summary = `${text}${loss} · ${durationText(result.elapsedMs)}`;
+  const changeId = result.kind === 'affected' ? (result.changeId ?? 0) : 0;
+  const undo = changeId === 0 ? '' : ` · ${query.undoWith(String(changeId))}`;
+  const summary = `${text}${loss} · ${durationText(result.elapsedMs)}${undo}`;
   // A result with rows shows its warning beside them.
   const warning = result.kind === 'affected' ? (result.warning ?? '') : '';
   return warning === '' ? summary : `${summary} · ${warning}`;

@@ -74,7 +74,7 @@ function Tools({ change, session }: { readonly change: ListedChange; readonly se
         const { warning = '' } = await runSql(session, sqlOf(values), { dialect: 2 });
         report();
         // The dialog stays open, so that what did not come back can go into another table.
-        if (warning !== '') throw new Error(words.inPart(warning));
+        if (warning !== '') throw new Error(words.undoWarning(warning));
       },
     });
   const purge = (): void =>
