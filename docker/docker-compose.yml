@@ -36,9 +36,9 @@ services:
       <<: *cluster
       TAOS_FQDN: hadoop1
     ports:
-      - "127.0.0.1:6030:6030"
-      - "127.0.0.1:6032:6032"
-      - "127.0.0.1:6041:6041"
+      - '127.0.0.1:6030:6030'
+      - '127.0.0.1:6032:6032'
+      - '127.0.0.1:6041:6041'
     volumes:
       - data1:/var/lib/taos
       - log1:/var/log/taos
@@ -51,9 +51,9 @@ services:
       TAOS_FQDN: hadoop2
       TAOS_SECOND_EP: hadoop3:6030
     ports:
-      - "127.0.0.1:6130:6030"
-      - "127.0.0.1:6132:6032"
-      - "127.0.0.1:6141:6041"
+      - '127.0.0.1:6130:6030'
+      - '127.0.0.1:6132:6032'
+      - '127.0.0.1:6141:6041'
     volumes:
       - data2:/var/lib/taos
       - log2:/var/log/taos
@@ -65,9 +65,9 @@ services:
       <<: *cluster
       TAOS_FQDN: hadoop3
     ports:
-      - "127.0.0.1:6230:6030"
-      - "127.0.0.1:6232:6032"
-      - "127.0.0.1:6241:6041"
+      - '127.0.0.1:6230:6030'
+      - '127.0.0.1:6232:6032'
+      - '127.0.0.1:6241:6041'
     volumes:
       - data3:/var/lib/taos
       - log3:/var/log/taos
@@ -80,7 +80,7 @@ services:
       <<: *cluster
       TAOS_FQDN: arbitrator
     healthcheck:
-      test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/arbitrator/6042"]
+      test: ['CMD', 'bash', '-c', 'exec 3<>/dev/tcp/arbitrator/6042']
       interval: 10s
       timeout: 3s
     volumes:

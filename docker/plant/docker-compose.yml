@@ -38,7 +38,7 @@ services:
       TAOS_PIPE_TARGET: centre http://centre:6041 token=${PIPE_TOKEN:-}
     networks: [hall, link]
     ports:
-      - "127.0.0.1:6041:6041"
+      - '127.0.0.1:6041:6041'
     volumes:
       - plant:/var/lib/taos
 
@@ -53,7 +53,7 @@ services:
       TAOS_FQDN: centre
     networks: [link]
     ports:
-      - "127.0.0.1:7041:6041"
+      - '127.0.0.1:7041:6041'
     volumes:
       - centre:/var/lib/taos
 
