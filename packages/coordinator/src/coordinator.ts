@@ -53,7 +53,7 @@ import { StatementBinder } from './statements/statement-binder.ts';
 import { StatementRunner } from './statements/statement-runner.ts';
 import { Writes } from './write/writes.ts';
 import { SelectCatalog } from './catalog/select-catalog.ts';
-import { SpanHints } from './select/select-parts.ts';
+import { PartHints } from './select/part-hints.ts';
 
 /**
  * The only route from clients to data. It joins the parts that log in, write, query and run
@@ -83,7 +83,7 @@ export class Coordinator implements DataService {
       clock: options.clock,
       pool: options.pool,
       plans: new PlanCache(),
-      spanHints: new SpanHints(),
+      partHints: new PartHints(),
       listViews,
       ...(options.merges === undefined ? {} : { merges: options.merges }),
     };

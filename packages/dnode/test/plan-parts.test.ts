@@ -46,7 +46,7 @@ async function insertRows(dnode: LocalDnode, from: number, to: number): Promise<
     }
 }
 
-/** With this budget, a thousand rows are worth a question. */
+/** With this budget, a thousand rows are the large side of a join. */
 function coordinatorOf({ core }: LocalDnode, options = {}): Coordinator {
   return new Coordinator({ ...core.coordinatorOptions, queryMemoryBytes: 32 << 20, ...options });
 }
@@ -76,7 +76,7 @@ test('the bytes between three dnodes follow the result, and not the rows', async
 });
 
 test('a tag that no longer tells tables apart is noticed by the next select', async () => {
-  const { first } = await clusterWith(1, 200);
+  const { first } = await clusterWith(1, 1000);
   const results = new Set();
   for (let dev = 1; dev < DEVICES; dev++) {
     const coordinator = coordinatorOf(first);
@@ -88,6 +88,26 @@ test('a tag that no longer tells tables apart is noticed by the next select', as
       expect(await outcomeOf(coordinator, jumpsBy('dev'))).toEqual(expected);
     await sql(first, `alter table d.t${dev} set tag dev = ${dev}`);
   }
+});
+
+test('a repeated select runs whole while it is small, and in parts once it has grown', async () => {
+  const { first } = await clusterWith(1, 20);
+  const { vnodes } = first.core.coordinatorOptions;
+  const kinds = new Set();
+  const query = (request) => {
+    kinds.add(request.fragment.kind);
+    return vnodes.query(request);
+  };
+  const coordinator = coordinatorOf(first, { vnodes: { ...vnodes, query } });
+  const run = async () => {
+    kinds.clear();
+    const text = jumpsBy('tbname');
+    expect(await outcomeOf(coordinator, text)).toEqual(await outcomeOf(withoutParts(first), text));
+    return [...kinds].join();
+  };
+  expect([await run(), await run()]).toEqual(['part', 'rows']);
+  await insertRows(first, 20, 2000);
+  expect([await run(), await run()]).toEqual(['rows,part', 'part']);
 });
 
 test('a part reads only the tables of a grant', async () => {

@@ -34,6 +34,7 @@ export { useRollups, type TableHistoryRead } from './rollup/use-rollups.ts';
 export { sumOrNull } from './functions/sum.ts';
 export { runFragment, type RunFragment } from './exec/fragment/run-fragment.ts';
 export { canMergeSynchronously, mergeSynchronously } from './exec/merge/merge-synchronously.ts';
+export { isSmallSourceMarker, smallBytesOf } from './exec/part/small-source.ts';
 export { runPart, type AsyncSlice, type PartServices } from './exec/part/run-part.ts';
 export { distribute, type DistributedPlan } from './distribute/distribute.ts';
 export {

@@ -6,6 +6,7 @@ import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import {
   distribute,
   findSpan,
+  isSmallSourceMarker,
   planInSteps,
   runFragment,
   runPart,
@@ -81,7 +82,7 @@ export class PartsRunner {
     const isDue = () => ++checks % 3 === 0;
     for (const step of work.kind === 'part' ? runPart(work, source, services) : source)
       if (typeof step === 'function') await step(isDue);
-      else if (step !== undefined) {
+      else if (step !== undefined && !(part && isSmallSourceMarker(step))) {
         this.sentBytes += step.length;
         yield step;
       }

@@ -90,7 +90,6 @@ const aggregateOutput = union({
 export type AggregateOutput = TypeOf<typeof aggregateOutput>;
 
 const aggregateMerge = {
-  /** Partial states, merged by group and window. */
   aggregate: variant(2, {
     shape: aggregateShape,
     outputs: list(aggregateOutput),
@@ -99,6 +98,7 @@ const aggregateMerge = {
     needsInput: bool,
   }),
 };
+/** Partial states, merged by group and window. */
 export type AggregateMerge = UnionOf<typeof aggregateMerge>;
 
 /** How the batches of fragments become rows. */
@@ -203,7 +203,6 @@ export const unaryOperators = {
   /** Appends the result of each call to the input columns. */
   window: variant(7, { columns, partitioning, calls: list(windowCall) }),
 };
-export type UnaryOperator = UnionOf<typeof unaryOperators>;
 
 /**
  * `anti`: the left rows without a match. `single`: a left join that fails if a row has several

@@ -1,143 +1,134 @@
-/** Distributes the plan of a select, asks the vnodes what that needs, and falls back if it fails. */
-import { serialize } from 'node:v8';
-import { crc32 } from 'node:zlib';
-import { BoundedCache, isTooLarge, timeArithmetic, type Batch } from '@tdnode/common';
-import { Level } from '@tdnode/contracts';
-import {
-  MIN_TIME,
-  distribute,
-  findSpan,
-  findUsefulSpan,
-  type DistributedPlan,
-  type PlanEnvironment,
-  type PlanSteps,
-  type QueryPlan,
-  type TagQuestion,
-  type TagSpan,
-} from '@tdnode/query';
-import type { RunForPlanner } from '../merge/planning.ts';
-
-/** How long, and for how many questions, an answer spares later selects from asking. */
-const HINT_MS = 60_000;
-const MAX_HINTS = 1024;
-
-/** Recent answers. They only choose the plan: `holds` checks those on which its result depends. */
-export class SpanHints extends BoundedCache<
-  number,
-  { readonly span: TagSpan; readonly atMs: number }
-> {
-  constructor() {
-    super(MAX_HINTS);
-  }
-}
-
-/** What the distribution of one select needs. */
-export interface PartsContext {
-  readonly environment: PlanEnvironment;
-  readonly run: RunForPlanner;
-  readonly hints: SpanHints | undefined;
-  /** Monotonic. */
-  readonly nowMs: number;
-}
-
-/** A plan with parts. */
-export interface PlanInParts {
-  readonly plan: QueryPlan;
-  /** Whether the tags still have the spans that the plan relies on. */
-  readonly holds: () => Promise<boolean>;
-}
-
-/** The plan as it would be if all tags told tables apart. Undefined if it would have no parts even then. */
-export function draftParts(
-  plan: QueryPlan,
-  { featureLevel = 0 }: PlanEnvironment,
-): DistributedPlan | undefined {
-  return featureLevel < Level.planParts ? undefined : distribute(plan, () => 'table');
-}
-
-/** Answers the questions of a draft, and revises it until it has no new ones. */
-export async function settleParts(
-  whole: QueryPlan,
-  draft: DistributedPlan,
-  context: PartsContext,
-): Promise<PlanInParts | undefined> {
-  const { environment, run, hints, nowMs } = context;
-  const answers: { readonly question: TagQuestion; readonly span: TagSpan }[] = [];
-  const answerTo = (asked: TagQuestion): (typeof answers)[number] | undefined =>
-    answers.find(({ question }) => isSameQuestion(question, asked));
-  let current: DistributedPlan | undefined = draft;
-  for (;;) {
-    const question = current.questions.find((one) => answerTo(one) === undefined);
-    if (question === undefined) break;
-    const key = hintKeyOf(question, environment);
-    let hint = hints?.get(key);
-    if (hint === undefined || nowMs - hint.atMs > HINT_MS) {
-      hint = { span: await resultOf(findUsefulSpan(question, whole), run), atMs: nowMs };
-      hints?.set(key, hint);
-    }
-    answers.push({ question, span: hint.span });
-    current = distribute(whole, (one) => answerTo(one)?.span ?? 'table');
-    if (current === undefined) return undefined;
-  }
-  const needed = new Set(current.questions.map((one) => answerTo(one)!));
-  const holds = async (): Promise<boolean> => {
-    for (const { question, span } of needed) {
-      const now = await resultOf(findSpan(question, whole), run);
-      if (now === span || now === 'table') continue;
-      hints?.delete(hintKeyOf(question, environment));
-      return false;
-    }
-    return true;
-  };
-  return { plan: current.plan, holds };
-}
-
-function isSameQuestion(a: TagQuestion, b: TagQuestion): boolean {
-  return (
-    a.targets === b.targets &&
-    a.tags.length === b.tags.length &&
-    a.tags.every(({ colId }, i) => colId === b.tags[i]!.colId)
-  );
-}
-
-/** Equal for the refreshes of a chart, whose time range moves but keeps its length. */
-function hintKeyOf(
-  { table, targets, tags }: TagQuestion,
-  { precision, now }: PlanEnvironment,
-): number {
-  const { fragment } = targets[0]!;
-  const { from, to } = 'scan' in fragment ? fragment.scan : { from: now, to: now };
-  const ticks = from === MIN_TIME ? 0 : timeArithmetic(precision).between(from, Math.min(to, now));
-  return crc32(serialize([table.uid, tags, fragment.filter, Math.round(Math.log2(ticks))]));
-}
-
-async function resultOf(steps: PlanSteps<TagSpan>, run: RunForPlanner): Promise<TagSpan> {
-  let step = steps.next();
-  while (step.done !== true) step = steps.next(await Promise.all(step.value.map(run)));
-  return step.value;
-}
-
 /**
- * The rows of a plan in parts. Before the first of them, the select starts over without parts if
- * its tags have changed, or if the parts, which all run at once, lacked memory or temporary space.
+ * Runs a plan that can have parts. It starts in the form that suited similar selects, and may change
+ * to the other one as long as it has returned no row.
  */
-export async function* withFallback(
-  inParts: AsyncGenerator<Batch>,
-  holds: PlanInParts['holds'],
-  startWhole: () => Promise<AsyncIterable<Batch> | Iterable<Batch>>,
+import { ErrorCode, TaosError, assert, isTooLarge, type Batch } from '@tdnode/common';
+import {
+  isSmallSourceMarker,
+  smallBytesOf,
+  targetsOfPlan,
+  type DistributedPlan,
+  type PlanTarget,
+  type QueryPlan,
+} from '@tdnode/query';
+import { planKeyOf } from './part-hints.ts';
+import { settleParts, type PartsContext } from './settle-parts.ts';
+
+/** A small result is an array. */
+export type Batches = AsyncGenerator<Batch> | readonly Batch[];
+
+/** Sees each batch of a streamed plan's targets. Returns false to drop it. */
+export type BatchWatcher = (target: PlanTarget, bytes: Uint8Array) => boolean;
+
+/** Starts a plan as it is given. */
+export type StartPlan = (plan: QueryPlan, watch?: BatchWatcher) => Promise<Batches>;
+
+/** Ends a whole plan that starts over in parts. It reaches no client. */
+const NOT_SMALL = new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
+
+export class SelectInParts {
+  readonly #whole: QueryPlan;
+  readonly #draft: DistributedPlan;
+  readonly #context: PartsContext;
+  readonly #start: StartPlan;
+  readonly #key: string;
+
+  constructor(whole: QueryPlan, draft: DistributedPlan, context: PartsContext, start: StartPlan) {
+    this.#whole = whole;
+    this.#draft = draft;
+    this.#context = context;
+    this.#start = start;
+    this.#key = planKeyOf(draft, context.environment);
+  }
+
+  start(): Promise<Batches> {
+    return this.#context.hints?.small.get(this.#key) ? this.#startAsSmall() : this.#startInParts();
+  }
+
+  /** Runs the whole plan, and starts over in parts if a source turns out to be large. */
+  async #startAsSmall(): Promise<Batches> {
+    const sent = new Map<PlanTarget, number>();
+    let isLarge = false;
+    let hasBegun = false;
+    const batches = await this.#start(this.#whole, (target, { length }) => {
+      const bytes = (sent.get(target) ?? 0) + length;
+      sent.set(target, bytes);
+      if (bytes <= smallBytesOf(target.fragment) || !this.#isSource(target)) return true;
+      this.#context.hints?.small.delete(this.#key);
+      isLarge = true;
+      if (!hasBegun) throw NOT_SMALL;
+      return true;
+    });
+    if (!('next' in batches)) return batches;
+    return withFallback(batches, {
+      isRetried: () => isLarge,
+      mayGoOn: () => (hasBegun = !isLarge),
+      startOther: () => this.#startInParts(),
+    });
+  }
+
+  #isSource({ fragment }: PlanTarget): boolean {
+    return this.#draft.gathers.some(({ targets }) =>
+      targets.some((one) => one.fragment === fragment),
+    );
+  }
+
+  /** Starts over with the whole plan if tags have changed, or if the parts, which all run at once, lack room. */
+  async #startInParts(): Promise<Batches> {
+    const parts = await settleParts(this.#whole, this.#draft, this.#context);
+    if (parts === undefined) return this.#start(this.#whole);
+    const unmarked = new Set(targetsOfPlan(parts.plan).filter(({ part }) => part !== undefined));
+    const batches = await this.#start(parts.plan, (target, bytes) => {
+      if (target.part === undefined || !isSmallSourceMarker(bytes)) return true;
+      unmarked.delete(target);
+      if (unmarked.size === 0) this.#context.hints?.small.set(this.#key, true);
+      return false;
+    });
+    assert('next' in batches, 'a plan with parts is streamed');
+    return withFallback(batches, {
+      isRetried: isTooLarge,
+      mayGoOn: parts.holds,
+      startOther: () => this.#start(this.#whole),
+    });
+  }
+}
+
+interface Fallback {
+  /** Asked about a failure before the first batch. */
+  readonly isRetried: (error: unknown) => boolean;
+  /** Asked once the first batch is there, or the end. */
+  readonly mayGoOn: () => boolean | Promise<boolean>;
+  readonly startOther: () => Promise<Batches>;
+}
+
+async function* withFallback(
+  batches: AsyncGenerator<Batch>,
+  { isRetried, mayGoOn, startOther }: Fallback,
 ): AsyncGenerator<Batch> {
   try {
-    const first = await inParts.next().catch(unlessTooLarge);
-    if (first !== undefined && (await holds())) {
+    const first = await batches.next().catch((error: unknown): undefined => {
+      if (!isRetried(error)) throw error;
+    });
+    if (first !== undefined && (await mayGoOn())) {
       if (first.done !== true) yield first.value;
-      return yield* inParts;
+      return yield* batches;
     }
   } finally {
-    await inParts.return(undefined);
+    await batches.return(undefined);
   }
-  yield* await startWhole();
+  yield* await startOther();
 }
 
-function unlessTooLarge(error: unknown): undefined {
-  if (!isTooLarge(error)) throw error;
+/** The batches of a target that a watcher lets pass. Unlike a generator, it can be closed while it waits. */
+export function watched(
+  stream: AsyncIterableIterator<Uint8Array>,
+  target: PlanTarget,
+  watch: BatchWatcher,
+): AsyncIterableIterator<Uint8Array> {
+  const next = async (): Promise<IteratorResult<Uint8Array>> => {
+    const step = await stream.next();
+    return step.done === true || watch(target, step.value) ? step : next();
+  };
+  const own = { [Symbol.asyncIterator]: () => own, next, return: () => stream.return!() };
+  return own;
 }

@@ -24,13 +24,7 @@ import {
   type Session,
   type VnodeService,
 } from '@tdnode/contracts';
-import type {
-  DistributedPlan,
-  PlanCache,
-  PlanEnvironment,
-  PlanTarget,
-  QueryPlan,
-} from '@tdnode/query';
+import type { PlanCache, PlanEnvironment, PlanTarget, QueryPlan } from '@tdnode/query';
 import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
 import { requireStillReadable } from '../access/rights.ts';
 import { emptyIfDropped } from '../catalog/dropped-vgroups.ts';
@@ -54,13 +48,15 @@ import type { ListedView } from '../system/system-table.ts';
 import { lookUpSelect, type MetadataSource } from './look-up-select.ts';
 import { notingVgroups, recheckSelect, type OpenSelect } from './recheck-select.ts';
 import { withChosenVgroups } from './select-vgroups.ts';
+import type { PartHints } from './part-hints.ts';
 import {
-  draftParts,
-  settleParts,
-  withFallback,
-  type PartsContext,
-  type SpanHints,
+  SelectInParts,
+  watched,
+  type BatchWatcher,
+  type Batches,
+  type StartPlan,
 } from './select-parts.ts';
+import { draftParts, settleParts, type PartsContext } from './settle-parts.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {
@@ -95,12 +91,13 @@ export interface SelectEnvironment extends MetadataSource {
   readonly needsOnlyColumns?: true;
   /** The plan cache. Without it, every select is planned. */
   readonly plans?: PlanCache;
-  readonly spanHints?: SpanHints;
+  /** Without it, every plan that can have parts runs with them. */
+  readonly partHints?: PartHints;
 }
 
 /** A query's result. A small one is an array, and others are streamed as the caller reads them. */
 export type SelectResult = Omit<Extract<SqlResult, { kind: 'rows' }>, 'batches'> & {
-  readonly batches: AsyncGenerator<Batch> | readonly Batch[];
+  readonly batches: Batches;
 };
 
 /** A result of more bytes is streamed, so that its account pays for it until it is read. */
@@ -191,75 +188,42 @@ async function startWithRollups(raw: QueryPlan, run: SelectRun): Promise<SelectR
   return run.warning === undefined ? result : { ...result, warning: run.warning };
 }
 
-function startPlan(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
-  const draft = draftParts(plan, run.planEnvironment);
-  return draft === undefined ? startAsGiven(plan, run) : startInParts(plan, draft, run);
-}
-
-async function startInParts(
-  whole: QueryPlan,
-  draft: DistributedPlan,
-  run: SelectRun,
-): Promise<SelectResult> {
-  const { statement, session, planEnvironment, environment, account } = run;
-  const parts = await settleParts(whole, draft, partsContextOf(run, environment.spanHints));
-  if (parts === undefined) return startAsGiven(whole, run);
-  const fragments = new QueryFragments(planEnvironment.vnodes, account);
-  const databases = (): readonly string[] => databasesOf(statement, session);
-  const batches = withFallback(
-    batchesOf(parts.plan, databases, environment, fragments, account),
-    parts.holds,
-    async () => (await startAsGiven(whole, run)).batches,
-  );
-  const { columns, precision } = whole;
+async function startPlan(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
+  const { session, planEnvironment, environment } = run;
+  const draft = draftParts(plan, planEnvironment);
+  const start: StartPlan = (one, watch) => startAsGiven(one, run, watch);
+  const batches = await (draft === undefined
+    ? start(plan)
+    : new SelectInParts(plan, draft, partsContextOf(run, environment.partHints), start).start());
+  const { columns, precision } = plan;
   const { checkRights } = planEnvironment;
   return { kind: 'rows', columns, precision, dialect: session.dialect, checkRights, batches };
 }
 
-function partsContextOf(select: SelectRun, hints: SpanHints | undefined): PartsContext {
+function partsContextOf(select: SelectRun, hints: PartHints | undefined): PartsContext {
   const { planEnvironment, environment, account } = select;
   const run: RunForPlanner = async (plan) =>
-    readForPlanner((await startAsGiven(plan, select)).batches, plan, account);
+    readForPlanner(await startAsGiven(plan, select), plan, account);
   return { environment: planEnvironment, run, hints, nowMs: environment.clock.monotonic() };
 }
 
 async function startAsGiven(
   plan: QueryPlan,
-  { statement, session, planEnvironment, environment, account }: SelectRun,
-): Promise<SelectResult> {
-  const { columns, precision } = plan;
-  const { dialect } = session;
-  const { checkRights } = planEnvironment;
+  run: SelectRun,
+  watch?: BatchWatcher,
+): Promise<Batches> {
+  const { planEnvironment, account } = run;
   const fragments = new QueryFragments(planEnvironment.vnodes, account);
   try {
     const batches = await fragments.smallResult(plan);
-    if (batches !== undefined) {
-      fragments.end();
-      const bytes = batches.reduce((sum, batch) => sum + batchBytes(batch), 0);
-      if (bytes <= ARRAY_BYTES)
-        return { kind: 'rows', columns, precision, dialect, checkRights, batches };
-      return {
-        kind: 'rows',
-        columns,
-        precision,
-        dialect,
-        checkRights,
-        batches: held(batches, bytes, account),
-      };
-    }
+    if (batches === undefined) return batchesOf(plan, run, fragments, watch);
+    fragments.end();
+    const bytes = batches.reduce((sum, batch) => sum + batchBytes(batch), 0);
+    return bytes <= ARRAY_BYTES ? batches : held(batches, bytes, account);
   } catch (error) {
     fragments.end();
     throw error;
   }
-  const databases = (): readonly string[] => databasesOf(statement, session);
-  return {
-    kind: 'rows',
-    columns,
-    precision,
-    dialect,
-    checkRights,
-    batches: batchesOf(plan, databases, environment, fragments, account),
-  };
 }
 
 function held(batches: readonly Batch[], bytes: number, account: Account): AsyncGenerator<Batch> {
@@ -478,13 +442,15 @@ const MANY_CELLS = 65_536;
 /** Starts a plan's fragments and merges their results. Leaving the loop early cancels them. */
 async function* batchesOf(
   plan: QueryPlan,
-  databases: () => readonly string[],
-  { mnode, merges }: SelectEnvironment,
+  { statement, session, environment: { mnode, merges }, account }: SelectRun,
   fragments: QueryFragments,
-  account: Account,
+  watch: BatchWatcher | undefined,
 ): AsyncGenerator<Batch> {
-  const open = (target: PlanTarget): AsyncIterable<Uint8Array> =>
-    emptyIfDropped(fragments.stream(target), target.vgId, { databases, mnode });
+  const databases = (): readonly string[] => databasesOf(statement, session);
+  const open = (target: PlanTarget): AsyncIterable<Uint8Array> => {
+    const stream = emptyIfDropped(fragments.stream(target), target.vgId, { databases, mnode });
+    return watch === undefined ? stream : watched(stream, target, watch);
+  };
   const cancel = (target: PlanTarget): void => fragments.cancel(target);
   const host = { open, cancel, account, pause: account.pause, isDue: account.isDue };
   const current = account.forcedClaim();

@@ -29,6 +29,8 @@ const MAX_SHARES = 8;
 /** A plan with parts, which is right only as long as the answers to its questions are. */
 export interface DistributedPlan {
   readonly plan: QueryPlan;
+  /** Those that have parts. */
+  readonly gathers: readonly Gather[];
   readonly questions: readonly TagQuestion[];
 }
 
@@ -37,11 +39,8 @@ export function distribute(plan: QueryPlan, lookUp: SpanLookup): DistributedPlan
   if (!hasWorkToMove(plan.root)) return undefined;
   const distributor = new Distributor(plan.precision, lookUp);
   const root = distributor.rewrite(plan.root);
-  if (distributor.parts.length === 0) return undefined;
-  return {
-    plan: { ...plan, root },
-    questions: distributor.parts.flatMap(({ questions }) => questions),
-  };
+  const { gathers, questions } = distributor;
+  return gathers.length === 0 ? undefined : { plan: { ...plan, root }, gathers, questions };
 }
 
 /** A quick test, which most short queries fail. */
@@ -49,11 +48,14 @@ function hasWorkToMove(node: PhysicalNode): boolean {
   if (node.kind === 'gather') return retainsValues(node.merge);
   if (node.kind === 'project' || (node.kind === 'limit' && node.keys.length === 0))
     return hasWorkToMove(node.input);
+  if (node.kind === 'fill' && node.roles.every(({ kind }) => kind !== 'key'))
+    return hasWorkToMove(node.input);
   return inputsOf(node).length > 0;
 }
 
 class Distributor {
-  readonly parts: Distribution[] = [];
+  readonly gathers: Gather[] = [];
+  readonly questions: TagQuestion[] = [];
   readonly #precision: Precision;
   readonly #inOrder: Demand;
 
@@ -116,7 +118,7 @@ class Distributor {
     partial?: PartialAggregate,
   ): Gather | undefined {
     if (rows === undefined || !isWorthwhile(rows, partial !== undefined)) return undefined;
-    this.parts.push(rows);
+    this.questions.push(...rows.questions);
     const { source, operators, sortedBy } = rows;
     // Sorts fill their memory and keep it until the end, all at the same time.
     const sorts = operators.some((one) => one.kind === 'sort' && one.limit === undefined);
@@ -136,6 +138,7 @@ class Distributor {
       return { vgId, fragment, part: parts.get(fragment)! };
     });
     const gather: Gather = { ...source, targets, merge: { kind: 'concat' }, columns };
+    this.gathers.push(gather);
     return sortedBy.length === 0 ? gather : { ...gather, sortedBy };
   }
 }

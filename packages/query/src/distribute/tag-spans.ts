@@ -1,13 +1,13 @@
 /** Finds out from the vnodes whether tags tell tables apart, or at least vgroups. */
 import { SqlType, ticksPerSecond } from '@tdnode/common';
 import { NO_INPUT, type Condition, type Fragment, type GroupKey } from '@tdnode/contracts';
-import { largeRowsOf } from '../logical/sizes.ts';
 import { KeyTable } from '../operators/key-table.ts';
 import type { AggregateMerge, Gather, PlanTarget, QueryPlan } from '../physical/nodes.ts';
 import type { PlanSteps } from '../plan/plan-steps.ts';
 import { ALL_TIME } from '../logical/ranges.ts';
 
-/** The most tables whose tags are compared. */
+/** The tables whose tags are compared: however few their rows are, and at most. */
+const FEW_TABLES = 256;
 const MAX_TABLES = 32_768;
 /** Comparing the tags of a table costs about as much as gathering this many rows. */
 const ROWS_PER_TABLE = 32;
@@ -28,8 +28,7 @@ type Settings = Pick<QueryPlan, 'precision' | 'memoryBudgetBytes'>;
 export function* findUsefulSpan(question: TagQuestion, settings: Settings): PlanSteps<TagSpan> {
   const [counted] = (yield [countPlan(question, settings)]) ?? [];
   const rows = Number(counted?.[0]?.[0] ?? 0);
-  if (rows < largeRowsOf(settings.memoryBudgetBytes)) return 'any';
-  const maxTables = Math.min(MAX_TABLES, Math.ceil(rows / ROWS_PER_TABLE));
+  const maxTables = Math.min(MAX_TABLES, FEW_TABLES + Math.ceil(rows / ROWS_PER_TABLE));
   const span = yield* findSpan(question, settings, maxTables);
   // One vnode would hold all rows at once, which the coordinator does as quickly.
   return span === 'vgroup' && question.targets.length === 1 ? 'any' : span;

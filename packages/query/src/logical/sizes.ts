@@ -14,14 +14,6 @@ const SELECTIVITY = 1 / 4;
 /** The rows that a group is assumed to have, and a group of whole tables. */
 const GROUP_ROWS = 10;
 const TABLE_ROWS = 1000;
-const LARGE_ROWS = 32_768;
-/** A query with little memory has fewer rows to spare: one for this many bytes. */
-const BUDGET_PER_ROW = 32_768;
-
-/** Any plan is fast enough for fewer rows than this, so it is not worth reading data to improve it. */
-export function largeRowsOf(memoryBudgetBytes: number): number {
-  return Math.min(LARGE_ROWS, memoryBudgetBytes / BUDGET_PER_ROW);
-}
 
 /**
  * A scan with only those conditions that tags and block statistics decide, so that its rows are

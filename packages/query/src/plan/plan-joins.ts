@@ -10,7 +10,7 @@ import { joinPeriodsOf } from '../logical/join-periods.ts';
 import { aggregated, inputsOf, limited, mapInputs, nodesOf } from '../logical/nodes.ts';
 import type { JoinNode, LogicalNode, ScanNode, ValuesNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
-import { SMALL_SHARE, countable, expectedRows, largeRowsOf } from '../logical/sizes.ts';
+import { SMALL_SHARE, countable, expectedRows } from '../logical/sizes.ts';
 import type { QueryPlan } from '../physical/nodes.ts';
 import { aggregateBelowJoin } from '../rules/aggregate-below-join.ts';
 import { nearTimes, overlapping, withKeys } from '../rules/filter-by-keys.ts';
@@ -21,6 +21,10 @@ import { BIGINT } from '../scalar/value-types.ts';
 import type { PlanSteps, ResultRows } from './plan-steps.ts';
 import { keepsRightRows } from '../types/metadata.ts';
 
+/** Any plan is fast enough for fewer rows, so such joins stay as they are written. */
+const LARGE_ROWS = 32_768;
+/** A query with little memory has fewer rows to spare: one for this many bytes. */
+const BUDGET_PER_ROW = 32_768;
 /** The most values of an input that is read during planning. */
 const MAX_KNOWN_VALUES = 131_072;
 /** A plan with more scans is not worth a request for each. */
@@ -43,7 +47,7 @@ export function* planJoins(
   const scans = nodesOf(node).filter((one) => one.kind === 'scan');
   if (scans.length > MAX_COUNTED_SCANS) return node;
   const sizes = yield* countRows(scans, exprs, planOf);
-  const largeRows = largeRowsOf(memoryBudgetBytes);
+  const largeRows = Math.min(LARGE_ROWS, memoryBudgetBytes / BUDGET_PER_ROW);
   if (sizes === undefined) return node;
   if (![...sizes.values()].some((rows) => rows >= largeRows) && !readsRollups(node)) return node;
   return yield* new JoinPlanner(sizes, { largeRows, exprs, planOf, pushFilters }).plan(

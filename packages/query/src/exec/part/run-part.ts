@@ -8,6 +8,7 @@ import type { PlanPart } from '@tdnode/contracts';
 import { QueryMemory } from '../host/query-memory.ts';
 import { PLAN_ENDED } from '../run-plan.ts';
 import { partResults } from './part-results.ts';
+import { smallBytesOf, smallSourceMarker } from './small-source.ts';
 
 /** The bytes of input, or of results, at which the other side gets its turn. */
 const TURN_BYTES = 256 * 1024;
@@ -35,6 +36,8 @@ export function* runPart(
 ): Generator<Uint8Array | AsyncSlice | undefined> {
   const run = new PartRun(part, source, services);
   try {
+    if (part.source.kind !== 'counted' && (yield* run.endsWithin(smallBytesOf(part.source))))
+      yield smallSourceMarker();
     while (!run.isDone) {
       while (run.needsInput) if (!run.readSource()) yield undefined;
       yield run.slice;
@@ -93,6 +96,16 @@ class PartRun {
   /** Whether the next batch is there, or it is known that there is none. */
   get #hasInput(): boolean {
     return this.#queue.length > this.#heldBack || this.#hasSourceEnded;
+  }
+
+  /** Before the first slice: reads ahead to find out whether the source has at most this many bytes. */
+  *endsWithin(maxBytes: number): Generator<undefined, boolean> {
+    for (;;) {
+      this.readSource();
+      if (this.#queue.reduce((sum, { length }) => sum + length, 0) > maxBytes) return false;
+      if (this.#hasSourceEnded) return true;
+      yield undefined;
+    }
   }
 
   /** Runs the source for one time slice at most. Returns whether the operators can go on. */

@@ -1,0 +1,27 @@
+/**
+ * A part whose source is small first sends a marker: a batch without rows or columns. Its operators
+ * would have cost less at the coordinator, which can then leave similar plans whole.
+ */
+import { decodeBatch, encodeBatch } from '@tdnode/common';
+import type { Fragment } from '@tdnode/contracts';
+
+/** Sending and starting a part costs about as much as operators spend on this many bytes. */
+const SMALL_BYTES = 64 * 1024;
+const SHARE_OF_BUDGET = 1 / 512;
+
+/** The most bytes that a small source produces. */
+export function smallBytesOf({ memoryBudgetBytes }: Fragment): number {
+  return Math.min(SMALL_BYTES, memoryBudgetBytes * SHARE_OF_BUDGET);
+}
+
+/** Each call returns a new buffer, since ownership of a batch is transferred. */
+export function smallSourceMarker(): Uint8Array {
+  return encodeBatch({ rows: 0, columns: [] });
+}
+
+const { length } = smallSourceMarker();
+
+/** Whether a batch of a part is the marker. */
+export function isSmallSourceMarker(bytes: Uint8Array): boolean {
+  return bytes.length === length && decodeBatch(bytes).rows === 0;
+}
