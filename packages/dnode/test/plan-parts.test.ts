@@ -18,6 +18,7 @@ const QUERIES = [
   jumpsBy('dev'),
   'select site, sum(x) from (select site, max(v) as x from m partition by tbname, site interval(5s)) group by site',
   'select tbname, percentile(v, 50) from m partition by tbname',
+  "select median(v) filter (where tbname = 't1'), median(v) filter (where tbname = 't9') from m",
   'select sum(m.v * t.price) from m left asof join tariff t on m.ts >= t.ts',
 ];
 

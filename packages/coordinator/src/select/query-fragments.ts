@@ -46,7 +46,9 @@ export class QueryFragments {
    */
   async smallResult(plan: QueryPlan): Promise<ReturnType<typeof mergeSynchronously>> {
     if (!canMergeSynchronously(plan)) return undefined;
-    const streams = targetsOfPlan(plan).map((target) => this.stream(target));
+    const targets = targetsOfPlan(plan);
+    if (targets.some(({ part }) => part !== undefined)) return undefined;
+    const streams = targets.map((target) => this.stream(target));
     const parts: (readonly Uint8Array[])[] = [];
     for (const stream of streams) {
       const part = await stream.atOnce?.();

@@ -39,9 +39,7 @@ export function canMergeSynchronously({ root }: QueryPlan): boolean {
   if (node.kind === 'pivot') return isSmallPivot(node);
   return node.kind === 'values'
     ? node.rows.length <= MAX_ROWS
-    : node.kind === 'gather' &&
-        node.merge.kind !== 'ordered' &&
-        node.targets[0]?.part === undefined;
+    : node.kind === 'gather' && node.merge.kind !== 'ordered';
 }
 
 /**
