@@ -1,13 +1,15 @@
 /** Derives the distribution of a node's rows. It has one if every operator below it keeps vgroups apart. */
-import { batchBytes } from '@tdnode/common';
+import { batchBytes, timeArithmetic } from '@tdnode/common';
 import type { PartOperator, Program, SentRows } from '@tdnode/contracts';
 import {
   followsAppearance,
   keyPositionsOf,
+  retainsValues,
   takesRowsAsGiven,
 } from '../physical/aggregate-shape.ts';
 import type {
   Aggregate,
+  Fill,
   Gather,
   HashJoin,
   Partitioning,
@@ -22,10 +24,14 @@ import { keepsRightRows } from '../types/metadata.ts';
 import { spanOfKeys, tableKeyOf, type Distribution } from './distribution.ts';
 import { groupOrderOf, groupsInOrder, orderOfTables } from './groups.ts';
 import type { SpanLookup, TagSpan } from './tag-spans.ts';
-import { retainsValues } from './worthwhile.ts';
+import { windowCutter } from '../operators/window.ts';
+import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 
 /** The most bytes of a join's small side that are sent to the vgroups. */
 const MAX_SENT_BYTES = 4 * 1024 * 1024;
+
+/** A group is filled without a pause, for which writes would wait. */
+const MAX_FILLED_WINDOWS = 600_000;
 
 /** What the operator above a node needs. */
 export interface Demand {
@@ -162,6 +168,7 @@ function ofGroupOperator(
     const countsGroups = node.groups.limit !== undefined || node.groups.offset > 0;
     return countsGroups && !isAlone ? undefined : followedBy(input, node, all, () => node);
   }
+  if (!hasFewWindows(node)) return undefined;
   // An open range ends with the last row of any group.
   if (
     (node.range.isOpen && !isAlone) ||
@@ -170,6 +177,14 @@ function ofGroupOperator(
     return undefined;
   const passed = all.map((at) => (keys.includes(at) ? at : undefined));
   return followedBy(input, node, passed, () => node);
+}
+
+function hasFewWindows({ window, range: { from, to } }: Pick<Fill, 'window' | 'range'>): boolean {
+  if (from === MIN_TIME || to === MAX_TIME || from > to) return false;
+  const times = timeArithmetic(window.precision);
+  const windows = windowCutter(window);
+  const start = windows.first(from);
+  return times.between(from, to) <= MAX_FILLED_WINDOWS * times.between(start, windows.next(start));
 }
 
 /** With a limit, the result has the first rows of each vgroup. */

@@ -1,6 +1,7 @@
 import { ScratchDisk, SqlType, seededRandom, timeArithmetic } from '@tdnode/common';
 import { MemoryFileSystem, assertNothingOpen, isFull } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
+import { Level } from '@tdnode/contracts';
 import { PartsRunner } from '../../test/parts.ts';
 import { NOW, column, text, type World } from '../../test/world.ts';
 import { explainPlan } from '../physical/explain.ts';
@@ -198,4 +199,12 @@ test.each([
   expect(rows.join()).toBe((await roomy.rows(await roomy.plan(sql))).join());
   expect(fs.exists('/spill')).toBe(true);
   assertNothingOpen(fs);
+});
+
+test('the values of a percentile by table need memory for only a few tables', async () => {
+  const sql = 'select tbname, percentile(v, 30), count(distinct k) from st group by tbname';
+  const tight = new PartsRunner(worldOf(1, 1, 8000, { memoryBudgetBytes: 400_000 }));
+  const earlier = new PartsRunner(worldOf(1, 1, 8000, { featureLevel: Level.planParts - 1 }));
+  const rows = await tight.rows((await tight.distribute(await tight.plan(sql)))!);
+  expect(rows).toEqual(await earlier.rows(await earlier.plan(sql)));
 });

@@ -19,8 +19,9 @@ import type { RowLimit } from '../types/metadata.ts';
 import { distributionOf, ofSort, type Demand } from './derive.ts';
 import type { Distribution } from './distribution.ts';
 import type { SpanLookup, TagQuestion } from './tag-spans.ts';
-import { isWorthwhile, retainsValues } from './worthwhile.ts';
+import { isWorthwhile } from './worthwhile.ts';
 import { splitAggregate } from './split-aggregate.ts';
+import { retainsValues } from '../physical/aggregate-shape.ts';
 
 const NO_LIMIT: RowLimit = { limit: undefined, offset: 0 };
 /** Beyond this many, the sorts of a plan's parts would get too little memory each to be efficient. */

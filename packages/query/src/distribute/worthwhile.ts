@@ -1,17 +1,7 @@
 /** Whether a part saves more than it costs. Without one, a short query has the coordinator's fast path. */
-import type { Merge, PartOperator } from '@tdnode/contracts';
-import { findFunction } from '../functions/table.ts';
+import type { PartOperator } from '@tdnode/contracts';
 import type { Distribution } from './distribution.ts';
-
-/** Whether partial states grow with their rows, as those of `percentile` do. */
-export function retainsValues(merge: Merge): boolean {
-  if (merge.kind !== 'aggregate') return false;
-  return merge.shape.functions.some((call) => {
-    const definition = findFunction(call.name)!;
-    if (definition.family !== 'aggregate' || definition.resultOf !== undefined) return false;
-    return definition.create(call).heldBytes !== undefined;
-  });
-}
+import { retainsValues } from '../physical/aggregate-shape.ts';
 
 /** `isAggregated`: the part ends with a partial aggregate. */
 export function isWorthwhile(

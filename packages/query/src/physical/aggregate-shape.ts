@@ -6,6 +6,7 @@ import {
   TIME_INPUT,
   type FunctionCall,
   type GroupKey,
+  type Merge,
   type Window,
 } from '@tdnode/contracts';
 import { findFunction } from '../functions/table.ts';
@@ -55,6 +56,16 @@ export function takesRowsAsGiven({ functions }: AggregateShape): boolean {
     const definition = findFunction(name)!;
     if (tracksRow && isStringType(type)) return false;
     return definition.family === 'aggregate' && ignoresOrder(definition);
+  });
+}
+
+/** Whether partial states grow with their rows, as those of `percentile` do. */
+export function retainsValues(merge: Merge): boolean {
+  if (merge.kind !== 'aggregate') return false;
+  return merge.shape.functions.some((call) => {
+    const definition = findFunction(call.name)!;
+    if (definition.family !== 'aggregate' || definition.resultOf !== undefined) return false;
+    return definition.create(call).heldBytes !== undefined;
   });
 }
 

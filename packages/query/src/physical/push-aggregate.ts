@@ -1,5 +1,5 @@
 /** An aggregate over a scan runs in the vnodes, which send partial states. */
-import type { AggregateFragment, Window } from '@tdnode/contracts';
+import { BUILD_LEVEL, Level, type AggregateFragment, type Window } from '@tdnode/contracts';
 import { ignoresOrder } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
 import { fieldsIn, type Expr } from '../logical/expr.ts';
@@ -7,9 +7,14 @@ import type { AggregateCall, AggregateNode, ScanNode } from '../logical/nodes.ts
 import { fieldOfScan, separatesTables } from '../logical/properties.ts';
 import { isIntervalWindow, windowCutter } from '../operators/window.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
-import { aggregateMergeOf, neededCalls, needsWholeGroups } from './aggregate-shape.ts';
+import {
+  aggregateMergeOf,
+  neededCalls,
+  needsWholeGroups,
+  retainsValues,
+} from './aggregate-shape.ts';
 import { gathered, overFields, selectorOf, type PushDown } from './lowering.ts';
-import type { AggregateShape } from './nodes.ts';
+import type { AggregateMerge } from './nodes.ts';
 import { openScan } from './push-scan.ts';
 
 export const pushAggregate: PushDown = (node, wanted, lowering) => {
@@ -32,7 +37,7 @@ export const pushAggregate: PushDown = (node, wanted, lowering) => {
       windowLimit,
       interp,
       lookBack: lookBack && { from: filter.from, heldTo: lookBack.heldTo },
-      pieces: piecesOf(node, scan, merge.shape, lowering.environment),
+      pieces: piecesOf(node, scan, merge, lowering.environment),
       ...merge.shape,
     };
     return gathered(scan, fragment, merge, fields, lowering);
@@ -43,9 +48,11 @@ export const pushAggregate: PushDown = (node, wanted, lowering) => {
 function piecesOf(
   { order, interp, lookBack, windowLimit }: AggregateNode,
   { table }: ScanNode,
-  { groupBy, window, functions }: AggregateShape,
+  merge: AggregateMerge,
   environment: PlanEnvironment,
 ): NonNullable<AggregateFragment['pieces']> {
+  const { groupBy, window, functions } = merge.shape;
+  const { featureLevel = BUILD_LEVEL } = environment;
   const isOneTable = table.kind !== 'stable';
   const vgroups = isOneTable ? 1 : Math.max(1, environment.vgroups(table.db).length);
   const isByTags = groupBy.every(({ kind }) => kind !== 'column');
@@ -65,10 +72,18 @@ function piecesOf(
     order.groups !== 'appearance' &&
     (window ?? interp ?? lookBack) === undefined &&
     functions.every(({ name }) => findFunction(name)!.resultOf !== undefined);
+  // The values of a few tables at a time are then turned into results.
+  const streamsValues =
+    isByTable &&
+    !isOneTable &&
+    (window ?? interp ?? lookBack) === undefined &&
+    featureLevel >= Level.planParts &&
+    retainsValues(merge);
   const direction = order.groups === 'descending' ? 'descending' : 'ascending';
   return {
     bytes: environment.memoryBudgetBytes / vgroups,
-    order: sortsGroups || (isByTable && hasAscendingWindows) ? direction : undefined,
+    order:
+      sortsGroups || streamsValues || (isByTable && hasAscendingWindows) ? direction : undefined,
   };
 }
 

@@ -19,6 +19,7 @@ import { BLOCK_UNITS, STEP_UNITS, Slice } from '../host/slice.ts';
 import { tablesOfFragment, type FilteredTable } from '../scan/table-list.ts';
 import { STEP_TABLES, TableSet, setsOfFragment } from '../scan/table-sets.ts';
 import { tablesByKey } from '../aggregate/tables-by-key.ts';
+import { findFunction } from '../../functions/table.ts';
 
 /** Fewer tables do not pay for the setup of a scan in batches. */
 const MIN_BATCH_TABLES = 16;
@@ -37,13 +38,21 @@ export function* runAggregate(
 ): Generator<Uint8Array | undefined> {
   const context = newContext(fragment, scan, memory);
   const order = fragment.pieces?.order;
-  const isByKey = order !== undefined && fragment.window !== undefined;
+  const isByKey = order !== undefined && !sortsAtEnd(fragment);
   yield* isByKey ? runByKey(context, memory) : runByTid(context);
   const { run, hasSentPiece } = context;
-  const canSort = order !== undefined && fragment.window === undefined && !hasSentPiece;
+  const canSort = order !== undefined && !isByKey && !hasSentPiece;
   yield* canSort && run.groups.slots > FEW_GROUPS
     ? emitInOrder(run, order)
     : emitPartials(run, hasSentPiece);
+}
+
+/** Whether each group has one small state, so that all can be put in order at the end. */
+function sortsAtEnd({ window, functions }: AggregateFragment): boolean {
+  return (
+    window === undefined &&
+    functions.every(({ name }) => findFunction(name)!.resultOf !== undefined)
+  );
 }
 
 /** Reads the tables in the order of their groups, if that is cheap, so that every piece of states is in order. */

@@ -25,8 +25,9 @@ import { SpilledSets } from '../rows/spilled-sets.ts';
 
 /** The share of the query's budget that slots may take before they spill. Other operators need memory too. */
 const SHARE_IN_MEMORY = 3 / 4;
-/** The slots, and the share of the budget, at which ordered states are turned into results. */
+/** The slots, the bytes, and the share of the budget, at which ordered states are turned into results. */
 const SLOTS_AT_ONCE = 8192;
+const BYTES_AT_ONCE = 4 * 1024 * 1024;
 const SHARE_AT_ONCE = 1 / 8;
 /** Merging a batch cannot be interrupted to spill, so it has at most one row for this much of the budget. */
 const BUDGET_BYTES_PER_ROW = 2048;
@@ -185,7 +186,7 @@ class Merging {
     const together = new RowOrder(
       linksWindows(this.#merge) ? keys.slice(0, this.#merge.shape.groupBy.length) : keys,
     );
-    const maxBytes = this.#host.memory.budgetBytes * SHARE_AT_ONCE;
+    const maxBytes = Math.min(BYTES_AT_ONCE, this.#host.memory.budgetBytes * SHARE_AT_ONCE);
     let last: Batch | undefined;
     let isFull = false;
     for await (const [batch, next] of withNext(this.#withinBudget(partials))) {
