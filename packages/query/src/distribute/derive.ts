@@ -31,7 +31,7 @@ import { MAX_TIME, MIN_TIME } from '../types/all-time.ts';
 const MAX_SENT_BYTES = 4 * 1024 * 1024;
 
 /** A group is filled without a pause, for which writes would wait. */
-const MAX_FILLED_WINDOWS = 600_000;
+const MAX_FILLED_WINDOWS = 131_072;
 
 /** What the operator above a node needs. */
 export interface Demand {
@@ -207,7 +207,19 @@ function tableByTable(
   if (partitioning.contiguous.length > 0 || input.span !== 'table' || !input.isByTable)
     return partitioning;
   const contiguous = partitioning.keys.filter((at) => input.tableKeys[at] !== undefined);
-  return { ...partitioning, contiguous };
+  const isArranged =
+    contiguous.length === partitioning.keys.length && isOrderOfScan(partitioning.order, input);
+  return { ...partitioning, contiguous, isArranged };
+}
+
+/** Whether these are the rows of a scan, which has each table in this order. */
+function isOrderOfScan(order: readonly SortColumn[], { source, operators }: Distribution): boolean {
+  const { fragment } = source.targets[0]!;
+  if (fragment.kind !== 'rows' || operators.length > 0) return false;
+  return order.every(
+    ({ column, descending }) =>
+      fragment.outputs[column]!.kind === 'time' && descending === fragment.descending,
+  );
 }
 
 function ofWindow(

@@ -189,6 +189,7 @@ test.each([
 test.each([
   'select sum(x * v) from (select v, rank() over (partition by tbname order by v) as x from st)',
   'select sum(x * v) from (select v, sum(k) over (partition by rack order by ts) as x from st)',
+  'select sum(x * v) from (select v, sum(k) over (partition by dev order by ts) as x from st)',
   'select ts, dev from st order by v, k',
 ])('a part spills, and closes its files: %s', async (sql) => {
   const fs = new MemoryFileSystem();

@@ -26,6 +26,8 @@ import { retainsValues } from '../physical/aggregate-shape.ts';
 const NO_LIMIT: RowLimit = { limit: undefined, offset: 0 };
 /** Beyond this many, the sorts of a plan's parts would get too little memory each to be efficient. */
 const MAX_SHARES = 8;
+/** A sort that keeps no more rows needs little memory. */
+const FEW_TOP_ROWS = 32_768;
 
 /** A plan with parts, which is right only as long as the answers to its questions are. */
 export interface DistributedPlan {
@@ -122,7 +124,9 @@ class Distributor {
     this.questions.push(...rows.questions);
     const { source, operators, sortedBy } = rows;
     // Sorts fill their memory and keep it until the end, all at the same time.
-    const sorts = operators.some((one) => one.kind === 'sort' && one.limit === undefined);
+    const sorts = operators.some(
+      (one) => one.kind === 'sort' && (one.limit ?? Infinity) > FEW_TOP_ROWS,
+    );
     const common = {
       kind: 'part',
       merge: source.merge,

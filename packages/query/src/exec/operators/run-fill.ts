@@ -51,8 +51,12 @@ export async function* runFill(
   const claim = memory.claim();
   const held: Batch[] = [];
   for await (let batch of input) {
-    let cut = claim.bytes < Math.min(pieceBytes, MAX_PIECE_BYTES) ? batch.rows : 0;
-    while (cut < batch.rows && !groups.startsRun(held.at(-1), batch, cut)) cut++;
+    const last = held.at(-1);
+    const isFull = claim.bytes >= Math.min(pieceBytes, MAX_PIECE_BYTES);
+    const endsGroup =
+      last !== undefined && groups.compare(last, last.rows - 1, batch, batch.rows - 1) !== 0;
+    let cut = isFull && endsGroup ? 0 : batch.rows;
+    while (cut < batch.rows && !groups.startsRun(last, batch, cut)) cut++;
     if (cut < batch.rows) {
       yield* fillRows(node, [...held.splice(0), sliceBatch(batch, 0, cut)], memory, expect);
       claim.set(0);

@@ -14,6 +14,8 @@ import { WindowCall } from './window-call.ts';
 const SHARE_OF_PARTITION = 1 / 2;
 /** The same, once there was no memory for the results. */
 const SHARE_OF_SMALL_PARTITION = 1 / 32;
+/** A longer partition is taken in overlapping pieces, if that needs no sort. */
+const STREAMED_ROWS = 4 * PIECE_ROWS;
 
 type Piece = Partitions | StoredPartition;
 
@@ -39,11 +41,12 @@ export function runWindowFunctions(
       ? storingLargePartitions(sorted, node, host.memory.budgetBytes * SHARE_OF_PARTITION, host)
       : overlappingPieces(sorted, node, reach, host);
   const canSplit = canBePaged || reach !== undefined;
+  const streams = reach !== undefined && node.partitioning.isArranged;
   const pieces = partitionsOf(
     input,
     node.input.columns,
     node.partitioning,
-    host,
+    streams ? { ...host, maxRowsAtOnce: STREAMED_ROWS } : host,
     canSplit ? split : undefined,
   );
   return resultsOf(pieces, { node, calls, host, claim: host.memory.claim() }, canBePaged);
