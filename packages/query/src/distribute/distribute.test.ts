@@ -209,3 +209,18 @@ test('the values of a percentile by table need memory for only a few tables', as
   const rows = await tight.rows((await tight.distribute(await tight.plan(sql)))!);
   expect(rows).toEqual(await earlier.rows(await earlier.plan(sql)));
 });
+
+test('a long table passes through a bounded frame in pieces', async () => {
+  const world = worldOf(1, 1, 1, { memoryBudgetBytes: 16 << 20 });
+  const rows = Array.from({ length: 400_000 }, (_, i) => ({ ts: START_MS + i, values: [i, 0] }));
+  const tables = world.tables.with(1, { ...world.tables[1], rows }).slice(1);
+  const runner = new PartsRunner({
+    ...world,
+    tables,
+    options: { ...world.options, blockRows: 4096 },
+  });
+  const plan = await runner.plan(
+    'select count(d), sum(d) from (select v - lag(v, 2) over (partition by dev order by ts) as d from st)',
+  );
+  expect(await runner.rows((await runner.distribute(plan))!)).toEqual([[399_998, 799_996]]);
+});

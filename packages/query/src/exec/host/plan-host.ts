@@ -11,8 +11,6 @@ export interface RunningHost extends PlanHost {
   readonly memory: QueryMemory;
   /** For a part: the rows of its source. */
   readonly source?: () => AsyncIterable<Batch>;
-  /** Operators take more rows than this in pieces or from disk, since they cannot pause within a column. Default: no limit. */
-  readonly maxRowsAtOnce?: number;
 }
 
 /** The services that `runPlan` needs. */

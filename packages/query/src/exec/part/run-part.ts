@@ -12,8 +12,6 @@ import { smallBytesOf, smallSourceMarker } from './small-source.ts';
 
 /** The bytes of input, or of results, at which the other side gets its turn. */
 const TURN_BYTES = 256 * 1024;
-/** One pass over a column of this many rows takes about as long as a garbage collection. */
-const MAX_ROWS_AT_ONCE = 1024 * 1024;
 
 /** A time slice that runs as microtasks, and ends soon after `isDue` is true. It never rejects. */
 export type AsyncSlice = (isDue: () => boolean) => Promise<void>;
@@ -79,7 +77,6 @@ class PartRun {
       memory: this.#memory,
       pause: () => this.#wait('paused'),
       isDue: () => this.#isDue(),
-      maxRowsAtOnce: MAX_ROWS_AT_ONCE,
       ...(scratch && { newFile: () => scratch.newFile(account) }),
     });
     void this.#collect(results);

@@ -49,23 +49,26 @@ export function bytesToArrange(batch: Batch): number {
 }
 
 /**
- * Yields the partitions of the input, several at a time. If memory is short, `split` gets the
- * remaining rows, sorted.
+ * Yields the partitions of the input, several at a time. If memory is short, or more than `maxRows`
+ * wait, `split` gets the remaining rows, sorted.
  */
 export async function* partitionsOf<Piece = never>(
   input: AsyncIterable<Batch>,
   columns: readonly PlanColumn[],
   partitioning: Partitioning,
   host: RunningHost,
-  split?: (sorted: AsyncIterable<Batch>) => AsyncIterable<Piece>,
+  splitter?: {
+    readonly split: (sorted: AsyncIterable<Batch>) => AsyncIterable<Piece>;
+    readonly maxRows: number;
+  },
 ): AsyncGenerator<Partitions | Piece> {
   const { keys, order, contiguous, isArranged } = partitioning;
+  const { split, maxRows = Infinity } = splitter ?? {};
   const source = input[Symbol.asyncIterator]();
   const claim = host.memory.claim();
   const canSpill = split !== undefined || (keys.length > 0 && contiguous.length === 0);
   const maxBytes =
     host.newFile === undefined ? Infinity : host.memory.budgetBytes * SHARE_IN_MEMORY;
-  const maxRows = host.newFile === undefined ? Infinity : (host.maxRowsAtOnce ?? Infinity);
   let held: Batch[] = [];
   let [rows, bytes] = [0, 0];
   try {
@@ -163,6 +166,7 @@ export async function arrange(
     asGiven === undefined
       ? byGroup(await groupsOfRows(vectors, count, groups, pauseIfLarge), groups.count)
       : { bounds: asGiven.bounds, selection: ascending(count) };
+  await pauseIfLarge();
   if (order.length > 0) await sortPartitions(rows, order, bounds, selection, pause);
   for (const [at, vector] of columns.entries()) {
     // Rows that stay within their partitions keep their keys, except for the sign of a zero.

@@ -33,11 +33,11 @@ export interface Sorting extends RowShape {
 export async function* sortRows(
   rows: AsyncIterable<Batch>,
   sorting: Sorting,
-  host: Pick<RunningHost, 'pause' | 'memory' | 'newFile' | 'expect' | 'maxRowsAtOnce'>,
+  host: Pick<RunningHost, 'pause' | 'memory' | 'newFile' | 'expect'>,
 ): AsyncGenerator<Batch> {
   const { types, limit } = sorting;
   if (limit === 0) return;
-  const { memory, newFile, pause, maxRowsAtOnce = Infinity } = host;
+  const { memory, newFile, pause } = host;
   const size = batchRows(types.length);
   const maxRows = limit ?? Infinity;
   const buffer = new SortBuffer(sorting);
@@ -50,11 +50,7 @@ export async function* sortRows(
       if (top === undefined) buffer.add(batch);
       else await addFirst(batch, buffer, top, pause);
       if (runs === undefined) claimOrSpill(claim, buffer.bytes, host);
-      else if (
-        buffer.bytes > memoryBytes ||
-        buffer.rows > maxRowsAtOnce ||
-        !claim.trySet(buffer.bytes)
-      ) {
+      else if (buffer.bytes > memoryBytes || !claim.trySet(buffer.bytes)) {
         await runs.add(buffer, maxRows);
         claim.set(0);
       }

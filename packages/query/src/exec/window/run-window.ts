@@ -46,8 +46,8 @@ export function runWindowFunctions(
     input,
     node.input.columns,
     node.partitioning,
-    streams ? { ...host, maxRowsAtOnce: STREAMED_ROWS } : host,
-    canSplit ? split : undefined,
+    host,
+    canSplit ? { split, maxRows: streams ? STREAMED_ROWS : Infinity } : undefined,
   );
   return resultsOf(pieces, { node, calls, host, claim: host.memory.claim() }, canBePaged);
 }

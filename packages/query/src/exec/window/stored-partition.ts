@@ -78,7 +78,6 @@ export async function* storingLargePartitions(
 ): AsyncGenerator<Partitions | StoredPartition> {
   const claim = host.memory.claim();
   const held: Batch[] = [];
-  let heldRows = 0;
   let stored: StoredPartition | undefined;
   try {
     for await (const part of partsOf(sorted, partitioning.keys)) {
@@ -88,14 +87,11 @@ export async function* storingLargePartitions(
         yield stored ?? (await arrange(held, input.columns, partitioning, host));
         stored?.close();
         stored = undefined;
-        heldRows = 0;
         claim.set(0);
       } else {
         held.push(part.rows);
         const bytes = claim.bytes + bytesToArrange(part.rows);
-        heldRows += part.rows.rows;
-        const isSmall = bytes <= maxBytes && heldRows <= (host.maxRowsAtOnce ?? Infinity);
-        if (stored === undefined && isSmall && claim.trySet(bytes)) continue;
+        if (stored === undefined && bytes <= maxBytes && claim.trySet(bytes)) continue;
         stored ??= new StoredPartition(partitioning.order, host);
         for (const batch of held.splice(0)) stored.add(batch);
         claim.set(0);

@@ -75,8 +75,11 @@ export class WindowCall {
     const type = this.#type;
     const args = this.#written.args.map((at) => batch.columns[at]!);
     if (this.#own !== undefined) return this.#own.evaluate({ rows, args, parameters, frame, type });
-    if (!this.#isSeries)
-      return yield* framedAggregate(this.#call, args[0], rows.frames(frame), type);
+    if (!this.#isSeries) {
+      const frames = rows.frames(frame);
+      if (rows.count > PIECE_ROWS) yield rows.count * 8;
+      return yield* framedAggregate(this.#call, args[0], frames, type);
+    }
     const { bounds, count } = rows;
     const times = this.#timesOf(batch);
     const builder = new ColumnBuilder(count, type);
