@@ -43,7 +43,12 @@ export interface TableRow extends Row {
 }
 
 /** A statement that can be undone, with what has not returned yet. */
-export type Change = { readonly id: number; wasTried: boolean } & Effect;
+export type Change = {
+  readonly id: number;
+  /** The child table that it names, if any. */
+  readonly named: Table | undefined;
+  wasTried: boolean;
+} & Effect;
 
 export type Effect =
   | { readonly kind: 'delete'; rows: TableRow[]; readonly marks: readonly Mark[] }

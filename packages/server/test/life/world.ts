@@ -78,15 +78,16 @@ export class World {
     return this.read(text);
   }
 
-  /** Runs a statement that can be undone. */
-  async change(text: string, effect: Effect): Promise<void> {
+  /** Runs a statement that can be undone. `table` is the one that it names. */
+  async change(text: string, effect: Effect, table = 'm'): Promise<void> {
     await this.run(text);
     const listed = (await this.list('show dropped')).find(({ sql }) => sql === text);
     const id = Number(listed?.['id'] ?? 0);
     // A statement that finds no rows is not listed.
     if (id <= this.#lastChangeId) return;
     this.#lastChangeId = id;
-    this.reference.changes.add({ id, wasTried: false, ...effect });
+    const named = this.reference.lastNamed(table);
+    this.reference.changes.add({ id, named, wasTried: false, ...effect });
   }
 
   /** Times are numbers. */

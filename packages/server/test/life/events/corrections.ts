@@ -44,7 +44,7 @@ async function deleteTimes(world: World, target: Target, span: Span): Promise<vo
   const rows = rowsIn(target.kind === 'all' ? reached : target.tables, span);
   const marks = span.from === span.to ? [] : markRange(world, target, span);
   const text = `delete from ${target.name} ${target.where} ${conditionOf(span)}`;
-  await world.change(text, { kind: 'delete', rows, marks });
+  await world.change(text, { kind: 'delete', rows, marks }, target.name);
   for (const { table, ts } of rows) table.rows.delete(ts);
 }
 
@@ -63,7 +63,7 @@ export const CORRECTIONS = {
     const added = 1 + dice.below(30);
     const rows = rowsIn(tables, span);
     const text = `update ${name} set v = v + ${added} ${where} ${conditionOf(span)}`;
-    await world.change(text, { kind: 'update', rows, added });
+    await world.change(text, { kind: 'update', rows, added }, name);
     for (const row of rows) world.reference.put(row.table, { ...row, v: row.v + added });
   }),
   deleteByValue: onTarget(3, async (world, { name, where, tables }, dice) => {
@@ -71,7 +71,7 @@ export const CORRECTIONS = {
     const least = dice.below(60);
     const rows = rowsIn(tables, span).filter(({ v }) => v >= least);
     const text = `delete from ${name} ${where} ${conditionOf(span)} and v >= ${least}`;
-    await world.change(text, { kind: 'delete', rows, marks: [] });
+    await world.change(text, { kind: 'delete', rows, marks: [] }, name);
     for (const { table, ts } of rows) table.rows.delete(ts);
   }),
   deleteTime: onTarget(3, (world, target, dice) => {

@@ -21,9 +21,10 @@ function onChange(
   };
 }
 
-/** A dropped column must return first. The reference does not know which expired rows are removed. */
+/** A dropped column or table must return first. The reference does not know which expired rows are removed. */
 function canUndo(change: Change, { spare, recentFrom }: Reference): boolean {
   if (change.kind === 'column' || change.kind === 'tags') return true;
+  if (change.named !== undefined && change.named.state !== 'live') return false;
   return spare.state !== 'dropped' && change.rows.every(({ ts }) => ts >= recentFrom);
 }
 
@@ -83,5 +84,5 @@ export const UNDOS = {
     (change, reference) => change.wasTried && canUndo(change, reference),
     undo,
   ),
-  purgeChange: onChange(1, ({ wasTried }) => !wasTried, purge),
+  purgeChange: onChange(1, ({ wasTried, named }) => !wasTried && named?.state !== 'purged', purge),
 };
