@@ -17,6 +17,7 @@ const MAX_KEY_LENGTH = 256;
 /** The parts of an `and` or `or` that a key describes. */
 const DESCRIBED_PARTS = 3;
 
+/** The hints of one thread. */
 export class PartHints {
   /** By `planKeyOf`: the plans whose parts all had small sources. */
   readonly small = new BoundedCache<string, true>(MAX_HINTS);
@@ -26,6 +27,7 @@ export class PartHints {
   );
 }
 
+/** Equal for plans with similar parts. */
 export function planKeyOf({ gathers }: DistributedPlan, environment: PlanEnvironment): string {
   const keys = gathers.map((gather) => {
     const { operators, columns } = gather.targets[0]!.part!;
@@ -34,6 +36,7 @@ export function planKeyOf({ gathers }: DistributedPlan, environment: PlanEnviron
   return keys.join().slice(0, MAX_KEY_LENGTH);
 }
 
+/** Equal for questions about the same tags of similar reads. */
 export function questionKeyOf(question: TagQuestion, environment: PlanEnvironment): string {
   const tags = question.tags.map(({ colId }) => colId).join();
   return `${tags} ${readKeyOf(question, environment)}`.slice(0, MAX_KEY_LENGTH);

@@ -26,6 +26,7 @@ export type StartPlan = (plan: QueryPlan, watch?: BatchWatcher) => Promise<Batch
 /** Ends a whole plan that starts over in parts. It reaches no client. */
 const NOT_SMALL = new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
 
+/** One execution of such a plan. */
 export class SelectInParts {
   readonly #whole: QueryPlan;
   readonly #draft: DistributedPlan;
