@@ -202,13 +202,17 @@ test.each([
   assertNothingOpen(fs);
 });
 
-test('the values of a percentile by table need memory for only a few tables', async () => {
-  const sql = 'select tbname, percentile(v, 30), count(distinct k) from st group by tbname';
-  const tight = new PartsRunner(worldOf(1, 1, 8000, { memoryBudgetBytes: 400_000 }));
-  const earlier = new PartsRunner(worldOf(1, 1, 8000, { featureLevel: Level.planParts - 1 }));
-  const rows = await tight.rows((await tight.distribute(await tight.plan(sql)))!);
-  expect(rows).toEqual(await earlier.rows(await earlier.plan(sql)));
-});
+test.each([400_000, 64 << 20])(
+  'percentiles are computed table by table in %i bytes',
+  async (memoryBudgetBytes) => {
+    const sql =
+      'select tbname, percentile(cast(ts as bigint), 30), count(distinct k) from st group by tbname';
+    const tight = new PartsRunner(worldOf(1, 1, 8000, { memoryBudgetBytes }));
+    const earlier = new PartsRunner(worldOf(1, 1, 8000, { featureLevel: Level.planParts - 1 }));
+    const rows = await tight.rows((await tight.distribute(await tight.plan(sql)))!);
+    expect(rows).toEqual(await earlier.rows(await earlier.plan(sql)));
+  },
+);
 
 test('a long table passes through a bounded frame in pieces', async () => {
   const world = worldOf(1, 1, 1, { memoryBudgetBytes: 16 << 20 });

@@ -25,6 +25,8 @@ import { findFunction } from '../../functions/table.ts';
 const MIN_BATCH_TABLES = 16;
 /** The coordinator orders this many groups itself as quickly. */
 const FEW_GROUPS = 1024;
+/** The retained values at which the states of finished tables are sent. */
+const WHOLE_TABLES_BYTES = 512 * 1024;
 
 /**
  * Runs an aggregate fragment, table by table or for sets of many tables. Yields encoded partial
@@ -61,7 +63,26 @@ function* runByKey(context: TableContext, memory: QueryMemory): Generator<Uint8A
   const tables = tablesOfFragment(context.run.fragment, scan, slice);
   const sorted = yield* tablesByKey(context.run, tables, scan, memory);
   context.isOrdered = sorted !== undefined;
-  yield* sorted === undefined ? runByTid(context) : runTables(sorted, context);
+  if (sorted === undefined) yield* runByTid(context);
+  else if (context.run.fragment.window === undefined) yield* runWholeTables(sorted, context);
+  else yield* runTables(sorted, context);
+}
+
+/** Sends the states of a few tables at a time. Each is a group, so its state may be its result. */
+function* runWholeTables(
+  tables: Iterable<FilteredTable | undefined>,
+  context: TableContext,
+): Generator<Uint8Array | undefined> {
+  const { fragment, claim } = context.run;
+  const functions = fragment.functions.map((call) => ({ ...call, isWhole: true }));
+  context.run = new AggregateRun({ ...fragment, functions }, claim);
+  for (const filtered of tables) {
+    yield* runTables([filtered], context);
+    // After a piece, the run has only the rest of this table, which is a piece too.
+    if (!context.hasSentPiece && claim.bytes < WHOLE_TABLES_BYTES) continue;
+    yield* emitAndRestart(context, undefined, context.hasSentPiece);
+    context.hasSentPiece = false;
+  }
 }
 
 /** Reads sets of tables if the scan and the functions allow it, and otherwise one table after another. */
@@ -293,10 +314,14 @@ function* runTable(
 }
 
 /** Sends the partial states, and starts a new run for the remaining rows. */
-function* emitAndRestart(context: TableContext, tableGroup?: number): Generator<Uint8Array> {
+function* emitAndRestart(
+  context: TableContext,
+  tableGroup?: number,
+  isPiece = true,
+): Generator<Uint8Array> {
   if (context.isOrdered) yield encodeBatch({ rows: 0, columns: [] });
   context.isOrdered = false;
-  yield* emitPartials(context.run, true);
+  yield* emitPartials(context.run, isPiece);
   context.run = context.run.next(tableGroup);
   context.hasSentPiece = true;
 }

@@ -45,7 +45,8 @@ export class JoinCandidates {
     const keys = this.#node.leftKeys.map((at) => left.columns[at]!);
     const runs = { from: new Int32Array(left.rows), to: new Int32Array(left.rows) };
     const { from, to } = runs;
-    for (let row = 0; row < left.rows;) {
+    if (keys.length === 0) to.fill(this.#right.rows.rows);
+    for (let row = 0; keys.length > 0 && row < left.rows;) {
       const group = hasNull(keys, row) ? -1 : groups.find(keys, row);
       const first = group < 0 ? 0 : bounds[group]!;
       const end = group < 0 ? 0 : bounds[group + 1]!;
@@ -88,8 +89,9 @@ export class JoinCandidates {
     const own = timesOf(left.columns[near.left]!, left.rows, this.#precision);
     // A further condition may reject the nearest rows.
     const most = (condition === undefined ? Math.min(limit, times.length) : times.length) | 0;
-    for (let row = 0; row < own.length; row++)
-      if (own[row] === NULL_TIME || most === 0) runs.to[row] = runs.from[row]!;
+    if (most === 0) runs.to.set(runs.from);
+    for (let row = own.indexOf(NULL_TIME); row >= 0; row = own.indexOf(NULL_TIME, row + 1))
+      runs.to[row] = runs.from[row]!;
     const { from, to } = offsetsOf(match);
     const arithmetic = timeArithmetic(this.#precision);
     const shifted = (ticks: number): Float64Array =>
@@ -112,9 +114,24 @@ function keepLatest(
   limit: number,
   { from, to }: Runs,
 ): void {
-  for (let row = 0, hint = 0; row < own.length; row++) {
-    to[row] = hint = search(times, own[row]!, takesEqual, from[row]!, to[row]!, hint);
-    if (hint - limit > from[row]!) from[row] = hint - limit;
+  for (let row = 0, hint = 0; row < own.length;) {
+    const first = from[row]!;
+    const end = to[row]!;
+    const time = own[row]!;
+    hint = search(times, time, takesEqual, first, end, hint);
+    const start = Math.max(first, hint - limit);
+    const nextTime = hint < end ? times[hint]! : Infinity;
+    // The following rows of the same key have the same matches, up to the next right row.
+    do {
+      from[row] = start;
+      to[row++] = hint;
+    } while (
+      row < own.length &&
+      own[row]! < nextTime &&
+      own[row]! >= time &&
+      from[row] === first &&
+      to[row] === end
+    );
   }
 }
 

@@ -22,7 +22,9 @@ export async function* foldRows(
   precision: Precision,
   host: RunningHost,
 ): AsyncGenerator<Uint8Array> {
-  const timesOf = rowTimes(time, precision);
+  // Only windows and the ties of a selector look at times.
+  const timesOf =
+    time === undefined && fragment.companionOf < 0 ? zeroTimes : rowTimes(time, precision);
   const fold = new Fold(fragment, host.memory.claim());
   for await (let batch of input) {
     let times = timesOf(batch);
@@ -38,6 +40,13 @@ export async function* foldRows(
       else if (host.isDue()) await host.pause();
   }
   yield* fold.takeStates();
+}
+
+let zeros = new Float64Array(0);
+
+function zeroTimes({ rows }: Batch): Float64Array {
+  if (zeros.length < rows) zeros = new Float64Array(rows);
+  return zeros;
 }
 
 /** The bounds of the runs in which times do not decrease. */
