@@ -24,8 +24,8 @@ export type {
   PlanEnvironment,
   PlanTable,
 } from './types/metadata.ts';
-export { isPassedThrough, branchesOfPlan, targetsOfPlan } from './physical/nodes.ts';
-export type { PlanTarget, QueryPlan } from './physical/nodes.ts';
+export { inputsOf, isPassedThrough, branchesOfPlan, targetsOfPlan } from './physical/nodes.ts';
+export type { PhysicalNode, PlanTarget, QueryPlan } from './physical/nodes.ts';
 export { windowCutter } from './operators/window.ts';
 export { windowOfRollup } from './rollup/fit.ts';
 export { finalBefore, finalBeforeRemoval, type RemovedBefore } from './rollup/final-windows.ts';
@@ -36,7 +36,7 @@ export { runFragment, type RunFragment } from './exec/fragment/run-fragment.ts';
 export { canMergeSynchronously, mergeSynchronously } from './exec/merge/merge-synchronously.ts';
 export { isSmallSourceMarker, smallBytesOf } from './exec/part/small-source.ts';
 export { runPart, type AsyncSlice, type PartServices } from './exec/part/run-part.ts';
-export { distribute, type DistributedPlan } from './distribute/distribute.ts';
+export { distribute, hasWorkToMove, type DistributedPlan } from './distribute/distribute.ts';
 export {
   findSpan,
   findUsefulSpan,

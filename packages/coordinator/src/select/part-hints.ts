@@ -6,7 +6,8 @@ import { BoundedCache, timeArithmetic } from '@tdnode/common';
 import type { Condition } from '@tdnode/contracts';
 import {
   MIN_TIME,
-  type DistributedPlan,
+  inputsOf,
+  type PhysicalNode,
   type PlanEnvironment,
   type TagQuestion,
   type TagSpan,
@@ -27,13 +28,14 @@ export class PartHints {
   );
 }
 
-/** Equal for plans with similar parts. */
-export function planKeyOf({ gathers }: DistributedPlan, environment: PlanEnvironment): string {
-  const keys = gathers.map((gather) => {
-    const { operators, columns } = gather.targets[0]!.part!;
-    return `${readKeyOf(gather, environment)} ${columns.length} ${operators.map(({ kind }) => kind).join()}`;
-  });
-  return keys.join().slice(0, MAX_KEY_LENGTH);
+/** Equal for plans with the same operators over similar reads. */
+export function planKeyOf(node: PhysicalNode, environment: PlanEnvironment): string {
+  if (node.kind === 'gather' && node.targets.length > 0)
+    return `${node.columns.length} ${readKeyOf(node, environment)}`;
+  let key = '';
+  for (const input of inputsOf(node))
+    if (key.length < MAX_KEY_LENGTH) key += planKeyOf(input, environment);
+  return `${key} ${node.kind}`.slice(0, MAX_KEY_LENGTH);
 }
 
 /** Equal for questions about the same tags of similar reads. */

@@ -7,12 +7,12 @@ import {
   isSmallSourceMarker,
   smallBytesOf,
   targetsOfPlan,
-  type DistributedPlan,
   type PlanTarget,
   type QueryPlan,
 } from '@tdnode/query';
+import type { Fragment } from '@tdnode/contracts';
 import { planKeyOf } from './part-hints.ts';
-import { settleParts, type PartsContext } from './settle-parts.ts';
+import { draftParts, settleParts, type PartsContext } from './settle-parts.ts';
 
 /** A small result is an array. */
 export type Batches = AsyncGenerator<Batch> | readonly Batch[];
@@ -29,17 +29,17 @@ const NOT_SMALL = new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
 /** One execution of such a plan. */
 export class SelectInParts {
   readonly #whole: QueryPlan;
-  readonly #draft: DistributedPlan;
   readonly #context: PartsContext;
   readonly #start: StartPlan;
   readonly #key: string;
+  /** The fragments that would be the sources of parts. */
+  #sources: ReadonlySet<Fragment> | undefined;
 
-  constructor(whole: QueryPlan, draft: DistributedPlan, context: PartsContext, start: StartPlan) {
+  constructor(whole: QueryPlan, context: PartsContext, start: StartPlan) {
     this.#whole = whole;
-    this.#draft = draft;
     this.#context = context;
     this.#start = start;
-    this.#key = planKeyOf(draft, context.environment);
+    this.#key = planKeyOf(whole.root, context.environment);
   }
 
   start(): Promise<Batches> {
@@ -69,14 +69,16 @@ export class SelectInParts {
   }
 
   #isSource({ fragment }: PlanTarget): boolean {
-    return this.#draft.gathers.some(({ targets }) =>
-      targets.some((one) => one.fragment === fragment),
-    );
+    if (this.#sources === undefined) {
+      const targets = draftParts(this.#whole)?.gathers.flatMap((gather) => gather.targets);
+      this.#sources = new Set(targets?.map((target) => target.fragment));
+    }
+    return this.#sources.has(fragment);
   }
 
   /** Starts over with the whole plan if tags have changed, or if the parts, which all run at once, lack room. */
   async #startInParts(): Promise<Batches> {
-    const parts = await settleParts(this.#whole, this.#draft, this.#context);
+    const parts = await settleParts(this.#whole, this.#context);
     if (parts === undefined) return this.#start(this.#whole);
     const unmarked = new Set(targetsOfPlan(parts.plan).filter(({ part }) => part !== undefined));
     const batches = await this.#start(parts.plan, (target, bytes) => {

@@ -56,7 +56,7 @@ import {
   type Batches,
   type StartPlan,
 } from './select-parts.ts';
-import { draftParts, settleParts, type PartsContext } from './settle-parts.ts';
+import { mayHaveParts, settleParts, type PartsContext } from './settle-parts.ts';
 
 /** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment extends MetadataSource {
@@ -190,11 +190,10 @@ async function startWithRollups(raw: QueryPlan, run: SelectRun): Promise<SelectR
 
 async function startPlan(plan: QueryPlan, run: SelectRun): Promise<SelectResult> {
   const { session, planEnvironment, environment } = run;
-  const draft = draftParts(plan, planEnvironment);
   const start: StartPlan = (one, watch) => startAsGiven(one, run, watch);
-  const batches = await (draft === undefined
-    ? start(plan)
-    : new SelectInParts(plan, draft, partsContextOf(run, environment.partHints), start).start());
+  const batches = await (mayHaveParts(plan, planEnvironment)
+    ? new SelectInParts(plan, partsContextOf(run, environment.partHints), start).start()
+    : start(plan));
   const { columns, precision } = plan;
   const { checkRights } = planEnvironment;
   return { kind: 'rows', columns, precision, dialect: session.dialect, checkRights, batches };
@@ -270,8 +269,9 @@ export async function executeExplain(
   const run = { statement, session, planEnvironment, environment, account };
   const raw = await withChosenVgroups(await makePlan(run), run, { isShown: true });
   const whole = planRollups(raw, statement, planEnvironment, environment.usableRollups).plan;
-  const draft = draftParts(whole, planEnvironment);
-  const parts = draft && (await settleParts(whole, draft, partsContextOf(run, undefined)));
+  const parts = mayHaveParts(whole, planEnvironment)
+    ? await settleParts(whole, partsContextOf(run, undefined))
+    : undefined;
   const plan = parts?.plan ?? whole;
   const batches = analyze
     ? explainAnalyze(plan, { ...environment, vnodes: planEnvironment.vnodes }, account)

@@ -4,6 +4,7 @@ import {
   distribute,
   findSpan,
   findUsefulSpan,
+  hasWorkToMove,
   type DistributedPlan,
   type PlanEnvironment,
   type PlanSteps,
@@ -33,26 +34,28 @@ export interface PlanInParts {
   readonly holds: () => Promise<boolean>;
 }
 
+/** A quick test, which spares most selects all further steps. */
+export function mayHaveParts({ root }: QueryPlan, { featureLevel = 0 }: PlanEnvironment): boolean {
+  return featureLevel >= Level.planParts && hasWorkToMove(root);
+}
+
 /** The plan as it would be if all tags told tables apart. Undefined if it would have no parts even then. */
-export function draftParts(
-  plan: QueryPlan,
-  { featureLevel = 0 }: PlanEnvironment,
-): DistributedPlan | undefined {
-  return featureLevel < Level.planParts ? undefined : distribute(plan, () => 'table');
+export function draftParts(plan: QueryPlan): DistributedPlan | undefined {
+  return distribute(plan, () => 'table');
 }
 
 /** Answers the questions of a draft, and revises it until it has no new ones. */
 export async function settleParts(
   whole: QueryPlan,
-  draft: DistributedPlan,
   context: PartsContext,
 ): Promise<PlanInParts | undefined> {
   const { environment, run, hints, nowMs } = context;
   const answers: { readonly question: TagQuestion; readonly span: TagSpan }[] = [];
   const answerTo = (asked: TagQuestion): (typeof answers)[number] | undefined =>
     answers.find(({ question }) => isSameQuestion(question, asked));
-  let current: DistributedPlan | undefined = draft;
+  let current = draftParts(whole);
   for (;;) {
+    if (current === undefined) return undefined;
     const question = current.questions.find((one) => answerTo(one) === undefined);
     if (question === undefined) break;
     const key = questionKeyOf(question, environment);
@@ -63,7 +66,6 @@ export async function settleParts(
     }
     answers.push({ question, span: hint.span });
     current = distribute(whole, (one) => answerTo(one)?.span ?? 'table');
-    if (current === undefined) return undefined;
   }
   const needed = new Set(current.questions.map((one) => answerTo(one)!));
   const holds = async (): Promise<boolean> => {

@@ -39,15 +39,14 @@ export interface DistributedPlan {
 
 /** Undefined if the plan is best left as it is. */
 export function distribute(plan: QueryPlan, lookUp: SpanLookup): DistributedPlan | undefined {
-  if (!hasWorkToMove(plan.root)) return undefined;
   const distributor = new Distributor(plan.precision, lookUp);
   const root = distributor.rewrite(plan.root);
   const { gathers, questions } = distributor;
   return gathers.length === 0 ? undefined : { plan: { ...plan, root }, gathers, questions };
 }
 
-/** A quick test, which most short queries fail. */
-function hasWorkToMove(node: PhysicalNode): boolean {
+/** False if `distribute` would find nothing. It is a quick test, which most short queries fail. */
+export function hasWorkToMove(node: PhysicalNode): boolean {
   if (node.kind === 'gather') return retainsValues(node.merge);
   if (node.kind === 'project' || (node.kind === 'limit' && node.keys.length === 0))
     return hasWorkToMove(node.input);

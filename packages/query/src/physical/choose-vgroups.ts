@@ -35,7 +35,7 @@ export function chooseVgroups(
     const targets = matching(all, condition, { table, lookUp, budget });
     return targets.length === all.length ? gather : { ...gather, targets, chosenFrom: all.length };
   });
-  return { ...plan, root };
+  return root === plan.root ? plan : { ...plan, root };
 }
 
 function matching(

@@ -163,12 +163,15 @@ export function inputsOf(node: PhysicalNode): readonly PhysicalNode[] {
   return node.kind === 'set' ? node.inputs : [];
 }
 
-/** A copy of a node with other inputs. */
+/** A node with other inputs. A chain of operators is copied only if it changes. */
 export function mapInputs(
   node: PhysicalNode,
   map: (input: PhysicalNode) => PhysicalNode,
 ): PhysicalNode {
-  if ('input' in node) return { ...node, input: map(node.input) };
+  if ('input' in node) {
+    const input = map(node.input);
+    return input === node.input ? node : { ...node, input };
+  }
   if ('left' in node) return { ...node, left: map(node.left), right: map(node.right) };
   return node.kind === 'set' ? { ...node, inputs: node.inputs.map(map) } : node;
 }
