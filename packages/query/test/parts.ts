@@ -33,7 +33,7 @@ export class PartsRunner {
   plan(sql: string): Promise<QueryPlan> {
     const environment = environmentOf(this.#world);
     const select = parseStatement(sql, { dialect: environment.dialect }) as SelectStatement;
-    return this.#resultOf(planInSteps(select, environment));
+    return this.resultOf(planInSteps(select, environment));
   }
 
   /** Undefined if the plan gets no parts. */
@@ -47,7 +47,7 @@ export class PartsRunner {
       const draft = distribute(plan, (question) => spans.get(keyOf(question)) ?? 'table');
       const open = draft?.questions.find((question) => !spans.has(keyOf(question)));
       if (open === undefined) return draft?.plan;
-      spans.set(keyOf(open), await this.#resultOf(findSpan(open, plan)));
+      spans.set(keyOf(open), await this.resultOf(findSpan(open, plan)));
     }
   }
 
@@ -88,7 +88,7 @@ export class PartsRunner {
       }
   }
 
-  async #resultOf<Result>(steps: PlanSteps<Result>): Promise<Result> {
+  async resultOf<Result>(steps: PlanSteps<Result>): Promise<Result> {
     let step = steps.next();
     while (step.done !== true)
       step = steps.next(await Promise.all(step.value.map((plan) => this.rows(plan))));

@@ -9,6 +9,8 @@ import { ALL_TIME } from '../logical/ranges.ts';
 /** The tables whose tags are compared: however few their rows are, and at most. */
 const FEW_TABLES = 256;
 const MAX_TABLES = 32_768;
+/** The most that all vgroups together may list, in equal shares. */
+const MAX_LISTED = 4 * MAX_TABLES;
 /** Comparing the tags of a table costs about as much as gathering this many rows. */
 const ROWS_PER_TABLE = 32;
 
@@ -26,29 +28,27 @@ type Settings = Pick<QueryPlan, 'precision' | 'memoryBudgetBytes'>;
 
 /** The span, or `any` if the tables have too few rows for the answer to pay. */
 export function* findUsefulSpan(question: TagQuestion, settings: Settings): PlanSteps<TagSpan> {
-  const [counted] = (yield [countPlan(question, settings)]) ?? [];
-  const rows = Number(counted?.[0]?.[0] ?? 0);
-  const maxTables = Math.min(MAX_TABLES, FEW_TABLES + Math.ceil(rows / ROWS_PER_TABLE));
-  const span = yield* findSpan(question, settings, maxTables);
+  const tables = yield* countOf('tables', question, settings);
+  if (tables > MAX_TABLES) return 'any';
+  if (tables > FEW_TABLES && (yield* countOf('rows', question, settings)) < tables * ROWS_PER_TABLE)
+    return 'any';
+  const span = yield* findSpan(question, settings);
   // One vnode would hold all rows at once, which the coordinator does as quickly.
   return span === 'vgroup' && question.targets.length === 1 ? 'any' : span;
 }
 
-/** The span as it is now, or `any` if there are more than `maxTables`. */
-export function* findSpan(
-  question: TagQuestion,
-  settings: Settings,
-  maxTables = MAX_TABLES,
-): PlanSteps<TagSpan> {
-  const plans = question.targets.map((target) =>
-    tagsPlan(question, target, maxTables + 1, settings),
-  );
+/** The span as it is now, or `any` if the tables are too many. */
+export function* findSpan(question: TagQuestion, settings: Settings): PlanSteps<TagSpan> {
+  const { targets } = question;
+  const limit = Math.min(MAX_TABLES, Math.ceil(MAX_LISTED / targets.length)) + 1;
+  const plans = targets.map((target) => tagsPlan(question, target, limit, settings));
   const lists = yield plans;
   if (lists === undefined) return 'any';
   const values = new KeyTable(question.tags.length);
   let tables = 0;
   for (const list of lists) {
-    if (list === undefined || (tables += list.length) > maxTables) return 'any';
+    if (list === undefined || list.length === limit) return 'any';
+    tables += list.length;
     const ofEarlierVgroups = values.count;
     if (list.some((row) => values.group(row) < ofEarlierVgroups)) return 'any';
   }
@@ -97,8 +97,12 @@ function tagsPlan(
   return planOf({ kind: 'gather', table, targets, merge: { kind: 'concat' }, columns }, settings);
 }
 
-/** Counts the rows in the time range from block statistics. */
-function countPlan({ table, targets }: TagQuestion, settings: Settings): QueryPlan {
+/** Counts the tables, or their rows in the time range, which block statistics tell. */
+function* countOf(
+  counted: 'tables' | 'rows',
+  { table, targets }: TagQuestion,
+  settings: Settings,
+): PlanSteps<number> {
   const asked = targets[0]!.fragment;
   const { from, to } = 'scan' in asked ? asked.scan : ALL_TIME;
   const count = {
@@ -119,7 +123,8 @@ function countPlan({ table, targets }: TagQuestion, settings: Settings): QueryPl
     dropsEmptyRows: false,
     needsInput: false,
   };
-  const fragment: Fragment = {
+  const ofTables: Fragment = { kind: 'count-tables', functions: 1, ...sameTables(asked) };
+  const ofRows: Fragment = {
     kind: 'aggregate',
     scan: { columns: [], from, to },
     interp: undefined,
@@ -129,8 +134,11 @@ function countPlan({ table, targets }: TagQuestion, settings: Settings): QueryPl
     ...sameTables(asked),
   };
   const columns = [{ name: '', type: SqlType.BIGINT, bytes: 8 }];
+  const fragment = counted === 'tables' ? ofTables : ofRows;
   const own = targets.map(({ vgId }) => ({ vgId, fragment }));
-  return planOf({ kind: 'gather', table, targets: own, merge, columns }, settings);
+  const plan = planOf({ kind: 'gather', table, targets: own, merge, columns }, settings);
+  const [rows] = (yield [plan]) ?? [];
+  return Number(rows?.[0]?.[0] ?? 0);
 }
 
 function planOf(root: Gather, { precision, memoryBudgetBytes }: Settings): QueryPlan {
