@@ -31,7 +31,6 @@ export interface Rule {
 }
 
 const STREAMS = 'automate/continuous-queries.md';
-const DETAILS = 'internals/details/automation.md';
 
 const isLoss = ({ cause }: Mark): boolean => cause !== 'retag';
 
@@ -50,21 +49,21 @@ export const RULES = {
       interval !== undefined && interval.from < reference.keptFrom && 'kept',
   },
   refillEndsLoss: {
-    manual: [DETAILS, 'once its range has as many rows again'],
+    manual: [STREAMS, 'once its range has as many rows again'],
     licence: ({ interval, marks }) =>
       lossesIn(interval, marks).some(({ mayBeRefilled }) => mayBeRefilled) && 'earlier',
   },
   openWindowsLoseRows: {
-    manual: [DETAILS, 'A window that is still open when rows are deleted or dropped'],
+    manual: [STREAMS, 'A window that is still open when rows are deleted or dropped'],
     licence: ({ interval, marks }) =>
       lossesIn(interval, marks).some(({ madeAt }) => madeAt <= interval!.to) && 'earlier',
   },
   lossesReachNeighbours: {
-    manual: [DETAILS, 'a session, state or event window lasts until the next one'],
+    manual: [STREAMS, 'a session, state or event window lasts until the next one'],
     licence: ({ reach, marks }) => lossesIn(reach, marks).length > 0 && 'any',
   },
   expiryReachesNeighbours: {
-    manual: [DETAILS, "If the window's first rows expire or are deleted"],
+    manual: [STREAMS, "If the window's first rows expire or are deleted"],
     licence: ({ reach, reference }) =>
       reach !== undefined && reference.hasExpired && reach.from < reference.keptFrom && 'any',
   },
