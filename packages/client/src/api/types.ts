@@ -33,7 +33,7 @@ export interface ConnectOptions {
   readonly ca?: string | Uint8Array | undefined;
   /** Returns BIGINT, such as a count, as a number. A value beyond ±2⁵³ is then an error. */
   readonly bigintAsNumber?: boolean | undefined;
-  /** How long a request is retried while no dnode serves it. Default: 30,000. */
+  /** How long a request is retried after its first failure; may be `Infinity`. Default: 30,000. */
   readonly retryTimeoutMs?: number | undefined;
   /** How long a dnode may leave even health checks unanswered. Default: 10,000. */
   readonly silenceTimeoutMs?: number | undefined;
