@@ -89,3 +89,4 @@ export {
   type CopyOwner,
 } from './records/copies.ts';
 export * from './services/copies.ts';
+export { rightsChecked, type RightsChecked } from './services/rights-checked.ts';

@@ -229,6 +229,10 @@ export const Level = {
   sharedFragments: 39,
   /** A stored statement may have `pivot`, and `last_row` with a filter. */
   pivot: 39,
+  /** A view can read its tables with the rights of its reader. */
+  invokerViews: 39,
+  /** A restore can copy the grants of the original. */
+  restoredGrants: 39,
 } as const;
 
 /** The highest level that this build supports. */

@@ -282,6 +282,134 @@ describe('a view', () => {
   });
 });
 
+describe("a view with its reader's rights", () => {
+  const VIEW = 'create view own sql security invoker as select v from m';
+
+  test('gives each reader their rows, also from cached lookups', async () => {
+    await root.run(VIEW);
+    const north = await userWith('read on d.own', `read on ${NORTH}`);
+    const south = await createUser(dnode, 'south', 'read on d.own', 'read on d.s1');
+    const readers = [north, south, new Login(dnode, 'root')];
+    for (let round = 0; round < 3; round++)
+      expect(await Promise.all(readers.map((one) => valuesFor(one, 'own')))).toEqual([
+        [1],
+        [2],
+        [1, 2],
+      ]);
+    expect(await north.column('describe own')).toEqual(['v']);
+    expect(await north.code('explain analyze select * from own')).toBe(0);
+  });
+
+  test('needs a right on itself and on its tables, and none of its owner', async () => {
+    await (await createUser(dnode, 'owner', 'all on d.*')).run(VIEW);
+    await root.run('drop user owner');
+    expect(await (await createUser(dnode, 'a', 'read on d.own')).code('select v from own')).toBe(
+      NO_TABLE,
+    );
+    expect(await (await createUser(dnode, 'b', 'read on d.m')).code('select v from own')).toBe(
+      NO_TABLE,
+    );
+    expect(await valuesFor(await userWith('read on d.own', 'read on d.m'), 'own')).toEqual([1, 2]);
+  });
+
+  test('stays so when it is replaced or its names change, until a statement says otherwise', async () => {
+    await root.run(VIEW);
+    const user = await userWith('read on d.own', `read on ${NORTH}`);
+    await root.run('create or replace view own as select v + 10 as v from m');
+    expect(await valuesFor(user, 'own')).toEqual([11]);
+    await root.run('alter stable m rename to m2', 'drop database d', 'undrop database d');
+    expect(await valuesFor(user, 'own')).toEqual([11]);
+    expect((await root.run('show create view own'))[0]![1]).toContain(' sql security invoker as ');
+    await root.run('create or replace view own sql security definer as select v from m2');
+    expect(await valuesFor(user, 'own')).toEqual([1, 2]);
+  });
+
+  test("keeps its limit within a view with its owner's rights, also for a token", async () => {
+    await root.run(VIEW, 'create view around as select v from own union all select v from plain');
+    const user = await userWith('read on d.around', 'read on d.own', `read on ${NORTH}`);
+    expect(await valuesFor(user, 'around')).toEqual([1, 3]);
+    for (const view of ['own', 'around']) {
+      const [token] = await root.names(`create token ${view} from user u for read on d.${view}`);
+      expect(await valuesFor(new Login(dnode, 'u', token), view)).toEqual(
+        await valuesFor(user, view),
+      );
+    }
+  });
+
+  test('opens no view within it', async () => {
+    await root.run(
+      'create view whole as select v from m',
+      'create view own sql security invoker as select v from whole',
+    );
+    const user = await userWith('read on d.own', `read on ${NORTH}`);
+    expect(await user.code('select v from own')).toBe(NO_TABLE);
+  });
+
+  test('is refused during an upgrade, unlike the default', async () => {
+    const old = await startDnode({ maxFeatureLevel: 38 });
+    const login = new Login(old, 'root');
+    await login.run('create database d', 'create view one sql security definer as select 1');
+    expect(await login.run('show create view one')).toEqual([
+      ['one', 'create view d.one as select 1'],
+    ]);
+    const { error } = await login.ask('create view two sql security invoker as select 1');
+    expect(error).toContain('feature level 39');
+  });
+});
+
+describe('a statement that widens a grant by tag', () => {
+  const BY_TAG = `grant read on ${NORTH} to u`;
+  const VIEW = 'create view w as select v from m';
+  const INVOKER = 'create view w sql security invoker as select v from m';
+  const ON_VIEW = 'grant read on d.w to u';
+  const AROUND = ['create view x as select v from w', 'grant read on d.x to u'];
+  const STREAM = 'create table w as select sum(v) as v from m partition by tbname interval(1h)';
+
+  async function warningAfter(statements: readonly string[]): Promise<string> {
+    await userWith();
+    await root.run(...statements.slice(0, -1));
+    const { error, warning } = await root.ask(statements.at(-1)!);
+    expect(error).toBe('');
+    return warning;
+  }
+
+  test.each([
+    ['within view d.w', [BY_TAG, VIEW, ON_VIEW]],
+    ['within view d.w', [VIEW, ON_VIEW, BY_TAG]],
+    ['within view d.w', [BY_TAG, 'create view w as select v from s1', ON_VIEW]],
+    ['within view d.x', [BY_TAG, VIEW, ...AROUND]],
+    ['within view d.x', [BY_TAG, INVOKER, ...AROUND, 'drop view w', VIEW]],
+    [
+      'within view d.w',
+      [
+        BY_TAG,
+        INVOKER,
+        ON_VIEW,
+        'create or replace view w sql security definer as select v from m',
+      ],
+    ],
+    ['all of d.w, which is computed', [BY_TAG, STREAM, ON_VIEW]],
+    ['read on all of d.m', [BY_TAG, 'grant read on d.m to u']],
+    ['read on all of d.m', [BY_TAG, 'grant all on d.* to u']],
+    ['insert on all of d.m', [`grant insert on ${NORTH} to u`, 'grant write on *.* to u']],
+  ])('warns: %s, after %j', async (expected, statements) => {
+    expect(await warningAfter(statements)).toContain(expected);
+  });
+
+  test.each([
+    [VIEW, ON_VIEW],
+    [BY_TAG, VIEW],
+    [BY_TAG, INVOKER, ON_VIEW],
+    [BY_TAG, INVOKER, ...AROUND],
+    [BY_TAG, 'grant read on d.m to u', VIEW, ON_VIEW],
+    [BY_TAG, VIEW, ON_VIEW, 'grant read on d.plain to u'],
+    [BY_TAG, STREAM, "grant read on d.w with site = 'north' to u"],
+    [BY_TAG, 'grant insert on d.* to u'],
+  ])('is not case %#', async (...statements) => {
+    expect(await warningAfter(statements)).toBe('');
+  });
+});
+
 describe('a query', () => {
   test('with a bound name does not mean a hidden table that has exactly that name', async () => {
     await root.run(`insert into \`N1\` using m tags ('south', 1) values (${T}, 9)`);

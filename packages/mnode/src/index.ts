@@ -28,7 +28,7 @@ export { rewritesOf, splitCopyBytes, splitRoomText } from './balance/split-space
 export { isSpread, spreadRecords } from './sdb/spread.ts';
 export { alterDatabase, dbByName, done, requireFreeDbName } from './catalog/databases.ts';
 export { requireNoCopy } from './catalog/drop-vgroup.ts';
-export { checkTableName, nameTaken } from './catalog/tables.ts';
+export { checkTableName, nameTaken, tableMeta } from './catalog/tables.ts';
 export { vnodeConfig } from './cluster/cluster-context.ts';
 export {
   allVgroups,
@@ -95,3 +95,7 @@ export { movedViewRecord } from './views/moved-view.ts';
 export type { SettingsHost } from './settings/settings-host.ts';
 export { restoredTransfer } from './transfers/source-sessions.ts';
 export { keptColumnChanges } from './sdb/kept-columns.ts';
+export { grantRecords } from './catalog/grants.ts';
+export { conditionOfGrant } from './rights/grant-conditions.ts';
+export { objectNamed, objectOfGrant } from './sdb/table-grants.ts';
+export type { SdbState } from './sdb/state.ts';

@@ -4,7 +4,7 @@
  */
 import { decode, encode } from '@tdnode/codec';
 import { vectorValue, type Column, type SqlType, type TagValue } from '@tdnode/common';
-import { BUILD_LEVEL, fragmentShape, type Fragment } from '@tdnode/contracts';
+import { BUILD_LEVEL, fragmentShape, rightsChecked, type Fragment } from '@tdnode/contracts';
 import { ParseCache, parseStatement, type SelectStatement } from '@tdnode/sql';
 import { expect } from 'vitest';
 import {
@@ -70,7 +70,10 @@ export function environmentOf(world: World): PlanEnvironment {
     return { uid: at + 2, db: 'd', name, kind: 'child', vgId: table.vgId, schema };
   };
   return {
-    table: (_db, name) => find(name),
+    table(_db, name) {
+      const table = find(name);
+      return table && rightsChecked(table, 'no user');
+    },
     vgroups: () => vgroupsOf(world),
     db: 'd',
     user: 'root',

@@ -1,5 +1,5 @@
 /** Records about views. */
-import { f64, string, struct, variant, type TypeOf } from '@tdnode/codec';
+import { bool, f64, since, string, struct, variant, type TypeOf } from '@tdnode/codec';
 import { Level } from '../levels.ts';
 import { sqlDialect } from '../values.ts';
 
@@ -18,13 +18,15 @@ export const viewDefinition = struct({
   created: f64,
   /** The whole `create` statement. */
   sql: string,
+  /** Its statement has `sql security invoker`: a grant on it lends no rights. Otherwise omitted. */
+  isInvoker: since(Level.invokerViews, bool),
 });
 export type ViewDefinition = TypeOf<typeof viewDefinition>;
 
-const since = { since: Level.views };
+const options = { since: Level.views };
 
 /** The view variants of `sdbRecord`. */
 export const viewRecords = {
-  putView: variant(76, { db: string, view: viewDefinition }, since),
-  dropView: variant(77, { db: string, name: string }, since),
+  putView: variant(76, { db: string, view: viewDefinition }, options),
+  dropView: variant(77, { db: string, name: string }, options),
 };

@@ -90,15 +90,17 @@ function admitsHost(statement: Statement): boolean {
 
 /**
  * Throws MND_NO_RIGHTS if `password` is a token and the statement is one of
- * `CREDENTIAL_STATEMENTS`, is `restore cluster` or `restore users` (with grants and tokens), or
- * admits a host. Otherwise a leaked token could create a login that outlives its revocation. This
+ * `CREDENTIAL_STATEMENTS`, is a `restore` that brings users or grants, or admits a host.
+ * Otherwise a leaked token could create a login that outlives its revocation. This
  * applies to root's tokens too. It checks only the form of `password`, which must already be
  * authenticated, and does not replace the rights check.
  */
 export function requirePassword(statement: Statement, password: string): void {
   const restoresUsers =
     statement.kind === 'restore' &&
-    (statement.object === undefined || statement.object.what === 'users');
+    (statement.object === undefined ||
+      statement.object.what === 'users' ||
+      statement.withGrants === true);
   const managesCredentials = restoresUsers || CREDENTIAL_STATEMENTS.has(statement.kind);
   if (!managesCredentials && !admitsHost(statement)) return;
   if (tokenOwner(password) === undefined) return;

@@ -3,12 +3,38 @@
  * the mnode hides what they do not cover, and says which child tables of a supertable they permit.
  */
 import { ErrorCode, TaosError, mayAccess, requireAccess, type NeededRight } from '@tdnode/common';
-import type { LookedUp, MnodeService, TableUser, UserMeta } from '@tdnode/contracts';
+import type {
+  LookedUp,
+  MnodeService,
+  RightsChecked,
+  TableMeta,
+  TableUser,
+  UserMeta,
+} from '@tdnode/contracts';
 import { SYSTEM_DATABASES } from '@tdnode/sql';
+
+/** A table as a user may use it. */
+export type UserTable = RightsChecked<TableMeta>;
+
+/** What a user finds under some names. */
+export interface UserTables extends LookedUp {
+  readonly tables: readonly (UserTable | undefined)[];
+}
+
+/** An mnode whose lookups find only what one user may use. */
+export interface UserMnode extends MnodeService {
+  tables(db: string, names: readonly string[]): Promise<(UserTable | undefined)[]>;
+  lookUp(db: string, names: readonly string[]): Promise<UserTables | undefined>;
+}
+
+/** Filters nothing. It is for a caller that checks the user's right on each whole database itself. */
+export function forWholeDatabases(mnode: MnodeService): UserMnode {
+  return mnode as UserMnode;
+}
 
 /** A lookup for a user. It `isLimited` if grants on tables have decided it. */
 export interface UserLookup {
-  readonly found: LookedUp | undefined;
+  readonly found: UserTables | undefined;
   readonly isLimited: boolean;
 }
 
@@ -34,13 +60,16 @@ export async function lookUpFor(
   const users: UserMeta[] = [];
   for (const login of logins) users.push(mnode.peekUser?.(login) ?? (await mnode.user(login)));
   if (users.every((user) => hasWholeDatabase(user, db, rights)))
-    return { found: await source.lookUp(db, names), isLimited: false };
+    return { found: (await source.lookUp(db, names)) as UserLookup['found'], isLimited: false };
   // A system database needs no right, unless a real one has its name.
   if (SYSTEM_DATABASES.includes(db) && (await mnode.database(db)) === undefined)
     return { found: undefined, isLimited: false };
   const accesses = rights.map((right) => ({ db, right, isPerTable: true }));
   for (const user of users) requireAccess(user, accesses);
-  return { found: await source.lookUp(db, names, wanted), isLimited: true };
+  return {
+    found: (await source.lookUp(db, names, wanted)) as UserLookup['found'],
+    isLimited: true,
+  };
 }
 
 /**
@@ -51,9 +80,9 @@ export function mnodeFor(
   mnode: MnodeService,
   login: string,
   right: NeededRight,
-  onFound?: (found: LookedUp) => void,
-): MnodeService {
-  const lookUp: MnodeService['lookUp'] = async (db, names) => {
+  onFound?: (found: UserTables) => void,
+): UserMnode {
+  const lookUp: UserMnode['lookUp'] = async (db, names) => {
     const { found } = await lookUpFor(mnode, { logins: [login], rights: [right] }, db, names);
     if (found !== undefined) onFound?.(found);
     return found;

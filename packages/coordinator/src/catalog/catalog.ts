@@ -1,16 +1,14 @@
 /** The catalog as one user may see it. */
 import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
-import type {
-  DbMeta,
-  LookedUp,
-  MnodeService,
-  TableMeta,
-  TableUser,
-  UserMeta,
-} from '@tdnode/contracts';
+import type { DbMeta, MnodeService, TableUser, UserMeta } from '@tdnode/contracts';
 import type { CatalogCache } from './catalog-cache.ts';
 import { cachedTarget, loadTargets, type WriteTarget } from './write-targets.ts';
-import { lookUpFor } from '../access/user-tables.ts';
+import {
+  lookUpFor,
+  type UserMnode,
+  type UserTable,
+  type UserTables,
+} from '../access/user-tables.ts';
 import type { SelectCatalog } from './select-catalog.ts';
 
 /** The cache that a user's writes use, with the view of the mnode that fills it. */
@@ -18,7 +16,7 @@ interface CachedCatalogs {
   writersFor(
     user: UserMeta,
     right: 'insert',
-  ): { readonly mnode: MnodeService; readonly cache: CatalogCache };
+  ): { readonly mnode: UserMnode; readonly cache: CatalogCache };
 }
 
 /** Looks up databases and tables. Rights are checked first, so a refusal does not reveal what exists. */
@@ -91,7 +89,7 @@ export class Catalog {
    * Returns those of the named tables and supertables that exist. Throws MND_NO_RIGHTS if the user
    * has no right to the database.
    */
-  async tables(db: string, names: readonly string[]): Promise<TableMeta[]> {
+  async tables(db: string, names: readonly string[]): Promise<UserTable[]> {
     const found = await this.#lookUp(db, names);
     if (found === undefined && names.length > 0) throw noDatabase(db);
     return found?.tables.filter((table) => table !== undefined) ?? [];
@@ -103,7 +101,7 @@ export class Catalog {
     return user;
   }
 
-  async #lookUp(db: string, names: readonly string[]): Promise<LookedUp | undefined> {
+  async #lookUp(db: string, names: readonly string[]): Promise<UserTables | undefined> {
     const cache = this.#selects?.isUsable === true ? this.#selects : undefined;
     await cache?.confirm();
     await this.#requireAccess(db);

@@ -1,7 +1,7 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { MnodeService, Session, TableMeta } from '@tdnode/contracts';
+import type { MnodeService, Session } from '@tdnode/contracts';
 import { printTableName, type TableName } from '@tdnode/sql';
-import { mnodeFor } from '../access/user-tables.ts';
+import { mnodeFor, type UserTable } from '../access/user-tables.ts';
 import { failureOf } from '../write/write-errors.ts';
 
 /** Looks up a table that a statement names, for its user. Throws TaosError if there is none, or no database is selected. */
@@ -9,7 +9,7 @@ export async function requireTable(
   { db: named, name }: Pick<TableName, 'db' | 'name'>,
   session: Session,
   mnode: MnodeService,
-): Promise<TableMeta> {
+): Promise<UserTable> {
   const db = named ?? session.db;
   if (db === undefined)
     throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {

@@ -36,7 +36,7 @@ import {
   type QueryPlan,
 } from '@tdnode/query';
 import { build, parseStored, type SelectStatement, type TopicSource } from '@tdnode/sql';
-import { mnodeFor } from '../access/user-tables.ts';
+import { mnodeFor, type UserTable } from '../access/user-tables.ts';
 import { refuseView } from '../catalog/require-table.ts';
 import { planEnvironmentOf, type SelectEnvironment } from '../select/select.ts';
 import type { FeedRows, Subscription } from './feed-types.ts';
@@ -137,7 +137,7 @@ export async function tableOf(
   { session, uid, subscriber = session.user }: SourceText,
   { db = session.db, name }: { readonly db?: string | undefined; readonly name: string },
   { mnode }: SelectEnvironment,
-): Promise<TableMeta> {
+): Promise<UserTable> {
   if (db === undefined)
     throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
       detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,

@@ -6,6 +6,7 @@ import {
   workDone,
   type Account,
 } from '@tdnode/common';
+import type { RightsChecked } from '@tdnode/contracts';
 import {
   planInSteps,
   type Listing,
@@ -68,7 +69,7 @@ export interface PlanRequest {
   readonly settings: Omit<PlanEnvironment, 'table' | 'listing' | 'vgroups' | 'timeZone'>;
   readonly zone: string;
   /** By `tableUseKey`. */
-  readonly tables: ReadonlyMap<string, PlanTable | undefined>;
+  readonly tables: ReadonlyMap<string, RightsChecked<PlanTable> | undefined>;
   /** By `tableKey`. */
   readonly listings: ReadonlyMap<string, Listing | undefined>;
   /** By database. */
@@ -91,7 +92,7 @@ export function planRequestOf(
 ): PlanRequest {
   const { db, user, dialect, version, precision, now, keepColumnName } = environment;
   const { memoryBudgetBytes, featureLevel, isStored, historyDays } = environment;
-  const tables = new Map<string, PlanTable | undefined>();
+  const tables = new Map<string, RightsChecked<PlanTable> | undefined>();
   const listings = new Map<string, Listing | undefined>();
   const vgroups = new Map<string, readonly number[]>();
   for (const { db: named = db ?? '', name, readers } of tablesOf(statement)) {

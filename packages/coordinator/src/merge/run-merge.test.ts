@@ -18,7 +18,7 @@ import {
   vectorValue,
   type Batch,
 } from '@tdnode/common';
-import { failureOf } from '@tdnode/contracts';
+import { failureOf, rightsChecked } from '@tdnode/contracts';
 import { QueryMemory, planSelect, type PlanEnvironment, type PlanHost } from '@tdnode/query';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import { MemoryFileSystem, until } from '@tdnode/testkit';
@@ -40,7 +40,11 @@ const schema = {
 };
 
 const environment = {
-  table: () => ({ uid: 1, db: 'd', name: 'st', kind: 'stable', vgId: 0, schema }),
+  table: () =>
+    rightsChecked(
+      { uid: 1, db: 'd', name: 'st', kind: 'stable', vgId: 0, schema } as const,
+      'no user',
+    ),
   vgroups: () => [2, 3],
   db: 'd',
   now: 1_700_000_000_000,

@@ -1,8 +1,19 @@
 /** Looks up the names in a select with the rights of its user, and expands its views. */
-import { ErrorCode, TaosError, yieldToEventLoop, type NeededRight } from '@tdnode/common';
-import type { LookedUp, MnodeService, Session, ViewDefinition } from '@tdnode/contracts';
+import {
+  ErrorCode,
+  TaosError,
+  userOfLogin,
+  yieldToEventLoop,
+  type NeededRight,
+} from '@tdnode/common';
+import type { MnodeService, Session, ViewDefinition } from '@tdnode/contracts';
 import { expandViews, tableUseKey, tablesOf, type SelectStatement } from '@tdnode/sql';
-import { lookUpFor, type UserLookup } from '../access/user-tables.ts';
+import {
+  forWholeDatabases,
+  lookUpFor,
+  type UserLookup,
+  type UserTables,
+} from '../access/user-tables.ts';
 import type { SelectCatalog } from '../catalog/select-catalog.ts';
 
 /** Where metadata comes from, and for whom. */
@@ -58,7 +69,7 @@ export interface LookedUpSelect {
   readonly statement: SelectStatement;
   readonly views: readonly PlacedView[];
   /** `found` is undefined for a database that the mnode does not have. */
-  readonly byDatabase: readonly (NameGroup & { readonly found: LookedUp | undefined })[];
+  readonly byDatabase: readonly (NameGroup & { readonly found: UserTables | undefined })[];
   /** Whether a grant on a table or view has a part in it. */
   readonly isLimited: boolean;
 }
@@ -113,7 +124,8 @@ async function lookUpGroup(
   source: MetadataSource,
 ): Promise<UserLookup> {
   const { mnode, skipsRights } = source;
-  if (skipsRights) return { found: await mnode.lookUp(db, names), isLimited: false };
+  if (skipsRights)
+    return { found: await forWholeDatabases(mnode).lookUp(db, names), isLimited: false };
   const catalog = catalogOf(source);
   await catalog?.confirm();
   try {
@@ -133,7 +145,8 @@ async function lookUpGroup(
 /**
  * The logins whose rights count within a view, or undefined for the session's. Within a granted
  * view, another one also needs those of its own owner. Otherwise a user who may replace the inner
- * one could read all that the outer one's owner may.
+ * one could read all that the outer one's owner may. One with `sql security invoker` needs those of
+ * the session's user instead, so that no view around it can lift its limit.
  */
 function readersWithin(
   view: ViewDefinition,
@@ -141,7 +154,8 @@ function readersWithin(
   lent: readonly string[] | undefined,
   { user }: Session,
 ): readonly string[] | undefined {
-  if (outer !== undefined) return [...new Set([...(lent ?? outer), view.user])];
+  const own = view.isInvoker === true ? userOfLogin(user) : view.user;
+  if (outer !== undefined) return [...new Set([...(lent ?? outer), own])];
   return lent?.some((login) => login !== user) === true ? lent : undefined;
 }
 

@@ -2,11 +2,13 @@ import { malformed } from '@tdnode/codec';
 import { ByteReader, decodeBatch, timeArithmetic, vectorValue, type Account } from '@tdnode/common';
 import {
   Level,
+  rightsChecked,
   tableRows,
   type DbMeta,
   type MnodeService,
   type QueryRequest,
   type ResponseStream,
+  type RightsChecked,
   type RowsFragment,
   type RunnableFragment,
   type SupertableGroup,
@@ -40,9 +42,10 @@ export async function permittedRead(
   read: SupertableRead,
   user: string,
   mnode: MnodeService,
-): Promise<SupertableRead> {
+): Promise<RightsChecked<SupertableRead>> {
   const db = read.database.name;
-  if (hasWholeDatabase(await mnode.user(user), db, ['read'])) return read;
+  if (hasWholeDatabase(await mnode.user(user), db, ['read']))
+    return rightsChecked(read, 'right on the database');
   const names = read.supertables.map(({ name }) => name);
   const found = await mnodeFor(mnode, user, 'read').tables(db, names);
   const supertables = found.filter((table) => table !== undefined);
@@ -55,7 +58,7 @@ export async function permittedRead(
       return [{ ...group, uids: [uid], filter }];
     }),
   );
-  return { ...read, supertables, groups };
+  return rightsChecked({ ...read, supertables, groups }, 'conditions applied');
 }
 
 /**
@@ -63,7 +66,7 @@ export async function permittedRead(
  * and vgroup. Resolves with the number of rows.
  */
 export async function readSupertables(
-  { database, groups, from, to, visit }: SupertableRead,
+  { database, groups, from, to, visit }: RightsChecked<SupertableRead>,
   environment: SelectEnvironment,
   account: Account,
 ): Promise<number> {

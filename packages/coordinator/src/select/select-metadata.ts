@@ -8,7 +8,13 @@ import {
   type Precision,
   type TaosError,
 } from '@tdnode/common';
-import { Level, type DbMeta, type Session } from '@tdnode/contracts';
+import {
+  Level,
+  rightsChecked,
+  type DbMeta,
+  type RightsChecked,
+  type Session,
+} from '@tdnode/contracts';
 import type { Listing, PlanEnvironment, PlanTable } from '@tdnode/query';
 import { tableUseKey, type SelectStatement } from '@tdnode/sql';
 import { namedTables } from '../catalog/named-tables.ts';
@@ -50,10 +56,11 @@ export function peekMetadata(
   if (user === undefined || !mayAccess(user, { db: database.name, right: 'read' }))
     return undefined;
   if (database.vgroups.length > 1 && namedTables(statement) !== undefined) return undefined;
+  const checked = rightsChecked(table, 'right on the database');
   const planned =
     database.rollups === undefined
-      ? table
-      : plannedTable(table, database, database.options.precision);
+      ? checked
+      : plannedTable(checked, database, database.options.precision);
   return {
     databases: [database],
     precision: database.options.precision,
@@ -74,7 +81,7 @@ export async function readMetadata(
   const databases = [...byName.values()].filter((database) => database !== undefined);
   const precision =
     databases.length === 0 ? (statement.precision ?? 'ms') : finestPrecision(databases, source);
-  const tables = new Map<string, PlanTable | undefined>();
+  const tables = new Map<string, RightsChecked<PlanTable> | undefined>();
   const listings = new Map<string, Listing | undefined>();
   for (const { db, names, readers, found } of byDatabase) {
     if (found === undefined)
@@ -105,10 +112,10 @@ export async function readMetadata(
 
 /** The table with what a statement of this precision needs to know of its database. */
 function plannedTable(
-  table: PlanTable,
+  table: RightsChecked<PlanTable>,
   { options, rollups = [] }: DbMeta,
   precision: Precision,
-): PlanTable {
+): RightsChecked<PlanTable> {
   const schemaUid = table.schemaUid ?? table.uid;
   // Its vnodes would convert those tags, and then compare them with the grant's times as they are.
   const hasTimeTags = (): boolean =>

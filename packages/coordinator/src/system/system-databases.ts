@@ -3,10 +3,10 @@
  * what `show` returns to its user. A real database of the same name hides the system database.
  */
 import { traitsOf, type Account } from '@tdnode/common';
-import type { Session } from '@tdnode/contracts';
+import type { MnodeService, Session } from '@tdnode/contracts';
 import { QueryMemory, type Listing } from '@tdnode/query';
 import { columnNamesOf, soleCondition, type SelectStatement } from '@tdnode/sql';
-import { mnodeFor } from '../access/user-tables.ts';
+import { forWholeDatabases, mnodeFor } from '../access/user-tables.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
 import { addedPerformanceTables, addedTables } from './added-tables.ts';
 import { catalogTables } from './catalog-tables.ts';
@@ -42,10 +42,8 @@ const ROW_BYTES = 32;
 const CELL_BYTES = 12;
 
 /** The dependencies for reading system tables. */
-export interface ListingEnvironment extends Pick<
-  Scan,
-  'mnode' | 'vnodes' | 'views' | 'featureLevel'
-> {
+export interface ListingEnvironment extends Pick<Scan, 'vnodes' | 'views' | 'featureLevel'> {
+  readonly mnode: MnodeService;
   readonly memoryBudgetBytes: number;
   readonly needsOnlyColumns?: true;
 }
@@ -83,7 +81,7 @@ export async function readListing(
   const user = await environment.mnode.user(session.user);
   const mnodeWith: Scan['mnodeWith'] = (right) =>
     user.tableGrants === undefined
-      ? environment.mnode
+      ? forWholeDatabases(environment.mnode)
       : mnodeFor(environment.mnode, user.name, right);
   const services = { mnode: mnodeWith('any'), mnodeWith, vnodes, views, featureLevel };
   const scan = { ...services, user, session, statement, narrowing, needs };

@@ -12,6 +12,7 @@ import {
 import type { MnodeService, Session, UserMeta, VnodeService } from '@tdnode/contracts';
 import type { ListedColumn, PlanColumn } from '@tdnode/query';
 import { printName, type SelectStatement } from '@tdnode/sql';
+import type { UserMnode } from '../access/user-tables.ts';
 import type { Narrowing } from './narrowing.ts';
 
 /** A value of a system table. Timestamps are milliseconds since 1970. */
@@ -37,9 +38,9 @@ export interface ListedView {
 /** One read of a table. */
 export interface Scan {
   /** Its lookups find the tables on which the user has any right. */
-  readonly mnode: MnodeService;
+  readonly mnode: UserMnode;
   /** The same for another right. */
-  readonly mnodeWith: (right: NeededRight) => MnodeService;
+  readonly mnodeWith: (right: NeededRight) => UserMnode;
   readonly user: UserMeta;
   readonly vnodes: Pick<VnodeService, 'tags' | 'diskUsage'>;
   readonly featureLevel: () => number;
@@ -93,7 +94,7 @@ export function time(name: string, from = name): SystemColumn {
 
 /** The result of a `show` with the session's rights, a batch at a time. */
 export async function* shown(
-  { mnode, session }: Pick<Scan, 'mnode' | 'session'>,
+  { mnode, session }: { readonly mnode: MnodeService; readonly session: Session },
   sql: string,
 ): AsyncGenerator<Row[]> {
   const result = await mnode.execute(sql, session);

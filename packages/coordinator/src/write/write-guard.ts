@@ -18,7 +18,7 @@ import {
   type VnodeService,
   type WriteResult,
 } from '@tdnode/contracts';
-import { mnodeFor } from '../access/user-tables.ts';
+import { mnodeFor, type UserMnode } from '../access/user-tables.ts';
 import { isStale, tagsChanged } from './write-errors.ts';
 
 /** Beyond this many for one supertable, tables are tested again. */
@@ -38,7 +38,7 @@ interface PermittedSchema {
  * tables up again, as after any outdated submit.
  */
 export class WriteGuard {
-  readonly mnode: MnodeService;
+  readonly mnode: UserMnode;
   readonly vnodes: VnodeService;
   readonly #vnodes: VnodeService;
   /** By schema uid. */

@@ -1,5 +1,6 @@
 import { silentLogger } from '@tdnode/common';
-import type { MnodeService, VnodeService } from '@tdnode/contracts';
+import type { VnodeService } from '@tdnode/contracts';
+import type { UserMnode } from '../access/user-tables.ts';
 import { CatalogCache } from '../catalog/catalog-cache.ts';
 import type { CoordinatorOptions } from '../coordinator-options.ts';
 import { Inserter, type InsertEnvironment } from './insert.ts';
@@ -15,7 +16,7 @@ const DEFAULT_POINTS: PointSettings = {
 
 /** What one set of writers has of its own, and what it shares with the others. */
 export interface WritersParts {
-  readonly mnode: MnodeService;
+  readonly mnode: UserMnode;
   readonly vnodes: VnodeService;
   /** The memory for each of its two caches. */
   readonly cacheBytes: number;
@@ -27,7 +28,7 @@ export interface WritersParts {
 
 /** The three kinds of write, over one view of the catalog: INSERT, typed rows and schemaless points. */
 export class Writers {
-  readonly mnode: MnodeService;
+  readonly mnode: UserMnode;
   readonly cache: CatalogCache;
   readonly rows: RowWriter;
   readonly points: PointWriter;

@@ -2,6 +2,7 @@ import { allows, isStateTableName, mayAccess, type Right, type StopSignal } from
 import type { RowSet, RowWrite, RowsWritten, Session, UserMeta } from '@tdnode/contracts';
 import { rightToInsert, ruleOfInsert } from '@tdnode/sql';
 import { mayWriteAll, writeCheckOf } from '../access/rights.ts';
+import { forWholeDatabases } from '../access/user-tables.ts';
 import type { CoordinatorOptions } from '../coordinator-options.ts';
 import type { WriteContext } from '../data-service.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
@@ -42,7 +43,8 @@ export class Writes {
   readonly #own = new Map<string, { readonly rightsId: string; readonly writers: Writers }>();
 
   constructor(options: CoordinatorOptions) {
-    const { mnode, vnodes, catalogBytes: cacheBytes = Infinity } = options;
+    const { vnodes, catalogBytes: cacheBytes = Infinity } = options;
+    const mnode = forWholeDatabases(options.mnode);
     this.#options = options;
     const parts = { ...this.#common, mnode, vnodes, cacheBytes, isOfOneUser: false };
     this.#shared = new Writers(options, parts);

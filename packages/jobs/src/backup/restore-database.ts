@@ -394,7 +394,10 @@ export class DatabaseRestore implements RestorePart {
       this.#level < level ? `it needs feature level ${level}` : undefined;
     const obstacleTo = (entry: StoredEntry): string | undefined => {
       if (entry.kind === 'tsma') return undefined;
-      if (entry.kind === 'view') return needsLevel(Level.views);
+      if (entry.kind === 'view')
+        return needsLevel(
+          parseView(entry).security === 'invoker' ? Level.invokerViews : Level.views,
+        );
       if (!this.#replacesOriginal) return 'it may name the old database';
       if (taken.has(describeStored(entry))) return 'its name is taken';
       if (isTransferKind(entry.kind)) return needsLevel(Level.transfers);

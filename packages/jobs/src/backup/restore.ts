@@ -45,7 +45,8 @@ import {
   type Wanted,
 } from './choose-backup.ts';
 import { clauseFor, newerData } from './newer-data.ts';
-import { DatabaseRestore } from './restore-database.ts';
+import { DatabaseRestore, type RestoreRequest } from './restore-database.ts';
+import { restoredGrants } from './restore-grants.ts';
 import type { RestorePart } from './restore-part.ts';
 import { selectAll, selectOne } from './restore-plan.ts';
 import { RestorePoint, outOfReach } from './restore-point.ts';
@@ -70,6 +71,7 @@ interface Restoring {
   readonly manifests: Listed[];
   /** The least retention, in days. */
   readonly keep: number | undefined;
+  readonly withGrants: boolean;
   /** What the result must say besides what was restored. */
   readonly remarks: string[];
 }
@@ -77,6 +79,8 @@ interface Restoring {
 /** What one statement restores. */
 interface RestoreWork {
   readonly parts: readonly RestorePart[];
+  /** Set for a single database, supertable or table, whose original may have grants. */
+  readonly single?: RestoreRequest;
   /** The records of users. Existing users are left unchanged. */
   readonly users?: readonly SdbRecord[];
   readonly settings?: ClusterBackup['settings'];
@@ -94,7 +98,8 @@ export function restoreJob(
   statement: Restore,
   session: Session,
 ): Pick<NewJob, 'databases' | 'run'> {
-  const { object, newName, backupId, keep } = statement;
+  const { object, newName, backupId, keep, withGrants = false } = statement;
+  if (withGrants) requireLevel(context, Level.restoredGrants, 'restore with grants');
   const wanted = { backupId, until: statement.until && timeOf(context, statement.until, session) };
   const jobOf = (
     databases: string[] | undefined,
@@ -108,6 +113,7 @@ export function restoreJob(
         job,
         wanted,
         keep,
+        withGrants,
         remarks: [],
         beganAt: Math.floor(context.clock.now()),
         manifests: [],
@@ -128,9 +134,9 @@ export function restoreJob(
   if (object.what === 'database') {
     const name = newName?.name ?? object.name;
     requireFreeDbName(context, name);
-    return jobOf([object.name, name], async (r) => ({
-      parts: [await findDatabase(r, object.name, name)],
-    }));
+    return jobOf([object.name, name], async (r) =>
+      singleWork(r, await findDatabase(r, object.name, name)),
+    );
   }
   const from = object.db ?? session.db;
   if (from === undefined)
@@ -154,9 +160,12 @@ export function restoreJob(
     if (!nameTaken(point.db, table.name))
       await refuseWithEarlierBackup(restoring, point, table.name);
     const selection = selectOne(point.db, table, target);
-    const order = { point, name, target, isWhole: false, selection };
-    return { parts: [new DatabaseRestore(context, restoring.job, order)] };
+    return singleWork(restoring, { point, name, target, isWhole: false, selection });
   });
+}
+
+function singleWork({ context, job }: Restoring, single: RestoreRequest): RestoreWork {
+  return { parts: [new DatabaseRestore(context, job, single)], single };
 }
 
 /** Throws an error that names the backup, if an earlier archive ends with a table that the point lacks. */
@@ -250,10 +259,13 @@ function raiseKeep(db: DbState, days: number): void {
     if (supertable.keep !== undefined) supertable.keep = Math.max(supertable.keep, days);
 }
 
-async function findDatabase(restoring: Restoring, db: string, name: string): Promise<RestorePart> {
+async function findDatabase(
+  restoring: Restoring,
+  db: string,
+  name: string,
+): Promise<RestoreRequest> {
   const point = await readPoint(restoring, db);
-  const order = { point, name, target: undefined, isWhole: true, selection: selectAll(point.db) };
-  return new DatabaseRestore(restoring.context, restoring.job, order);
+  return { point, name, target: undefined, isWhole: true, selection: selectAll(point.db) };
 }
 
 async function findCluster(restoring: Restoring): Promise<RestoreWork> {
@@ -273,7 +285,10 @@ async function findCluster(restoring: Restoring): Promise<RestoreWork> {
     backupId: until === undefined ? backup.id : undefined,
     sourceId: backup.clusterId,
   };
-  for (const db of names) parts.push(await findDatabase({ ...restoring, wanted: own }, db, db));
+  for (const db of names) {
+    const request = await findDatabase({ ...restoring, wanted: own }, db, db);
+    parts.push(new DatabaseRestore(context, restoring.job, request));
+  }
   const users = await usersOf(restoring, backup, nameThen);
   const work = { parts, settings: backup.settings, onRestored: () => backups.clusterRestored() };
   const isAuthentic =
@@ -383,17 +398,18 @@ async function databasesOf(
 }
 
 async function restore(
-  { context, job, repository, remarks, manifests, beganAt }: Restoring,
+  { context, job, repository, remarks, manifests, beganAt, withGrants }: Restoring,
   work: RestoreWork,
 ): Promise<string> {
-  const { parts } = work;
+  const { parts, single } = work;
   const newer: string[] = [];
   for (const part of parts) newer.push(...(await newerData(context, repository, part, beganAt)));
   const building = new NewVgroups(context, job);
   try {
     for (const one of parts) await one.build(building);
     const users = newUsers(context, work.users ?? []);
-    const records = [...parts.flatMap((one) => one.records()), ...users];
+    const grants = single ? restoredGrants(stateOf(context), single, withGrants, remarks) : [];
+    const records = [...parts.flatMap((one) => one.records()), ...users, ...grants];
     const settings = restoredSettings(
       work.settings ?? [],
       context.cluster.settings.current(),

@@ -30,6 +30,7 @@ import {
 } from '@tdnode/contracts';
 import type { GrantRights, RevokeRights, RightsClause } from '@tdnode/sql';
 import { commit, requireLevel, requireSuperRight, requireUser, type Context } from '../context.ts';
+import { wideningWarning } from '../rights/widened-grants.ts';
 import { dbByName, done } from './databases.ts';
 import { revokeInDropped } from './revoke-dropped.ts';
 import { widerGrantWarning, withTableGrant, withoutTableGrant } from './table-grants.ts';
@@ -49,9 +50,10 @@ export async function grantRights(
 ): Promise<AdminResult> {
   const user = userToChange(context, statement, session);
   const after = withGrant(context, user, statement);
-  const warning = widerGrantWarning(context, { ...user, ...after }, statement);
+  const changed = { ...user, ...after };
+  const warning = widerGrantWarning(context, changed, statement);
   await commit(context, grantRecords(user, after));
-  return withWarnings(done, [warning]);
+  return withWarnings(done, [warning, await wideningWarning(context, changed, statement)]);
 }
 
 /** The grants of a user or a limited token after one more. Throws TaosError if that is invalid. */

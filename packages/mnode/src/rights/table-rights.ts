@@ -81,12 +81,14 @@ export class TableRights {
 
   /**
    * The logins with whose rights a view's tables are read. A grant on the view lends the rights of
-   * its owner. A token that is limited to the view has only those of its user.
+   * its owner, unless it has `sql security invoker`. A token that is limited to the view has only
+   * those of its user.
    */
   readersOf(view: ViewDefinition): string[] {
     const readers = this.#logins.map((login) => {
       const [user, token] = holdersOf(this.#state, login);
-      if (this.#hasGrantOnView(user!, view.name, 'read')) return view.user;
+      if (view.isInvoker !== true && this.#hasGrantOnView(user!, view.name, 'read'))
+        return view.user;
       const isLimitedToView = token !== undefined && this.#hasGrantOnView(token, view.name, 'read');
       return isLimitedToView ? userOfLogin(login) : login;
     });

@@ -1,4 +1,5 @@
 /** What grants on tables refer to, and how they follow a new name. */
+import { isDeepStrictEqual } from 'node:util';
 import type { TableGrant } from '@tdnode/contracts';
 import { schemaOfTable, type DbState, type SchemaState } from './db-state.ts';
 import type { SdbState } from './state.ts';
@@ -34,15 +35,21 @@ export function objectOfGrant({ dbs }: SdbState, grant: TableGrant): GrantedObje
   return object?.created === grant.created ? object : undefined;
 }
 
-/** Replaces each grant of each user with what `change` returns for it. */
+/** Replaces each grant of each user with what `change` returns for it. Grants that become equal are merged. */
 export function changeTableGrants(
   { users }: SdbState,
   change: (grant: TableGrant) => TableGrant,
 ): void {
   for (const user of users.values()) {
-    const tableGrants = user.tableGrants?.map(change);
-    if (tableGrants?.some((grant, at) => grant !== user.tableGrants![at]) === true)
-      users.set(user.name, { ...user, tableGrants });
+    const before = user.tableGrants ?? [];
+    const after = before.map(change);
+    const kept = new Set(after.filter((grant, at) => grant === before[at]));
+    if (kept.size === after.length) continue;
+    // A copy that was restored with grants may take the name of its dropped original.
+    const isNew = (grant: TableGrant): boolean =>
+      ![...kept].some((one) => one.table === grant.table && isDeepStrictEqual(one, grant));
+    const tableGrants = after.filter((grant) => kept.has(grant) || isNew(grant));
+    users.set(user.name, { ...user, tableGrants });
   }
 }
 

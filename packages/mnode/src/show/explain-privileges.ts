@@ -15,6 +15,7 @@ import {
   type Session,
   type TableGrant,
   type UserState,
+  type ViewDefinition,
 } from '@tdnode/contracts';
 import { printName, type Show } from '@tdnode/sql';
 import { requireSuperRight, requireUser, stateOf, type Context } from '../context.ts';
@@ -86,12 +87,18 @@ function tableRows(state: SdbState, holder: UserState, grant: TableGrant): Cell[
     reason,
   ];
   const obstacle = obstacleTo(state, holder, grant);
-  const isView = objectOfGrant(state, grant)?.kind === 'view';
+  const view = state.dbs.get(grant.db)?.views.get(grant.table);
   return rightsOf(grant).map((right) => {
     if (obstacle !== undefined)
       return row('nothing', `grant ${right} is not in force: ${obstacle}`);
-    return row(isView ? 'query the view' : actionsOn(grant, right), reasonFor(holder, right));
+    return row(view ? actionsOnView(view) : actionsOn(grant, right), reasonFor(holder, right));
   });
+}
+
+function actionsOnView({ isInvoker }: ViewDefinition): string {
+  return isInvoker === true
+    ? 'query the view, with its own rights on the tables'
+    : 'query the view';
 }
 
 function actionsOn({ condition }: TableGrant, right: Right): string {

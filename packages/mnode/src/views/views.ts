@@ -1,5 +1,5 @@
 /** `create view` and `drop view`. The coordinator has already planned a new view's select. */
-import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, withWarnings } from '@tdnode/common';
 import {
   Level,
   MAX_VIEWS,
@@ -11,6 +11,7 @@ import { printStoredView, type CreateView, type DropView } from '@tdnode/sql';
 import { done } from '../catalog/databases.ts';
 import { checkTableName, nameTaken, tableExistsError } from '../catalog/tables.ts';
 import { commit, requireDb, requireLevel, type Context } from '../context.ts';
+import { newViewWarning } from '../rights/widened-grants.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { newStored } from '../stored/new-stored.ts';
 
@@ -33,11 +34,16 @@ export async function createView(
   } else if (statement.ifNotExists) return done;
   else if (!statement.orReplace)
     throw tableExistsError(`${name} is a view; change it with create or replace view`);
-  const sql = printStoredView(statement, db.name, text);
+  // A replacement that forgets the clause must not show every reader all rows.
+  const { security = old?.isInvoker === true ? 'invoker' : 'definer' } = statement;
+  const isInvoker = security === 'invoker';
+  if (isInvoker) requireLevel(context, Level.invokerViews, 'sql security invoker');
+  const sql = printStoredView({ ...statement, security }, db.name, text);
   const stored = newStored(context, { ...statement, start: 0, end: sql.length }, session, sql);
-  const view = { name, ...stored, created: old?.created ?? stored.created };
+  const created = old?.created ?? stored.created;
+  const view = { name, ...stored, created, ...(isInvoker && { isInvoker }) };
   await commit(context, [{ kind: 'putView', db: db.name, view }]);
-  return done;
+  return withWarnings(done, [await newViewWarning(context, { db: db.name, name })]);
 }
 
 /** As after `drop table`, what reads the view fails until it is back. */

@@ -7,7 +7,7 @@ import {
   type TagValue,
   type TaosError,
 } from '@tdnode/common';
-import type { Condition } from '@tdnode/contracts';
+import { rightsChecked, type Condition } from '@tdnode/contracts';
 import { partsOf, printExpression, type Expression } from '@tdnode/sql';
 import { plainSite } from '../bind/context.ts';
 import { bindConjuncts } from '../bind/expression.ts';
@@ -60,7 +60,7 @@ function bindCondition(written: Expression, table: PlanTable, settings: GrantSet
     ...settings,
     // The same text must mean the same tables in every session, and after a dump.
     timeZone: timeZone('UTC'),
-    table: () => table,
+    table: () => rightsChecked(table, 'no user'),
     vgroups: () => [],
     db: undefined,
     dialect: 3,

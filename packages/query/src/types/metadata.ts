@@ -12,7 +12,7 @@ import type {
   TimeZone,
 } from '@tdnode/common';
 import type { ParameterTypes } from '@tdnode/sql';
-import type { Condition, JoinType } from '@tdnode/contracts';
+import type { Condition, JoinType, RightsChecked } from '@tdnode/contracts';
 
 /** A table or supertable as the mnode describes it. */
 export interface PlanTable {
@@ -55,7 +55,11 @@ export interface PlanEnvironment {
    * Looks up a table; undefined if it does not exist. An undefined `db` means the session's
    * database. `readers` are those of its `FromTable`.
    */
-  table(db: string | undefined, name: string, readers?: readonly string[]): PlanTable | undefined;
+  table(
+    db: string | undefined,
+    name: string,
+    readers?: readonly string[],
+  ): RightsChecked<PlanTable> | undefined;
   /** The rows of an `information_schema` table; undefined for any other table. */
   listing?(db: string | undefined, name: string): Listing | undefined;
   /** The vgroups of a database. */

@@ -10,7 +10,7 @@ import {
   type Random,
   type VgId,
 } from '@tdnode/common';
-import { encodeChanges } from '@tdnode/contracts';
+import { encodeChanges, rightsChecked } from '@tdnode/contracts';
 import {
   planSelect,
   runFragment,
@@ -113,7 +113,10 @@ export class Database {
     for (const { name, uid, vgId } of tables)
       known.set(name, { uid, db: 'd', name, kind: 'child', vgId, schema });
     return {
-      table: (_db, name) => known.get(name),
+      table(_db, name) {
+        const table = known.get(name);
+        return table && rightsChecked(table, 'no user');
+      },
       vgroups: () => [...this.#vnodes.keys()],
       db: 'd',
       user: 'root',

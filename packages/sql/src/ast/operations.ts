@@ -92,6 +92,8 @@ export interface Restore extends Job {
   readonly until: Literal | undefined;
   /** The least retention of what is restored, in days. */
   readonly keep?: number;
+  /** The grants on the original also apply to what is restored. */
+  readonly withGrants?: true;
 }
 
 /** `split vgroup 4`. */

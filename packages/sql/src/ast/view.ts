@@ -7,13 +7,15 @@ import type { Storable } from './stored.ts';
 /** Any statement on a view. */
 export type ViewStatement = CreateView | DropView | ShowCreateView;
 
-/** `create [or replace] view [if not exists] name [(columns)] as select`. */
+/** `create [or replace] view [if not exists] name [(columns)] [sql security …] as select`. */
 export interface CreateView extends Storable {
   readonly kind: 'createView';
   readonly orReplace: boolean;
   readonly ifNotExists: boolean;
   readonly table: TableName;
   readonly columns: readonly string[] | undefined;
+  /** Whose rights count for its tables: its owner's or its reader's. */
+  readonly security?: 'definer' | 'invoker';
   readonly select: SelectStatement;
 }
 

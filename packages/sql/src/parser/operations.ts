@@ -104,7 +104,7 @@ function parseVerify(cursor: Cursor, start: number): ast.VerifyBackup {
   return { kind: 'verifyBackup', backupId, ...parseJobEnd(cursor, start) };
 }
 
-/** restore ::= 'restore' restored ('from' STRING)? ('until' (STRING | INTEGER))? ('keep' days)? 'async'? */
+/** restore ::= 'restore' restored ('from' STRING)? ('until' (STRING | INTEGER))? ('keep' days)? ('with' 'grants')? 'async'? */
 function parseRestore(cursor: Cursor, start: number): ast.Restore {
   const { object, newName } = parseRestored(cursor);
   const backupId = cursor.optionalKeyword('from') ? parseBackupId(cursor) : undefined;
@@ -115,6 +115,9 @@ function parseRestore(cursor: Cursor, start: number): ast.Restore {
   const takesKeep = object?.what !== 'vgroup' && object?.what !== 'users';
   const keep =
     takesKeep && cursor.optionalKeyword('keep') ? { keep: parseRestoredKeep(cursor) } : {};
+  // Restored users bring their own grants, and a vgroup's tables have kept theirs.
+  const withGrants = object !== undefined && takesKeep && cursor.optionalWord('with');
+  if (withGrants) cursor.expectKeyword('grants');
   return {
     kind: 'restore',
     object,
@@ -122,6 +125,7 @@ function parseRestore(cursor: Cursor, start: number): ast.Restore {
     backupId,
     until,
     ...keep,
+    ...(withGrants && { withGrants }),
     ...parseJobEnd(cursor, start),
   };
 }

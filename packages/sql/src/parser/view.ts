@@ -11,7 +11,7 @@ import {
 } from './name.ts';
 import { parseSelectStatement } from './select.ts';
 
-/** createView ::= ('or' 'replace' 'view' | 'view' ifNotExists) tableName names? 'as' union */
+/** createView ::= ('or' 'replace' 'view' | 'view' ifNotExists) tableName names? security? 'as' union */
 export function parseCreateView(cursor: Cursor, start: number): ast.CreateView {
   const orReplace = cursor.optionalKeyword('or');
   if (orReplace) cursor.expectKeyword('replace');
@@ -24,6 +24,7 @@ export function parseCreateView(cursor: Cursor, start: number): ast.CreateView {
     cursor.kind === TokenKind.LEFT_PAREN
       ? cursor.listInParens((one) => parseName(one, 'a column name'))
       : undefined;
+  const security = parseSecurity(cursor);
   cursor.expectKeyword('as');
   const { start: from } = cursor;
   // The span is the text to store, with any `with` clause and parentheses.
@@ -34,10 +35,21 @@ export function parseCreateView(cursor: Cursor, start: number): ast.CreateView {
     ifNotExists,
     table,
     columns,
+    ...(security && { security }),
     select,
     start,
     end: select.end,
   };
+}
+
+/** security ::= 'sql' 'security' ('definer' | 'invoker') */
+function parseSecurity(cursor: Cursor): ast.CreateView['security'] {
+  // PostgreSQL writes `with (security_invoker)`.
+  if (cursor.atWord('with')) cursor.fail('as, or sql security invoker');
+  if (!cursor.optionalWord('sql')) return undefined;
+  cursor.expectWord('security');
+  if (cursor.optionalWord('invoker')) return 'invoker';
+  return cursor.optionalWord('definer') ? 'definer' : cursor.fail('invoker or definer');
 }
 
 /** dropView ::= ifExists tableName */

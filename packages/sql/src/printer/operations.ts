@@ -47,7 +47,8 @@ function printJob(statement: ast.JobStatement): string {
       const { object, newName, until, keep } = statement;
       const renamed = newName === undefined ? '' : ` as ${printTableName(newName)}`;
       const time = until === undefined ? '' : ` until ${printLiteral(until)}`;
-      return `restore ${printRestored(object)}${renamed}${printBackupId(' from', statement)}${time}${keep === undefined ? '' : ` keep ${keep}`}`;
+      const grants = statement.withGrants ? ' with grants' : '';
+      return `restore ${printRestored(object)}${renamed}${printBackupId(' from', statement)}${time}${keep === undefined ? '' : ` keep ${keep}`}${grants}`;
     }
     case 'splitVgroup':
       return `split vgroup ${statement.vgId}`;

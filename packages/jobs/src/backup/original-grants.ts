@@ -1,0 +1,97 @@
+/**
+ * Finds the cluster's grants on the originals of what a backup has. They are those of today, so that
+ * no revoked right returns. An original may have been renamed or dropped since the backup.
+ */
+import { databaseId } from '@tdnode/backup-store';
+import type { Grant } from '@tdnode/common';
+import type { TableGrant, UserState } from '@tdnode/contracts';
+import {
+  decodeBatch,
+  objectNamed,
+  objectOfGrant,
+  tableMeta,
+  type DbState,
+  type SdbState,
+} from '@tdnode/mnode';
+import type { RestorePoint } from './restore-point.ts';
+
+/** Relates the cluster's grants to the objects of one restore point. */
+export class OriginalGrants {
+  readonly #state: SdbState;
+  readonly #source: DbState;
+  readonly #sourceId: string;
+  /** The database that was backed up, unless it is dropped. */
+  readonly #original: DbState | undefined;
+  /** By uid, in whole ms. */
+  #creationTimes: ReadonlyMap<number, number> | undefined;
+
+  constructor(state: SdbState, { db, backup }: RestorePoint) {
+    this.#state = state;
+    this.#source = db;
+    this.#sourceId = databaseId(backup.clusterId, db);
+    // After a rename and a restore under the old name, two have that id.
+    const originals = [...state.dbs.values()].filter((one) => this.#isOriginal(one));
+    this.#original = originals.find(({ name }) => name === db.name) ?? originals[0];
+  }
+
+  /** By user, the grants on the whole database. A dropped one has them until it is purged. */
+  onDatabase(): Map<string, Grant | undefined> {
+    const { users, dropped } = this.#state;
+    const name = this.#original?.name;
+    const ownGrant = ({ grants }: UserState): Grant | undefined =>
+      grants?.find(({ db }) => db === name);
+    if (name !== undefined)
+      return new Map(Array.from(users.values(), (user) => [user.name, ownGrant(user)]));
+    const found = new Map<string, Grant | undefined>();
+    // A restored copy may have been dropped too. A revoke reaches all of these, so each counts.
+    for (const entry of [...dropped.values()].sort((a, b) => a.droppedAt - b.droppedAt)) {
+      const records = decodeBatch(entry.records);
+      const created = records.find((record) => record.kind === 'putDb')?.created;
+      const inheritedId = records.find((record) => record.kind === 'setDbId')?.id;
+      if (created === undefined || !this.#isOriginal({ created, inheritedId })) continue;
+      for (const record of records) {
+        if (record.kind !== 'setGrants') continue;
+        const user = users.get(record.user);
+        // As for `undrop`: a later user of that name, or one with a privilege instead, gets nothing.
+        if (user?.grants !== undefined && user.created <= entry.droppedAt)
+          found.set(user.name, record.grants?.[0]);
+      }
+    }
+    return found;
+  }
+
+  /** What a grant is on: in the backup, the uid of a table or the name of a view. Undefined if that has neither. */
+  objectOf(grant: TableGrant): number | string | undefined {
+    const source = this.#source;
+    if (grant.db !== (this.#original ?? source).name) return undefined;
+    this.#creationTimes ??= creationTimesIn(source);
+    const uid = this.#uidsOf(grant).find((one) => this.#creationTimes!.get(one) === grant.created);
+    if (uid !== undefined) return uid;
+    // A view has no uid, a purged table has lost it, and a table that was restored before has another.
+    if (objectNamed(source, grant.table)?.created !== grant.created) return undefined;
+    return tableMeta(source, grant.table)?.uid ?? grant.table;
+  }
+
+  /** The uid of a grant's table, or else those of the dropped tables of its name. */
+  #uidsOf(grant: TableGrant): number[] {
+    const db = this.#original;
+    if (db === undefined) return [];
+    if (objectOfGrant(this.#state, grant) === undefined)
+      return [...db.dropped.values()]
+        .filter(({ name }) => name === grant.table)
+        .map(({ id }) => id);
+    const table = tableMeta(db, grant.table);
+    return table === undefined ? [] : [table.uid];
+  }
+
+  #isOriginal(db: Parameters<typeof databaseId>[1]): boolean {
+    return databaseId(this.#state.clusterId, db) === this.#sourceId;
+  }
+}
+
+function creationTimesIn({ supertables, tables }: DbState): Map<number, number> {
+  const times = new Map<number, number>();
+  for (const { uid, created } of supertables.values()) times.set(uid, Math.floor(created));
+  tables.forEach((_name, at) => void times.set(tables.uid(at), Math.floor(tables.created(at))));
+  return times;
+}

@@ -1,0 +1,51 @@
+import { tableKey } from '@tdnode/common';
+import { tableMeta } from '../catalog/tables.ts';
+import type { SdbState } from '../sdb/state.ts';
+import { storedStatements, type StoredEntry } from '../sdb/stored-statements.ts';
+import { outlineOf } from '../stored/needs.ts';
+
+/** A table or view. */
+export interface ObjectName {
+  readonly db: string;
+  readonly name: string;
+}
+
+/** Finds the tables whose rows a reader of a view, or of a continuous query's results, gets without a right on them. */
+export class RowOrigins {
+  readonly #state: SdbState;
+  /** By their records. */
+  readonly #statements: ReadonlyMap<object | undefined, StoredEntry>;
+  readonly #known = new Map<string, ReadonlySet<string>>();
+
+  constructor(state: SdbState) {
+    this.#state = state;
+    this.#statements = new Map(storedStatements(state).map((entry) => [entry.record, entry]));
+  }
+
+  /** The `tableKey`s of the object itself and of what it reads, at any depth. */
+  of(object: ObjectName): ReadonlySet<string> {
+    const key = tableKey(object.db, object.name);
+    const known = this.#known.get(key);
+    if (known !== undefined) return known;
+    // The loop also visits what it adds, and each name once, so a cycle of views ends.
+    const found = new Map([[key, object]]);
+    for (const reader of found.values())
+      for (const source of this.#sourcesOf(reader))
+        found.set(tableKey(source.db, source.name), source);
+    const keys = new Set(found.keys());
+    this.#known.set(key, keys);
+    return keys;
+  }
+
+  #sourcesOf({ db, name }: ObjectName): readonly ObjectName[] {
+    const database = this.#state.dbs.get(db);
+    if (database === undefined) return [];
+    const view = database.views.get(name);
+    // Its reader needs rights of their own on what it names.
+    if (view?.isInvoker === true) return [];
+    const table = tableMeta(database, name);
+    if (table?.stableName !== undefined) return [{ db, name: table.stableName }];
+    const statement = this.#statements.get(view ?? (table && database.streams.get(table.uid)));
+    return statement === undefined ? [] : outlineOf(statement).named;
+  }
+}

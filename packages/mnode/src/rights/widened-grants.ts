@@ -1,0 +1,119 @@
+/** The warnings for a statement after which a user's grant by tag no longer keeps other rows away. */
+import { ALL_DATABASES, RIGHTS, allows, grantedRights, mayAccess, tableKey } from '@tdnode/common';
+import type { TableGrant, UserState } from '@tdnode/contracts';
+import { printTableName, type RightsClause } from '@tdnode/sql';
+import { stateOf, type Context } from '../context.ts';
+import type { SdbState } from '../sdb/state.ts';
+import { objectOfGrant } from '../sdb/table-grants.ts';
+import { outlineStored } from '../stored/stored-graph.ts';
+import { realUsers } from './logins.ts';
+import { RowOrigins, type ObjectName } from './row-origins.ts';
+
+/** A grant on a view, or on the results of a continuous query, that passes by a grant by tag. */
+interface Bypass {
+  readonly user: string;
+  readonly byTag: TableGrant;
+  readonly wide: TableGrant;
+  readonly isView: boolean;
+}
+
+/** The warning for a grant that the user has just got. The grant by tag may come first or last. */
+export async function wideningWarning(
+  context: Context,
+  user: UserState,
+  clause: RightsClause,
+): Promise<string | undefined> {
+  if (!hasGrantByTag(user)) return undefined;
+  const lifted = liftedConditionWarning(stateOf(context), user, clause);
+  if (lifted !== undefined || !clause.rights.includes('read')) return lifted;
+  await outlineStored(context);
+  const state = stateOf(context);
+  const isGranted = ({ db, table }: TableGrant): boolean =>
+    db === clause.db && table === clause.table;
+  const bypasses = bypassesOf(state, user.name, new RowOrigins(state));
+  return bypassWarning(bypasses.filter(({ byTag, wide }) => isGranted(byTag) || isGranted(wide)));
+}
+
+/** The warning for a view that has just been stored. It may be granted already, or be read by one that is. */
+export async function newViewWarning(
+  context: Context,
+  view: ObjectName,
+): Promise<string | undefined> {
+  const users = realUsers(stateOf(context)).filter(hasGrantByTag);
+  if (users.length === 0) return undefined;
+  await outlineStored(context);
+  const state = stateOf(context);
+  const origins = new RowOrigins(state);
+  const isThroughView = ({ byTag, wide }: Bypass): boolean =>
+    origins.of(nameOf(wide)).has(tableKey(view.db, view.name)) &&
+    origins.of(view).has(tableKey(byTag.db, byTag.table));
+  const bypasses = users.flatMap(({ name }) => bypassesOf(state, name, origins));
+  return bypassWarning(bypasses.filter(isThroughView));
+}
+
+function hasGrantByTag({ tableGrants = [] }: UserState): boolean {
+  return tableGrants.some(({ condition }) => condition !== '');
+}
+
+/** For a grant without a condition on the same supertable, or on its database. */
+function liftedConditionWarning(
+  state: SdbState,
+  { name: user, tableGrants = [] }: UserState,
+  { db, table, condition, rights }: RightsClause,
+): string | undefined {
+  if (condition !== undefined) return undefined;
+  for (const grant of tableGrants) {
+    const isCovered =
+      (db === ALL_DATABASES || db === grant.db) && (table ?? grant.table) === grant.table;
+    if (!isCovered || grant.condition === '' || objectOfGrant(state, grant) === undefined) continue;
+    const right = RIGHTS.find((one) => allows(grant, one) && allows(grantedRights(rights), one));
+    if (right !== undefined)
+      return `grants add up, so ${user} now has ${right} on all of ${printTableName(nameOf(grant))}, not only where ${grant.condition}: see show privileges for ${user}`;
+  }
+  return undefined;
+}
+
+function bypassesOf(state: SdbState, user: string, origins: RowOrigins): Bypass[] {
+  const grants = (state.users.get(user)?.tableGrants ?? []).filter(({ read }) => read);
+  const limits = grants.filter((grant) => isLimiting(state, user, grant, grants));
+  return grants.flatMap((wide) => {
+    const object = objectOfGrant(state, wide);
+    // A grant on one child table is a choice of rows, like a condition.
+    if (object === undefined || object.kind === 'child' || wide.condition !== '') return [];
+    const tables = origins.of(nameOf(wide));
+    const passed = limits.filter(({ db, table }) => tables.has(tableKey(db, table)));
+    return passed.map((byTag) => ({ user, byTag, wide, isView: object.kind === 'view' }));
+  });
+}
+
+/** Whether a grant has a condition, and none of the user's other rights to read makes that void. */
+function isLimiting(
+  state: SdbState,
+  user: string,
+  grant: TableGrant,
+  all: readonly TableGrant[],
+): boolean {
+  const { db, table } = grant;
+  return (
+    objectOfGrant(state, grant) !== undefined &&
+    !mayAccess(state.users.get(user)!, { db, right: 'read' }) &&
+    !all.some((one) => one.db === db && one.table === table && one.condition === '')
+  );
+}
+
+/** Describes the first, and counts the others. */
+function bypassWarning(bypasses: readonly Bypass[]): string | undefined {
+  if (bypasses.length === 0) return undefined;
+  const { user, byTag, wide, isView } = bypasses[0]!;
+  const [source, granted] = [byTag, wide].map((grant) => printTableName(nameOf(grant)));
+  const limit = `${user} may read ${source} only where ${byTag.condition}`;
+  const advice = isView
+    ? `that does not apply within view ${granted}, which has its owner's rights: unless its select is safe for ${user}, replace it with sql security invoker`
+    : `all of ${granted}, which is computed from it: unless that is meant, revoke it and grant it with a condition`;
+  const others = new Set(bypasses.map((one) => one.wide)).size - 1;
+  return `${limit}, but ${advice}${others > 0 ? `; more grants like this: ${others}` : ''}`;
+}
+
+function nameOf({ db, table }: TableGrant): ObjectName {
+  return { db, name: table };
+}
