@@ -82,6 +82,7 @@ export * from './services/directory.ts';
 export type { StoredSetting, StoredSettings } from './records/settings.ts';
 export {
   NO_SOURCE_ID,
+  asideName,
   asideSuffix,
   forgottenRenameText,
   type CopiedField,

@@ -219,6 +219,10 @@ export const Level = {
   undoneLosses: 39,
   /** The feed tells a continuous query of the rows that a new tag value moves. */
   streamRetags: 39,
+  /** A continuous query's losses have the uids and tags of their tables. */
+  partitionLosses: 39,
+  /** The mnode knows whose results each result table of a continuous query has. */
+  resultOwners: 39,
   /** A purge rewrites only the files concerned, and vnodes free the space of purged tables unasked. */
   targetedPurges: 39,
   /** A vgroup's marks have the time of its last split. */

@@ -160,8 +160,9 @@ test('values in several pages are all found', async () => {
 test('a tag that is set too often matches any value, and the others still choose', async () => {
   const { first } = await clusterWith();
   const { mnode } = first.core.dnode;
-  const [{ vgId, schemaUid }] = await mnode.tables('d', ['t0']);
+  const [{ vgId, uid, schemaUid }] = await mnode.tables('d', ['t0']);
   const tags = Array.from({ length: 65_536 }, (_, i) => ({
+    uid,
     schemaUid,
     colId: 2,
     valueHash: i + 1,

@@ -4,6 +4,7 @@
  */
 import { ErrorCode, TaosError, assert, timeZone, clockAsOf, type Batch } from '@tdnode/common';
 import {
+  Level,
   WHOLE_SOURCE,
   sessionOfStored,
   type RollupBase,
@@ -27,9 +28,9 @@ import {
 } from './result-batch.ts';
 import { fitResultTable, resultMeta, stateLayout } from './result-layout.ts';
 import type { TableFailures } from './result-child-tables.ts';
-import { ResultTable, type ResultWriter, type Results } from './result-table.ts';
+import { ResultTable, type ResultWriter, type Results, type Skipped } from './result-table.ts';
 import { dependentKeepDays, findBase, rollupSelect } from './rollup-inputs.ts';
-import { RollupSources, SourceChangedError } from './rollup-sources.ts';
+import { RollupSources } from './rollup-sources.ts';
 import { windowAt, type Piece } from './schedule.ts';
 import { SourcePartitions } from './source-partitions.ts';
 import type { Retraction } from './stream-feed.ts';
@@ -41,9 +42,10 @@ import {
   type Reader,
   type TimeSlice,
 } from './stream-reads.ts';
-
-/** How often windows are computed in one go while source tables are being renamed or dropped. */
-const ATTEMPTS_MAX = 3;
+import { followingSource } from './source-changed.ts';
+import { ResultOwners } from './result-owners.ts';
+import { asValueError } from './value-errors.ts';
+import { endOfTime } from './end-of-time.ts';
 
 /** The cluster services that a continuous query uses. */
 export interface StreamHost {
@@ -56,8 +58,7 @@ export interface Outcome {
   /** No window has a result, or had one before. */
   readonly isEmpty: boolean;
   readonly failures: TableFailures;
-  /** The windows that keep a result which their incomplete source no longer gives. */
-  readonly skipped: readonly number[];
+  readonly skipped: readonly Skipped[];
 }
 
 /** Tests the window of a source table by its start. */
@@ -106,6 +107,8 @@ export interface QueryParts {
 export class BoundQuery {
   readonly parts: QueryParts;
   readonly partitions: SourcePartitions;
+  /** Only if its result tables are named after source tables. */
+  readonly owners: ResultOwners | undefined;
 
   /** Plans the query and alters its result table to fit. Throws TaosError if either is impossible. */
   static async open(
@@ -168,12 +171,17 @@ export class BoundQuery {
       dependentKeepDays: rollup && (() => dependentKeepDays(definition, mnode)),
       level,
     };
-    return new BoundQuery(parts);
+    const query = new BoundQuery(parts);
+    await query.owners?.forgetDropped();
+    return query;
   }
 
   private constructor(parts: QueryParts) {
     this.parts = parts;
     this.partitions = new SourcePartitions(parts);
+    const isByName = this.partitions.areTables && parts.sources === undefined;
+    const hasOwners = isByName && parts.level >= Level.resultOwners;
+    this.owners = hasOwners ? new ResultOwners(parts.source, this.partitions) : undefined;
   }
 
   /** Checks the user's rights, and returns this query, or a new one if a table has changed or moved. */
@@ -189,7 +197,11 @@ export class BoundQuery {
   }
 
   /** Computes windows for the first time, and writes them. */
-  async write(piece: Piece, slice: TimeSlice, coverage: Coverage): Promise<Outcome> {
+  write(piece: Piece, slice: TimeSlice, coverage: Coverage): Promise<Outcome> {
+    return followingSource(() => this.#writeOnce(piece, slice, coverage));
+  }
+
+  async #writeOnce(piece: Piece, slice: TimeSlice, coverage: Coverage): Promise<Outcome> {
     const { plan, table } = this.parts;
     const failures: TableFailures = new Map();
     let isEmpty = !plan.fillsNull;
@@ -215,15 +227,8 @@ export class BoundQuery {
   }
 
   /** Recomputes windows and corrects the stored ones, except where the source is incomplete. */
-  async rewrite(piece: Piece, slice: TimeSlice, scope: RewriteScope): Promise<Outcome> {
-    for (let attempt = 1; ; attempt++) {
-      try {
-        return await this.#rewriteOnce(piece, slice, scope);
-      } catch (error) {
-        // The next select finds the table under its new name, or not at all.
-        if (!(error instanceof SourceChangedError) || attempt === ATTEMPTS_MAX) throw error;
-      }
-    }
+  rewrite(piece: Piece, slice: TimeSlice, scope: RewriteScope): Promise<Outcome> {
+    return followingSource(() => this.#rewriteOnce(piece, slice, scope));
   }
 
   async #rewriteOnce(piece: Piece, slice: TimeSlice, scope: RewriteScope): Promise<Outcome> {
@@ -254,7 +259,7 @@ export class BoundQuery {
       }
     }
     merge(failures, computation.failures);
-    return { isEmpty, failures, skipped: skippedStates ?? [...stored.skipped] };
+    return { isEmpty, failures, skipped: skippedStates ?? stored.skipped };
   }
 
   /**
@@ -322,9 +327,22 @@ export class BoundQuery {
   /** The first window of a range that has rows in the source, or the end of the range. */
   async firstWithRows({ from, end }: WindowRange, signal: AbortSignal): Promise<number> {
     if (from >= end) return from;
-    const { plan, reader } = this.parts;
-    const time = await firstTime(plan.selectOf(from, plan.windows.end(end)), reader, signal);
+    const { plan } = this.parts;
+    const time = await this.firstRow({ from, end: plan.windows.end(end) }, signal);
     return time === undefined ? end : Math.max(from, Math.min(plan.windows.first(time), end));
+  }
+
+  /** The time of the first row that it reads in a range, or in all times. It may be too early. */
+  async firstRow(range: WindowRange | undefined, signal: AbortSignal): Promise<number | undefined> {
+    const { plan, reader, select } = this.parts;
+    try {
+      return await firstTime(range ? plan.selectOf(range.from, range.end) : select, reader, signal);
+    } catch (error) {
+      // A value makes the condition fail. Computing its window reports that, and spares the others.
+      await asValueError(error, this.partitions, { signal, onProgress: () => undefined });
+      const { from, end } = range ?? { from: 0, end: endOfTime(this.parts) };
+      return firstTime(plan.occupiedOf(from, end), reader, signal);
+    }
   }
 
   /**
@@ -332,19 +350,16 @@ export class BoundQuery {
    * tables, and the error if a copy failed.
    */
   async copyTags(slice: TimeSlice): Promise<{ tables: number; problem: string | undefined }> {
-    const { plan, reader, table, definition } = this.parts;
+    const { table, definition } = this.parts;
     let tables = 0;
     let problem: string | undefined;
-    if (definition.rollup !== undefined) return { tables, problem };
-    if (plan.tablesSelect === undefined || table.childTables === undefined)
+    if (definition.rollup !== undefined || table.childTables === undefined)
       return { tables, problem };
-    for await (const batch of readBatches(plan.tablesSelect, reader, slice.signal)) {
-      slice.onProgress();
-      const sources = Array.from({ length: batch.rows }, (_, row) =>
-        this.partitions.columns.tableAt(batch, 0, row),
-      );
+    for await (const sources of this.partitions.tables(slice)) {
       tables += sources.length;
-      problem = (await table.childTables.copyTags(sources)) ?? problem;
+      const settlement = await this.owners?.settle(sources, slice);
+      const current = sources.filter(({ name }) => settlement?.changed.has(name) !== true);
+      problem = (await table.childTables.copyTags(current)) ?? problem;
     }
     return { tables, problem };
   }
@@ -375,6 +390,7 @@ export class BoundQuery {
     const { sources } = this.parts;
     await sources?.prepare(slice.signal);
     for await (const { batch, partitions: all } of computation.results()) {
+      await this.owners?.claim(all, slice);
       const wholeFrom = await coverage.confirmWholeFrom(computation.piece);
       // A rollup's first state of a window keeps what queries find there, which would otherwise expire.
       const partitions =

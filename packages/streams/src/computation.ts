@@ -9,11 +9,9 @@ import type { RollupSources } from './rollup-sources.ts';
 import { firstPiece, type Piece } from './schedule.ts';
 import { inSelects, type Members, type SourcePartitions } from './source-partitions.ts';
 import type { TimeSlice } from './stream-reads.ts';
-import { asValueError, describeValueError, halves } from './value-errors.ts';
+import { WINDOW_SEARCH_ERRORS, asValueError, describeValueError, halves } from './value-errors.ts';
 
-/** After this many failed selects, a partition that fails is no longer searched for its sound windows. */
-const WINDOW_SEARCH_ERRORS = 200;
-/** After this many, the fault is not that of a few devices, and the whole query fails. */
+/** After this many failed selects, the fault is not that of a few devices, and the whole query fails. */
 const ERRORS_MAX = 2000;
 
 /** What it needs of a `BoundQuery`. */

@@ -29,8 +29,12 @@ export class PartitionNames implements PartitionColumns {
   }
 
   tableAt(batch: Batch, at: number, row: number): TaggedTable {
+    return this.partitionOf(valuesAt(batch, at, batch.columns.length, row));
+  }
+
+  /** The partition with these values of the keys, of `subtable`, and of any tags. */
+  partitionOf(values: readonly TagValue[]): TaggedTable {
     const { kind, keyCount, hasSubtable, groupIdAt } = this.#partitions;
-    const values = valuesAt(batch, at, batch.columns.length, row);
     const keys = values.slice(0, keyCount);
     const label = hasSubtable ? textOf(values[keyCount]!) : undefined;
     const tags = values.slice(keyCount + Number(hasSubtable));
@@ -54,6 +58,12 @@ export class PartitionNames implements PartitionColumns {
   remember(child: string): void {
     const hash = HASHED_NAME.exec(child)?.[1];
     if (hash !== undefined) this.#hashed.set(hash, child);
+  }
+
+  /** Takes note that no child table has this name any more. */
+  forget(child: string): void {
+    const hash = HASHED_NAME.exec(child)?.[1];
+    if (hash !== undefined) this.#hashed.delete(hash);
   }
 
   /** Whether some keys could have given a child table this name. Other tables are left alone. */

@@ -11,12 +11,13 @@ import { StoredStarts, type Cut, type RowWindow } from './partition-cut.ts';
 import { PartitionRecut, type OpenTest } from './partition-recut.ts';
 import { windowOf, type WindowRange } from './result-batch.ts';
 import type { TableFailures } from './result-child-tables.ts';
-import type { StoredRows } from './result-table.ts';
+import type { Skipped, StoredRows } from './result-table.ts';
 import type { SourceCoverage } from './source-coverage.ts';
 import type { Members } from './source-partitions.ts';
 import type { Retraction } from './stream-feed.ts';
 import type { TimeSlice } from './stream-reads.ts';
 import { nowOf } from './stream-start.ts';
+import type { SoundWindows } from './sound-windows.ts';
 
 /** The change for which windows are cut again. */
 export interface RecutScope {
@@ -32,29 +33,39 @@ export interface RecutScope {
 export interface RecutOutcome {
   readonly failures: TableFailures;
   /** The stored windows that stay, because they include rows that the source has lost. */
-  readonly skipped: readonly number[];
+  readonly skipped: readonly Skipped[];
   readonly partitions: readonly PartitionRecut[];
 }
 
-interface Recut extends RecutScope {
+/** How a recut avoids the values that have made a select fail. */
+export interface Narrowing {
+  /** With these, it reads only the tables of its partitions. */
+  readonly members?: Members | undefined;
+  /** Reads its one partition instead of a select. */
+  readonly sound?: SoundWindows;
+}
+
+interface Recut extends RecutScope, Narrowing {
   /** Encloses all cuts. */
   readonly range: WindowRange;
   readonly stored: StoredRows;
   readonly byPartition: ReadonlyMap<string, PartitionRecut>;
 }
 
-/** With `members`, it reads only the tables of these partitions. Throws TaosError, and can then be repeated. */
+/** Throws TaosError, and can then be repeated. */
 export async function recut(
   cuts: readonly Cut[],
   scope: RecutScope,
-  members: Members | undefined,
+  narrowing: Narrowing,
 ): Promise<RecutOutcome> {
-  const work = await readStored(cuts, scope);
-  const failures = await storeNewWindows(work, members);
+  const work = { ...(await readStored(cuts, scope)), ...narrowing };
+  const failures = await storeNewWindows(work);
   await retractStaleWindows(work);
   const partitions = [...work.byPartition.values()];
-  const skipped = [...work.stored.skipped, ...partitions.flatMap((one) => one.skipped)];
-  return { failures, skipped, partitions };
+  const leftOut = partitions.flatMap(({ cut, skipped }) =>
+    skipped.map((start) => ({ partition: cut.partition, start })),
+  );
+  return { failures, skipped: [...work.stored.skipped, ...leftOut], partitions };
 }
 
 async function readStored(cuts: readonly Cut[], scope: RecutScope): Promise<Recut> {
@@ -100,17 +111,21 @@ async function readOpenTest(
 }
 
 /** Takes the windows that still exist out of `stored`. */
-async function storeNewWindows(work: Recut, members: Members | undefined): Promise<TableFailures> {
-  const { query, slice, coverage, range, stored, byPartition } = work;
+async function storeNewWindows(work: Recut): Promise<TableFailures> {
+  const { query, slice, coverage, range, stored, byPartition, members, sound } = work;
   const { plan, table } = query.parts;
   const failures: TableFailures = new Map();
-  const names = [...byPartition.keys()].filter((name) => members?.has(name) ?? true);
+  const names = [...byPartition.keys()].filter(
+    (name) => name === WHOLE_SOURCE || (members?.has(name) ?? true),
+  );
   if (names.length === 0) return failures;
   const select = query.partitions.restricted(plan.selectOf(range.from, range.end), names, members);
   stored.isIncomplete = (name, start) => byPartition.get(name)!.mustKeep(start);
-  for await (const batch of query.read(select, slice)) {
-    const lossesOf = await coverage.findLosses(range);
-    const partitions = query.partitionsOf(batch, range).flatMap((partition) => {
+  for await (const batch of sound?.read(range) ?? query.read(select, slice)) {
+    const found = query.partitionsOf(batch, range);
+    await query.owners?.claim(found, slice);
+    const lossesOf = await coverage.findLosses(range, slice.signal);
+    const partitions = found.flatMap((partition) => {
       const windows = partition.rows.map((row) => windowAt(batch, row));
       const chosen =
         byPartition.get(partition.name)?.choose(windows, lossesOf(partition.name)) ?? [];
@@ -119,17 +134,20 @@ async function storeNewWindows(work: Recut, members: Members | undefined): Promi
     for (const [name, reason] of await table.replace({ batch, partitions }, stored))
       failures.set(name, reason);
   }
+  if (sound?.reason !== undefined) failures.set(names[0]!, sound.reason);
   return failures;
 }
 
 /** The windows that are left in `stored` have no successor: they were merged, moved or reopened. */
 async function retractStaleWindows(work: Recut): Promise<void> {
-  const { query, coverage, range, stored, byPartition } = work;
-  const lossesOf = await coverage.findLosses(range);
+  const { query, slice, coverage, range, stored, byPartition, sound } = work;
+  const lossesOf = await coverage.findLosses(range, slice.signal);
   for (const [name, partition] of byPartition) {
     const losses = lossesOf(name);
     const isStale = (start: number): boolean =>
-      partition.hasCovered(start, losses) && !outlastsRows(name, partition.reachOf(start), work);
+      sound?.failed.has(start) !== true &&
+      partition.hasCovered(start, losses) &&
+      !outlastsRows(name, partition.reachOf(start), work);
     stored.isIncomplete = (_name, start) => partition.hasLoss(start, losses);
     await query.parts.table.clear(name, isStale, stored, false);
   }

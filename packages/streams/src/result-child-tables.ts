@@ -69,6 +69,24 @@ export class ResultChildTables {
     return [...this.#tags.keys()].filter((name) => this.names?.mayHaveNamed(name));
   }
 
+  has(child: string): boolean {
+    return this.#tags.has(child);
+  }
+
+  /** Whether the child table for this source table exists, and has its tag values. */
+  hasTagsOf(source: TaggedTable): boolean {
+    return !this.#differs(this.#childTableOf(source));
+  }
+
+  noteRename(name: string, newName: string): void {
+    const tags = this.#tags.get(name);
+    if (tags === undefined) return;
+    this.#tags.delete(name);
+    this.#tags.set(newName, tags);
+    this.names?.forget(name);
+    this.names?.remember(newName);
+  }
+
   /** Records the current tag values of child tables. */
   remember(childTables: readonly TaggedTable[]): void {
     for (const { name, tags } of childTables) {

@@ -74,6 +74,20 @@ interface StoredRow {
   readonly rows: number;
 }
 
+/** A window that keeps a result which its incomplete source no longer gives. */
+export interface Skipped {
+  readonly partition: string;
+  readonly start: number;
+}
+
+/** From the first to the last start of these windows. */
+export function spanOfStarts(windows: readonly Skipped[]): TimeRange {
+  return {
+    from: windows.reduce((first, { start }) => Math.min(first, start), Infinity),
+    to: windows.reduce((last, { start }) => Math.max(last, start), -Infinity),
+  };
+}
+
 /** The stored results of some windows that have not been compared with new ones yet. */
 export interface StoredRows {
   /** By child table ('' if there are none) and window. No inner map is empty. */
@@ -81,7 +95,7 @@ export interface StoredRows {
   /** Whether the source lacks rows that the result for this source table and window may include. */
   isIncomplete: (source: string, window: number) => boolean;
   /** The windows whose results stay for that reason, although the source gives others. */
-  readonly skipped: Set<number>;
+  readonly skipped: Skipped[];
 }
 
 /**
@@ -200,7 +214,7 @@ export class ResultTable {
             isBlank: this.#isBlank(batch, row),
           });
       }
-    return { tables, isIncomplete: () => true, skipped: new Set() };
+    return { tables, isIncomplete: () => true, skipped: [] };
   }
 
   /** Whether one of these windows has a result other than the NULLs of `fill`. */
@@ -411,7 +425,7 @@ function takeRow({ tables }: StoredRows, child: string, window: number): StoredR
 /** Whether a result must not be changed. If so, its window is noted as skipped. */
 function mustStay(stored: StoredRows, source: string, window: number): boolean {
   const isIncomplete = stored.isIncomplete(source, window);
-  if (isIncomplete) stored.skipped.add(window);
+  if (isIncomplete) stored.skipped.push({ partition: source, start: window });
   return isIncomplete;
 }
 

@@ -1,16 +1,7 @@
-import { ErrorCode, TaosError } from '@tdnode/common';
 import type { TableMeta } from '@tdnode/contracts';
 import type { Partition } from './result-batch.ts';
 import { readTags, type Reader } from './stream-reads.ts';
-
-/** A source table was renamed or dropped after a select had read it. The step must be repeated. */
-export class SourceChangedError extends TaosError {
-  constructor(table: string) {
-    super(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
-      detail: `table ${table} was renamed or dropped during the run`,
-    });
-  }
-}
+import { SourceChangedError } from './source-changed.ts';
 
 /**
  * The tables that a rollup summarizes. Its select returns their names, but its states belong to

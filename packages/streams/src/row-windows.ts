@@ -19,12 +19,15 @@ import type { TableFailures } from './result-child-tables.ts';
 import { inSelects, type Members } from './source-partitions.ts';
 import { oldestKept } from './stream-start.ts';
 import { asValueError, describeValueError, halves } from './value-errors.ts';
+import type { Skipped } from './result-table.ts';
+import { SoundWindows } from './sound-windows.ts';
+import { followingSource } from './source-changed.ts';
 
 /** What one `rewrite` has found so far. */
 interface Pass {
   readonly scope: RecutScope;
   readonly failures: TableFailures;
-  readonly skipped: Set<number>;
+  readonly skipped: Skipped[];
   /** Listed once a select has failed. */
   members?: Members;
 }
@@ -51,13 +54,17 @@ export class RowWindows {
   }
 
   /** Corrects the windows around the changed times, in all partitions or `only` in some. */
-  async rewrite(scope: RecutScope, only?: ReadonlySet<string>): Promise<Outcome> {
+  rewrite(scope: RecutScope, only?: ReadonlySet<string>): Promise<Outcome> {
+    return followingSource(() => this.#rewriteOnce(scope, only));
+  }
+
+  async #rewriteOnce(scope: RecutScope, only: ReadonlySet<string> | undefined): Promise<Outcome> {
     const { parts } = scope.query;
     const times = timeArithmetic(parts.planEnvironment.precision);
     const distanceMsOf = ({ from }: Cut): number =>
       times.toMs(scope.changed.from) - times.toMs(from);
     const partitions = [...(only ?? (await this.#changedPartitions(scope)))];
-    const pass: Pass = { scope, failures: new Map(), skipped: new Set() };
+    const pass: Pass = { scope, failures: new Map(), skipped: [] };
     for (const some of inSelects(partitions)) {
       const cuts = await this.#cutsOf(some, scope);
       for (const group of groupCuts(cuts, distanceMsOf, endOfTime(parts)))
@@ -66,7 +73,7 @@ export class RowWindows {
     return {
       isEmpty: partitions.length === 0,
       failures: pass.failures,
-      skipped: [...pass.skipped],
+      skipped: pass.skipped,
     };
   }
 
@@ -74,12 +81,16 @@ export class RowWindows {
     const { query, slice } = pass.scope;
     let outcome: RecutOutcome;
     try {
-      outcome = await recut(cuts, pass.scope, pass.members);
+      outcome = await recut(cuts, pass.scope, { members: pass.members });
     } catch (error) {
       return this.#narrow(cuts, pass, await asValueError(error, query.partitions, slice));
     }
+    await this.#note(outcome, pass);
+  }
+
+  async #note(outcome: RecutOutcome, pass: Pass): Promise<void> {
     for (const [partition, reason] of outcome.failures) pass.failures.set(partition, reason);
-    for (const start of outcome.skipped) pass.skipped.add(start);
+    for (const window of outcome.skipped) pass.skipped.push(window);
     for (const { cut, isStraddled, open } of outcome.partitions) {
       if (isStraddled) await this.#recut([cut], pass);
       else this.#noteOpen(cut, open);
@@ -88,18 +99,29 @@ export class RowWindows {
 
   /** Searches for the partitions whose values make the select fail, and corrects the others. */
   async #narrow(cuts: readonly Cut[], pass: Pass, error: TaosError): Promise<void> {
-    const { query, slice, changed } = pass.scope;
+    const { query, slice } = pass.scope;
     if (pass.members === undefined) {
       pass.members = await query.partitions.members(slice);
       // No condition tells these partitions apart.
-      if (pass.members.size === 0) throw error;
+      if (pass.members.size === 0 && query.parts.plan.partitions !== undefined) throw error;
       await this.#recut(cuts, pass);
     } else if (cuts.length > 1) {
       for (const half of halves(cuts)) await this.#recut(half, pass);
     } else {
-      const { partition } = cuts[0]!;
+      await this.#recutSoundWindows(cuts[0]!, pass, pass.members);
+    }
+  }
+
+  async #recutSoundWindows(cut: Cut, pass: Pass, members: Members): Promise<void> {
+    const { query, slice, changed } = pass.scope;
+    const sound = new SoundWindows(query, slice, cut.partition, members);
+    try {
+      await this.#note(await recut([cut], pass.scope, { members, sound }), pass);
+    } catch (error) {
+      // A condition fails, so not even the bounds of the later windows are known.
+      const cause = await asValueError(error, query.partitions, slice);
       const windows = `the windows from about ${query.partitions.printTime(changed.from)}`;
-      pass.failures.set(partition, describeValueError(error, partition, windows));
+      pass.failures.set(cut.partition, describeValueError(cause, cut.partition, windows));
     }
   }
 

@@ -25,10 +25,11 @@ async function open({ losses = [], plan = {}, rollup, level = BUILD_LEVEL, ...ti
   const parts = {
     definition: { db: 'd', uid: 1, rollup },
     plan: { windows: tumbling(10), partitions: { kind: 'table' }, looksBack: false, ...plan },
+    table: { childTables: { names: { childOf: (table) => `r_${table}` } } },
     planEnvironment: { precision: 'ms' },
     host: { environment: { featureLevel: () => level, mnode: { feed } } },
   };
-  const coverage = await SourceCoverage.open(parts, { expiry: async () => ({ ...expiry }) });
+  const coverage = await SourceCoverage.open({ parts }, { expiry: async () => ({ ...expiry }) });
   return { coverage, stored, expiry };
 }
 

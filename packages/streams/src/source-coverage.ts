@@ -9,36 +9,36 @@ import {
   type TimeRange,
 } from '@tdnode/contracts';
 import { MIN_TIME, finalBeforeRemoval } from '@tdnode/query';
-import type { Coverage, QueryParts, WindowTest } from './bound-query.ts';
+import type { BoundQuery, Coverage, QueryParts, WindowTest } from './bound-query.ts';
 import type { WindowRange } from './result-batch.ts';
 import { windowAfter, windowFrom, type Piece } from './schedule.ts';
 import type { Expiry, Retraction, StreamFeed } from './stream-feed.ts';
 import { countBetween, firstTime, firstTimesByTable } from './stream-reads.ts';
+import { lossesByPartition, type LossesOf } from './partition-losses.ts';
+import { spanOfStarts, type Skipped } from './result-table.ts';
 
 /** The hold follows the cut-off in steps of this length, since each is an mnode record. */
 const HOLD_STEP_MS = 3_600_000;
-
-/** The losses that concern the results of a partition. */
-export type LossesOf = (partition: string) => readonly SourceLoss[];
 
 /**
  * Knows the windows for which the source of a continuous query still has all rows. The vnodes say
  * what expiry has removed, and the mnode what deletes and drops have.
  */
 export class SourceCoverage implements Coverage {
-  readonly #parts: QueryParts;
+  /** Replaced when a schema changes. */
+  query: BoundQuery;
   readonly #feed: StreamFeed;
   #expiry: Expiry;
   #source = NEW_STREAM_SOURCE;
   /** The first rows after each loss, by its table and end. Valid until the next `refresh`. */
   readonly #nextRows = new Map<string, Map<string, number>>();
 
-  static async open(parts: QueryParts, feed: StreamFeed): Promise<SourceCoverage> {
-    return new SourceCoverage(parts, feed, await feed.expiry());
+  static async open(query: BoundQuery, feed: StreamFeed): Promise<SourceCoverage> {
+    return new SourceCoverage(query, feed, await feed.expiry());
   }
 
-  private constructor(parts: QueryParts, feed: StreamFeed, expiry: Expiry) {
-    this.#parts = parts;
+  private constructor(query: BoundQuery, feed: StreamFeed, expiry: Expiry) {
+    this.query = query;
     this.#feed = feed;
     this.#expiry = expiry;
   }
@@ -62,6 +62,11 @@ export class SourceCoverage implements Coverage {
   /** The pending ones, as last read. */
   get recalculations(): StreamSource['recalculations'] {
     return this.#source.recalculations;
+  }
+
+  /** The rows that new tag values have taken out of their partitions, oldest first. */
+  get moves(): readonly SourceLoss[] {
+    return this.#source.moves ?? [];
   }
 
   /** Whether the query has yet to store its first hold. Losses before that were not recorded. */
@@ -116,38 +121,36 @@ export class SourceCoverage implements Coverage {
     await this.#readSource();
     const { wholeFrom } = this;
     const steps = looksBack ? await this.#lostSteps(piece, signal) : [];
-    const byTable = this.#byTable([...this.#source.losses, ...steps], piece.from, piece.rowsEnd);
-    const hasLoss: WindowTest = (table, start) => {
+    const lossesOf = await this.#byPartition(
+      [...this.#source.losses, ...steps],
+      piece.from,
+      piece.rowsEnd,
+    );
+    return (partition, start) => {
+      if (start < wholeFrom) return true;
       const end = windows.end(start);
-      const losses = byTable.get(table) ?? [];
-      return losses.some(({ from, to, at }) => from < end && to >= start && end <= at);
+      return lossesOf(partition).some(({ from, to, at }) => from < end && to >= start && end <= at);
     };
-    return (table, start) =>
-      start < wholeFrom || hasLoss(WHOLE_SOURCE, start) || hasLoss(table, start);
   }
 
   /** The losses of a range, with that to expiry. For windows whose ends follow from their rows. */
-  async findLosses(range: WindowRange): Promise<LossesOf> {
+  async findLosses(range: WindowRange, signal: AbortSignal): Promise<LossesOf> {
     await this.#readSource();
-    const wholeFrom = await this.confirmWholeFrom({ ...range, rowsEnd: range.end });
+    const piece = { ...range, rowsEnd: range.end };
+    const wholeFrom = await this.confirmWholeFrom(piece);
+    const steps = this.#parts.plan.looksBack ? await this.#lostSteps(piece, signal) : [];
     const expired = wholeFrom === -Infinity ? [] : [this.#lossBefore(wholeFrom)];
-    const byTable = this.#byTable([...this.#source.losses, ...expired], range.from, range.end);
-    const common = byTable.get(WHOLE_SOURCE) ?? [];
-    return (partition) => [...common, ...(byTable.get(partition) ?? [])];
+    return this.#byPartition([...this.#source.losses, ...expired, ...steps], range.from, range.end);
   }
 
-  /** Those of these losses that overlap `[from, end)`, by the table whose results they concern. */
-  #byTable(losses: readonly SourceLoss[], from: number, end: number): Map<string, SourceLoss[]> {
-    const isByTable = this.#parts.plan.partitions?.kind === 'table';
-    const byTable = new Map<string, SourceLoss[]>();
-    for (const loss of losses.map((one) => this.#inTicks(one))) {
-      if (loss.from > loss.to || loss.to < from || loss.from >= end) continue;
-      // Unless tables are the partitions, any result may have the rows of any table.
-      const table = isByTable ? loss.table : WHOLE_SOURCE;
-      if (!byTable.has(table)) byTable.set(table, []);
-      byTable.get(table)!.push(loss);
-    }
-    return byTable;
+  /** Those of these losses that overlap `[from, end)`. */
+  async #byPartition(losses: readonly SourceLoss[], from: number, end: number): Promise<LossesOf> {
+    const { plan, table } = this.#parts;
+    const overlapping = losses
+      .map((loss) => this.#inTicks(loss))
+      .filter((loss) => loss.from <= loss.to && loss.to >= from && loss.from < end);
+    const owners = await this.query.owners?.list();
+    return lossesByPartition(overlapping, { plan, names: table.childTables?.names, owners });
   }
 
   /**
@@ -185,12 +188,13 @@ export class SourceCoverage implements Coverage {
   }
 
   /** Stores that these windows have skipped a change, so that the end of a loss has them computed again. */
-  async noteSkipped(starts: readonly number[]): Promise<void> {
+  async noteSkipped(windows: readonly Skipped[]): Promise<void> {
+    const starts = spanOfStarts(windows);
     const { losses, skipped: known } = this.#source;
-    if (starts.length === 0 || losses.length === 0) return;
+    if (windows.length === 0 || losses.length === 0) return;
     if (this.#parts.host.environment.featureLevel() < Level.undoneLosses) return;
-    const from = Math.min(known?.from ?? Infinity, ...starts);
-    const to = Math.max(known?.to ?? -Infinity, ...starts);
+    const from = Math.min(known?.from ?? Infinity, starts.from);
+    const to = Math.max(known?.to ?? -Infinity, starts.to);
     if (from !== known?.from || to !== known.to) await this.#update({ skipped: { from, to } });
   }
 
@@ -243,8 +247,9 @@ export class SourceCoverage implements Coverage {
     for (const loss of [...this.#source.losses, ...this.#expiredRows(piece)]) {
       // A dropped table has no next row.
       if (loss.dropId !== NOT_DROPPED || loss.to >= piece.rowsEnd || loss.at < piece.from) continue;
+      const { uids: _, ...ofAnyUid } = loss;
       for (const [table, time] of await this.#rowsAfter(loss, signal))
-        steps.push({ ...loss, table, from: time, to: time });
+        steps.push({ ...(table === loss.table ? loss : ofAnyUid), table, from: time, to: time });
     }
     return steps;
   }
@@ -299,6 +304,10 @@ export class SourceCoverage implements Coverage {
       ...change,
     };
     this.#source = await host.environment.mnode.feed.updateSource(request);
+  }
+
+  get #parts(): QueryParts {
+    return this.query.parts;
   }
 
   get #isStored(): boolean {

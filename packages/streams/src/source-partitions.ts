@@ -2,7 +2,7 @@ import { formatTimestamp, ticksOfStored } from '@tdnode/common';
 import { storedTime } from '@tdnode/coordinator';
 import type { PlanEnvironment, StreamPlan } from '@tdnode/query';
 import type { SelectStatement } from '@tdnode/sql';
-import { UNPARTITIONED, tableAt, type PartitionColumns } from './result-batch.ts';
+import { UNPARTITIONED, tableAt, type PartitionColumns, type TaggedTable } from './result-batch.ts';
 import type { ResultTable } from './result-table.ts';
 import { readBatches, withTables, type Reader, type TimeSlice } from './stream-reads.ts';
 
@@ -32,6 +32,23 @@ export class SourcePartitions {
   /** Whether each table of the source is a partition. */
   get areTables(): boolean {
     return this.parts.plan.partitions?.kind === 'table';
+  }
+
+  /** If tables are the partitions, lists all or `only` some, with the tags for their results. */
+  async *tables(
+    { signal, onProgress }: TimeSlice,
+    only?: readonly string[],
+  ): AsyncGenerator<TaggedTable[]> {
+    const { plan, reader } = this.parts;
+    if (plan.tablesSelect === undefined) return;
+    for await (const batch of readBatches(
+      this.restricted(plan.tablesSelect, only),
+      reader,
+      signal,
+    )) {
+      onProgress();
+      yield Array.from({ length: batch.rows }, (_, row) => this.columns.tableAt(batch, 0, row));
+    }
   }
 
   /** Empty unless partitions consist of whole tables. */
@@ -96,7 +113,7 @@ export class SourcePartitions {
 }
 
 /** Divides partitions into as many as one select may name. */
-export function inSelects(partitions: readonly string[]): string[][] {
+export function inSelects<Partition>(partitions: readonly Partition[]): Partition[][] {
   const count = Math.ceil(partitions.length / PARTITIONS_MAX);
   return Array.from({ length: count }, (_, at) =>
     partitions.slice(at * PARTITIONS_MAX, (at + 1) * PARTITIONS_MAX),

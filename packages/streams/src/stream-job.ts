@@ -32,9 +32,11 @@ import {
   type StreamStep,
 } from './schedule.ts';
 import { SourceCoverage } from './source-coverage.ts';
-import { StreamFeed, type Gap, type Retraction, type WrittenRows } from './stream-feed.ts';
+import { StreamFeed, type Retraction, type WrittenRows } from './stream-feed.ts';
 import { lastTime, type TimeSlice } from './stream-reads.ts';
 import { nowOf, oldestKept, rollupStart, streamStart, type StreamStart } from './stream-start.ts';
+import { describeExpired, describeGap, describeMoved, describeSkipped } from './notices.ts';
+import { spanOfStarts } from './result-table.ts';
 
 /** Maximum windows per run. With `partition by`, each has a row per table. */
 const WINDOWS_MAX = 4096;
@@ -71,13 +73,6 @@ const TAG_PAUSE_MAX_MS = 300_000;
  */
 const ROLLUP_PAUSE_FACTOR = 50;
 const ROLLUP_PAUSE_MAX_MS = 120_000;
-
-const GAP_CAUSES: Readonly<Record<Gap, string>> = {
-  removed: 'it fell behind the retained WAL (feedKeep, feedMaxSize)',
-  abandoned:
-    'its position is from a history that was abandoned by a repair, a takeover or a restored data folder',
-  replaced: 'a lost vgroup of its source was restored',
-};
 
 type RunStep = Extract<StreamStep, { kind: 'run' }>;
 
@@ -141,6 +136,8 @@ export class StreamJob {
   #tagsAt = -Infinity;
   #saveAt = -Infinity;
   #collectsUntil = -Infinity;
+  /** The stored time of the last new tag value that the user was told of. */
+  #movedAt = -Infinity;
   /** Windows that an earlier run may have left incomplete; undefined once they are in a backlog. */
   #unsure: TimeSpan | undefined;
 
@@ -163,7 +160,7 @@ export class StreamJob {
     const keyTagIds = (plan.rowWindows && plan.partitions?.keyTagIds) ?? [];
     const reader = { uid, source, precision, isRollup, keyTagIds, baseUid: base?.uid };
     const feed = await StreamFeed.open(reader, host.environment);
-    const coverage = await SourceCoverage.open(query.parts, feed);
+    const coverage = await SourceCoverage.open(query, feed);
     const start = isRollup
       ? await rollupStart(query, feed.completeBefore, coverage.wholeFrom, signal)
       : await streamStart(query, feed.completeBefore, signal);
@@ -260,6 +257,7 @@ export class StreamJob {
       return StreamJob.open(query.parts.definition, this.#host, signal);
     if (query !== this.#query) this.#tagsAt = -Infinity;
     this.#query = query;
+    this.#coverage.query = query;
     return this;
   }
 
@@ -315,8 +313,8 @@ export class StreamJob {
       await this.#coverage.adoptResults(await this.#computed(), slice.signal);
     await this.#collect(written, slice);
     this.#feed.accept(written);
-    if (written.gap !== undefined)
-      this.#host.onNotice(`${GAP_CAUSES[written.gap]}, so all its windows are computed again`);
+    this.#noteMoves();
+    if (written.gap !== undefined) this.#host.onNotice(describeGap(written.gap));
     this.#unsure = undefined;
     this.#lateAt = began + this.#pollMs;
     await this.#save({ isUrgent: false });
@@ -515,18 +513,22 @@ export class StreamJob {
     const { environment, retryMs, onNotice } = this.#host;
     this.#failed.add(failures, range, environment.clock.monotonic() + retryMs);
     if (skipped.length === 0) return;
-    if (this.#isRollup) return this.#noteExpired(Math.min(...skipped));
-    const from = this.#query.partitions.printTime(Math.min(...skipped));
-    const to = this.#query.partitions.printTime(this.#cursor.windows.end(Math.max(...skipped)));
-    onNotice(
-      `late rows and corrections from ${from} to ${to} are skipped, because the stored results may include rows that were deleted, dropped or have expired; recalculate stream computes them from the rows that are left`,
-    );
+    if (this.#isRollup) this.#noteExpired(spanOfStarts(skipped).from);
+    else onNotice(describeSkipped(skipped, this.#query.partitions));
   }
 
   #noteExpired(from: number): void {
     const to = this.#coverage.recomputableFrom;
-    this.#host.onNotice(
-      `rows from ${this.#query.partitions.printTime(from)} to ${this.#query.partitions.printTime(to)} are skipped, because other rows of their windows have expired`,
-    );
+    this.#host.onNotice(describeExpired({ from, to }, this.#query.partitions));
+  }
+
+  /** Only intervals stay as they are when a table changes its partition. */
+  #noteMoves(): void {
+    const moves = this.#coverage.moves.filter(({ at }) => at > this.#movedAt);
+    if (moves.length === 0 || this.#rowWindows !== undefined) return;
+    this.#movedAt = moves.at(-1)!.at;
+    const from = Math.min(...moves.map((move) => move.from));
+    const isStored = from < this.#cursor.next || this.followsRows;
+    if (isStored) this.#host.onNotice(describeMoved(this.#movedAt, this.#query.partitions));
   }
 }

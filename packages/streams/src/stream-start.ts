@@ -3,7 +3,7 @@ import { ErrorCode, MS_PER_DAY, TaosError, timeArithmetic } from '@tdnode/common
 import type { BoundQuery, QueryParts } from './bound-query.ts';
 import { endOfTime } from './end-of-time.ts';
 import { windowAfter, windowAt, windowFrom } from './schedule.ts';
-import { firstTime, lastTime } from './stream-reads.ts';
+import { lastTime } from './stream-reads.ts';
 
 /** The first window to compute. */
 export interface StreamStart {
@@ -36,7 +36,7 @@ export async function streamStart(
   completeBefore: number | undefined,
   signal: AbortSignal,
 ): Promise<StreamStart> {
-  const { definition, select, reader, plan, planEnvironment, table } = query.parts;
+  const { definition, reader, plan, planEnvironment, table } = query.parts;
   const { windows, from } = plan;
   const fillsHistory = definition.options?.fillsHistory ?? true;
   // No clock tells when such windows begin, so all count as computed, and every row is a late one.
@@ -49,7 +49,7 @@ export async function streamStart(
     : Math.max(from ?? -Infinity, planEnvironment.now);
   const created = windowAt(windows, since);
   const first =
-    from === undefined && fillsHistory ? await firstTime(select, reader, signal) : undefined;
+    from === undefined && fillsHistory ? await query.firstRow(undefined, signal) : undefined;
   const begin = first === undefined ? created : Math.min(created, windows.first(first));
   const last = await lastTime(table.layout.meta, nowOf(query.parts), reader, signal);
   const afterLast = last === undefined ? -Infinity : windowAfter(windows, last);

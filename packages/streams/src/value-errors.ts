@@ -4,6 +4,9 @@ import { WHOLE_SOURCE } from '@tdnode/contracts';
 import type { SourcePartitions } from './source-partitions.ts';
 import { readBatches, type TimeSlice } from './stream-reads.ts';
 
+/** After this many failed selects, a partition that fails is no longer searched for its sound windows. */
+export const WINDOW_SEARCH_ERRORS = 200;
+
 /** Returns an error of the query's select if rows have caused it, and throws any other. */
 export async function asValueError(
   error: unknown,

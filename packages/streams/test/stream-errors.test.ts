@@ -5,14 +5,17 @@ import { openSite, put, streamOf } from './stream-site.ts';
 /** Its cube overflows a BIGINT. */
 const HUGE = 2_000_000_000;
 const FIRST_HOUR = "'2020-09-01 00:00:00.000' to '2020-09-01 01:00:00.000'";
+const HALF_PAST = "'2020-09-01 00:30:00.000' to '2020-09-01 00:30:00.000'";
 
 test.each([
   ['partition by tbname interval(1h)', [1, 8, 27, 64], `${FIRST_HOUR} of table b: `],
   ['partition by g interval(1h)', [1, 8, 27, 64], `${FIRST_HOUR} of table r_`],
   ['partition by s interval(1h)', [8, 27, 64], `${FIRST_HOUR}: `],
   ['interval(1h)', [8, 27, 64], `${FIRST_HOUR}: `],
-  ['partition by tbname session(ts, 5m)', [1, 27, 64], 'of table b: '],
-  ['partition by g session(ts, 5m)', [1, 27, 64], 'of table r_'],
+  ['partition by tbname session(ts, 5m)', [1, 8, 27, 64], `${HALF_PAST} of table b: `],
+  ['partition by g session(ts, 5m)', [1, 8, 27, 64], `${HALF_PAST} of table r_`],
+  ['session(ts, 5m)', [1, 8, 27, 64], `${HALF_PAST}: `],
+  ['partition by tbname state_window(v)', [1, 8, 27, 64], `${HALF_PAST} of table b: `],
 ])('%s', async (clauses, sound, place) => {
   const site = await openSite();
   const select = `select _wstart, sum(v * v * v) as x from m ${clauses}`;
@@ -33,3 +36,20 @@ test('a window keeps its result while a late row makes it fail', async () => {
   await site.run(put('a', [0.5, 1]), put('b', [0.5, HUGE]));
   expect(await site.rows('select x from r order by x')).toEqual([[2], [8]]);
 });
+
+test.each(['interval(1h)', 'session(ts, 5m)'])(
+  'a condition that fails in one table leaves the others: %s',
+  async (window) => {
+    const site = await openSite();
+    const select = `select _wstart, sum(v) as x from m where v * v * v > 0 partition by tbname ${window}`;
+    await site.run(put('a', [1, 1]), put('b', [0, HUGE]), streamOf(select));
+    await site.run(put('a', [50, 4]), put('b', [49, HUGE]));
+    expect(await site.rows('select x from r_a')).toEqual([[1], [4]]);
+    expect(await site.health()).toEqual({
+      status: 'failing',
+      error: expect.stringContaining('of table b'),
+    });
+    await site.run(`update b set v = 5 where v = ${HUGE}`);
+    await site.expectSame('select _c0, x from r', select);
+  },
+);

@@ -1,5 +1,5 @@
 /** The times of the first and the last stored row of tables, hidden rows included. */
-import type { TimeRange } from '@tdnode/contracts';
+import type { TagsById, TimeRange } from '@tdnode/contracts';
 import type { Vnode } from './vnode.ts';
 
 const ALL_ROWS = {
@@ -11,13 +11,22 @@ const ALL_ROWS = {
 const NO_TIMES: TimeRange = { from: ALL_ROWS.to, to: ALL_ROWS.from };
 
 /** Serves `vnode.rowRanges`. */
-export function rowRanges(vnode: Vnode, uids: Float64Array): (TimeRange & { uid: number })[] {
+export function rowRanges(
+  vnode: Vnode,
+  uids: Float64Array,
+  tagIds?: readonly number[],
+): (TimeRange & { uid: number; tags?: TagsById })[] {
   const { tables, marks } = vnode.meta;
   return Array.from(uids).flatMap((uid) => {
     const tid = tables.find(uid);
     // The newer rows of a moved table are in another vgroup.
     if (tid === 0 || marks.moved.has(uid)) return [];
-    return [{ uid, ...(rowRangeOf(vnode, tid) ?? NO_TIMES) }];
+    const tags = tagIds?.map((colId) => {
+      const value = vnode.meta.tag(tid, colId);
+      // Text is a view into the vnode's own memory.
+      return { colId, value: value instanceof Uint8Array ? Uint8Array.from(value) : value };
+    });
+    return [{ uid, ...(rowRangeOf(vnode, tid) ?? NO_TIMES), ...(tags && { tags }) }];
   });
 }
 

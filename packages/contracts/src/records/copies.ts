@@ -66,6 +66,13 @@ export function asideSuffix(id: number): string {
   return `_old${id}`;
 }
 
+/** Such as `pump_old17`, for the table or column with the id 17. */
+export function asideName(name: string, id: number, maxBytes: number): string {
+  const characters = Array.from(name);
+  while (Buffer.byteLength(characters.join('') + asideSuffix(id)) > maxBytes) characters.pop();
+  return characters.join('') + asideSuffix(id);
+}
+
 /** Why a table is stopped, if `what` may be something that the source later called `name`. */
 export function forgottenRenameText(what: string, name: string): string {
   const cause = `the source has gone back in time, and ${what} was renamed to ${name}`;

@@ -1,11 +1,26 @@
 /** What the mnode stores about the source of a continuous query. Times are as the source stores them. */
-import { f64, list, optional, since, string, struct, variant, type TypeOf } from '@tdnode/codec';
+import {
+  count,
+  f64,
+  list,
+  optional,
+  since,
+  string,
+  struct,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
 import { Level } from '../levels.ts';
+import { tagValue } from '../values.ts';
 
 /** The `table` of a loss that concerns the whole source. */
 export const WHOLE_SOURCE = '';
 /** The `dropId` of a loss that no undrop ends. */
 export const NOT_DROPPED = 0;
+
+/** Tag values of one child table. */
+export const tagsById = list(struct({ colId: count, value: tagValue }));
+export type TagsById = TypeOf<typeof tagsById>;
 
 /** Rows in `[from, to]` that were deleted or dropped, and that stored results may include. */
 export const sourceLoss = struct({
@@ -21,6 +36,10 @@ export const sourceLoss = struct({
   rows: optional(f64),
   /** If set, the loss ends when this change is undone. */
   undoId: since(Level.undoneLosses, f64),
+  /** Encloses the uids of their child tables, if those are known. */
+  uids: since(Level.partitionLosses, struct({ from: f64, to: f64 })),
+  /** The tags that have decided their partition, if those are known. */
+  tags: since(Level.partitionLosses, tagsById),
 });
 export type SourceLoss = TypeOf<typeof sourceLoss>;
 
@@ -43,6 +62,8 @@ export const streamSource = struct({
   recalculations: list(struct({ id: f64, from: f64, to: f64 })),
   /** Encloses the starts of the windows that have skipped a change because of a loss. */
   skipped: since(Level.undoneLosses, struct({ from: f64, to: f64 })),
+  /** Rows that a new tag value has taken out of a partition, whose results may still include them. */
+  moves: since(Level.partitionLosses, list(sourceLoss)),
 });
 export type StreamSource = TypeOf<typeof streamSource>;
 
@@ -52,10 +73,29 @@ export const NEW_STREAM_SOURCE: StreamSource = { losses: [], recalculations: [] 
 /** The database and the uid of a query's result table. */
 export const streamKey = { db: string, uid: f64 };
 
+/** The `child` of a source table whose results are gone. */
+export const NO_RESULTS = '';
+/** Maximum entries of `resultOwners` in one record or response. */
+export const RESULT_OWNERS_MAX = 4096;
+
+/** The result table of each source table. Where tables have continued one another, the last owns it. */
+export const resultOwners = list(struct({ uid: f64, child: string }));
+export type ResultOwner = TypeOf<typeof resultOwners>[number];
+
 const options = { since: Level.streamSources };
 
-/** The variants of `sdbRecord` that change a `StreamSource`. */
+/** The variants of `sdbRecord` about a query's source. */
 export const streamSourceRecords = {
   setStreamSource: variant(109, { ...streamKey, source: streamSource }, options),
   addSourceLosses: variant(110, { ...streamKey, losses: list(sourceLoss) }, options),
+  addSourceMoves: variant(
+    170,
+    { ...streamKey, moves: list(sourceLoss) },
+    { since: Level.partitionLosses },
+  ),
+  putResultOwners: variant(
+    171,
+    { ...streamKey, owners: resultOwners },
+    { since: Level.resultOwners },
+  ),
 };

@@ -35,8 +35,10 @@ const stream = struct({
   dialect: transient<SqlDialect>(),
   /** From `setStreamOptions`. */
   options: transient<StreamOptions>(),
-  /** From `setStreamSource` and `addSourceLosses`. */
+  /** From `setStreamSource`, `addSourceLosses` and `addSourceMoves`. */
   source: transient<StreamSource>(),
+  /** From `putResultOwners`, oldest first. */
+  owners: transient<Map<number, string>>(),
 });
 export type StreamState = TypeOf<typeof stream>;
 

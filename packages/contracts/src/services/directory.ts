@@ -1,5 +1,5 @@
 /** The calls that tell a select where tables and tag values are (docs/internals/protocols/catalog.md). */
-import { count, f64, list, nothing, struct, u32, type TypeOf } from '@tdnode/codec';
+import { count, f64, list, maybe, nothing, struct, u32, type TypeOf } from '@tdnode/codec';
 import type { TagValue, VgId } from '@tdnode/common';
 import { call, service } from '../call.ts';
 import { Level } from '../levels.ts';
@@ -16,8 +16,8 @@ const tagPage = struct({
 });
 export type TagPage = TypeOf<typeof tagPage>;
 
-/** A value that a child table is about to get. */
-const assignedTag = struct({ schemaUid: f64, colId: count, valueHash: f64 });
+/** A value that a child table is about to get. NULL has no hash. */
+const assignedTag = struct({ uid: f64, schemaUid: f64, colId: count, valueHash: maybe(f64) });
 export type AssignedTag = TypeOf<typeof assignedTag>;
 
 const directoryCall = { since: Level.tagDirectory, isIdempotent: true };
@@ -46,6 +46,7 @@ export type DirectoryService = Service<typeof directoryCalls>;
 
 /** A `setTag` change of a child table of this supertable. */
 export interface TagAssignment {
+  readonly uid: number;
   readonly schemaUid: number;
   readonly colId: number;
   readonly value: TagValue;
@@ -59,9 +60,12 @@ export async function withAnnouncedTags(
   write: () => Promise<unknown>,
 ): Promise<void> {
   const isAnnounced = assignments.length > 0 && level >= Level.tagDirectory;
-  const tags = assignments.flatMap(({ schemaUid, colId, value }) =>
-    value === null ? [] : [{ schemaUid, colId, valueHash: valueHashOf(value) }],
-  );
+  const tags = assignments.map(({ uid, schemaUid, colId, value }) => ({
+    uid,
+    schemaUid,
+    colId,
+    valueHash: value === null ? undefined : valueHashOf(value),
+  }));
   if (isAnnounced) await directory.assignTags({ vgId: target, tags });
   await write();
   if (isAnnounced) await directory.tagsChanged({ vgId: target });

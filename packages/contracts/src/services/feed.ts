@@ -20,7 +20,7 @@ import {
 import { call, service, type Call } from '../call.ts';
 import { Level } from '../levels.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
-import { sourceLoss, streamKey, streamSource } from '../records/stream-sources.ts';
+import { resultOwners, sourceLoss, streamKey, streamSource } from '../records/stream-sources.ts';
 import type { Service } from '../service.ts';
 import { sqlDialect } from '../values.ts';
 import { copyCalls } from './copies.ts';
@@ -157,6 +157,24 @@ export const sourceCalls = service('feed', {
     since: Level.expiredWrites,
     request: struct({ db: string, schemaUid: f64 }),
     response: f64,
+    isIdempotent: true,
+  }),
+  /** A page of a query's owners, oldest first. The last page is not full. */
+  resultOwners: call({
+    since: Level.resultOwners,
+    request: struct({ ...streamKey, offset: count }),
+    response: resultOwners,
+    isIdempotent: true,
+  }),
+  /** Stores owners, and renames a child table of the query's results in the same commit. */
+  placeResults: call({
+    since: Level.resultOwners,
+    request: struct({
+      ...streamKey,
+      owners: resultOwners,
+      rename: maybe(struct({ name: string, newName: string })),
+    }),
+    response: nothing,
     isIdempotent: true,
   }),
   /** Sets the hold, ends the recalculations with these ids, and adds losses. */

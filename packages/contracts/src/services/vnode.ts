@@ -11,6 +11,7 @@ import {
   nothing,
   oneOf,
   optional,
+  since,
   string,
   struct,
   u64,
@@ -38,6 +39,7 @@ import { diskUsage } from './disk-usage.ts';
 import { feedFrame, feedRead } from './feed-read.ts';
 import { undoPage, undoPosition } from './undo.ts';
 import { vnodeStats } from './vnode-state.ts';
+import { tagsById } from '../records/stream-sources.ts';
 
 const MAX_UIDS = 1_000_000;
 const MAX_TAGS = 1024;
@@ -227,8 +229,10 @@ export const vnodeCalls = service('vnode', {
    */
   rowRanges: call({
     since: Level.streamSources,
-    request: struct({ vgId, uids: f64Array }),
-    response: list(struct({ uid: f64, from: f64, to: f64 })),
+    request: struct({ vgId, uids: f64Array, tagIds: since(Level.partitionLosses, list(count)) }),
+    response: list(
+      struct({ uid: f64, from: f64, to: f64, tags: since(Level.partitionLosses, tagsById) }),
+    ),
     isIdempotent: true,
   }),
   /** For each supertable or normal table, the stored time from which `keep` has removed no row. */

@@ -22,7 +22,6 @@ import {
   type SdbRecord,
   type SupertableKeep,
   type VgroupMarks,
-  type StreamState,
 } from '@tdnode/contracts';
 import {
   emptyFeed,
@@ -68,6 +67,7 @@ import {
 import { timeText, type RestorePoint } from './restore-point.ts';
 import { storableOptions } from './storable-options.ts';
 import { forEachWithinMemory } from './within-memory.ts';
+import { renumberedStream } from './renumbered-stream.ts';
 
 /**
  * How many vgroups are seeded at once. Each holds a WAL object or file piece of about 4 MiB while it
@@ -358,18 +358,6 @@ export class DatabaseRestore implements RestorePart {
     return { ...table, uid: this.#uids.get(table.uid)!, name, vgId, schema };
   }
 
-  #renumberedStream(stream: StreamState): StreamState {
-    const uid = this.#uids.get(stream.uid)!;
-    if (stream.rollup === undefined) return { ...stream, uid };
-    const { sourceUid, baseUid } = stream.rollup;
-    const rollup = {
-      ...stream.rollup,
-      sourceUid: this.#uids.get(sourceUid)!,
-      ...(baseUid !== undefined && { baseUid: this.#uids.get(baseUid)! }),
-    };
-    return { ...stream, uid, rollup };
-  }
-
   /** All supertables that the database will have. */
   #supertables(): SchemaState[] {
     const { target, selection } = this.#order;
@@ -429,7 +417,7 @@ export class DatabaseRestore implements RestorePart {
         return [movedViewRecord(view, point.db.name, db)];
       }
       if (kind === 'stream' || kind === 'tsma')
-        return streamRecords(db, this.#renumberedStream(point.db.streams.get(uid)!));
+        return streamRecords(db, renumberedStream(point.db.streams.get(uid)!, this.#uids));
       if (isTransferKind(kind)) {
         this.remarks.push(describePaused(entry));
         const transfer = {

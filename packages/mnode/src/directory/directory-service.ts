@@ -7,8 +7,9 @@ import {
   type DirectoryService,
   type TagPage,
 } from '@tdnode/contracts';
-import { stateOf, type Context } from '../context.ts';
+import { commit, stateOf, type Context } from '../context.ts';
 import { schemaOfTable, type VgroupState } from '../sdb/db-state.ts';
+import { moveRecords } from '../streams/loss-records.ts';
 
 /** The tables that one call of `neighbours` considers. */
 const NEIGHBOURS = 128;
@@ -36,7 +37,11 @@ export function directoryService(context: Context): DirectoryService {
       return found;
     },
     tagPage: async ({ db, hash }) => tagPage(stateOf(context).dbs.get(db)?.vgroups ?? [], hash),
-    assignTags: ({ vgId, tags }) => assignTags(context, vgId, tags),
+    async assignTags({ vgId, tags }) {
+      const moves = await moveRecords(context, vgId, tags);
+      if (moves.length > 0) await commit(context, moves);
+      await assignTags(context, vgId, tags);
+    },
     async tagsChanged({ vgId }) {
       const { vgroups, users } = stateOf(context);
       const db = vgroups.find(vgId)?.db.name;
@@ -85,6 +90,7 @@ async function assignTags(
   if (assigned === undefined) return;
   const added = new Set<number>();
   for (const { schemaUid, colId, valueHash } of tags) {
+    if (valueHash === undefined) continue;
     const exact = tagValueHash(schemaUid, colId, valueHash);
     const any = tagValueHash(schemaUid, colId, ANY_VALUE);
     if (assigned.has(exact) || assigned.has(any)) continue;

@@ -17,7 +17,7 @@ import { commit, type Context } from '../context.ts';
 import { originsOf } from '../inflows/inflow-service.ts';
 import { userSupertables, type DbState } from '../sdb/db-state.ts';
 import { requireTransfer } from '../transfers/transfers.ts';
-import { deleteLossRecords } from '../streams/loss-records.ts';
+import { deleteLossRecords, measureDeletion } from '../streams/loss-records.ts';
 import { currentNames, uidOfName } from './current-names.ts';
 import { droppedSince, droppedTables } from './dropped-tables.ts';
 import { listTables } from './list-tables.ts';
@@ -119,6 +119,8 @@ async function recordDelete(
   ended: readonly string[],
 ): Promise<string[]> {
   const { from, to, copiedFrom, tables, uids = [] } = deletion;
+  // The losses are recorded when the delete begins.
+  const measured = ended.length > 0 ? undefined : await measureDeletion(context, deletion);
   const db = dbByName(context, deletion.db);
   const of = db.schemaByUid.get(deletion.schemaUid);
   if (of === undefined) return [];
@@ -127,7 +129,7 @@ async function recordDelete(
   const records = removalRecords(context, { db, of }, fields, () =>
     tables?.map((name, i) => ({ name, uid: uids[i] ?? uidOfName(db, name) ?? 0 })),
   );
-  const losses = ended.length > 0 ? [] : deleteLossRecords(context, deletion);
+  const losses = measured === undefined ? [] : deleteLossRecords(context, deletion, measured);
   if (records.length + losses.length > 0)
     await commit(context, [
       { kind: 'dropRemovals', db: db.name, ids: ended },

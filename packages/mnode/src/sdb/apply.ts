@@ -31,6 +31,7 @@ import { MNODE_VGID } from './replication.ts';
 import type { SdbState } from './state.ts';
 import { applySourceRecord } from './stream-sources.ts';
 import { addCreatedValues, applyTagValues, unknownTagValues } from './tag-values.ts';
+import { applyResultOwners } from './result-owners.ts';
 
 const FINISHED_JOBS_KEPT = 100;
 
@@ -182,6 +183,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   setStreamOptions: inDb(applyFeedRecord),
   setStreamSource: inDb(applySourceRecord),
   addSourceLosses: inDb(applySourceRecord),
+  addSourceMoves: inDb(applySourceRecord),
+  putResultOwners: inDb(applyResultOwners),
 
   putTopic: inDb(applyFeedRecord),
   dropTopic: inDb(applyFeedRecord),

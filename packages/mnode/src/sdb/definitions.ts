@@ -3,6 +3,7 @@ import type { FillMark, RecordOf, SdbRecord, StreamState, UserState } from '@tdn
 import { feedRecords } from './apply-feed.ts';
 import { NO_MARKS, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
 import { encodeTableRows, entryOf } from './table-rows.ts';
+import { resultOwnerRecords } from './result-owners.ts';
 
 /** Returns the records that recreate a user with grants, tokens and dialect. */
 export function userRecords(user: UserState): SdbRecord[] {
@@ -156,5 +157,5 @@ export function streamRecords(db: string, stream: StreamState): SdbRecord[] {
   if (dialect !== 2) records.push({ kind: 'setStreamDialect', db, uid, dialect });
   if (options !== undefined) records.push({ kind: 'setStreamOptions', db, uid, options });
   if (source !== undefined) records.push({ kind: 'setStreamSource', db, uid, source });
-  return records;
+  return [...records, ...resultOwnerRecords(db, stream)];
 }

@@ -171,6 +171,8 @@ const RULES: { readonly [Kind in SdbRecord['kind']]: Rule<RecordOf<Kind>> } = {
   putOffsets: progress,
   dropReader: progress,
 
+  addSourceMoves: nothing,
+  putResultOwners: nothing,
   cluster: nothing,
   putSettings: nothing,
   putDnode: nothing,

@@ -1,5 +1,5 @@
 /** The list of what a continuous query's source has lost. It may overstate losses, but never omits one. Pure. */
-import { nextTime } from '@tdnode/common';
+import { isSameValue, nextTime } from '@tdnode/common';
 import { NOT_DROPPED, WHOLE_SOURCE, type SourceLoss, type TimeRange } from '@tdnode/contracts';
 
 /** A query reads its whole list every few seconds. */
@@ -41,26 +41,76 @@ export function withoutRange(losses: readonly SourceLoss[], range: TimeRange): S
   return boundedLosses(parts.filter(({ from, to }) => from <= to));
 }
 
-/** Beyond the limit, the oldest losses become one of the whole source that encloses them. */
-export function boundedLosses(losses: SourceLoss[]): SourceLoss[] {
+/**
+ * Beyond the limit, losses are replaced by one that encloses them: first those of one statement and
+ * partition, which say nearly the same, and then the oldest.
+ */
+export function boundedLosses(all: SourceLoss[]): SourceLoss[] {
+  if (all.length <= LOSSES_MAX) return all;
+  const losses = withStatementsMerged(all);
   if (losses.length <= LOSSES_MAX) return losses;
   const merged = losses.length - LOSSES_MAX + 1;
   return [losses.slice(0, merged).reduce(enclosing), ...losses.slice(merged)];
 }
 
+function withStatementsMerged(losses: readonly SourceLoss[]): SourceLoss[] {
+  const merged: SourceLoss[] = [];
+  for (const loss of losses) {
+    const last = merged.at(-1);
+    const isAlike = loss.uids !== undefined && last?.at === loss.at && haveSameTags(last, loss);
+    merged.push(isAlike ? enclosing(merged.pop()!, loss) : loss);
+  }
+  return merged;
+}
+
 function enclosing(one: SourceLoss, other: SourceLoss): SourceLoss {
+  const { tags, undoId } = one;
   return {
     table: WHOLE_SOURCE,
-    from: Math.min(one.from, other.from),
-    to: Math.max(one.to, other.to),
+    ...spanOfBoth(one, other),
     at: Math.max(one.at, other.at),
     dropId: NOT_DROPPED,
+    ...(undoId !== undefined && undoId === other.undoId && { undoId }),
+    ...(one.uids && other.uids && { uids: spanOfBoth(one.uids, other.uids) }),
+    ...(tags && haveSameTags(one, other) && { tags }),
   };
+}
+
+function spanOfBoth(one: TimeRange, other: TimeRange): TimeRange {
+  return { from: Math.min(one.from, other.from), to: Math.max(one.to, other.to) };
+}
+
+function encloses(outer: TimeRange, inner: TimeRange | undefined): boolean {
+  return inner !== undefined && outer.from <= inner.from && outer.to >= inner.to;
+}
+
+function haveSameTags({ tags }: SourceLoss, { tags: others }: SourceLoss): boolean {
+  if (tags === undefined || tags.length !== others?.length) return tags === others;
+  return tags.every(({ value }, at) => isSameValue(value, others[at]!.value));
 }
 
 function includes(outer: SourceLoss, inner: SourceLoss): boolean {
   // An undrop, or loading the rows again, would end both.
   if (outer.dropId !== NOT_DROPPED || outer.rows !== undefined) return false;
   if (outer.table !== WHOLE_SOURCE && outer.table !== inner.table) return false;
-  return outer.from <= inner.from && outer.to >= inner.to && outer.at >= inner.at;
+  if (outer.uids !== undefined && !encloses(outer.uids, inner.uids)) return false;
+  if (outer.tags !== undefined && !haveSameTags(outer, inner)) return false;
+  return encloses(outer, inner) && outer.at >= inner.at;
+}
+
+/** A table's loss, and the same for each partition that its rows have left. */
+export function inFormerPartitions(loss: SourceLoss, moves: readonly SourceLoss[]): SourceLoss[] {
+  const { tags: current, ...untagged } = loss;
+  if (current === undefined) return [loss];
+  const own = moves.filter(
+    ({ uids, from, to }) =>
+      (uids === undefined || encloses(uids, loss.uids)) && from <= loss.to && to >= loss.from,
+  );
+  // A count of rows holds only for the whole range.
+  const endOf = ({ to }: SourceLoss): number =>
+    loss.rows === undefined ? Math.min(to, loss.to) : loss.to;
+  return [
+    loss,
+    ...own.map((move) => ({ ...untagged, to: endOf(move), ...(move.tags && { tags: move.tags }) })),
+  ];
 }

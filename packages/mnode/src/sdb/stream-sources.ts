@@ -4,6 +4,7 @@ import {
   NEW_STREAM_SOURCE,
   NO_STREAM_OWNER,
   type RecordOf,
+  type StreamSource,
   type StreamState,
 } from '@tdnode/contracts';
 import { assert } from '@tdnode/common';
@@ -78,19 +79,25 @@ export function heldFromOf({ user, source }: StreamState): number | undefined {
   return user === NO_STREAM_OWNER ? undefined : (source?.heldFrom ?? Number.MIN_SAFE_INTEGER);
 }
 
+type SourceRecord = RecordOf<'setStreamSource' | 'addSourceLosses' | 'addSourceMoves'>;
+
 /** Applies a record. One for a dropped query is ignored. */
-export function applySourceRecord(
-  { streams }: DbState,
-  record: RecordOf<'setStreamSource' | 'addSourceLosses'>,
-): void {
+export function applySourceRecord({ streams }: DbState, record: SourceRecord): void {
   const stream = streams.get(record.uid);
   if (stream === undefined) return;
-  const before = stream.source ?? NEW_STREAM_SOURCE;
-  const source =
-    record.kind === 'setStreamSource'
-      ? record.source
-      : { ...before, losses: withLosses(before.losses, record.losses) };
+  const source = sourceAfter(stream.source ?? NEW_STREAM_SOURCE, record);
   streams.set(record.uid, { ...stream, source });
+}
+
+function sourceAfter(before: StreamSource, record: SourceRecord): StreamSource {
+  switch (record.kind) {
+    case 'setStreamSource':
+      return record.source;
+    case 'addSourceLosses':
+      return { ...before, losses: withLosses(before.losses, record.losses) };
+    case 'addSourceMoves':
+      return { ...before, moves: withLosses(before.moves ?? [], record.moves) };
+  }
 }
 
 /** Parses the text of a continuous query. */

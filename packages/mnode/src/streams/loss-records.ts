@@ -3,12 +3,13 @@
  * before a vnode removes those rows, so a query that reads its losses after a select knows all that
  * the select has missed.
  */
-import { TaosError, timeArithmetic, type VgId } from '@tdnode/common';
+import { timeArithmetic, type VgId } from '@tdnode/common';
 import {
   Level,
   NOT_DROPPED,
   WHOLE_SOURCE,
   isCorrection,
+  type AssignedTag,
   type Deletion,
   type SdbRecord,
   type SourceLoss,
@@ -17,22 +18,43 @@ import {
   type TimeRange,
   type Undoable,
 } from '@tdnode/contracts';
-import { findVgroup, unavailabilityOf } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
-import { boundedLosses } from '../sdb/source-losses.ts';
+import { boundedLosses, inFormerPartitions } from '../sdb/source-losses.ts';
 import { levelInForce } from '../sdb/state.ts';
-import { sourceReaders, type SourceReader } from '../sdb/stream-sources.ts';
+import type { SourceReader } from '../sdb/stream-sources.ts';
+import { lossReaders, measureSources, measuredTagIds, type RowRanges } from './measure-sources.ts';
+import { decidingTagIds } from './tag-readers.ts';
 
 const ALL_TIMES: TimeRange = { from: Number.MIN_SAFE_INTEGER, to: Number.MAX_SAFE_INTEGER };
-/** A vnode measures the tables of one call without a pause. */
-const MEASURED_TABLES_MAX = 200;
 
-/** The times of the first and the last row, by table uid. A table that is not listed may have any. */
-export type RowRanges = ReadonlyMap<number, TimeRange>;
+/** A loss of a table or of a whole schema, with the tags that any of its queries depend on. */
+type SchemaLoss = Omit<SourceLoss, 'at' | 'uids'> & { readonly uid?: number | undefined };
+
+/** Asks for the tags of the tables of a delete, if a query depends on them. */
+export async function measureDeletion(context: Context, deletion: Deletion): Promise<RowRanges> {
+  const { schemaUid, tables = [] } = deletion;
+  const db = stateOf(context).dbs.get(deletion.db);
+  if (db === undefined || isCorrection(deletion) || measuredTagIds(context, schemaUid).length === 0)
+    return new Map();
+  const ordinals = tables.map((name) => db.tables.findText(name)).filter((ordinal) => ordinal >= 0);
+  return measureSources(
+    context,
+    ordinals.map((ordinal) => ({
+      kind: 'child',
+      schemaUid,
+      uid: db.tables.uid(ordinal),
+      vgId: db.tables.vgId(ordinal) as VgId,
+    })),
+  );
+}
 
 /** The records for a delete of a time range. */
-export function deleteLossRecords(context: Context, deletion: Deletion): SdbRecord[] {
+export function deleteLossRecords(
+  context: Context,
+  deletion: Deletion,
+  measured: RowRanges,
+): SdbRecord[] {
   const { schemaUid, tables = [WHOLE_SOURCE], from, to, undoId } = deletion;
   if (isCorrection(deletion)) return [];
   // A delete of all older rows gives them up. Any other may make room for corrected ones.
@@ -41,40 +63,42 @@ export function deleteLossRecords(context: Context, deletion: Deletion): SdbReco
   const common = { from, to, dropId: NOT_DROPPED, ...(endsWithUndo && { undoId }) };
   const losses = tables.map((table, at) => {
     const rows = counts?.[at];
-    return { table, ...common, ...(rows !== undefined && { rows }) };
+    const uid = deletion.uids?.[at];
+    const tags = uid === undefined ? undefined : measured.get(uid)?.tags;
+    return { table, uid, ...common, ...(rows !== undefined && { rows }), ...(tags && { tags }) };
   });
-  return readersOf(context)
+  return lossReaders(context)
     .filter(({ schema }) => schema.uid === schemaUid)
     .flatMap((reader) => lossRecords(context, reader, losses));
 }
 
-/** Asks the vnodes for the ranges of those tables that a continuous query may read. */
-export async function measureSources(
+/** The records for tags that are about to be set. A later loss of these rows concerns their present partition too. */
+export async function moveRecords(
   context: Context,
-  tables: readonly TableMeta[],
-): Promise<RowRanges> {
-  const schemaUids = new Set(readersOf(context).map(({ schema }) => schema.uid));
-  const read = tables.filter(
-    ({ kind, schemaUid }) => kind !== 'stable' && schemaUids.has(schemaUid),
-  );
-  const ranges = new Map<number, TimeRange>();
-  const measure = async (vgId: VgId): Promise<void> => {
-    const place = findVgroup(stateOf(context), vgId);
-    if (place === undefined || unavailabilityOf(context.cluster, place) !== undefined) return;
-    const all = read.filter((table) => table.vgId === vgId).map(({ uid }) => uid);
-    try {
-      for (let at = 0; at < all.length; at += MEASURED_TABLES_MAX) {
-        const uids = Float64Array.from(all.slice(at, at + MEASURED_TABLES_MAX));
-        for (const { uid, ...range } of await context.vnodes.rowRanges({ vgId, uids }))
-          ranges.set(uid, range);
-      }
-    } catch (error) {
-      // A drop needs no vnode. Its loss is then overstated.
-      if (!(error instanceof TaosError)) throw error;
-    }
+  vgId: VgId,
+  assigned: readonly AssignedTag[],
+): Promise<SdbRecord[]> {
+  const movedFor = (reader: SourceReader): AssignedTag[] => {
+    const own = assigned.filter(({ schemaUid }) => schemaUid === reader.schema.uid);
+    const tagIds = own.length === 0 ? undefined : decidingTagIds(reader);
+    return own.filter(({ colId }) => tagIds?.includes(colId));
   };
-  await Promise.all(Array.from(new Set(read.map(({ vgId }) => vgId)), measure));
-  return ranges;
+  const moved = new Set(lossReaders(context).flatMap(movedFor));
+  if (moved.size === 0) return [];
+  const measured = await measureSources(
+    context,
+    Array.from(moved, ({ uid, schemaUid }) => ({ kind: 'child', uid, schemaUid, vgId })),
+  );
+  return lossReaders(context).flatMap((reader) => {
+    const ofSchema = movedFor(reader).map(({ uid }) => ({
+      table: WHOLE_SOURCE,
+      uid,
+      ...(measured.get(uid) ?? ALL_TIMES),
+      dropId: NOT_DROPPED,
+    }));
+    const moves = boundedLosses(lossesOf(context, reader, ofSchema));
+    return moves.length === 0 ? [] : { kind: 'addSourceMoves', ...reader.key, moves };
+  });
 }
 
 /** The records for a drop of tables or of a supertable. */
@@ -83,11 +107,11 @@ export function dropLossRecords(
   tables: readonly TableMeta[],
   ranges: RowRanges,
 ): SdbRecord[] {
-  return readersOf(context).flatMap((reader) => {
+  return lossReaders(context).flatMap((reader) => {
     const losses = tables
       .filter(({ schemaUid }) => schemaUid === reader.schema.uid)
       .map(({ kind, name, uid }) => ({
-        table: kind === 'stable' ? WHOLE_SOURCE : name,
+        ...(kind === 'stable' ? { table: WHOLE_SOURCE } : { table: name, uid }),
         ...(ranges.get(uid) ?? ALL_TIMES),
         dropId: uid,
       }));
@@ -98,7 +122,7 @@ export function dropLossRecords(
 /** The records for the record that drops a database. Its own queries go with it. */
 export function databaseLossRecords(context: Context, name: string, drop: SdbRecord): SdbRecord[] {
   const dropId = drop.kind === 'softDrop' ? databaseDropId(drop.id) : NOT_DROPPED;
-  return readersOf(context)
+  return lossReaders(context)
     .filter(({ db, key }) => db.name === name && key.db !== name)
     .flatMap((reader) =>
       lossRecords(context, reader, [{ table: WHOLE_SOURCE, ...ALL_TIMES, dropId }]),
@@ -108,13 +132,14 @@ export function databaseLossRecords(context: Context, name: string, drop: SdbRec
 /** The records for a vgroup that is given up with its tables. `restore vgroup` ends these losses. */
 export function vgroupLossRecords(context: Context, db: DbState, vgId: number): SdbRecord[] {
   const { tables } = db;
-  const readers = readersOf(context).filter((reader) => reader.db === db);
+  const readers = lossReaders(context).filter((reader) => reader.db === db);
   return readers.flatMap((reader) => {
-    const losses: Omit<SourceLoss, 'at'>[] = [];
+    const losses: SchemaLoss[] = [];
     tables.forEach((name, ordinal) => {
       if (tables.vgId(ordinal) !== vgId || tables.schema(ordinal) !== reader.schema.ordinal) return;
       losses.push({
         table: Buffer.from(name).toString(),
+        uid: tables.uid(ordinal),
         ...ALL_TIMES,
         dropId: tables.uid(ordinal),
       });
@@ -147,7 +172,7 @@ export function undropLossRecords(
 /** The records that end the losses of a delete whose rows are back. */
 export function undoLossRecords(context: Context, { id, schemaUid }: Undoable): SdbRecord[] {
   const isBack = ({ undoId }: SourceLoss): boolean => undoId === id;
-  return readersOf(context).flatMap(({ key, schema, stream: { source } }) => {
+  return lossReaders(context).flatMap(({ key, schema, stream: { source } }) => {
     if (schema.uid !== schemaUid || source === undefined || !source.losses.some(isBack)) return [];
     // The query may be reading the last returned rows right now, and still skip them.
     const after = withLossesEnded(context, source, isBack, source.losses.filter(isBack));
@@ -180,26 +205,39 @@ function databaseDropId(id: number): number {
   return -id;
 }
 
-/** The queries that keep a list of losses. */
-function readersOf(context: Context): SourceReader[] {
-  const state = stateOf(context);
-  if (levelInForce(state) < Level.streamSources) return [];
-  return sourceReaders(state).filter(({ stream }) => stream.rollup === undefined);
-}
-
 /** The record for those losses of a schema that concern this query, if there are any. */
 function lossRecords(
-  { clock }: Context,
-  { key, db, name }: SourceReader,
-  ofSchema: readonly Omit<SourceLoss, 'at'>[],
+  context: Context,
+  reader: SourceReader,
+  ofSchema: readonly SchemaLoss[],
 ): SdbRecord[] {
-  const at = timeArithmetic(db.options.precision).fromMs(clock.now());
-  const losses = ofSchema.flatMap((loss) => {
-    const table = loss.table === name ? WHOLE_SOURCE : loss.table;
-    const to = Math.min(loss.to, at);
-    const isRead = table === WHOLE_SOURCE || db.supertables.has(name);
-    return isRead && loss.from <= to ? [{ ...loss, table, to, at }] : [];
-  });
+  const moves = reader.stream.source?.moves ?? [];
+  const losses = lossesOf(context, reader, ofSchema).flatMap((loss) =>
+    inFormerPartitions(loss, moves),
+  );
   if (losses.length === 0) return [];
-  return [{ kind: 'addSourceLosses', ...key, losses: boundedLosses(losses) }];
+  return [{ kind: 'addSourceLosses', ...reader.key, losses: boundedLosses(losses) }];
+}
+
+function lossesOf(
+  context: Context,
+  reader: SourceReader,
+  ofSchema: readonly SchemaLoss[],
+): SourceLoss[] {
+  if (ofSchema.length === 0) return [];
+  const { db, name } = reader;
+  const at = timeArithmetic(db.options.precision).fromMs(context.clock.now());
+  const isSupertable = db.supertables.has(name);
+  const hasPartitions = isSupertable && levelInForce(stateOf(context)) >= Level.partitionLosses;
+  const tagIds = decidingTagIds(reader);
+  return ofSchema.flatMap(({ uid, tags: measured = [], ...rest }) => {
+    const table = rest.table === name ? WHOLE_SOURCE : rest.table;
+    const loss = { ...rest, table, to: Math.min(rest.to, at), at };
+    const isRead = table === WHOLE_SOURCE || isSupertable;
+    if (!isRead || loss.from > loss.to) return [];
+    if (!hasPartitions || uid === undefined) return loss;
+    const tags = tagIds?.flatMap((id) => measured.find(({ colId }) => colId === id) ?? []);
+    const hasTags = tags !== undefined && tags.length === tagIds?.length;
+    return { ...loss, uids: { from: uid, to: uid }, ...(hasTags && { tags }) };
+  });
 }

@@ -69,6 +69,7 @@ export async function recalculate(
   const source = {
     ...before,
     losses: withoutRange(before.losses, range),
+    ...(before.moves && { moves: withoutRange(before.moves, range) }),
     recalculations: [...before.recalculations, { id: context.sdb.version + 1, ...range }],
   };
   await commit(context, [{ kind: 'setStreamSource', db, uid, source }]);

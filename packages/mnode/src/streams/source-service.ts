@@ -2,8 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import {
   NEW_STREAM_SOURCE,
+  type RequestOf,
   type Service,
   type StreamSource,
+  type StreamState,
   type sourceCalls,
 } from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
@@ -11,12 +13,18 @@ import { commit, stateOf, type Context } from '../context.ts';
 import { rollupOf } from '../sdb/rollups.ts';
 import { withLosses } from '../sdb/source-losses.ts';
 import { sourceReaders } from '../sdb/stream-sources.ts';
+import { nameTaken, tableExistsError, tableMeta } from '../catalog/tables.ts';
+import { invalidateCaches, requireReachableCaches } from '../rename/caches.ts';
+import { resultOwnersFrom } from '../sdb/result-owners.ts';
 
 /** The handlers of `sourceCalls`. */
 export function sourceService(context: Context): Service<typeof sourceCalls> {
   return {
     streamSource: async ({ db, uid }) => storedSource(context, db, uid),
     usefulDays: async ({ db, schemaUid }) => usefulDays(context, db, schemaUid),
+    resultOwners: async ({ db, uid, offset }) =>
+      resultOwnersFrom(runningStream(context, db, uid), offset),
+    placeResults: (request) => placeResults(context, request),
     updateSource: async (request) => {
       const { db, uid, heldFrom, recalculated, losses, refilled, stateCount, skipped } = request;
       const before = storedSource(context, db, uid);
@@ -43,6 +51,35 @@ export function sourceService(context: Context): Service<typeof sourceCalls> {
   };
 }
 
+/**
+ * No statement blocks this rename, and no view follows it: whoever has named a result table means
+ * the results of the source table that has the name now.
+ */
+async function placeResults(
+  context: Context,
+  { rename, ...request }: RequestOf<typeof sourceCalls.placeResults>,
+): Promise<void> {
+  if (rename !== undefined) await requireReachableCaches(context);
+  const { uid } = runningStream(context, request.db, request.uid);
+  const db = dbByName(context, request.db);
+  const owners = { kind: 'putResultOwners', ...request } as const;
+  // The table has no results yet, or this call is repeated.
+  if (rename === undefined || tableMeta(db, rename.name)?.schemaUid !== uid) {
+    await commit(context, [owners]);
+    return;
+  }
+  const { name, newName } = rename;
+  if (nameTaken(db, newName))
+    throw tableExistsError(
+      `the results in ${name} need the name ${newName}; rename or drop that table`,
+    );
+  await commit(context, [{ kind: 'renameTable', db: db.name, name, newName }, owners]);
+  await invalidateCaches(
+    context,
+    [name, newName].map((table) => ({ db: db.name, table })),
+  );
+}
+
 function usefulDays(context: Context, dbName: string, schemaUid: number): number {
   const db = dbByName(context, dbName);
   const readers = sourceReaders(stateOf(context)).filter(({ schema }) => schema.uid === schemaUid);
@@ -53,8 +90,12 @@ function usefulDays(context: Context, dbName: string, schemaUid: number): number
 
 /** Throws if the query has ended, so that a last run does not take its source for complete. */
 export function storedSource(context: Context, db: string, uid: number): StreamSource {
+  return runningStream(context, db, uid).source ?? NEW_STREAM_SOURCE;
+}
+
+function runningStream(context: Context, db: string, uid: number): StreamState {
   const stream = dbByName(context, db).streams.get(uid);
-  if (stream !== undefined) return stream.source ?? NEW_STREAM_SOURCE;
+  if (stream !== undefined) return stream;
   throw new TaosError(ErrorCode.MND_INVALID_STREAM_ID, undefined, {
     detail: 'the continuous query has ended',
   });

@@ -1,6 +1,17 @@
-import { hasColumn } from '@tdnode/sql';
+/** How continuous queries depend on the tags of their sources. */
+import { hasColumn, isColumn } from '@tdnode/sql';
 import type { SdbState } from '../sdb/state.ts';
-import { selectOfStream, sourceReaders } from '../sdb/stream-sources.ts';
+import { selectOfStream, sourceReaders, type SourceReader } from '../sdb/stream-sources.ts';
+
+/** The tags that decide in which results a table's rows count. Undefined if each table has its own. */
+export function decidingTagIds({ stream, schema }: SourceReader): number[] | undefined {
+  const { partitionBy, where } = selectOfStream(stream).branches[0]!;
+  if (partitionBy.some((key) => isColumn(key, 'tbname'))) return undefined;
+  const clauses = where === undefined ? partitionBy : [...partitionBy, where];
+  return schema.schema.tags
+    .filter(({ name }) => hasColumn(clauses, name))
+    .map(({ colId }) => colId);
+}
 
 /** The result tables whose stored windows depend on the values that these tags had when they were computed. */
 export function resultsByTags(

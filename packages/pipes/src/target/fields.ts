@@ -1,8 +1,8 @@
 /** Matches the columns, or the tags, of a sender's table with those of its copy. Pure. */
 import type { Column } from '@tdnode/common';
-import { NO_SOURCE_ID, type CopiedField } from '@tdnode/contracts';
+import { NO_SOURCE_ID, asideName, type CopiedField } from '@tdnode/contracts';
 import type { PipeColumn } from '../protocol/calls.ts';
-import { asideName, followsSource } from './names.ts';
+import { followsSource } from './names.ts';
 
 const COLUMN_NAME_BYTES = 64;
 

@@ -1,13 +1,6 @@
 /** The names of copies that have made way for others. Pure. */
 import { asideSuffix } from '@tdnode/contracts';
 
-/** Such as `pump_old17`, for the table or column with the id 17. */
-export function asideName(name: string, id: number, maxBytes: number): string {
-  const characters = Array.from(name);
-  while (Buffer.byteLength(characters.join('') + asideSuffix(id)) > maxBytes) characters.pop();
-  return characters.join('') + asideSuffix(id);
-}
-
 /** Whether this is a name from `asideName`. */
 export function isAside(name: string, id: number): boolean {
   return name.endsWith(asideSuffix(id));

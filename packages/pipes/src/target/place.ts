@@ -1,11 +1,11 @@
 /** Gives a copy the name of the sender's table: undrops it, renames it, or moves another out of its way. */
 import { TABLE_NAME_MAX } from '@tdnode/common';
-import type { Copy, CopyMatch, SourceTable } from '@tdnode/contracts';
+import { asideName, type Copy, type CopyMatch, type SourceTable } from '@tdnode/contracts';
 import { printName, printTableName } from '@tdnode/sql';
 import { permanentReason } from '@tdnode/coordinator';
 import type { Conflict, Definition } from '../protocol/calls.ts';
 import { conflictOf, originalOf, withoutCopy, type Copies } from './copies.ts';
-import { asideName, followsSource } from './names.ts';
+import { followsSource } from './names.ts';
 
 type Placed = SourceTable & { readonly isSupertable?: boolean };
 

@@ -38,6 +38,7 @@ import {
   type BoundPartitions,
   type StreamPartitions,
 } from './stream-partitions.ts';
+import { planKeys, type KeysOf } from './stream-keys.ts';
 
 /** The select over rows with stored times in `[from, to)`. */
 type RangeSelect = (from: number, to: number) => SelectStatement;
@@ -52,6 +53,8 @@ export interface RowWindowPlan {
    * condition. The partition's keys follow it.
    */
   readonly lastBoundOf: RangeSelect;
+  /** The start and the end of each window, without the results, which may fail. */
+  readonly boundsOf: RangeSelect;
 }
 
 /** The selects of the time of each partition's first or last row. The partition's keys follow it. */
@@ -115,6 +118,7 @@ export interface StreamPlan {
   readonly tablesSelect: SelectStatement | undefined;
   /** If partitions consist of whole tables, lists the name and the keys of each table. */
   readonly membersSelect: SelectStatement | undefined;
+  readonly keysOf: KeysOf;
   /** Whether `tags` may list this name. */
   readonly hasTagValue: (name: string) => boolean;
 }
@@ -158,7 +162,12 @@ export function planStream(
     first: ranged(edgeBranch('first', rows, scope, partitions)),
     last: ranged(edgeBranch('last', rows, scope, partitions)),
   });
-  const rowWindows = rowWindowsOf(branch, environment, (bound) => edgesOf(bound).last);
+  const rowWindows = rowWindowsOf(
+    branch,
+    environment,
+    (bound) => edgesOf(bound).last,
+    ranged(boundsBranch(branch, scope)),
+  );
   const ends = rowWindows === undefined ? [] : [itemOf(columnNamed('_wend', branch))];
   const anyValues = withoutValueConditions(branch, scope);
   const tables = { ...branch, items: layout.trailing, ...ALL_TABLES };
@@ -189,6 +198,7 @@ export function planStream(
       : ranged(countingBranch(anyValues, scope, partitions)),
     tablesSelect: partitions?.kind === 'table' ? statementOf(tables) : undefined,
     membersSelect: members && statementOf(members),
+    keysOf: planKeys(onlyTable(written), branch.where, partitions, environment),
     hasTagValue: (name) => name === GROUP_ID || keyNamed(name, form, scope) !== undefined,
   };
 }
@@ -204,9 +214,7 @@ function allowedFunctions({ branch, options }: StreamForm): FunctionDefinition[]
     throw invalidOperation('column projection is not compatible with interval');
   const families = options === undefined ? ['aggregate'] : ['aggregate', 'last_row'];
   const refused = functions.find(
-    ({ family, consecutive }) =>
-      !families.includes(family) ||
-      (isInterval ? consecutive === 'spans' : consecutive !== undefined),
+    ({ family, consecutive }) => !families.includes(family) || consecutive === 'spans',
   );
   if (refused === undefined) return functions;
   throw invalidOperation('functions not allowed in select clause', refused.name);
@@ -231,16 +239,17 @@ function rowWindowsOf(
   branch: SelectBranch,
   { precision }: PlanEnvironment,
   lastRowOf: (branch: SelectBranch) => RangeSelect,
+  boundsOf: RangeSelect,
 ): RowWindowPlan | undefined {
   const { window, where } = branch;
   if (window?.kind === 'session') {
     const gap = durationTicks(window.gap.amount, window.gap.unit, precision);
-    return { kind: 'session', gap, lastBoundOf: lastRowOf(branch) };
+    return { kind: 'session', gap, lastBoundOf: lastRowOf(branch), boundsOf };
   }
   if (window?.kind !== 'state' && window?.kind !== 'event') return undefined;
   const bound = window.kind === 'state' ? nullTest(window.state, true) : window.closes;
   const lastBoundOf = lastRowOf({ ...branch, where: both(where, bound) });
-  return { kind: window.kind, gap: 0, lastBoundOf };
+  return { kind: window.kind, gap: 0, lastBoundOf, boundsOf };
 }
 
 function neighboursOf(
@@ -284,6 +293,11 @@ function countingBranch(
   const partitionBy = partitions?.kind === 'table' ? [columnNamed('tbname', branch)] : [];
   const items = [columnNamed('_wstart', branch), ofTimes('count', branch, scope), ...partitionBy];
   return { ...branch, items: items.map(itemOf), partitionBy };
+}
+
+function boundsBranch(branch: SelectBranch, scope: Scope): SelectBranch {
+  const bounds = ['_wstart', '_wend'].map((name) => columnNamed(name, branch));
+  return { ...branch, items: [...bounds, ofTimes('count', branch, scope)].map(itemOf) };
 }
 
 /** The time of each partition's first or last row, and its keys. */
@@ -379,6 +393,12 @@ function checkPartitions(form: StreamForm, scope: Scope): void {
     throw invalidOperation(
       'invalid time window',
       'event_window over a supertable needs partition by tbname',
+    );
+  const counter = callsOf(branch).find(({ definition }) => definition.consecutive === 'steps');
+  if (counter !== undefined && window?.kind !== 'interval' && scope.isSupertable && !hasOneTable)
+    throw invalidOperation(
+      'functions not allowed in select clause',
+      `${counter.definition.name} by session or state over a supertable needs partition by tbname`,
     );
   const hasChildren = partitionBy.length > 0 || (options?.tags ?? options?.subtable) !== undefined;
   const isFilled = options === undefined ? fill !== undefined : isFilledWithNull(branch);

@@ -285,7 +285,8 @@ export class Engine {
           this.#slots.markActive(order.vgId);
         }),
       flush: (request) => this.#flush(request),
-      rowRanges: ({ vgId, uids }) => this.#withLease(vgId, (vnode) => rowRanges(vnode, uids)),
+      rowRanges: ({ vgId, uids, tagIds }) =>
+        this.#withLease(vgId, (vnode) => rowRanges(vnode, uids, tagIds)),
       removedBefore: ({ vgId, schemaUids }) =>
         this.#withLease(vgId, ({ retention }) =>
           schemaUids.map((uid) => retention.removedBefore(uid)),
