@@ -12,25 +12,23 @@ const words = (text: string): string[] => text.trim().split(/\s+/u);
 
 /** In an order in which each finds an object. */
 const TOUR = words(`
-  recalculate split move insertSelect update deleteRange updateTag purgeChange updateTag undo dropTable undropTable
+  recreateRollup recalculate split move insertSelect update deleteRange updateTag purgeChange updateTag undo dropTable undropTable
   dropTable purgeTable restoreTable renameTable setTag flush compact compactVnodes trim alterUpdate
+  check sync balance pausePipes alterRollup undropDatabase
 `) as EventName[];
 
 /** These change no stored rows, tags or results. */
 const HARMLESS = words(`
   alterAccount alterAlert alterCluster alterInflow alterLocal alterSource alterToken alterUser
-  createAccount createAlert createDnode createIndex createToken createUser createView describe
+  checkPipe createAccount createAlert createDnode createIndex createTable createToken createUser createView describe
   dropAccount dropAlert dropConsumerGroup dropIndex dropInflow dropStream dropToken dropTopic
   dropTransfer dropUser dropView explain explainBalance explainChange explainDrop grant kill
   resetQueryCache revoke select show showCreateDatabase showCreateRollup showCreateTable
   showCreateUser showCreateView showTags subscribe use verifyBackup
 `);
 
-/** These can change data, and have only their own tests so far. Do not add to them. */
-const WITHOUT_EVENT = words(`
-  alterRollup alterTransfer balanceDatabase checkDatabase checkPipe createSource createTable
-  dropDatabase dropDnode dropRollup dropVgroup renameDatabase syncDatabase
-`);
+/** These need a broker, a lost host, or a database without stored statements, and have their own tests. */
+const WITHOUT_EVENT = words('createSource dropDnode dropVgroup renameDatabase');
 
 test('each kind of statement is played, or is listed here', async () => {
   const steps = TOUR.map((event, seed) => ({ event, seed }));

@@ -21,24 +21,19 @@ export interface History {
   readonly steps: readonly Step[];
 }
 
-/** A history has a combination if it has an event or observer of each group. */
-export type Combination = readonly (readonly (EventName | ObserverName)[])[];
-
-export const namesOf = <T extends object>(table: T) => Object.keys(table) as (keyof T)[];
-
-/** The server refuses to rename a table that has its own result table. */
-const REFUSED: Combination = [['renameTable'], namesOf(STREAMS_BY_TABLE)];
+const namesOf = <T extends object>(table: T) => Object.keys(table) as (keyof T)[];
 
 /** Few kinds of events meet each other more often than all would, so each seed has about half. */
-export function historyOf(seed: number, avoided: readonly Combination[]): History {
+export function historyOf(seed: number): History {
   const dice = new Dice(seed);
   const chosen = new Set([...dice.subset(namesOf(EVENTS)), ...namesOf(OBSERVERS)]);
   chosen.add('insert');
   // Many events matter most when they are undone.
   if (dice.oneIn(2)) chosen.add('undo');
-  for (const groups of [...avoided, REFUSED])
-    if (groups.every((group) => group.some((name) => chosen.has(name))))
-      for (const name of dice.pick(groups)!) chosen.delete(name);
+  // The server refuses to rename a table that has its own result table.
+  if (chosen.has('renameTable') && dice.oneIn(2))
+    for (const name of namesOf(STREAMS_BY_TABLE)) chosen.delete(name);
+  else chosen.delete('renameTable');
   const events = namesOf(EVENTS)
     .filter((event) => chosen.has(event))
     .map((event) => ({ event, weight: EVENTS[event].weight }));

@@ -1,18 +1,22 @@
 /** Plays a history on a new cluster. */
+import { setImmediate } from 'node:timers/promises';
 import { Dice } from '@tdnode/testkit';
-import { EVENTS } from './events/all.ts';
-import { NAMES, SITES } from './events/event.ts';
+import { CHANGES, EVENTS, type EventName } from './events/all.ts';
+import { NAMES, SITES, type LifeEvent } from './events/event.ts';
 import { createTable } from './events/tables.ts';
 import { UPKEEP } from './events/upkeep.ts';
-import type { History } from './history.ts';
+import type { History, Step } from './history.ts';
 import { OBSERVERS, type ObserverName } from './observers/all.ts';
 import type { Check } from './observers/observer.ts';
 import { World } from './world.ts';
+import { STATEMENTS } from './events/statements.ts';
 
 const FIRST_TABLES = 3;
 const AGEING = ['flush', 'insert', 'flush', 'split', 'insert', 'flush'] as const;
 /** Enough for every observer to act on the last event, even if it was right without. */
 const FINAL_ROUNDS = 8;
+/** A change comes up to this many turns of the event loop after the upkeep that it overlaps. */
+const OVERLAP_TURNS = 60;
 
 export interface Failure {
   /** Undefined if an event has failed. */
@@ -33,6 +37,8 @@ export function play(history: History, { isImpatient = false } = {}): Promise<Ou
   return new Play(history, isImpatient).run();
 }
 
+const eventOf = (name: EventName): LifeEvent => EVENTS[name];
+
 class Play {
   readonly #history: History;
   readonly #world: World;
@@ -42,7 +48,7 @@ class Play {
   #checkedLines = 0;
 
   constructor(history: History, isImpatient: boolean) {
-    const dnodes = history.steps.some(({ event }) => event === 'move') ? 2 : 1;
+    const dnodes = history.steps.some(({ event }) => eventOf(event).needsPeer) ? 2 : 1;
     this.#history = history;
     this.#world = new World({ dnodes, update: history.update, isImpatient });
   }
@@ -72,17 +78,38 @@ class Play {
 
   async #playSteps(): Promise<void> {
     const world = this.#world;
-    for (const { event, seed } of this.#history.steps) {
-      const hasChanged = world.script.length > this.#checkedLines;
-      // Upkeep changes no result, so it can strike while the observers are still behind.
-      if (hasChanged && !(event in UPKEEP)) await this.#check();
+    const { steps } = this.#history;
+    while (this.#steps < steps.length) {
+      const [step, next] = [steps[this.#steps]!, steps[this.#steps + 1]];
+      const overlaps =
+        eventOf(step.event).mayOverlap === true &&
+        next !== undefined &&
+        next.event in CHANGES &&
+        step.seed % 3 > 0;
+      // These change no result, so they can strike while the observers are still behind.
+      const isSudden = !overlaps && (step.event in UPKEEP || step.event in STATEMENTS);
+      if (world.script.length > this.#checkedLines && !isSudden) await this.#check();
       if (this.#checks.size === 0 && this.#failures.length > 0) return;
-      this.#steps++;
-      await EVENTS[event].play(world, new Dice(seed));
+      world.reference.written = [];
+      await (overlaps ? this.#playTogether(step, next) : this.#play(step));
     }
     await this.#check();
     for (let round = 0; round < FINAL_ROUNDS; round++) await world.round();
     await this.#check();
+  }
+
+  async #play({ event, seed }: Step): Promise<void> {
+    this.#steps++;
+    await EVENTS[event].play(this.#world, new Dice(seed));
+  }
+
+  async #playTogether(upkeep: Step, change: Step): Promise<void> {
+    const delayed = async (): Promise<void> => {
+      for (let turn = change.seed % OVERLAP_TURNS; turn > 0; turn--) await setImmediate();
+      await this.#play(change);
+    };
+    this.#world.note('the next two overlap');
+    await Promise.all([this.#play(upkeep), delayed()]);
   }
 
   async #check(): Promise<void> {

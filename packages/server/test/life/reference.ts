@@ -52,7 +52,7 @@ export type Change = {
 
 export type Effect =
   | { readonly kind: 'delete'; rows: TableRow[]; readonly marks: readonly Mark[] }
-  | { readonly kind: 'update'; rows: TableRow[]; readonly added: number }
+  | { readonly kind: 'update'; rows: TableRow[]; readonly newValue: (before: number) => number }
   | {
       readonly kind: 'tags';
       readonly table: Table;
@@ -66,6 +66,8 @@ export interface Mark extends Span {
   readonly cause: 'range' | 'drop' | 'retag';
   /** Undefined for all tables. */
   readonly table: Table | undefined;
+  /** That table's site at the time. */
+  readonly site: string | undefined;
   readonly madeAt: number;
   /** Whether rows were written into it since, or it took none. The server may then have ended it. */
   mayBeRefilled: boolean;
@@ -75,8 +77,12 @@ export class Reference {
   now: number;
   /** The database's option. */
   update: number;
+  replicas = 1;
+  wasRestored = false;
   /** Oldest first. */
   readonly tables: Table[] = [];
+  /** The rows that the last event has given new values. */
+  written: TableRow[] = [];
   readonly changes = new Set<Change>();
   readonly marks = new Set<Mark>();
   /** A column that no stored statement reads, so that it can be renamed and dropped. */
@@ -129,6 +135,7 @@ export class Reference {
   }
 
   put(table: Table, { ts, v, spare }: Row): void {
+    if (table.rows.get(ts)?.v !== v) this.written.push({ table, ts, v, spare });
     table.rows.set(ts, { ts, v, spare });
     this.noteWrite({ from: ts, to: ts });
   }
@@ -139,7 +146,14 @@ export class Reference {
   }
 
   mark(cause: Mark['cause'], table: Table | undefined, span: Span): Mark {
-    const mark = { cause, table, ...span, madeAt: this.now, mayBeRefilled: false };
+    const mark = {
+      cause,
+      table,
+      site: table?.site,
+      ...span,
+      madeAt: this.now,
+      mayBeRefilled: false,
+    };
     this.marks.add(mark);
     return mark;
   }

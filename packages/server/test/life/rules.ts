@@ -19,7 +19,8 @@ export interface Place {
   readonly reach: Span | undefined;
   /** Those of the partition's tables. */
   readonly marks: readonly Mark[];
-  readonly isByTag: boolean;
+  /** If the partitions are sites. */
+  readonly site: string | undefined;
   readonly selectFails: boolean;
 }
 
@@ -69,10 +70,17 @@ export const RULES = {
   },
   intervalsKeepTheirPartition: {
     manual: [STREAMS, 'for its new partition in the'],
-    licence: ({ interval, marks, isByTag }) =>
-      isByTag &&
+    licence: ({ interval, marks, site }) =>
+      site !== undefined &&
       interval !== undefined &&
       marks.some((mark) => mark.cause === 'retag' && overlap(mark, interval)) &&
+      'earlier',
+  },
+  lossesReachFormerPartitions: {
+    manual: [STREAMS, 'in which its tables are or have been'],
+    licence: ({ interval, marks, site }) =>
+      site !== undefined &&
+      lossesIn(interval, marks).some((mark) => (mark.site ?? site) !== site) &&
       'earlier',
   },
   failedWindowsWait: {
@@ -82,6 +90,10 @@ export const RULES = {
   rollupsOutlastExpiry: { manual: ['automate/rollups.md', 'The rollup alone answers'] },
   copiesOutlastExpiry: { manual: ['automate/pipes.md', 'remove nothing at the target'] },
   copiesOutlastDeletes: { manual: ['automate/pipes.md', 'also copies [deletes and drops]'] },
+  restoredSourcesNeedRepair: { manual: ['automate/pipes.md', 'it is `degraded` until you'] },
+  undoComparesValues: {
+    manual: ['write/undo.md', 'A later write of the very same values is undone'],
+  },
   topicsDeliverWrites: { manual: ['automate/topics.md', 'restored rows are not delivered'] },
 } satisfies Record<string, Rule>;
 

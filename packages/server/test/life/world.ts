@@ -78,6 +78,12 @@ export class World {
     return this.read(text);
   }
 
+  /** Like `run`, but returns the warning, or ''. */
+  async warningOf(text: string): Promise<string> {
+    this.script.push(`${text};`);
+    return String(Reflect.get(await this.#send(text, ROOT), 'warning') ?? '');
+  }
+
   /** Runs a statement that can be undone. `table` is the one that it names. */
   async change(text: string, effect: Effect, table = 'm'): Promise<void> {
     await this.run(text);

@@ -7,6 +7,7 @@ import { TABLES } from './tables.ts';
 import { UNDOS } from './undos.ts';
 import { UPKEEP, untilServing } from './upkeep.ts';
 import { WRITES } from './writes.ts';
+import { STATEMENTS } from './statements.ts';
 
 /** Closes windows, and lets rows expire. */
 const passDays: LifeEvent = {
@@ -33,6 +34,9 @@ const recalculate: LifeEvent = {
   },
 };
 
+/** These may come while files or vgroups change. */
+export const CHANGES = { ...WRITES, ...CORRECTIONS, ...COLUMNS, setTag: TABLES.setTag };
+
 export const EVENTS = {
   ...WRITES,
   ...CORRECTIONS,
@@ -40,6 +44,7 @@ export const EVENTS = {
   ...TABLES,
   ...COLUMNS,
   ...UPKEEP,
+  ...STATEMENTS,
   passDays,
   recalculate,
 };

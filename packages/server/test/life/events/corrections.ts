@@ -57,15 +57,19 @@ function markRange({ reference }: World, { kind, tables }: Target, span: Span): 
   return marks;
 }
 
-export const CORRECTIONS = {
-  update: onTarget(3, async (world, { name, where, tables }, dice) => {
+function update(expression: string, newValue: (before: number) => number): LifeEvent {
+  return onTarget(3, async (world, { name, where, tables }, dice) => {
     const span = pickSpan(world, dice);
-    const added = 1 + dice.below(30);
     const rows = rowsIn(tables, span);
-    const text = `update ${name} set v = v + ${added} ${where} ${conditionOf(span)}`;
-    await world.change(text, { kind: 'update', rows, added }, name);
-    for (const row of rows) world.reference.put(row.table, { ...row, v: row.v + added });
-  }),
+    const text = `update ${name} set v = ${expression} ${where} ${conditionOf(span)}`;
+    await world.change(text, { kind: 'update', rows, newValue }, name);
+    for (const row of rows) world.reference.put(row.table, { ...row, v: newValue(row.v) });
+  });
+}
+
+export const CORRECTIONS = {
+  update: update('v + 17', (before) => before + 17),
+  updateToConstant: update('55', () => 55),
   deleteByValue: onTarget(3, async (world, { name, where, tables }, dice) => {
     const span = pickSpan(world, dice);
     const least = dice.below(60);

@@ -76,6 +76,7 @@ export const TABLES = {
     await world.run('backup database d');
     await drop(world, table);
     await world.run(`restore table d.${table.name}`);
+    reference.wasRestored = true;
     const restored = reference.create(table.name, table.site);
     for (const row of table.rows.values()) reference.put(restored, row);
   }),

@@ -1,4 +1,5 @@
 /** Undoing and purging changes, in any order. */
+import { expect } from 'vitest';
 import type { Change, Reference, TableRow } from '../reference.ts';
 import type { World } from '../world.ts';
 import type { LifeEvent } from './event.ts';
@@ -29,9 +30,29 @@ function canUndo(change: Change, { spare, recentFrom }: Reference): boolean {
 }
 
 async function undo(world: World, change: Change): Promise<void> {
-  await world.run(`undo ${change.id}`);
+  const isLast = change === [...world.reference.changes].at(-1) && change.id % 2 === 0;
+  const warning = await world.warningOf(`undo ${isLast ? 'last' : change.id}`);
+  for (const { id } of undoneWith(change, world.reference))
+    expect(warning).toMatch(new RegExp(`later changes.*\\b${id}\\b`, 'u'));
   change.wasTried = true;
   if (bringBack(world.reference, change)) world.reference.changes.delete(change);
+  else expect(warning, 'what did not come back').not.toBe('');
+}
+
+/** The later updates of rows that an undo reverts, as by the rule `undoComparesValues`. */
+function undoneWith(change: Change, { changes }: Reference): Change[] {
+  if (change.kind !== 'update') return [];
+  const reverted = change.rows.filter(
+    ({ table, ts, v }) =>
+      table.state === 'live' &&
+      v !== change.newValue(v) &&
+      table.rows.get(ts)?.v === change.newValue(v),
+  );
+  const isReverted = ({ table, ts }: TableRow): boolean =>
+    reverted.some((row) => row.table === table && row.ts === ts);
+  return [...changes].filter(
+    (later) => later.id > change.id && later.kind === 'update' && later.rows.some(isReverted),
+  );
 }
 
 /** Returns whether all is back. */
@@ -59,7 +80,7 @@ function bringBack(reference: Reference, change: Change): boolean {
 
 function bringRowBack(reference: Reference, change: ChangeOfRows, row: TableRow): boolean {
   const stored = row.table.rows.get(row.ts);
-  const left = change.kind === 'update' ? row.v + change.added : undefined;
+  const left = change.kind === 'update' ? change.newValue(row.v) : undefined;
   if (row.table.state !== 'live') return false;
   // A row that has its earlier values anyway counts as returned.
   if (stored?.v !== left)

@@ -1,17 +1,22 @@
 /** What happens to files, vgroups and dnodes. None of it may change a result. */
 import { expect } from 'vitest';
+import { expectEqualReplicas } from '@tdnode/testkit';
 import type { World } from '../world.ts';
 import type { LifeEvent } from './event.ts';
 
-function statement(text: string): LifeEvent {
-  return { weight: 2, play: (world) => world.run(text) };
+function statement(text: string, weight = 2): LifeEvent {
+  return { weight, mayOverlap: true, play: (world) => world.run(text) };
 }
 
-/** Waits until each vgroup has one vnode, which leads it. */
+/** Waits until each vgroup has a leader and all its replicas. */
 export function untilServing(world: World): Promise<void> {
   return world.settle(async () => {
     const vnodes = await world.read('show cluster vnodes');
-    expect(vnodes.filter(([, , , status]) => status !== 'master')).toEqual([]);
+    const states = vnodes
+      .filter(([, , , status]) => status !== 'master')
+      .map(([, , db, status]) => [db, status]);
+    const leaders = vnodes.filter(([, , db, status]) => db === 'd' && status === 'master');
+    expect(states).toEqual(world.reference.replicas === 1 ? [] : leaders.map(() => ['d', 'slave']));
     await world.read('select count(*) from m');
   });
 }
@@ -42,8 +47,34 @@ export const UPKEEP = {
     },
   },
   trim: statement('trim database d'),
-  split: {
+  check: {
     weight: 1,
+    async play(world) {
+      await world.run('check database d');
+      await expectEqualReplicas(world.dnode, 'd');
+    },
+  },
+  sync: statement('syncdb d replica', 1),
+  balance: {
+    weight: 1,
+    play: (world) => world.run('balance database d').then(() => untilServing(world)),
+  },
+  alterReplicas: {
+    weight: 1,
+    needsPeer: true,
+    mayOverlap: true,
+    async play(world) {
+      const { reference } = world;
+      reference.replicas = reference.replicas === 1 ? 2 : 1;
+      await world.run(
+        `alter database d replica ${reference.replicas} quorum ${reference.replicas}`,
+      );
+      await untilServing(world);
+    },
+  },
+  split: {
+    weight: 2,
+    mayOverlap: true,
     async play(world, dice) {
       const counts = await world.read(
         "select vgroup_id from information_schema.ins_tables where db_name = 'd' group by vgroup_id having count(*) > 1 order by 1",
@@ -55,7 +86,10 @@ export const UPKEEP = {
   },
   move: {
     weight: 1,
+    needsPeer: true,
+    mayOverlap: true,
     async play(world, dice) {
+      if (world.reference.replicas > 1) return;
       const { vgId, v1_dnode: from } = dice.pick(await world.list('show vgroups'))!;
       const to = from === 1 ? 2 : 1;
       await world.run(`alter dnode ${Number(from)} balance 'vnode:${Number(vgId)}-dnode:${to}'`);

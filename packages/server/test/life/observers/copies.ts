@@ -19,6 +19,14 @@ async function createPipe(world: World, name: string, clauses: string): Promise<
   await world.run(`create pipe ${name} from stable d.m to self.${name}${clauses}`);
 }
 
+/** Follows the rule `restoredSourcesNeedRepair`: does what the status says. */
+async function repairIfAsked(world: World, name: string): Promise<void> {
+  if (!world.reference.wasRestored) return;
+  const status = (await world.read('show pipes')).find(([pipe]) => pipe === name)!;
+  if (status.includes('degraded') && status.join().includes('the source was restored'))
+    await world.run(`repair pipe ${name}`);
+}
+
 export const COPIES = {
   /** Follows the rule `copiesOutlastExpiry`. */
   mirror: {
@@ -26,12 +34,14 @@ export const COPIES = {
     async open(world, name) {
       const { reference } = world;
       await createPipe(world, name, ' with deletes');
-      return () =>
-        expectContents(
+      return async () => {
+        await repairIfAsked(world, name);
+        await expectContents(
           world,
           `${name}.m where ts >= ${literal(reference.keptFrom)}`,
           reference.visible,
         );
+      };
     },
   },
   /** Follows the rule `copiesOutlastDeletes`: it has all rows, and earlier ones under their tables' tags. */
@@ -42,6 +52,7 @@ export const COPIES = {
       const written = new Map<Table, Set<string>>();
       await createPipe(world, name, '');
       return async () => {
+        await repairIfAsked(world, name);
         for (const { table, ts, v } of rowsOf(reference.tables))
           written.set(table, (written.get(table) ?? new Set<string>()).add([ts, v].join()));
         const found = await world.read(`select site, ts, v from ${name}.m`);

@@ -4,6 +4,7 @@ import { rowsOf } from '../reference.ts';
 import { intervals, sum } from '../windows.ts';
 import { expectContents, expectRows, type Observer } from './observer.ts';
 
+export const DAILY_ROLLUP = 'create tsma daily on m function(sum(v)) interval(1d) keep 3650';
 const PASSWORD = 'Secret-12345';
 
 export const QUERIES = {
@@ -39,7 +40,7 @@ export const QUERIES = {
     lags: false,
     async open(world) {
       const { reference } = world;
-      await world.run('create tsma daily on m function(sum(v)) interval(1d) keep 3650');
+      await world.run(DAILY_ROLLUP);
       const check = async (): Promise<void> => {
         const wanted = reference.live.flatMap((table) =>
           intervals(1)(rowsOf([table])).map((window) => [table.name, window.from, sum(window)]),

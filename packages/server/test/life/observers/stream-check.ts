@@ -7,6 +7,7 @@ import {
   type Reference,
   type Row,
   type Table,
+  type TableRow,
 } from '../reference.ts';
 import { licenceAt, type Place } from '../rules.ts';
 import { neighboursOf, type Cutter, type Window } from '../windows.ts';
@@ -62,6 +63,40 @@ export class StreamCheck {
     if (faults.length > 0) expect.fail(faults.join('\n'));
   }
 
+  /** Whether the last comparison has found a window whose select fails, in a source without losses. */
+  get hasFailedWindow(): boolean {
+    return (
+      [...this.#slots.values()].some(({ selected }) => Number.isNaN(selected)) && this.#isWhole
+    );
+  }
+
+  /** Whether it has found an interval that lacks the rows which a new tag value has brought. */
+  get hasMovedRows(): boolean {
+    const { by, days } = this.#meaning;
+    const isStale = ({ selected, stored }: Slot): boolean => !isClose(selected, stored);
+    return (
+      by === 'site' &&
+      days !== undefined &&
+      this.#isWhole &&
+      [...this.#slots.values()].some(isStale)
+    );
+  }
+
+  /** Whether it has found a kept interval to which this row of a table belongs. */
+  hasSkipped({ table, ts }: TableRow): boolean {
+    const slot = this.#slots.get(`${this.#partitionOf(table)} ${ts - (ts % DAY)}`);
+    return (
+      slot?.kept !== undefined &&
+      slot.selected !== undefined &&
+      !isClose(slot.stored, slot.selected)
+    );
+  }
+
+  get #isWhole(): boolean {
+    const { marks, hasExpired } = this.#reference;
+    return !hasExpired && [...marks].every(({ cause }) => cause === 'retag');
+  }
+
   #select(): void {
     const { cut, value, isClosed } = this.#meaning;
     const { live, now } = this.#reference;
@@ -90,7 +125,12 @@ export class StreamCheck {
     const marks = [...reference.marks].filter(
       ({ table }) => table === undefined || tables.includes(table),
     );
-    const place = { reference, marks, isByTag: by === 'site', selectFails: Number.isNaN(selected) };
+    const place = {
+      reference,
+      marks,
+      site: by === 'site' ? partition : undefined,
+      selectFails: Number.isNaN(selected),
+    };
     if (days === undefined) return { ...place, interval: undefined, reach: ALL_TIMES };
     const interval = { from: start, to: start + days * DAY - 1 };
     const { before, after } = neighboursOf(interval, this.#rowsIn(partition));

@@ -1,5 +1,6 @@
 /** Continuous queries, with each kind of window, partition, trigger and function. */
-import { HOUR } from '../reference.ts';
+import { expect } from 'vitest';
+import { HOUR, lineOf } from '../reference.ts';
 import {
   events,
   increase,
@@ -12,6 +13,7 @@ import {
 } from '../windows.ts';
 import type { Observer } from './observer.ts';
 import { StreamCheck, type StreamMeaning } from './stream-check.ts';
+import type { World } from '../world.ts';
 
 /** Joins adjacent rows. No session closes near the time of day at which a history plays. */
 const GAP = 4.5 * HOUR;
@@ -36,10 +38,43 @@ function stream(kind: StreamKind): Observer {
       );
       const keys = { tbname: `substr(tbname, ${name.length + 2})`, site: 'site', nothing: "'all'" };
       const results = `select ${keyAlias ?? keys[by]}, _c0, x from r.${name}`;
+      const current = by === 'tbname' ? `${results} where tbname not like '%_old%'` : results;
       const check = new StreamCheck(world.reference, kind);
-      return async () => check.compare(await world.read(results));
+      return async () => {
+        check.compare(await world.read(current));
+        if (by === 'tbname') await expectTags(world, name);
+        await expectTold(world, name, check);
+      };
     },
   };
+}
+
+/** Results have the tags of their own table, also once they are set aside for another of its name. */
+async function expectTags(world: World, name: string): Promise<void> {
+  const { reference } = world;
+  for (const [child, site] of await world.read(`select tags tbname, site from r.${name}`)) {
+    const [, source, aside] = String(child).split('_');
+    const last = reference.lastNamed(source!)!;
+    const earlier = reference.tables.filter(
+      (table) => table.name === source && !lineOf(last).includes(table),
+    );
+    const owners = aside === undefined ? [last] : earlier;
+    expect(
+      owners.map((table) => table.site),
+      String(child),
+    ).toContain(site);
+  }
+}
+
+/** The status tells of each rule that keeps a result from following the rows. */
+async function expectTold(world: World, name: string, check: StreamCheck): Promise<void> {
+  const { hasFailedWindow, hasMovedRows } = check;
+  const hasSkipped = world.reference.written.some((row) => check.hasSkipped(row));
+  if (!hasFailedWindow && !hasMovedRows && !hasSkipped) return;
+  const streams = await world.read('show cluster streams');
+  const [, , , , , , error] =
+    streams.find(([, table]) => table === `r.${name.toLowerCase()}`) ?? [];
+  expect(String(error), 'the status').toMatch(/cannot compute|former value|are skipped/u);
 }
 
 const SUM = { call: 'sum(v)', value: sum };
@@ -80,6 +115,8 @@ export const STREAMS_BY_TABLE = {
     ...SUM,
     isClosed: ({ to }, _now, all) => to < all.at(-1)!.ts,
   }),
+  sessionSquares: stream({ by: 'tbname', ...SESSIONS, ...SQUARES }),
+  stateIncreases: stream({ by: 'tbname', ...STATES, ...INCREASE }),
   episodes: stream({ by: 'tbname', ...EVENTS, ...SUM }),
 };
 
