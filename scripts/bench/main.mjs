@@ -7,6 +7,7 @@ const SCRIPTS = {
   corrections: 'deletes and updates by value',
   costly: 'costly statements under a memory limit',
   'csv-import': "the shell's import of a large file",
+  'drop-tables': 'dropping tables by a condition, beside creating them',
   grants: "queries of users with a grant by tag, beside root's",
   'idle-cluster': 'idle vgroups, and their failover',
   limits: 'resident memory and stalls, against their limits',

@@ -130,6 +130,8 @@ export {
   grantedRights,
   mayAccess,
   outsideGrants,
+  overTableLimit,
+  tableLimitText,
   ownGroupPrefix,
   remedyFor,
   requireAccess,

@@ -223,6 +223,12 @@ export const Level = {
   partitionLosses: 39,
   /** The mnode knows whose results each result table of a continuous query has. */
   resultOwners: 39,
+  /** A supertable's schema can be locked against the changes that writes make. */
+  schemaLocks: 39,
+  /** The mnode counts and limits the tables that each user creates, and dnodes count their writes. */
+  userUsage: 39,
+  /** `drop tables` drops child tables in batches, as one change that `undo` takes back. */
+  batchedDrops: 39,
   /** A purge rewrites only the files concerned, and vnodes free the space of purged tables unasked. */
   targetedPurges: 39,
   /** A vgroup's marks have the time of its last split. */

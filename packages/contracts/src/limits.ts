@@ -21,6 +21,8 @@ export const MAX_REPLICAS = 16;
 
 /** Number of catalog changes that an mnode retains. A cache that is further behind is cleared. */
 export const MAX_CHANGES_KEPT = 4096;
+/** If one commit changes more tables, caches evict their whole databases instead. */
+export const MAX_EVICTED_TABLES = 512;
 /** How long an mnode holds a cache's long poll for the next change. */
 export const CHANGE_WAIT_MS = 10_000;
 /** How long cached users and names are used after a poll for changes. It outlasts the next poll. */

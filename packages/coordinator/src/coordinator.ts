@@ -70,7 +70,7 @@ export class Coordinator implements DataService {
 
   constructor(options: CoordinatorOptions) {
     const work = options.work ?? new RunningWork(options.clock, undefined, options.pool);
-    const writes = new Writes(options);
+    const writes = new Writes(options, work.writes);
     const { freshness } = options.mnode;
     const environment: SelectEnvironment = {
       mnode: options.mnode,

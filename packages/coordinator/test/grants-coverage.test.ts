@@ -47,7 +47,7 @@ beforeAll(async () => {
   await root.run(
     'create database d',
     'create table m (ts timestamp, `value` double, note binary(16)) tags (host nchar(16))',
-    'create table hidden_stable (ts timestamp, hidden_column int) tags (hidden_tag int)',
+    'create table hidden_stable (ts timestamp, hidden_column int) tags (hidden_tag int) schema_lock 1',
     "create table hidden_normal (ts timestamp, v int) comment 'hidden comment' ttl 99",
     'create topic all_of_m as stable m',
     "insert into own using m tags ('mine') values (now, 1, 'visible')",
@@ -72,6 +72,8 @@ beforeAll(async () => {
 /** Each `@` is tried with a name of each kind of hidden table, and with one that does not exist. */
 const ABOUT_TABLES = [
   'select * from @',
+  'drop tables from @ where true',
+  'explain drop tables from @ where true',
   'select * from m where note in (select tbname from @)',
   'explain select * from @',
   'explain analyze select count(*) from @',
@@ -171,6 +173,8 @@ const REFUSED = [
   'kill connection 1',
   "create user more pass 'x'",
   'alter user u privilege write',
+  'alter user u max_tables none',
+  'alter stable m schema_lock 0',
   'drop user hidden_user',
   'show create user hidden_user',
   'show privileges for hidden_user',

@@ -27,6 +27,20 @@ test('the first fraction widens its column, also that of a supertable through a 
   expect(await run('select a from rain')).toEqual([[0], [0.4], [3]]);
 });
 
+test('a locked schema and a limit of tables refuse only their rows', async () => {
+  await run(
+    'create table locked (ts timestamp, v int) tags (k int) schema_lock 1 keep 3650',
+    "create user small pass 'Secret-12345' privilege write max_tables 1",
+  );
+  const file = `ts,v,k\n${T},1,1\n${T + 1},1.5,1\n${T},3,2\n${T + 2},4,1`;
+  const { refusedRows } = await load('locked', file, {}, clientOf('small', 'Secret-12345'));
+  expect(refusedRows).toEqual([
+    { line: 3, reason: expect.stringContaining('locked has schema_lock 1') },
+    { line: 4, reason: expect.stringContaining('user small may have 1 (max_tables)') },
+  ]);
+  expect(await run('select v from locked')).toEqual([[1], [4]]);
+});
+
 test('a fraction is refused if its column must not or cannot be widened, unless it is to be rounded', async () => {
   await run(
     'create table fixed (ts timestamp, v bigint)',

@@ -1,6 +1,7 @@
 /** Runs `delete` and `drop series`. */
-import { printTableName } from '@tdnode/sql';
-import { contextWith, firstColumnStrings } from '@tdnode/coordinator';
+import type { TableMeta } from '@tdnode/contracts';
+import { printLiteral, printTableName } from '@tdnode/sql';
+import { contextWith } from '@tdnode/coordinator';
 import { allOf, NEVER, whereClause } from './compile/condition.ts';
 import { rangeSql, tickOf } from './compile/timeline.ts';
 import { measurementsOf } from './measurements.ts';
@@ -37,12 +38,19 @@ export async function runDelete(
   const execute = (sql: string): Promise<unknown> => data.execute(Buffer.from(sql), context);
   for (const [i, { table }] of measurements.entries()) {
     if (allOf(conditions[i]!) === NEVER) continue;
-    const chosen = `from ${printTableName(table)}${whereClause(conditions[i]!)}`;
-    if (kind === 'delete' || table.schema.tags.length === 0) await execute(`delete ${chosen}`);
-    else
-      for (const name of await firstColumnStrings(
-        await data.query(`select tags tbname ${chosen}`, context),
-      ))
-        await execute(`drop table if exists ${printTableName({ db: table.db, name })}`);
+    await execute(statementOf(kind, table, conditions[i]!));
   }
+}
+
+function statementOf(
+  kind: Delete['kind'],
+  table: TableMeta,
+  conditions: readonly string[],
+): string {
+  if (kind === 'delete' || table.kind === 'normal')
+    return `delete from ${printTableName(table)}${whereClause(conditions)}`;
+  const { db, name, stableName = name } = table;
+  const own =
+    table.kind === 'child' ? [`tbname = ${printLiteral({ form: 'string', text: name })}`] : [];
+  return `drop tables from ${printTableName({ db, name: stableName })} where ${allOf([...own, ...conditions])}`;
 }

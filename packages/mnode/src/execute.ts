@@ -218,6 +218,7 @@ export const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
   insertSelect: refuse,
   delete: refuse,
   update: refuse,
+  dropTables: refuse,
   flushDatabase: refuse,
   compactDatabase: refuse,
   compactVnodes: refuse,

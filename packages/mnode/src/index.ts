@@ -71,6 +71,7 @@ export {
   databaseRecords,
   fillRecord,
   commentRecords,
+  creatorRecords,
   expiryRecords,
   ttlRecords,
   schemaRecords,

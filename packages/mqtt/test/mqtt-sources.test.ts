@@ -92,6 +92,17 @@ async function setUp(clauses = '', { granted = 1, options = '', user = 'root' } 
 
 const numbers = (length: number) => Array.from({ length }, (_, i) => i + 1);
 
+test('a locked schema rejects only the message with an unknown field', async () => {
+  const { column, deliver } = await setUp();
+  await deliver('1');
+  await column('alter stable r schema_lock 1');
+  await deliver('{"value":2,"volts":230}', '3', '{"value":4,"volts":null}');
+  expect(await column('select value from r')).toEqual([1, 3, 4]);
+  expect(await column('select reason from mqtt_log.rejected')).toEqual([
+    expect.stringContaining('field "volts" is unknown'),
+  ]);
+});
+
 test('a refused and a downgraded subscription are reported', async () => {
   expect((await setUp('', { granted: 128 })).seen.failure).toContain(
     'broker b: it refused the subscription to p/+',

@@ -127,7 +127,10 @@ export interface Connection extends Closable {
 export interface WriterOptions {
   /** How long a row waits for others to share its request. Default: 100. */
   readonly flushIntervalMs?: number | undefined;
-  /** Gets the rows that the server refuses, such as expired ones. Without it, they fail the writer. */
+  /**
+   * Gets the rows that the server refuses, such as expired ones, or those outside the user's grants or
+   * `max_tables`. Without it, they fail the writer.
+   */
   readonly onRefused?: ((error: Error, rows: Row[]) => void) | undefined;
 }
 

@@ -192,6 +192,18 @@ export function outsideGrants(
   });
 }
 
+/** The error for new tables beyond a user's `max_tables`. */
+export function overTableLimit(user: string, maxTables: number): TaosError {
+  return new TaosError(ErrorCode.MND_TOO_MANY_TIMESERIES, undefined, {
+    detail: tableLimitText(user, maxTables),
+  });
+}
+
+/** The detail of `overTableLimit`. */
+export function tableLimitText(user: string, maxTables: number): string {
+  return `too many tables: user ${user} may have ${maxTables} (max_tables); see show user usage`;
+}
+
 /** Begins the names of the consumer groups of a login that may read only some tables. */
 export function ownGroupPrefix(login: string): string {
   return `${login}:`;

@@ -13,7 +13,7 @@ export interface Dropped extends DataObject {
 /** A delete, an update or the drop of a column that can still be undone. */
 export interface ListedChange {
   readonly id: number;
-  readonly kind: 'delete' | 'update' | 'column' | 'tag';
+  readonly kind: 'delete' | 'update' | 'column' | 'tag' | 'tables';
   readonly table: DataObject;
   readonly user: string;
   /** Empty for a user who may not read the database. */

@@ -128,6 +128,18 @@ export const databaseRecords = {
     { db: string, uid: f64, indexes: list(struct({ name: string, tagId: u32, created: f64 })) },
     { since: Level.recordedDialect },
   ),
+  /** Sets a supertable's `schema_lock`. */
+  setSchemaLock: variant(
+    152,
+    { db: string, uid: f64, isLocked: bool },
+    { since: Level.schemaLocks },
+  ),
+  /** Counts child or normal tables for the user who has created them. */
+  setCreator: variant(
+    153,
+    { db: string, user: string, runs: list(struct({ firstUid: f64, count: u32 })) },
+    { since: Level.userUsage },
+  ),
   /** Sets the comment of a table or supertable. An empty one removes it. */
   setComment: variant(
     61,

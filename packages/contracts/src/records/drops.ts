@@ -1,5 +1,17 @@
 /** Records of drops that can be undone. Those about a dropped database have an empty `db`. */
-import { bytes, f64, list, oneOf, string, struct, u32, variant, type TypeOf } from '@tdnode/codec';
+import {
+  bytes,
+  f64,
+  list,
+  oneOf,
+  optional,
+  since,
+  string,
+  struct,
+  u32,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
 import { Level } from '../levels.ts';
 import { uids } from '../values.ts';
 
@@ -21,6 +33,8 @@ const dropped = struct({
   vgIds: list(u32),
   /** The batch of records that recreates it. */
   records: bytes,
+  /** The change of the `drop tables` that has dropped it. */
+  undoId: since(Level.batchedDrops, f64),
 });
 export type Dropped = TypeOf<typeof dropped>;
 
@@ -28,6 +42,12 @@ export type Dropped = TypeOf<typeof dropped>;
 export const dropRecords = {
   /** Drops the table or supertable `name`, or with an empty name the database, and keeps it as `Dropped`. */
   softDrop: variant(36, { db: string, id: f64, name: string, droppedAt: f64 }),
+  /** Like a `softDrop` of each child table. It closes no vgroup. */
+  softDropChildren: variant(
+    154,
+    { db: string, names: list(string), droppedAt: f64, undoId: optional(f64) },
+    { since: Level.batchedDrops },
+  ),
   /** Restores a dropped object under `name`. */
   undrop: variant(37, { db: string, id: f64, name: string }),
   /** Makes drops permanent. */

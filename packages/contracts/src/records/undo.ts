@@ -35,6 +35,8 @@ const effect = union({
   tags: variant(1, { tagIds: list(u16), tables: list(retaggedTable) }),
   /** They are still in the rows or the tags, under the id of the dropped column. */
   column: variant(2, { isTag: bool, column }),
+  /** They are the dropped tables that have its id. Of its `matches`, some may be `purged` since. */
+  tables: variant(3, { matches: f64, purged: f64 }, { since: Level.batchedDrops }),
 });
 
 /** See `effect`. */

@@ -102,6 +102,8 @@ const user = struct({
   missingHistory: since(Level.missingHistory, oneOf('error')),
   /** Set by `enable 0`: neither the password nor a token logs in. */
   isDisabled: since(Level.recordedDialect, bool),
+  /** The user creates no table while this many of its own exist. Omitted for no limit. */
+  maxTables: since(Level.userUsage, f64),
   /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: transient<readonly Grant[]>(),
   /** Omitted if there are none. A user who has some also has `grants`. */

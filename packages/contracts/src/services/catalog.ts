@@ -72,6 +72,8 @@ const session = struct({
   dialect: sessionDialect,
   /** The statement extends a schema for a schemaless write, for which the right `insert` suffices. */
   isSchemaless: since(Level.tableGrants, bool),
+  /** The server has made the statement for a write, a pipe or a stream, so `schema_lock` applies. */
+  isAutomatic: advisory(Level.schemaLocks, bool),
 });
 export type Session = TypeOf<typeof session> & {
   /** It runs or restores a stored statement. Only the planner needs this, so it is not sent. */
@@ -140,6 +142,8 @@ export const tableMetaShape = struct({
   keepDays: advisory(Level.expiredWrites, count),
   /** In a lookup for a `TableUser` who may use only some child tables: the condition on their tags. */
   permitted: since(Level.tableGrants, condition),
+  /** Set for a supertable with `schema_lock 1`. */
+  isLocked: advisory(Level.schemaLocks, bool),
 });
 export type TableMeta = TypeOf<typeof tableMetaShape>;
 
@@ -298,6 +302,8 @@ const seriesTable = union({
   otherTable: variant(3, {}),
   /** The user's grants do not cover it. */
   forbidden: variant(4, {}, { since: Level.tableGrants }),
+  /** The user has reached its `max_tables`. */
+  overUserLimit: variant(5, { maxTables: count }, { since: Level.userUsage }),
 });
 export type SeriesTable = TypeOf<typeof seriesTable>;
 

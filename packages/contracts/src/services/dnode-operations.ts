@@ -65,10 +65,23 @@ const usage = struct({
   waitsFor: advisory(Level.admission, text(16)),
 });
 
+/** The writes of a user and its tokens through one thread, since that started. */
+const userWrites = struct({
+  user: name,
+  /** Requests, including those that failed as a whole. */
+  writes: f64,
+  failedWrites: f64,
+  rows: f64,
+  /** Those that the other requests have left out. */
+  refusedRows: f64,
+});
+export type UserWrites = TypeOf<typeof userWrites>;
+
 const work = struct({
   connections: list(connection, MAX_LISTED),
   queries: list(query, MAX_LISTED),
   accounts: advisory(Level.accounts, list(usage, MAX_LISTED)),
+  writes: advisory(Level.userUsage, list(userWrites)),
 });
 export type DnodeWork = TypeOf<typeof work>;
 

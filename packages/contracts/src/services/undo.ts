@@ -7,6 +7,7 @@ import {
   list,
   maybe,
   nothing,
+  optional,
   string,
   struct,
   u16,
@@ -90,6 +91,30 @@ export const undoCalls = service('feed', {
     ...options,
     request: struct({ db: string, tables: list(likelyTable) }),
     response: list(maybe(string)),
+  }),
+});
+
+const stepOptions = { ...options, since: Level.batchedDrops, deadlineMs: 120_000 };
+
+/** The steps of `drop tables` and of its undo. Served by the mnode leader. */
+export const batchedDropCalls = service('feed', {
+  /** Drops those that exist and that the user may write to. Returns how many of them the change has. */
+  dropChildTables: call({
+    ...stepOptions,
+    request: struct({ db: string, user: string, undoId: optional(f64), tables: list(likelyTable) }),
+    response: count,
+  }),
+  /** Brings back some more tables of a change, until `restored` is 0. The caller checks the rights. */
+  undropChildTables: call({
+    ...stepOptions,
+    request: struct({ db: string, id: f64 }),
+    response: struct({
+      restored: count,
+      /** Those whose names were taken. */
+      renamed: list(struct({ name: string, newName: string })),
+      /** In the last response, the tables that are purged, or whose vgroups are gone. */
+      lost: count,
+    }),
   }),
 });
 

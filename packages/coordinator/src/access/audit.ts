@@ -76,6 +76,7 @@ function auditTextOf(statement: Statement, text: string): string | undefined {
     case 'dropTable':
     case 'delete':
     case 'update':
+    case 'dropTables':
     case 'createDnode':
     case 'alterCluster':
     case 'alterDnode':

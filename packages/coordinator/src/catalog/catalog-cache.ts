@@ -58,8 +58,8 @@ export class CatalogCache implements InsertCatalog {
   missingDatabase: string | undefined;
   #databases: (Database | undefined)[] = [];
   #databaseNames = new NameMap();
-  /** The last result of `databaseOrdinal`, which the next insert usually needs too. */
-  #lastFound = 0;
+  /** The same ordinals, for names that are strings. */
+  readonly #databaseOrdinals = new Map<string, number>();
   #uids = new Float64Array(64);
   #vgIds = new Int32Array(64);
   #schemaOf = new Uint32Array(64);
@@ -120,11 +120,7 @@ export class CatalogCache implements InsertCatalog {
    * the database is not cached.
    */
   databaseOrdinal(name: string): number {
-    if (this.#databases[this.#lastFound]?.meta.name === name) return this.#lastFound;
-    const bytes = encoder.encode(name);
-    const ordinal = this.#databaseNames.find(bytes, 0, bytes.length);
-    if (ordinal >= 0) this.#lastFound = ordinal;
-    return ordinal;
+    return this.#databaseOrdinals.get(name) ?? -1;
   }
 
   findTable(database: number, name: InsertName): number {
@@ -248,6 +244,7 @@ export class CatalogCache implements InsertCatalog {
     const bytes = encoder.encode(meta.name);
     if (this.#databaseNames.find(bytes, 0, bytes.length) >= 0) return;
     this.#databaseNames.set(bytes, 0, bytes.length, this.#databases.length);
+    this.#databaseOrdinals.set(meta.name, this.#databases.length);
     this.#databases.push({ meta, tables: new NameMap() });
   }
 
@@ -281,6 +278,7 @@ export class CatalogCache implements InsertCatalog {
     this.#generation++;
     this.#databases = [];
     this.#databaseNames = new NameMap();
+    this.#databaseOrdinals.clear();
     this.#tables = 0;
     this.#unusedTables = 0;
     this.#seriesKeyBytes = 0;
@@ -346,12 +344,13 @@ export class CatalogCache implements InsertCatalog {
     if (change.table === undefined) {
       const bytes = encoder.encode(change.db);
       this.#databaseNames.delete(bytes, 0, bytes.length);
+      this.#databaseOrdinals.delete(change.db);
       this.#databases[ordinal] = undefined;
       this.#unusedTables += database.tables.size;
       this.#invalidateSchemas(change.db, ordinal);
       return;
     }
-    const bytes = encoder.encode(change.table);
+    const bytes = changedName(change.table);
     if (database.tables.delete(bytes, 0, bytes.length) >= 0) this.#unusedTables++;
     const supertables = this.#uidBySupertable.get(change.db);
     this.#invalidateSchema(supertables?.get(change.table));
@@ -402,6 +401,14 @@ function splitsOf({ vgroups, hidden = [] }: DbMeta): number {
 export function storedName(name: string): InsertName {
   const bytes = Buffer.from(name);
   return { bytes, from: 0, to: bytes.length, isFolded: false };
+}
+
+let lastChanged: { readonly name: string; readonly bytes: Uint8Array } | undefined;
+
+/** Each user with grants on tables has a cache, and all get the same change in turn. */
+function changedName(name: string): Uint8Array {
+  if (lastChanged?.name !== name) lastChanged = { name, bytes: Buffer.from(name) };
+  return lastChanged.bytes;
 }
 
 /** The result is valid until the next call. */

@@ -1,16 +1,43 @@
-import { ErrorCode, TaosError, invalidOperation, outsideGrants, tableKey } from '@tdnode/common';
 import {
+  ErrorCode,
+  TaosError,
+  invalidOperation,
+  outsideGrants,
+  overTableLimit,
+  tableKey,
+  userOfLogin,
+} from '@tdnode/common';
+import {
+  NO_TAG_HASH,
   tagHashOf,
   taggedSupertable,
   type MnodeService,
+  type SeriesTable,
   type Session,
   type TableMeta,
 } from '@tdnode/contracts';
 import type { ChildTable, InsertNeeds } from '@tdnode/sql';
-import { ensureSeries, refusalOf, type SeriesEnvironment } from '../tables/series-tables.ts';
+import {
+  ensureSeries,
+  findsByTags,
+  refusalOf,
+  type RefusedSeries,
+  type SeriesEnvironment,
+} from '../tables/series-tables.ts';
 import type { CatalogCache } from './catalog-cache.ts';
 import { refuseView } from './require-table.ts';
 import { neighboursOf } from './neighbours.ts';
+
+/** Is told of a table that cannot be created. Returns whether the write goes on without it. */
+export type SkipTable = (child: ChildTable, reason: string) => boolean;
+
+type FoundTable = Extract<SeriesTable, { kind: 'table' }>;
+
+/** The errors that may concern only some of the new tables. */
+const OF_SINGLE_TABLES: ReadonlySet<number> = new Set([
+  ErrorCode.MND_NO_RIGHTS,
+  ErrorCode.MND_TOO_MANY_TIMESERIES,
+]);
 
 /**
  * Loads the databases and tables that one insert needs into the catalog cache, and creates missing
@@ -51,16 +78,16 @@ export class TableLoader {
    * Loads or creates what the parser needs. A missing table is an error only if this call loaded or
    * created nothing else, because an earlier clause of the same INSERT may create that table.
    */
-  async load(needs: InsertNeeds): Promise<void> {
+  async load(needs: InsertNeeds, skip?: SkipTable): Promise<void> {
     for (const name of needs.databases) await this.#loadDatabase(name);
     for (const children of groupedBy(needs.children, (child) =>
       tableKey(child.db, child.supertable),
     )) {
-      await this.#create(children);
+      await (skip === undefined ? this.#create(children) : this.#createSome(children, skip));
     }
     const { series = [] } = needs;
     for (const group of groupedBy(series, (one) => tableKey(one.db, one.supertable)))
-      await this.#findSeries(group);
+      await this.#findSeries(group, skip);
     let isProgress = needs.databases.length + needs.children.length + series.length > 0;
     for (const tables of groupedBy(needs.tables, (table) => table.db)) {
       if (await this.#fetch(tables)) isProgress = true;
@@ -86,28 +113,60 @@ export class TableLoader {
     );
   }
 
+  /** `ensureChildTables` creates all or none, so after its refusal the mnode decides on each table. */
+  async #createSome(children: readonly ChildTable[], skip: SkipTable): Promise<void> {
+    try {
+      await this.#create(children);
+    } catch (error) {
+      const isOfSome = error instanceof TaosError && OF_SINGLE_TABLES.has(error.code);
+      if (!isOfSome || !findsByTags(this.#environment)) throw error;
+      const found = await this.#ensureEach(children, 'name', skip);
+      // They exist now, and this caches them.
+      if (found.size > 0) await this.#create([...found.keys()]);
+    }
+  }
+
   /** The result needs no invalidation, because vnodes check the tags in every write. */
-  async #findSeries(children: readonly ChildTable[]): Promise<void> {
+  async #findSeries(children: readonly ChildTable[], skip: SkipTable | undefined): Promise<void> {
+    const { supertableSchema } = children[0]!;
+    for (const [{ tags }, table] of await this.#ensureEach(children, 'tags', skip))
+      this.#cache.addSeries(supertableSchema, tags, table);
+  }
+
+  /** Finds or creates child tables of one supertable. Throws for one that is refused and not skipped. */
+  async #ensureEach(
+    children: readonly ChildTable[],
+    key: 'name' | 'tags',
+    skip: SkipTable | undefined,
+  ): Promise<Map<ChildTable, FoundTable>> {
     const { db, supertable, supertableSchema } = children[0]!;
     const { schemaUid: uid, schema } = supertableSchema;
     const series = children.map(({ name, tags }) => ({
       name,
       tags,
-      tagHash: tagHashOf(schema.tags, tags),
+      tagHash: key === 'tags' ? tagHashOf(schema.tags, tags) : NO_TAG_HASH,
     }));
     const groups = [{ supertable, uid, tags: schema.tags, series }];
     const request = { db, groups, session: this.#session };
     const tables = await ensureSeries(this.#environment, request);
+    const found = new Map<ChildTable, FoundTable>();
     for (const [i, table] of tables.entries()) {
-      const { name, tags } = series[i]!;
-      if (table.kind === 'forbidden') throw outsideGrants({ db, name }, 'created');
-      if (table.kind !== 'table')
-        throw invalidOperation(
-          'invalid table name',
-          refusalOf(table.kind, request, supertable, name),
-        );
-      this.#cache.addSeries(supertableSchema, tags, table);
+      const child = children[i]!;
+      if (table.kind === 'table') {
+        found.set(child, table);
+        continue;
+      }
+      const reason = refusalOf(table, request, supertable, child.name);
+      if (skip?.(child, reason) !== true) throw this.#errorOf(table, child, reason);
     }
+    return found;
+  }
+
+  #errorOf(refused: RefusedSeries, child: ChildTable, reason: string): TaosError {
+    if (refused.kind === 'forbidden') return outsideGrants(child, 'created');
+    if (refused.kind === 'overUserLimit')
+      return overTableLimit(userOfLogin(this.#session.user), refused.maxTables);
+    return invalidOperation('invalid table name', reason);
   }
 
   /** Returns whether any of the tables was found. */

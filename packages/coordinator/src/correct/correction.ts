@@ -1,10 +1,11 @@
-/** What `update` and `delete` share: their table, one value of `now`, and the selects that they run. */
+/** What `update`, `delete` and `drop tables` share: their table, one value of `now`, and the selects that they run. */
 import { POSTGRES_DIALECT, clockAsOf, type Account } from '@tdnode/common';
 import { storedTable, type PlanTable } from '@tdnode/query';
 import {
   build,
   conjunctsOf,
   type Delete,
+  type DropTables,
   type Expression,
   type SelectStatement,
   type Update,
@@ -21,6 +22,9 @@ import { TableAccess } from '../tables/table-access.ts';
 import { narrowedForStrings } from './conditions.ts';
 import { UndoEntry } from './undo-entry.ts';
 
+/** A statement that finds what it changes by a condition. */
+export type ChangeByCondition = Delete | Update | DropTables;
+
 /** What one run of such a statement has. */
 export interface CorrectionRun {
   readonly select: SelectEnvironment;
@@ -28,7 +32,7 @@ export interface CorrectionRun {
   readonly query: Pick<RunningQuery, 'account' | 'outliveClient' | 'progress'>;
 }
 
-/** One running `update` or `delete`. */
+/** One running `update`, `delete` or `drop tables`. */
 export interface Correction {
   readonly table: PlanTable;
   readonly where: Expression;
@@ -47,7 +51,7 @@ export interface Correction {
 
 /** Looks up the statement's table. Throws TaosError if it is missing, or is no stored table. */
 export async function openCorrection(
-  statement: Delete | Update,
+  statement: ChangeByCondition,
   session: ZonedSession,
   { select: shared, text: sql, query }: CorrectionRun,
 ): Promise<Correction> {
@@ -78,7 +82,7 @@ export async function openCorrection(
 }
 
 /** A select of the statement's new values, with its condition. */
-function readsOf(statement: Delete | Update): SelectStatement {
+function readsOf(statement: ChangeByCondition): SelectStatement {
   const assignments = statement.kind === 'update' ? statement.assignments : [];
   const values = assignments.map(({ expression }) => expression);
   return build.select(values, build.table(statement.table), { where: statement.where });

@@ -1,6 +1,6 @@
-/** Runs or explains a `delete` or an `update`, and tells the client of its slips and how to undo it. */
+/** Runs or explains a `delete`, an `update` or `drop tables`, and tells the client of its slips and how to undo it. */
 import { TaosError, withWarnings } from '@tdnode/common';
-import { build, type Delete, type Update } from '@tdnode/sql';
+import { build } from '@tdnode/sql';
 import { requireRights } from '../access/rights.ts';
 import { executeExplain } from '../select/select.ts';
 import type { ZonedSession } from '../sessions/sessions.ts';
@@ -10,16 +10,19 @@ import {
   openCorrection,
   readingEnvironment,
   selectFrom,
+  type ChangeByCondition,
   type Correction,
   type CorrectionRun,
 } from './correction.ts';
 import { executeDelete } from './delete.ts';
+import { executeDropTables } from './drop-tables.ts';
+import { explainDropTables } from './explain-drop-tables.ts';
 import { findSlips } from './slips.ts';
 import { executeUpdate } from './update.ts';
 
 /** Runs a statement whose rights have been checked. Throws TaosError. */
 export async function executeCorrection(
-  statement: Delete | Update,
+  statement: ChangeByCondition,
   session: ZonedSession,
   run: CorrectionRun,
 ): Promise<SqlResult> {
@@ -27,10 +30,7 @@ export async function executeCorrection(
   const { undo } = correction;
   let rows: number;
   try {
-    rows =
-      statement.kind === 'delete'
-        ? await executeDelete(correction)
-        : await executeUpdate(statement, correction);
+    rows = await applyChange(statement, correction);
   } catch (error) {
     await undo.end();
     throw undo.id === 0 ? error : withAdvice(error, adviceFor(undo.id, correction));
@@ -45,13 +45,26 @@ export async function executeCorrection(
   return withWarnings(result, [...warnings, ...correction.warnings]);
 }
 
+function applyChange(statement: ChangeByCondition, correction: Correction): Promise<number> {
+  switch (statement.kind) {
+    case 'delete':
+      return executeDelete(correction);
+    case 'update':
+      return executeUpdate(statement, correction);
+    case 'dropTables':
+      return executeDropTables(correction);
+  }
+}
+
 /** Returns the plan that finds the statement's rows, with the warning of its slips. Changes nothing. */
 export async function explainCorrection(
-  statement: Delete | Update,
+  statement: ChangeByCondition,
   session: ZonedSession,
   run: CorrectionRun,
 ): Promise<SqlResult> {
   const correction = await openCorrection(statement, session, run);
+  if (statement.kind === 'dropTables')
+    return withWarnings(await explainDropTables(correction), [slipsOf(statement, correction)]);
   const { environment, account } = correction;
   const select = selectFrom(correction, [build.STAR]);
   await requireRights(select, session, environment.mnode);
@@ -60,7 +73,7 @@ export async function explainCorrection(
   return withWarnings(plan, [slipsOf(statement, correction)]);
 }
 
-function slipsOf(statement: Delete | Update, correction: Correction): string | undefined {
+function slipsOf(statement: ChangeByCondition, correction: Correction): string | undefined {
   const { table, planEnvironment, session } = correction;
   const { precision } = planEnvironment;
   const slips = findSlips(statement, { schema: table.schema, precision, zone: session.zone });

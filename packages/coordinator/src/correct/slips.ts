@@ -7,15 +7,8 @@ import {
   type Schema,
   type TimeZone,
 } from '@tdnode/common';
-import {
-  asLiterals,
-  expressionsOf,
-  partsOf,
-  printExpression,
-  type Delete,
-  type Expression,
-  type Update,
-} from '@tdnode/sql';
+import { asLiterals, expressionsOf, partsOf, printExpression, type Expression } from '@tdnode/sql';
+import type { ChangeByCondition } from './correction.ts';
 
 const MS_PER_MINUTE = 60_000;
 const SECONDS_PER_DAY = 86_400;
@@ -45,7 +38,7 @@ export interface SlipContext {
 }
 
 /** Returns a sentence for each likely slip, which says how it is read. */
-export function findSlips(statement: Delete | Update, context: SlipContext): string[] {
+export function findSlips(statement: ChangeByCondition, context: SlipContext): string[] {
   const assignments = statement.kind === 'update' ? statement.assignments : [];
   const slips = new Set<string>();
   const visit = (expression: Expression): void => {

@@ -10,9 +10,9 @@ const NUMBER_BYTES = 8;
 /** A statement that has run for longer checks that it was not purged meanwhile. */
 const BRIEF_MS = 1000;
 
-/** A `delete` or `update`, as `show dropped` lists it. */
+/** A statement, as `show dropped` lists it. */
 export interface ListedStatement {
-  readonly verb: 'delete' | 'update';
+  readonly verb: 'delete' | 'update' | 'dropTables';
   readonly table: PlanTable;
   readonly user: string;
   readonly sql: string;
@@ -42,11 +42,15 @@ export class UndoEntry {
     this.#environment = environment;
   }
 
-  /** Lists the statement, which is about to change this many rows in each of these vgroups. */
+  /** Lists the statement, which is about to change this many rows or tables in each of these vgroups. */
   async begin(rows: number, vgIds: Iterable<number>): Promise<void> {
     if (rows === 0) return;
     const { verb } = this.#statement;
-    await this.#list({ kind: 'rows', verb, rows, isInEachVgroup: true }, vgIds);
+    const effect: UndoEffect =
+      verb === 'dropTables'
+        ? { kind: 'tables', matches: rows, purged: 0 }
+        : { kind: 'rows', verb, rows, isInEachVgroup: true };
+    await this.#list(effect, vgIds);
     this.#listedRows = rows;
     this.#listedAt = this.#environment.clock.monotonic();
   }

@@ -1,7 +1,13 @@
-import { allFrom, type Delete, type SelectStatement, type Update } from '@tdnode/sql';
+import {
+  allFrom,
+  type Delete,
+  type DropTables,
+  type SelectStatement,
+  type Update,
+} from '@tdnode/sql';
 
 /** The statements whose expressions can be bound without running them. */
-export type Describable = SelectStatement | Delete | Update;
+export type Describable = SelectStatement | Delete | Update | DropTables;
 
 /** A select with all expressions of the statement. */
 export function describedSelect(statement: Describable): SelectStatement {
@@ -9,7 +15,7 @@ export function describedSelect(statement: Describable): SelectStatement {
   const { table, where, start, end } = statement;
   const all = allFrom({ ...table, kind: 'table', alias: undefined });
   const items =
-    statement.kind === 'delete'
+    statement.kind !== 'update'
       ? all.items
       : statement.assignments.map(({ name, expression }) => ({
           expression,

@@ -10,6 +10,7 @@ import {
   type StopSignal,
 } from '@tdnode/common';
 import type { DnodeWork, ListedConnection, ListedQuery, WorkTarget } from '@tdnode/contracts';
+import { WriteCounts } from './write-counts.ts';
 
 /** The client that runs a query. */
 export interface Client {
@@ -134,6 +135,7 @@ export class RunningQuery {
  * connections are evicted, but never one with running queries.
  */
 export class RunningWork {
+  readonly writes = new WriteCounts();
   readonly #clock: Clock;
   /** By `keyOf`, least recently active first. */
   readonly #connections = new Map<string, KnownConnection>();
@@ -192,7 +194,7 @@ export class RunningWork {
     if (this.#connections.get(key)?.queries.size === 0) this.#connections.delete(key);
   }
 
-  /** The rows for `show connections` and `show queries`. */
+  /** The rows for `show connections`, `show queries` and `show user usage`. */
   list(): DnodeWork {
     this.#evictIdle();
     const now = this.#clock.now();
@@ -216,7 +218,7 @@ export class RunningWork {
         });
       }
     }
-    return { connections, queries };
+    return { connections, queries, writes: this.writes.list() };
   }
 
   /**

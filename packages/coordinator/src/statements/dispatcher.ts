@@ -95,6 +95,7 @@ export class Dispatcher {
       case 'insertSelect':
       case 'delete':
       case 'update':
+      case 'dropTables':
       case 'undo':
       case 'explainChange':
       case 'flushDatabase':
@@ -277,7 +278,7 @@ export class Dispatcher {
     session: ZonedSession,
     context: RequestContext,
   ): Promise<SqlResult> {
-    const isCorrection = statement.kind === 'delete' || statement.kind === 'update';
+    const isCorrection = ['delete', 'update', 'dropTables'].includes(statement.kind);
     const isTimed = isCorrection || statement.kind === 'insertSelect';
     const query = this.#parts.queries.begin(text, context, isTimed);
     try {

@@ -7,6 +7,7 @@ import type {
   CompactDatabase,
   CompactVnodes,
   Delete,
+  DropTables,
   ExplainChange,
   FlushDatabase,
   InsertSelect,
@@ -28,6 +29,7 @@ export type LongStatement =
   | InsertSelect
   | Delete
   | Update
+  | DropTables
   | Undo
   | ExplainChange
   | FlushDatabase
@@ -56,6 +58,7 @@ export async function executeLongStatement(
       return executeInsertSelect(statement, session, environment);
     case 'delete':
     case 'update':
+    case 'dropTables':
       return executeCorrection(statement, session, environment);
     case 'explainChange':
       return explainCorrection(statement.change, session, environment);

@@ -120,8 +120,10 @@ export class StatementRunner {
       const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
       const session = sessions.open(context, context.dialect ?? sessions.dialectOfUser(user));
       const result = await writes.insert(sql, session, user);
+      work.writes.add(context.user, result.rows, 0);
       return observed.reportResult(result);
     } catch (error) {
+      work.writes.addFailure(context.user);
       observed.report(codeOf(error), 0);
       throw error;
     }

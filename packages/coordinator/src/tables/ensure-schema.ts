@@ -106,14 +106,14 @@ async function firstRefusal(
   return undefined;
 }
 
-/** Runs DDL, and returns the reason if the mnode refuses it. Temporary errors are thrown. */
+/** Runs DDL that no user has written, and returns the reason if the mnode refuses it. Temporary errors are thrown. */
 export async function tryDdl(
   statement: string,
   session: Session,
   mnode: MnodeService,
 ): Promise<string | undefined> {
   try {
-    await mnode.execute(statement, session);
+    await mnode.execute(statement, { ...session, isAutomatic: true });
     return undefined;
   } catch (error) {
     return permanentReason(error);

@@ -2,7 +2,7 @@
  * Finds or creates the child tables of series, for every interface that writes by tags. See
  * docs/internals/protocols/series.md.
  */
-import { ErrorCode, TaosError, vectorValue } from '@tdnode/common';
+import { ErrorCode, TaosError, tableLimitText, userOfLogin, vectorValue } from '@tdnode/common';
 import {
   Level,
   type MnodeService,
@@ -124,16 +124,21 @@ function namesOf(series: readonly WantedSeries[]): string[] {
   return series.map(({ name }) => name);
 }
 
+/** The mnode's response for a series that gets no table. */
+export type RefusedSeries = Exclude<SeriesTable, { kind: 'table' }>;
+
 /** Why a series has no table. */
 export function refusalOf(
-  kind: Exclude<SeriesTable['kind'], 'table'>,
-  { db, maxTables }: SeriesRequest,
+  refused: RefusedSeries,
+  { db, maxTables, session }: SeriesRequest,
   supertable: string,
   name: string,
 ): string {
-  switch (kind) {
+  switch (refused.kind) {
     case 'overLimit':
       return `too many series: database "${db}" may have ${maxTables} tables (smlMaxSeries)`;
+    case 'overUserLimit':
+      return tableLimitText(userOfLogin(session.user), refused.maxTables);
     case 'view':
       return `"${name}" is a view`;
     case 'forbidden':

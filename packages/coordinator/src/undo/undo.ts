@@ -11,6 +11,7 @@ import { failureOf } from '../write/write-errors.ts';
 import { noteAbsentRows } from './absent-rows.ts';
 import { earlierRows, type EarlierRows } from './earlier-rows.ts';
 import { undoDeletedRows } from './undo-delete.ts';
+import { undoDropTables } from './undo-drop-tables.ts';
 import { openUndoCopy } from './undo-into.ts';
 import { UndoProgress } from './undo-progress.ts';
 import {
@@ -59,6 +60,10 @@ export async function executeUndo(
     const text = statement.id === id ? environment.text : printStatement(numbered);
     const { warning } = await mnode.execute(text, session, numbered);
     return withWarnings({ kind: 'affected', rows: 0 } as const, [warning]);
+  }
+  if (effect.kind === 'tables') {
+    if (into === undefined && newName === undefined) return undoDropTables({ db, id }, environment);
+    throw undoFailed(`change ${id} has dropped tables, which return only to their supertable`);
   }
   if (newName !== undefined)
     throw undoFailed(`change ${id} is no dropped column; for another table, write: into <table>`);

@@ -6,6 +6,7 @@ import { forWholeDatabases } from '../access/user-tables.ts';
 import type { CoordinatorOptions } from '../coordinator-options.ts';
 import type { WriteContext } from '../data-service.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
+import type { WriteCounts } from '../sessions/write-counts.ts';
 import type { InsertSession } from './insert.ts';
 import type { Inserted } from './inserted.ts';
 import type { PointOptions } from './points/point-catalog.ts';
@@ -39,13 +40,15 @@ export class Writes {
     counts: { points: 0, refusedPoints: 0, refusedSeries: 0 },
   };
   readonly #shared: Writers;
+  readonly #byUser: WriteCounts;
   /** By right and login, the least recently used first. */
   readonly #own = new Map<string, { readonly rightsId: string; readonly writers: Writers }>();
 
-  constructor(options: CoordinatorOptions) {
+  constructor(options: CoordinatorOptions, byUser: WriteCounts) {
     const { vnodes, catalogBytes: cacheBytes = Infinity } = options;
     const mnode = forWholeDatabases(options.mnode);
     this.#options = options;
+    this.#byUser = byUser;
     const parts = { ...this.#common, mnode, vnodes, cacheBytes, isOfOneUser: false };
     this.#shared = new Writers(options, parts);
   }
@@ -113,12 +116,20 @@ export class Writes {
     const timezone = this.#options.zone().name;
     const session: Session = { user: context.user, db: undefined, timezone, dialect: 2 };
     const user = mnode.peekUser?.(session.user) ?? (await mnode.user(session.user));
-    const { points } = this.#checkedWriters(user, 'insert', [db]);
     // An mnode of an older release knows no such mark, and no user who would need it.
     const marked = mayAccess(user, { db, right: 'write' })
       ? session
       : { ...session, isSchemaless: true };
-    return await points.write(db, read, marked, context);
+    const counts = context.isDryRun === true ? undefined : this.#byUser;
+    try {
+      const { points } = this.#checkedWriters(user, 'insert', [db]);
+      const written = await points.write(db, read, marked, context);
+      counts?.add(session.user, written.rows, written.refusals.length);
+      return written;
+    } catch (error) {
+      counts?.addFailure(session.user);
+      throw error;
+    }
   }
 
   /** Writes typed rows for a statement, which is observed itself. */
@@ -151,8 +162,15 @@ export class Writes {
     const { mnode } = this.#options;
     const user = mnode.peekUser?.(session.user) ?? (await mnode.user(session.user));
     const databases = new Set(write.sets.map(({ db }) => db));
-    const { rows } = this.#checkedWriters(user, rightToWrite(write), databases);
-    return rows.write(write, session, signal);
+    try {
+      const { rows } = this.#checkedWriters(user, rightToWrite(write), databases);
+      const written = await rows.write(write, session, signal);
+      this.#byUser.add(session.user, written.rows, written.refused + written.expired);
+      return written;
+    } catch (error) {
+      this.#byUser.addFailure(session.user);
+      throw error;
+    }
   }
 }
 

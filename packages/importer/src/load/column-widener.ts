@@ -64,6 +64,7 @@ export class ColumnWidener {
   async #alter(column: string): Promise<string | undefined> {
     const { database, signal } = this.#job;
     const table = await this.#schemaOwner();
+    if (await this.#isLocked(table)) return `${table.name} has schema_lock 1`;
     const sql = `alter table ${qualifiedName(table)} modify column ${quoteName(column)} double`;
     this.statements.push(sql);
     if (this.#isPreview) return undefined;
@@ -77,6 +78,12 @@ export class ColumnWidener {
       const isDouble = columns.some(({ name, type }) => name === column && type === 'double');
       return isDouble ? undefined : causeOf(error);
     }
+  }
+
+  /** The server cannot tell an import's `alter` from one that its user has typed. */
+  async #isLocked(table: TableName): Promise<boolean> {
+    const [row = {}] = await this.#job.database.query(`show create table ${qualifiedName(table)}`);
+    return / SCHEMA_LOCK 1(?: KEEP \d+)?$/.test(String(Object.values(row).at(-1)));
   }
 
   /** The target, or its supertable. */

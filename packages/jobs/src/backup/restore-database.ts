@@ -37,6 +37,7 @@ import {
   restoredCopyRecords,
   restoredTransfer,
   commentRecords,
+  creatorRecords,
   schemaRecords,
   stateOf,
   storedIn,
@@ -313,6 +314,27 @@ export class DatabaseRestore implements RestorePart {
     return feed;
   }
 
+  #schemaRecords(): SdbRecord[] {
+    const all = [...this.#schemas.values()].flatMap((one) => schemaRecords(this.#order.name, one));
+    const others = all.filter(({ kind }) => kind !== 'setSchemaLock');
+    if (this.#level >= Level.schemaLocks || others.length === all.length) return all;
+    this.remarks.push(
+      `schema_lock is left out, because it needs feature level ${Level.schemaLocks}`,
+    );
+    return others;
+  }
+
+  #creatorRecords(): SdbRecord[] {
+    const { point, selection, name } = this.#order;
+    if (this.#level < Level.userUsage) return [];
+    return creatorRecords(name, (add) => {
+      for (const old of selection.tables) {
+        const uid = this.#uids.get(old.uid)!;
+        if (!this.#missing.has(uid)) add(uid, point.db.creators.get(old.uid));
+      }
+    });
+  }
+
   #commentRecords(): SdbRecord[] {
     const { point, selection, name } = this.#order;
     const uids = new Set([...selection.schemas, ...selection.tables].map(({ uid }) => uid));
@@ -509,12 +531,13 @@ export class DatabaseRestore implements RestorePart {
             ...this.#idRecords(),
           ]
         : []),
-      ...[...this.#schemas.values()].flatMap((schema) => schemaRecords(db, schema)),
+      ...this.#schemaRecords(),
       ...[...this.#vgroups.values()].flatMap((vgroup) =>
         vgroup.records(db, marksOf(vgroup.vgId), supertables),
       ),
       { kind: 'putTables', db, rows },
       ...this.#commentRecords(),
+      ...this.#creatorRecords(),
       ...this.#expiryRecords(created),
       ...this.#spreadRecords(),
       ...(target === undefined ? feedRecords(db, this.#feed) : this.#copyRecords(target)),

@@ -8,6 +8,7 @@ import {
 import type { SdbRecord } from '@tdnode/contracts';
 import {
   commentRecords,
+  creatorRecords,
   encodeTableRows,
   findVgroup,
   isSpread,
@@ -212,11 +213,13 @@ export class VgroupRestore implements RestorePart {
       for (const { name, uid, schema, created } of tables)
         add({ name: encoder.encode(name), uid, vgId, schemaUid: schema.uid, created });
     });
+    const { creators } = this.point.db;
     const setAt = this.#context.clock.now();
     return [
       ...tables.flatMap(({ schema }) => (schema.isStable ? [] : schemaRecords(db, schema))),
       { kind: 'putTables', db, rows },
       ...commentRecords(db, this.point.db, uids),
+      ...creatorRecords(db, (add) => uids.forEach((uid) => add(uid, creators.get(uid)))),
       ...ttlRecords(db, this.point.db, uids).map((record) => ({ ...record, setAt })),
     ];
   }

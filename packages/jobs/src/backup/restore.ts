@@ -323,7 +323,15 @@ async function usersOf(
     const db = nameThen(grant.db);
     return db === undefined ? [] : [{ ...grant, db }];
   };
+  const hasLimits = levelInForce(stateOf(context)) >= Level.userUsage;
   const records = decodeBatch(await repository.readAll(backup.users)).map((record) => {
+    if (record.kind === 'putUser' && record.user.maxTables !== undefined && !hasLimits) {
+      const { maxTables: _limit, ...user } = record.user;
+      remarks.push(
+        `max_tables of ${user.name} is left out, because it needs feature level ${Level.userUsage}`,
+      );
+      return { ...record, user };
+    }
     if (record.kind === 'setTableGrants')
       return { ...record, grants: record.grants.flatMap(follow) };
     return record.kind === 'setGrants'

@@ -100,6 +100,11 @@ async function alter(
     });
   if (action.kind === 'setOptions') return setOptions(context, db, table, action);
   if (action.kind === 'hintColumn') return hintColumn(table, action);
+  if (table.isLocked === true && session.isAutomatic === true)
+    throw invalidOperation(
+      'the schema is locked',
+      `${table.name} has schema_lock 1; to allow the change, run: ${sql}`,
+    );
   if (action.kind === 'addTag') checkTimestampTags(context, action.columns, session);
   const entry = db.schemaByUid.get(table.schemaUid)!;
   const change = changeSchema(context, action, entry);

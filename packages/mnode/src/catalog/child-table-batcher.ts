@@ -7,8 +7,9 @@ import {
   type TagValue,
 } from '@tdnode/common';
 import type { Session, TableMeta, TaggedSupertable } from '@tdnode/contracts';
-import { noSuchTable, requireDb, type Context } from '../context.ts';
+import { noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
 import { insertLimitsOf, requireCreatable, requireOwnTables } from '../rights/new-tables.ts';
+import { creatorOf } from '../rights/table-limits.ts';
 import type { TableRights } from '../rights/table-rights.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { addChildren, missingOf, namesOf, type NewChild } from './child-tables.ts';
@@ -129,8 +130,11 @@ export class ChildTableBatcher {
     // tag is NULL.
     const { schema } = supertable;
     const places = schema.tags.map(({ colId }) => known.tagIds.indexOf(colId));
+    const creator = isStateTableName(supertable.name)
+      ? undefined
+      : creatorOf(stateOf(context), session);
     const children = tables.map(({ name, tags }) => {
-      return { name, supertable, schema, tags: places.map((at) => tags[at] ?? null) };
+      return { name, supertable, schema, creator, tags: places.map((at) => tags[at] ?? null) };
     });
     if (limits !== undefined) requireCreatable(limits, missingOf(db, children));
     return { db, children, limits };

@@ -22,8 +22,10 @@ import {
 import type { ChildTableEntry, CreateChildTables, Literal } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
 import { insertLimitsOf, requireCreatable } from '../rights/new-tables.ts';
+import { creatorOf, requireWithinLimits } from '../rights/table-limits.ts';
 import { placeStateTables } from '../rollups/state-tables.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
+import { creatorRecords } from '../sdb/definitions.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables, type TableAssignment } from './place.ts';
 import { checkTableOptions, optionRecords, type StoredOptions } from './table-options.ts';
@@ -46,6 +48,8 @@ export interface NewChild extends StoredOptions {
    */
   readonly schema: Schema;
   readonly tags: readonly TagValue[];
+  /** See `creatorOf`. */
+  readonly creator: string | undefined;
 }
 
 export async function createChildTables(
@@ -57,6 +61,7 @@ export async function createChildTables(
   const byDb = new Map<DbState, NewChild[]>();
   const { entries } = statement;
   const convert = tagConverter(context, session, 'illegal value or data overflow');
+  const creator = creatorOf(stateOf(context), session);
   for (const entry of entries) {
     const db = requireDb(context, entry.table.db, session);
     checkTableName(entry.table.name);
@@ -79,6 +84,7 @@ export async function createChildTables(
       name,
       comment: entry.comment,
       ttl: entry.ttl,
+      creator,
       supertable,
       schema: supertable.schema,
       tags: tagsOf(entry, supertable, sql, (literal, tag) => convert(literal, tag, db)),
@@ -121,8 +127,9 @@ export function missingOf(db: DbState, children: readonly NewChild[]): NewChild[
 }
 
 /**
- * Creates tables that are known to be missing. Throws MND_NO_ENOUGH_DNODES if not all of them fit;
- * those that fit are still created. Like `commit`, returns the errors of the vgroups that have not
+ * Creates tables that are known to be missing, or none if they exceed a `max_tables`.
+ * Throws MND_NO_ENOUGH_DNODES if not all of them fit; those that fit are still created.
+ * Like `commit`, returns the errors of the vgroups that have not
  * received the change. With `rowsFollow`, it does not wait for vgroups to acknowledge a change that
  * has been sent.
  */
@@ -132,6 +139,7 @@ export async function addChildren(
   missing: readonly NewChild[],
   rowsFollow = false,
 ): Promise<readonly unknown[]> {
+  requireWithinLimits(stateOf(context), missing);
   const { places, children } = placeChildren(context, db, missing);
   const runs: ChildRun[] = [];
   const firstUid = stateOf(context).nextUid;
@@ -150,7 +158,11 @@ export async function addChildren(
     const options = children
       .slice(0, at)
       .flatMap((child, i) => optionRecords(context, db, firstUid + i, child));
-    reasons = await commit(context, [...places.records, record, ...options], [], rowsFollow);
+    const creators = creatorRecords(db.name, (add) => {
+      for (let i = 0; i < at; i++) add(firstUid + i, children[i]!.creator);
+    });
+    const records = [...places.records, record, ...options, ...creators];
+    reasons = await commit(context, records, [], rowsFollow);
   }
   if (places.refused > 0) throw vgroupsFullError(db);
   return reasons;

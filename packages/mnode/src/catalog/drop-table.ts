@@ -66,34 +66,43 @@ export function tablesToDrop(
   return [...tables.values()];
 }
 
+/** What a drop is part of. By default, it is a user's `drop table`. */
+export interface DropOrigin {
+  /** The id of the database whose pipe asks for it. */
+  readonly copiedFrom?: number;
+  /** For a step of `drop tables`, whose tables are children of one supertable. */
+  readonly step?: { readonly undoId: number | undefined };
+}
+
 /** Measures the tables that `find` returns for the continuous queries that read them, drops them, and returns them. */
 export async function dropFound(
   context: Context,
   find: () => readonly TableMeta[],
-  copiedFrom = 0,
+  origin: DropOrigin = {},
 ): Promise<readonly TableMeta[]> {
   const ranges = await measureSources(context, find());
   // The catalog may have changed meanwhile.
   const tables = find();
-  if (tables.length > 0) await dropAll(context, tables, copiedFrom, ranges);
+  if (tables.length > 0) await dropAll(context, tables, origin, ranges);
   return tables;
 }
 
 /**
  * Dropping a vgroup's last table hides the vgroup or, in a cluster that is still being upgraded,
- * closes it. `copiedFrom` is the id of the database whose pipe asks for the drop.
+ * closes it.
  */
 export async function dropAll(
   context: Context,
   tables: readonly TableMeta[],
-  copiedFrom = 0,
+  { copiedFrom = 0, step }: DropOrigin = {},
   ranges: RowRanges = new Map(),
 ): Promise<void> {
   const emptied = emptiedVgroups(context, tables);
   const hides = levelInForce(stateOf(context)) >= Level.hiddenVgroups;
-  const records = tables.map(
-    (table) => softDropRecord(context, table.db, table) ?? finalDrop(table),
-  );
+  const records =
+    step === undefined
+      ? tables.map((table) => softDropRecord(context, table.db, table) ?? finalDrop(table))
+      : [stepRecord(context, tables, step.undoId)];
   for (const name of new Set(tables.map(({ db }) => db))) {
     const db = stateOf(context).dbs.get(name)!;
     protectRollups(db, tables);
@@ -114,13 +123,31 @@ export async function dropAll(
   await commit(
     context,
     [
-      ...dropLossRecords(context, tables, ranges),
+      ...dropLossRecords(context, tables, ranges).map((one) => endingWithUndo(one, step?.undoId)),
       ...records,
       ...dropRemovalRecords(context, tables, copiedFrom),
     ],
     commands,
   );
   if (hides) for (const db of dbs) await removeHiddenVgroups(context, db);
+}
+
+function stepRecord(
+  { config, clock }: Context,
+  tables: readonly TableMeta[],
+  undoId: number | undefined,
+): SdbRecord {
+  const { db } = tables[0]!;
+  if (config.dropGraceMs === 0) return { kind: 'dropTables', db, tables };
+  const names = tables.map(({ name }) => name);
+  const listed = undoId !== undefined && { undoId };
+  return { kind: 'softDropChildren', db, names, droppedAt: clock.now(), ...listed };
+}
+
+/** The losses of many tables are merged, and then only the id of their change can end them. */
+function endingWithUndo(record: SdbRecord, undoId: number | undefined): SdbRecord {
+  if (undoId === undefined || record.kind !== 'addSourceLosses') return record;
+  return { ...record, losses: record.losses.map((loss) => ({ ...loss, undoId })) };
 }
 
 function finalDrop({ kind, db, name, uid, vgId }: TableMeta): SdbRecord {

@@ -19,11 +19,17 @@ interface OptionTarget {
 /** Throws TSC_INVALID_OPERATION for options that the table cannot have. `checkSupertableKeep` checks the days. */
 export function checkTableOptions(
   context: Context,
-  { keep, ttl = 0, comment = '', sma = [] }: TableOptions,
+  { keep, ttl = 0, schemaLock, comment = '', sma = [] }: TableOptions,
   { name, isSupertable, columns }: OptionTarget,
 ): void {
   if (keep !== undefined && !isSupertable)
     throw invalidOperation('table is not super table', `${name} inherits keep from its database`);
+  if (schemaLock !== undefined && !isSupertable)
+    throw invalidOperation(
+      'table is not super table',
+      `${name}: only a supertable has schema_lock`,
+    );
+  if (schemaLock === true) requireLevel(context, Level.schemaLocks, 'schema_lock');
   if (ttl !== 0) checkTtl(context, ttl, { name, isSupertable });
   const unknown = sma.find((listed) => !columns.some((column) => column.name === listed));
   if (unknown !== undefined)
@@ -73,6 +79,7 @@ export function checkTimestampTags(
 export interface StoredOptions {
   readonly comment?: string | undefined;
   readonly ttl?: number | undefined;
+  readonly schemaLock?: boolean | undefined;
 }
 
 /** Returns the records for the options that are given and change something. Setting a `ttl` restarts it. */
@@ -80,7 +87,7 @@ export function optionRecords(
   { clock }: Context,
   db: DbState,
   uid: number,
-  { comment, ttl }: StoredOptions,
+  { comment, ttl, schemaLock }: StoredOptions,
 ): SdbRecord[] {
   const records: SdbRecord[] = [];
   // A copy, because a slice of the statement would keep all of it in memory.
@@ -93,5 +100,7 @@ export function optionRecords(
     });
   if (ttl !== undefined && (ttl > 0 || db.ttls.has(uid)))
     records.push({ kind: 'setTtl', db: db.name, uid, days: ttl, setAt: clock.now() });
+  if (schemaLock !== undefined && schemaLock !== (db.schemaByUid.get(uid)?.isLocked ?? false))
+    records.push({ kind: 'setSchemaLock', db: db.name, uid, isLocked: schemaLock });
   return records;
 }

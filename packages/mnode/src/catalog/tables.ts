@@ -22,7 +22,9 @@ import {
 } from '@tdnode/contracts';
 import type { CreateSupertable, CreateTable } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
+import { creatorOf, requireWithinLimits } from '../rights/table-limits.ts';
 import { schemaOfTable, type DbState, type SchemaState } from '../sdb/db-state.ts';
+import { creatorRecords } from '../sdb/definitions.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
 import { vgroupsFullError, placeTables } from './place.ts';
@@ -70,6 +72,8 @@ export async function createSupertable(
   checkTableOptions(context, statement, { name, isSupertable: true, columns });
   const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;
+  // A supertable does not count, but a sender of ever new measurements must be stopped too.
+  requireWithinLimits(stateOf(context), [{ creator: creatorOf(stateOf(context), session) }]);
   const { keep: days } = statement;
   if (days !== undefined) checkSupertableKeep(db, days);
   const record = schemaRecord(context, db, name, { columns, tags });
@@ -100,6 +104,8 @@ export async function createTable(
   checkTableOptions(context, statement, { name, isSupertable: false, columns });
   const db = dbForNewTable(context, statement, session);
   if (db === undefined) return done;
+  const creator = creatorOf(stateOf(context), session);
+  requireWithinLimits(stateOf(context), [{ creator }]);
   const places = placeTables(context, db, 1);
   const vgId = places.runs[0]?.vgId;
   if (vgId === undefined) throw vgroupsFullError(db);
@@ -110,6 +116,7 @@ export async function createTable(
     ...places.records,
     record,
     table,
+    ...creatorRecords(db.name, (add) => add(uid, creator)),
     ...optionRecords(context, db, uid, statement),
     ...extraRecords(db, uid),
   ]);
@@ -185,6 +192,7 @@ export function tableMeta(db: DbState, name: string): TableMeta | undefined {
       stableName: undefined,
       schema,
       ...shorterKeepOf(db, supertable),
+      ...(supertable.isLocked === true && { isLocked: true }),
     };
   }
   const ordinal = db.tables.findText(name);

@@ -22,6 +22,7 @@ import {
   type AlterUser,
   type CreateUser,
   type DropUser,
+  type TableLimit,
   type Word,
 } from '@tdnode/sql';
 import { hashPassword, passwordProblem, readHash, type PasswordHash } from '../auth/password.ts';
@@ -36,6 +37,7 @@ import {
   type Context,
 } from '../context.ts';
 import { limitedTokensOf } from '../rights/logins.ts';
+import { tableCountOf } from '../rights/table-limits.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { handOverStreams } from '../sdb/stream-owners.ts';
 import { done } from './databases.ts';
@@ -86,16 +88,18 @@ export async function createUser(
   const named = statement.privilege && privilegeOf(statement.privilege);
   if (named === 'super') throw noRights(session);
   const privilege = named ?? context.config.newUserPrivilege;
+  const limit = storedLimit(context, statement.maxTables ?? 'none');
   requireNew(context, name);
   const hash = known ?? (await hashPassword(password));
   requireNew(context, name);
   const created = context.clock.now();
-  const user = withPassword(context, { name, privilege: 'writable', created }, hash);
+  const user = withPassword(context, { name, privilege: 'writable', created, ...limit }, hash);
   const records = privilegeRecords(context, user, privilege);
   const { dialect = 'default' } = statement;
   if (dialect !== 'default') records.push({ kind: 'setUserDialect', user: name, dialect });
   await commit(context, records);
-  return named === undefined ? withWarnings(done, [defaultWarning(name, privilege)]) : done;
+  const ofPrivilege = named === undefined ? defaultWarning(name, privilege) : undefined;
+  return withWarnings(done, [ofPrivilege, limitWarning(context, user)]);
 }
 
 function defaultWarning(name: string, privilege: Privilege): string | undefined {
@@ -148,7 +152,7 @@ export async function alterUser(
   statement: AlterUser,
   session: Session,
 ): Promise<AdminResult> {
-  const { name, password, privilege, dialect, missingHistory, enable } = statement;
+  const { name, password, privilege, dialect, missingHistory, maxTables, enable } = statement;
   if (password !== undefined) {
     // Only root may give a hash: the length of the password behind it cannot be checked.
     const known = session.user === ROOT_USER ? readHash(password.text) : undefined;
@@ -177,10 +181,43 @@ export async function alterUser(
     await commit(context, [{ kind: 'setUserDialect', user: name, dialect: own }]);
   } else if (missingHistory !== undefined) {
     await setMissingHistory(context, requireUser(context, name), missingHistory, session);
+  } else if (maxTables !== undefined) {
+    return setTableLimit(context, name, maxTables, session);
   } else if (enable !== undefined) {
     await setEnabled(context, name, enable, session);
   }
   return done;
+}
+
+async function setTableLimit(
+  context: Context,
+  name: string,
+  limit: TableLimit,
+  session: Session,
+): Promise<AdminResult> {
+  requireSuperRight(context, session);
+  const { maxTables: _old, ...before } = requireUser(context, name);
+  if (name === ROOT_USER || isInternal(name))
+    throw invalidOperation('invalid user name', `${name} cannot have max_tables`);
+  const user = { ...before, ...storedLimit(context, limit) };
+  await commit(context, [{ kind: 'putUser', user }]);
+  return withWarnings(done, [limitWarning(context, user)]);
+}
+
+function storedLimit(context: Context, maxTables: TableLimit): Pick<UserState, 'maxTables'> {
+  if (maxTables === 'none') return {};
+  requireLevel(context, Level.userUsage, 'max_tables');
+  return { maxTables };
+}
+
+/** In many settings, 0 means no limit. */
+function limitWarning(
+  context: Context,
+  { name, maxTables = Infinity }: UserState,
+): string | undefined {
+  const tables = tableCountOf(stateOf(context), name);
+  if (tables < maxTables) return undefined;
+  return `${name} has ${tables} tables, and can create no more; for no limit, write: max_tables none`;
 }
 
 /** Root cannot be disabled, so that nobody can lock all administrators out. */

@@ -1,4 +1,10 @@
-import type { DnodeOperations, DnodeWork, ListedConnection, ListedQuery } from '@tdnode/contracts';
+import type {
+  DnodeOperations,
+  DnodeWork,
+  ListedConnection,
+  ListedQuery,
+  UserWrites,
+} from '@tdnode/contracts';
 
 /** Exceeds the range of a dnode's local connection ids, which wrap around. */
 const IDS_PER_DNODE = 1_000_000;
@@ -63,6 +69,17 @@ export class ClusterWork {
     );
   }
 
+  /** By user, the sums of what all threads of the online dnodes have counted. */
+  async writes(): Promise<Map<string, UserWrites>> {
+    const lists = await this.#collect();
+    const totals = new Map<string, UserWrites>();
+    for (const counts of lists.flatMap(({ work }) => work.writes ?? [])) {
+      const before = totals.get(counts.user);
+      totals.set(counts.user, before === undefined ? counts : sumOfWrites(before, counts));
+    }
+    return totals;
+  }
+
   /**
    * Ends a connection, or one of its queries. Returns false for an unknown id, and throws if its
    * dnode does not respond.
@@ -82,6 +99,16 @@ export class ClusterWork {
       return response.status === 'fulfilled' ? [{ dnodeId, work: response.value }] : [];
     });
   }
+}
+
+function sumOfWrites(one: UserWrites, other: UserWrites): UserWrites {
+  return {
+    user: one.user,
+    writes: one.writes + other.writes,
+    failedWrites: one.failedWrites + other.failedWrites,
+    rows: one.rows + other.rows,
+    refusedRows: one.refusedRows + other.refusedRows,
+  };
 }
 
 function clusterWideId(dnodeId: number, id: number): number {

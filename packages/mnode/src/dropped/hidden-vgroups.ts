@@ -10,7 +10,8 @@ import { isHidden, type DbState } from '../sdb/db-state.ts';
  */
 export async function removeHiddenVgroups(context: Context, db: DbState): Promise<void> {
   if (stateOf(context).dbs.get(db.name) !== db || !db.vgroups.some(isHidden)) return;
-  const undroppable = new Set(Array.from(db.dropped.values(), ({ vgIds }) => vgIds).flat());
+  const undroppable = new Set<number>();
+  for (const { vgIds } of db.dropped.values()) for (const vgId of vgIds) undroppable.add(vgId);
   const unneeded = db.vgroups.filter(
     (vgroup) =>
       isHidden(vgroup) &&

@@ -54,7 +54,11 @@ export async function purgeChange(
 ): Promise<AdminResult> {
   const { undoable } = findOwnUndoable(context, id, user);
   const only = (all: readonly Undoable[]): Undoable[] => all.filter((one) => one === undoable);
-  return { kind: 'affected', rows: await purgeChanges(context, 'it was requested', only) };
+  const rows = await purgeChanges(context, 'it was requested', only);
+  // Afterwards, because a `drop tables` that still runs stops once its change is gone.
+  if (undoable.effect.kind === 'tables')
+    await purgeWhere(context, 'it was requested', ({ undoId }) => undoId === id);
+  return { kind: 'affected', rows };
 }
 
 /** Purges the drops and changes that were made by `cutoff`, and the surplus changes. */
@@ -141,6 +145,7 @@ async function purge(
     { kind: 'purge', db: db?.name ?? '', ids },
     ...states,
     ...notes,
+    ...(db === undefined ? [] : purgeCounts(db, entries)),
     ...(db === undefined ? [] : changeRemovals(context, db, ids)),
     ...marks,
   ]);
@@ -152,6 +157,18 @@ async function purge(
   );
   for (const vgId of closed) if (db?.dropped.has(-vgId) !== true) await removeVnodes(context, vgId);
   if (db !== undefined) await removeHiddenVgroups(context, db);
+}
+
+/** The undo of a `drop tables` must know that it is incomplete. */
+function purgeCounts(db: DbState, entries: readonly Dropped[]): SdbRecord[] {
+  return [...db.undoables.values()].flatMap((change): SdbRecord[] => {
+    if (change.effect.kind !== 'tables') return [];
+    const added = entries.filter(({ undoId }) => undoId === change.id).length;
+    const effect = { ...change.effect, purged: change.effect.purged + added };
+    return added === 0
+      ? []
+      : [{ kind: 'putUndoable', db: db.name, undoable: { ...change, effect } }];
+  });
 }
 
 /** The earlier rows of a table must not outlast its purge. */

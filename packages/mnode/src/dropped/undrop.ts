@@ -106,7 +106,7 @@ async function undropLast(context: Context, find: FindDropped, name: string): Pr
       ...(db?.droppedRollups.has(entry.id) === true ? undropRollupRecords(db, entry, name) : []),
       ...(db === undefined
         ? Array.from(closed.views.values(), (view) => movedViewRecord(view, entry.name, name))
-        : undropRemovalRecords(context, db, entry, name)),
+        : undropRemovalRecords(context, db, [{ entry, name }])),
       ...undropLossRecords(context, entry, name),
     ]);
   };

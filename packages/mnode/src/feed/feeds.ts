@@ -15,6 +15,7 @@ import {
 import { dbByName } from '../catalog/databases.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { LogHolds } from '../delivery/log-holds.ts';
+import { batchedDropService } from '../dropped/batched-drops.ts';
 import { inflowService } from '../inflows/inflow-service.ts';
 import { copyService, type SerializeDropWork } from '../pipes/copy-service.ts';
 import { RunningChanges } from '../inflows/running-changes.ts';
@@ -83,6 +84,7 @@ export class Feeds {
       ...sourceService(context),
       ...pipeService(context),
       ...undoService(context),
+      ...batchedDropService(context, serializeDropWork),
       ...copyService(context, serializeDropWork),
       ...inflowService(context, this.inflowChanges),
     };

@@ -23,7 +23,7 @@ const PAGE_TABLES = 10_000;
 const PURGED_MIN = 1000;
 
 /** Runs work while no other undrop or purge does. */
-export type SerializeDropWork = (work: () => Promise<void>) => Promise<void>;
+export type SerializeDropWork = <T>(work: () => Promise<T>) => Promise<T>;
 
 /** Like all handlers of the feed, these may read uncommitted state. */
 export function copyService(

@@ -55,7 +55,7 @@ export function pipeService(context: Context): Service<typeof pipeCalls> {
         [...new Set(names)]
           .filter((name) => (named(db).supertables.get(name)?.tables ?? 0) === 0)
           .flatMap((name) => tableMeta(named(db), name) ?? []);
-      const tables = await dropFound(context, find, copiedFrom);
+      const tables = await dropFound(context, find, { copiedFrom });
       if (tables.length === 0) return;
       context.logger.info(
         'MND',

@@ -6,7 +6,6 @@ import { exactText, invalidOperation, isStateTableName } from '@tdnode/common';
 import {
   Level,
   UNDROPPED,
-  type Dropped,
   type RecordOf,
   type Removal,
   type SdbRecord,
@@ -15,7 +14,7 @@ import {
 import { parseStored } from '@tdnode/sql';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
-import { childName } from '../sdb/dropped.ts';
+import { childName, type Undropped } from '../sdb/dropped.ts';
 import { levelInForce } from '../sdb/state.ts';
 
 const REMOVALS_MAX = 100_000;
@@ -117,36 +116,40 @@ export function expiryRemovalRecords(
   return dropRemovalRecords(context, tables, 0, 'expired');
 }
 
-/** What an undrop under `name` does to the waiting removals. */
+/** What undrops do to the waiting removals. */
 export function undropRemovalRecords(
   context: Context,
   db: DbState,
-  entry: Dropped,
-  name: string,
+  undrops: readonly Undropped[],
 ): SdbRecord[] {
-  return [...cancelledDrops(db, entry, name), ...renamedDeletes(context, db, entry, name)];
+  const version = context.sdb.version + 1;
+  const deletes = [...db.feed.removals.values()].filter(({ part }) => part.kind === 'rows');
+  const repeated = undrops
+    .flatMap((undrop) => renamedDeletes(db, deletes, undrop))
+    .map((one, i): SdbRecord => {
+      const removal = { ...one, id: `${version}.${i}`, version };
+      return { kind: 'putRemoval', db: db.name, removal };
+    });
+  return [...cancelledDrops(db, undrops), ...repeated];
 }
 
 /** A drop that was undone must not reach the target, which may have a longer history. */
-function cancelledDrops(db: DbState, entry: Dropped, name: string): SdbRecord[] {
-  const isRenamed = name !== entry.name;
+function cancelledDrops(db: DbState, undrops: readonly Undropped[]): SdbRecord[] {
+  const keepsName = new Map(undrops.map(({ entry, name }) => [entry.id, name === entry.name]));
   return [...db.feed.removals.values()].flatMap((one): SdbRecord[] => {
     const { part, uids, tables = [] } = one;
     if (uids === undefined || part.kind === 'rows') return [];
     const put = (fields: Partial<Removal>): SdbRecord[] => [
       { kind: 'putRemoval', db: db.name, removal: { ...one, ...fields } },
     ];
-    if (part.kind === 'supertable' && uids.schema === entry.id)
-      return isRenamed
-        ? put({ uids: { ...uids, schema: UNDROPPED } })
-        : [{ kind: 'dropRemovals', db: db.name, ids: [one.id] }];
-    const at = uids.tables.indexOf(entry.id);
-    if (at < 0) return [];
-    if (isRenamed) return put({ uids: { ...uids, tables: uids.tables.with(at, UNDROPPED) } });
-    return put({
-      tables: tables.toSpliced(at, 1),
-      uids: { ...uids, tables: uids.tables.toSpliced(at, 1) },
-    });
+    if (part.kind === 'supertable' && keepsName.has(uids.schema))
+      return keepsName.get(uids.schema)!
+        ? [{ kind: 'dropRemovals', db: db.name, ids: [one.id] }]
+        : put({ uids: { ...uids, schema: UNDROPPED } });
+    if (!uids.tables.some((uid) => keepsName.has(uid))) return [];
+    const stays = (_: unknown, at: number): boolean => keepsName.get(uids.tables[at]!) !== true;
+    const left = uids.tables.filter(stays).map((uid) => (keepsName.has(uid) ? UNDROPPED : uid));
+    return put({ tables: tables.filter(stays), uids: { ...uids, tables: left } });
   });
 }
 
@@ -155,25 +158,21 @@ function cancelledDrops(db: DbState, entry: Dropped, name: string): SdbRecord[] 
  * returns its earlier rows under that name too.
  */
 function renamedDeletes(
-  { sdb }: Context,
   db: DbState,
-  { what, name: oldName, stableUid }: Dropped,
-  name: string,
-): RecordOf<'putRemoval'>[] {
-  const version = sdb.version + 1;
+  deletes: readonly Removal[],
+  { entry, name }: Undropped,
+): Removal[] {
+  const { what, name: oldName, stableUid } = entry;
   const schemaName = db.schemaByUid.get(stableUid)?.name ?? name;
-  return [...db.feed.removals.values()]
-    .filter(
-      (one) => one.part.kind === 'rows' && (name !== oldName || one.schemaName !== schemaName),
-    )
+  return deletes
+    .filter((one) => name !== oldName || one.schemaName !== schemaName)
     .filter((one) =>
       what === 'stable' ? one.schemaName === oldName : one.tables?.includes(oldName),
     )
-    .map((one, i) => {
+    .map((one) => {
       const tables =
         what === 'stable' ? one.tables?.map((child) => childName(child, oldName, name)) : [name];
-      const removal = { ...one, id: `${version}.${i}`, version, schemaName, tables };
-      return { kind: 'putRemoval', db: db.name, removal };
+      return { ...one, schemaName, tables };
     });
 }
 

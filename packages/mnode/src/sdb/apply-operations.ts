@@ -2,13 +2,14 @@
 import { assert } from '@tdnode/common';
 import type { RecordOf } from '@tdnode/contracts';
 import { vgroupOf, countTables, schemaOfTable, type DbState } from './db-state.ts';
-import { purge, putDropped, softDrop, undrop, type Apply } from './dropped.ts';
+import { purge, putDropped, softDrop, softDropChildren, undrop, type Apply } from './dropped.ts';
 import type { SdbState } from './state.ts';
 import { visitTableRows } from './table-rows.ts';
 import { inheritTagValues } from './tag-values.ts';
 
 type OperationRecord = RecordOf<
   | 'softDrop'
+  | 'softDropChildren'
   | 'undrop'
   | 'purge'
   | 'putDropped'
@@ -29,6 +30,8 @@ export function applyOperation(state: SdbState, record: OperationRecord, apply: 
   switch (record.kind) {
     case 'softDrop':
       return softDrop(state, db!, record, apply);
+    case 'softDropChildren':
+      return softDropChildren(state, db!, record, apply);
     case 'undrop':
       return undrop(state, db, record, apply);
     case 'purge':
@@ -63,12 +66,15 @@ function moveTables(db: DbState, { from, to, uids }: RecordOf<'moveTables'>): vo
   }
 }
 
-/** Skips tables whose vgroup was removed by `drop vgroup`. */
+/** Skips tables whose vgroup was removed by `drop vgroup`, and undoes their earlier `setCreator`. */
 function putTables(db: DbState, rows: Uint8Array): void {
   const vgroups = new Map(db.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
   visitTableRows(rows, ({ name, uid, vgId, schemaUid, created }) => {
     const vgroup = vgroups.get(vgId);
-    if (vgroup === undefined) return;
+    if (vgroup === undefined) {
+      db.creators.delete(uid);
+      return;
+    }
     const schema = db.schemaByUid.get(schemaUid);
     assert(schema !== undefined, 'a schema must exist before its tables');
     db.tables.add(name, { uid, vgId, schema: schema.ordinal, created });

@@ -128,6 +128,14 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     const supertable = db.schemaByUid.get(uid);
     if (supertable !== undefined) supertable.indexes = indexes;
   }),
+  setSchemaLock: inDb((db, { uid, isLocked }) => {
+    const supertable = db.schemaByUid.get(uid);
+    if (supertable !== undefined) supertable.isLocked = isLocked;
+  }),
+  setCreator: inDb(({ creators }, { user, runs }) => {
+    for (const { firstUid, count } of runs)
+      for (let uid = firstUid; uid < firstUid + count; uid++) creators.set(uid, user);
+  }),
   setComment: inDb(({ comments }, { uid, comment }) => {
     if (comment === '') comments.delete(uid);
     else comments.set(uid, comment);
@@ -156,6 +164,7 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   assignTagValues: setTagValues,
 
   softDrop: operation,
+  softDropChildren: operation,
   undrop: operation,
   purge: operation,
   putDropped: operation,
@@ -389,7 +398,7 @@ function addChildren(state: SdbState, db: DbState, run: ChildRun, created: numbe
 }
 
 function dropTable(db: DbState, name: string): void {
-  const bytes = encoder.encode(name);
+  const bytes = Buffer.from(name);
   const ordinal = db.tables.find(bytes);
   if (ordinal < 0) return;
   const schema = schemaOfTable(db, ordinal);
@@ -440,6 +449,7 @@ function dropSupertable(db: DbState, uid: number): void {
 function forgetOptions(db: DbState, uid: number): void {
   db.comments.delete(uid);
   db.ttls.delete(uid);
+  db.creators.delete(uid);
 }
 
 function forgetSchema(db: DbState, schema: SchemaState): void {

@@ -19,6 +19,19 @@ export class BatchEncoder {
   readonly #scratch = new ByteWriter(4096);
 
   encode(records: readonly SdbRecord[]): EncodedBatch {
+    const payload = this.#write(records);
+    const { length } = payload;
+    const bytes = new Uint8Array(recordBytes(length));
+    bytes.set(payload, RECORD_HEADER_BYTES);
+    return { bytes, length };
+  }
+
+  /** Like `encodeBatch`. */
+  encodeBare(records: readonly SdbRecord[]): Uint8Array {
+    return this.#write(records).slice();
+  }
+
+  #write(records: readonly SdbRecord[]): Uint8Array {
     const writer = this.#writer;
     writer.reset();
     writer.varint(records.length);
@@ -28,10 +41,7 @@ export class BatchEncoder {
       writer.varint(this.#scratch.length);
       writer.bytes(this.#scratch.view());
     }
-    const { length } = writer;
-    const bytes = new Uint8Array(recordBytes(length));
-    bytes.set(writer.view(), RECORD_HEADER_BYTES);
-    return { bytes, length };
+    return writer.view();
   }
 }
 
@@ -54,6 +64,5 @@ export function decodeBatch(payload: Uint8Array): SdbRecord[] {
 
 /** Encodes a batch without space for a WAL header, as dropped objects and backups store it. */
 export function encodeBatch(records: readonly SdbRecord[]): Uint8Array {
-  const { bytes, length } = new BatchEncoder().encode(records);
-  return bytes.subarray(RECORD_HEADER_BYTES, RECORD_HEADER_BYTES + length);
+  return new BatchEncoder().encodeBare(records);
 }

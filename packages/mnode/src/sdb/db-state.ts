@@ -20,6 +20,7 @@ import type {
   StoredRollup,
 } from '@tdnode/contracts';
 import { emptyFeed, type FeedState } from './feed-state.ts';
+import { TableCreators } from './table-creators.ts';
 import { TableIndex } from './table-index.ts';
 import type { TagValues } from './tag-values.ts';
 
@@ -41,6 +42,8 @@ export interface SchemaState {
   keep: number | undefined;
   /** Some may belong to tags that have been dropped, and that `undo` can bring back. */
   indexes?: RecordOf<'setTagIndexes'>['indexes'];
+  /** A supertable's `schema_lock`. */
+  isLocked?: boolean;
 }
 
 /** The table changes that a vgroup may not have received yet. See change-queue.ts. */
@@ -118,6 +121,7 @@ export interface DbState {
   readonly freeSchemas: number[];
   readonly schemaByUid: Map<number, SchemaState>;
   readonly tables: TableIndex;
+  readonly creators: TableCreators;
   /** By the uid of the table or supertable. */
   readonly comments: Map<number, string>;
   /** By the uid of the table. The days count from `setAt`. */
@@ -173,6 +177,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     freeSchemas: [],
     schemaByUid: new Map(),
     tables: new TableIndex(),
+    creators: new TableCreators(),
     comments: new Map(),
     ttls: new Map(),
     expirySetAt: undefined,

@@ -29,6 +29,7 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
     ...[...db.schemaByUid.values()].flatMap((entry) => schemaRecords(name, entry)),
     ...commentRecords(name, db, db.comments.keys()),
     ...ttlRecords(name, db, db.ttls.keys()),
+    ...creatorRecords(name, (add) => db.creators.forEach(add)),
     ...expiryRecords(name, db),
     ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
     ...feedRecords(name, db.feed),
@@ -91,6 +92,7 @@ export function schemaRecords(
   if (keep !== undefined) records.push({ kind: 'setStableKeep', db, uid, days: keep });
   const { indexes = [] } = entry;
   if (indexes.length > 0) records.push({ kind: 'setTagIndexes', db, uid, indexes });
+  if (entry.isLocked === true) records.push({ kind: 'setSchemaLock', db, uid, isLocked: true });
   return records;
 }
 
@@ -120,6 +122,23 @@ export function ttlRecords(
     if (ttl !== undefined) records.push({ kind: 'setTtl', db, uid, ...ttl });
   }
   return records;
+}
+
+/** Returns the records that count the tables that `fill` adds for their creators, if they have any. */
+export function creatorRecords(
+  db: string,
+  fill: (add: (uid: number, user: string | undefined) => void) => void,
+): RecordOf<'setCreator'>[] {
+  const byUser = new Map<string, { firstUid: number; count: number }[]>();
+  fill((uid, user) => {
+    if (user === undefined) return;
+    const runs = byUser.get(user) ?? [];
+    const last = runs.at(-1);
+    if (last === undefined) byUser.set(user, runs);
+    if (last !== undefined && last.firstUid + last.count === uid) last.count++;
+    else runs.push({ firstUid: uid, count: 1 });
+  });
+  return Array.from(byUser, ([user, runs]) => ({ kind: 'setCreator', db, user, runs }));
 }
 
 /** Returns the record that recreates `expire_tables 1`, if the database has that. */

@@ -9,10 +9,11 @@ import {
   encodeChanges,
   type Change,
   type Dropped,
+  type DroppedTable,
   type RecordOf,
   type SdbRecord,
 } from '@tdnode/contracts';
-import { decodeBatch, encodeBatch } from './batch.ts';
+import { BatchEncoder, decodeBatch, encodeBatch } from './batch.ts';
 import { append, lastChangeOf, schemaChange } from './change-queue.ts';
 import {
   schemaOfTable,
@@ -23,6 +24,7 @@ import {
 } from './db-state.ts';
 import {
   commentRecords,
+  creatorRecords,
   databaseRecords,
   schemaRecords,
   streamRecords,
@@ -32,10 +34,22 @@ import {
 import { userTableCount } from './rollups.ts';
 import { findAlert, findTopic, findTransfer, type SdbState } from './state.ts';
 import { followRenamed } from './table-grants.ts';
-import { encodeTableRows, entryOf, visitTableRows, type TableEntry } from './table-rows.ts';
+import {
+  encodeTableRow,
+  encodeTableRows,
+  entryOf,
+  visitTableRows,
+  type TableEntry,
+} from './table-rows.ts';
 
 /** The type of `applyRecord`, which is passed in as an argument. */
 export type Apply = (state: SdbState, record: SdbRecord) => void;
+
+/** A dropped object, and the name under which it returns. */
+export interface Undropped {
+  readonly entry: Dropped;
+  readonly name: string;
+}
 
 type SoftDrop = RecordOf<'softDrop'>;
 type Undrop = RecordOf<'undrop'>;
@@ -44,6 +58,8 @@ type Undrop = RecordOf<'undrop'>;
 const CHANGES_PER_PAYLOAD = 10_000;
 
 const encoder = new TextEncoder();
+/** For the few records of one table. */
+const tableEncoder = new BatchEncoder();
 
 /** Returns the dropped objects of a database or, without `db`, the dropped databases. */
 export function droppedIn(state: SdbState, db: DbState | undefined): Map<number, Dropped> {
@@ -108,6 +124,7 @@ function dropSupertable(
   );
   const records = encodeBatch([
     ...definitionOf(db, supertable),
+    ...creatorRecords('', (add) => uids.forEach((uid) => add(uid, db.creators.get(uid)))),
     { kind: 'putTables', db: '', rows },
     ...commentRecords('', db, uids),
     ...ttlRecords('', db, uids),
@@ -118,33 +135,69 @@ function dropSupertable(
   append(db.vgroups, [{ kind: 'hide', uids: [supertable.uid], isComplete: false }]);
 }
 
-function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): void {
-  const { id, name, droppedAt } = drop;
+/** Applies `softDropChildren`, with one change for each vgroup. */
+export function softDropChildren(
+  state: SdbState,
+  db: DbState,
+  record: RecordOf<'softDropChildren'>,
+  apply: Apply,
+): void {
+  const tables = record.names.map((name) => keepTable(db, name, record));
+  hideTables(state, db, tables, apply);
+}
+
+/** Adds a table of the catalog to the dropped objects. */
+function keepTable(
+  db: DbState,
+  name: string,
+  { droppedAt, undoId }: Pick<Dropped, 'droppedAt' | 'undoId'>,
+): DroppedTable {
   const ordinal = db.tables.findText(name);
   const schema = schemaOfTable(db, ordinal);
-  const table = entryOf(db, encoder.encode(name), ordinal);
+  const table = entryOf(db, Buffer.from(name), ordinal);
   const { uid, vgId } = table;
-  const records = encodeBatch([
+  const records = tableEncoder.encodeBare([
     ...(schema.isStable ? [] : definitionOf(db, schema)),
-    { kind: 'putTables', db: '', rows: encodeTableRows((add) => add(table)) },
+    ...creatorRecords('', (add) => add(uid, db.creators.get(uid))),
+    { kind: 'putTables', db: '', rows: encodeTableRow(table) },
     ...commentRecords('', db, [uid]),
     ...ttlRecords('', db, [uid]),
-  ]).slice(); // Copied to shed the encoder's padding, because there may be very many dropped tables.
-  const supertableUid = schema.isStable ? schema.uid : 0;
-  const common = { droppedAt, vgIds: [vgId] };
-  db.dropped.set(id, {
-    ...common,
-    id,
+  ]);
+  db.dropped.set(uid, {
+    id: uid,
     what: 'table',
     name,
-    stableUid: supertableUid,
+    droppedAt,
+    stableUid: schema.isStable ? schema.uid : 0,
     tables: 1,
+    vgIds: [vgId],
     records,
+    ...(undoId !== undefined && { undoId }),
   });
-  apply(state, { kind: 'dropTables', db: db.name, tables: [{ name, uid, vgId }] });
+  return { name, uid, vgId };
+}
+
+/** Takes tables out of the catalog, and has their vnodes hide them. */
+function hideTables(
+  state: SdbState,
+  db: DbState,
+  tables: readonly DroppedTable[],
+  apply: Apply,
+): void {
+  apply(state, { kind: 'dropTables', db: db.name, tables });
+  for (const vgId of new Set(tables.map((table) => table.vgId))) {
+    const uids = tables.filter((table) => table.vgId === vgId).map(({ uid }) => uid);
+    append([vgroupOf(db, vgId)], [{ kind: 'hide', uids, isComplete: false }]);
+  }
+}
+
+function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): void {
+  const table = keepTable(db, drop.name, drop);
+  hideTables(state, db, [table], apply);
+  const { vgId } = table;
   const vgroup = vgroupOf(db, vgId);
-  append([vgroup], [{ kind: 'hide', uids: [uid], isComplete: false }]);
   if (vgroup.tables > 0 || vgroup.hidesWhenEmpty) return;
+  const common = { droppedAt: drop.droppedAt, vgIds: [vgId] };
   const closed = { id: -vgId, what: 'vgroup', name: '', stableUid: 0, tables: 0 } as const;
   db.dropped.set(-vgId, { ...common, ...closed, records: encodeBatch(vgroupRecords('', vgroup)) });
   apply(state, { kind: 'dropVgroup', db: db.name, vgId });
@@ -204,6 +257,7 @@ export function undrop(
     for (let at = 0; at < changes.length; at += CHANGES_PER_PAYLOAD)
       append([vgroup], changes.slice(at, at + CHANGES_PER_PAYLOAD));
   }
+  if (name === entry.name) return undefined;
   return followRenamed(state, db.name, (table) => {
     if (table === entry.name) return { table: name };
     return entry.what === 'stable' ? { table: childName(table, entry.name, name) } : {};

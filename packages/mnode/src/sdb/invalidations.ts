@@ -1,6 +1,7 @@
 /** What each record makes outdated in the caches of coordinators. Pure. */
 import { isStateTableName, userOfLogin } from '@tdnode/common';
 import {
+  MAX_EVICTED_TABLES,
   decodeTableNames,
   type CatalogChange,
   type ReadChange,
@@ -14,8 +15,6 @@ import { visitCreatedValues } from './tag-values.ts';
 /** A change for all caches, or only for what selects keep. */
 export type Invalidation = CatalogChange | ReadChange;
 
-/** With more tables in one batch, their whole databases are evicted instead. */
-const MAX_TABLES = 512;
 /** The values of a larger record are not listed; caches fetch their pages again. */
 const MAX_LISTED_BYTES = 2048;
 
@@ -25,7 +24,7 @@ export function invalidationsOf(state: SdbState, records: readonly SdbRecord[]):
   if (all.length < 2) return all;
   const isOfTable = (one: Invalidation): one is CatalogChange =>
     'table' in one && one.table !== undefined;
-  const isLarge = all.filter(isOfTable).length > MAX_TABLES;
+  const isLarge = all.filter(isOfTable).length > MAX_EVICTED_TABLES;
   const bounded = all.map((one) => (isLarge && isOfTable(one) ? wholeDatabase(one) : one));
   return [...new Map(bounded.map((one) => [JSON.stringify(one), one])).values()];
 }
@@ -92,6 +91,15 @@ function filledVgroup({ vgId }: { readonly vgId: number }, state: SdbState): Inv
     : [];
 }
 
+/** A child table returns like a new one, so that the undo of many leaves the caches of writers alone. */
+function undrop(record: RecordOf<'undrop'>, state: SdbState): Invalidation[] {
+  const entry = state.dbs.get(record.db)?.dropped.get(record.id);
+  const vgId = entry !== undefined && entry.stableUid !== 0 ? entry.vgIds[0] : undefined;
+  // That of a database has an empty `db`, which also evicts the users whose grants return.
+  if (vgId === undefined || state.vgroups.find(vgId) === undefined) return [wholeDatabase(record)];
+  return [...filledVgroup({ vgId }, state), lookups(record), description(record)];
+}
+
 /** `list` returns the values that a vgroup gains. Without it, its database's pages are evicted. */
 function tagValues(vgId: number, state: SdbState, list?: () => number[]): Invalidation[] {
   const db = state.vgroups.find(vgId)?.db;
@@ -136,13 +144,16 @@ const RULES: { readonly [Kind in SdbRecord['kind']]: Rule<RecordOf<Kind>> } = {
     if (record.name === '') return databaseAndGrants(record.db, state);
     return isStateTableName(record.name) ? wholeDatabase(record) : table(record);
   },
-  // That of a database has an empty `db`, which also evicts the users whose grants return.
-  undrop: wholeDatabase,
-
+  softDropChildren: ({ db, names }) => [
+    ...names.map((name) => ({ db, table: name })),
+    description({ db }),
+  ],
+  undrop,
   renameTable: ({ db, name, newName }) => [...table({ db, name }), { db, table: newName }],
   putSchema: table,
   dropStable: schema,
   setStableKeep: schema,
+  setSchemaLock: schema,
   putNormal: filledVgroup,
   putChildren: children,
   putTables: wholeDatabase,
@@ -186,6 +197,7 @@ const RULES: { readonly [Kind in SdbRecord['kind']]: Rule<RecordOf<Kind>> } = {
   setAutomaticReplica: nothing,
   setTagIndexes: nothing,
   setComment: nothing,
+  setCreator: nothing,
   setTtl: nothing,
   setTableExpiry: nothing,
   setSealed: nothing,

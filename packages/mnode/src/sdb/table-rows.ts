@@ -25,15 +25,26 @@ export function entryOf(db: DbState, name: Uint8Array, ordinal: number): TableEn
 /** Encodes the tables that `fill` adds. */
 export function encodeTableRows(fill: (add: (table: TableEntry) => void) => void): Uint8Array {
   const writer = new ByteWriter(64);
-  fill(({ name, uid, vgId, schemaUid, created }) => {
-    writer.varint(name.length);
-    writer.bytes(name);
-    writer.varint(uid);
-    writer.varint(vgId);
-    writer.varint(schemaUid);
-    writer.varint(Math.max(0, Math.floor(created)));
-  });
+  fill((table) => writeRow(writer, table));
   return writer.copy();
+}
+
+const rowWriter = new ByteWriter(256);
+
+/** Encodes one table into a shared buffer. The result is valid until the next call. */
+export function encodeTableRow(table: TableEntry): Uint8Array {
+  rowWriter.reset();
+  writeRow(rowWriter, table);
+  return rowWriter.view();
+}
+
+function writeRow(writer: ByteWriter, { name, uid, vgId, schemaUid, created }: TableEntry): void {
+  writer.varint(name.length);
+  writer.bytes(name);
+  writer.varint(uid);
+  writer.varint(vgId);
+  writer.varint(schemaUid);
+  writer.varint(Math.max(0, Math.floor(created)));
 }
 
 /** Calls `visit` with each table. Throws CorruptionError. */

@@ -1,28 +1,39 @@
 import type { Schema } from '@tdnode/common';
-import { NO_TAG_HASH, areSameTags } from '@tdnode/contracts';
+import { NO_TAG_HASH, areSameTags, type SeriesTable } from '@tdnode/contracts';
 import type { NewChild } from '../catalog/child-tables.ts';
 import { checkTableName, nameTaken } from '../catalog/tables.ts';
+import { TableBudget } from '../rights/table-limits.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { userTableCount } from '../sdb/rollups.ts';
+import type { SdbState } from '../sdb/state.ts';
 import type { Sought } from './search.ts';
+
+/** The name of a series' table, or the limit that refuses it. */
+export type PlannedTable = string | Extract<SeriesTable, { kind: 'overLimit' | 'overUserLimit' }>;
 
 /** Plans the tables of new series: one for each, however many writers want it. */
 export class NewTables {
   readonly children: NewChild[] = [];
   readonly #db: DbState;
+  readonly #budget: TableBudget;
   readonly #names = new Set<string>();
   /** By supertable and tag hash, which may collide. */
   readonly #byHash = new Map<number, NewChild[]>();
   #suffix: number;
 
-  /** `nextUid` starts the suffixes of names, because few tables can have it in theirs. */
-  constructor(db: DbState, nextUid: number) {
+  constructor(state: SdbState, db: DbState) {
     this.#db = db;
-    this.#suffix = nextUid;
+    this.#budget = new TableBudget(state);
+    // Few tables can have this number in their names.
+    this.#suffix = state.nextUid;
   }
 
-  /** Returns the name of the series' table, or undefined if a new one would exceed `maxTables`. */
-  plan({ wanted, supertable }: Sought, maxTables: number): string | undefined {
+  /** `maxTables` is the limit of the database. */
+  plan(
+    { wanted, supertable }: Sought,
+    maxTables: number,
+    creator: string | undefined,
+  ): PlannedTable {
     const { schema } = supertable;
     const isNamed = wanted.tagHash === NO_TAG_HASH;
     if (isNamed && this.#isTaken(wanted.name)) return wanted.name;
@@ -33,9 +44,11 @@ export class NewTables {
         child.supertable === supertable && areSameTags(schema.tags, child.tags, wanted.tags),
     );
     if (same !== undefined) return same.name;
-    if (userTableCount(this.#db) + this.children.length >= maxTables) return undefined;
+    if (userTableCount(this.#db) + this.children.length >= maxTables) return { kind: 'overLimit' };
+    const limit = this.#budget.take(creator);
+    if (limit !== undefined) return { kind: 'overUserLimit', maxTables: limit };
     const name = this.#freeName(wanted.name);
-    const child = { name, supertable, schema, tags: forAllTags(wanted.tags, schema) };
+    const child = { name, supertable, schema, creator, tags: forAllTags(wanted.tags, schema) };
     this.children.push(child);
     this.#names.add(name);
     if (!isNamed) this.#byHash.set(key, [...similar, child]);

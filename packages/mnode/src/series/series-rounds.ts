@@ -3,8 +3,9 @@ import { NO_TAG_HASH, keepsTags, type SeriesRequest, type SeriesTable } from '@t
 import { addChildren } from '../catalog/child-tables.ts';
 import { awaitDelivery } from '../catalog/tables.ts';
 import { noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
+import { creatorOf } from '../rights/table-limits.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
-import { NewTables } from './new-tables.ts';
+import { NewTables, type PlannedTable } from './new-tables.ts';
 import { searchVgroups, type Sought } from './search.ts';
 
 /** A round takes no further request once it has this many series, since it blocks the thread. */
@@ -16,8 +17,8 @@ interface Call {
   readonly resolve: (tables: SeriesTable[]) => void;
   readonly reject: (error: unknown) => void;
   series: readonly Sought[];
-  /** For each series that the search did not find, its table's name, unless the limit refuses it. */
-  names: readonly (string | undefined)[];
+  /** Undefined for a series that the search has found. */
+  planned: readonly (PlannedTable | undefined)[];
 }
 
 /**
@@ -37,7 +38,7 @@ export class SeriesRounds {
   /** See `MnodeService.ensureSeries`. The caller checks the rights, with `ensurePermittedSeries`. */
   ensure(request: SeriesRequest, rowsFollow: boolean): Promise<SeriesTable[]> {
     return new Promise((resolve, reject) => {
-      const call = { request, rowsFollow, resolve, reject, series: [], names: [] };
+      const call = { request, rowsFollow, resolve, reject, series: [], planned: [] };
       const waiting = this.#waiting.get(request.db);
       if (waiting === undefined) void this.#runRounds(request.db, [call]);
       else waiting.push(call);
@@ -61,7 +62,7 @@ export class SeriesRounds {
     const valid = passing(all, (call) => (call.series = this.#soughtOf(db, call.request)));
     const sought = valid.flatMap(({ series }) => series.filter(needsSearch));
     await searchVgroups(context, db, sought);
-    const plan = new NewTables(db, stateOf(context).nextUid);
+    const plan = new NewTables(stateOf(context), db);
     const planned = passing(valid, (call) => this.#plan(db, call, plan));
     const finish = (call: Call): void => call.resolve(tablesOf(db, call));
     // A request whose tables were all found neither waits for new ones, nor fails with them.
@@ -77,7 +78,10 @@ export class SeriesRounds {
     if (this.#databaseOf(call.request) !== db) throw outdated(`database ${db.name} was replaced`);
     for (const group of groups) supertableOf(db, group);
     for (const { failure } of call.series) if (failure !== undefined) throw failure;
-    call.names = call.series.map((one) => (one.uid === 0 ? plan.plan(one, maxTables) : undefined));
+    const creator = creatorOf(stateOf(this.#context), call.request.session);
+    call.planned = call.series.map((one) =>
+      one.uid === 0 ? plan.plan(one, maxTables, creator) : undefined,
+    );
   }
 
   async #create(db: DbState, calls: readonly Call[], { children }: NewTables): Promise<void> {
@@ -138,8 +142,8 @@ function needsSearch({ wanted, supertable }: Sought): boolean {
   return wanted.tagHash !== NO_TAG_HASH && supertable.tables > 0;
 }
 
-function isComplete({ names }: Call): boolean {
-  return names.every((name) => name === undefined);
+function isComplete({ planned }: Call): boolean {
+  return planned.every((table) => typeof table !== 'string');
 }
 
 /** Throws unless the writer's values and hashes are valid for the supertable as it is now. */
@@ -155,11 +159,14 @@ function supertableOf(
   return supertable;
 }
 
-function tablesOf({ tables, views, supertables }: DbState, { series, names }: Call): SeriesTable[] {
+function tablesOf(
+  { tables, views, supertables }: DbState,
+  { series, planned }: Call,
+): SeriesTable[] {
   return series.map(({ uid, vgId, supertable }, at): SeriesTable => {
     if (uid !== 0) return { kind: 'table', uid, vgId };
-    const name = names[at];
-    if (name === undefined) return { kind: 'overLimit' };
+    const name = planned[at]!;
+    if (typeof name !== 'string') return name;
     const table = tables.findText(name);
     if (table >= 0 && tables.schema(table) === supertable.ordinal)
       return { kind: 'table', uid: tables.uid(table), vgId: tables.vgId(table) };

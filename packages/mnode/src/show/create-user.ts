@@ -32,7 +32,7 @@ export function showCreateUser(
 type Printed = Exclude<Statement, { kind: 'insert' }>;
 
 function statementsOf(user: UserState): Printed[] {
-  const { name, privilege, grants, tableGrants = [], dialect, missingHistory } = user;
+  const { name, privilege, grants, tableGrants = [], dialect, missingHistory, maxTables } = user;
   const word = (content: string, quoted: boolean) =>
     ({ kind: 'word', text: content, quoted, ...noSpan }) as const;
   const password = word(writeHash(user), true);
@@ -43,6 +43,8 @@ function statementsOf(user: UserState): Printed[] {
     statements.push({ kind: 'alterUser', name, ...unchanged, enable: false, ...noSpan });
   if (missingHistory !== undefined)
     statements.push({ kind: 'alterUser', name, ...unchanged, missingHistory, ...noSpan });
+  if (maxTables !== undefined)
+    statements.push({ kind: 'alterUser', name, ...unchanged, maxTables, ...noSpan });
   if (grants === undefined) {
     const read = word('read', false);
     if (privilege === 'readable')

@@ -52,6 +52,7 @@ export async function showCreateTable(
     (table.kind === 'child' ? await childSql(context, table) : tableSql(table)) +
     (comment === undefined ? '' : ` COMMENT ${printLiteral({ form: 'string', text: comment })}`) +
     (ttl === undefined ? '' : ` TTL ${ttl.days}`) +
+    (table.isLocked === true ? ' SCHEMA_LOCK 1' : '') +
     (keep === undefined ? '' : ` KEEP ${keep}`);
   return rowsResult(
     [text('Table', 64), text('Create Table', Buffer.byteLength(sql))],

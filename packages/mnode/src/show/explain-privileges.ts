@@ -88,10 +88,14 @@ function tableRows(state: SdbState, holder: UserState, grant: TableGrant): Cell[
   ];
   const obstacle = obstacleTo(state, holder, grant);
   const view = state.dbs.get(grant.db)?.views.get(grant.table);
+  const isLocked = state.dbs.get(grant.db)?.supertables.get(grant.table)?.isLocked === true;
   return rightsOf(grant).map((right) => {
     if (obstacle !== undefined)
       return row('nothing', `grant ${right} is not in force: ${obstacle}`);
-    return row(view ? actionsOnView(view) : actionsOn(grant, right), reasonFor(holder, right));
+    return row(
+      view ? actionsOnView(view) : actionsOn(grant, right, isLocked),
+      reasonFor(holder, right),
+    );
   });
 }
 
@@ -101,7 +105,8 @@ function actionsOnView({ isInvoker }: ViewDefinition): string {
     : 'query the view';
 }
 
-function actionsOn({ condition }: TableGrant, right: Right): string {
+function actionsOn({ condition }: TableGrant, right: Right, isLocked: boolean): string {
+  if (right === 'insert' && isLocked) return 'add rows and child tables';
   if (right !== 'write') return ON_DATABASE[right];
   return condition === ''
     ? 'insert, delete, alter and drop'

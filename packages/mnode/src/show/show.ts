@@ -20,12 +20,13 @@ import { showClusterMaintenance, showClusterZones } from './outages.ts';
 import { showPrivileges } from './privileges.ts';
 import { showClusterStreams, showStreams } from './streams.ts';
 import { showTables } from './table-list.ts';
-import { showComments, showSupertables, showTtls, showVgroups } from './tables.ts';
+import { showComments, showSchemaLocks, showSupertables, showTtls, showVgroups } from './tables.ts';
 import { showInflows } from '../inflows/inflow-statements.ts';
 import { showTokens } from './tokens.ts';
 import * as cluster from './cluster.ts';
 import { explainPrivileges } from './explain-privileges.ts';
 import { showClusterSpace } from './cluster-space.ts';
+import { showUserUsage } from './user-usage.ts';
 
 type ShowHandler = (
   context: Context,
@@ -58,6 +59,7 @@ export const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   indexes: showIndexes,
   tsmas: showRollups,
   ttls: showTtls,
+  schema_locks: showSchemaLocks,
   vgroups: showVgroups,
   dropped: forUser(showDropped),
   views: showViews,
@@ -79,6 +81,7 @@ export const RESULTS: Readonly<Record<Show['what'], ShowHandler>> = {
   'users full': (context, _statement, session) => cluster.showUsers(context, session, true),
   privileges: explainPrivileges,
   'user privileges': forUser(showPrivileges),
+  'user usage': forUser(showUserUsage),
   tokens: forUser(showTokens),
   modules: cluster.showModules,
   scores: cluster.showScores,

@@ -69,6 +69,16 @@ export async function showTtls(
   return rowsResult([text('table_name', 193), int('ttl'), time('set_time')], rows);
 }
 
+/** One row per supertable that has `schema_lock 1`. */
+export function showSchemaLocks(context: Context, statement: Show, session: Session): AdminResult {
+  const db = requireShownDb(context, statement.db, session);
+  const listed = ListedTables.of(context, db, session);
+  const rows = [...db.supertables.values()]
+    .filter((supertable) => supertable.isLocked === true && listed?.hasSchema(supertable) !== false)
+    .map(({ name }) => [name, 1]);
+  return rowsResult([text('table_name', 193), int('schema_lock')], rows);
+}
+
 /** The names of the listed tables whose uids have a value, each with that value. */
 async function tablesWith<Value>(
   values: ReadonlyMap<number, Value>,

@@ -19,5 +19,6 @@ export function surplusOf(all: Iterable<Undoable>): Undoable[] {
 
 function sizeOf({ effect }: Undoable): number {
   if (effect.kind === 'rows') return effect.rows;
+  if (effect.kind === 'tables') return effect.matches;
   return effect.kind === 'tags' ? effect.tables.length : Infinity;
 }

@@ -37,6 +37,7 @@ const RUN_AS_TREES: ReadonlySet<Statement['kind']> = new Set([
   'explain',
   'delete',
   'update',
+  'dropTables',
   'insertSelect',
 ]);
 /** The statements that have effects and return rows, whose columns only running them can tell. */
@@ -161,7 +162,12 @@ class OrdinaryStatement implements PreparedStatement {
     if (kind === 'update' || kind === 'insertSelect')
       await inferFromColumns(statement, types, host);
     const bound = kind === 'explain' || kind === 'insertSelect' ? statement.select : statement;
-    if (bound.kind === 'select' || bound.kind === 'update' || bound.kind === 'delete') {
+    if (
+      bound.kind === 'select' ||
+      bound.kind === 'update' ||
+      bound.kind === 'delete' ||
+      bound.kind === 'dropTables'
+    ) {
       const shape = await host.service.describe(
         bound,
         types,
@@ -210,11 +216,10 @@ class OrdinaryStatement implements PreparedStatement {
   #run(statement: Statement, signal: StopSignal): Promise<SqlResult> {
     const { service } = this.#host;
     const context = this.#host.context(signal);
-    // The audit log must show the values of a delete or update.
-    const text =
-      statement.kind === 'delete' || statement.kind === 'update'
-        ? printed(statement)
-        : this.#parsed.text;
+    // The audit log must show the values of a delete, update or drop.
+    const text = ['delete', 'update', 'dropTables'].includes(statement.kind)
+      ? printed(statement)
+      : this.#parsed.text;
     if (RUN_AS_TREES.has(statement.kind)) return service.executeParsed(statement, text, context);
     return service.execute(Buffer.from(printed(statement)), context).catch(withoutPosition);
   }

@@ -40,6 +40,7 @@ export class WorkRegistry {
       connections: lists.flatMap(({ connections }) => connections),
       queries: lists.flatMap(({ queries }) => queries),
       accounts: this.#pool?.usage() ?? [],
+      writes: lists.flatMap(({ writes = [] }) => writes),
     };
   }
 

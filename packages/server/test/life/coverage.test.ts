@@ -15,6 +15,7 @@ const TOUR = words(`
   recreateRollup recalculate split move insertSelect update deleteRange updateTag purgeChange updateTag undo dropTable undropTable
   dropTable purgeTable restoreTable renameTable setTag flush compact compactVnodes trim alterUpdate
   check sync balance pausePipes alterRollup undropDatabase
+  createTable createTable dropTables
 `) as EventName[];
 
 /** These change no stored rows, tags or results. */

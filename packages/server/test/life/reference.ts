@@ -59,6 +59,7 @@ export type Effect =
       readonly before: string;
       readonly after: string;
     }
+  | { readonly kind: 'tables'; readonly tables: Set<Table> }
   | { readonly kind: 'column' };
 
 /** A change that stored results need not follow. `rules.ts` says what each allows. */

@@ -16,6 +16,7 @@ const LISTS_OF_DATABASE: ReadonlySet<ShowWhat> = new Set<ShowWhat>([
   'alive',
   'comments',
   'indexes',
+  'schema_locks',
   'table distributed',
   'tsmas',
   'ttls',
@@ -82,6 +83,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
       return accessesOf(statement.change, db);
     case 'delete':
     case 'update':
+    case 'dropTables':
     case 'alterTable':
       return toEach('write', statement.table);
     case 'createStable':

@@ -102,6 +102,7 @@ export type ShowWhat =
   | 'cluster zones'
   | 'comments'
   | 'ttls'
+  | 'schema_locks'
   | 'connections'
   | 'consumers'
   | 'databases'
@@ -127,6 +128,7 @@ export type ShowWhat =
   | 'tokens'
   | 'topics'
   | 'user privileges'
+  | 'user usage'
   | 'users'
   | 'users full'
   | 'variables'
@@ -178,14 +180,18 @@ export interface CreateUser extends Span {
   /** If omitted, the cluster's `newUserPrivilege` applies. */
   readonly privilege?: Word;
   readonly dialect?: UserDialect;
+  readonly maxTables?: TableLimit;
 }
+
+/** The number of tables that a user may have. */
+export type TableLimit = number | 'none';
 
 /** The dialect of a user's statements; `default` is the server's. */
 export type UserDialect = TdengineDialect | 'default';
 
 /**
- * `alter user u pass 'p'`, `… privilege read`, `… dialect 3`, `… missing_history error` or
- * `… enable 0`: exactly one of them is set.
+ * `alter user u pass 'p'`, `… privilege read`, `… dialect 3`, `… missing_history error`,
+ * `… max_tables 100` or `… enable 0`: exactly one of them is set.
  */
 export interface AlterUser extends Span {
   readonly kind: 'alterUser';
@@ -194,6 +200,7 @@ export interface AlterUser extends Span {
   readonly privilege: Word | undefined;
   readonly dialect?: UserDialect;
   readonly missingHistory?: MissingHistory;
+  readonly maxTables?: TableLimit;
   readonly enable?: boolean;
 }
 

@@ -10,6 +10,13 @@ export interface Delete extends Span {
   readonly where: Expression;
 }
 
+/** `drop tables from m where …`: the child tables whose tags meet the condition. */
+export interface DropTables extends Span {
+  readonly kind: 'dropTables';
+  readonly table: TableName;
+  readonly where: Expression;
+}
+
 /** `update t set a = …, b = … where …` */
 export interface Update extends Span {
   readonly kind: 'update';

@@ -1,6 +1,6 @@
 import type * as admin from './admin.ts';
 import type { AlertStatement } from './alert.ts';
-import type { Delete, Update } from './correction.ts';
+import type { Delete, DropTables, Update } from './correction.ts';
 import type { FeedStatement } from './feed.ts';
 import type { OperationStatement } from './operations.ts';
 import type { SelectStatement } from './query.ts';
@@ -35,6 +35,7 @@ export type Statement =
   | ExplainChange
   | admin.InsertSelect
   | Delete
+  | DropTables
   | Update;
 
 /** Statements on tables and supertables. */
@@ -97,10 +98,10 @@ export interface ExplainDrop extends Span {
   readonly drop: table.DropTable | DropView | admin.DropDatabase | admin.DropUser;
 }
 
-/** `explain delete …` or `explain update …`; not in 2.1.2. */
+/** `explain delete …`, `explain update …` or `explain drop tables …`; not in 2.1.2. */
 export interface ExplainChange extends Span {
   readonly kind: 'explainChange';
-  readonly change: Delete | Update;
+  readonly change: Delete | Update | DropTables;
 }
 
 /** `kind` of a statement. */

@@ -10,6 +10,8 @@ export interface TableOptions {
   readonly keep?: number;
   /** The days after which an idle table is dropped; 0 for never. */
   readonly ttl?: number;
+  /** Whether only a user's own `alter` may change a supertable's columns and tags. */
+  readonly schemaLock?: boolean;
   /** An empty comment is no comment. */
   readonly comment?: string;
   /** The columns for which TDengine 3 would keep block statistics. Only a hint. */

@@ -62,7 +62,7 @@ function parseAction(cursor: Cursor): ast.AlterTableAction {
     default: {
       const options = parseTableOptions(cursor);
       if (cursor.start === start)
-        cursor.fail('add, drop, modify, change, rename, set, keep, ttl or comment');
+        cursor.fail('add, drop, modify, change, rename, set, keep, ttl, schema_lock or comment');
       return { kind: 'setOptions', ...options, start, end: cursor.previousEnd };
     }
   }

@@ -1,5 +1,5 @@
-/** The grammar of `delete` and `update`. */
-import type { Assignment, Delete, Update } from '../ast/correction.ts';
+/** The grammar of `delete`, `update` and `drop tables`. */
+import type { Assignment, Delete, DropTables, Update } from '../ast/correction.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
@@ -29,6 +29,19 @@ export function parseDelete(cursor: Cursor): Delete {
   cursor.expect(Keyword.where, EXPECTED_WHERE);
   const where = parseExpression(cursor);
   return { kind: 'delete', table, where, start, end: cursor.previousEnd };
+}
+
+/** dropTables ::= 'from' tableName 'where' expression */
+export function parseDropTables(cursor: Cursor, start: number): DropTables {
+  cursor.parseSubquery = parseSubquery;
+  cursor.expect(
+    Keyword.from,
+    'from <supertable> where <condition> (or write "drop table" with names)',
+  );
+  const table = parseTableName(cursor);
+  cursor.expect(Keyword.where, 'where (write "where true" for all child tables)');
+  const where = parseExpression(cursor);
+  return { kind: 'dropTables', table, where, start, end: cursor.previousEnd };
 }
 
 /** update ::= 'update' tableName 'set' assignment (',' assignment)* 'where' expression */

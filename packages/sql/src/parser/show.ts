@@ -40,6 +40,7 @@ const unreserved = [
   'comments',
   'indexes',
   'ttls',
+  'schema_locks',
   'consumers',
   'dropped',
   'jobs',
@@ -76,7 +77,7 @@ type ShowStatement =
   | ast.ShowCreateUser;
 
 /**
- * show ::= 'show' (create | user | tags | (name '.')? ('comments' | 'tsmas' | 'ttls') | 'cluster'
+ * show ::= 'show' (create | user | tags | (name '.')? ('comments' | 'schema_locks' | 'tsmas' | 'ttls') | 'cluster'
  * ('alive' | 'balance' | 'disks' | 'dnodes' | 'maintenance' word? | 'moves' | 'space' | 'streams' | 'vnodes' | 'zones')? | 'alerts'
  * | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'pipes' | privileges | 'sources'
  * | 'statements' | 'subscriptions' | 'tokens' | 'users' 'full' | tablesOfKind | what | (name '.')?
@@ -124,7 +125,7 @@ export function parseShow(cursor: Cursor): ShowStatement {
     cursor.next();
     return parseViews(cursor, start, db);
   }
-  for (const list of ['comments', 'indexes', 'tsmas', 'ttls'] as const)
+  for (const list of ['comments', 'indexes', 'schema_locks', 'tsmas', 'ttls'] as const)
     if (cursor.optionalWord(list)) return { ...plainShow(cursor, start, list), db };
   if (traitsOf(cursor.dialect).hasRecordedCatalog && cursor.optionalWord('alive'))
     return { ...plainShow(cursor, start, 'alive'), db };
@@ -254,14 +255,15 @@ function parseShowCluster(cursor: Cursor, start: number): ast.Show {
 }
 
 /**
- * user ::= 'user' ('privileges' | 'databases') — only dialect 3.3 lists system databases, so in
- * others the latter is `show databases`
+ * user ::= 'user' ('privileges' | 'usage' | 'databases') — only dialect 3.3 lists system databases, so in
+ * others the last is `show databases`
  */
 function parseShowUser(cursor: Cursor, start: number): ast.Show {
   if (cursor.optionalKeyword('databases')) {
     const show = plainShow(cursor, start, 'databases');
     return traitsOf(cursor.dialect).hasRecordedCatalog ? { ...show, omitsSystem: true } : show;
   }
+  if (cursor.optionalWord('usage')) return plainShow(cursor, start, 'user usage');
   cursor.expectWord('privileges');
   return plainShow(cursor, start, 'user privileges');
 }

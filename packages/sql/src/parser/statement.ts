@@ -10,7 +10,7 @@ import { TokenKind } from '../lexer/token-kind.ts';
 import { parseAlterAlert, parseCreateAlert, parseDropAlert } from './alert.ts';
 import { parseAlterTable } from './alter-table.ts';
 import * as cluster from './cluster.ts';
-import { parseDelete, parseUpdate } from './correction.ts';
+import { parseDelete, parseDropTables, parseUpdate } from './correction.ts';
 import { Cursor } from './cursor.ts';
 import type { ParseOptions } from './cursor.ts';
 import * as database from './database.ts';
@@ -238,7 +238,7 @@ function parseAlter(cursor: Cursor): Statement {
   }
 }
 
-/** drop ::= 'drop' (table | stable | index | rollup | view | database | topic | consumer | stream | alert | source | pipe | user | account | dnode | vgroup | token) */
+/** drop ::= 'drop' (table | tables | stable | index | rollup | view | database | topic | consumer | stream | alert | source | pipe | user | account | dnode | vgroup | token) */
 function parseDrop(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
@@ -261,6 +261,8 @@ function parseDrop(cursor: Cursor): Statement {
   switch (kind) {
     case Keyword.table:
       return table.parseDropTable(cursor, start, false);
+    case Keyword.tables:
+      return parseDropTables(cursor, start);
     case Keyword.stable:
       return table.parseDropTable(cursor, start, true);
     case Keyword.view:
@@ -304,9 +306,11 @@ function parseExplain(cursor: Cursor): Explain | ExplainBalance | ExplainChange 
   return { kind: 'explain', analyze, select, start, end: cursor.previousEnd };
 }
 
-/** explainDrop ::= 'explain' 'drop' (table | stable | view | database | user) */
-function parseExplainDrop(cursor: Cursor, start: number): ExplainDrop {
+/** explainDrop ::= 'explain' 'drop' (table | tables | stable | view | database | user) */
+function parseExplainDrop(cursor: Cursor, start: number): ExplainDrop | ExplainChange {
   const drop = parseDrop(cursor);
+  if (drop.kind === 'dropTables')
+    return { kind: 'explainChange', change: drop, start, end: drop.end };
   if (!isExplainableDrop(drop))
     return cursor.failAt(drop.start, 'drop table, stable, view, database or user');
   return { kind: 'explainDrop', drop, start, end: cursor.previousEnd };

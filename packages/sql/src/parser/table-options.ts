@@ -5,9 +5,10 @@ import type { ContextualWord } from '../lexer/words.ts';
 import type { Cursor } from './cursor.ts';
 import { parseName, parseSigned } from './name.ts';
 import { atDuration, parseKeep } from './option-durations.ts';
+import { parseSwitch } from './token.ts';
 
 /**
- * options ::= ('keep' (signed | DURATION | STRING) | 'comment' STRING | 'ttl' signed | 'sma' '(' name (',' name)* ')')*
+ * options ::= ('keep' (signed | DURATION | STRING) | 'comment' STRING | 'ttl' signed | 'schema_lock' switch | 'sma' '(' name (',' name)* ')')*
  *
  * Only `keep` is reserved: the other words may name the next table of a `create table`.
  */
@@ -24,6 +25,8 @@ export function parseTableOptions(cursor: Cursor): TableOptions {
       options.sma = cursor.listInParens((at) => parseName(at, 'a column name'));
     } else if (optionalOption(cursor, 'ttl')) {
       options.ttl = parseSigned(cursor);
+    } else if (optionalOption(cursor, 'schema_lock')) {
+      options.schemaLock = parseSwitch(cursor);
     } else {
       return options;
     }

@@ -139,6 +139,8 @@ export function parseDropTable(
   isSupertable: boolean,
 ): ast.DropTable {
   const entries = isSupertable ? [parseDropEntry(cursor)] : cursor.list(parseDropEntry);
+  if (cursor.atKeyword('where'))
+    cursor.fail('the end of the statement (for a condition, write "drop tables from")');
   return { kind: 'dropTable', isSupertable, entries, start, end: cursor.previousEnd };
 }
 

@@ -55,6 +55,11 @@ export function parseDropToken(cursor: Cursor, start: number): ast.DropToken {
 /** enable ::= 'enable' ('0' | '1') */
 export function parseEnable(cursor: Cursor): boolean {
   cursor.expectWord('enable');
+  return parseSwitch(cursor);
+}
+
+/** switch ::= '0' | '1' */
+export function parseSwitch(cursor: Cursor): boolean {
   const text = cursor.text();
   if (cursor.kind !== TokenKind.INTEGER || (text !== '0' && text !== '1')) cursor.fail('0 or 1');
   cursor.next();

@@ -8,6 +8,8 @@ import type { Cursor } from './cursor.ts';
 import { parseLiteral, parseName, parseWord } from './name.ts';
 import { parseEnable } from './token.ts';
 
+const TABLE_LIMIT_MAX = 1_000_000_000;
+
 const ACCOUNT_OPTIONS: readonly KeywordName[] = [
   'pps',
   'tseries',
@@ -20,7 +22,7 @@ const ACCOUNT_OPTIONS: readonly KeywordName[] = [
   'state',
 ];
 
-/** createUser ::= name 'pass' word ('sysinfo' '1')? privilege? dialect? privilege? */
+/** createUser ::= name 'pass' word ('sysinfo' '1')? userOptions */
 export function parseCreateUser(cursor: Cursor, start: number): ast.CreateUser {
   const name = parseName(cursor, 'a user name');
   cursor.expectKeyword('pass');
@@ -30,15 +32,34 @@ export function parseCreateUser(cursor: Cursor, start: number): ast.CreateUser {
     if (cursor.text() !== '1') cursor.fail('1 (every user may list the cluster)');
     cursor.next();
   }
-  const before = optionalPrivilege(cursor);
-  const dialect = cursor.atWord('dialect') ? { dialect: parseDialect(cursor) } : {};
-  const options = { ...dialect, ...(before ?? optionalPrivilege(cursor)) };
+  const options = parseUserOptions(cursor);
   return { kind: 'createUser', name, password, ...options, start, end: cursor.previousEnd };
 }
 
-/** privilege ::= 'privilege' word */
-function optionalPrivilege(cursor: Cursor): { readonly privilege: Word } | undefined {
-  return cursor.optionalKeyword('privilege') ? { privilege: parsePrivilege(cursor) } : undefined;
+type UserOptions = Pick<ast.CreateUser, 'privilege' | 'dialect' | 'maxTables'>;
+
+/** userOptions ::= ('privilege' word | dialect | 'max_tables' tableLimit)* — each at most once */
+function parseUserOptions(cursor: Cursor): UserOptions {
+  const options: { -readonly [Name in keyof UserOptions]: UserOptions[Name] } = {};
+  for (;;) {
+    if (options.privilege === undefined && cursor.optionalKeyword('privilege'))
+      options.privilege = parsePrivilege(cursor);
+    else if (options.dialect === undefined && cursor.atWord('dialect'))
+      options.dialect = parseDialect(cursor);
+    else if (options.maxTables === undefined && cursor.optionalWord('max_tables'))
+      options.maxTables = parseTableLimit(cursor);
+    else return options;
+  }
+}
+
+/** tableLimit ::= INTEGER | 'none' */
+function parseTableLimit(cursor: Cursor): ast.TableLimit {
+  if (cursor.optionalKeyword('none')) return 'none';
+  const limit = Number(cursor.text());
+  if (cursor.kind !== TokenKind.INTEGER || !(limit >= 0 && limit <= TABLE_LIMIT_MAX))
+    cursor.fail(`a number of tables from 0 to ${TABLE_LIMIT_MAX}, or none`);
+  cursor.next();
+  return limit;
 }
 
 /** `none` is a keyword. */
@@ -65,19 +86,20 @@ function parseMissingHistory(cursor: Cursor): MissingHistory {
   return cursor.optionalWord('warning') ? 'warning' : cursor.fail('warning or error');
 }
 
-/** alterUser ::= name ('pass' word | 'privilege' word | dialect | 'missing_history' missingHistory | enable) */
+/** alterUser ::= name ('pass' word | 'privilege' word | dialect | 'missing_history' missingHistory | 'max_tables' tableLimit | enable) */
 export function parseAlterUser(cursor: Cursor, start: number): ast.AlterUser {
   const name = parseName(cursor, 'a user name');
   let password: ast.AlterUser['password'];
   let privilege: ast.AlterUser['privilege'];
-  let setting: Pick<ast.AlterUser, 'dialect' | 'missingHistory' | 'enable'> = {};
+  let setting: Pick<ast.AlterUser, 'dialect' | 'missingHistory' | 'maxTables' | 'enable'> = {};
   if (cursor.optionalKeyword('pass')) password = parseWord(cursor, 'a password');
   else if (cursor.optionalKeyword('privilege')) privilege = parsePrivilege(cursor);
   else if (cursor.atWord('dialect')) setting = { dialect: parseDialect(cursor) };
   else if (cursor.optionalWord('missing_history'))
     setting = { missingHistory: parseMissingHistory(cursor) };
+  else if (cursor.optionalWord('max_tables')) setting = { maxTables: parseTableLimit(cursor) };
   else if (cursor.atWord('enable')) setting = { enable: parseEnable(cursor) };
-  else cursor.fail('pass, privilege, dialect, missing_history or enable');
+  else cursor.fail('pass, privilege, dialect, missing_history, max_tables or enable');
   return {
     kind: 'alterUser',
     name,

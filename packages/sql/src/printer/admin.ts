@@ -165,11 +165,11 @@ function printUserStatement(statement: UserStatement): string {
   const name = printName(statement.name);
   switch (statement.kind) {
     case 'createUser':
-      return `create user ${name}${printPassword(statement.password)}${printPrivilege(statement)}${printDialect(statement)}`;
+      return `create user ${name}${printPassword(statement.password)}${printPrivilege(statement)}${printDialect(statement)}${printTableLimit(statement)}`;
     case 'alterUser': {
       const { password, missingHistory, enable } = statement;
       const history = missingHistory === undefined ? '' : ` missing_history ${missingHistory}`;
-      return `alter user ${name}${printPassword(password)}${printPrivilege(statement)}${printDialect(statement)}${history}${printEnable(enable)}`;
+      return `alter user ${name}${printPassword(password)}${printPrivilege(statement)}${printDialect(statement)}${printTableLimit(statement)}${history}${printEnable(enable)}`;
     }
     case 'dropUser':
       return `drop user ${name}`;
@@ -180,6 +180,10 @@ function printUserStatement(statement: UserStatement): string {
     case 'dropAccount':
       return `drop account ${name}`;
   }
+}
+
+function printTableLimit({ maxTables }: ast.CreateUser | ast.AlterUser): string {
+  return maxTables === undefined ? '' : ` max_tables ${maxTables}`;
 }
 
 function printPassword(password: Word | undefined): string {

@@ -35,6 +35,8 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     }
     case 'delete':
       return `delete from ${printTableName(statement.table)} where ${printExpression(statement.where)}`;
+    case 'dropTables':
+      return `drop tables from ${printTableName(statement.table)} where ${printExpression(statement.where)}`;
     case 'update': {
       const { table, assignments, where } = statement;
       const list = assignments.map(

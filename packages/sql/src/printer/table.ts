@@ -67,10 +67,11 @@ function printNew({ ifNotExists, table }: NewTable): string {
 }
 
 /** Each option with a leading space. */
-function printTableOptions({ keep, ttl, comment, sma }: ast.TableOptions): string {
+function printTableOptions({ keep, ttl, schemaLock, comment, sma }: ast.TableOptions): string {
   return [
     keep === undefined ? '' : ` keep ${keep}`,
     ttl === undefined ? '' : ` ttl ${ttl}`,
+    schemaLock === undefined ? '' : ` schema_lock ${Number(schemaLock)}`,
     comment === undefined ? '' : ` comment ${printLiteral({ form: 'string', text: comment })}`,
     sma === undefined ? '' : ` sma(${sma.map(printName).join(', ')})`,
   ].join('');

@@ -8,7 +8,7 @@ export async function slipOf(
   sql: string,
   settings: StatementSettings,
 ): Promise<string | undefined> {
-  if (!/^\s*(?:delete|update)\b/i.test(masked(sql).mask)) return undefined;
+  if (!/^\s*(?:delete|update|drop\s+tables)\b/i.test(masked(sql).mask)) return undefined;
   try {
     const result = await server.execute(`explain ${sql}`, settings);
     // An unread result would keep its query open.

@@ -64,12 +64,13 @@ async function readDatabase(
   const names = new Set(schemas.map((schema) => schema.name));
   const comments = await readTableOption(catalog, name, 'comment');
   const ttls = await readTableOption(catalog, name, 'ttl');
+  const locks = await readTableOption(catalog, name, 'schema_lock');
   if (scope.tables !== undefined) {
     const requested = new Set(scope.tables);
     for (const { table_name: table, stable_name: supertable } of tables)
       if (requested.has(String(table)) || requested.has(String(supertable)))
         names.add(String(table));
-    for (const values of [comments, ttls])
+    for (const values of [comments, ttls, locks])
       for (const table of values.keys()) if (!names.has(table)) values.delete(table);
   }
   return {
@@ -79,6 +80,7 @@ async function readDatabase(
     tables: schemas,
     ...(comments.size > 0 && { comments: [...comments] }),
     ...(ttls.size > 0 && { ttls: [...ttls] }),
+    ...(locks.size > 0 && { schema_locks: [...locks] }),
   };
 }
 

@@ -1,4 +1,4 @@
-/** The `comment` and `ttl` of tables. They are in the manifest, because `dbs.sql` has neither child tables nor line breaks. */
+/** The `comment`, `ttl` and `schema_lock` of tables. They are in the manifest, because `dbs.sql` has neither child tables nor line breaks. */
 import type { SqlClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { printLiteral, printName, printTableName } from '@tdnode/sql';
@@ -6,7 +6,7 @@ import type { SelectedDatabase } from '../selection.ts';
 import { clusterCatalog, type CatalogReader } from './catalog-reader.ts';
 
 /** The plural of each names its `show` statement and its list in the manifest. */
-type TableOption = 'comment' | 'ttl';
+type TableOption = 'comment' | 'ttl' | 'schema_lock';
 
 /** The values of an option in a database, by the name of the table or supertable. */
 export async function readTableOption(
@@ -41,7 +41,7 @@ export async function restoreTableOption(
     const name = names.get(dumped);
     if (name === undefined || present.has(name)) continue;
     const table = printTableName({ db, name });
-    const value = option === 'ttl' ? Number(text) : printLiteral({ form: 'string', text });
+    const value = option === 'comment' ? printLiteral({ form: 'string', text }) : Number(text);
     try {
       await client.execute(`alter table ${table} ${option} ${value}`);
     } catch (error) {

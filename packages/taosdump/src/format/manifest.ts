@@ -37,6 +37,8 @@ export interface DatabaseDef {
   /** Absent if no table has one. */
   readonly comments?: readonly (readonly [table: string, comment: string])[];
   readonly ttls?: readonly (readonly [table: string, days: string])[];
+  /** The supertables that have `schema_lock 1`. */
+  readonly schema_locks?: readonly (readonly [table: string, value: string])[];
 }
 
 /** What the user asked to dump. A dump can be resumed only with the same scope. */

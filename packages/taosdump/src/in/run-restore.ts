@@ -56,7 +56,7 @@ export async function runRestore(
   if (oldRows !== undefined) output.warn(`in one of the writes, ${oldRows}`);
   const problems = refused > 0 ? [`${refused} row(s) were refused`, ...refusals] : [];
   for (const database of selection.databases)
-    for (const option of ['comment', 'ttl'] as const)
+    for (const option of ['comment', 'ttl', 'schema_lock'] as const)
       problems.push(...(await restoreTableOption(client, database, option)));
   const isWhole =
     command.databases === undefined && !selection.hasTableList && command.renames.length === 0;

@@ -99,6 +99,8 @@ export class KnownSeries {
 
   /** A child table may have been renamed, which no vnode would notice in a write. */
   #invalidateNamedTables(): void {
+    // `clear` allocates, and this runs for each dropped table.
+    if (this.withNamedTables.size === 0) return;
     for (const number of this.withNamedTables) {
       this.supertables[number] = undefined;
       this.#uids[number] = OUTDATED;

@@ -76,7 +76,7 @@ const TABLES_PER_CALL = 5000;
 export class PointCatalog {
   /** Statements that the mnode refused, with the reason. Another request may have made the same change first. */
   readonly failedStatements = new Map<string, string>();
-  /** The number of series that the series limit has refused. */
+  /** The number of series that `smlMaxSeries` or `max_tables` has refused. */
   seriesOverLimit = 0;
   readonly isDryRun: boolean;
   readonly #createsDatabase: boolean;
@@ -193,8 +193,8 @@ export class PointCatalog {
         const table = tables[at++]!;
         const ordinal = series[nth]!.series;
         if (table.kind !== 'table') {
-          this.#refusedSeries.set(ordinal, refusalOf(table.kind, request, name, wanted.name));
-          if (table.kind === 'overLimit') this.seriesOverLimit++;
+          this.#refusedSeries.set(ordinal, refusalOf(table, request, name, wanted.name));
+          if (table.kind === 'overLimit' || table.kind === 'overUserLimit') this.seriesOverLimit++;
           return;
         }
         known.series.resolve(ordinal, table.uid, table.vgId, wanted.tagHash);

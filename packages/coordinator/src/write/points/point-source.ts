@@ -96,6 +96,8 @@ export class PointSource implements WriteSource<PointsWritten> {
       this.#check(rows, batch, meta, storedTables);
       if (batch.newSeries.size === 0 && fieldsFit(rows)) continue;
       const growth = this.#plan(rows, batch, meta);
+      // As above: the owner may just have added the column, or ended the lock.
+      if (growth.hasMetLock && !this.#hasLookedUpAll) return this.#lookUp(batch.used, batch);
       if (growth.statements.length > 0 || growth.series.length > 0)
         (growing ??= new Map()).set(rows, growth);
     }

@@ -3,6 +3,7 @@ import {
   COLUMN_NAME_MAX,
   SqlType,
   TAG_BYTES_MAX,
+  declaredType,
   isPseudoColumn,
   isStringType,
   rowBytes,
@@ -74,6 +75,7 @@ export class SchemaDraft {
    * reason.
    */
   admit(needs: readonly Need[]): string | undefined {
+    if (this.#stored.isLocked) return this.#reasonOfLock(needs[0]!);
     const size = { ...this.#size };
     const names = new Set<string>();
     const changes: ColumnShape[] = [];
@@ -121,6 +123,12 @@ export class SchemaDraft {
       tags: tags.length === 0 ? [PLACEHOLDER] : tags,
     };
     return [printNewTable(table, shape)];
+  }
+
+  #reasonOfLock({ name, role }: Need): string {
+    const column = this.find(name, role);
+    const problem = column === undefined ? 'is unknown' : `is too long for ${declaredType(column)}`;
+    return `${role} "${name}" ${problem}, and the schema of "${this.#measurement}" is locked`;
   }
 
   #freeName({ name, role }: Need, planned: ReadonlySet<string>): string {

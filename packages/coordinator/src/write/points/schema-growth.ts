@@ -8,7 +8,7 @@ import type { FieldColumn } from '../rows/field-column.ts';
 import type { PointRows } from './point-batch.ts';
 import { SchemaDraft, type Need, type SchemaRules } from './schema-draft.ts';
 import type { SeriesKey } from './series-key.ts';
-import { isPermitted, tagValuesOf } from './supertable.ts';
+import { isPermitted, tagValuesOf, type Supertable } from './supertable.ts';
 
 /** A series whose child table is to be found or created. */
 export interface NewSeries {
@@ -23,6 +23,8 @@ export interface Growth {
   readonly statements: readonly string[];
   /** The series that need child tables. Empty while there are statements to run first. */
   readonly series: readonly NewSeries[];
+  /** Whether `schema_lock` has refused a row. */
+  readonly hasMetLock: boolean;
 }
 
 /** The inputs of `planGrowth` other than the rows. */
@@ -60,6 +62,7 @@ export function planGrowth(
 ): Growth {
   const stored = rows.stored!;
   let draft: SchemaDraft | undefined;
+  let hasMetLock = false;
   const growing = rows.fields.filter(mayNeedGrowth);
   const admitted = new Map<number, NewSeries | undefined>();
   for (let row = 0; row < rows.rows; row++) {
@@ -77,8 +80,9 @@ export function planGrowth(
       continue;
     }
     draft ??= new SchemaDraft(rows.name, stored, rules);
-    const needs = fieldNeeds(growing, row, draft);
+    const needs = fieldNeeds(growing, row, draft, stored);
     if (typeof key === 'object' && tags === undefined) addTagNeeds(needs, key, draft);
+    hasMetLock ||= stored.isLocked && needs.length > 0;
     const problem =
       needs.length === 0
         ? undefined
@@ -89,7 +93,7 @@ export function planGrowth(
   const statements = draft?.statements(table) ?? [];
   const series =
     statements.length > 0 ? [] : [...admitted.values()].filter((one) => one !== undefined);
-  return { statements, series };
+  return { statements, series, hasMetLock };
 }
 
 /** A point that the mnode will refuse must not change the supertable first. */
@@ -100,10 +104,16 @@ function reasonOfGrants(
   return typeof key === 'object' && !isPermitted(key, stored!) ? forbiddenSeries(name) : undefined;
 }
 
-function fieldNeeds(fields: readonly FieldColumn[], row: number, draft: SchemaDraft): Need[] {
+function fieldNeeds(
+  fields: readonly FieldColumn[],
+  row: number,
+  draft: SchemaDraft,
+  { isLocked }: Supertable,
+): Need[] {
   const needs: Need[] = [];
   for (const field of fields) {
-    if (field.isNull(row) && !field.hasSentNull) continue;
+    // The row may not be the one that has sent a NULL, so a lock must not refuse it for that.
+    if (field.isNull(row) && (isLocked || !field.hasSentNull)) continue;
     const { name, type } = field;
     const bytes = isStringType(type) ? Math.max(1, field.lengthOf(row)) : typeWidth(type);
     if (bytes > (draft.find(name, 'field')?.bytes ?? 0))

@@ -22,6 +22,7 @@ export interface Supertable extends StoredFields {
   readonly obstacle: string | undefined;
   /** See `TableMeta`. */
   readonly permitted: Condition | undefined;
+  readonly isLocked: boolean;
 }
 
 const NO_SCHEMA: Schema = { version: 0, columns: [], tags: [] };
@@ -44,6 +45,7 @@ export function supertableOf(name: string, table: TableMeta | undefined): Supert
     tags: bySentName(tags, 'tag'),
     obstacle: obstacleOf(name, table),
     permitted: table?.permitted,
+    isLocked: table?.isLocked === true,
   };
 }
 

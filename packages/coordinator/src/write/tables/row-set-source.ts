@@ -32,7 +32,7 @@ import {
   type TableSchema,
 } from '@tdnode/sql';
 import { storedName, type CatalogCache } from '../../catalog/catalog-cache.ts';
-import type { TableLoader } from '../../catalog/table-loader.ts';
+import type { SkipTable, TableLoader } from '../../catalog/table-loader.ts';
 import { ExpectedTags } from '../expected-tags.ts';
 import type { OldRows } from '../old-rows.ts';
 import { EXPIRED, RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
@@ -78,6 +78,11 @@ interface Targets {
   readonly schemas: TableSchema[];
 }
 
+/** What must be looked up or created first, and the table of the write for each new one. */
+interface Needs extends InsertNeeds {
+  readonly origins: ReadonlyMap<ChildTable, RowSetTable<TagInput>>;
+}
+
 /** One write of row sets, which `checkRowSet` has accepted. */
 export class RowSetSource implements WriteSource<RowsWritten> {
   readonly #write: RowWrite<TagInput>;
@@ -88,6 +93,8 @@ export class RowSetSource implements WriteSource<RowsWritten> {
   readonly #ranges = new WeakMap<MeasurementRows, CopiedRange[]>();
   /** By table uid: the rows that `ignore` discards because the write itself repeats their timestamps. */
   readonly #repeats = new Map<number, number>();
+  /** The tables that cannot be created, with the reason for refusing their rows. */
+  readonly #refusedTables = new Map<RowSetTable<TagInput>, string>();
   #result: RowsWritten = { rows: 0, expired: 0, refused: 0, refusals: [] };
 
   constructor(write: RowWrite<TagInput>, environment: RowSetEnvironment) {
@@ -110,6 +117,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       const found = this.#findTables(expected);
       if (!('uids' in found)) return this.#load(found);
       const groups = this.#copy(found, memory);
+      if (this.#refusedTables.size > 0) this.#refuseRowsWithoutTable(groups.values());
       const withExpired = this.#expired?.unknown(groups.values());
       if (withExpired !== undefined) return this.#lookUpUsefulDays(withExpired);
       return expected.addTo(this.#encode(groups, found, storedTables));
@@ -140,7 +148,7 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     return this.oldRows?.addTo(result) ?? result;
   }
 
-  async #load(needs: InsertNeeds): Promise<void> {
+  async #load(needs: Needs): Promise<void> {
     const { loader } = this.#environment;
     const { children, series = [] } = needs;
     const checked = this.#write.checksNewNames === true ? [...children, ...series] : [];
@@ -151,7 +159,20 @@ export class RowSetSource implements WriteSource<RowsWritten> {
         `the name of a new table cannot be empty or have control characters: ${JSON.stringify(table.name)}`,
       );
     }
-    await loader.load(needs);
+    await loader.load(needs, this.#skipperOf(needs));
+  }
+
+  /** Only a caller that learns of each refused row can do without some tables. */
+  #skipperOf({ origins }: Needs): SkipTable | undefined {
+    const { isPartial, listsRefused = false, isImport = false } = this.#write;
+    if (!isPartial || !(listsRefused || isImport)) return undefined;
+    return (child, reason) => {
+      const table = origins.get(child)!;
+      // The result could not tell of it.
+      if (table.rows === 0) return false;
+      this.#refusedTables.set(table, reason);
+      return true;
+    };
   }
 
   #lookUpUsefulDays(schemaUids: readonly number[]): Promise<void> {
@@ -161,13 +182,14 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     );
   }
 
-  #findTables(finder: Pick<CatalogCache, 'findSeries'>): Targets | InsertNeeds {
+  #findTables(finder: Pick<CatalogCache, 'findSeries'>): Targets | Needs {
     const { cache } = this.#environment;
     const targets: Targets = { names: [], uids: [], vgIds: [], schemas: [] };
     const databases = new Set<string>();
     const tables = new Map<string, InsertNeeds['tables'][number]>();
     const children: ChildTable[] = [];
     const series: ChildTable[] = [];
+    const origins = new Map<ChildTable, RowSetTable<TagInput>>();
     for (const set of this.#write.sets) {
       const { db, supertable, isByTags = false } = set;
       const database = cache.databaseOrdinal(db);
@@ -189,16 +211,21 @@ export class RowSetSource implements WriteSource<RowsWritten> {
               `table ${table.name} exists and is not a child table of ${name}`,
             );
           this.#addTarget(targets, found, db, table.name);
-        } else if (isByTags) {
+        } else if (this.#refusedTables.has(table)) {
+          addRefusedTarget(targets, table.name, cache.schema(supertableOrdinal));
+        } else {
           const child = this.#childOf(set, table, supertableOrdinal);
-          const known = finder.findSeries(child.supertableSchema, child.tags);
-          if (known < 0) series.push(child);
-          else this.#addTarget(targets, known, db, table.name);
-        } else children.push(this.#childOf(set, table, supertableOrdinal));
+          const known = isByTags ? finder.findSeries(child.supertableSchema, child.tags) : -1;
+          if (known >= 0) this.#addTarget(targets, known, db, table.name);
+          else {
+            (isByTags ? series : children).push(child);
+            origins.set(child, table);
+          }
+        }
       }
     }
     if (databases.size + tables.size + children.length + series.length === 0) return targets;
-    return { databases: [...databases], tables: [...tables.values()], children, series };
+    return { databases: [...databases], tables: [...tables.values()], children, series, origins };
   }
 
   #childOf(set: RowSet<TagInput>, table: RowSetTable<TagInput>, ordinal: number): ChildTable {
@@ -260,6 +287,15 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       }
     }
     return groups;
+  }
+
+  #refuseRowsWithoutTable(groups: Iterable<MeasurementRows>): void {
+    const tables = this.#write.sets.flatMap((set) => set.tables);
+    for (const rows of groups)
+      for (let row = 0; row < rows.rows; row++) {
+        const reason = this.#refusedTables.get(tables[rows.series[row]!]!);
+        if (reason !== undefined) rows.refuse(row, reason);
+      }
   }
 
   #emptyRows(
@@ -335,6 +371,14 @@ export class RowSetSource implements WriteSource<RowsWritten> {
     if (rule !== 'overwrite') return { precision, update, rule };
     return { precision, update, rule, omitted: omittedValuesOf(rows, this.#ranges.get(rows)!) };
   }
+}
+
+/** None of its rows is sent, so it needs no uid and no vgroup. */
+function addRefusedTarget(targets: Targets, name: string, schema: TableSchema): void {
+  targets.names.push(name);
+  targets.uids.push(0);
+  targets.vgIds.push(0);
+  targets.schemas.push(schema);
 }
 
 function requireNoRefusal(

@@ -49,6 +49,19 @@ export const TABLES = {
     // The other events need a table.
     if (world.reference.live.length > 1) await drop(world, table);
   }),
+  dropTables: onTable(2, async (world, { site }) => {
+    const { reference } = world;
+    const tables = reference.live.filter((table) => table.site === site);
+    if (tables.length === reference.live.length) return;
+    await world.change(`drop tables from m where site = '${site}'`, {
+      kind: 'tables',
+      tables: new Set(tables),
+    });
+    for (const table of tables) {
+      table.state = 'dropped';
+      reference.mark('drop', table, spanOf(table));
+    }
+  }),
   undropTable: {
     weight: 3,
     async play(world, dice) {
@@ -56,6 +69,8 @@ export const TABLES = {
       if (table === undefined) return;
       await world.run(`undrop table ${table.name}`);
       table.state = 'live';
+      for (const change of world.reference.changes)
+        if (change.kind === 'tables') change.tables.delete(table);
       world.reference.unmark('drop', table);
       world.reference.noteWrite(spanOf(table));
     },

@@ -1,6 +1,6 @@
 /** Undoing and purging changes, in any order. */
 import { expect } from 'vitest';
-import type { Change, Reference, TableRow } from '../reference.ts';
+import { spanOf, type Change, type Reference, type TableRow } from '../reference.ts';
 import type { World } from '../world.ts';
 import type { LifeEvent } from './event.ts';
 
@@ -23,7 +23,13 @@ function onChange(
 }
 
 /** A dropped column or table must return first. The reference does not know which expired rows are removed. */
-function canUndo(change: Change, { spare, recentFrom }: Reference): boolean {
+function canUndo(change: Change, reference: Reference): boolean {
+  const { spare, recentFrom } = reference;
+  // The reference takes the newest table of a name for the one that has it.
+  if (change.kind === 'tables')
+    return [...change.tables].every(
+      (table) => table.state === 'dropped' && reference.lastNamed(table.name) === table,
+    );
   if (change.kind === 'column' || change.kind === 'tags') return true;
   if (change.named !== undefined && change.named.state !== 'live') return false;
   return spare.state !== 'dropped' && change.rows.every(({ ts }) => ts >= recentFrom);
@@ -61,6 +67,13 @@ function bringBack(reference: Reference, change: Change): boolean {
     case 'column':
       reference.spare.state = 'live';
       return true;
+    case 'tables':
+      for (const table of change.tables) {
+        table.state = 'live';
+        reference.unmark('drop', table);
+        reference.noteWrite(spanOf(table));
+      }
+      return true;
     case 'tags': {
       const { table, before, after } = change;
       if (table.state !== 'live' || table.site !== after) return false;
@@ -96,6 +109,7 @@ async function purge(world: World, change: Change): Promise<void> {
   await world.run(`purge change ${change.id}`);
   world.reference.changes.delete(change);
   if (change.kind === 'column') world.reference.spare.state = 'purged';
+  if (change.kind === 'tables') for (const table of change.tables) table.state = 'purged';
 }
 
 export const UNDOS = {

@@ -1,0 +1,138 @@
+/** `max_tables`, `show user usage`, and the rows that a writer's rights refuse. */
+import { ErrorCode, stateSupertableName, stateTableName } from '@tdnode/common';
+import { Level } from '@tdnode/contracts';
+import { expect, onTestFinished, test } from 'vitest';
+import { connect } from '../../client/src/api/connect.ts';
+import { withBackups } from '../../pipes/test/pair.ts';
+import { openService, sendMeters } from './customers.ts';
+import { Login, NO_RIGHTS, PASSWORD, createUser } from './login.ts';
+
+const TOO_MANY = ErrorCode.MND_TOO_MANY_TIMESERIES;
+const tablesOf = async (login: Login) => (await login.run('show user usage'))[0]![1];
+
+test('a limit refuses only the new tables of its user, exactly, through any dnode and token', async () => {
+  const { cluster, root, north, south } = await openService({ dnodes: 2 });
+  const [[token]] = await root.run(
+    'alter user south max_tables 5',
+    'create token gate from user south for insert',
+  );
+  const gateway = new Login(cluster.first, 'south', String(token));
+  const sending = [south, gateway, north].map((one, i) => sendMeters(one, 10, { from: 10 * i }));
+  const refusals = (await Promise.all(sending)).flat();
+  expect(refusals).toEqual(Array(15).fill(expect.stringContaining('user south may have 5')));
+  expect(await sendMeters(south, 20)).toHaveLength(15);
+  expect(await south.code("insert into s using m tags ('south', 's') values (now, 1, '')")).toBe(
+    TOO_MANY,
+  );
+  await north.run("insert into n using m tags ('north', 'n') values (now, 1, '')");
+  expect(await south.run('show user usage')).toEqual([['south', 5, 5, 4, 1, 10, 30]]);
+  expect(await root.run('show user usage')).toContainEqual(['north', 11, null, 2, 0, 11, 0]);
+  await root.run('alter user south max_tables none');
+  expect(await sendMeters(south, 20)).toEqual([]);
+});
+
+test('all databases and kinds of table count, except the states of rollups', async () => {
+  const { cluster, dnode, root } = await openService();
+  const user = await createUser(dnode, 'wide', 'all on *.*');
+  await root.run('alter user wide max_tables 2', 'create database e');
+  await user.run('create table e.n (ts timestamp, v int)');
+  const child = (name: string) => `${name} using m tags ('x', '${name}')`;
+  expect(await user.code(`create table ${child('a')} ${child('b')}`)).toBe(TOO_MANY);
+  await user.run(
+    `insert into ${child('a')} values (now - 1d, 1, '')`,
+    `create table if not exists ${child('a')}`,
+  );
+  expect(await user.code('create table n (ts timestamp, v int)')).toBe(TOO_MANY);
+  expect(await user.write('d', ['new v=1'])).toEqual([expect.stringContaining('max_tables')]);
+  expect(await root.names('show stables')).toEqual(['m']);
+  await user.run('create tsma r on m function (max(kw)) interval(1h)');
+  await cluster.advance(120_000);
+  const { mnode } = dnode.core.coordinatorOptions;
+  const [source, states] = await mnode.tables('d', ['a', stateSupertableName('r')]);
+  expect(await mnode.tables('d', [stateTableName(states!.uid, source!.uid)])).toMatchObject([
+    { kind: 'child' },
+  ]);
+  await user.run('drop database e');
+  expect(await tablesOf(user)).toBe(1);
+});
+
+test('the count follows drops, undrops, splits, restarts and restores', async () => {
+  const { root, south, restart } = await openService({ settings: withBackups() });
+  await sendMeters(south, 99);
+  await south.run("create table s using m tags ('south', 's')");
+  await root.run('alter user south max_tables 100', `alter user south pass '${PASSWORD}'`);
+  for (const [text, tables] of [
+    ["create table byroot using m tags ('south', 'x')", 100],
+    ['drop table s', 99],
+    ['undrop table s as t', 100],
+    ['split vgroup 2', 100],
+    ['drop stable m', 0],
+    ['undrop stable m', 100],
+    ["drop tables from m where meter like 'r1%'", 89],
+    ['undo last', 100],
+    ['backup cluster', 100],
+    ['drop database d', 0],
+    ['undrop database d', 100],
+    ['restore database d as e', 200],
+  ] as const) {
+    await root.run(text);
+    expect(await tablesOf(south), text).toBe(tables);
+  }
+  await root.run('drop user south', 'restore users');
+  await restart('kill');
+  await restart('stop');
+  expect(await south.run('show user usage')).toEqual([['south', 200, 100, 0, 0, 0, 0]]);
+  expect(await tablesOf(root)).toBe(2);
+  expect(await root.run('show create user south')).toContainEqual([
+    'south',
+    'alter user south max_tables 100',
+  ]);
+});
+
+test.each([1, 2])('onRefused gets the rows that have no table, with %i dnodes', async (dnodes) => {
+  const { dnode, root, north } = await openService({ dnodes });
+  await north.run("create table theirs using m tags ('north', 'x')");
+  await root.run('alter user south max_tables 2', 'create table plain (ts timestamp, v int)');
+  const db = await connect(dnode.rest, { user: 'south', password: PASSWORD, database: 'd' });
+  onTestFinished(() => db.close());
+  const refused: unknown[] = [];
+  const writer = await db.writer('m', {
+    onRefused: (_error, rows) => refused.push(...rows.map(({ kw }) => kw)),
+  });
+  const row = (kw: number, tbname: string, customer = 'south') => ({
+    tbname,
+    customer,
+    meter: 'x',
+    ts: new Date(kw),
+    kw,
+  });
+  await writer.write([row(1, 'fake', 'north'), row(2, 'a'), row(3, 'theirs'), row(4, 'plain')]);
+  await writer.write([row(5, 'b'), row(6, 'surplus')]);
+  await writer.flush();
+  await root.run("alter table a set tag customer = 'north'");
+  await writer.write([row(7, 'a'), row(8, 'b')]);
+  await writer.flush();
+  await writer.write(row(9, 'fake', 'north'));
+  await writer.close();
+  expect(refused).toEqual([1, 3, 4, 6, 7, 9]);
+  expect(await root.column('select kw from m')).toEqual([2, 5, 8]);
+  const strict = await db.writer('m');
+  await strict.write(row(1, 'fake', 'north'));
+  await expect(strict.close()).rejects.toMatchObject({ code: NO_RIGHTS });
+});
+
+test('slips', async () => {
+  const { root } = await openService();
+  for (const value of ['-1', '1.5', '10m', "'5'", '99999999999999999999', ''])
+    expect((await root.ask(`alter user south max_tables ${value}`)).error).toContain('or none');
+  expect((await root.ask('alter user root max_tables 1')).error).toContain('root cannot have');
+  const { warning } = await root.ask("create user u pass 'p' max_tables 0 privilege none");
+  expect(warning).toContain('for no limit, write: max_tables none');
+});
+
+test('a cluster that is not upgraded takes no limit', async () => {
+  const { root, south } = await openService({ level: Level.userUsage - 1, dnodes: 2 });
+  for (const text of ['alter user south max_tables 1', 'show user usage'])
+    expect((await root.ask(text)).error).toContain('needs feature level');
+  expect(await sendMeters(south, 3)).toEqual([]);
+});

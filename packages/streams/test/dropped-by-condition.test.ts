@@ -1,0 +1,25 @@
+/** Continuous queries beside `drop tables`. */
+import { expect, test } from 'vitest';
+import { hour, openSite, put, streamOf } from './stream-site.ts';
+
+test.each([3, 1100])(
+  'totals take late rows again once a drop of %i tables is undone',
+  async (length) => {
+    const site = await openSite();
+    const select = 'select _wstart as ts, sum(v) as v from s interval(1d)';
+    const tables = Array.from(
+      { length },
+      (_, i) => `t${i} using s tags (${i}) values (${hour(1)}, 1)`,
+    );
+    await site.run(
+      'create table s (ts timestamp, v int) tags (k int)',
+      `insert into ${tables.join(' ')}`,
+      streamOf(select),
+    );
+    const undo = await site.change('drop tables from s where k > 0');
+    await site.run(put('t0', [2, 10]));
+    expect(await site.rows('select v from r')).toEqual([[length]]);
+    await site.run(undo, put('t1', [3, 100]));
+    expect(await site.rows('select v from r')).toEqual([[length + 110]]);
+  },
+);
