@@ -2,13 +2,13 @@
 import { quoteName, quoteText } from './quote.ts';
 
 /**
- * Starts a job that restores `object`, which is SQL such as `database a as b`. `until` and `keep`
- * are as the user typed them, and left out if empty.
+ * Starts a job that restores `object`, which is SQL such as `database a as b`. `until`, `keep`
+ * and `grants` are as the user entered them, and left out if empty.
  */
 export function restoreSql(
   object: string,
   backupId: string,
-  { until = '', keep = '' }: Readonly<Record<string, string>>,
+  { until = '', keep = '', grants = '' }: Readonly<Record<string, string>>,
 ): string {
   const [time, days] = [until.trim(), keep.trim()];
   return [
@@ -16,6 +16,7 @@ export function restoreSql(
     time !== '' && `until ${quoteText(time)}`,
     // The server refuses a string here, and says that it expects a number of days.
     days !== '' && `keep ${/^\d+$/u.test(days) ? days : quoteText(days)}`,
+    grants !== '' && 'with grants',
     'async',
   ]
     .filter(Boolean)

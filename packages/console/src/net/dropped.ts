@@ -1,13 +1,34 @@
-/** Finds out what a drop statement has left to undo. */
-import { droppedOf, latestDrop, type Dropped } from '../model/dropped.ts';
+/** Reads what can be undone. The server filters it, because a response may be too short for the whole list. */
+import {
+  changesOf,
+  droppedOf,
+  dropsOf,
+  type Dropped,
+  type ListedChange,
+} from '../model/dropped.ts';
+import { quoteText } from '../model/quote.ts';
 import type { DataObject } from '../model/removal.ts';
 import type { Session } from './session.ts';
 import { queryRows } from './sql.ts';
 
-/** The latest drop of an object that can still be undone. */
-export async function findDropped(
+const ALL = 'select * from information_schema.ins_dropped';
+
+/** The query for the newest dropped objects, or for the newest changes. */
+export function newestSql(what: 'drops' | 'changes', limit: number): string {
+  return `${ALL} where id is ${what === 'drops' ? 'null' : 'not null'} limit ${limit}`;
+}
+
+/** The drops of an object that can still be undone, newest first. */
+export async function findDrops(
   session: Session,
   object: DataObject,
-): Promise<Dropped | undefined> {
-  return latestDrop(droppedOf(await queryRows(session, 'show dropped')), object);
+  options?: Parameters<typeof queryRows>[2],
+): Promise<Dropped[]> {
+  const rows = await queryRows(session, `${ALL} where name = ${quoteText(object.name)}`, options);
+  return dropsOf(droppedOf(rows), object);
+}
+
+/** Undefined for a user who has no right on its whole database. */
+export async function findChange(session: Session, id: number): Promise<ListedChange | undefined> {
+  return changesOf(await queryRows(session, `${ALL} where id = ${id}`))[0];
 }

@@ -25,9 +25,11 @@ export interface Field {
   /** Display names of the choices. */
   readonly labels?: Readonly<Record<string, string>>;
   readonly value?: string;
-  /** An example, or what an empty field means. */
+  /** An example, or what an empty field means. With `choices`, it is shown until the user has chosen. */
   readonly placeholder?: string;
   readonly isOptional?: boolean;
+  /** Whether the other values leave it a meaning. Default: always. */
+  readonly isShown?: (values: Readonly<Record<string, string>>) => boolean;
 }
 
 /** An operation that the user confirms in `ActionDialog`. */
@@ -71,17 +73,26 @@ interface Props {
 
 const HIDDEN = '••••••';
 
-/** Resolves with the result to show, if any. */
+/** What keeps the dialog open after its statements have run. */
+interface Performed {
+  readonly table: Table | undefined;
+  readonly warnings: readonly string[];
+}
+
+/** Resolves with undefined if there is nothing to show. */
 async function perform(
   action: Action,
   { session, dialect }: NonNullable<Action['editor']>,
   values: Readonly<Record<string, string>>,
-): Promise<Table | undefined> {
-  let result: StatementResult | undefined;
+): Promise<Performed | undefined> {
+  const results: StatementResult[] = [];
   if (action.run !== undefined) await action.run(values);
-  else for (const sql of action.sql(values)) result = await runSql(session, sql, { dialect });
+  else for (const sql of action.sql(values)) results.push(await runSql(session, sql, { dialect }));
   action.onDone?.();
-  return result?.kind === 'rows' && action.hidesResult !== true ? result.table : undefined;
+  const last = results.at(-1);
+  const table = last?.kind === 'rows' && action.hidesResult !== true ? last.table : undefined;
+  const warnings = results.flatMap(({ warning = '' }) => (warning === '' ? [] : [warning]));
+  return table === undefined && warnings.length === 0 ? undefined : { table, warnings };
 }
 
 /**
@@ -95,7 +106,7 @@ export function ActionDialog({ action, session, onClose }: Props) {
     Object.fromEntries(fields.map(({ name, value = '' }) => [name, value])),
   );
   const [errorMessage, setErrorMessage] = useState('');
-  const [result, setResult] = useState<Table | undefined>();
+  const [result, setResult] = useState<Performed | undefined>();
   const [isBusy, setIsBusy] = useState(false);
   useEffect(() => dialog.current!.showModal(), []);
   const secrets = fields.filter(({ kind, name }) => kind === 'password' && values[name] !== '');
@@ -107,9 +118,9 @@ export function ActionDialog({ action, session, onClose }: Props) {
     setIsBusy(true);
     setErrorMessage('');
     try {
-      const table = await perform(action, context, values);
-      if (table === undefined) close();
-      else setResult(table);
+      const performed = await perform(action, context, values);
+      if (performed === undefined) close();
+      else setResult(performed);
     } catch (error) {
       setErrorMessage(errorMessageOf(error));
       setIsBusy(false);
@@ -125,27 +136,40 @@ export function ActionDialog({ action, session, onClose }: Props) {
       <form onSubmit={(event) => void submit(event)}>
         <h2 id="action-title">{action.title}</h2>
         {action.help !== undefined && <p>{action.help}</p>}
-        {fields.map((field) => (
-          <FieldInput
-            key={field.name}
-            field={field}
-            value={values[field.name]!}
-            onValue={(value) => setValues({ ...values, [field.name]: value })}
-          />
-        ))}
+        {result === undefined &&
+          fields
+            .filter(({ isShown }) => isShown?.(values) !== false)
+            .map((field) => (
+              <FieldInput
+                key={field.name}
+                field={field}
+                value={values[field.name]!}
+                onValue={(value) => setValues({ ...values, [field.name]: value })}
+              />
+            ))}
         <Preview statements={action.sql(shown)} {...context} />
         {action.showTrial?.(values)}
         <p role="alert" class="trouble">
           {errorMessage}
         </p>
-        {result !== undefined && (
-          <output class="will-run">
-            {action.showResult?.(result) ?? <pre>{plainText(result)}</pre>}
-          </output>
-        )}
+        {result !== undefined && <Result action={action} {...result} />}
         <Buttons action={action} isBusy={isBusy} isDone={result !== undefined} onClose={close} />
       </form>
     </dialog>
+  );
+}
+
+function Result({ action, table, warnings }: Performed & { readonly action: Action }) {
+  const words = useWords();
+  return (
+    <output class="will-run">
+      {warnings.map((warning) => (
+        <p key={warning} class="trouble">
+          {words.doneWithWarning(warning)}
+        </p>
+      ))}
+      {table !== undefined && (action.showResult?.(table) ?? <pre>{plainText(table)}</pre>)}
+    </output>
   );
 }
 
@@ -244,7 +268,16 @@ function FieldInput({
       {choices === undefined ? (
         input
       ) : (
-        <select value={value} onChange={(event) => onValue(event.currentTarget.value)}>
+        <select
+          value={value}
+          required={field.placeholder !== undefined}
+          onChange={(event) => onValue(event.currentTarget.value)}
+        >
+          {field.placeholder !== undefined && (
+            <option value="" disabled>
+              {field.placeholder}
+            </option>
+          )}
           {choices.map((choice) => (
             <option key={choice} value={choice}>
               {field.labels?.[choice] ?? choice}

@@ -1,4 +1,6 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
+import { isUserDatabase } from '../model/cluster-state.ts';
+import { linkedSupertable, supertableLink, type SupertableName } from '../model/supertable-link.ts';
 import { usesDefaultPassword, type Session } from '../net/session.ts';
 import { useWords } from '../words/choose.ts';
 import { ActionContext, ActionDialog, type Action } from './action.tsx';
@@ -14,6 +16,7 @@ import { QueryPage } from './query/query-page.tsx';
 import { DropNotices } from './recovery/drop-notice.tsx';
 import { RecoveryPage } from './recovery/recovery-page.tsx';
 import { StreamsPage } from './streams/streams-page.tsx';
+import { SupertablePage } from './supertable/supertable-page.tsx';
 import { useCluster, type Live } from './use-cluster.ts';
 import { ZoneChoice } from './zone-choice.tsx';
 
@@ -38,16 +41,22 @@ interface Props extends LanguageChoice {
   readonly onLeave: (wasRefused: boolean) => void;
 }
 
-function pageOfHash(): Page {
-  const name = location.hash.slice(1).split('/', 1)[0];
-  return PAGES.find((page) => page === name) ?? 'cluster';
+/** What the URL fragment names. A supertable's page belongs to Query. */
+interface Route {
+  readonly page: Page;
+  readonly supertable: SupertableName | undefined;
 }
 
-/** Returns the page that the URL fragment names. */
-function usePage(): Page {
-  const [page, setPage] = useState(pageOfHash);
+function routeOfHash(): Route {
+  const name = location.hash.slice(1).split('/', 1)[0];
+  const page = PAGES.find((one) => one === name) ?? 'cluster';
+  return { page, supertable: linkedSupertable(location.hash) };
+}
+
+function useRoute(): Route {
+  const [route, setRoute] = useState(routeOfHash);
   useEffect(() => {
-    const listen = (): void => setPage(pageOfHash());
+    const listen = (): void => setRoute(routeOfHash());
     addEventListener('hashchange', listen);
     return () => removeEventListener('hashchange', listen);
   }, []);
@@ -55,18 +64,29 @@ function usePage(): Page {
   useEffect(() => {
     const part = document.getElementById(location.hash.slice(1));
     (part ?? document.body).scrollIntoView();
-  }, [page]);
-  return page;
+  }, [route]);
+  return route;
+}
+
+/** Users other than root come for their data, so they begin on Query, unless the URL names a page. */
+function useFirstPage({ state }: Live): void {
+  const privilege = state?.here['dnode']?.privilege;
+  useEffect(() => {
+    if (privilege === undefined || privilege === 'super' || location.hash !== '') return;
+    // Without any data, the Cluster page says how to get some.
+    if (Object.keys(state!.databases).some(isUserDatabase)) location.replace('#query');
+  }, [privilege]);
 }
 
 /** The layout around every page: navigation, the current user and the connection status. */
 export function Frame({ session, onSession, onLeave, ...choice }: Props) {
   const words = useWords();
-  const page = usePage();
+  const { page, supertable } = useRoute();
   const live = useCluster(session, () => onLeave(true));
+  useFirstPage(live);
   useEffect(() => {
-    document.title = `${words.pages[page]} · ${words.title}`;
-  }, [page, words]);
+    document.title = `${supertable?.name ?? words.pages[page]} · ${words.title}`;
+  }, [page, supertable, words]);
   // A running script may ask while a dialog is open. It must not replace what the user is confirming.
   const [[action], setActions] = useState<readonly Action[]>([]);
   const openAction = useCallback((next: Action) => setActions((all) => [...all, next]), []);
@@ -107,7 +127,7 @@ export function Frame({ session, onSession, onLeave, ...choice }: Props) {
           {page !== 'query' && <PasswordWarning live={live} session={session} />}
         </div>
         <DropNotices session={session}>
-          <Pages page={page} live={live} session={session} />
+          <Pages page={page} supertable={supertable} live={live} session={session} />
         </DropNotices>
         {page !== 'query' && (
           <footer class="release">
@@ -142,10 +162,10 @@ function Navigation({ page }: { readonly page: Page }) {
 
 function Pages({
   page,
+  supertable,
   live,
   session,
-}: {
-  readonly page: Page;
+}: Route & {
   readonly live: Live;
   readonly session: Session;
 }) {
@@ -154,6 +174,12 @@ function Pages({
     setSample({ db });
     location.assign('#query');
   };
+  const [request, setRequest] = useState<{ readonly sql: string } | undefined>();
+  const onRun = (sql: string): void => {
+    setRequest({ sql });
+    location.assign('#query');
+  };
+  const showsEditor = page === 'query' && supertable === undefined;
   return (
     <main tabIndex={-1}>
       {page === 'cluster' && <ClusterPage live={live} session={session} onSample={onSample} />}
@@ -163,11 +189,25 @@ function Pages({
       {page === 'balance' && <BalancePage live={live} session={session} />}
       {page === 'recovery' && <RecoveryPage live={live} session={session} />}
       {page === 'people' && <UsersPage live={live} session={session} />}
+      {supertable !== undefined && (
+        <SupertablePage
+          key={supertableLink(supertable)}
+          {...supertable}
+          session={session}
+          onRun={onRun}
+        />
+      )}
       <div hidden={page !== 'import'}>
         <ImportPage live={live} session={session} onSample={onSample} />
       </div>
-      <div hidden={page !== 'query'} class="query-shell">
-        <QueryPage live={live} session={session} isShown={page === 'query'} sample={sample} />
+      <div hidden={!showsEditor} class="query-shell">
+        <QueryPage
+          live={live}
+          session={session}
+          isShown={showsEditor}
+          request={request}
+          sample={sample}
+        />
       </div>
     </main>
   );

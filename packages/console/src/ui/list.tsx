@@ -27,6 +27,22 @@ export function mapRows<T, U>(
   return { rows: rows && convert(rows), errorMessage };
 }
 
+/** The rows that have the text in one of these columns, whatever its case. */
+export function matchingRows(
+  listing: Listing<Row>,
+  text: string,
+  columns: readonly string[],
+): Listing<Row> {
+  const wanted = text.toLowerCase();
+  const matches = (row: Row): boolean =>
+    columns.some((name) =>
+      String(row[name] ?? '')
+        .toLowerCase()
+        .includes(wanted),
+    );
+  return mapRows(listing, (rows) => rows.filter(matches));
+}
+
 /** Calls `load` on mount, when one of `inputs` changes, and every `everyMs` if given. */
 export function useListing<T>(
   load: (signal: AbortSignal) => Promise<readonly T[]>,

@@ -4,6 +4,7 @@ import { durationEn } from './duration.ts';
 import { importEn } from './import.ts';
 import { operationsEn } from './operations.ts';
 import { startEn } from './start.ts';
+import { supertableEn } from './supertable.ts';
 import { transfersEn } from './transfers.ts';
 
 function vnodes(ids: readonly number[]): string {
@@ -50,6 +51,7 @@ export const en = {
   manual: 'The manual is in the folder docs of the installation.',
   ...faultsEn,
   ...startEn,
+  ...supertableEn,
   connection: {
     waiting: 'Connecting …',
     stale: 'Out of date: the connection is lost.',
@@ -63,6 +65,7 @@ export const en = {
   close: 'Close',
   copy: 'Copy',
   copied: 'Copied',
+  doneWithWarning: (warning: string) => `Done, with a warning: ${warning}.`,
   asSql: 'This statement will run:',
   asStatements: 'These statements will run:',
   cluster: {
@@ -207,6 +210,7 @@ export const en = {
     overTime: 'Over time',
     howMuch: 'Row count',
     inMemory: 'in memory',
+    keptFor: (days: string) => `Kept for ${days} days`,
     holds: (rows: string, size: string, days: string) =>
       `${rows} rows, ${size}, kept for ${days} days`,
     change: 'Change …',
@@ -423,7 +427,7 @@ export const en = {
       `Dropped ${name}. You can undo this until ${until}.`,
     undone: (name: string) => `Restored ${name}.`,
     undoFailed: (name: string, why: string) => `Could not restore ${name}: ${why}`,
-    lookupFailed: (why: string) => `Could not check whether the drop can be undone: ${why}`,
+    lookupFailed: (why: string) => `Could not check whether this can be undone: ${why}`,
     dropped: 'Dropped objects',
     nothingDropped: 'None. Dropped databases and tables stay here until dropGrace has passed.',
     newestOnly: (count: number) => `The newest ${count}; “show dropped” lists more.`,
@@ -449,6 +453,12 @@ export const en = {
     newTable: 'Into a new table (optional)',
     newName: 'Under another name (optional)',
     rowsHelp: 'The earlier values return where nothing has been written since.',
+    wasDeleted: (count: string, table: string, until: string) =>
+      `Deleted ${counted(count, 'row')} of ${table}. You can undo this until ${until}.`,
+    wasChanged: (table: string, until: string) =>
+      `Changed ${table}. You can undo this until ${until}.`,
+    earlierData: (table: string) => `the earlier data of ${table}`,
+    needsRoot: (id: number) => `To take this back, ask root to run “undo ${id}”.`,
     undoWarning: (warning: string) => `The undo has run, with a warning: ${warning}.`,
     columnHelp: 'It returns to its place, with its values.',
     purgeHelp: 'Its earlier values are deleted permanently. This cannot be undone.',
@@ -552,7 +562,19 @@ export const en = {
     noTokens:
       'None. A token is a login for one program and can be revoked without changing the password.',
     addToken: 'Create a token',
-    tokenHelp: 'The token is shown only once.',
+    tokenHelp: 'The token is shown only once. It can never do more than its user.',
+    tokenName: 'Token name',
+    tokenMay: 'Allows',
+    limits: {
+      read: 'read only',
+      insert: 'insert only',
+      'read, insert': 'read and insert',
+      unlimited: 'all that its user may do',
+    },
+    chooseUser: 'Choose a user',
+    allDatabases: 'all databases',
+    search: 'Find a user, privilege or token',
+    noMatch: 'Nothing matches.',
     days: 'Days until it expires',
     until: 'Until',
     dropToken: 'Drop token',

@@ -60,6 +60,9 @@ export const operationsEn = {
     restoreClusterHelp:
       'Restores all databases, and the users with their passwords, grants and tokens. Existing users and the log database are kept; any other database that already exists is an error.',
     until: (zone: string) => `Up to a time in ${zone}, or “latest” (optional, needs backupWal 1)`,
+    grants: 'Grants on the original',
+    withoutGrants: 'do not copy',
+    withGrants: 'copy',
     keep: 'Raise keep to this many days, for rows that have expired since (optional)',
   },
   longList: { first: (shown: string, all: string) => `The first ${shown} of ${all}` },
@@ -201,6 +204,9 @@ export const operationsZh: typeof operationsEn = {
     restoreClusterHelp:
       '还原所有数据库，以及用户及其密码、授权和令牌。现有用户和 log 数据库保持不变；如果其他数据库已存在，则会报错。',
     until: (zone) => `还原至某一时间（${zone}）或“latest”（可选，需要 backupWal 1）`,
+    grants: '原对象上的授权',
+    withoutGrants: '不复制',
+    withGrants: '复制',
     keep: '将 keep 提高到此天数，以保留已过期的行（可选）',
   },
   longList: { first: (shown, all) => `共 ${all} 条，显示前 ${shown} 条` },

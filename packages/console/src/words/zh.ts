@@ -5,6 +5,7 @@ import type { Words } from './en.ts';
 import { importZh } from './import.ts';
 import { operationsZh } from './operations.ts';
 import { startZh } from './start.ts';
+import { supertableZh } from './supertable.ts';
 import { transfersZh } from './transfers.ts';
 
 export const zh: Words = {
@@ -42,6 +43,7 @@ export const zh: Words = {
   manual: '手册位于安装目录的 docs 文件夹中。',
   ...faultsZh,
   ...startZh,
+  ...supertableZh,
   connection: {
     waiting: '正在连接……',
     stale: '连接已断开，数据不是最新的。',
@@ -56,6 +58,7 @@ export const zh: Words = {
   copy: '复制',
   copied: '已复制',
   asStatements: '将执行以下语句：',
+  doneWithWarning: (warning) => `已完成，但有警告：${warning}`,
   asSql: '将执行以下语句：',
   cluster: {
     calm: (vnodes, dnodes) => `${dnodes} 个 dnode 上有 ${vnodes} 个 vnode`,
@@ -182,6 +185,7 @@ export const zh: Words = {
     overTime: '随时间变化',
     howMuch: '有多少',
     inMemory: '在内存中',
+    keptFor: (days) => `保留 ${days} 天`,
     holds: (rows, size, days) => `${rows} 行，${size}，保留 ${days} 天`,
     change: '更改……',
     optionsOf: (db) => `数据库 ${db}`,
@@ -382,7 +386,7 @@ export const zh: Words = {
     wasDropped: (name, until) => `已删除${name}。可在 ${until} 之前撤销。`,
     undone: (name) => `已恢复${name}。`,
     undoFailed: (name, why) => `无法恢复${name}：${why}`,
-    lookupFailed: (why) => `无法确认此删除能否撤销：${why}`,
+    lookupFailed: (why) => `无法确认此操作能否撤销：${why}`,
     dropped: '已删除的对象',
     nothingDropped: '没有。已删除的数据库和表会在这里保留到 dropGrace 结束。',
     newestOnly: (count) => `仅显示最新的 ${count} 个，“show dropped”可列出更多。`,
@@ -408,6 +412,10 @@ export const zh: Words = {
     newTable: '写入新表（可选）',
     newName: '使用其他名称（可选）',
     rowsHelp: '此后未再写入的位置将恢复为原来的值。',
+    wasDeleted: (count, table, until) => `已删除 ${table} 的 ${count} 行。可在 ${until} 之前撤销。`,
+    wasChanged: (table, until) => `已更改 ${table}。可在 ${until} 之前撤销。`,
+    earlierData: (table) => ` ${table} 原有的数据`,
+    needsRoot: (id) => `如需撤销，请让 root 执行“undo ${id}”。`,
     undoWarning: (warning) => `撤销已执行，但有警告：${warning}`,
     columnHelp: '它将连同其值恢复到原来的位置。',
     purgeHelp: '更改之前的值将永久丢失。此操作无法撤销。',
@@ -506,7 +514,19 @@ export const zh: Words = {
     token: '令牌',
     noTokens: '没有令牌。令牌是供单个程序使用的登录凭据，可单独收回，不必更改密码。',
     addToken: '创建令牌',
-    tokenHelp: '令牌内容只在此处显示一次，之后无法再查看。',
+    tokenHelp: '令牌内容只在此处显示一次，之后无法再查看。令牌的权限不会超过其用户。',
+    tokenName: '令牌名称',
+    tokenMay: '允许',
+    limits: {
+      read: '只读',
+      insert: '仅插入',
+      'read, insert': '读取和插入',
+      unlimited: '其用户的全部权限',
+    },
+    chooseUser: '请选择用户',
+    allDatabases: '所有数据库',
+    search: '查找用户、权限或令牌',
+    noMatch: '没有匹配项。',
     days: '有效天数',
     until: '有效期至',
     dropToken: '删除令牌',

@@ -17,7 +17,7 @@ function ownerText({ diskUsage }: Words, row: Row): string {
 }
 
 /** A number is a lower bound if a vgroup has not answered. */
-function amountText(row: Row, column: string, format: (value: number) => string): string {
+export function amountText(row: Row, column: string, format: (value: number) => string): string {
   if (row[column] === null) return '?';
   const text = format(Number(row[column]));
   return row['missing_vgroups'] === 0 ? text : `≥ ${text}`;

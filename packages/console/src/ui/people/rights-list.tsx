@@ -5,7 +5,8 @@ import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useOpenAction } from '../action.tsx';
-import { List, mapRows, useRows, type ListColumn } from '../list.tsx';
+import { List, mapRows, matchingRows, useRows, type ListColumn } from '../list.tsx';
+import { ALL, objectFields, objectSql, userField } from './rights-fields.ts';
 
 interface Props {
   readonly session: Session;
@@ -13,10 +14,10 @@ interface Props {
   /** Users to whom privileges can be granted. */
   readonly users: readonly string[];
   readonly dbs: readonly string[];
+  readonly search: string;
 }
 
 const EVERY_MS = 15_000;
-const ALL = '*';
 const RIGHTS = ['read', 'insert', 'write', 'all'] as const;
 
 function objectOf({ db_name: db, table_name: table, condition }: Row): string {
@@ -31,11 +32,12 @@ export function privilegeText(people: Words['people'], { privilege }: Row): stri
 }
 
 /** Lists the grants on databases and tables, with grant and revoke actions for superusers. */
-export function RightsList({ session, isRoot, users, dbs }: Props) {
+export function RightsList({ session, isRoot, users, dbs, search }: Props) {
   const { people } = useWords();
   const act = useOpenAction();
   const listing = useRows(session, 'show user privileges', EVERY_MS);
-  const shown = mapRows(listing, (rows) =>
+  const found = matchingRows(listing, search, ['user_name', 'db_name', 'table_name', 'condition']);
+  const shown = mapRows(found, (rows) =>
     rows.filter((row) => !INTERNAL_USERS.has(row['user_name'])),
   );
   const grant = (): void =>
@@ -43,7 +45,7 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
       title: people.grant,
       help: people.grantHelp,
       fields: [
-        { name: 'user', label: people.name, choices: users, value: users[0] ?? '' },
+        userField(people, users),
         {
           name: 'right',
           label: people.right,
@@ -51,17 +53,10 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
           labels: people.privileges,
           value: 'read',
         },
-        { name: 'db', label: people.database, choices: [...dbs, ALL], value: dbs[0] ?? ALL },
-        { name: 'table', label: people.table, placeholder: people.allTables, isOptional: true },
-        {
-          name: 'condition',
-          label: people.condition,
-          placeholder: "site = 'north'",
-          isOptional: true,
-        },
+        ...objectFields(people, dbs),
       ],
-      sql: ({ user = '', right = '', db = ALL, table = '', condition = '' }) => [
-        `grant ${right} on ${grantObject(db, table.trim(), condition)} to ${quoteName(user)}`,
+      sql: ({ user = '', right = '', ...object }) => [
+        `grant ${right} on ${objectSql(object)} to ${user && quoteName(user)}`,
       ],
       onDone: listing.reload,
     });
@@ -89,7 +84,12 @@ export function RightsList({ session, isRoot, users, dbs }: Props) {
     },
   ];
   return (
-    <List title={people.rights} listing={shown} columns={columns} empty="–">
+    <List
+      title={people.rights}
+      listing={shown}
+      columns={columns}
+      empty={search === '' ? '–' : people.noMatch}
+    >
       {isRoot && users.length > 0 && (
         <button type="button" onClick={grant}>
           {people.grant}

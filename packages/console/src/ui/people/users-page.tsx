@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks';
 import { quoteName, quoteText } from '../../model/quote.ts';
 import { INTERNAL_USERS } from '../../model/rights.ts';
 import type { Row } from '../../model/table.ts';
@@ -6,7 +7,8 @@ import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useOpenAction, type Action } from '../action.tsx';
-import { List, useRows, type ListColumn } from '../list.tsx';
+import { List, matchingRows, useRows, type ListColumn } from '../list.tsx';
+import { SearchField } from '../search-field.tsx';
 import type { Live } from '../use-cluster.ts';
 import { RightsList, privilegeText } from './rights-list.tsx';
 import { TokenList } from './token-list.tsx';
@@ -65,6 +67,8 @@ export function UsersPage({ live, session }: Props) {
   const { people } = words;
   const act = useOpenAction();
   const listing = useRows(session, 'show users', EVERY_MS);
+  const [search, setSearch] = useState('');
+  const dbs = Object.keys(live.state?.databases ?? {});
   const isRoot = live.state?.here['dnode']?.privilege === 'super';
   const mayChange = (name: unknown): boolean => isRoot || name === session.user;
   const tools = (row: Row): preact.JSX.Element => {
@@ -99,8 +103,16 @@ export function UsersPage({ live, session }: Props) {
   ];
   return (
     <div class="people page">
-      <h1>{words.pages.people}</h1>
-      <List title={people.users} listing={listing} columns={columns} empty="–">
+      <header class="page-head">
+        <h1>{words.pages.people}</h1>
+        <SearchField label={people.search} onText={setSearch} />
+      </header>
+      <List
+        title={people.users}
+        listing={matchingRows(listing, search, ['name'])}
+        columns={columns}
+        empty={people.noMatch}
+      >
         {isRoot && (
           <button type="button" onClick={() => act(addUser(words, listing.reload))}>
             {people.add}
@@ -111,9 +123,10 @@ export function UsersPage({ live, session }: Props) {
         session={session}
         isRoot={isRoot}
         users={names.filter((name) => name !== 'root')}
-        dbs={Object.keys(live.state?.databases ?? {})}
+        dbs={dbs}
+        search={search}
       />
-      <TokenList session={session} isRoot={isRoot} users={names} />
+      <TokenList session={session} isRoot={isRoot} users={names} dbs={dbs} search={search} />
     </div>
   );
 }

@@ -67,14 +67,19 @@ export function DatabaseSummary({ live, session, db, onRun }: Props) {
   const { query } = words;
   const act = useOpenAction();
   const bytes = totalOf(live, db, 'bytes');
+  // A user who has only some of its tables is told of no vnode, and so of no size.
+  const hasSize = Object.values(live.state?.vnodes ?? {}).some((vnode) => vnode.db === db);
+  const keep = valueOf(live, db, 'keep');
   return (
     <li class="tree-tools">
       <p class="hint">
-        {query.holds(
-          shortCount(totalOf(live, db, 'rows')),
-          bytes === 0 ? query.inMemory : bytesText(bytes),
-          valueOf(live, db, 'keep'),
-        )}
+        {hasSize
+          ? query.holds(
+              shortCount(totalOf(live, db, 'rows')),
+              bytes === 0 ? query.inMemory : bytesText(bytes),
+              keep,
+            )
+          : query.keptFor(keep)}
       </p>
       {live.state?.here['dnode']?.privilege === 'super' && (
         <button type="button" onClick={() => act(optionsForm(words, live, db))}>

@@ -31,6 +31,8 @@ interface Props {
   readonly isShown: boolean;
   /** The sample data that was loaded last. Each new object opens its queries. */
   readonly sample: { readonly db: string } | undefined;
+  /** The statement that another page has asked for last. Each new object runs it. */
+  readonly request: { readonly sql: string } | undefined;
 }
 
 const KEY = 'tdnode-sheets';
@@ -69,7 +71,7 @@ function useEditorSession(session: Session): readonly [Session, (db: string) => 
 }
 
 /** The Query page: the schema tree on the left, and editor tabs with their results. */
-export function QueryPage({ live, session, isShown, sample }: Props) {
+export function QueryPage({ live, session, isShown, sample, request }: Props) {
   const words = useWords();
   const [tabs, change] = useEditorTabs();
   const editors = useRef(new Map<number, Editor>());
@@ -88,6 +90,10 @@ export function QueryPage({ live, session, isShown, sample }: Props) {
   }, [sample]);
   const runGenerated = (sql: string): void =>
     change((before) => withGenerated(before, `${sql};\n`));
+  useEffect(() => {
+    if (request !== undefined) runGenerated(request.sql);
+  }, [request]);
+  const isOnlyDb = dbs.length === 1 && live.state?.here['dnode']?.privilege !== 'super';
   const draw = async (table: string, columns: readonly ColumnInfo[]): Promise<void> => {
     // If the table cannot be read, the chart's own query shows why.
     const [filled] = await Promise.allSettled([filledRange(session, table, range.range)]);
@@ -99,7 +105,7 @@ export function QueryPage({ live, session, isShown, sample }: Props) {
       <h1 class="for-readers">{words.pages.query}</h1>
       <CatalogContext.Provider value={watch}>
         <SchemaTree
-          openDb={sample?.db}
+          openDb={sample?.db ?? (isOnlyDb ? dbs[0] : undefined)}
           dbs={dbs}
           live={live}
           session={session}

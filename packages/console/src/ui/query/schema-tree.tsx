@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import { isUserDatabase } from '../../model/cluster-state.ts';
 import { shortCount } from '../../model/format.ts';
 import { quoteName } from '../../model/quote.ts';
+import { supertableLink } from '../../model/supertable-link.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Live } from '../use-cluster.ts';
@@ -121,8 +122,8 @@ function Columns(props: TableProps) {
 }
 
 /** Buttons for the most common queries. A view may have no time column. */
-function TableTools({ table, columns, onRun, onDraw }: DescribedProps) {
-  const { query } = useWords();
+function TableTools({ db, table, columns, onRun, onDraw }: DescribedProps) {
+  const { query, supertable } = useWords();
   const time = timeColumnOf(columns);
   const order = time === undefined ? '' : ` order by ${time} desc`;
   const ends = time === undefined ? '' : `, first(${time}), last(${time})`;
@@ -139,6 +140,9 @@ function TableTools({ table, columns, onRun, onDraw }: DescribedProps) {
       <button type="button" onClick={() => onRun(`select count(*)${ends} from ${table.sql}`)}>
         {query.howMuch}
       </button>
+      {table.kind === 'supertable' && (
+        <a href={supertableLink({ db, name: table.name })}>{supertable.link}</a>
+      )}
     </li>
   );
 }

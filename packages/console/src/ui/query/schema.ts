@@ -81,18 +81,22 @@ export async function columnsOf(
   }));
 }
 
-/** Returns the child tables whose name or string tags contain `text`. */
+/** The `where` clause for the child tables whose name or string tags contain `text`. */
+export function searchClause(columns: readonly ColumnInfo[], text: string): string {
+  const tags = columns.filter(({ isTag, type }) => isTag && /^(?:binary|nchar)/u.test(type));
+  const searched = ['tbname', ...tags.map(({ name }) => quoteName(name))];
+  const tests = searched.map((name) => `${name} like ${likeText(text)}`);
+  return text === '' ? '' : ` where ${tests.join(' or ')}`;
+}
+
+/** Returns the names of those child tables. */
 export async function childrenOf(
   { session, limit, signal }: ListRequest,
   supertable: TableInfo,
   columns: readonly ColumnInfo[],
   text: string,
 ): Promise<string[]> {
-  const tags = columns.filter(({ isTag, type }) => isTag && /^(?:binary|nchar)/u.test(type));
-  const searched = ['tbname', ...tags.map(({ name }) => quoteName(name))];
-  const tests = searched.map((name) => `${name} like ${likeText(text)}`);
-  const where = text === '' ? '' : ` where ${tests.join(' or ')}`;
-  const sql = `select tbname from ${supertable.sql}${where} limit ${limit}`;
+  const sql = `select tbname from ${supertable.sql}${searchClause(columns, text)} limit ${limit}`;
   const rows = await queryAllRows(session, sql, signal);
   return rows.map((row) => String(row['tbname']));
 }

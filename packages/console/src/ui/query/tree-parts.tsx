@@ -1,13 +1,12 @@
 /** The building blocks of the sidebar. Each renders list items. */
 import type { ComponentChildren } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { useWords } from '../../words/choose.ts';
 import type { Listing } from '../list.tsx';
+import { SearchField } from '../search-field.tsx';
 import { useCatalog } from './use-catalog.ts';
 
 const FIRST_LIMIT = 100;
-/** Typing pauses for this long before a filter applies. */
-const DEBOUNCE_MS = 250;
 
 interface LeafProps {
   readonly name: string;
@@ -107,29 +106,11 @@ export function Paged<T>({ load, empty, children }: PagedProps<T>) {
   );
 }
 
-/** A search field, which reports its text once typing pauses. */
-export function Filter({
-  label,
-  onText,
-}: {
-  readonly label: string;
-  readonly onText: (text: string) => void;
-}) {
-  const [text, setText] = useState('');
-  useEffect(() => {
-    const timer = setTimeout(() => onText(text.trim()), DEBOUNCE_MS);
-    return () => clearTimeout(timer);
-  }, [text]);
+/** A search field among the items. */
+export function Filter(props: Parameters<typeof SearchField>[0]) {
   return (
     <li>
-      <input
-        type="search"
-        class="filter"
-        aria-label={label}
-        placeholder={label}
-        value={text}
-        onInput={({ currentTarget }) => setText(currentTarget.value)}
-      />
+      <SearchField {...props} />
     </li>
   );
 }

@@ -84,10 +84,10 @@ function useRunStatement({
   const confirm = useConfirmRemoval(dialect);
   return async (session, part, sql) => {
     let outcome: Outcome = { kind: 'nothing' };
-    const send = async (text: string): Promise<boolean> => {
+    const send = async (text: string): Promise<StatementResult | undefined> => {
       outcome = (await runner.submit(session, text)) ?? { kind: 'cancelled' };
       markError(editor.current!, part, sql, outcome);
-      return outcome.kind === 'answer';
+      return outcome.kind === 'answer' ? outcome.result : undefined;
     };
     // A removal must run over the same range that was counted and confirmed.
     const fixed = withRange(sql, range, Date.now());

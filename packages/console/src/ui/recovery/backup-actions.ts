@@ -48,6 +48,11 @@ function optionFields({ words: { backups }, zone }: BackupContext): Field[] {
   ];
 }
 
+function grantsField({ words: { backups } }: BackupContext): Field {
+  const labels = { '': backups.withoutGrants, copy: backups.withGrants };
+  return { name: 'grants', label: backups.grants, choices: ['', 'copy'], labels };
+}
+
 function restoreHelp({ words: { backups }, zone }: BackupContext, backup: Row): string {
   return backups.restoreHelp(timeCell(backup['taken_time'], zone));
 }
@@ -61,6 +66,7 @@ export function restoreDatabase(context: BackupContext, backup: Row): Action {
     help: `${restoreHelp(context, backup)} ${backups.renameHelp}`,
     fields: [
       { name: 'into', label: backups.newName, value: freeName(db, context.databases) },
+      grantsField(context),
       ...optionFields(context),
     ],
     sql: (values) => [
@@ -90,6 +96,7 @@ export function restoreTable(context: BackupContext, backup: Row): Action {
       },
       { name: 'name', label: recovery.name },
       { name: 'into', label: backups.into, value: freeName(db, context.databases) },
+      grantsField(context),
       ...optionFields(context),
     ],
     sql: ({ kind, name = '', into = '', ...options }) => {

@@ -4,6 +4,7 @@ import { countText } from '../../model/format.ts';
 import { fullName, undoSql } from '../../model/removal.ts';
 import { mayWrite } from '../../model/rights.ts';
 import { timeText } from '../../model/time-text.ts';
+import { newestSql } from '../../net/dropped.ts';
 import type { Session } from '../../net/session.ts';
 import { runSql } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
@@ -17,7 +18,12 @@ const MAX_ROWS = 500;
 /** Lists the newest changes first. */
 export function ChangeList({ session }: { readonly session: Session }) {
   const { recovery, changes: words } = useWords();
-  const listing = useRows(session, 'show dropped', EVERY_MS, useDrops().changes);
+  const listing = useRows(
+    session,
+    newestSql('changes', MAX_ROWS + 1),
+    EVERY_MS,
+    useDrops().changes,
+  );
   const { rows: privileges = [] } = useRows(session, 'show user privileges', EVERY_MS);
   const all = changesOf(listing.rows ?? []);
   const countOf = ({ rows, tables = 0 }: ListedChange): string =>

@@ -1,10 +1,11 @@
-/** Asks for confirmation before the editor removes something, and offers Undo after a drop. */
+/** Asks for confirmation before the editor removes something, and offers Undo afterwards. */
 import type { SqlDialect } from '@tdnode/common';
 import { droppedOf, graceOf } from '../../model/dropped.ts';
 import { fullName, type DataObject, type Removal } from '../../model/removal.ts';
-import { findDropped } from '../../net/dropped.ts';
+import { findChange, findDrops, newestSql } from '../../net/dropped.ts';
 import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
+import type { StatementResult } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useOpenAction, type Action } from '../action.tsx';
@@ -12,13 +13,13 @@ import { useRows } from '../list.tsx';
 import { useVariables } from '../use-variables.ts';
 import { useDrops } from './drop-notice.tsx';
 
-/** Sends the statement; resolves with whether it succeeded. */
-type Send = () => Promise<boolean>;
+/** Sends the statement; resolves with undefined if it failed. */
+type Send = () => Promise<StatementResult | undefined>;
 
 /** Says whether a drop can be undone, and for how long. */
 function Grace({ session }: { readonly session: Session }) {
   const { recovery } = useWords();
-  const { rows = [] } = useRows(session, 'show dropped');
+  const { rows = [] } = useRows(session, newestSql('drops', 1));
   const ms = graceOf(droppedOf(rows), useVariables(session).variables?.get('dropGrace'));
   if (ms === undefined) return <>{recovery.graceUnknown}</>;
   return <>{ms === 0 ? recovery.noGrace : recovery.grace(ms)}</>;
@@ -80,13 +81,25 @@ export function useConfirmRemoval(
   const { report } = useDrops();
   // A drop that is final, or has nothing to drop, must not offer to undo an earlier drop of that name.
   const drop = async (session: Session, object: DataObject, send: Send): Promise<void> => {
-    const [before] = await Promise.allSettled([findDropped(session, object)]);
-    if (!(await send())) return;
+    const [before] = await Promise.allSettled([findDrops(session, object)]);
+    if ((await send()) === undefined) return;
     try {
       if (before.status === 'rejected') throw before.reason;
-      const dropped = await findDropped(session, object);
-      const isNew = dropped !== undefined && dropped.droppedAt !== before.value?.droppedAt;
-      report(isNew ? { kind: 'dropped', dropped } : undefined);
+      const [dropped] = await findDrops(session, object);
+      const isNew = dropped !== undefined && dropped.droppedAt !== before.value[0]?.droppedAt;
+      report(isNew ? { kind: 'undoable', subject: dropped } : undefined);
+    } catch (error) {
+      report({ kind: 'lookupFailed', errorMessage: errorMessageOf(error) });
+    }
+  };
+  const change = async (session: Session, send: Send): Promise<void> => {
+    const result = await send();
+    if (result === undefined) return;
+    const id = result.kind === 'affected' ? (result.changeId ?? 0) : 0;
+    if (id === 0) return report();
+    try {
+      const subject = await findChange(session, id);
+      report(subject === undefined ? { kind: 'needsRoot', id } : { kind: 'undoable', subject });
     } catch (error) {
       report({ kind: 'lookupFailed', errorMessage: errorMessageOf(error) });
     }
@@ -108,6 +121,6 @@ export function useConfirmRemoval(
     if (!isConfirmed) return;
     if (removal.kind === 'drop' && removal.objects.length === 1)
       await drop(session, removal.objects[0]!, send);
-    else if (await send()) report();
+    else await change(session, send);
   };
 }

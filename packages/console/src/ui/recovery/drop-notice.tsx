@@ -1,8 +1,9 @@
-/** The notice that follows a drop and offers to undo it. It stays until it is closed or replaced. */
+/** The notice that follows a drop or a change, and offers to undo it. It stays until it is closed or replaced. */
 import { createContext, type ComponentChildren } from 'preact';
 import { useContext, useMemo, useState } from 'preact/hooks';
-import type { Dropped } from '../../model/dropped.ts';
-import { fullName, undropSql } from '../../model/removal.ts';
+import type { Dropped, ListedChange } from '../../model/dropped.ts';
+import { countText } from '../../model/format.ts';
+import { fullName, undoSql, undropSql } from '../../model/removal.ts';
 import { timeText } from '../../model/time-text.ts';
 import { errorMessageOf } from '../../net/server-error.ts';
 import type { Session } from '../../net/session.ts';
@@ -10,10 +11,16 @@ import { runSql } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 
+type Subject = Dropped | ListedChange;
+
 /** What the notice reports. */
 export type Notice =
-  | { readonly kind: 'dropped' | 'undoing' | 'undone'; readonly dropped: Dropped }
-  | { readonly kind: 'undoFailed'; readonly dropped: Dropped; readonly errorMessage: string }
+  | { readonly kind: 'undoable' | 'undoing' | 'undone'; readonly subject: Subject }
+  | { readonly kind: 'undoFailed'; readonly subject: Subject; readonly errorMessage: string }
+  /** The undo has run, but not everything has returned. */
+  | { readonly kind: 'undoWarned'; readonly errorMessage: string }
+  /** The user has made a change, but may not undo it. */
+  | { readonly kind: 'needsRoot'; readonly id: number }
   | { readonly kind: 'lookupFailed'; readonly errorMessage: string };
 
 /** Drops, undrops, purges and other changes to the catalog made in this console. */
@@ -33,13 +40,23 @@ export function useDrops(): Drops {
   return useContext(DropsContext);
 }
 
-function textOf({ recovery }: Words, session: Session, notice: Notice): string {
+function textOf({ recovery, changes }: Words, session: Session, notice: Notice): string {
   if (notice.kind === 'lookupFailed') return recovery.lookupFailed(notice.errorMessage);
-  const { dropped } = notice;
-  const name = `${recovery.kinds[dropped.kind]} ${fullName(dropped)}`;
+  if (notice.kind === 'undoWarned') return changes.undoWarning(notice.errorMessage);
+  if (notice.kind === 'needsRoot') return changes.needsRoot(notice.id);
+  const { subject } = notice;
+  const isChange = 'id' in subject;
+  const name = isChange
+    ? changes.earlierData(fullName(subject.table))
+    : `${recovery.kinds[subject.kind]} ${fullName(subject)}`;
   if (notice.kind === 'undoFailed') return recovery.undoFailed(name, notice.errorMessage);
   if (notice.kind === 'undone') return recovery.undone(name);
-  return recovery.wasDropped(name, timeText(dropped.purgeAt, session.zone));
+  const until = timeText(subject.purgeAt, session.zone);
+  if (!isChange) return recovery.wasDropped(name, until);
+  const { kind, table, rows = 0 } = subject;
+  return kind === 'delete'
+    ? changes.wasDeleted(countText(rows), fullName(table), until)
+    : changes.wasChanged(fullName(table), until);
 }
 
 /** Shows the notice for drops that `children` report. */
@@ -59,13 +76,18 @@ export function DropNotices({
     countChange();
   };
   const drops = useMemo(() => ({ changes, countChange, report }), [changes]);
-  const undo = async (dropped: Dropped): Promise<void> => {
-    setNotice({ kind: 'undoing', dropped });
+  const undo = async (subject: Subject): Promise<void> => {
+    setNotice({ kind: 'undoing', subject });
     try {
-      await runSql(session, undropSql(dropped), { dialect: 2 });
-      report({ kind: 'undone', dropped });
+      const sql = 'id' in subject ? undoSql(subject.id, 'into') : undropSql(subject);
+      const { warning = '' } = await runSql(session, sql, { dialect: 2 });
+      report(
+        warning === ''
+          ? { kind: 'undone', subject }
+          : { kind: 'undoWarned', errorMessage: warning },
+      );
     } catch (error) {
-      setNotice({ kind: 'undoFailed', dropped, errorMessage: errorMessageOf(error) });
+      setNotice({ kind: 'undoFailed', subject, errorMessage: errorMessageOf(error) });
     }
   };
   const hasFailed = notice !== undefined && 'errorMessage' in notice;
@@ -76,12 +98,12 @@ export function DropNotices({
           <>
             <p class={hasFailed ? 'trouble' : ''}>{textOf(words, session, notice)}</p>
             {hasFailed && <a href="#recovery">{words.pages.recovery}</a>}
-            {(notice.kind === 'dropped' || notice.kind === 'undoing') && (
+            {(notice.kind === 'undoable' || notice.kind === 'undoing') && (
               <button
                 type="button"
                 class="primary"
                 disabled={notice.kind === 'undoing'}
-                onClick={() => void undo(notice.dropped)}
+                onClick={() => void undo(notice.subject)}
               >
                 {words.recovery.undo}
               </button>

@@ -4,6 +4,7 @@ import { countText } from '../../model/format.ts';
 import { fullName, purgeSql, undropSql } from '../../model/removal.ts';
 import { mayWrite } from '../../model/rights.ts';
 import { timeText } from '../../model/time-text.ts';
+import { newestSql } from '../../net/dropped.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useOpenAction } from '../action.tsx';
@@ -18,7 +19,7 @@ export function DroppedList({ session }: { readonly session: Session }) {
   const { recovery, cluster } = useWords();
   const act = useOpenAction();
   const { changes, report } = useDrops();
-  const listing = useRows(session, 'show dropped', EVERY_MS, changes);
+  const listing = useRows(session, newestSql('drops', MAX_ROWS + 1), EVERY_MS, changes);
   const { rows: privileges = [], errorMessage } = useRows(
     session,
     'show user privileges',

@@ -1,0 +1,51 @@
+/** The texts of a supertable's page, in both languages. */
+
+export const supertableEn = {
+  supertable: {
+    link: 'Details',
+    kind: (db: string) => `Supertable in ${db}`,
+    refresh: 'Refresh',
+    tables: 'Tables',
+    rows: 'Rows',
+    size: 'On disk',
+    unflushed: (rows: string) => `Rows still in memory: ${rows}`,
+    newest: 'Newest row',
+    table: 'Table',
+    noTables: 'None yet.',
+    firstOnly: (count: number) => `Only ${count} are listed; search for others.`,
+    columns: 'Columns and tags',
+    name: 'Name',
+    type: 'Type',
+    role: 'Kind',
+    roles: { column: 'column', tag: 'tag' },
+    definition: 'Definition',
+    addColumn: 'Add a column or tag',
+    addColumnHelp: 'Inserts that do not name their columns and tags will need a value for it.',
+    addTable: 'Add a table',
+  },
+};
+
+export const supertableZh: typeof supertableEn = {
+  supertable: {
+    link: '详情',
+    kind: (db) => `${db} 中的超级表`,
+    refresh: '刷新',
+    tables: '子表',
+    rows: '行数',
+    size: '磁盘占用',
+    unflushed: (rows) => `仍在内存中的行数：${rows}`,
+    newest: '最新一行',
+    table: '表',
+    noTables: '暂无。',
+    firstOnly: (count) => `仅列出 ${count} 个，其余请搜索。`,
+    columns: '列和标签',
+    name: '名称',
+    type: '类型',
+    role: '种类',
+    roles: { column: '列', tag: '标签' },
+    definition: '定义',
+    addColumn: '添加列或标签',
+    addColumnHelp: '未写明列名和标签名的插入语句，之后需要为它提供值。',
+    addTable: '添加子表',
+  },
+};
