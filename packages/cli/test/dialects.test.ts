@@ -35,6 +35,11 @@ test('the shell has a flag and a command; its importer and dump files stay in di
   expect(bad.err).toContain("'4' is not an SQL dialect");
 });
 
+test('set dialect without a value shows the one in use', async () => {
+  const { out } = await tool('taos', '-s', 'set dialect; set dialect 3.3; set dialect');
+  expect(out.match(/^SQL dialect.*/gm)).toEqual(['SQL dialect: 3', 'SQL dialect: 3.3']);
+});
+
 test('taosdemo is not affected by sqlDialect', async () => {
   for (const via of ['taosc', 'rest']) {
     await tool('taosdemo', '-y', '-d', via, '-I', via, '-t', '2', '-n', '5', '-T', '1');

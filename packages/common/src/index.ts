@@ -173,6 +173,7 @@ export {
 } from './errors/missing-history.ts';
 export {
   CHANGE_HEADER,
+  DIALECT_HEADER,
   WARNING_HEADER,
   joinWarnings,
   warningHeaderOf,
@@ -194,6 +195,8 @@ export {
   parseTimestampBytes,
   wasLocalIso,
 } from './time/timestamp-literal.ts';
+export { WITHOUT_SECONDS, ticksOfText } from './time/time-of-text.ts';
+export { otherDialects, withDialectHint, checkedInDialect } from './errors/dialect-hint.ts';
 export { scanIsoTime, type IsoSpelling, type IsoTime } from './time/iso-time.ts';
 export {
   NS_TIME_MAX,
@@ -207,7 +210,13 @@ export {
   timeArithmetic,
 } from './time/stored-time.ts';
 export type { TimeArithmetic } from './time/stored-time.ts';
-export { addMonths, durationTicks, isCalendarUnit, ticksPerSecond } from './time/duration.ts';
+export {
+  addMonths,
+  addMonthsExactly,
+  durationTicks,
+  isCalendarUnit,
+  ticksPerSecond,
+} from './time/duration.ts';
 export type { DurationUnit } from './time/duration.ts';
 export {
   MS_PER_DAY,

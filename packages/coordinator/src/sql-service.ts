@@ -34,6 +34,8 @@ export interface RequestContext {
   readonly timezone?: string | undefined;
   /** If undefined, the user's dialect applies, or else the server's. Generated SQL must set it. */
   readonly dialect: SqlDialect | undefined;
+  /** The client wrote another language, so an error does not suggest a dialect. */
+  readonly isTranslated?: boolean;
   /** If undefined, the user's. */
   readonly missingHistory?: MissingHistory | undefined;
   /** Aborted when the client disconnects, which cancels a running query. */

@@ -581,11 +581,13 @@ describe('a grant', () => {
     );
     await local.run(
       "insert into a using m tags ('north') values (now, 1) b using m tags ('south') values (now, 2)",
+      'create view own sql security invoker as select v from m',
     );
-    const user = await createUser(single, 'u', `read on ${NORTH}`);
+    const user = await createUser(single, 'u', `read on ${NORTH}`, 'read on d.own');
     await single.stop();
     await single.start();
     await until(async () => expect(await valuesFor(user)).toEqual([1]));
+    expect(await valuesFor(user, 'own')).toEqual([1]);
   });
 
   test.each([

@@ -23,7 +23,11 @@ export async function* runSelect(
   const time = select.items.find(({ expression }) => isTime(expression))?.alias ?? 'time';
   const columns = [time, ...resolved.columns.map(({ name }) => name)];
   const tags = resolved.groupTags.map(shownName);
-  const sqlContext = contextWith(context, { dialect: 3, timezone: zone?.name ?? 'UTC' });
+  const sqlContext = contextWith(context, {
+    dialect: 3,
+    isTranslated: true,
+    timezone: zone?.name ?? 'UTC',
+  });
   let warning: string | undefined;
   for (const name of select.isDescending ? names.reverse() : names) {
     const compiled = compileSelect(resolved, name, { nowMs, zone }, session.patterns);

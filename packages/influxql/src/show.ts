@@ -198,7 +198,7 @@ async function tagRows(
   const rowsOfTags = statement.what === 'series' ? 'tags' : 'distinct';
   const result = await session.data.query(
     `select ${rowsOfTags} ${selected} from ${printTableName(table)}${whereClause([condition])}`,
-    contextWith(session.context, { dialect: 3 }),
+    contextWith(session.context, { dialect: 3, isTranslated: true }),
   );
   const rows: (string | undefined)[][] = [];
   for await (const { rows: count, columns } of result.batches) {

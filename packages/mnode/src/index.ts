@@ -98,5 +98,5 @@ export { restoredTransfer } from './transfers/source-sessions.ts';
 export { keptColumnChanges } from './sdb/kept-columns.ts';
 export { grantRecords } from './catalog/grants.ts';
 export { conditionOfGrant } from './rights/grant-conditions.ts';
-export { objectNamed, objectOfGrant } from './sdb/table-grants.ts';
+export { coversSameRows, objectNamed, objectOfGrant } from './sdb/table-grants.ts';
 export type { SdbState } from './sdb/state.ts';

@@ -162,7 +162,7 @@ test('a limited token is checked when it is created, and at each request', async
     expect(await outcome(create('b', rest))).toContain(expected);
   await sql('alter token a enable 1');
   await restart();
-  expect((await sql('show tokens'))[0].at(-1)).toBe("into d prefix 'north_'");
+  expect((await sql('show tokens'))[0][5]).toBe("into d prefix 'north_'");
   await sender(1, 'north_').admit('change', token);
   expect(await outcome(sender(2, 'south_').admit(undefined, token))).toContain(
     "not into d prefix 'south_'",

@@ -137,6 +137,7 @@ ${releaseName}. Type help for the shell's commands.
         const { failed } = await checkTables(session.server, this.#screen, threads);
         return failed === 0 ? 0 : 1;
       }
+      if (isInteractive) await session.showDialect();
       if (isInteractive && this.#given.user === ROOT_USER && this.#password === DEFAULT_PASSWORD)
         await this.#screen.write(DEFAULT_PASSWORD_NOTICE);
       if (isInteractive) return await prompt(session, { screen: this.#screen, stopScript: stop });

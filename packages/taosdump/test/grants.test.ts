@@ -1,6 +1,7 @@
 /** Dumps by and of users who have grants on tables. */
 import { sql } from '@tdnode/testkit';
 import { beforeEach, expect, test } from 'vitest';
+import { Login } from '../../coordinator/test/login.ts';
 import { startTool } from './tool.ts';
 
 const { dnode, run, dump, read } = await startTool();
@@ -39,4 +40,15 @@ test('a restored user has the same grants', async () => {
   await run('drop database d', 'drop user north');
   expect((await read(folder)).problems).toEqual([]);
   expect(await privileges()).toEqual(before);
+});
+
+test("a restored view still has its reader's rights", async () => {
+  await run(
+    'create view d.own sql security invoker as select v from d.m',
+    'grant read on d.own to north',
+  );
+  const folder = await dump('-A');
+  await run('drop database d', 'drop user north');
+  expect((await read(folder)).problems).toEqual([]);
+  expect(await new Login(dnode, 'north', 'x').column('select v from own')).toEqual([1]);
 });

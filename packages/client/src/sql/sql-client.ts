@@ -1,12 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { decode, encode } from '@tdnode/codec';
 import {
+  DIALECT_HEADER,
   ErrorCode,
   MISSING_HISTORY_HEADER,
   TaosError,
-  type MissingHistory,
+  dialectNamed,
   sleep,
   waitAtMost,
+  type MissingHistory,
   type SqlDialect,
 } from '@tdnode/common';
 import {
@@ -147,6 +149,8 @@ export class SqlClient {
   readonly #takingOnlyText = new Set<string>();
   #db: string | undefined;
   #timezone: string | undefined;
+  /** As of the last hello. */
+  #defaultDialect: SqlDialect | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
 
   constructor(options: SqlClientOptions) {
@@ -181,6 +185,12 @@ export class SqlClient {
       this.#greet().catch(() => undefined); // the next statement reports the failure
     }, HELLO_MS).unref();
     return welcome;
+  }
+
+  /** Asks for the dialect of statements that choose none. Undefined if the dnode is too old to tell. */
+  async defaultDialect(): Promise<SqlDialect | undefined> {
+    await this.#greet();
+    return this.#defaultDialect;
   }
 
   /**
@@ -379,6 +389,7 @@ export class SqlClient {
       body: encode(sqlHello, { connection: this.#connection, isLeaving }),
       timeoutMs: HELLO_TIMEOUT_MS,
     });
+    this.#defaultDialect = dialectNamed(String(reply.headers[DIALECT_HEADER]));
     return decode(sqlWelcome, await bytesOf(reply));
   }
 }

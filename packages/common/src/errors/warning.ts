@@ -24,3 +24,6 @@ export function withWarnings<Result extends object>(
 
 /** The HTTP response header with the id under which a `delete` or `update` can be undone. */
 export const CHANGE_HEADER = 'x-taos-change';
+
+/** The HTTP response header with the dialect of the user's requests that choose none. */
+export const DIALECT_HEADER = 'x-taos-dialect';

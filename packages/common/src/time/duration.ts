@@ -75,3 +75,15 @@ export function addMonths(
   const moved = localToUtcMs(zone, day * MS_PER_DAY + (local - days * MS_PER_DAY));
   return moved * perMs + (ticks - ms * perMs);
 }
+
+/** Like `addMonths`, also for ticks that a double cannot hold. */
+export function addMonthsExactly(
+  ticks: number | bigint,
+  months: number,
+  precision: Precision,
+  zone: TimeZone,
+): number | bigint {
+  if (typeof ticks === 'number') return addMonths(ticks, months, precision, zone);
+  const perMs = BigInt(ticksPerSecond(precision) / 1000);
+  return BigInt(addMonths(Number(ticks / perMs), months, 'ms', zone)) * perMs + (ticks % perMs);
+}

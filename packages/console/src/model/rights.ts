@@ -27,3 +27,9 @@ export function mayWrite(
       (row['db_name'] === 'all' || row['db_name'] === db),
   );
 }
+
+/** Whether `user` has grants, and all of them are on supertables, tables or views. */
+export function hasOnlyTables(privileges: readonly Row[], user: string): boolean {
+  const own = privileges.filter((row) => row['user_name'] === user);
+  return own.length > 0 && own.every((row) => Boolean(row['table_name']));
+}

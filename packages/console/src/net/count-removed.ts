@@ -1,8 +1,8 @@
 /** Counts what a statement would remove, without changing anything. */
 import { ErrorCode } from '@tdnode/common';
-import { droppedOf, dropsOf } from '../model/dropped.ts';
 import { quoteName } from '../model/quote.ts';
 import { quotedName, type DataObject, type Removal } from '../model/removal.ts';
+import { DROPPED_TABLES_SQL, findDrops } from './dropped.ts';
 import { ServerError } from './server-error.ts';
 import type { Session } from './session.ts';
 import { queryRows, runSql, type RunOptions } from './sql.ts';
@@ -100,8 +100,9 @@ export async function countRemoved(
       return whole(await countOf(session, sql, { ...options, dialect: 2 }));
     }
     case 'purge': {
-      const all = droppedOf(await queryRows(session, 'show dropped', options));
-      const purged = removal.object === undefined ? all : dropsOf(all, removal.object);
+      if (removal.object === undefined)
+        return whole(await countOf(session, DROPPED_TABLES_SQL, { ...options, dialect: 2 }));
+      const purged = await findDrops(session, removal.object, options);
       return whole(purged.reduce((sum, { tables }) => sum + tables, 0));
     }
     case 'dropView':

@@ -147,7 +147,7 @@ export function ActionDialog({ action, session, onClose }: Props) {
                 onValue={(value) => setValues({ ...values, [field.name]: value })}
               />
             ))}
-        <Preview statements={action.sql(shown)} {...context} />
+        {result === undefined && <Preview statements={action.sql(shown)} {...context} />}
         {action.showTrial?.(values)}
         <p role="alert" class="trouble">
           {errorMessage}

@@ -1,4 +1,4 @@
-import { mayWrite } from '../model/rights.ts';
+import { hasOnlyTables, mayWrite } from '../model/rights.ts';
 import type { Row } from '../model/table.ts';
 import type { Session } from '../net/session.ts';
 import { useRows } from './list.tsx';
@@ -22,4 +22,10 @@ export function useMayManageDatabases(session: Session): boolean | undefined {
   const { rows, errorMessage } = useRows(session, 'show user privileges');
   if (errorMessage !== '') return true;
   return rows && mayWrite(rows, session.user, undefined);
+}
+
+/** Whether the user is known to have no right on any whole database. Such a user sees no vnode, and can undo nothing. */
+export function useHasOnlyTables(session: Session): boolean {
+  const { rows = [] } = useRows(session, 'show user privileges');
+  return hasOnlyTables(rows, session.user);
 }

@@ -9,7 +9,7 @@ export const supertableEn = {
     rows: 'Rows',
     size: 'On disk',
     unflushed: (rows: string) => `Rows still in memory: ${rows}`,
-    newest: 'Newest row',
+    newest: 'Latest row',
     table: 'Table',
     noTables: 'None yet.',
     firstOnly: (count: number) => `Only ${count} are listed; search for others.`,

@@ -3,10 +3,11 @@ import {
   LONG_STATEMENT_BYTES,
   SHORT_STATEMENT_ITERATIONS,
   TaosError,
-  yieldToEventLoop,
   syntaxError,
   threadWatch,
   traitsOf,
+  yieldToEventLoop,
+  type SqlDialect,
 } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import {
@@ -19,6 +20,7 @@ import {
 } from '@tdnode/sql';
 import type { Subscription, SubscriptionSource } from '../feed/feed-types.ts';
 import { openSubscription, type SubscriptionStart } from '../feed/subscription.ts';
+import { withAcceptingDialect } from './dialect-trial.ts';
 import { inClientLayout } from './result-layouts.ts';
 import { withVarchar } from './varchar-definitions.ts';
 import { ObservedStatement, codeOf } from '../sessions/observe.ts';
@@ -113,19 +115,22 @@ export class StatementRunner {
   ): Promise<SqlResult> {
     const { sessions, writes, work } = this.#parts;
     threadWatch.begin(sql, observed.startedAt);
+    let dialect: SqlDialect | undefined;
     try {
       this.#checkLength(sql);
       if (context.connection !== undefined) work.recordActivity(clientOf(context));
       const { mnode } = this.#options;
       const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
-      const session = sessions.open(context, context.dialect ?? sessions.dialectOfUser(user));
+      dialect = context.dialect ?? sessions.dialectOfUser(user);
+      const session = sessions.open(context, dialect);
       const result = await writes.insert(sql, session, user);
       work.writes.add(context.user, result.rows, 0);
       return observed.reportResult(result);
     } catch (error) {
       work.writes.addFailure(context.user);
       observed.report(codeOf(error), 0);
-      throw error;
+      if (dialect === undefined) throw error;
+      throw await withAcceptingDialect(error, { sql, context }, dialect, this.#parts);
     }
   }
 
@@ -139,6 +144,7 @@ export class StatementRunner {
     const { sessions, queries } = this.#parts;
     const isLarge = sql.length >= LONG_STATEMENT_BYTES;
     let context = request;
+    let dialect: SqlDialect | undefined;
     try {
       this.#checkLength(sql);
       if (isLarge && parsed === undefined) {
@@ -146,8 +152,7 @@ export class StatementRunner {
         await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
       }
       const user = mnode.peekUser?.(context.user);
-      const dialect =
-        context.dialect ?? sessions.dialectOfUser(user ?? (await mnode.user(context.user)));
+      dialect = context.dialect ?? sessions.dialectOfUser(user ?? (await mnode.user(context.user)));
       const session = sessions.open(context, dialect);
       const text = decoder.decode(sql);
       threadWatch.begin(text, clock.monotonic());
@@ -165,7 +170,8 @@ export class StatementRunner {
       return observed.reportResult(hasDialect ? result : { ...result, dialect });
     } catch (error) {
       observed.report(codeOf(error), 0);
-      throw error;
+      if (dialect === undefined || parsed !== undefined) throw error;
+      throw await withAcceptingDialect(error, { sql, context, bindings }, dialect, this.#parts);
     } finally {
       context.parsing?.close();
     }

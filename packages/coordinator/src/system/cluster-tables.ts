@@ -38,6 +38,21 @@ export const clusterTables: Readonly<Record<string, SystemTable>> = {
     columns: [text('id', 40), text('name', 40, 'id'), time('create_time')],
     pages: (scan) => shown(scan, 'show cluster'),
   },
+  ins_dropped: {
+    columns: [
+      text('kind', 8),
+      text('db_name', DB_NAME_BYTES),
+      text('name', TABLE_NAME_BYTES),
+      int('tables'),
+      time('dropped_time'),
+      time('purge_time'),
+      bigint('id'),
+      text('user', USER_BYTES),
+      bigint('rows'),
+      text('sql', 4000),
+    ],
+    pages: (scan) => shown(scan, 'show dropped'),
+  },
   ins_dnodes: {
     columns: [
       int('id'),

@@ -53,6 +53,11 @@ export class Inserter {
     const source = new InsertSource(environment, this.#parser, sql, session, mayWrite);
     return runWrite(source, environment.vnodes, environment.clock);
   }
+
+  /** Throws TaosError if the statement is invalid, as far as the cached tables tell. It creates and stores nothing. */
+  check(sql: Uint8Array, session: InsertSession, mayWrite: InsertContext['mayWrite']): void {
+    new InsertSource(this.#environment, this.#parser, sql, session, mayWrite).parse();
+  }
 }
 
 class InsertSource implements WriteSource<Inserted> {
@@ -97,9 +102,14 @@ class InsertSource implements WriteSource<Inserted> {
     return this.#loader.load(result.needs);
   }
 
+  /** Parses the whole statement, and discards its rows. */
+  parse(): void {
+    this.#parser.parse(this.#sql, this.#context());
+  }
+
   recover(error: TaosError): boolean {
     if (!isStale(error)) return false;
-    this.#environment.cache.withEviction(() => this.#parser.parse(this.#sql, this.#context()));
+    this.#environment.cache.withEviction(() => this.parse());
     return true;
   }
 

@@ -107,6 +107,13 @@ export class Writes {
     return inserter.execute(sql, session, writeCheckOf(user, { right, isPerTable: isOfOneUser }));
   }
 
+  /** Like `insert`, but only parses it; see `Inserter.check`. */
+  checkInsert(sql: Uint8Array, session: InsertSession, user: UserMeta): void {
+    const right = rightToInsert(ruleOfInsert(sql));
+    const { inserter, isOfOneUser } = this.writersFor(user, right);
+    inserter.check(sql, session, writeCheckOf(user, { right, isPerTable: isOfOneUser }));
+  }
+
   async writePoints(
     db: string,
     read: ReadPoints,

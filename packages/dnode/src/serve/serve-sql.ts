@@ -2,11 +2,13 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 import { decode, encode, type TypeOf } from '@tdnode/codec';
 import {
   CHANGE_HEADER,
+  DIALECT_HEADER,
   DISCARDED_HEADER,
   ErrorCode,
   MISSING_HISTORY_HEADER,
   TaosError,
   WARNING_HEADER,
+  dialectName,
   encodeBatch,
   parseMissingHistory,
   warningHeaderOf,
@@ -80,6 +82,8 @@ export interface SqlBackend extends Intake {
   ): Promise<RowsWritten>;
   /** Throws TaosError on a wrong password. */
   authenticate(user: string, password: string, client: LoginClient): Promise<unknown>;
+  /** The user's dialect, or else the server's. */
+  dialectOf(request: { readonly user: string; readonly dialect: undefined }): Promise<SqlDialect>;
   /** Lists the caller in `show connections`. */
   greet(caller: SqlCaller): SqlWelcome;
   /** Called when the caller closes its connection. */
@@ -281,7 +285,12 @@ async function serveHello({ request, response, service, logIn, withBody }: SqlCa
   const welcome = service.greet(caller);
   if (isLeaving) service.leave(caller);
   const answer = encode(sqlWelcome, welcome);
-  response.writeHead(200, { ...BINARY, 'content-length': answer.length });
+  const dialect = dialectName(await service.dialectOf({ user, dialect: undefined }));
+  response.writeHead(200, {
+    ...BINARY,
+    [DIALECT_HEADER]: dialect,
+    'content-length': answer.length,
+  });
   response.end(answer);
 }
 

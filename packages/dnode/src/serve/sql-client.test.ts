@@ -36,6 +36,10 @@ class Backend implements SqlBackend {
     return this.answer(new TextDecoder().decode(sql), context);
   }
 
+  async dialectOf(): Promise<2> {
+    return 2;
+  }
+
   greet({ connection }: SqlCaller): SqlWelcome {
     this.events.push(`greet ${connection?.program}`);
     return this.welcome;

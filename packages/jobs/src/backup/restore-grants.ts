@@ -1,7 +1,7 @@
 /** The grants of a restored database, supertable or table: `with grants`, or the remark that they are missing. */
 import { GRANTS_MAX, TaosError, allows, rightsOf, withRights, type Grant } from '@tdnode/common';
 import type { SdbRecord, TableGrant, UserState } from '@tdnode/contracts';
-import { conditionOfGrant, grantRecords, type SchemaState, type SdbState } from '@tdnode/mnode';
+import { conditionOfGrant, coversSameRows, grantRecords, type SchemaState, type SdbState } from '@tdnode/mnode';
 import { OriginalGrants } from './original-grants.ts';
 import type { RestoreRequest } from './restore-database.ts';
 
@@ -99,12 +99,6 @@ function including<G extends Grant>(
   if (had === undefined) return [...all, grant];
   if (rightsOf(grant).every((right) => allows(had, right))) return all;
   return all.with(all.indexOf(had), withRights(had, [...rightsOf(had), ...rightsOf(grant)]));
-}
-
-function coversSameRows(a: TableGrant, b: TableGrant): boolean {
-  return (
-    a.db === b.db && a.table === b.table && a.created === b.created && a.condition === b.condition
-  );
 }
 
 function namesOf(users: readonly Extended[]): string {

@@ -1,5 +1,11 @@
 /** `create`, `alter`, `drop database`, `use`, `syncdb`. */
-import { ErrorCode, TaosError, findDbOption, invalidOperation } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  checkedInDialect,
+  findDbOption,
+  invalidOperation,
+} from '@tdnode/common';
 import { Level, type AdminResult, type Session } from '@tdnode/contracts';
 import {
   isIdentifier,
@@ -41,10 +47,10 @@ export async function createDatabase(
     });
   if (!quoted && !isIdentifier(name)) throw invalidOperation('invalid db name', name);
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('name too long', name);
-  const options = newOptions(
-    { configured: context.config.dbDefaults, dialect },
-    storedOptions(context, statement),
-    maxReplicas(context.cluster),
+  const written = storedOptions(context, statement);
+  const configured = context.config.dbDefaults;
+  const options = checkedInDialect(dialect, (one) =>
+    newOptions({ configured, dialect: one }, written, maxReplicas(context.cluster)),
   );
   if (stateOf(context).dbs.has(name)) {
     if (statement.ifNotExists) return done;

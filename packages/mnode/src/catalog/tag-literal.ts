@@ -1,5 +1,12 @@
 /** Tag values in `create table … using` and `alter table … set tag`, converted as in an insert. */
-import { invalidOperation, isTextType, timeZone, type Column, type TagValue } from '@tdnode/common';
+import {
+  checkedInDialect,
+  invalidOperation,
+  isTextType,
+  timeZone,
+  type Column,
+  type TagValue,
+} from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import { convertTagLiteral, withoutExtreme, type Literal } from '@tdnode/sql';
 import type { Context } from '../context.ts';
@@ -15,12 +22,12 @@ export type TagConverter = (literal: Literal, tag: Column, db: DbState) => TagVa
 export function tagConverter({ clock }: Context, session: Session, refusal: string): TagConverter {
   const zone = timeZone(session.timezone);
   const nowMs = clock.now();
-  const { dialect } = session;
-  return (literal, tag, { options: { precision } }) => {
-    let converted = convertTagLiteral(literal, tag, { zone, nowMs, precision, dialect });
-    if (dialect === 2) converted = withoutExtreme(converted, tag.type);
-    if (converted.reason === undefined) return converted.value;
-    const text = isTextType(tag.type) ? 'tag value too long' : refusal;
-    throw invalidOperation(text, `${tag.name}: ${converted.reason}`);
-  };
+  return (literal, tag, { options: { precision } }) =>
+    checkedInDialect(session.dialect, (dialect) => {
+      let converted = convertTagLiteral(literal, tag, { zone, nowMs, precision, dialect });
+      if (dialect === 2) converted = withoutExtreme(converted, tag.type);
+      if (converted.reason === undefined) return converted.value;
+      const text = isTextType(tag.type) ? 'tag value too long' : refusal;
+      throw invalidOperation(text, `${tag.name}: ${converted.reason}`);
+    });
 }

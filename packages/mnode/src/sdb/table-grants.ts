@@ -1,5 +1,5 @@
 /** What grants on tables refer to, and how they follow a new name. */
-import { isDeepStrictEqual } from 'node:util';
+import { rightsOf } from '@tdnode/common';
 import type { TableGrant } from '@tdnode/contracts';
 import { schemaOfTable, type DbState, type SchemaState } from './db-state.ts';
 import type { SdbState } from './state.ts';
@@ -35,6 +35,12 @@ export function objectOfGrant({ dbs }: SdbState, grant: TableGrant): GrantedObje
   return object?.created === grant.created ? object : undefined;
 }
 
+/** Whether two grants differ at most in their rights. */
+export function coversSameRows(a: TableGrant, b: TableGrant): boolean {
+  const isSameObject = a.db === b.db && a.table === b.table && a.created === b.created;
+  return isSameObject && a.condition === b.condition && a.tagIds.join() === b.tagIds.join();
+}
+
 /** Replaces each grant of each user with what `change` returns for it. Grants that become equal are merged. */
 export function changeTableGrants(
   { users }: SdbState,
@@ -47,7 +53,7 @@ export function changeTableGrants(
     if (kept.size === after.length) continue;
     // A copy that was restored with grants may take the name of its dropped original.
     const isNew = (grant: TableGrant): boolean =>
-      ![...kept].some((one) => one.table === grant.table && isDeepStrictEqual(one, grant));
+      ![...kept].some((one) => coversSameRows(one, grant) && rightsOf(one).join() === rightsOf(grant).join());
     const tableGrants = after.filter((grant) => kept.has(grant) || isNew(grant));
     users.set(user.name, { ...user, tableGrants });
   }

@@ -1,4 +1,5 @@
 /** `show views` and `show create view`. */
+import { dialectName, isPostgresDialect, type SqlDialect } from '@tdnode/common';
 import { STORED_SQL_BYTES, type AdminResult, type Session } from '@tdnode/contracts';
 import type { Show, ShowCreateView } from '@tdnode/sql';
 import { requireDb, stateOf, type Context } from '../context.ts';
@@ -14,8 +15,10 @@ const COLUMNS = [
   time('create_time'),
   text('default_db', 65),
   text('timezone', 256),
+  // Programs and earlier dnodes read this number. People read `dialect_name`.
   int('dialect'),
   text('sql', STORED_SQL_BYTES),
+  text('dialect_name', 10),
 ];
 
 /** The views that the user may read: in the named or current database, or else in all. */
@@ -30,10 +33,24 @@ export function showViews(context: Context, statement: Show, session: Session): 
     for (const view of db.views.values()) {
       const { name, user, created, sessionDb, timezone, dialect, sql } = view;
       if (accepts?.(name) !== false && rights.hasView(view, 'read'))
-        rows.push([name, db.name, user, created, sessionDb, timezone, dialect, sql]);
+        rows.push([
+          name,
+          db.name,
+          user,
+          created,
+          sessionDb,
+          timezone,
+          dialect,
+          sql,
+          shownName(dialect),
+        ]);
     }
   }
   return rowsResult(COLUMNS, rows);
+}
+
+function shownName(dialect: SqlDialect): string {
+  return isPostgresDialect(dialect) ? 'PostgreSQL' : dialectName(dialect);
 }
 
 export function showCreateView(

@@ -1,10 +1,9 @@
-import { isCalendarUnit, isTextType } from '@tdnode/common';
+import { isCalendarUnit, isTextType, ticksOfText } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import { isIntegral } from '../functions/types.ts';
 import type { Expr } from '../logical/expr.ts';
 import { badArgument, literalText } from '../scalar/literals.ts';
 import { roleAt, type ArgumentRole, type ScalarFunction } from '../scalar/scalar-function.ts';
-import { ticksOfText } from '../scalar/times.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
 import { asAlternatives, textConstant } from './comparison.ts';
 import type { BindContext } from './context.ts';

@@ -1,13 +1,14 @@
 /** Evaluates time literals in conditions: strings, ticks and `now`, plus or minus durations. */
 import {
-  addMonths,
+  WITHOUT_SECONDS,
+  addMonthsExactly,
   durationTicks,
   invalidOperation,
   ticksOfStored,
+  ticksOfText,
   type TaosError,
 } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
-import { ticksOfText, WITHOUT_SECONDS } from '../scalar/times.ts';
 import { foldNumber } from './constant.ts';
 import type { PlanEnvironment } from '../types/metadata.ts';
 import { bareInvalid } from './refuse.ts';
@@ -125,20 +126,12 @@ function shiftedTicks(
   const { unit } = expression.right;
   const amount = expression.op === '+' ? expression.right.amount : -expression.right.amount;
   if (unit === 'n' || unit === 'y')
-    return shiftedByMonths(base, unit === 'y' ? amount * 12 : amount, environment);
+    return addMonthsExactly(
+      base,
+      unit === 'y' ? amount * 12 : amount,
+      precision,
+      environment.timeZone,
+    );
   const ticks = durationTicks(amount, unit, precision);
   return typeof base === 'bigint' ? base + BigInt(ticks) : base + ticks;
-}
-
-function shiftedByMonths(
-  base: number | bigint,
-  months: number,
-  { precision, timeZone }: PlanEnvironment,
-): number | bigint {
-  if (typeof base === 'number') return addMonths(base, months, precision, timeZone);
-  const rest = base % 1_000_000n;
-  return (
-    BigInt(addMonths(Number((base - rest) / 1_000_000n), months, 'ms', timeZone)) * 1_000_000n +
-    rest
-  );
 }

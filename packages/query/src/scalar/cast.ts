@@ -4,20 +4,21 @@
  * are truncated at a character boundary.
  */
 import {
+  INVALID_HEX,
+  MAX_TIMESTAMP_BYTES,
+  SqlType,
+  TimestampFormatter,
   formatTimestamp,
+  invalidOperation,
   isFloatType,
   isNullString,
   isStringType,
   isTextType,
-  MAX_TIMESTAMP_BYTES,
   shortestFloat,
-  SqlType,
-  TimestampFormatter,
+  sqlTypes,
+  ticksOfText,
   typeName,
   typeWidth,
-  sqlTypes,
-  invalidOperation,
-  INVALID_HEX,
   unsupportedType,
   varbinaryOf,
 } from '@tdnode/common';
@@ -30,7 +31,6 @@ import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-f
 import { castShape } from './shape-arithmetic.ts';
 import { TextBuilder, mapTexts } from './text-builder.ts';
 import { afterCharacters, NCHAR_WIDTH } from './texts.ts';
-import { ticksOfText } from './times.ts';
 import { DOUBLE, isText, typeOf } from './value-types.ts';
 
 const encoder = new TextEncoder();

@@ -1,5 +1,5 @@
 /** Functions that return one of their arguments: `coalesce`, `nullif`, `if`, `greatest` and their relatives. */
-import { SqlType, timeZone, isTextType } from '@tdnode/common';
+import { SqlType, isTextType, ticksOfText, timeZone } from '@tdnode/common';
 import type { TagValue, Vector } from '@tdnode/common';
 import { isNull } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
@@ -14,7 +14,7 @@ import type {
   ScalarFunction,
   ValueType,
 } from './scalar-function.ts';
-import { ticksOf, ticksOfText } from './times.ts';
+import { ticksOf } from './times.ts';
 import {
   areMixedIntegers,
   commonType,

@@ -1,10 +1,11 @@
 /** Calendar arithmetic in the evaluation's zone: `date_trunc`, `date`, `time_bucket`, and adding months. */
 import {
+  MS_PER_DAY,
   addMonths,
   daysFromCivil,
   isTextType,
   localToUtcMs,
-  MS_PER_DAY,
+  ticksOfText,
   timeZone,
 } from '@tdnode/common';
 import type { TagValue, TimeZone, Vector } from '@tdnode/common';
@@ -17,7 +18,6 @@ import { findUnit } from './date-parts.ts';
 import { floorMod, instantsOf, isTimeLike, ticksPerMs, timestampsOf } from './instants.ts';
 import type { Instants } from './instants.ts';
 import { literalOf, literalText } from './literals.ts';
-import { ticksOfText } from './times.ts';
 import type { Argument, Evaluation, ScalarFunction } from './scalar-function.ts';
 import { isInteger, isNumber, TIMESTAMP } from './value-types.ts';
 import {

@@ -3,16 +3,15 @@
  * `ticksOfText` reads.
  */
 import {
+  MS_PER_DAY,
+  SqlType,
   formatTimestamp,
   localToUtcMs,
-  MS_PER_DAY,
-  parseNanoseconds,
-  parseTimestamp,
-  SqlType,
+  ticksOfText,
   ticksPerSecond,
   timeZone,
 } from '@tdnode/common';
-import type { Precision, TimeZone, Vector } from '@tdnode/common';
+import type { TimeZone, Vector } from '@tdnode/common';
 import { isNull, valueOf } from '../functions/cells.ts';
 import { ColumnBuilder } from '../column-builder.ts';
 import { literalChoice, literalOf } from './literals.ts';
@@ -30,32 +29,6 @@ import { BIGINT, isNumber, isText, isTime, TIMESTAMP } from './value-types.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
-
-/** `2026-03-29 08:00`, and the `2026-03-29 +02` that JDBC sends for a date. */
-export const WITHOUT_SECONDS = /^(\d{4}-\d\d-\d\d)[ T](?=.)(\d\d:\d\d)?(Z|[+-][\d:]+)?$/;
-
-/** The one reader of times in expressions. Returns ticks, or undefined if the text is no time. */
-export function ticksOfText(
-  text: string,
-  precision: Precision,
-  zone: TimeZone,
-): number | bigint | undefined {
-  const ticks = ticksOfLiteral(text, precision, zone);
-  if (ticks !== undefined) return ticks;
-  const [, date, time = '00:00', offset = ''] = WITHOUT_SECONDS.exec(text) ?? [];
-  if (date === undefined) return undefined;
-  return ticksOfLiteral(`${date} ${time}:00${offset}`, precision, zone);
-}
-
-function ticksOfLiteral(
-  text: string,
-  precision: Precision,
-  zone: TimeZone,
-): number | bigint | undefined {
-  if (precision === 'ns') return parseNanoseconds(text, zone);
-  const ticks = parseTimestamp(text, precision, zone);
-  return ticks === ticks ? ticks : undefined;
-}
 
 function takesTimes(args: readonly ValueType[]): boolean {
   return args.every((arg) => isTime(arg) || isText(arg) || isNumber(arg));

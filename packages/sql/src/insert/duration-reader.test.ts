@@ -61,7 +61,7 @@ describe.each([
     [',', 'needs a number'],
     ['5 s', "'5' needs a number"],
     ['0.5b', "'0.5b' has a fraction of a nanosecond"],
-    ['1n', "'n' is not a valid unit"],
+    ['1x', "'x' is not a valid unit"],
   ])('%j is no offset', (offset, reason) => {
     const error = expect.objectContaining({ detail: expect.stringContaining(reason) });
     for (const text of [`${base}+${offset}`, `${base} - ${offset}`]) {

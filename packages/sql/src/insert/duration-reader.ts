@@ -9,7 +9,7 @@ export type TimeOffset =
   | { readonly reason: string };
 
 /** `next` is the position after the offset. */
-type ReadOffset = TimeOffset & { readonly next: number };
+export type ReadOffset = TimeOffset & { readonly next: number };
 
 /** Reads an offset such as `+ 1s` after a time. Returns undefined if no sign follows. */
 export function readDuration(sql: Uint8Array, pos: number, end: number): ReadOffset | undefined {

@@ -26,7 +26,7 @@ import type { RowGroup } from './row-group.ts';
 import { skipComments, skipSeparators } from './skip.ts';
 import { TokenReader, skipBlanks } from './token.ts';
 import {
-  addDuration,
+  addOffsets,
   convert,
   takesDuration,
   withoutExtreme,
@@ -143,8 +143,14 @@ export class RowReader {
     ) {
       const moved = readDuration(sql, pos, end);
       if (moved !== undefined) {
-        pos = moved.next;
-        converted = addDuration(converted.value, moved, context);
+        const sum = addOffsets(
+          converted.value,
+          moved,
+          { sql, end, dialect: token.dialect },
+          context,
+        );
+        pos = sum.next;
+        converted = sum.converted;
       }
     }
     this.#store(group, column, converted, start);

@@ -10,6 +10,7 @@ import {
   ErrorCode3,
   INVALID_HEX,
   SqlType,
+  addMonthsExactly,
   durationTicks,
   isExtreme,
   isFloatType,
@@ -20,6 +21,7 @@ import {
   parseTimestampBytes,
   sqlTypes,
   startOfDayMs,
+  ticksOfText,
   ticksPerSecond,
   typeName,
   varbinaryOf,
@@ -32,7 +34,7 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 import type { Literal } from '../ast/name.ts';
-import { readDuration, type TimeOffset } from './duration-reader.ts';
+import { readDuration, type ReadOffset, type TimeOffset } from './duration-reader.ts';
 import { LiteralBytes } from './literal-bytes.ts';
 import { isClock, skipBlanks, TokenKind, TokenReader } from './token.ts';
 
@@ -155,7 +157,7 @@ export function convertTimeTag(
   const offset = takesDuration(kind, token.dialect) ? readDuration(sql, pos, end) : undefined;
   return offset === undefined
     ? { converted, next: pos }
-    : { converted: addDuration(converted.value, offset, context), next: offset.next };
+    : addOffsets(converted.value, offset, { sql, end, dialect: token.dialect }, context);
 }
 
 /**
@@ -342,12 +344,17 @@ function toTimestamp(token: TokenReader, context: ValueContext): Converted {
   if (kind !== TokenKind.STRING) return { reason: 'invalid timestamp' };
   if (context.precision === 'ns') {
     const exact = parseNanosecondsBytes(token.bytes, token, context.zone);
-    return exact === undefined
-      ? { reason: 'invalid timestamp' }
-      : writtenTime(narrow(exact), token);
+    return exact === undefined ? shortenedTime(token, context) : writtenTime(narrow(exact), token);
   }
   const ticks = parseTimestampBytes(token.bytes, token, context.precision, context.zone);
-  return ticks === ticks ? writtenTime(ticks, token) : { reason: 'invalid timestamp' };
+  return ticks === ticks ? writtenTime(ticks, token) : shortenedTime(token, context);
+}
+
+/** Outside dialect 2, an insert takes every string that a condition takes as a time. */
+function shortenedTime(token: TokenReader, { precision, zone }: ValueContext): Converted {
+  const ticks = token.dialect === 2 ? undefined : ticksOfText(token.text(), precision, zone);
+  if (ticks === undefined) return { reason: 'invalid timestamp' };
+  return { value: typeof ticks === 'bigint' ? narrow(ticks) : ticks };
 }
 
 function writtenTime(value: TagValue, token: TokenReader): Converted {
@@ -365,6 +372,49 @@ export function takesDuration(kind: TokenKind, dialect: SqlDialect): boolean {
   );
 }
 
+/**
+ * Adds the offsets that follow a time, of which `first` has been read. Dialect 2 takes only that one,
+ * and no months or years. Returns the position after the last too.
+ */
+export function addOffsets(
+  time: TagValue,
+  first: ReadOffset,
+  {
+    sql,
+    end,
+    dialect,
+  }: { readonly sql: Uint8Array; readonly end: number; readonly dialect: SqlDialect },
+  context: ValueContext,
+): { readonly converted: Converted; readonly next: number } {
+  if (dialect === 2) return { converted: addDuration(time, first, context), next: first.next };
+  let converted = addOffset(time, first, context);
+  let { next } = first;
+  while (converted.reason === undefined) {
+    const offset = readDuration(sql, next, end);
+    if (offset === undefined) break;
+    converted = addOffset(converted.value, offset, context);
+    next = offset.next;
+  }
+  return { converted, next };
+}
+
+/** The calendar is used within this many years of 1970, and for offsets of as many. */
+const CALENDAR_YEARS = 10_000;
+const SECONDS_PER_YEAR = 365 * 86_400;
+
+function addOffset(time: TagValue, offset: TimeOffset, context: ValueContext): Converted {
+  if (offset.reason !== undefined || (offset.unit !== 'n' && offset.unit !== 'y'))
+    return addDuration(time, offset, context);
+  const { precision, zone } = context;
+  const months = offset.unit === 'y' ? offset.amount * 12 : offset.amount;
+  if (Math.abs(months) > CALENDAR_YEARS * 12) return { reason: 'duration too long' };
+  const years = Number(time) / ticksPerSecond(precision) / SECONDS_PER_YEAR;
+  if (Math.abs(years) > CALENDAR_YEARS) return { reason: 'invalid timestamp' };
+  return storableTime(
+    BigInt(addMonthsExactly(BigInt(time as number | bigint), months, precision, zone)),
+  );
+}
+
 /** Adds a signed duration to a time. */
 export function addDuration(time: TagValue, signed: TimeOffset, context: ValueContext): Converted {
   if (signed.reason !== undefined) return { reason: signed.reason };
@@ -379,7 +429,10 @@ export function addDuration(time: TagValue, signed: TimeOffset, context: ValueCo
   const offset = isExact
     ? BigInt(ticks)
     : BigInt(signed.amount) * BigInt(durationTicks(1, signed.unit, context.precision));
-  const exact = BigInt(time as number | bigint) + offset;
+  return storableTime(BigInt(time as number | bigint) + offset);
+}
+
+function storableTime(exact: bigint): Converted {
   return BigInt.asIntN(64, exact) === exact
     ? { value: narrow(exact) }
     : { reason: 'invalid timestamp' };

@@ -23,5 +23,7 @@ export interface Server {
     rows: RowImport,
     settings: Pick<StatementSettings, 'signal'>,
   ): Promise<RowsImported | undefined>;
+  /** The user's dialect, or else the server's. Undefined if the dnode is too old to tell. */
+  defaultDialect(): Promise<SqlDialect | undefined>;
   close(): Promise<void>;
 }

@@ -10,6 +10,7 @@ export const helpText = `Statements end with ; and may span several lines.
   set max_binary_display_width <n | default>
                                  cut your tables' strings at n (default: 30, or more if the terminal has room)
   set dialect <n | default>      SQL dialect (default: the user's, or else the server's)
+  set dialect                    show the dialect in use
   clear, help, quit (q, exit)
 
 Keys: Tab completes keywords, databases, tables and columns. Up and Down browse the history entries that start

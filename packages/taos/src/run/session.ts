@@ -1,6 +1,6 @@
 import { createReadStream, writeFileSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
-import { TaosError, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
+import { TaosError, dialectName, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
 import type { SqlCallResult } from '@tdnode/contracts';
 import { elapsed } from '../connection/connect.ts';
 import type { Server } from '../connection/server.ts';
@@ -49,6 +49,8 @@ export interface SessionOptions {
 type Rows = Extract<SqlCallResult, { readonly kind: 'rows' }>;
 type SqlStatement = Extract<Statement, { readonly kind: 'sql' }>;
 
+const DIALECT_ADVICE = ", as in TDengine 2.1. For the manual's examples, run: set dialect 3;";
+
 const NOTICE = `
  Notice: The result shows only the first ${SHOWN_ROWS} rows.
          You can use the \`LIMIT\` clause to get fewer result to show.
@@ -81,6 +83,18 @@ export class Session {
     return this.#options.server;
   }
 
+  /** Prints the dialect in which the next statement runs. */
+  showDialect(): Promise<Outcome> {
+    const { server, screen } = this.#options;
+    return this.#guarded('', async () => {
+      const dialect = this.#dialect ?? (await server.defaultDialect());
+      const name = dialect === undefined ? "the server's default" : dialectName(dialect);
+      const advice = dialect === 2 && this.#dialect === undefined ? DIALECT_ADVICE : '';
+      await screen.write(`SQL dialect: ${name}${advice}\n\n`);
+      return 'ok';
+    });
+  }
+
   /** Cancels the running statement. Returns false if there is none. */
   cancel(): boolean {
     this.#running?.abort();
@@ -110,7 +124,10 @@ export class Session {
         return 'ok';
       case 'setDialect':
         this.#dialect = statement.dialect;
-        return 'ok';
+        // Scripts may compare the output.
+        return this.#options.isInteractive ? this.showDialect() : 'ok';
+      case 'showDialect':
+        return this.showDialect();
       case 'source':
         if (Object.keys(statement.options).every((name) => name === 'encoding'))
           return this.source(statement.path, statement.options['encoding']);

@@ -25,7 +25,7 @@ export type FileOptions = Readonly<Record<string, string>>;
 
 /** A statement as the shell understands it. */
 export type Statement =
-  | { readonly kind: 'empty' | 'quit' | 'clear' | 'help' }
+  | { readonly kind: 'empty' | 'quit' | 'clear' | 'help' | 'showDialect' }
   | { readonly kind: 'setWidth'; /** undefined: the default. */ readonly width: number | undefined }
   | {
       readonly kind: 'setDialect';
@@ -85,6 +85,7 @@ export function readStatement(text: string): Statement {
 }
 
 function setDialect(value: string): Statement {
+  if (value === '') return { kind: 'showDialect' };
   if (value.toLowerCase() === 'default') return { kind: 'setDialect', dialect: undefined };
   const dialect = dialectNamed(value);
   return dialect === undefined

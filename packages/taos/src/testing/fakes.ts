@@ -27,6 +27,10 @@ export class FakeServer implements Server {
     return undefined;
   }
 
+  async defaultDialect(): Promise<2> {
+    return 2;
+  }
+
   async close(): Promise<void> {}
 }
 

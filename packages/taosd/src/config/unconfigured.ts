@@ -51,6 +51,7 @@ export function welcomeLines({ configDir, dataDir, logDir, serverPort }: Config)
     `  logs     ${logDir}`,
     `  console  http://localhost:${serverPort + REST_PORT_OFFSET}  (user root; the initial password is taosdata)`,
     '  shell    taos -h localhost',
+    'For a new application, begin with: alter cluster sqlDialect 3',
     'Press Ctrl-C to stop it.',
   ];
 }

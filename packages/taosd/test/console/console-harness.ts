@@ -57,9 +57,9 @@ export async function logIn(page: Page, user = 'root', password = 'taosdata'): P
   await page.keyboard.press('Tab');
   await page.keyboard.type(password);
   await page.keyboard.press('Enter');
-  // The footer gets its text from the first state of the cluster.
+  // The footer, or the tree of a user who begins on Query, is filled from the first state of the cluster.
   await page
-    .locator(page.url().endsWith('#query') ? '.editor' : '.release:not(:empty)')
+    .locator(page.url().endsWith('#query') ? '.editor' : '.release:not(:empty), .tree li .branch')
     .first()
     .waitFor({ state: 'attached' });
 }

@@ -670,6 +670,9 @@ test('no page has a serious accessibility violation', async () => {
     await page.locator('main h1:visible').waitFor();
     await look(name);
   }
+  await page.evaluate("location.assign('#query/supertable?db=d&name=s')");
+  await page.getByRole('group', { name: 'Tables' }).waitFor();
+  await look('supertable');
   expect(found).toEqual([]);
 });
 
@@ -677,7 +680,7 @@ test('a read-only user sees no button that would fail; a password change ends th
   const { first } = cluster;
   await sql(first, "create user reader pass 'r'");
   await sql(first, 'alter user reader privilege read');
-  const page = await open();
+  const page = await open({}, '/#cluster');
   await logIn(page, 'reader', 'r');
   expect(await page.getByRole('button', { name: /Add a dnode|Remove/u }).count()).toBe(0);
   await page.getByRole('link', { name: 'Import' }).click();

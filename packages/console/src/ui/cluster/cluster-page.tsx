@@ -12,6 +12,7 @@ import { useOpenAction, type Action } from '../action.tsx';
 import { FirstSteps } from '../start/first-steps.tsx';
 import type { SampleProps } from '../start/sample-button.tsx';
 import { staleSince, type Live } from '../use-cluster.ts';
+import { useHasOnlyTables } from '../use-may-write.ts';
 import { useVariables } from '../use-variables.ts';
 import { Availability } from './availability.tsx';
 import { EventList } from './event-list.tsx';
@@ -49,6 +50,7 @@ export function ClusterPage({ live, session, onSample }: SampleProps) {
   const [size, setSize] = useState<TileSize>('tables');
   const { state } = live;
   const { variables, errorMessage } = useVariables(session);
+  const hasOnlyTables = useHasOnlyTables(session);
   const cards = useMemo(
     () => (state === undefined ? [] : dnodeCardsOf(state, size)),
     [state, size],
@@ -56,6 +58,7 @@ export function ClusterPage({ live, session, onSample }: SampleProps) {
   if (state === undefined) return <p class="waiting">{words.connection.waiting}</p>;
   if (staleSince(live) !== undefined)
     return <StalePage live={live} session={session} cards={cards} />;
+  if (hasOnlyTables) return <StatusPage state={state} />;
   const isRoot = state.here['dnode']?.privilege === 'super';
   const hasData = Object.keys(state.databases).some(isUserDatabase);
   return (
@@ -85,6 +88,21 @@ export function ClusterPage({ live, session, onSample }: SampleProps) {
         {errorMessage !== '' && <p class="trouble">{words.cluster.noVariables(errorMessage)}</p>}
       </div>
       <DiskSpace session={session} />
+    </div>
+  );
+}
+
+/** The page of a user who is told of no vnode, and whose dnodes would therefore look empty. */
+function StatusPage({ state }: { readonly state: ClusterState }) {
+  const words = useWords();
+  return (
+    <div class="cluster page">
+      <div class="headline">
+        <h1 aria-live="polite">{headline(words, state)}</h1>
+      </div>
+      <p class="hint">
+        {words.cluster.onlyTables} <a href="#query">{words.cluster.toQuery}</a>
+      </p>
     </div>
   );
 }

@@ -31,7 +31,12 @@ export function objectFields(people: Words['people'], dbs: readonly string[]): F
       value: dbs.find(isUserDatabase) ?? ALL,
     },
     { name: 'table', label: people.table, placeholder: people.allTables, isOptional: true },
-    { name: 'condition', label: people.condition, placeholder: "site = 'north'", isOptional: true },
+    {
+      name: 'condition',
+      label: people.condition,
+      placeholder: people.noCondition,
+      isOptional: true,
+    },
   ];
 }
 

@@ -10,6 +10,7 @@ import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useOpenAction, type Action } from '../action.tsx';
 import { useRows } from '../list.tsx';
+import { useHasOnlyTables } from '../use-may-write.ts';
 import { useVariables } from '../use-variables.ts';
 import { useDrops } from './drop-notice.tsx';
 
@@ -21,6 +22,8 @@ function Grace({ session }: { readonly session: Session }) {
   const { recovery } = useWords();
   const { rows = [] } = useRows(session, newestSql('drops', 1));
   const ms = graceOf(droppedOf(rows), useVariables(session).variables?.get('dropGrace'));
+  const hasOnlyTables = useHasOnlyTables(session);
+  if (hasOnlyTables && ms !== 0) return <>{recovery.notYourself}</>;
   if (ms === undefined) return <>{recovery.graceUnknown}</>;
   return <>{ms === 0 ? recovery.noGrace : recovery.grace(ms)}</>;
 }

@@ -2,6 +2,7 @@
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Live } from '../use-cluster.ts';
+import { useHasOnlyTables } from '../use-may-write.ts';
 import { BackupList } from './backup-list.tsx';
 import { ChangeList } from './change-list.tsx';
 import { DroppedList } from './dropped-list.tsx';
@@ -15,6 +16,13 @@ interface Props {
 export function RecoveryPage({ live, session }: Props) {
   const words = useWords();
   const privilege = live.state?.here['dnode']?.privilege;
+  if (useHasOnlyTables(session))
+    return (
+      <div class="recovery page">
+        <h1>{words.pages.recovery}</h1>
+        <p class="hint">{words.recovery.onlyTables}</p>
+      </div>
+    );
   return (
     <div class="recovery page">
       <h1>{words.pages.recovery}</h1>

@@ -1,14 +1,14 @@
 import { useState } from 'preact/hooks';
 import { quoteName, quoteText } from '../../model/quote.ts';
 import type { Row } from '../../model/table.ts';
-import { timeCell } from '../../model/time-text.ts';
-import { queryAllRows, queryRows } from '../../net/sql.ts';
+import { timeCell, timeText } from '../../model/time-text.ts';
+import { queryRows } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { ActionButton } from '../action-button.tsx';
 import type { Action } from '../action.tsx';
 import { List, mapRows, useListing, type ListColumn } from '../list.tsx';
-import { searchClause } from '../query/schema.ts';
+import { searchClause, type ColumnInfo } from '../query/schema.ts';
 import { useDrops } from '../recovery/drop-notice.tsx';
 import { SearchField } from '../search-field.tsx';
 import type { Supertable } from './supertable.ts';
@@ -36,10 +36,10 @@ async function loadChildren(
 ): Promise<Child[]> {
   const tagNames = columns.filter(({ isTag }) => isTag).map(({ name }) => quoteName(name));
   const items = ['tbname', ...tagNames].join(', ');
-  const found = await queryAllRows(
+  const found = await queryRows(
     session,
     `select tags ${items} from ${sql}${searchClause(columns, search)} order by tbname limit ${MAX_SHOWN + 1}`,
-    signal,
+    { signal },
   );
   if (found.length === 0) return [];
   const names = found.map((row) => String(row['tbname']));
@@ -50,6 +50,13 @@ async function loadChildren(
   );
   const newest = new Map(times.map((row) => [row['tbname'], row['newest']]));
   return names.map((name, at) => ({ name, tags: found[at]!, newest: newest.get(name) }));
+}
+
+function tagCell(tags: Row, { name, type }: ColumnInfo, { session }: Supertable) {
+  const value = tags[name] ?? null;
+  if (value === null) return <span class="hint">NULL</span>;
+  if (type === 'bool') return String(value === 1);
+  return type === 'timestamp' ? timeText(Number(value), session.zone) : value;
 }
 
 function addTable(words: Words['supertable'], { db, sql, columns }: Supertable): Action {
@@ -93,11 +100,11 @@ export function ChildTables({ table, mayWrite, onOpen }: Props) {
     },
     ...columns
       .filter(({ isTag }) => isTag)
-      .map(({ name }) => ({
-        header: name,
-        cell: ({ tags }: Child) => tags[name] ?? <span class="hint">NULL</span>,
+      .map((tag) => ({
+        header: tag.name,
+        cell: ({ tags }: Child) => tagCell(tags, tag, table),
       })),
-    { header: words.newest, cell: ({ newest }) => timeCell(newest, session.zone) || '–' },
+    { header: words.newest, cell: ({ newest }) => timeCell(newest, session.zone) },
   ];
   return (
     <List

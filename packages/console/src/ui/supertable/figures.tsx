@@ -31,7 +31,7 @@ export function Figures({ table }: { readonly table: Supertable }) {
         <Figure
           label={words.newest}
           listing={newest}
-          textOf={(row) => timeCell(row['newest'], session.zone) || '–'}
+          textOf={(row) => timeCell(row['newest'], session.zone)}
         />
         {size !== undefined && (
           <div>

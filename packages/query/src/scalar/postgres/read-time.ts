@@ -3,13 +3,13 @@ import {
   MS_PER_DAY,
   daysFromCivil,
   isCivilDate,
-  localToUtcMs,
   localToLaterUtcMs,
+  localToUtcMs,
+  ticksOfText,
   type Precision,
   type TimeZone,
 } from '@tdnode/common';
 import { ticksPerMs } from '../instants.ts';
-import { ticksOfText } from '../times.ts';
 import { roundToEven } from '../../types/round-to-even.ts';
 import { zoneNamed } from './zones.ts';
 
