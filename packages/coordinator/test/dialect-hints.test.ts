@@ -32,6 +32,7 @@ test.each<[Dialect, Dialect, string]>([
   [2, 3.3, "select md5('a')"],
   [3, 3.3, 'select v as 电压 from a'],
   [3, 3.3, 'insert into c select ts, v, md5(s) from a'],
+  [3, 3.3, 'select * from information_schema.ins_disk_usage'],
   [3, 3.3, 'show functions'],
 ])('dialect %s names dialect %s for: %s', async (own, other, sql) => {
   const before = await stateNow();

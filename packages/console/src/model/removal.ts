@@ -18,7 +18,7 @@ export type Removal =
   /** Without an object, everything that is dropped. */
   | { readonly kind: 'purge'; readonly object: DataObject | undefined }
   /** `source` is the statement's text after `from`. */
-  | { readonly kind: 'delete'; readonly object: DataObject; readonly source: string }
+  | { readonly kind: 'delete' | 'dropTables'; readonly object: DataObject; readonly source: string }
   /** `source` is as for `delete`. `name` is the first column or tag that is set. */
   | {
       readonly kind: 'update';
@@ -65,7 +65,7 @@ function removalOfParsed(statement: Statement, sql: string, db?: string): Remova
     const { object } = statement;
     return { kind, object: object && objectOf(object.what, object, db) };
   }
-  if (kind === 'delete') {
+  if (kind === 'delete' || kind === 'dropTables') {
     const { table, end } = statement;
     return { kind, object: objectOf('table', table, db), source: sql.slice(table.start, end) };
   }

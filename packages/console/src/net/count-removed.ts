@@ -81,6 +81,10 @@ export async function countRemoved(
       return countRows(session, [removal.object], ` where _c0 < now - ${removal.days}d`, options);
     case 'delete':
       return whole(await countOf(session, `select count(*) from ${removal.source}`, options));
+    case 'dropTables': {
+      const sql = `select count(*) from (select tags tbname from ${removal.source})`;
+      return whole(await countOf(session, sql, options));
+    }
     case 'update': {
       const { object, name, source } = removal;
       const fields = await queryRows(session, `describe ${quotedName(object)}`, options);

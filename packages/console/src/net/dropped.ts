@@ -15,7 +15,7 @@ const ALL = 'select * from information_schema.ins_dropped';
 
 /** Counts the tables of all drops, with those that were dropped by a condition. */
 export const DROPPED_TABLES_SQL =
-  "select coalesce(sum(`tables`), 0) from information_schema.ins_dropped where id is null or kind = 'tables'";
+  "select sum(`tables`) from information_schema.ins_dropped where id is null or kind = 'tables'";
 
 /** The query for the newest dropped objects, or for the newest changes. */
 export function newestSql(what: 'drops' | 'changes', limit: number): string {

@@ -471,6 +471,7 @@ export const en = {
     title: 'Run this statement?',
     dropView: (name: string) => `Drop view ${name}`,
     dropTables: (count: number) => `Drop ${count} tables`,
+    dropTablesOf: (table: string) => `Drop tables of ${table}`,
     delete: (table: string) => `Delete rows of ${table}`,
     update: (table: string) => `Overwrite values in ${table}`,
     dropColumn: (name: string, table: string) => `Drop column ${name} of ${table}`,
@@ -485,6 +486,7 @@ export const en = {
     countFailed: (why: string) => `Could not count what this removes: ${why}`,
     counts: {
       drop: (count: string) => `${counted(count, 'row')} will be dropped.`,
+      dropTables: (count: string) => `${counted(count, 'table')} will be dropped.`,
       purge: (count: string) => `${counted(count, 'table')} will be deleted with all rows.`,
       delete: (count: string) => `${counted(count, 'row')} will be deleted.`,
       update: (count: string) => `${counted(count, 'row')} will be updated.`,

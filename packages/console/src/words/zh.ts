@@ -428,6 +428,7 @@ export const zh: Words = {
     title: '要执行此语句吗？',
     dropView: (name) => `删除视图 ${name}`,
     dropTables: (count) => `删除 ${count} 张表`,
+    dropTablesOf: (table) => `删除 ${table} 的子表`,
     delete: (table) => `删除 ${table} 中的数据`,
     update: (table) => `覆盖 ${table} 中的值`,
     dropColumn: (name, table) => `删除 ${table} 的列 ${name}`,
@@ -442,6 +443,7 @@ export const zh: Words = {
     countFailed: (why) => `无法统计受影响的数据：${why}`,
     counts: {
       drop: (count) => `将删除 ${count} 行。`,
+      dropTables: (count) => `将删除 ${count} 张表。`,
       purge: (count) => `将清除 ${count} 张表及其全部数据。`,
       delete: (count) => `将删除 ${count} 行。`,
       update: (count) => `将更新 ${count} 行。`,

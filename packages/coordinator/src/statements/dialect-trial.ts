@@ -63,7 +63,11 @@ export async function withAcceptingDialect(
 function isWorthTrying(error: TaosError, { sql, context }: SentStatement): boolean {
   const isGenerated = context.isTranslated === true || context.clientAddress === '';
   const isCostly = sql.length >= LONG_STATEMENT_BYTES || isTooComplex(error);
-  return REFUSALS.has(error.code) && !isGenerated && !isCostly;
+  if (isGenerated || isCostly) return false;
+  // Of all tables, only system tables depend on the dialect.
+  if (error.code === ErrorCode.MND_INVALID_TABLE_NAME)
+    return /_schema\b/iu.test(decoder.decode(sql));
+  return REFUSALS.has(error.code);
 }
 
 async function tryIn(
@@ -83,7 +87,8 @@ async function tryIn(
 /** The part of a statement that has expressions, if any. */
 function queryOf(statement: Statement): Describable | undefined {
   const { kind } = statement;
-  if (kind === 'select' || kind === 'delete' || kind === 'update') return statement;
+  if (kind === 'select' || kind === 'delete' || kind === 'update' || kind === 'dropTables')
+    return statement;
   if (kind === 'explain' || kind === 'insertSelect') return statement.select;
   if (kind === 'explainChange') return statement.change;
   if (kind === 'subscribe')

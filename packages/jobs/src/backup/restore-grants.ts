@@ -1,7 +1,13 @@
 /** The grants of a restored database, supertable or table: `with grants`, or the remark that they are missing. */
 import { GRANTS_MAX, TaosError, allows, rightsOf, withRights, type Grant } from '@tdnode/common';
 import type { SdbRecord, TableGrant, UserState } from '@tdnode/contracts';
-import { conditionOfGrant, coversSameRows, grantRecords, type SchemaState, type SdbState } from '@tdnode/mnode';
+import {
+  conditionOfGrant,
+  coversSameRows,
+  grantRecords,
+  type SchemaState,
+  type SdbState,
+} from '@tdnode/mnode';
 import { OriginalGrants } from './original-grants.ts';
 import type { RestoreRequest } from './restore-database.ts';
 

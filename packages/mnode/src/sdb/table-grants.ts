@@ -53,7 +53,9 @@ export function changeTableGrants(
     if (kept.size === after.length) continue;
     // A copy that was restored with grants may take the name of its dropped original.
     const isNew = (grant: TableGrant): boolean =>
-      ![...kept].some((one) => coversSameRows(one, grant) && rightsOf(one).join() === rightsOf(grant).join());
+      ![...kept].some(
+        (one) => coversSameRows(one, grant) && rightsOf(one).join() === rightsOf(grant).join(),
+      );
     const tableGrants = after.filter((grant) => kept.has(grant) || isNew(grant));
     users.set(user.name, { ...user, tableGrants });
   }

@@ -111,6 +111,16 @@ test("root extends a supertable on its page, and opens a table's rows", async ()
   await page.getByRole('gridcell', { name: '2025-03-03' }).waitFor();
 });
 
+test('a drop by a condition is counted first, and undone as one', async () => {
+  const page = await visit('/#query');
+  await ask(page, `drop tables from ${METERS} where floor <= 2`);
+  await page.getByRole('dialog').getByText('2 tables will be dropped.').waitFor();
+  await confirm(page, 'Drop tables of d.Meters&co');
+  await click(page, 'Undo');
+  await page.getByText('Restored the earlier data').waitFor();
+  expect(await sql(taosd, `select sum(v) from ${METERS}`)).toEqual([[6]]);
+});
+
 test('a customer begins on Query, sees only its own tables, and is told who can undo', async () => {
   const page = await visit('/', 'north', 'x');
   await click(page, 'Meters&co');

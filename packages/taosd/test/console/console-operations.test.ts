@@ -104,7 +104,7 @@ test('a new user has no rights until a grant by tag, which can be revoked', asyn
   expect(await privileges()).toEqual([['nothing', '*.*', '']]);
   await page.getByRole('cell', { name: 'site1', exact: true }).waitFor();
   await perform(page, 'Grant a privilege', {
-    Name: 'site1',
+    User: 'site1',
     Database: 'd',
     'Supertable, table or view': 'm',
     'Condition on tags': 'site = 1',

@@ -54,6 +54,11 @@ function explanationOf(
         title: words[removal.kind](fullName(removal.object)),
         help: <Grace session={session} />,
       };
+    case 'dropTables':
+      return {
+        title: words.dropTablesOf(fullName(removal.object)),
+        help: <Grace session={session} />,
+      };
     case 'keep':
       return { title: words.keep(fullName(removal.object)), help: words.keepHelp };
     case 'dropColumn':

@@ -26,6 +26,8 @@ function addColumn(words: Words['supertable'], { sql, session }: Supertable): Ac
     sql: ({ name = '', type, role }) => [
       `alter stable ${sql} add ${role} ${quoteName(name.trim())} ${type}`,
     ],
+    // As in TDengine 2.1, the response looks like a row of the new column.
+    hidesResult: true,
     // Dialect 2 refuses a TIMESTAMP tag and a wide row.
     editor: { session, dialect: 3 },
   };
