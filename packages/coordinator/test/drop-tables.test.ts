@@ -84,6 +84,16 @@ test('the undo brings all rows back although the sender went on, through another
   expect([await count(), (await root.run('show tables')).length]).toEqual([1205, 605]);
 });
 
+test('the undo warns of a series that has got a table of another name', async () => {
+  const { root, south } = await open(1);
+  const longest = 'x'.repeat(192);
+  const create = `create table ${longest} using m tags ('south', 'x')`;
+  await root.run("create table mill using m tags ('south', 'mill')", create, DROP, create);
+  await south.write('d', ['m,customer=south,meter=mill kw=1']);
+  const { warning } = await root.ask('undo last');
+  expect(warning).toMatch(/such as t\d+_\d+ for x.*1 series are divided.*mill and t_/u);
+});
+
 test('neither it nor its undo evicts the other tables from the caches', async () => {
   const { root, north, dnode } = await open(1200);
   // So that no vgroup becomes empty.

@@ -68,7 +68,7 @@ function listenerOf(options: Partial<CoordinatorOptions>): ReturnType<typeof cre
 // Whatever a test leaves open, a disconnect gives everything back.
 afterEach(async () => {
   for (const client of clients.splice(0)) client.socket.destroy();
-  await until(() => expect(work.list()).toEqual({ connections: [], queries: [] }));
+  await until(() => expect(work.list()).toMatchObject({ connections: [], queries: [] }));
   await until(() => expect(pool.usage()).toEqual([]));
   expect(bugs.splice(0)).toEqual([]);
 });

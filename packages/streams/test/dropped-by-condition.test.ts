@@ -1,4 +1,4 @@
-/** Continuous queries beside `drop tables`. */
+/** Continuous queries beside `drop tables` and `schema_lock`. */
 import { expect, test } from 'vitest';
 import { hour, openSite, put, streamOf } from './stream-site.ts';
 
@@ -23,3 +23,22 @@ test.each([3, 1100])(
     expect(await site.rows('select v from r')).toEqual([[length + 110]]);
   },
 );
+
+test('a query that must widen its locked results says so, and goes on after the unlock', async () => {
+  const site = await openSite();
+  const select = 'select _wstart as ts, last(v) as v from s partition by tbname interval(1d)';
+  await site.run(
+    'create table s (ts timestamp, v binary(2)) tags (k int)',
+    `insert into t using s tags (1) values (${hour(1)}, 'a')`,
+    streamOf(select),
+  );
+  await site.run(
+    'alter stable r schema_lock 1',
+    'alter stable s modify column v binary(9)',
+    `insert into t values (${hour(2)}, 'longer')`,
+  );
+  expect((await site.health()).error).toContain('schema_lock 1');
+  await site.run('alter stable r schema_lock 0');
+  await site.run();
+  expect(await site.rows('select v from r')).toEqual([['longer']]);
+});

@@ -81,7 +81,7 @@ beforeAll(async () => {
   fs.mkdirSync(folder);
   await run(
     'create database src keep 36500',
-    'create table src.m (ts timestamp, v int) tags (site binary(8))',
+    'create table src.m (ts timestamp, v int) tags (site binary(8)) schema_lock 1',
     `insert into src.a using src.m tags ('x') values (${T}, 1) (${T + 1}, 2) src.b using src.m tags ('y') values (${T}, 3) (${T + 1}, 4)`,
   );
   await run('alter table src.a ttl 8000', 'alter table src.b ttl 8000');
@@ -196,4 +196,9 @@ test('a table keeps its own ttl, and one without gets that of the dump', async (
     a: 9000,
     b: 8000,
   });
+});
+
+test('a supertable gets the schema_lock of the dump', async () => {
+  await restore();
+  expect(await sql(dnode, `show ${db}.schema_locks`)).toEqual([['m', 1]]);
 });

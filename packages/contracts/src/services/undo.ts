@@ -104,14 +104,13 @@ export const batchedDropCalls = service('feed', {
     request: struct({ db: string, user: string, undoId: optional(f64), tables: list(likelyTable) }),
     response: count,
   }),
-  /** Brings back some more tables of a change, until `restored` is 0. The caller checks the rights. */
+  /** Brings back some more tables of a change, until `restored` is empty. The caller checks the rights. */
   undropChildTables: call({
     ...stepOptions,
     request: struct({ db: string, id: f64 }),
     response: struct({
-      restored: count,
-      /** Those whose names were taken. */
-      renamed: list(struct({ name: string, newName: string })),
+      /** `newName` differs if the table's name was taken. */
+      restored: list(struct({ name: string, newName: string })),
       /** In the last response, the tables that are purged, or whose vgroups are gone. */
       lost: count,
     }),

@@ -1,40 +1,65 @@
 import { SHORT_STATEMENT_ITERATIONS, withWarnings, yieldToEventLoop } from '@tdnode/common';
 import type { SqlResult } from '../sql-service.ts';
 import { afterProgress } from '../statements/partial-failure.ts';
-import type { UndoEnvironment } from './undo-run.ts';
+import { findDividedSeries, seriesKey } from './divided-series.ts';
+import type { UndoRun } from './undo-run.ts';
+import { readTags } from './undo-tags.ts';
+
+/** A sender that went on would have taken such a name again, so these need no comparison of tags. */
+const HASHED_NAME = /^t_[0-9a-f]{32}$/u;
 
 /** Undoes `drop tables`, in the mnode's steps. The last of them removes the change. Throws TaosError. */
-export async function undoDropTables(
-  change: { readonly db: string; readonly id: number },
-  { select, account, query }: UndoEnvironment,
-): Promise<SqlResult> {
-  let restored = 0;
-  let renamed = 0;
-  let lost = 0;
-  let example: { readonly name: string; readonly newName: string } | undefined;
+export async function undoDropTables(run: UndoRun): Promise<SqlResult> {
+  const { counts } = run;
   try {
-    for (;;) {
-      account.throwIfAborted();
-      const step = await select.mnode.feed.undropChildTables(change);
-      lost = step.lost;
-      if (step.restored === 0) break;
-      restored += step.restored;
-      renamed += step.renamed.length;
-      example ??= step.renamed[0];
-      query.progress = `${restored} tables`;
-      await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
-    }
+    const warnings = await runSteps(run);
+    return withWarnings({ kind: 'affected', rows: counts.restored } as const, warnings);
   } catch (error) {
-    throw afterProgress(error, `${restored} tables were brought back before the error`);
+    throw afterProgress(error, `${counts.restored} tables were brought back before the error`);
   }
-  const warnings: string[] = [];
-  if (example !== undefined)
-    warnings.push(
-      `${renamed} tables have new names, because theirs were taken meanwhile, such as ${example.newName} for ${example.name}; to join two tables of one series, copy the rows of one with insert … select, and drop it`,
+}
+
+async function runSteps(run: UndoRun): Promise<string[]> {
+  const { database, change, counts } = run;
+  const { select, account, query } = run.environment;
+  const series = new Map<string, string>();
+  let renamed = 0;
+  let example = '';
+  for (;;) {
+    account.throwIfAborted();
+    const { restored, lost } = await select.mnode.feed.undropChildTables({
+      db: database.name,
+      id: change.id,
+    });
+    if (restored.length === 0)
+      return [
+        ...lossWarnings(lost),
+        ...renameWarnings(renamed, example),
+        ...(await findDividedSeries(run, series)),
+      ];
+    counts.restored += restored.length;
+    query.progress = `${counts.restored} tables`;
+    for (const { name, newName } of restored) {
+      if (name === newName) continue;
+      renamed++;
+      example ||= `${newName} for ${name}`;
+    }
+    const named = restored.filter(
+      ({ name, newName }) => name === newName && !HASHED_NAME.test(name),
     );
-  if (lost > 0)
-    warnings.push(
-      `${lost} tables did not return, because they were purged, or their vgroups dropped`,
-    );
-  return withWarnings({ kind: 'affected', rows: restored } as const, warnings);
+    for (const [name, tags] of await readTags(run, named)) series.set(seriesKey(tags), name);
+    await yieldToEventLoop(SHORT_STATEMENT_ITERATIONS);
+  }
+}
+
+function lossWarnings(tables: number): string[] {
+  if (tables === 0) return [];
+  return [`${tables} tables did not return, because they were purged, or their vgroups dropped`];
+}
+
+function renameWarnings(tables: number, example: string): string[] {
+  if (tables === 0) return [];
+  return [
+    `${tables} tables have new names, because theirs were taken meanwhile, such as ${example}; to join two tables of one series, copy the rows of one with insert … select, and drop it`,
+  ];
 }

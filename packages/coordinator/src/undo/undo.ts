@@ -62,7 +62,8 @@ export async function executeUndo(
     return withWarnings({ kind: 'affected', rows: 0 } as const, [warning]);
   }
   if (effect.kind === 'tables') {
-    if (into === undefined && newName === undefined) return undoDropTables({ db, id }, environment);
+    if (into === undefined && newName === undefined)
+      return undoDropTables(await openRun({ db, change }, session, environment));
     throw undoFailed(`change ${id} has dropped tables, which return only to their supertable`);
   }
   if (newName !== undefined)

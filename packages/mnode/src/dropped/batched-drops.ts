@@ -98,7 +98,7 @@ async function undoStep(
     // In the same step as the search, so that a drop which still runs can add no table in between.
     const losses = lost === 0 ? undoLossRecords(context, change) : [];
     await commit(context, [...losses, ...removalRecords(context, db, [change])]);
-    return { restored: 0, renamed: [], lost };
+    return { restored: [], lost };
   }
   await commit(context, [
     ...undrops.map(({ entry, name }): SdbRecord => ({
@@ -110,10 +110,8 @@ async function undoStep(
     ...undropRemovalRecords(context, db, undrops),
   ]);
   context.cluster.wake();
-  const renamed = undrops
-    .filter(({ entry, name }) => name !== entry.name)
-    .map(({ entry, name }) => ({ name: entry.name, newName: name }));
-  return { restored: undrops.length, renamed, lost };
+  const restored = undrops.map(({ entry, name }) => ({ name: entry.name, newName: name }));
+  return { restored, lost };
 }
 
 /** The next tables of a change, and the number of those known so far that cannot return. */
