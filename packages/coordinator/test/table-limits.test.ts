@@ -1,6 +1,7 @@
 /** `max_tables`, `show user usage`, and the rows that a writer's rights refuse. */
 import { ErrorCode, stateSupertableName, stateTableName } from '@tdnode/common';
 import { Level } from '@tdnode/contracts';
+import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../client/src/api/connect.ts';
 import { withBackups } from '../../pipes/test/pair.ts';
@@ -119,6 +120,18 @@ test.each([1, 2])('onRefused gets the rows that have no table, with %i dnodes', 
   const strict = await db.writer('m');
   await strict.write(row(1, 'fake', 'north'));
   await expect(strict.close()).rejects.toMatchObject({ code: NO_RIGHTS });
+});
+
+test("a continuous query's child tables do not count for its owner", async () => {
+  const { dnode, root, north } = await openService();
+  const user = await createUser(dnode, 'wide', 'all on d.*');
+  await sendMeters(north, 3);
+  await root.run('alter user wide max_tables 1');
+  await user.run(
+    'create stream s trigger at_once fill_history 1 into r as select sum(kw) as kw from m partition by tbname interval(1d)',
+  );
+  await until(async () => expect(await root.column('select kw from r')).toEqual([1, 1, 1]));
+  expect(await tablesOf(user)).toBe(0);
 });
 
 test('slips', async () => {

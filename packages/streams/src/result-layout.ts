@@ -81,7 +81,8 @@ export async function fitResultTable(
     ...tagActions(tags, before.schema.tags, known),
     ...columnActions(results, before.schema.columns, hasStar),
   ];
-  const problem = await tables.alter(before.name, actions);
+  // Results that no longer fit would be lost. It is the source's lock that keeps senders out.
+  const problem = await tables.alter(before.name, actions, { obeysLock: false });
   const meta = actions.length === 0 ? before : await resultMeta(definition, mnode);
   const columns = matchColumns(results, meta.schema.columns, hasStar).map((column, at) => {
     const { name, type } = results[at]!;

@@ -72,7 +72,7 @@ const session = struct({
   dialect: sessionDialect,
   /** The statement extends a schema for a schemaless write, for which the right `insert` suffices. */
   isSchemaless: since(Level.tableGrants, bool),
-  /** The server has made the statement for a write, a pipe or a stream, so `schema_lock` applies. */
+  /** The server has made the statement for a write or a pipe, so `schema_lock` applies. */
   isAutomatic: advisory(Level.schemaLocks, bool),
 });
 export type Session = TypeOf<typeof session> & {

@@ -113,7 +113,7 @@ export async function tryDdl(
   mnode: MnodeService,
 ): Promise<string | undefined> {
   try {
-    await mnode.execute(statement, { ...session, isAutomatic: true });
+    await mnode.execute(statement, { isAutomatic: true, ...session });
     return undefined;
   } catch (error) {
     return permanentReason(error);

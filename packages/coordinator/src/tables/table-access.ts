@@ -159,12 +159,20 @@ export class TableAccess {
   }
 
   /** Runs all the actions of `alter table` that the mnode accepts, and describes the first that it refuses. */
-  async alter(name: string, actions: readonly string[]): Promise<string | undefined> {
+  async alter(
+    name: string,
+    actions: readonly string[],
+    { obeysLock = true } = {},
+  ): Promise<string | undefined> {
     const { environment, db, session } = this.#scope;
     let problem: string | undefined;
     for (const action of actions) {
       const statement = `alter table ${printTableName({ db, name })} ${action}`;
-      const refusal = await tryDdl(statement, session, environment.mnode);
+      const refusal = await tryDdl(
+        statement,
+        { ...session, isAutomatic: obeysLock },
+        environment.mnode,
+      );
       if (refusal !== undefined) problem ??= `cannot ${statement}: ${refusal}`;
     }
     return problem;
