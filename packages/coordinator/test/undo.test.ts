@@ -157,6 +157,17 @@ test('the rows of a dropped table wait for its undrop', async () => {
   expect(await site.all()).toEqual(before);
 });
 
+test('a delete reaches a dropped table that was the last of its vgroup, and so does its undo', async () => {
+  const site = await openSite('vgroups 8');
+  const before = await site.all();
+  await site.change('drop table b');
+  await site.change('delete from m');
+  await site.change('undrop table b');
+  expect(await site.all()).toEqual([]);
+  await site.change('undo last');
+  expect(await site.all()).toEqual(before);
+});
+
 test('a dropped column is undone before the changes of its rows, so that no value is lost', async () => {
   const site = await openSite('', { maxFeatureLevel: 38 });
   const before = await site.all();

@@ -16,7 +16,7 @@ export function placedVnodes(
     vnodes,
     readsExpired = false,
   }: { readonly vnodes: VnodeService; readonly readsExpired?: boolean },
-  databases: readonly DbMeta[],
+  databases: readonly Pick<DbMeta, 'vgroups'>[],
 ): PlacedVnodes {
   let splits: Map<number, number> | undefined;
   for (const { vgroups } of databases)

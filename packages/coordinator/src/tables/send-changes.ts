@@ -55,7 +55,7 @@ export async function sendToTables<Edit extends TableEdit>(
   });
 }
 
-/** Applies a change to all child tables of a supertable, atomically within each vgroup. */
+/** Applies a change to all child tables of a supertable, also the dropped ones, atomically within each vgroup. */
 export async function sendToSupertable(
   scope: TableScope,
   { name, uid }: Pick<TableRef, 'name' | 'uid'>,
@@ -68,13 +68,27 @@ export async function sendToSupertable(
     const found = await environment.mnode.lookUp(db, [name]);
     if (found?.tables[0]?.uid !== uid) throw tableGone(db, name);
     account.throwIfAborted();
-    const vnodes = placedVnodes(environment, [found.database]);
+    const { vgroups, hidden = [] } = found.database;
+    const vnodes = placedVnodes(environment, [{ vgroups: [...vgroups, ...hidden] }]);
     const sendTo = async (vgId: VgId): Promise<void> => {
       if (done.has(vgId)) return;
       await vnodes.write(vgId, 'change', payload);
       done.add(vgId);
     };
-    await allSettled(found.database.vgroups.map(({ vgId }) => sendTo(vgId)));
+    const sendToHidden = async (vgId: VgId): Promise<void> => {
+      try {
+        await sendTo(vgId);
+      } catch (error) {
+        const now = await environment.mnode.database(db);
+        const left = [...(now?.vgroups ?? []), ...(now?.hidden ?? [])];
+        // Otherwise its last dropped table has been purged meanwhile, and the vgroup with it.
+        if (left.some((vgroup) => vgroup.vgId === vgId)) throw error;
+      }
+    };
+    await allSettled([
+      ...vgroups.map(({ vgId }) => sendTo(vgId)),
+      ...hidden.map(({ vgId }) => sendToHidden(vgId)),
+    ]);
   });
 }
 
