@@ -212,8 +212,13 @@ export class SourceCoverage implements Coverage {
   ): Promise<void> {
     if (ids.length === 0) return;
     const { windows } = this.#parts.plan;
-    const first = await this.#rowAfterResults(computed, signal);
-    const losses = first === undefined ? [] : [this.#lossBefore(windows.first(first))];
+    const ordered = this.recalculations.filter(
+      ({ id, isAutomatic }) => ids.includes(id) && isAutomatic !== true,
+    );
+    const first = ordered.length === 0 ? undefined : await this.#rowAfterResults(computed, signal);
+    // Otherwise their own losses still protect them, and an undo can end those.
+    const hasCutLosses = first !== undefined && ordered.some(({ from }) => from < first);
+    const losses = hasCutLosses ? [this.#lossBefore(windows.first(first))] : [];
     await this.#update({ recalculated: ids, losses });
   }
 

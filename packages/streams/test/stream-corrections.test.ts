@@ -93,3 +93,13 @@ test('a window that began before an undone delete catches up on what it has skip
   await site.run(undo);
   await site.expectSame('select _c0, x from r', select);
 });
+
+test('two deletes that are undone leave no loss', async () => {
+  const site = await openSite();
+  const select = 'select _wstart, sum(v) as x from m interval(1h)';
+  await site.run(...ROWS, streamOf(select));
+  const undoFirst = await site.change(`delete from m where ts < ${hour(1)}`);
+  await site.run(await site.change(`delete from m where ts < ${hour(3)}`));
+  await site.run(undoFirst, put('a', [0.5, 100]));
+  await site.expectSame('select _c0, x from r', select);
+});

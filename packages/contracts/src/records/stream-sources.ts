@@ -1,5 +1,6 @@
 /** What the mnode stores about the source of a continuous query. Times are as the source stores them. */
 import {
+  bool,
   count,
   f64,
   list,
@@ -59,7 +60,15 @@ export const streamSource = struct({
   /** Oldest first. A rollup has none, because it follows deletes. */
   losses: list(sourceLoss),
   /** The ranges of `recalculate` that are still to be computed. */
-  recalculations: list(struct({ id: f64, from: f64, to: f64 })),
+  recalculations: list(
+    struct({
+      id: f64,
+      from: f64,
+      to: f64,
+      /** It follows the end of a loss, and has left the other losses whole. */
+      isAutomatic: since(Level.undoneLosses, bool),
+    }),
+  ),
   /** Encloses the starts of the windows that have skipped a change because of a loss. */
   skipped: since(Level.undoneLosses, struct({ from: f64, to: f64 })),
   /** Rows that a new tag value has taken out of a partition, whose results may still include them. */

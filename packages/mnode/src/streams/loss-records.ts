@@ -195,7 +195,7 @@ function withLossesEnded(
     source.heldFrom ?? -Infinity,
   );
   const to = Math.max(...ranges.map((range) => range.to));
-  const added = from <= to ? [{ id: sdb.version + 1, from, to }] : [];
+  const added = from <= to ? [{ id: sdb.version + 1, from, to, isAutomatic: true }] : [];
   const recalculations = [...source.recalculations, ...added];
   return { ...source, losses, recalculations, ...(losses.length > 0 && skipped && { skipped }) };
 }

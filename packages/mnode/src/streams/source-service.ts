@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import {
+  Level,
   NEW_STREAM_SOURCE,
   type RequestOf,
   type Service,
@@ -16,6 +17,7 @@ import { sourceReaders } from '../sdb/stream-sources.ts';
 import { nameTaken, tableExistsError, tableMeta } from '../catalog/tables.ts';
 import { invalidateCaches, requireReachableCaches } from '../rename/caches.ts';
 import { resultOwnersFrom } from '../sdb/result-owners.ts';
+import { levelInForce } from '../sdb/state.ts';
 
 /** The handlers of `sourceCalls`. */
 export function sourceService(context: Context): Service<typeof sourceCalls> {
@@ -37,7 +39,13 @@ export function sourceService(context: Context): Service<typeof sourceCalls> {
       const pending = before.recalculations.filter(({ id }) => !recalculated.includes(id));
       const outdated =
         refilled.length > 0 && before.skipped ? [...refilled, before.skipped] : refilled;
-      const added = outdated.map(({ from, to }) => ({ id: context.sdb.version + 1, from, to }));
+      const mark = levelInForce(stateOf(context)) >= Level.undoneLosses && { isAutomatic: true };
+      const added = outdated.map(({ from, to }) => ({
+        id: context.sdb.version + 1,
+        from,
+        to,
+        ...mark,
+      }));
       const source = {
         ...before,
         ...(heldFrom === undefined ? {} : { heldFrom }),
