@@ -93,6 +93,8 @@ export const change = withOwnLevel(
       to: f64,
       /** A continuous query takes back a result, so those that read it must follow. */
       isRetraction: since(Level.retractions, bool),
+      /** The sender knows that the table is dropped, so that is no reason to refuse. */
+      isDropped: since(Level.droppedDeletes, bool),
     }),
     /**
      * First in a payload of the mnode's change stream. The vnode accepts the payload only if

@@ -223,6 +223,8 @@ export const Level = {
   partitionLosses: 39,
   /** The mnode knows whose results each result table of a continuous query has. */
   resultOwners: 39,
+  /** A pipe can delete from a dropped copy. */
+  droppedDeletes: 39,
   /** A supertable's schema can be locked against the changes that writes make. */
   schemaLocks: 39,
   /** The mnode counts and limits the tables that each user creates, and dnodes count their writes. */

@@ -48,3 +48,15 @@ test('tables of one name that are sent together keep their own tags', async () =
   expect(await column('site from m order by v')).toEqual([1, 1, 1, 3, 4]);
   await end();
 });
+
+test("an undropped table lacks the rows that its supertable's delete took meanwhile", async () => {
+  const { here, settles, column, end } = await begin('deleted_meanwhile', 'with deletes');
+  await here(`insert into b using m tags (2) values (${T}, 3, 0)`, 'drop table a');
+  await settles('equal');
+  await here(`delete from m where ts = ${T}`);
+  await settles('equal');
+  await here('undrop table a');
+  await settles('equal');
+  expect(await column('v from m')).toEqual([0, 2]);
+  await end();
+});

@@ -24,6 +24,8 @@ export interface TableRanges extends TableEdit {
   readonly ranges: readonly TimeRange[];
   /** A continuous query takes back its results, so those that read them must follow. */
   readonly isRetraction?: boolean;
+  /** The table is known to be dropped. */
+  readonly isDropped?: boolean;
   /** The number of rows in the ranges, if they were counted. */
   readonly rows?: number;
 }
@@ -40,7 +42,12 @@ export async function deleteRanges<Edit extends TableRanges>(
   if (scope.keepDeleted !== undefined)
     assert(haveOneRange(edits), 'a delete that can be undone must have one range');
   const hasRetractions = scope.environment.featureLevel() >= Level.retractions;
-  const changesOf = ({ table: { uid }, ranges, isRetraction = false }: Edit): Change[] => {
+  const changesOf = ({
+    table: { uid },
+    ranges,
+    isRetraction = false,
+    isDropped = false,
+  }: Edit): Change[] => {
     const mark = isRetraction && hasRetractions ? { isRetraction } : {};
     return ranges.map(({ from, to }) => ({
       kind: 'deleteRows',
@@ -49,6 +56,7 @@ export async function deleteRanges<Edit extends TableRanges>(
       from,
       to,
       ...mark,
+      ...(isDropped && { isDropped }),
     }));
   };
   const record = (applied: readonly Edit[]): void => {

@@ -4,8 +4,10 @@ import {
   type Access,
   type TagValue,
   type UserRights,
+  type VgId,
 } from '@tdnode/common';
 import {
+  Level,
   taggedSupertable,
   type Change,
   type KeepDeleted,
@@ -205,6 +207,22 @@ export class TableAccess {
     onApplied?: OnApplied<Edit>,
   ): Promise<void> {
     return deleteRanges(this.#scope, edits, onApplied);
+  }
+
+  /** Deletes from those of one supertable's child tables that are dropped, and not yet purged. */
+  async deleteFromDropped(uids: readonly number[], range: TimeRange): Promise<void> {
+    // During an upgrade the rows stay, and a check of the pipe reports them after an undrop.
+    if (uids.length === 0 || this.featureLevel < Level.droppedDeletes) return;
+    const { db, environment } = this.#scope;
+    const dropped = await environment.mnode.feed.droppedTables({ db, uids });
+    const edits = dropped.flatMap(({ uid: schemaUid, tables }) =>
+      tables.map(({ name, uid, vgId }) => ({
+        table: { name, uid, schemaUid, vgId: vgId as VgId },
+        ranges: [range],
+        isDropped: true,
+      })),
+    );
+    await this.deleteRanges(edits);
   }
 
   deleteFromSupertable(

@@ -65,9 +65,13 @@ async function tablesOf(pipe: Pipe, layout: Layout, removal: Removal): Promise<S
   );
 }
 
-/** The source's tables, and the copies of those that it has dropped since, which may yet be undropped. */
+/** The source's tables, and those that it has dropped, which may yet be undropped. */
 async function allTablesOf(pipe: Pipe, supertable: Layout): Promise<SourceTable[]> {
   const byUid = new Map<number | undefined, SourceTable>();
+  const { db, environment, outflow } = pipe;
+  const since = { db, schema: supertable.name, time: outflow.definition.created };
+  for (const table of pipe.hasIds ? await environment.mnode.feed.droppedSince(since) : [])
+    if (table.name !== supertable.name) byUid.set(table.uid, table);
   for await (const { tables } of pipe.hasIds ? listTarget(pipe, supertable) : [])
     for (const table of tables)
       if (table.uid !== undefined && isLeftOver(pipe, table)) byUid.set(table.uid, table);

@@ -47,9 +47,14 @@ export async function remove(copies: Copies, request: Request): Promise<Conflict
     else if (own !== undefined && own.tags[tagAt] !== null)
       removed.push({ table, match, meta: own.meta });
   }
-  if (part.kind === 'rows')
+  if (part.kind === 'rows') {
+    const droppedUids = matches.tables.flatMap((match) =>
+      match?.kind === 'dropped' ? match.copy.uid : [],
+    );
     await copies.tables.deleteRanges(removed.map(({ meta }) => ({ table: meta, ranges: [part] })));
-  else if (part.kind === 'expired')
+    // A supertable's delete reaches its dropped tables, so an undrop must not bring those rows back here.
+    await copies.tables.deleteFromDropped(droppedUids, part);
+  } else if (part.kind === 'expired')
     await copies.record(
       [],
       removed.map(({ meta }) => meta.uid),

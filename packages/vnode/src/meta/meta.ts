@@ -164,6 +164,8 @@ export class Meta {
       if (change.kind === 'placement') ({ lastSplit } = change);
       if (change.kind === 'deleteRows' && change.isStable && lastSplit < marks.lastSplit)
         throw outdatedPlacement(marks.lastSplit);
+      if (change.kind === 'deleteRows' && change.isDropped === true && marks.hidden.has(change.uid))
+        continue;
       if (change.kind === 'setTag' || change.kind === 'deleteRows') this.checkWritable(change.uid);
       if (change.kind === 'sequence' && change.after !== this.lastChange)
         throw new TaosError(ErrorCode.TDB_INVALID_ACTION, undefined, {
