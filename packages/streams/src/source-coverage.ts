@@ -177,14 +177,22 @@ export class SourceCoverage implements Coverage {
    * Where a recalculation removes the results that have no rows: from each table's oldest row on.
    * Older results are what the raw rows were given up for.
    */
-  async retractionsOf(ranges: readonly TimeRange[], signal: AbortSignal): Promise<Retraction[]> {
+  async retractionsOf(
+    ranges: StreamSource['recalculations'],
+    signal: AbortSignal,
+  ): Promise<Retraction[]> {
     const { definition, source, plan, reader } = this.#parts;
     // A rollup needs no reason to remove a state.
     if (ranges.length === 0 || definition.rollup !== undefined) return [];
     const firsts = await firstTimesByTable(plan.occupiedOf(0, this.#now), source, reader, signal);
-    return [...firsts].flatMap(([table, first]) =>
+    const ofRows = [...firsts].flatMap(([table, first]) =>
       ranges.map(({ from, to }) => ({ table, from: Math.max(from, first), to })),
     );
+    if (!this.query.partitions.areTables) return ofRows;
+    const inherited = ranges.flatMap(({ formerNames = [], from, to }) =>
+      formerNames.map((table) => ({ table, from, to })),
+    );
+    return [...ofRows, ...inherited];
   }
 
   /** Stores that these windows have skipped a change, so that the end of a loss has them computed again. */

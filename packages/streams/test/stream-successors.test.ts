@@ -79,3 +79,14 @@ test('a query of the results follows', async () => {
   await site.run();
   expect(await site.results('daily')).toBe('1:30 7:1');
 });
+
+test.each([
+  ['drop table a', 'undrop table a as earlier', 'interval(1h)'],
+  ['drop table a', 'undrop table a as earlier', 'session(ts, 30m)'],
+  ['drop tables from m where g = 1', 'undo last', 'interval(1h)'],
+])('inherited results count once after %s and %s, by %s', async (drop, undo, window) => {
+  const site = await openWithResults(streamOf(`${SELECT} ${window}`));
+  await site.run(drop, 'create table a using m tags (1)', put('a', [9, 1]));
+  await site.run(undo);
+  expect(await site.results()).toBe('1:1 1:10 1:20');
+});

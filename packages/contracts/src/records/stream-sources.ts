@@ -67,6 +67,8 @@ export const streamSource = struct({
       to: f64,
       /** It follows the end of a loss, and has left the other losses whole. */
       isAutomatic: since(Level.undoneLosses, bool),
+      /** The former names of tables that are back under others. A successor's results no longer stand for their rows. */
+      formerNames: since(Level.resultOwners, list(string)),
     }),
   ),
   /** Encloses the starts of the windows that have skipped a change because of a loss. */

@@ -24,7 +24,7 @@ function absorbed(losses: readonly SourceLoss[], undoIds: ReadonlySet<number>): 
   let kept: SourceLoss[] = [];
   for (const loss of losses) {
     const { undoId, ...final } = loss;
-    const isIncluded = (one: SourceLoss): boolean => includes(loss, one);
+    const isIncluded = (one: SourceLoss): boolean => one.undoId !== undoId && includes(loss, one);
     if (undoId !== undefined && undoIds.has(undoId) && kept.some(isIncluded))
       kept = [...kept.filter((one) => !isIncluded(one)), final];
     else kept.push(loss);

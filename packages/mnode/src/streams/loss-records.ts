@@ -25,6 +25,7 @@ import { levelInForce } from '../sdb/state.ts';
 import type { SourceReader } from '../sdb/stream-sources.ts';
 import { lossReaders, measureSources, measuredTagIds, type RowRanges } from './measure-sources.ts';
 import { decidingTagIds } from './tag-readers.ts';
+import { uidOfName } from '../pipes/current-names.ts';
 
 const ALL_TIMES: TimeRange = { from: Number.MIN_SAFE_INTEGER, to: Number.MAX_SAFE_INTEGER };
 
@@ -158,12 +159,14 @@ export function undropLossRecords(
   // A query finds its source by name, and the child tables of that under any name.
   const isBack = (loss: SourceLoss): boolean =>
     loss.dropId === dropId && (newName === name || loss.table !== WHOLE_SOURCE);
+  const isRenamed = newName !== name && levelInForce(stateOf(context)) >= Level.resultOwners;
   const records: SdbRecord[] = [];
   for (const { name: db, streams } of stateOf(context).dbs.values())
     for (const { uid, source } of streams.values()) {
       if (source === undefined || !source.losses.some(isBack)) continue;
       // The feed tells of the table's own rows, and all are back at once.
-      const after = withLossesEnded(context, source, isBack, []);
+      const renamed = isRenamed ? source.losses.filter(isBack) : [];
+      const after = withLossesEnded(context, source, isBack, { outdated: renamed, renamed });
       records.push({ kind: 'setStreamSource', db, uid, source: after });
     }
   return records;
@@ -172,10 +175,14 @@ export function undropLossRecords(
 /** The records that end the losses of a delete whose rows are back. */
 export function undoLossRecords(context: Context, { id, schemaUid }: Undoable): SdbRecord[] {
   const isBack = ({ undoId }: SourceLoss): boolean => undoId === id;
-  return lossReaders(context).flatMap(({ key, schema, stream: { source } }) => {
+  return lossReaders(context).flatMap(({ key, db, schema, stream: { source } }) => {
     if (schema.uid !== schemaUid || source === undefined || !source.losses.some(isBack)) return [];
     // The query may be reading the last returned rows right now, and still skip them.
-    const after = withLossesEnded(context, source, isBack, source.losses.filter(isBack));
+    const outdated = source.losses.filter(isBack);
+    const renamed = outdated.filter(
+      ({ table, dropId }) => dropId !== NOT_DROPPED && uidOfName(db, table) !== dropId,
+    );
+    const after = withLossesEnded(context, source, isBack, { outdated, renamed });
     return { kind: 'setStreamSource', ...key, source: after };
   });
 }
@@ -185,7 +192,7 @@ function withLossesEnded(
   { sdb }: Context,
   { skipped, ...source }: StreamSource,
   hasEnded: (loss: SourceLoss) => boolean,
-  outdated: readonly TimeRange[],
+  { outdated, renamed }: Readonly<Record<'outdated' | 'renamed', readonly SourceLoss[]>>,
 ): StreamSource {
   const losses = source.losses.filter((loss) => !hasEnded(loss));
   const ranges = skipped === undefined ? outdated : [...outdated, skipped];
@@ -195,7 +202,9 @@ function withLossesEnded(
     source.heldFrom ?? -Infinity,
   );
   const to = Math.max(...ranges.map((range) => range.to));
-  const added = from <= to ? [{ id: sdb.version + 1, from, to, isAutomatic: true }] : [];
+  const formerNames = renamed.map(({ table }) => table).filter((table) => table !== WHOLE_SOURCE);
+  const marks = { isAutomatic: true, ...(formerNames.length > 0 && { formerNames }) };
+  const added = from <= to ? [{ id: sdb.version + 1, from, to, ...marks }] : [];
   const recalculations = [...source.recalculations, ...added];
   return { ...source, losses, recalculations, ...(losses.length > 0 && skipped && { skipped }) };
 }
