@@ -23,8 +23,22 @@ export interface FormerTable {
 /** The keys and the `subtable` of a table's partition. It is `excluded` if `where` leaves it out. */
 export type KeysOf = (table: FormerTable) => readonly TagValue[] | 'excluded' | 'unknown';
 
-/** Binds the keys of a continuous query, and its conditions on tags. */
-export function planKeys(
+/** Binds the keys of a continuous query and its conditions on tags, once a loss needs them. */
+export function planKeys(...query: Parameters<typeof bindKeys>): KeysOf {
+  let keysOf: KeysOf | undefined;
+  return (table) => {
+    try {
+      keysOf ??= bindKeys(...query);
+      return keysOf(table);
+    } catch (error) {
+      // Such a table made the select fail too, and its drop must end that.
+      if (error instanceof TaosError) return 'unknown';
+      throw error;
+    }
+  };
+}
+
+function bindKeys(
   source: FromTable,
   where: Expression | undefined,
   partitions: BoundPartitions | undefined,
@@ -45,13 +59,7 @@ export function planKeys(
   return ({ name, tag }) => {
     if (name === undefined && needsName) return 'unknown';
     const table = { uid: 0, tid: 0, name: name ?? '', tag };
-    try {
-      if (filterOfTable(condition, table) === false) return 'excluded';
-      return programs?.map((program) => valueOfTable(program, table)) ?? 'unknown';
-    } catch (error) {
-      // Such a table made the select fail too, and its drop must end that.
-      if (error instanceof TaosError) return 'unknown';
-      throw error;
-    }
+    if (filterOfTable(condition, table) === false) return 'excluded';
+    return programs?.map((program) => valueOfTable(program, table)) ?? 'unknown';
   };
 }
