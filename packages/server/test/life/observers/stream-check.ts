@@ -30,6 +30,8 @@ export interface StreamMeaning {
 interface Slot {
   readonly partition: string;
   readonly start: number;
+  /** If the partitions are tables, the first of those that have continued one another. */
+  readonly founder: Table | undefined;
   /** All results that the select has had. */
   readonly earlier: Set<number | undefined>;
   selected?: number | undefined;
@@ -51,6 +53,9 @@ export class StreamCheck {
 
   /** Each row has a partition, a window's start and a result. */
   compare(stored: Rows): void {
+    // These results are set aside.
+    for (const [key, { partition, founder }] of this.#slots)
+      if (founder !== this.#founderOf(partition)) this.#slots.delete(key);
     for (const slot of this.#slots.values()) slot.selected = slot.stored = undefined;
     this.#select();
     for (const [partition, start, value] of stored)
@@ -145,6 +150,10 @@ export class StreamCheck {
     return this.#reference.tables.filter(({ sites }) => by === 'nothing' || sites.has(partition));
   }
 
+  #founderOf(partition: string): Table | undefined {
+    return this.#meaning.by === 'tbname' ? this.#contributorsTo(partition).at(-1) : undefined;
+  }
+
   #partitionOf({ name, site }: Table): string {
     return { tbname: name, site, nothing: 'all' }[this.#meaning.by];
   }
@@ -155,7 +164,12 @@ export class StreamCheck {
 
   #slotOf(partition: string, start: number): Slot {
     const key = `${partition} ${start}`;
-    const slot = this.#slots.get(key) ?? { partition, start, earlier: new Set([undefined]) };
+    const slot = this.#slots.get(key) ?? {
+      partition,
+      start,
+      founder: this.#founderOf(partition),
+      earlier: new Set([undefined]),
+    };
     this.#slots.set(key, slot);
     return slot;
   }
