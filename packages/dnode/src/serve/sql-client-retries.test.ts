@@ -57,6 +57,7 @@ async function dnode(answer: Answer): Promise<FakeDnode> {
       asked.push(text);
       return Promise.resolve().then(() => answer(text));
     },
+    dialectOf: () => Promise.resolve(2),
     greet: () => ({ version: '', timezone: 'UTC', endPoints: [] }),
     leave: () => {},
   };
