@@ -74,7 +74,10 @@ test('the count follows drops, undrops, splits, restarts and restores', async ()
     ['backup cluster', 100],
     ['drop database d', 0],
     ['undrop database d', 100],
-    ['restore database d as e', 200],
+    ['restore database d as e', 100],
+    ['restore stable d.m as copy', 100],
+    ['drop database d', 0],
+    ['restore database d', 100],
   ] as const) {
     await root.run(text);
     expect(await tablesOf(south), text).toBe(tables);
@@ -82,8 +85,8 @@ test('the count follows drops, undrops, splits, restarts and restores', async ()
   await root.run('drop user south', 'restore users');
   await restart('kill');
   await restart('stop');
-  expect(await south.run('show user usage')).toEqual([['south', 200, 100, 0, 0, 0, 0]]);
-  expect(await tablesOf(root)).toBe(2);
+  expect(await south.run('show user usage')).toEqual([['south', 100, 100, 0, 0, 0, 0]]);
+  expect(await tablesOf(root)).toBe(102);
   expect(await root.run('show create user south')).toContainEqual([
     'south',
     'alter user south max_tables 100',

@@ -34,6 +34,7 @@ test.each([
   [SWAP[0]!, 'drop stable bad', 'restore stable m with grants'],
   ['drop stable m', 'restore stable m', 'restore stable m as good with grants', ...SWAP],
   ['alter database d rename to bad', 'restore database d with grants'],
+  ['alter database d rename to bad', 'drop database bad', 'restore database d with grants'],
   ['restore database d as e with grants', 'drop database d', 'alter database e rename to d'],
 ])('users keep their rows after %s; %s', async (...statements) => {
   const { run, valuesFor } = await open();
@@ -72,6 +73,29 @@ test('a database brings the grants on itself and its views, also after its drop'
     'of eve are copied',
   );
   expect(await valuesFor('eve', 'n')).toEqual([3]);
+});
+
+test.each([
+  ['e', ['restore database d as e with grants']],
+  ['d', ['drop database d', 'restore database d']],
+  ['d', ['alter database d rename to bad', 'drop database bad', 'restore database d with grants']],
+])('a view that the backup has without its limit is not granted in %s: %j', async (db, steps) => {
+  const { run, resultOf, refusal, valuesFor } = await open();
+  await run('create view own as select v from m', 'backup database d');
+  await run('create or replace view own sql security invoker as select v from m');
+  await run('grant read on d.own to ann');
+  expect(await resultOf(...steps)).toContain('grants of ann on views are left out');
+  expect(await refusal(`select v from ${db}.own`, 'ann')).not.toBe('accepted');
+  expect(await valuesFor('ann', `${db}.m`)).toEqual([1]);
+});
+
+test('a granted view that has changed since the backup is reported', async () => {
+  const { run, resultOf } = await open();
+  await run('create view w as select v from m', 'grant read on d.w to eve', 'backup database d');
+  expect(await resultOf('restore database d as e with grants')).not.toContain('on views');
+  await run('create or replace view w as select v from m where g = 1');
+  expect(await resultOf('restore database d as f')).not.toContain('on views');
+  expect(await resultOf('restore database d as g with grants')).toContain('of eve on views apply');
 });
 
 test('a second attempt with grants finds those that the first has left out', async () => {

@@ -92,7 +92,7 @@ export { type VgroupPlace } from './sdb/vgroup-index.ts';
 export { bigint, float, int, rowsResult, text, time, type Cell } from './show/rows.ts';
 export { shownDatabases } from './sdb/stranded.ts';
 export { restoredTableRecords } from './streams/restored-tables.ts';
-export { movedViewRecord } from './views/moved-view.ts';
+export { movedView, movedViewRecord } from './views/moved-view.ts';
 export type { SettingsHost } from './settings/settings-host.ts';
 export { restoredTransfer } from './transfers/source-sessions.ts';
 export { keptColumnChanges } from './sdb/kept-columns.ts';

@@ -4,7 +4,7 @@
  */
 import { databaseId } from '@tdnode/backup-store';
 import type { Grant } from '@tdnode/common';
-import type { TableGrant, UserState } from '@tdnode/contracts';
+import type { SdbRecord, TableGrant, UserState, ViewDefinition } from '@tdnode/contracts';
 import {
   decodeBatch,
   objectNamed,
@@ -15,6 +15,13 @@ import {
 } from '@tdnode/mnode';
 import type { RestorePoint } from './restore-point.ts';
 
+/** A database that is dropped, but not purged. */
+interface DroppedDatabase {
+  readonly name: string;
+  readonly droppedAt: number;
+  readonly records: readonly SdbRecord[];
+}
+
 /** Relates the cluster's grants to the objects of one restore point. */
 export class OriginalGrants {
   readonly #state: SdbState;
@@ -22,6 +29,8 @@ export class OriginalGrants {
   readonly #sourceId: string;
   /** The database that was backed up, unless it is dropped. */
   readonly #original: DbState | undefined;
+  /** Without that, the dropped ones that continue it, oldest first. A restored copy may have been dropped too. */
+  readonly #dropped: readonly DroppedDatabase[];
   /** By uid, in whole ms. */
   #creationTimes: ReadonlyMap<number, number> | undefined;
 
@@ -32,28 +41,25 @@ export class OriginalGrants {
     // After a rename and a restore under the old name, two have that id.
     const originals = [...state.dbs.values()].filter((one) => this.#isOriginal(one));
     this.#original = originals.find(({ name }) => name === db.name) ?? originals[0];
+    this.#dropped = this.#original === undefined ? this.#droppedOriginals() : [];
   }
 
   /** By user, the grants on the whole database. A dropped one has them until it is purged. */
   onDatabase(): Map<string, Grant | undefined> {
-    const { users, dropped } = this.#state;
+    const { users } = this.#state;
     const name = this.#original?.name;
     const ownGrant = ({ grants }: UserState): Grant | undefined =>
       grants?.find(({ db }) => db === name);
     if (name !== undefined)
       return new Map(Array.from(users.values(), (user) => [user.name, ownGrant(user)]));
     const found = new Map<string, Grant | undefined>();
-    // A restored copy may have been dropped too. A revoke reaches all of these, so each counts.
-    for (const entry of [...dropped.values()].sort((a, b) => a.droppedAt - b.droppedAt)) {
-      const records = decodeBatch(entry.records);
-      const created = records.find((record) => record.kind === 'putDb')?.created;
-      const inheritedId = records.find((record) => record.kind === 'setDbId')?.id;
-      if (created === undefined || !this.#isOriginal({ created, inheritedId })) continue;
+    // A revoke reaches all of these, so each counts.
+    for (const { records, droppedAt } of this.#dropped) {
       for (const record of records) {
         if (record.kind !== 'setGrants') continue;
         const user = users.get(record.user);
         // As for `undrop`: a later user of that name, or one with a privilege instead, gets nothing.
-        if (user?.grants !== undefined && user.created <= entry.droppedAt)
+        if (user?.grants !== undefined && user.created <= droppedAt)
           found.set(user.name, record.grants?.[0]);
       }
     }
@@ -63,13 +69,32 @@ export class OriginalGrants {
   /** What a grant is on: in the backup, the uid of a table or the name of a view. Undefined if that has neither. */
   objectOf(grant: TableGrant): number | string | undefined {
     const source = this.#source;
-    if (grant.db !== (this.#original ?? source).name) return undefined;
+    const databases = [this.#original ?? source, ...this.#dropped];
+    if (!databases.some(({ name }) => name === grant.db)) return undefined;
     this.#creationTimes ??= creationTimesIn(source);
     const uid = this.#uidsOf(grant).find((one) => this.#creationTimes!.get(one) === grant.created);
     if (uid !== undefined) return uid;
     // A view has no uid, a purged table has lost it, and a table that was restored before has another.
     if (objectNamed(source, grant.table)?.created !== grant.created) return undefined;
     return tableMeta(source, grant.table)?.uid ?? grant.table;
+  }
+
+  /** A view as its grants have last meant it. Undefined if it was dropped, or its database purged. */
+  latestView(name: string): ViewDefinition | undefined {
+    if (this.#original !== undefined) return this.#original.views.get(name);
+    const views = this.#dropped.at(-1)?.records.filter((record) => record.kind === 'putView');
+    return views?.find(({ view }) => view.name === name)?.view;
+  }
+
+  #droppedOriginals(): DroppedDatabase[] {
+    const all = [...this.#state.dropped.values()].sort((a, b) => a.droppedAt - b.droppedAt);
+    return all.flatMap(({ name, droppedAt, records: batch }) => {
+      const records = decodeBatch(batch);
+      const created = records.find((record) => record.kind === 'putDb')?.created;
+      const inheritedId = records.find((record) => record.kind === 'setDbId')?.id;
+      const isOriginal = created !== undefined && this.#isOriginal({ created, inheritedId });
+      return isOriginal ? [{ name, droppedAt, records }] : [];
+    });
   }
 
   /** The uid of a grant's table, or else those of the dropped tables of its name. */

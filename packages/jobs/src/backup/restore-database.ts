@@ -324,13 +324,17 @@ export class DatabaseRestore implements RestorePart {
     return others;
   }
 
+  /** A copy under another name counts for root, or else it would use up the `max_tables` of its creators. */
   #creatorRecords(): SdbRecord[] {
     const { point, selection, name } = this.#order;
-    if (this.#level < Level.userUsage) return [];
+    if (this.#level < Level.userUsage || name !== point.db.name) return [];
+    const { tables } = point.db;
     return creatorRecords(name, (add) => {
       for (const old of selection.tables) {
         const uid = this.#uids.get(old.uid)!;
-        if (!this.#missing.has(uid)) add(uid, point.db.creators.get(old.uid));
+        const named = tables.findText(old.name);
+        const keepsName = named >= 0 && tables.uid(named) === old.uid;
+        if (keepsName && !this.#missing.has(uid)) add(uid, point.db.creators.get(old.uid));
       }
     });
   }

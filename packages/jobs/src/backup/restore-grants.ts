@@ -10,17 +10,28 @@ import {
 } from '@tdnode/mnode';
 import { OriginalGrants } from './original-grants.ts';
 import type { RestoreRequest } from './restore-database.ts';
+import { viewFitOf, type ViewFit } from './view-grants.ts';
 
 /** The most users that a remark names. */
 const NAMED_USERS = 3;
 
-/** All grants of a user or limited token, once those on the original also apply to the copy. */
-interface Extended {
-  readonly user: UserState;
+/** The grants of a user or limited token. */
+interface Grants {
   readonly grants: readonly Grant[];
   readonly tableGrants: readonly TableGrant[];
+}
+
+/** What a restore means for one user or limited token. */
+interface Holder {
+  readonly user: UserState;
+  /** Its present grants, except those that a restored view of the old name would make unsafe. */
+  readonly kept: Grants;
+  /** The same, once those on the original also apply to the copy. Undefined if that adds none. */
+  readonly extended: Grants | undefined;
   /** A condition names a tag that the backup lacks, or has under another name. */
   readonly hasUnfitCondition: boolean;
+  /** Of its grants on the restored views. */
+  readonly viewFits: ReadonlySet<ViewFit>;
 }
 
 /** A restored table or view. */
@@ -36,42 +47,67 @@ export function restoredGrants(
   withGrants: boolean,
   remarks: string[],
 ): SdbRecord[] {
-  const all = extendedGrants(state, request);
-  const remark = (users: readonly Extended[], text: string): void => {
+  const all = holdersOf(state, request, withGrants);
+  const remark = (users: readonly Holder[], text: string): void => {
     if (users.length > 0) remarks.push(`the grants of ${namesOf(users)} ${text}`);
   };
-  if (!withGrants) {
-    remark(
-      all,
-      'are left out; to copy them from the original, end the restore statement with: with grants',
-    );
-    return [];
-  }
-  if (all.length === 0) remarks.push('there are no grants to copy');
-  const fits = ({ grants, tableGrants }: Extended): boolean =>
-    Math.max(grants.length, tableGrants.length) <= GRANTS_MAX;
-  const copied = all.filter(fits);
-  const tooMany = all.filter((one) => !fits(one));
-  const unfit = copied.filter(({ hasUnfitCondition }) => hasUnfitCondition);
+  const lacking = all.filter(({ extended }) => extended !== undefined);
+  const copied = withGrants ? lacking.filter(({ extended }) => fitsLimit(extended!)) : [];
+  if (withGrants && lacking.length === 0) remarks.push('there are no grants to copy');
   remark(copied, 'are copied');
-  remark(tooMany, `are left out, because a user can have only ${GRANTS_MAX}`);
-  remark(unfit, 'name tags that differ in the backup: see show privileges');
-  return copied.flatMap(({ user, ...grants }) => grantRecords(user, grants));
+  remark(
+    lacking.filter((one) => !copied.includes(one)),
+    withGrants
+      ? `are left out, because a user can have only ${GRANTS_MAX}`
+      : 'are left out; to copy them from the original, end the restore statement with: with grants',
+  );
+  remark(
+    copied.filter(({ hasUnfitCondition }) => hasUnfitCondition),
+    'name tags that differ in the backup: see show privileges',
+  );
+  remark(
+    all.filter(({ viewFits }) => viewFits.has('unsafe')),
+    'on views are left out where the backup lacks their sql security invoker: replace those views, and grant them again',
+  );
+  remark(
+    all.filter(({ viewFits }) => viewFits.has('changed')),
+    'on views apply to the definitions in the backup, which may show more than later ones: see show views',
+  );
+  return all.flatMap((one) => {
+    if (copied.includes(one)) return grantRecords(one.user, one.extended!);
+    return one.viewFits.has('unsafe') ? grantRecords(one.user, one.kept) : [];
+  });
 }
 
-/** One entry for each user who lacks a grant on the copy. */
-function extendedGrants(state: SdbState, request: RestoreRequest): Extended[] {
+function fitsLimit({ grants, tableGrants }: Grants): boolean {
+  return Math.max(grants.length, tableGrants.length) <= GRANTS_MAX;
+}
+
+/** One entry for each user whom the restore concerns. */
+function holdersOf(state: SdbState, request: RestoreRequest, withGrants: boolean): Holder[] {
   const { point, name: db, isWhole } = request;
   const originals = new OriginalGrants(state, point);
   const onDatabase = isWhole ? originals.onDatabase() : undefined;
   let copies: ReadonlyMap<number | string, Copy> | undefined;
   return [...state.users.values()].flatMap((user) => {
-    let { grants = [], tableGrants = [] } = user;
-    const before = { grants, tableGrants };
+    const { grants: ownGrants = [], tableGrants: ownTableGrants = [] } = user;
+    const viewFits = new Set<ViewFit>();
+    const safe: TableGrant[] = [];
+    const kept: TableGrant[] = [];
+    for (const grant of ownTableGrants) {
+      const fit = viewFitOf(grant, originals, request);
+      // Under the old name, a grant returns without being copied.
+      const returns = grant.db === db;
+      if (fit !== 'fits' && (returns || withGrants)) viewFits.add(fit);
+      if (fit !== 'unsafe') safe.push(grant);
+      if (fit !== 'unsafe' || !returns) kept.push(grant);
+    }
+    let grants = ownGrants;
+    let tableGrants: readonly TableGrant[] = kept;
     let hasUnfitCondition = false;
     const whole = onDatabase?.get(user.name);
     if (whole !== undefined) grants = including(grants, { ...whole, db }, (one) => one.db === db);
-    for (const original of before.tableGrants) {
+    for (const original of safe) {
       const object = originals.objectOf(original);
       const copy = object === undefined ? undefined : (copies ??= copiesOf(request)).get(object);
       if (copy === undefined) continue;
@@ -81,8 +117,16 @@ function extendedGrants(state: SdbState, request: RestoreRequest): Extended[] {
         hasUnfitCondition ||=
           conditionOfGrant(grant, user.name, point.db, copy.schema) instanceof TaosError;
     }
-    const isSame = grants === before.grants && tableGrants === before.tableGrants;
-    return isSame ? [] : [{ user, grants, tableGrants, hasUnfitCondition }];
+    const isSame = grants === ownGrants && tableGrants === kept;
+    if (isSame && viewFits.size === 0) return [];
+    const extended = isSame ? undefined : { grants, tableGrants };
+    return {
+      user,
+      kept: { grants: ownGrants, tableGrants: kept },
+      extended,
+      hasUnfitCondition,
+      viewFits,
+    };
   });
 }
 
@@ -107,7 +151,7 @@ function including<G extends Grant>(
   return all.with(all.indexOf(had), withRights(had, [...rightsOf(had), ...rightsOf(grant)]));
 }
 
-function namesOf(users: readonly Extended[]): string {
+function namesOf(users: readonly Holder[]): string {
   const names = users.slice(0, NAMED_USERS).map(({ user }) => user.name);
   const others = users.length - names.length;
   return others === 0 ? names.join(', ') : `${names.join(', ')} and ${others} more`;
