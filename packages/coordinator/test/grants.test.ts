@@ -688,6 +688,18 @@ describe('a grant', () => {
     await until(async () => (await user.code('select * from m')) === NO_RIGHTS);
   });
 
+  test.each([
+    ["read on d.m with site = 'south'", "also where site = 'south'"],
+    ['all on d.n1', 'd.n1 whatever its tags'],
+    [`read on ${NORTH}`, undefined],
+    ["insert on d.m with site = 'south'", undefined],
+    ['read on d.plain', undefined],
+  ])('beside one by tag, %s warns: %s', async (grant, words) => {
+    await userWith(`read on ${NORTH}`);
+    const { warning = '' } = await root.ask(`grant ${grant} to u`);
+    expect(warning).toEqual(words === undefined ? '' : expect.stringContaining(words));
+  });
+
   test('on a table is refused until every dnode can enforce it', async () => {
     const old = new Login((await startCluster({ level: 37 })).first, 'root');
     await old.run(

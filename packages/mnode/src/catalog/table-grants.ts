@@ -151,12 +151,13 @@ function isOn(grant: TableGrant, { db, table }: Pick<TableGrant, 'db' | 'table'>
 }
 
 /** A bound value is stored as a literal, so that a revoke can name it either way. */
-function conditionText({ condition }: RightsClause): string {
+/** A clause's condition as a grant stores it. */
+export function conditionText({ condition }: RightsClause): string {
   return condition === undefined ? '' : printExpression(asLiterals(condition));
 }
 
 /** An earlier release may have printed the same condition with fewer quotes or parentheses. */
-function hasCondition(grant: TableGrant, text: string): boolean {
+export function hasCondition(grant: TableGrant, text: string): boolean {
   if (grant.condition === text) return true;
   return grant.condition !== '' && printExpression(parseCondition(grant)) === text;
 }

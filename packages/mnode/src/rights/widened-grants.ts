@@ -2,6 +2,8 @@
 import { ALL_DATABASES, RIGHTS, allows, grantedRights, mayAccess, tableKey } from '@tdnode/common';
 import type { TableGrant, UserState } from '@tdnode/contracts';
 import { printTableName, type RightsClause } from '@tdnode/sql';
+import { conditionText, hasCondition } from '../catalog/table-grants.ts';
+import { tableMeta } from '../catalog/tables.ts';
 import { stateOf, type Context } from '../context.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { objectOfGrant } from '../sdb/table-grants.ts';
@@ -55,22 +57,36 @@ function hasGrantByTag({ tableGrants = [] }: UserState): boolean {
   return tableGrants.some(({ condition }) => condition !== '');
 }
 
-/** For a grant without a condition on the same supertable, or on its database. */
+/** For a grant on the same supertable, on its database, or on one of its child tables. */
 function liftedConditionWarning(
   state: SdbState,
   { name: user, tableGrants = [] }: UserState,
-  { db, table, condition, rights }: RightsClause,
+  clause: RightsClause,
 ): string | undefined {
-  if (condition !== undefined) return undefined;
   for (const grant of tableGrants) {
-    const isCovered =
-      (db === ALL_DATABASES || db === grant.db) && (table ?? grant.table) === grant.table;
-    if (!isCovered || grant.condition === '' || objectOfGrant(state, grant) === undefined) continue;
-    const right = RIGHTS.find((one) => allows(grant, one) && allows(grantedRights(rights), one));
-    if (right !== undefined)
-      return `grants add up, so ${user} now has ${right} on all of ${printTableName(nameOf(grant))}, not only where ${grant.condition}: see show privileges for ${user}`;
+    if (grant.condition === '' || objectOfGrant(state, grant) === undefined) continue;
+    const added = addedTables(state, grant, clause);
+    const right = RIGHTS.find(
+      (one) => allows(grant, one) && allows(grantedRights(clause.rights), one),
+    );
+    if (added !== undefined && right !== undefined)
+      return `grants add up, so ${user} now has ${right} on ${added}, not only where ${grant.condition}: see show privileges for ${user}`;
   }
   return undefined;
+}
+
+/** Describes the tables of a grant's supertable that the clause covers, unless it is that grant itself. */
+function addedTables(state: SdbState, grant: TableGrant, clause: RightsClause): string | undefined {
+  const { db, table = grant.table, condition } = clause;
+  if (db !== ALL_DATABASES && db !== grant.db) return undefined;
+  const name = printTableName({ db: grant.db, name: table });
+  if (table !== grant.table) {
+    const isChild = tableMeta(state.dbs.get(grant.db)!, table)?.stableName === grant.table;
+    return isChild && condition === undefined ? `${name} whatever its tags` : undefined;
+  }
+  if (condition === undefined) return `all of ${name}`;
+  const text = conditionText(clause);
+  return hasCondition(grant, text) ? undefined : `${name} also where ${text}`;
 }
 
 function bypassesOf(state: SdbState, user: string, origins: RowOrigins): Bypass[] {
