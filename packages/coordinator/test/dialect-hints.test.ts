@@ -76,6 +76,8 @@ describe.each(['ms', 'us', 'ns'])('in %s', (db) => {
     "'2025-01-31 05:00:00.123456789' + 3n",
     "'2024-02-29' - 1y + 2h - 1.5s",
     'today() - 1d + 8h',
+    "TIMESTAMP '2025-03-10 05:00:00' - interval '1 month' + INTERVAL'1.5 hours'",
+    "current_date - interval '2 days'",
   ])('a condition finds the row and the tag that were written as %s', async (time) => {
     const found = await root.run(
       `create database if not exists ${db} precision '${db}' keep 36500`,
@@ -94,8 +96,15 @@ test.each([
   'now + 99999999999999999999y',
   '9000000000000000000 + 1n',
   'now + 1s +',
+  "now - interval '1 fortnight'",
 ])('an insert refuses the time %s', async (time) => {
   expect((await root.ask(`insert into a values (${time}, 1, 'x')`)).error).toMatch(
     /timestamp|duration/,
   );
+});
+
+test('current_timestamp is the time of the insert', async () => {
+  await root.run('create table clock (ts timestamp, seen timestamp)');
+  await root.run('insert into clock values (now, current_timestamp)');
+  expect(await root.run('select count(*) from clock where ts = seen')).toEqual([[1]]);
 });

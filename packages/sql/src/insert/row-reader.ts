@@ -141,7 +141,7 @@ export class RowReader {
       column.type === SqlType.TIMESTAMP &&
       takesDuration(kind, token.dialect)
     ) {
-      const moved = readDuration(sql, pos, end);
+      const moved = readDuration(sql, pos, end, token.dialect);
       if (moved !== undefined) {
         const sum = addOffsets(
           converted.value,

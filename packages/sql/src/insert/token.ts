@@ -8,7 +8,7 @@
  *   words   := null | true | false | now [()], in any case
  *
  * In a row, a sign belongs to a number only if no space separates them. Except in dialect 2, `5.` is a
- * number and `today [()]` a word.
+ * number, `today [()]`, `current_date` and `current_timestamp` are words, and `timestamp` may precede a string.
  */
 
 import type { SqlDialect } from '@tdnode/common';
@@ -116,12 +116,23 @@ export class TokenReader {
     else if (isWord(sql, pos, next, 'true')) this.kind = TokenKind.TRUE;
     else if (isWord(sql, pos, next, 'false')) this.kind = TokenKind.FALSE;
     else if (isWord(sql, pos, next, 'now')) this.kind = TokenKind.NOW;
-    else if (this.dialect !== 2 && isWord(sql, pos, next, 'today')) this.kind = TokenKind.TODAY;
+    else if (this.dialect === 2) return next;
+    else if (isWord(sql, pos, next, 'today')) this.kind = TokenKind.TODAY;
+    else return this.#standardTime(sql, pos, next, end);
     if (!isClock(this.kind)) return next;
     const open = skipBlanks(sql, next, end);
     if (open >= end || sql[open] !== OPEN) return next;
     const close = skipBlanks(sql, open + 1, end);
     return close < end && sql[close] === CLOSE ? close + 1 : next;
+  }
+
+  /** The times of standard SQL, whose first word is `[pos, next)`. */
+  #standardTime(sql: Uint8Array, pos: number, next: number, end: number): number {
+    if (isWord(sql, pos, next, 'current_timestamp')) this.kind = TokenKind.NOW;
+    if (isWord(sql, pos, next, 'current_date')) this.kind = TokenKind.TODAY;
+    if (!isWord(sql, pos, next, 'timestamp')) return next;
+    const quote = skipBlanks(sql, next, end);
+    return quote < end && sql[quote] === QUOTE ? this.#string(sql, quote, end) : next;
   }
 
   #number(sql: Uint8Array, start: number, end: number): number {
@@ -264,7 +275,7 @@ function exponentDigits(sql: Uint8Array, pos: number, end: number): number {
 export function isWord(sql: Uint8Array, from: number, to: number, word: string): boolean {
   if (to - from !== word.length) return false;
   for (let i = 0; i < word.length; i++) {
-    if ((sql[from + i]! | LOWER_CASE) !== word.charCodeAt(i)) return false;
+    if ((sql[from + i]! | LOWER_CASE) !== (word.charCodeAt(i) | LOWER_CASE)) return false;
   }
   return true;
 }

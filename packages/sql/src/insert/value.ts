@@ -154,7 +154,9 @@ export function convertTimeTag(
     token.kind = TokenKind.NOW;
   const converted = toTimestamp(token, context);
   if (converted.reason !== undefined) return { converted, next: pos };
-  const offset = takesDuration(kind, token.dialect) ? readDuration(sql, pos, end) : undefined;
+  const offset = takesDuration(kind, token.dialect)
+    ? readDuration(sql, pos, end, token.dialect)
+    : undefined;
   return offset === undefined
     ? { converted, next: pos }
     : addOffsets(converted.value, offset, { sql, end, dialect: token.dialect }, context);
@@ -390,7 +392,7 @@ export function addOffsets(
   let converted = addOffset(time, first, context);
   let { next } = first;
   while (converted.reason === undefined) {
-    const offset = readDuration(sql, next, end);
+    const offset = readDuration(sql, next, end, dialect);
     if (offset === undefined) break;
     converted = addOffset(converted.value, offset, context);
     next = offset.next;

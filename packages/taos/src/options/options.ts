@@ -52,7 +52,7 @@ export const program = {
     dialect: {
       flags: '--dialect <n>',
       help: "SQL dialect (default: the user's, or else the server's sqlDialect)",
-      choices: ['2', '3'],
+      choices: ['2', '3', '3.3'],
     },
     encoding: {
       flags: '--encoding <name>',
