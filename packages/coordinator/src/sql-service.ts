@@ -36,6 +36,8 @@ export interface RequestContext {
   readonly dialect: SqlDialect | undefined;
   /** The client wrote another language, so an error does not suggest a dialect. */
   readonly isTranslated?: boolean;
+  /** The server deletes from its own tables, which no user should undo. */
+  readonly isUnlisted?: boolean;
   /** If undefined, the user's. */
   readonly missingHistory?: MissingHistory | undefined;
   /** Aborted when the client disconnects, which cancels a running query. */

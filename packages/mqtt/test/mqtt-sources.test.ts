@@ -96,10 +96,11 @@ test('a locked schema rejects only the message with an unknown field', async () 
   const { column, deliver } = await setUp();
   await deliver('1');
   await column('alter stable r schema_lock 1');
-  await deliver('{"value":2,"volts":230}', '3', '{"value":4,"volts":null}');
+  await deliver('{"value":2,"volts":230}', '3', '{"value":4,"volts":null}', '{"value":"n/a"}');
   expect(await column('select value from r')).toEqual([1, 3, 4]);
   expect(await column('select reason from mqtt_log.rejected')).toEqual([
     expect.stringContaining('field "volts" is unknown'),
+    expect.stringContaining('field "value" has no column of its type'),
   ]);
 });
 

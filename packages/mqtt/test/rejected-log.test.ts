@@ -137,3 +137,11 @@ test('a message that lacks a part is not replayed', () => {
   expect(readParts(parts.join(''))).toEqual({ message, marks: '+-' });
   for (const i of parts.keys()) expect(readParts(parts.toSpliced(i, 1).join(''))).toBeUndefined();
 });
+
+test("the log's own deletes are no changes that `undo last` could take", async () => {
+  await add(await open('unlisted'), 'a', 'b');
+  const log = await open('unlisted');
+  await log.add([], await log.nextPage())();
+  expect(await kept('unlisted')).toEqual([]);
+  expect(await server.sql('show dropped')).toEqual([]);
+});

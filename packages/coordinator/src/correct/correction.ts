@@ -27,6 +27,8 @@ export type ChangeByCondition = Delete | Update | DropTables;
 
 /** What one run of such a statement has. */
 export interface CorrectionRun {
+  /** See `RequestContext`. */
+  readonly isUnlisted: boolean;
   readonly select: SelectEnvironment;
   readonly text: string;
   readonly query: Pick<RunningQuery, 'account' | 'outliveClient' | 'progress'>;
@@ -53,7 +55,7 @@ export interface Correction {
 export async function openCorrection(
   statement: ChangeByCondition,
   session: ZonedSession,
-  { select: shared, text: sql, query }: CorrectionRun,
+  { select: shared, text: sql, query, isUnlisted }: CorrectionRun,
 ): Promise<Correction> {
   const { account } = query;
   const { table: name, where } = statement;
@@ -76,7 +78,10 @@ export async function openCorrection(
     account,
     access: await TableAccess.openFor(table, { user: session.user, account }, environment),
     query,
-    undo: new UndoEntry({ verb: statement.kind, table, user: session.user, sql }, environment),
+    undo: new UndoEntry(
+      { verb: statement.kind, table, user: session.user, sql, isUnlisted },
+      environment,
+    ),
     warnings,
   };
 }

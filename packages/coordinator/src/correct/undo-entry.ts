@@ -16,6 +16,8 @@ export interface ListedStatement {
   readonly table: PlanTable;
   readonly user: string;
   readonly sql: string;
+  /** See `RequestContext`. */
+  readonly isUnlisted: boolean;
 }
 
 /**
@@ -99,6 +101,7 @@ export class UndoEntry {
 
   async #list(effect: UndoEffect, vgIds: Iterable<number>): Promise<void> {
     const { mnode, featureLevel } = this.#environment;
+    if (this.#statement.isUnlisted) return;
     if (featureLevel() < Level.undo) {
       this.refusal = 'the cluster is not upgraded yet';
       return;

@@ -291,6 +291,7 @@ export class Dispatcher {
         query,
         text,
         checkPipe,
+        isUnlisted: context.isUnlisted === true,
       };
       return await executeLongStatement(statement, session, environment);
     } catch (error) {

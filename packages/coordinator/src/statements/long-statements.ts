@@ -43,6 +43,8 @@ export interface LongEnvironment extends CopyEnvironment {
   readonly text: string;
   readonly query: RunningQuery;
   readonly checkPipe: PipeCheck | undefined;
+  /** See `RequestContext`. */
+  readonly isUnlisted: boolean;
 }
 
 /** Runs a statement whose rights have been checked. Throws TaosError. */

@@ -100,7 +100,8 @@ export class LogTables {
     if (fromUs > throughUs || !(await this.exists(table))) return;
     const where = build.between(build.column('ts'), fromUs, throughUs);
     const statement = build.deleteFrom({ db: DB, name: this.#names[table] }, where);
-    await this.#data.executeParsed(statement, printStatement(statement), contextOf(ROOT_USER));
+    const context = { ...contextOf(ROOT_USER), isUnlisted: true };
+    await this.#data.executeParsed(statement, printStatement(statement), context);
   }
 
   async #create(replica: number, quorum: number): Promise<void> {

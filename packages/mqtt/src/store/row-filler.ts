@@ -48,6 +48,8 @@ export class RowFiller {
     const name = `${field.name}__${SUFFIXES[kindOf(field.value)]}`;
     if (row.fields.some((other) => other.name === name))
       return `field "${field.name}" has another type than its column, and "${name}" is taken`;
+    if (rows.stored?.isLocked === true && !rows.stored.fields.has(name))
+      return `field "${field.name}" has no column of its type, and the schema of "${rows.name}" is locked`;
     this.siblings.set(field, name);
     return setField(rows, at, name, field.value);
   }

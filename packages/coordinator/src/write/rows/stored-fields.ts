@@ -7,6 +7,8 @@ export interface StoredFields {
   readonly schemaUid: number;
   /** See `TableMeta.keepDays`. */
   readonly keepDays?: number | undefined;
+  /** A write cannot add or widen columns. */
+  readonly isLocked?: boolean;
   /** The columns after the timestamp, by the names that rows use for them. */
   readonly fields: ReadonlyMap<string, Column>;
 }
