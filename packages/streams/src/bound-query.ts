@@ -379,7 +379,11 @@ export class BoundQuery {
 
   /** The rows of such a batch whose windows start in a range. */
   partitionsOf(batch: Batch, range: WindowRange): Partition[] {
-    return partitionsOf(batch, this.parts.plan.columns.length, range, this.partitions.columns);
+    const { columns, rowWindows } = this.parts.plan;
+    // The end of a row window follows the tags, and is none of them.
+    const own =
+      rowWindows === undefined ? batch : { ...batch, columns: batch.columns.slice(0, -1) };
+    return partitionsOf(own, columns.length, range, this.partitions.columns);
   }
 
   async *#storable(

@@ -33,6 +33,12 @@ export async function openSite(options = '', settings = {}) {
   return {
     rows,
     run,
+    /** Like `run`, in steps so short that rows are found before the tags are compared again. */
+    async runBriefly(...texts: string[]): Promise<void> {
+      await server.advance(11_000);
+      for (const text of texts) await rows(text);
+      for (let i = 0; i < 6; i++) await server.advance(1100);
+    },
     /** Runs a change, and returns the statement that undoes it. */
     async change(text: string): Promise<string> {
       await run(text);

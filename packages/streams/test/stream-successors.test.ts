@@ -90,3 +90,25 @@ test.each([
   await site.run(undo);
   expect(await site.results()).toBe('1:1 1:10 1:20');
 });
+
+test.each([
+  'interval(1h)',
+  'session(ts, 30m)',
+  'state_window(v)',
+  'event_window start with v > 0 end with v > 0',
+])('a new table does not make a query fail, by %s', async (window) => {
+  const site = await openWithResults(streamOf(`${SELECT} ${window}`));
+  await site.runBriefly(...recreate(7), put('a', [0, 1]));
+  await site.runBriefly('create table n using m tags (8)', put('n', [0, 2]));
+  expect(await site.results()).toBe('1:10 1:20 7:1 8:2');
+  expect(await site.health()).toEqual({ status: 'running', error: '' });
+});
+
+test("undo last takes the user's drop of a tag, and not the query's that follows it", async () => {
+  const site = await openWithResults();
+  await site.run('alter table m add tag line int', 'alter table a set tag line = 5');
+  await site.run('alter table m drop tag line');
+  await site.run('undo last');
+  expect(await site.rows('select line from m')).toEqual([[5], [5]]);
+  expect(await site.rows('select line from r')).toEqual([[5], [5]]);
+});
