@@ -60,3 +60,33 @@ test("an undropped table lacks the rows that its supertable's delete took meanwh
   expect(await column('v from m')).toEqual([0, 2]);
   await end();
 });
+
+test('a new table is compared with the last tags of its predecessor', async () => {
+  const { paused, settles, column, end } = await begin('retagged');
+  await paused(
+    'alter table a set tag site = 9',
+    `insert into a values (${T + 7}, 7, 0)`,
+    'drop table a',
+    `insert into a using m tags (1) values (${T + 8}, 8, 0)`,
+  );
+  await settles('superset');
+  expect(await column('v from m where site = 1')).toEqual([8]);
+  expect(await column('v from m where site = 9')).toEqual([0, 1, 2, 7]);
+  await end();
+});
+
+test('a column returns under another name after a new one has taken its copy', async () => {
+  const { here, settles, column, end } = await begin('displaced');
+  await here(`insert into a values (${T + 6}, 6, 60)`, 'alter stable m drop column w');
+  await settles('equal');
+  await here('alter stable m add column w int', `insert into a values (${T + 7}, 7, 70)`);
+  await settles('superset');
+  await here(
+    'undo last as earlier',
+    `insert into a (ts, v, earlier, w) values (${T + 8}, 8, 1, 80)`,
+  );
+  await settles('superset');
+  expect(await column('earlier from a where v > 5')).toEqual([60, null, 1]);
+  expect(await column('w from a where v > 6')).toEqual([70, 80]);
+  await end();
+});

@@ -8,7 +8,7 @@ import { ALL_TIMES } from '../sender/backlog.ts';
 import { changedRowsOf, changesOf, differencesOf, type Difference } from '../sender/differences.ts';
 import { blockOf, pagesOf, spanAround, type Page } from '../sender/pages.ts';
 import type { DefineOptions } from '../sender/pipe.ts';
-import { fatesOf, groupsOf } from '../sender/source-tables.ts';
+import { droppedGroupsOf, fatesOf, groupsOf } from '../sender/source-tables.ts';
 import { eraseExtraRows } from './mirror.ts';
 import type { Refill } from './refill.ts';
 import type { RunState } from './run-state.ts';
@@ -100,10 +100,11 @@ export class Copier {
     for (;;) {
       const conflicts = await pipe.define(group, { ...options, holders: [...holders.values()] });
       const known = holders.size;
-      for (const [uid, fate] of await fatesOf(
-        pipe,
-        conflicts.flatMap(({ holder }) => holder ?? []),
-      )) {
+      const named = conflicts.flatMap(({ holder }) => holder ?? []);
+      const fates = await fatesOf(pipe, named);
+      const gone = named.filter(({ uid }) => !holders.has(uid) && fates.get(uid)?.kind === 'gone');
+      if (options.isRestored !== true) await this.#defineDropped(gone, options.mode);
+      for (const [uid, fate] of fates) {
         // The name will be free once the drop is copied. A restore has undone the drop instead.
         if (fate.kind === 'dropping' && options.isRestored !== true) continue;
         holders.set(uid, { uid, exists: fate.kind === 'exists' });
@@ -113,6 +114,14 @@ export class Copier {
       }
       if (holders.size === known) return conflicts;
     }
+  }
+
+  /** The tags of a copy decide whether a successor continues it, so it needs its table's last ones. */
+  async #defineDropped(tables: readonly SourceTable[], mode: DefineOptions['mode']): Promise<void> {
+    const { pipe } = this.#state;
+    // Conflicts are left to the comparison of these tables, which their own changes have made due.
+    for await (const group of droppedGroupsOf(pipe, tables))
+      await pipe.define(group, { mode, isDropped: true, onlyExisting: true });
   }
 
   async #compareRows(

@@ -24,10 +24,8 @@ export interface Rename {
 }
 
 /** What a sent column is known as, unless the target has dropped that. */
-export function knownOf(
-  { own, known }: Fields,
-  { colId, name }: PipeColumn,
-): CopiedField | undefined {
+export function knownOf(fields: Fields, { colId, name }: PipeColumn): CopiedField | undefined {
+  const { own, known } = fields;
   const named = known.filter(
     (one) => one.sourceName === name && (colId === undefined || one.sourceId === NO_SOURCE_ID),
   );
@@ -35,7 +33,19 @@ export function knownOf(
     known.find(({ sourceId }) => sourceId === colId) ??
     named.findLast(({ isDropped }) => !isDropped) ??
     named.at(-1);
-  return own.some((column) => column.colId === field?.colId) ? field : undefined;
+  if (field === undefined || isDisplaced(fields, field)) return undefined;
+  return own.some((column) => column.colId === field.colId) ? field : undefined;
+}
+
+/** Whether a dropped column has returned beside a later one that took its copy. It then needs a new copy. */
+function isDisplaced({ sent, known }: Fields, field: CopiedField): boolean {
+  const isSent = ({ sourceId }: CopiedField): boolean =>
+    sent.some(({ colId }) => colId === sourceId);
+  return (
+    field.isDropped &&
+    isSent(field) &&
+    known.some((other) => other !== field && other.colId === field.colId && isSent(other))
+  );
 }
 
 /** The sent columns under the names of their copies. One without a copy keeps its name. */
@@ -93,7 +103,7 @@ export function knownAfter(
   const { sent, own, known } = fields;
   const after = new Map<CopiedField | PipeColumn, CopiedField>();
   for (const field of known) {
-    if (!grown.some(({ colId }) => colId === field.colId)) continue;
+    if (isDisplaced(fields, field) || !grown.some(({ colId }) => colId === field.colId)) continue;
     // Without an id, it may be one that a restored source does not have yet.
     const isDropped = field.isDropped || (isCurrent && field.sourceId !== NO_SOURCE_ID);
     after.set(field, { ...field, isDropped });
