@@ -82,7 +82,7 @@ export async function fitResultTable(
     ...columnActions(results, before.schema.columns, hasStar),
   ];
   // Results that no longer fit would be lost. It is the source's lock that keeps senders out.
-  const problem = await tables.alter(before.name, actions, { obeysLock: false });
+  const problem = await tables.alter(before.name, actions, { isForResults: true });
   const meta = actions.length === 0 ? before : await resultMeta(definition, mnode);
   const columns = matchColumns(results, meta.schema.columns, hasStar).map((column, at) => {
     const { name, type } = results[at]!;

@@ -74,6 +74,8 @@ const session = struct({
   isSchemaless: since(Level.tableGrants, bool),
   /** The server has made the statement for a write or a pipe, so `schema_lock` applies. */
   isAutomatic: advisory(Level.schemaLocks, bool),
+  /** A continuous query has made the statement for its result table, so it is no user's change. */
+  isForResults: advisory(Level.schemaLocks, bool),
 });
 export type Session = TypeOf<typeof session> & {
   /** It runs or restores a stored statement. Only the planner needs this, so it is not sent. */

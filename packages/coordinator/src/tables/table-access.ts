@@ -164,7 +164,7 @@ export class TableAccess {
   async alter(
     name: string,
     actions: readonly string[],
-    { obeysLock = true } = {},
+    { isForResults = false } = {},
   ): Promise<string | undefined> {
     const { environment, db, session } = this.#scope;
     let problem: string | undefined;
@@ -172,7 +172,7 @@ export class TableAccess {
       const statement = `alter table ${printTableName({ db, name })} ${action}`;
       const refusal = await tryDdl(
         statement,
-        { ...session, isAutomatic: obeysLock },
+        { ...session, isAutomatic: !isForResults, isForResults },
         environment.mnode,
       );
       if (refusal !== undefined) problem ??= `cannot ${statement}: ${refusal}`;

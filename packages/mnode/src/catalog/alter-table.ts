@@ -61,6 +61,9 @@ import { rowLimitOf } from './row-limit.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { directoryService } from '../directory/directory-service.ts';
 
+/** The internal user under which the server's own changes are listed. */
+const SERVER_USER = '_root';
+
 /** The altered schema, and the columns of the statement's result. */
 interface SchemaChange {
   readonly columns: readonly Column[];
@@ -124,12 +127,17 @@ async function alter(
   const after = followAlteredTag(stateOf(context), entry, action);
   const isDrop = action.kind === 'dropColumn' || action.kind === 'dropTag';
   const { records: before, refusal } = isDrop
-    ? columnDropRecords(context, db, { table, name: action.name, user: session.user, sql })
+    ? columnDropRecords(context, db, { table, name: action.name, user: authorOf(session), sql })
     : { records: [] };
   await replaceSchema(context, db, entry, change, { before, after });
   const columns = change.resultColumns.map(({ name, type, bytes }) => ({ name, type, bytes }));
   const warning = refusal && `this cannot be undone, because ${refusal}`;
   return withWarnings({ kind: 'affected', rows: 0, columns } as const, [warning]);
+}
+
+/** `undo last` must find the user's own change, and not the one with which a continuous query follows it. */
+function authorOf({ user, isForResults }: Session): string {
+  return isForResults === true ? SERVER_USER : user;
 }
 
 /** Throws if the action does not apply to this kind of table. */
