@@ -309,6 +309,12 @@ test("a program's many small deletes do not push out a large one", async () => {
   expect((await site.timed(`undo ${slip}`)).rows).toBe(5);
 });
 
+test('set tag says that it cannot be undone', async () => {
+  const site = await openSite();
+  const { warning } = await site.change('alter table a set tag g = 5');
+  expect(warning).toBe('this cannot be undone, unlike an update of tags');
+});
+
 test('a change that cannot be undone says so', async () => {
   const site = await openSite('', { dropGrace: 0 });
   const warning = 'this cannot be undone, because dropGrace is 0';

@@ -427,7 +427,9 @@ async function setTag(
   await withAnnouncedTags(announcer, table.vgId, assignments, () =>
     vnodes.write(table.vgId, 'change', payload),
   );
-  return done;
+  // A user might run `undo last`, which would take an earlier change. Dialect 2 answers as TDengine does.
+  const warning = 'this cannot be undone, unlike an update of tags';
+  return session.dialect === 2 ? done : withWarnings(done, [warning]);
 }
 
 /** Builds the change for one assignment. If a tag is assigned twice, the later value wins. */
