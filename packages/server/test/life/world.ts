@@ -121,8 +121,12 @@ export class World {
 
   /** Lets some seconds pass, and the dnodes do all that becomes due. */
   async round(): Promise<void> {
-    this.cluster.clock.advance(ROUND_MS);
-    await this.cluster.advance(0);
+    // In one jump, a peer would miss so many status reports that a move to it is given up.
+    const jumps = this.options.dnodes > 1 ? 2 : 1;
+    for (let jump = 0; jump < jumps; jump++) {
+      this.cluster.clock.advance(ROUND_MS / jumps);
+      await this.cluster.advance(0);
+    }
   }
 
   /** Repeats a check after each round, while an `expect` in it fails. */
