@@ -696,7 +696,7 @@ describe('a grant', () => {
     ['read on d.plain', undefined],
   ])('beside one by tag, %s warns: %s', async (grant, words) => {
     await userWith(`read on ${NORTH}`);
-    const { warning = '' } = await root.ask(`grant ${grant} to u`);
+    const { warning } = await root.ask(`grant ${grant} to u`);
     expect(warning).toEqual(words === undefined ? '' : expect.stringContaining(words));
   });
 
