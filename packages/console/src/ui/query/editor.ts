@@ -26,7 +26,7 @@ const TYPES =
 
 /** Keywords that the parser does not reserve. */
 const UNRESERVED =
-  'async backup backups balance dropped job jobs partition purge recalculate restore split undrop until verify vgroup';
+  'async backup backups balance delete dropped job jobs partition pivot purge recalculate restore split undo undrop until verify vgroup';
 
 /** Only single words can be completed: `count distinct` is `count`. */
 const functionList = functions
