@@ -28,13 +28,15 @@ function remember(tables: readonly Table[]): () => void {
 async function goBack(
   history: History,
   plant: Plant,
-  tables: readonly Table[],
+  { scope, tables }: { readonly scope: 'tables' | 'database'; readonly tables: readonly Table[] },
   restore: (from: string) => Promise<void>,
 ): Promise<void> {
   const from = await backUp(plant);
   const rewind = remember(tables);
+  // Restored without its database, a table is a new one, which continues a copy only with equal tags.
+  const keepsTags = scope === 'tables';
   for (const table of history.dice.shuffled(tables).slice(0, 2))
-    await write(history, atPlant(plant, table));
+    await write(history, { ...atPlant(plant, table), keepsTags });
   await history.settle();
   await restore(from);
   rewind();
@@ -47,7 +49,7 @@ async function goBack(
 
 export async function restoreTable(history: History, plant: Plant): Promise<void> {
   const table = history.dice.pick(plant.liveTables)!;
-  await goBack(history, plant, [table], async (from) => {
+  await goBack(history, plant, { scope: 'tables', tables: [table] }, async (from) => {
     await plant.run(`drop table ${table.name}`);
     markDropped(history, plant, table);
     if (history.dice.oneIn(2)) await history.settle();
@@ -59,14 +61,14 @@ export async function restoreTable(history: History, plant: Plant): Promise<void
 
 export async function restoreSupertable(history: History, plant: Plant): Promise<void> {
   const schema = history.dice.pick(plant.supertables)!;
-  await goBack(history, plant, plant.tablesOf(schema), (from) =>
+  await goBack(history, plant, { scope: 'tables', tables: plant.tablesOf(schema) }, (from) =>
     withoutSupertable(history, plant, schema, `restore stable ${schema.name} ${from}`),
   );
 }
 
 /** The backup lacks the newest table. */
 export async function restorePlant(history: History, plant: Plant): Promise<void> {
-  await goBack(history, plant, plant.liveTables, async (from) => {
+  await goBack(history, plant, { scope: 'database', tables: plant.liveTables }, async (from) => {
     const newest = await addTable(history, plant, history.dice.pick(plant.supertables)!);
     await history.settle();
     await plant.run(`drop database ${plant.db}`);

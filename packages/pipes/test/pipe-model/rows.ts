@@ -21,6 +21,7 @@ export interface Written {
   readonly site: Site;
   readonly table: Table;
   readonly sender?: Plant;
+  readonly keepsTags?: boolean;
 }
 
 type Write = (history: History, written: Written) => Promise<void>;
@@ -117,9 +118,10 @@ async function deleteByValue(history: History, written: Written): Promise<void> 
   if (dice.oneIn(2) && slots.length > 0) await insert(history, written, slots.slice(0, 2));
 }
 
-async function setTag(history: History, { site, table, sender }: Written): Promise<void> {
+async function setTag(history: History, written: Written): Promise<void> {
+  const { site, table, sender, keepsTags = false } = written;
   const tag = history.dice.pick(tagsOf(table.schema).filter(({ name }) => name !== 'plant'));
-  if (tag === undefined) return;
+  if (tag === undefined || keepsTags) return;
   table.tags.set(tag.id, valueFor(history, site, tag));
   await site.run(
     `alter table ${table.name} set tag ${tag.name} = ${literal(table.tags.get(tag.id))}`,

@@ -15,6 +15,9 @@ export async function createTable(
   await insert(world, world.reference.create(name, site), dice);
 }
 
+/** A continuous query compares tags about every ten seconds. */
+const ROUNDS_TO_NOTICE = 6;
+
 function unusedName({ reference }: World, dice: Dice): string | undefined {
   return dice.shuffled(NAMES).find((name) => reference.lastNamed(name) === undefined);
 }
@@ -94,6 +97,8 @@ export const TABLES = {
     reference.wasRestored = true;
     const restored = reference.create(table.name, table.site);
     for (const row of table.rows.values()) reference.put(restored, row);
+    // The tags that a query first sees decide whether the table continues the results of its name.
+    for (let round = 0; round < ROUNDS_TO_NOTICE; round++) await world.round();
   }),
   renameTable: onTable(2, async (world, table, dice) => {
     const name = unusedName(world, dice);
