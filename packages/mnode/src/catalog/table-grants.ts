@@ -150,8 +150,7 @@ function isOn(grant: TableGrant, { db, table }: Pick<TableGrant, 'db' | 'table'>
   return grant.db === db && grant.table === table;
 }
 
-/** A bound value is stored as a literal, so that a revoke can name it either way. */
-/** A clause's condition as a grant stores it. */
+/** A clause's condition as a grant stores it. A bound value becomes a literal, so that a revoke can name it either way. */
 export function conditionText({ condition }: RightsClause): string {
   return condition === undefined ? '' : printExpression(asLiterals(condition));
 }
