@@ -77,12 +77,15 @@ export { decodeBatch, decodeOwnBatch, encodeBatch } from './block/batch-codec.ts
 export { ValueHash } from './block/value-hash.ts';
 export {
   ColumnForm,
+  SHARED_VALUE_BYTES,
+  bySchema,
   hasExtremes,
+  readGroups,
   readSubmit,
   someSubmitGroup,
   summarizeSubmit,
 } from './block/submit.ts';
-export type { SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
+export type { PayloadGroup, SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
 export { SUBMIT_MARK_BYTES, isMarkAt, markSubmit, readMark } from './block/submit-mark.ts';
 export type { SubmitMark, SubmitMode } from './block/submit-mark.ts';
 export { trailerOf, withTagHashes } from './block/submit-trailer.ts';
@@ -321,11 +324,11 @@ export {
 export { StopController, asCancelRequest, isCancelRequest } from './accounts/stop-signal.ts';
 export type { StopSignal } from './accounts/stop-signal.ts';
 export { isHeapFull } from './threads/heap-limit.ts';
-export { freeBatch, freeBuffers } from './threads/free-buffers.ts';
+export { freeBatch, freeBuffers, outgrow } from './threads/free-buffers.ts';
 export { RateLimit } from './threads/rate-limit.ts';
 export { IDLE_TICK_MS, Ticker } from './threads/ticker.ts';
 export { collectKeepingCode, collectWhenIdle } from './threads/idle-garbage.ts';
-export { collectWhenTight } from './threads/early-garbage.ts';
+export { collectWhenTight, youngCollector } from './threads/early-garbage.ts';
 export { STALL_MS, nameOfWork, threadWatch } from './threads/thread-watch.ts';
 export type { ThreadStall } from './threads/thread-watch.ts';
 export { offCpuTimer } from './threads/thread-time.ts';

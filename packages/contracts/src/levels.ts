@@ -237,6 +237,8 @@ export const Level = {
   splitTimes: 39,
   /** A split copies only the tables that move. */
   partialSplits: 39,
+  /** A group of a submit may have rows of several supertables. */
+  sharedGroups: 39,
   /** A forwarded fragment serves several vgroups, and their results share a frame. */
   sharedFragments: 39,
   /** A stored statement may have `pivot`, and `last_row` with a filter. */

@@ -1,7 +1,7 @@
 /**
  * Creates a segment atomically, by writing it under a temporary name, syncing it and renaming it.
  */
-import type { FileHandle, FileSystem } from '@tdnode/common';
+import { freeBuffers, type FileHandle, type FileSystem } from '@tdnode/common';
 import {
   RECORD_HEADER_BYTES,
   SEGMENT_HEADER_BYTES,
@@ -55,6 +55,7 @@ export function writeWholeSegment(
       handle.write(record, bytes);
       bytes += record.length;
       index.push(bytes, 0, type);
+      freeBuffers([record]);
     }
     handle.sync();
     fs.rename(unfinished, path);

@@ -8,6 +8,7 @@ import {
   ColumnForm,
   SUBMIT_DIRECTORY_ENTRY_BYTES,
   SUBMIT_GROUP_HEADER_BYTES,
+  sharedSchemasBytes,
   submitPrefixBytes,
 } from './submit.ts';
 import type { SubmitRule } from './duplicate-rule.ts';
@@ -247,6 +248,21 @@ export class SubmitWriter {
       at += piece.length;
     }
     this.#endColumn(column, form, length);
+  }
+
+  /**
+   * Makes the open group a shared one, after its last column. Supertable i has the runs from
+   * `segmentFrom[i]` on, counted within the group, and one more entry gives their number.
+   */
+  share(schemaUids: readonly number[], segmentFrom: readonly number[]): void {
+    const count = schemaUids.length;
+    const at = this.#reserve(sharedSchemasBytes(count));
+    this.#end += sharedSchemasBytes(count);
+    this.#u32[(this.#end >> 2) - 1] = 0;
+    this.#f64.set(schemaUids, at >> 3);
+    this.#u32.set(segmentFrom, (at >> 2) + count * 2);
+    this.#f64[(this.#group >> 3) + 2] = -count;
+    this.#u32[this.#group >> 2] = this.#end - this.#group;
   }
 
   #textBytes(offsets: Uint32Array, order: SourceOrder): number {

@@ -1,6 +1,6 @@
 /**
  * The submit payload: columnar rows that pass unchanged from the insert parser through the WAL and
- * replication into the memtable. docs/internals/formats/submit.md describes each field.
+ * replication to the memtable. docs/internals/formats/submit.md describes each field.
  *
  * A payload is a sequence of groups. A group holds rows of one schema (the child tables of one
  * supertable, or one normal table) with the same set of columns:
@@ -12,6 +12,12 @@
  *            u32 rowFrom[segments + 1]  segment i has the rows [rowFrom[i], rowFrom[i + 1])
  *            columns × { u16 colId, u8 type, u8 form, u32 offset, u32 byteLength }
  *            the data of each column
+ *
+ * A shared group holds rows of several supertables that have the same schema version and columns,
+ * all 8 bytes wide. In place of `schemaUid` it has minus their number n, and it ends with:
+ *
+ *            f64 schemaUid[n]
+ *            u32 segmentFrom[n + 1]     supertable i has the segments [segmentFrom[i], segmentFrom[i + 1])
  *
  * Each array and each column's data is padded to a multiple of 8. A column has one of two forms:
  * - 0: native width, with the type's reserved value as NULL. Strings are u32 offsets[rows + 1], u8
@@ -53,14 +59,23 @@ export interface SubmitColumn {
   readonly byteLength: number;
 }
 
+/** The supertables of a shared group. */
+export interface SharedSchemas {
+  readonly uids: Float64Array;
+  /** The first segment of each, followed by the group's number of segments. */
+  readonly segmentFrom: Uint32Array;
+}
+
 /** A group as views into the payload's buffer; nothing is copied. */
-export interface SubmitGroup {
+export interface PayloadGroup {
   readonly buffer: ArrayBufferLike;
   /** That of the payload's mark. */
   readonly mode: SubmitMode;
   readonly rows: number;
   readonly segments: number;
+  /** 0 if the group is shared. */
   readonly schemaUid: number;
+  readonly shared: SharedSchemas | undefined;
   readonly schemaVersion: number;
   readonly tsMin: number;
   readonly tsMax: number;
@@ -72,9 +87,17 @@ export interface SubmitGroup {
   readonly ts: Float64Array;
   /** All columns, the time column first. */
   readonly columns: readonly SubmitColumn[];
-  /** Bytes of the whole group. */
+  /** Bytes of the whole group. For a part of a shared one, those that it would take alone. */
   readonly byteLength: number;
 }
+
+/** A group of one schema. */
+export interface SubmitGroup extends PayloadGroup {
+  readonly shared: undefined;
+}
+
+/** The size of every value in a shared group. */
+export const SHARED_VALUE_BYTES = 8;
 
 const pad8 = (n: number): number => (n + 7) & ~7;
 
@@ -88,14 +111,19 @@ export function submitPrefixBytes(segments: number, columns: number): number {
   );
 }
 
+/** Bytes that end a shared group of this many supertables. */
+export function sharedSchemasBytes(count: number): number {
+  return count * 8 + pad8((count + 1) * 4);
+}
+
 /**
  * Returns views of a payload's groups. The caller must have verified the checksum of the WAL record
  * or message that carried the payload, so a malformed payload is a bug. `payload.byteOffset` must
  * be a multiple of 8.
  */
-export function readSubmit(payload: Uint8Array): SubmitGroup[] {
+export function readGroups(payload: Uint8Array): PayloadGroup[] {
   assert(payload.byteOffset % 8 === 0, 'a submit payload starts at a multiple of 8');
-  const groups: SubmitGroup[] = [];
+  const groups: PayloadGroup[] = [];
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
   const { mode } = readMark(payload);
   for (let at = isMarkAt(payload, 0) ? SUBMIT_MARK_BYTES : 0; at < payload.length;) {
@@ -106,11 +134,58 @@ export function readSubmit(payload: Uint8Array): SubmitGroup[] {
   return groups;
 }
 
+/** Like `readGroups`, with each shared group divided by supertable. */
+export function readSubmit(payload: Uint8Array): SubmitGroup[] {
+  return readGroups(payload).flatMap(bySchema);
+}
+
+/** A group's rows as one group for each schema, in the same order. */
+export function bySchema(group: PayloadGroup): SubmitGroup[] {
+  const { shared } = group;
+  if (shared === undefined) return [group as SubmitGroup];
+  return Array.from(shared.uids, (_, i) => partOf(group, shared, i));
+}
+
+function partOf(group: PayloadGroup, { uids, segmentFrom }: SharedSchemas, i: number): SubmitGroup {
+  const first = segmentFrom[i]!;
+  const end = segmentFrom[i + 1]!;
+  const from = group.rowFrom[first]!;
+  const ts = group.ts.subarray(from, group.rowFrom[end]);
+  const byteLength = ts.length * SHARED_VALUE_BYTES;
+  const columns = group.columns.map(({ colId, type, form, byteOffset }) => {
+    return { colId, type, form, byteOffset: byteOffset + from * SHARED_VALUE_BYTES, byteLength };
+  });
+  let tsMin = Infinity;
+  let tsMax = -Infinity;
+  for (let row = 0; row < ts.length; row++) {
+    tsMin = Math.min(tsMin, ts[row]!);
+    tsMax = Math.max(tsMax, ts[row]!);
+  }
+  const rowFrom = new Uint32Array(end - first + 1);
+  for (let at = 0; at < rowFrom.length; at++) rowFrom[at] = group.rowFrom[first + at]! - from;
+  return {
+    buffer: group.buffer,
+    mode: group.mode,
+    rows: ts.length,
+    segments: end - first,
+    schemaVersion: group.schemaVersion,
+    schemaUid: uids[i]!,
+    shared: undefined,
+    tsMin,
+    tsMax,
+    uids: group.uids.subarray(first, end),
+    rowFrom,
+    ts,
+    columns,
+    byteLength: submitPrefixBytes(end - first, columns.length) + columns.length * byteLength,
+  };
+}
+
 /** Whether a payload has the extreme of an integer type; see `isExtreme`. */
 export function hasExtremes(payload: Uint8Array): boolean {
   const isWidened = ({ type, form }: SubmitColumn): boolean =>
     form === ColumnForm.WIDE_AS_DOUBLE && !isWideType(type);
-  return readSubmit(payload).some(({ columns }) => columns.slice(1).some(isWidened));
+  return readGroups(payload).some(({ columns }) => columns.slice(1).some(isWidened));
 }
 
 /** The number of rows in a payload and the tables that they belong to. */
@@ -136,19 +211,27 @@ export function summarizeSubmit(payload: Uint8Array): SubmitSummary {
   return { rows, uids };
 }
 
-/** Whether a group passes a test of its schema and its oldest row. It reads only their headers. */
+/** Whether a schema's rows pass a test of their oldest one. Of a plain group, it reads only the header. */
 export function someSubmitGroup(
   payload: Uint8Array,
   test: (schemaUid: number, tsMin: number) => boolean,
 ): boolean {
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
   const start = isMarkAt(payload, 0) ? SUBMIT_MARK_BYTES : 0;
-  for (let at = start; at < payload.length; at += view.getUint32(at, true))
-    if (test(view.getFloat64(at + 16, true), view.getFloat64(at + 24, true))) return true;
+  for (let at = start; at < payload.length; at += view.getUint32(at, true)) {
+    const schemaUid = view.getFloat64(at + 16, true);
+    if (schemaUid < 0) return readSubmit(payload).some((one) => test(one.schemaUid, one.tsMin));
+    if (test(schemaUid, view.getFloat64(at + 24, true))) return true;
+  }
   return false;
 }
 
-function readGroup(view: DataView, payload: Uint8Array, at: number, mode: SubmitMode): SubmitGroup {
+function readGroup(
+  view: DataView,
+  payload: Uint8Array,
+  at: number,
+  mode: SubmitMode,
+): PayloadGroup {
   const byteLength = view.getUint32(at, true);
   assert(
     byteLength >= SUBMIT_GROUP_HEADER_BYTES && at + byteLength <= payload.length,
@@ -172,13 +255,16 @@ function readGroup(view: DataView, payload: Uint8Array, at: number, mode: Submit
       byteLength: view.getUint32(entry + 8, true),
     });
   }
+  const schemaUid = view.getFloat64(at + 16, true);
+  const isShared = schemaUid < 0;
   return {
     buffer: payload.buffer,
     mode,
     rows,
     segments,
     schemaVersion: view.getUint16(at + 14, true),
-    schemaUid: view.getFloat64(at + 16, true),
+    schemaUid: isShared ? 0 : schemaUid,
+    shared: isShared ? readSchemas(payload.buffer, start + byteLength, -schemaUid) : undefined,
     tsMin: view.getFloat64(at + 24, true),
     tsMax: view.getFloat64(at + 32, true),
     uids: new Float64Array(payload.buffer, start + uidsAt, segments),
@@ -186,5 +272,13 @@ function readGroup(view: DataView, payload: Uint8Array, at: number, mode: Submit
     ts: new Float64Array(payload.buffer, columns[0]!.byteOffset, rows),
     columns,
     byteLength,
+  };
+}
+
+function readSchemas(buffer: ArrayBufferLike, groupEnd: number, count: number): SharedSchemas {
+  const at = groupEnd - sharedSchemasBytes(count);
+  return {
+    uids: new Float64Array(buffer, at, count),
+    segmentFrom: new Uint32Array(buffer, at + count * 8, count + 1),
   };
 }

@@ -103,6 +103,23 @@ export class ByteReader {
     return at < 0 ? new Uint8Array(0) : this.#bytes.subarray(at, at + count);
   }
 
+  /** The bytes from an earlier offset up to the current one, as a view into the source. */
+  bytesSince(offset: number): Uint8Array {
+    return this.#bytes.subarray(offset, this.#offset);
+  }
+
+  /** Like `string`, without the result. Only text beyond ASCII has to be decoded to be validated. */
+  skipString(): void {
+    const start = this.#offset;
+    const at = this.#take(this.varint());
+    if (at < 0) return;
+    let bits = 0;
+    for (let i = at; i < this.#offset; i++) bits |= this.#bytes[i]!;
+    if (bits < 128) return;
+    this.#offset = start;
+    this.string();
+  }
+
   string(): string {
     const raw = this.bytes(this.varint());
     try {

@@ -1,5 +1,8 @@
 const encoder = new TextEncoder();
 
+/** Up to this many bytes, a loop copies faster than a call. */
+const SHORT_BYTES = 32;
+
 /** Appends little-endian fields to a buffer that grows as needed. */
 export class ByteWriter {
   #bytes: Uint8Array;
@@ -90,8 +93,17 @@ export class ByteWriter {
   }
 
   bytes(source: Uint8Array): void {
-    this.reserve(source.length).set(source, this.#length);
-    this.#length += source.length;
+    this.range(source, 0, source.length);
+  }
+
+  /** Appends `source[from, to)`. */
+  range(source: Uint8Array, from: number, to: number): void {
+    const length = to - from;
+    const bytes = this.reserve(length);
+    const at = this.#length;
+    if (length <= SHORT_BYTES) for (let i = 0; i < length; i++) bytes[at + i] = source[from + i]!;
+    else bytes.set(length === source.length ? source : source.subarray(from, to), at);
+    this.#length += length;
   }
 
   /** Appends a varint length and the UTF-8 bytes. */

@@ -1,3 +1,5 @@
+import { freeBuffers, outgrow } from '../threads/free-buffers.ts';
+
 const EMPTY = 0;
 const TOMBSTONE = 0xffffffff;
 
@@ -209,9 +211,8 @@ export class NameMap {
     if (this.#entries === this.#hashes.length) this.#growEntries(this.#entries * 2);
     const length = to - from;
     if (this.#arenaEnd + length > this.#arena.length) {
-      const grown = new Uint8Array(Math.max(this.#arena.length * 2, this.#arenaEnd + length));
-      grown.set(this.#arena.subarray(0, this.#arenaEnd));
-      this.#arena = grown;
+      const size = Math.max(this.#arena.length * 2, this.#arenaEnd + length);
+      this.#arena = outgrow(this.#arena, new Uint8Array(size));
     }
     const entry = this.#entries++;
     for (let i = 0; i < length; i++) this.#arena[this.#arenaEnd + i] = bytes[from + i]!;
@@ -233,10 +234,10 @@ export class NameMap {
   }
 
   #growEntries(capacity: number): void {
-    this.#hashes = grow(this.#hashes, new Uint32Array(capacity));
-    this.#starts = grow(this.#starts, new Uint32Array(capacity));
-    this.#lengths = grow(this.#lengths, new Uint16Array(capacity));
-    this.#values = grow(this.#values, new Int32Array(capacity));
+    this.#hashes = outgrow(this.#hashes, new Uint32Array(capacity));
+    this.#starts = outgrow(this.#starts, new Uint32Array(capacity));
+    this.#lengths = outgrow(this.#lengths, new Uint16Array(capacity));
+    this.#values = outgrow(this.#values, new Int32Array(capacity));
   }
 
   /**
@@ -262,15 +263,11 @@ export class NameMap {
     this.#arenaEnd = end;
     let slots = 64;
     while (slots < Math.max(kept * 4, wanted * 2)) slots *= 2;
+    freeBuffers([this.#slots]);
     this.#slots = new Uint32Array(slots);
     this.#usedSlots = 0;
     for (let entry = 0; entry < kept; entry++) this.#place(entry, this.#hashes[entry]!);
   }
-}
-
-function grow<A extends Uint32Array | Uint16Array | Int32Array>(from: A, into: A): A {
-  into.set(from);
-  return into;
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Explicit garbage collection while the process uses much of the dnode's memory limit. V8 is unaware
- * of that limit, and lets each thread keep 32 MiB of dead young buffers, and more of old ones.
+ * Explicit garbage collection, mostly while the process uses much of the dnode's memory limit. V8 is
+ * unaware of that limit, and lets each thread keep 32 MiB of dead young buffers, and more of old ones.
  */
 import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
@@ -94,4 +94,18 @@ export function collectWhenTight(memory: { readonly pressure: number }): void {
     major.collectIfDue(pressure);
     return true;
   });
+}
+
+/**
+ * Returns a function that is told the bytes of buffers which are about to die young, and that collects
+ * the young generation for every few MiB of them. Needs `--expose-gc`.
+ */
+export function youngCollector(): (deadBytes: number) => void {
+  let bytes = 0;
+  return (deadBytes) => {
+    bytes += deadBytes;
+    if (bytes < MINOR_GROWTH_BYTES) return;
+    bytes = 0;
+    globalThis.gc?.({ type: 'minor' });
+  };
 }

@@ -30,6 +30,19 @@ export function freeBuffers(buffers: readonly ArrayBufferView[]): void {
   if (own.length > 0) (nowhere ??= closedPort()).postMessage(undefined, own);
 }
 
+/**
+ * Copies an array to the start of a longer one, frees it, and returns the longer one. A large array
+ * is old by the time that it is outgrown, and would wait for a collection of the whole heap.
+ */
+export function outgrow<A extends ArrayBufferView & { set(from: A): void }>(
+  array: A,
+  longer: A,
+): A {
+  longer.set(array);
+  freeBuffers([array]);
+  return longer;
+}
+
 /** Frees the buffer that a batch owns, or else those of its numeric columns. Nothing else may use them. */
 export function freeBatch({ memory, columns }: Batch): void {
   freeBuffers(
