@@ -13,7 +13,7 @@ interface Chunk {
 
 /**
  * A bounded cache of the latest WAL records, so that replicating and applying them needs no disk
- * read. It shares its buffers with the memtable.
+ * read.
  *
  * Invariant: the chunks are contiguous and end at the log's last version.
  */
@@ -38,10 +38,7 @@ export class RecordTail {
     if (drop > 0) this.#chunks.splice(0, drop);
   }
 
-  /**
-   * Drops the chunks that end at or before `version`. After a flush, only this cache would keep
-   * their buffers alive.
-   */
+  /** Drops the chunks that end at or before `version`. */
   dropUpTo(version: number): void {
     for (const { bytes } of this.#chunks.splice(0, this.#indexOf(version + 1)))
       this.#bytes -= bytes.length;

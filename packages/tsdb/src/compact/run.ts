@@ -16,11 +16,11 @@ import type { ScratchPool } from '../cursor/scratch.ts';
 import type { SegmentEntry, TimeRange } from '../manifest/manifest.ts';
 import type { IndexedFile } from '../manifest/segment-file.ts';
 import type { ColumnKind } from '../segment/layouts.ts';
-import type { RowSource } from '../segment/segment-types.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
-import { allRuns, rowSourceOf, type StoredRun } from '../segment/table-runs.ts';
+import { allRuns, type StoredRun } from '../segment/table-runs.ts';
 import { clipRanges, firstReaching } from '../time-ranges.ts';
 import { blockRowsFor } from '../segment/segment-writer.ts';
+import { DecodedBlocks } from './decoded-blocks.ts';
 
 /** Rows to process between yields. Each table counts as `TABLE_ROWS` extra rows. */
 const STEP_ROWS = 2048;
@@ -64,7 +64,7 @@ class Merge {
   /** The next run of each file. */
   readonly #heads: (StoredRun | void)[];
   /** Decoded blocks that still have runs of later tables. */
-  readonly #sources = new Map<StoredBlock, RowSource>();
+  readonly #decoded = new DecodedBlocks();
   /** The current table's runs (oldest file first), and their row count. */
   readonly #runs: StoredRun[] = [];
   #rows = 0;
@@ -86,11 +86,7 @@ class Merge {
       const columns = this.#input.columnsOf(tid, this.#runs);
       if (columns !== undefined && !this.#writeDirectly(tid, columns))
         yield* this.#copyOrMerge(tid, columns);
-      for (const { block } of this.#runs) {
-        if (block.tidLast !== tid) continue;
-        this.#sources.delete(block);
-        block.evictDecoded();
-      }
+      for (const { block } of this.#runs) if (block.tidLast === tid) this.#decoded.close(block);
       work += this.#rows + TABLE_ROWS;
       if (work < STEP_ROWS) continue;
       work = 0;
@@ -137,11 +133,8 @@ class Merge {
     }
     for (let i = 1; i < runs.length; i++) if (runs[i]!.tsFirst <= runs[i - 1]!.tsLast) return false;
     const { kinds } = valueColumns(columns);
-    for (const { block, begin, rows } of runs) {
-      let source = this.#sources.get(block);
-      if (source?.columns !== kinds) this.#sources.set(block, (source = rowSourceOf(block, kinds)));
-      this.#output.addRows(tid, source, begin, begin + rows);
-    }
+    for (const { block, begin, rows } of runs)
+      this.#output.addRows(tid, this.#decoded.sourceOf(block, kinds), begin, begin + rows);
     return true;
   }
 

@@ -8,7 +8,7 @@ import type {
   RowSource,
   SegmentFormat,
 } from '../segment/segment-types.ts';
-import { SegmentWriter, type BlockSizes } from '../segment/segment-writer.ts';
+import { SegmentWriter, type AdjacentTables, type BlockSizes } from '../segment/segment-writer.ts';
 import { isIoError } from '../manifest/file-set.ts';
 
 /** The location and format of a job's output files. */
@@ -64,6 +64,11 @@ export class SegmentOutput {
   /** As `SegmentWriter.addRows`. */
   addRows(tid: number, source: RowSource, from: number, to: number): void {
     this.#open().addRows(tid, source, from, to);
+  }
+
+  /** As `SegmentWriter.addTables`. */
+  addTables(source: RowSource, tables: AdjacentTables): void {
+    this.#open().addTables(source, tables);
   }
 
   /** Copies a block of another file without decoding it. */

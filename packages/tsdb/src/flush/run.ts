@@ -84,8 +84,7 @@ class PartitionFlush {
     const batch = this.#batch;
     if (batch.rows === 0) return;
     const source = this.#sourceOf(batchPiece(this.#input.memtable.pool, batch, this.#spec()));
-    for (let i = 0; i < batch.keys.length; i++)
-      this.#output.addRows(batch.keys[i]!, source, batch.begins[i]!, batch.end(i));
+    this.#output.addTables(source, batch);
     this.#writtenRows += batch.rows;
     batch.clear();
   }

@@ -1,4 +1,4 @@
-import { isStringType, type SqlType, type SubmitGroup, f64Vector } from '@tdnode/common';
+import { isStringType, type SqlType, type PayloadGroup, f64Vector } from '@tdnode/common';
 import { ColumnScratch } from '../codec/column-scratch.ts';
 import { TIME_COL_ID } from '../cursor/blocks.ts';
 import type { LatestRows, LatestSpec } from '../cursor/scan.ts';
@@ -6,7 +6,7 @@ import { lastValueRow } from '../cursor/vectors.ts';
 import { gatherColumn, type GatherColumn } from '../memtable/gather.ts';
 import type { GroupPool } from '../memtable/group-pool.ts';
 import { grownInt32 } from '../memtable/grow.ts';
-import type { RunRange } from '../memtable/run-list.ts';
+import type { RunList, RunRange } from '../memtable/run-list.ts';
 import { NO_SLOT } from '../tid-slots.ts';
 import { LatestColumn, NO_VALUE, TimesByTable } from './latest-column.ts';
 import { rowsOfGroup, type NewestRow } from './newest-row.ts';
@@ -79,11 +79,11 @@ export class LatestArrays {
     for (const column of this.#columns.values()) column.remove(tid);
   }
 
-  /** Follows a write. `group` is the last of `pool`, and `tids[i]` the table of its segment i. */
-  append(group: SubmitGroup, tids: Uint32Array, pool: GroupPool): void {
+  /** Follows a write. `tids[i]` is the table of the group's segment i, and run i of `copies` has it in `pool`. */
+  append(group: PayloadGroup, tids: Uint32Array, pool: GroupPool, copies: RunList): void {
     const count = this.#extendTables(group, tids);
     if (count === 0) return;
-    const lastRows = lastRowsOf(group, count, pool.lastGroup);
+    const lastRows = lastRowsOf(copies, count);
     // A column that the group lacks is NULL in its rows, which changes nothing that is known.
     for (const { colId, type } of group.columns) {
       const column = this.#columns.get(keyOf(colId, type));
@@ -97,14 +97,14 @@ export class LatestArrays {
         if (slot === NO_SLOT) continue;
         const isNull =
           vector.kind === 'f64' ? Number.isNaN(vector.data[k]) : lastValueRow(vector, k, k + 1) < 0;
-        if (isNull) takeEarlierValue({ group, pool, gathered }, segments[k]!, column, tid);
-        else column.replaceValue(slot, group.ts[starts[k]!]!, vector, k);
+        if (isNull) takeEarlierValue({ copies, pool, gathered }, segments[k]!, column, tid);
+        else column.replaceValue(slot, pool.ts(groups[k]!, starts[k]!), vector, k);
       }
     }
   }
 
   /** Lists in `segments` those that follow the rows of a known table, and returns their number. */
-  #extendTables({ ts, rowFrom }: SubmitGroup, tids: Uint32Array): number {
+  #extendTables({ ts, rowFrom }: PayloadGroup, tids: Uint32Array): number {
     if (segments.length < tids.length) segments = grownInt32(segments, tids.length);
     const { slots: known, times } = this.rowTimes;
     let count = 0;
@@ -183,16 +183,16 @@ function findValues(
   return times;
 }
 
-/** The last row of each of the first `count` of `segments`. Their numbers are left in `starts`. */
-function lastRowsOf({ rowFrom }: SubmitGroup, count: number, group: number): RunRange {
+/** The last row of each of the first `count` of `segments`. They are left in `groups` and `starts`. */
+function lastRowsOf(copies: RunList, count: number): RunRange {
   if (groups.length < count) {
     groups = grownInt32(groups, count);
     starts = new Int32Array(groups.length);
     ends = new Int32Array(groups.length);
   }
   for (let k = 0; k < count; k++) {
-    groups[k] = group;
-    ends[k] = rowFrom[segments[k]! + 1]!;
+    groups[k] = copies.group[segments[k]!]!;
+    ends[k] = copies.to[segments[k]!]!;
     starts[k] = ends[k]! - 1;
   }
   return {
@@ -209,24 +209,25 @@ function lastRowsOf({ rowFrom }: SubmitGroup, count: number, group: number): Run
 /** For a segment whose last row is NULL. */
 function takeEarlierValue(
   {
-    group,
+    copies,
     pool,
     gathered,
-  }: { readonly group: SubmitGroup; readonly pool: GroupPool; readonly gathered: GatherColumn },
+  }: { readonly copies: RunList; readonly pool: GroupPool; readonly gathered: GatherColumn },
   segment: number,
   column: LatestColumn,
   tid: number,
 ): void {
-  const from = group.rowFrom[segment]!;
-  const rows = group.rowFrom[segment + 1]! - 1 - from;
+  const group = copies.group[segment]!;
+  const from = copies.from[segment]!;
+  const rows = copies.to[segment]! - 1 - from;
   if (rows === 0) return;
   const vector = gatherColumn(
     pool,
-    rowsOfGroup(pool.lastGroup, from, from + rows),
+    rowsOfGroup(group, from, from + rows),
     gathered,
     rows,
     segmentScratch,
   );
   const row = lastValueRow(vector, 0, rows);
-  if (row >= 0) column.setValue(tid, group.ts[from + row]!, vector, row);
+  if (row >= 0) column.setValue(tid, pool.ts(group, from + row), vector, row);
 }

@@ -2,10 +2,11 @@
  * The latest values of a store's tables. A table and a column are loaded when a query first asks for
  * them. From then on writes keep them current, so flushes and compactions do not matter.
  */
-import type { SubmitGroup } from '@tdnode/common';
+import type { PayloadGroup } from '@tdnode/common';
 import type { BlockCursor, CursorSpec, LatestRows, LatestSpec } from '../cursor/scan.ts';
 import { lastValueRow } from '../cursor/vectors.ts';
 import type { GroupPool } from '../memtable/group-pool.ts';
+import type { RunList } from '../memtable/run-list.ts';
 import { CacheEntry, type PageCache } from '../segment/page-cache.ts';
 import { LatestArrays } from './latest-arrays.ts';
 import type { LatestColumn } from './latest-column.ts';
@@ -45,10 +46,10 @@ export class LatestValues {
     this.#source = source;
   }
 
-  /** Follows a write that the memtable with this pool has just taken. */
-  append(group: SubmitGroup, tids: Uint32Array, pool: GroupPool): void {
+  /** Follows a write. Run i of `copies` is where the memtable with this pool has put segment i. */
+  append(group: PayloadGroup, tids: Uint32Array, pool: GroupPool, copies: RunList): void {
     if (this.#arrays === undefined) return;
-    this.#arrays.append(group, tids, pool);
+    this.#arrays.append(group, tids, pool, copies);
     this.#charge();
   }
 

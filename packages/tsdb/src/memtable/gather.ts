@@ -1,5 +1,5 @@
 /**
- * Gathers memtable rows into vectors. The rows stay in the submit groups that they arrived in, as
+ * Gathers memtable rows into vectors. The rows lie in groups (`group-pool.ts`), as
  * arrays of each column's native width. A run is consecutive rows of one group, and a range is a
  * sequence of runs (`run-list.ts`).
  */
@@ -17,7 +17,8 @@ import {
 } from '@tdnode/common';
 import type { ColumnScratch } from '../codec/column-scratch.ts';
 import { nullBits } from '../cursor/vectors.ts';
-import { arrayType, type BufferViews, type GroupPool } from './group-pool.ts';
+import type { BufferViews } from './buffer-views.ts';
+import { arrayType, type GroupPool } from './group-pool.ts';
 import { prefetchRuns } from './prefetch.ts';
 import type { RunRange } from './run-list.ts';
 import {

@@ -1,5 +1,6 @@
-import { ColumnForm, SqlType, type SubmitGroup } from '@tdnode/common';
+import { ColumnForm, SqlType, type PayloadGroup } from '@tdnode/common';
 import type { Measure } from '../codec/measure.ts';
+import { BufferViews } from './buffer-views.ts';
 import { grownInt32, grownUint32 } from './grow.ts';
 
 /**
@@ -19,62 +20,6 @@ export interface Layout {
  */
 export function arrayType({ types, forms }: Layout, index: number): SqlType {
   return forms[index] === ColumnForm.WIDE_AS_DOUBLE ? SqlType.DOUBLE : types[index]!;
-}
-
-/** Typed views of one buffer, created on first use. */
-export class BufferViews {
-  readonly buffer: ArrayBufferLike;
-  readonly #bytes: number;
-  #i8: Int8Array | undefined = undefined;
-  #u8: Uint8Array | undefined = undefined;
-  #i16: Int16Array | undefined = undefined;
-  #u16: Uint16Array | undefined = undefined;
-  #i32: Int32Array | undefined = undefined;
-  #u32: Uint32Array | undefined = undefined;
-  #f32: Float32Array | undefined = undefined;
-  #f64: Float64Array | undefined = undefined;
-  #i64: BigInt64Array | undefined = undefined;
-
-  constructor(buffer: ArrayBufferLike) {
-    this.buffer = buffer;
-    this.#bytes = buffer.byteLength;
-  }
-
-  get i8(): Int8Array {
-    return (this.#i8 ??= new Int8Array(this.buffer));
-  }
-
-  get u8(): Uint8Array {
-    return (this.#u8 ??= new Uint8Array(this.buffer));
-  }
-
-  get i16(): Int16Array {
-    return (this.#i16 ??= new Int16Array(this.buffer, 0, this.#bytes >> 1));
-  }
-
-  get u16(): Uint16Array {
-    return (this.#u16 ??= new Uint16Array(this.buffer, 0, this.#bytes >> 1));
-  }
-
-  get i32(): Int32Array {
-    return (this.#i32 ??= new Int32Array(this.buffer, 0, this.#bytes >> 2));
-  }
-
-  get u32(): Uint32Array {
-    return (this.#u32 ??= new Uint32Array(this.buffer, 0, this.#bytes >> 2));
-  }
-
-  get f32(): Float32Array {
-    return (this.#f32 ??= new Float32Array(this.buffer, 0, this.#bytes >> 2));
-  }
-
-  get f64(): Float64Array {
-    return (this.#f64 ??= new Float64Array(this.buffer, 0, this.#bytes >> 3));
-  }
-
-  get i64(): BigInt64Array {
-    return (this.#i64 ??= new BigInt64Array(this.buffer, 0, this.#bytes >> 3));
-  }
 }
 
 /**
@@ -98,16 +43,16 @@ const FIRST_COLUMN = 3;
 const RECORD = 4;
 
 /**
- * Stores the submit groups of one memtable without an object per group. A submit group is the part
- * of a write whose rows have the same schema and columns (docs/internals/formats/submit.md). Here
- * it is a few integers: its buffer (shared by many groups), its layout (shared by nearly all) and
- * its column offsets.
+ * Indexes groups of rows without an object per group. A group is a submit group, the part of a write
+ * whose rows have the same schema and columns (docs/internals/formats/submit.md), or a chunk group
+ * of the same form (`row-memory.ts`). Here it is a few integers: its buffer (shared by many groups),
+ * its layout (shared by nearly all) and its column offsets.
  *
- * Groups are numbered from 0 in arrival order and never change. Column data is 8-byte aligned, so
- * one view per buffer and width serves all groups in that buffer.
+ * Groups are numbered from 0 in arrival order, and a row never changes. Column data is 8-byte
+ * aligned, so one view per buffer and width serves all groups in that buffer.
  */
 export class GroupPool {
-  readonly #buffers: BufferViews[] = [];
+  #buffers: BufferViews[] = [];
   readonly #layouts: Layout[] = [];
   readonly #located = new Map<number, Int32Array>();
   readonly #layoutsByHash = new Map<number, number[]>();
@@ -117,6 +62,7 @@ export class GroupPool {
    */
   #records = new Int32Array(64 * RECORD);
   #columnAt = new Uint32Array(256);
+  #lastLayoutId = 0;
   #groups = 0;
   #columns = 0;
   /**
@@ -125,37 +71,44 @@ export class GroupPool {
    */
   readonly #cachedStats = new Map<number, CachedRangeStats>();
 
-  /** The pool's bookkeeping bytes for a group. */
-  static overheadBytes(group: SubmitGroup): number {
-    return RECORD * 4 + group.columns.length * 4;
+  /** The bytes that describe the groups. */
+  get recordBytes(): number {
+    return (this.#groups * RECORD + this.#columns) * 4;
   }
 
-  /** The number of buffers that hold the groups. */
-  get buffers(): number {
-    return this.#buffers.length;
+  /** Adds a group that stays in its buffer, and returns its number. */
+  add(group: PayloadGroup): number {
+    const last = this.#buffers.at(-1);
+    const views = last?.buffer === group.buffer ? last : new BufferViews(group.buffer);
+    return this.addCopy(group, views, 0);
   }
 
-  /** The number of the group that was added last. */
-  get lastGroup(): number {
-    return this.#groups - 1;
-  }
-
-  /** Adds a group and returns its number. */
-  add(group: SubmitGroup): number {
-    const id = this.#groups++;
-    const record = id * RECORD;
-    if (record === this.#records.length) this.#records = grownInt32(this.#records, record + RECORD);
-    const columns = group.columns;
+  /** Like `add`, for a group whose columns were copied to `views`, each at its offset plus `shift`. */
+  addCopy(group: PayloadGroup, views: BufferViews, shift: number): number {
+    const { columns } = group;
     const first = this.#columns;
-    this.#columns = first + columns.length;
-    if (this.#columns > this.#columnAt.length)
-      this.#columnAt = grownUint32(this.#columnAt, this.#columns);
-    for (let i = 0; i < columns.length; i++) this.#columnAt[first + i] = columns[i]!.byteOffset;
-    this.#records[record + BUFFER] = this.#internBuffer(group.buffer);
-    this.#records[record + LAYOUT] = this.#internLayout(group);
-    this.#records[record + ROWS] = group.rows;
-    this.#records[record + FIRST_COLUMN] = first;
+    const id = this.#addRecord(views, this.layoutIdOf(group), group.rows);
+    for (let i = 0; i < columns.length; i++)
+      this.#columnAt[first + i] = columns[i]!.byteOffset + shift;
     return id;
+  }
+
+  /** Like `add`, for a group whose rows are yet to be written, to these byte offsets. */
+  addEmpty(
+    views: BufferViews,
+    layoutId: number,
+    rows: number,
+    columnAt: readonly number[],
+  ): number {
+    const first = this.#columns;
+    const id = this.#addRecord(views, layoutId, rows);
+    this.#columnAt.set(columnAt, first);
+    return id;
+  }
+
+  /** Makes all rows unreadable. */
+  forgetBuffers(): void {
+    this.#buffers = [];
   }
 
   /** Returns the column's index in each current layout, by layout id, or -1 where it is missing. */
@@ -207,13 +160,30 @@ export class GroupPool {
     return (this.#records[group * RECORD + FIRST_COLUMN]! + column) * MAX_STATS_START_ROW + from;
   }
 
-  #internBuffer(buffer: ArrayBufferLike): number {
-    const last = this.#buffers.length - 1;
-    if (last >= 0 && this.#buffers[last]!.buffer === buffer) return last;
-    return this.#buffers.push(new BufferViews(buffer)) - 1;
+  #addRecord(views: BufferViews, layoutId: number, rows: number): number {
+    const id = this.#groups++;
+    const record = id * RECORD;
+    if (record === this.#records.length) this.#records = grownInt32(this.#records, record + RECORD);
+    if (this.#buffers.at(-1) !== views) this.#buffers.push(views);
+    this.#records[record + BUFFER] = this.#buffers.length - 1;
+    this.#records[record + LAYOUT] = layoutId;
+    this.#records[record + ROWS] = rows;
+    this.#records[record + FIRST_COLUMN] = this.#columns;
+    this.#columns += this.#layouts[layoutId]!.colIds.length;
+    if (this.#columns > this.#columnAt.length)
+      this.#columnAt = grownUint32(this.#columnAt, this.#columns);
+    return id;
   }
 
-  #internLayout(group: SubmitGroup): number {
+  /** The id of a submit group's layout, which is added if it is new. */
+  layoutIdOf(group: PayloadGroup): number {
+    const last = this.#layouts[this.#lastLayoutId];
+    if (last === undefined || !isLayoutOf(last, group))
+      this.#lastLayoutId = this.#internLayout(group);
+    return this.#lastLayoutId;
+  }
+
+  #internLayout(group: PayloadGroup): number {
     let hash = group.schemaVersion;
     for (const column of group.columns) {
       hash = (Math.imul(hash, 31) + (column.colId << 8) + (column.type << 2) + column.form) | 0;
@@ -235,7 +205,7 @@ export class GroupPool {
   }
 }
 
-function isLayoutOf(layout: Layout, group: SubmitGroup): boolean {
+function isLayoutOf(layout: Layout, group: PayloadGroup): boolean {
   const columns = group.columns;
   if (layout.schemaVersion !== group.schemaVersion || layout.colIds.length !== columns.length)
     return false;

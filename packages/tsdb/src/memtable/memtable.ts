@@ -1,21 +1,25 @@
-import { assert, nextTime, type SubmitGroup } from '@tdnode/common';
+import { assert, freeBuffers, nextTime, outgrow, type PayloadGroup } from '@tdnode/common';
 import type { DuplicatePolicy } from '../cursor/duplicates.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import { PendingTombstones } from '../manifest/tombstones.ts';
 import type { PartitionSpan } from '../partition.ts';
-import { TidSlots } from '../tid-slots.ts';
+import { NO_SLOT, TidSlots } from '../tid-slots.ts';
 import { firstReaching } from '../time-ranges.ts';
-import { GroupPool } from './group-pool.ts';
-import { grownFloat64, grownInt32, grownUint8 } from './grow.ts';
+import { Holds } from './holds.ts';
+import { NO_GROUP, RowMemory, fitsChunks, type ChunkSource } from './row-memory.ts';
 import { RunList, clipRuns } from './run-list.ts';
 import { sortRuns } from './sort-runs.ts';
 import { SegmentSpans } from './segment-spans.ts';
 
 /** Bytes of one segment in the chains' arrays. */
 const SEGMENT_BYTES = 16;
-/** The bytes per slot in the arrays of the tables, and the object overhead per buffer. */
-const TABLE_BYTES = 41;
-const BUFFER_BYTES = 600;
+/** The bytes per slot in the arrays of the tables. */
+const TABLE_BYTES = 44;
+/** A table's later chunk has room for this many times its earlier rows, up to `MAX_CHUNK_ROWS`. */
+const CHUNK_GROWTH = { min: 1 / 8, max: 3 };
+const MAX_CHUNK_ROWS = 64;
+/** A table that leaves this many rows of a chunk unused gets no more spare rows. */
+const WASTED_ROWS = 4;
 /**
  * Chains of at least this many segments cache their run list. Shorter ordered ones are walked for
  * each reader.
@@ -32,7 +36,7 @@ export interface RowLocation {
 }
 
 /** What a cursor reads of a memtable. */
-export type MemTableView = Pick<MemTable, 'pool' | 'tombstones' | 'mayHave' | 'runs'>;
+export type MemTableView = Pick<MemTable, 'holds' | 'pool' | 'tombstones' | 'mayHave' | 'runs'>;
 
 /** Some rows of one table. */
 export interface NarrowedView extends MemTableView {
@@ -40,6 +44,8 @@ export interface NarrowedView extends MemTableView {
   readonly runCount: number;
 }
 
+/** The result of `append`. */
+const appended = new RunList(64);
 /** Reused for the chains that are too short to cache. */
 const shortSpans = new SegmentSpans();
 
@@ -50,20 +56,26 @@ interface CachedRuns {
 }
 
 /**
- * Holds submit groups (the parts of writes, docs/internals/formats/submit.md) in the buffers that
- * they arrived in, and for each table a linked list (chain) of segments. Here a segment is one
- * table's row range in a group, not a file. An append costs O(segments): it copies no rows and
- * allocates no object per table or segment. Readers get a table's rows as a run list: row ranges of
- * groups, in time order.
+ * Holds the rows of submit groups (the parts of writes, docs/internals/formats/submit.md), and for
+ * each table a linked list (chain) of segments. Here a segment is one table's row range in a group,
+ * not a file. An append allocates no object per table or segment. Readers get a table's rows as a
+ * run list: row ranges of groups, in time order.
  *
  * Segment 0 does not exist, so 0 ends a chain. A chain is in write order. A table is ordered as
  * long as each segment starts after all earlier rows. Deletes change the chains, never the groups.
+ *
+ * If a table's last segment lies in a chunk (`row-memory.ts`), later rows extend it, until a reader
+ * that relies on its end has sealed it. All other segments never change.
  */
 export class MemTable {
-  readonly pool = new GroupPool();
+  readonly #memory = new RowMemory();
+  readonly pool = this.#memory.pool;
+  /** Whoever reads rows after other work may have run must hold them. The store does until their flush. */
+  readonly holds = new Holds(() => this.#free());
   /** What was deleted from older sources while this memtable was active. */
   readonly tombstones = new PendingTombstones();
   readonly #span: PartitionSpan;
+  readonly #fullBytes: number;
   readonly #cachedRuns = new Map<number, CachedRuns>();
   /** Reused by `narrowedTo`. */
   readonly #found = new RunList(1);
@@ -72,7 +84,6 @@ export class MemTable {
   readonly #partitions = new Set<number>();
   #partitionFrom = Infinity;
   #partitionTo = -Infinity;
-  #bytes = 0;
   #rowsTotal = 0;
   // The segments.
   #group = new Int32Array(256);
@@ -95,26 +106,34 @@ export class MemTable {
    */
   #newestFirst = new Int32Array(64);
   #newestLast = new Int32Array(64);
+  /** The free rows of the chunk after the last segment. */
+  #room = new Uint8Array(64);
+  #sealed = new Uint8Array(64);
+  /** See `WASTED_ROWS`. */
+  #wasteful = new Uint8Array(64);
+  #tables = 0;
   #tidEnd = 0;
 
-  constructor(span: PartitionSpan) {
+  /** `fullBytes` is the size at which it is expected to be flushed. */
+  constructor(span: PartitionSpan, fullBytes: number) {
     this.#span = span;
+    this.#fullBytes = fullBytes;
   }
 
-  /** Bytes held, buffers of groups included. */
+  /** Bytes held by groups and segments. */
   get bytes(): number {
-    return this.#bytes;
+    return this.#memory.bytes + (this.#segments - 1) * SEGMENT_BYTES;
   }
 
   /**
-   * `bytes` plus the overhead that the dnode's memory limit also counts: spare capacity, per-table
-   * arrays and buffer objects.
+   * `bytes` plus the overhead that the dnode's memory limit also counts: spare capacity and
+   * per-table arrays.
    */
   get footprint(): number {
-    if (this.#bytes === 0) return 0;
-    const spare = (this.#group.length - this.#segments) * SEGMENT_BYTES;
-    const tables = this.#first.length * TABLE_BYTES + this.#slots.byteSize;
-    return this.#bytes + spare + tables + this.pool.buffers * BUFFER_BYTES;
+    const { bytes } = this;
+    if (bytes === 0) return 0;
+    const spare = (this.#group.length - this.#segments) * SEGMENT_BYTES + this.#memory.spareBytes;
+    return bytes + spare + this.#first.length * TABLE_BYTES + this.#slots.byteSize;
   }
 
   /** Rows held, including duplicates and rows that were deleted or dropped. */
@@ -139,28 +158,75 @@ export class MemTable {
     return [...this.#partitions].sort((a, b) => a - b);
   }
 
-  /** Appends a group. `tids[i]` is the table of segment i, or 0 to skip that segment. */
-  append(group: SubmitGroup, tids: Uint32Array): void {
-    const id = this.pool.add(group);
+  /**
+   * Copies a group's rows. `tids[i]` is the table of segment i, or 0 to skip that segment. Run i of
+   * the result, which is valid until any memtable's next append, is the copy of segment i.
+   */
+  append(group: PayloadGroup, tids: Uint32Array): RunList {
     const { rowFrom, ts, segments } = group;
-    this.#bytes += group.byteLength + GroupPool.overheadBytes(group) + segments * SEGMENT_BYTES;
+    const chunks = fitsChunks(group) ? this.#memory.chunksFor(group) : undefined;
+    const whole = chunks === undefined ? this.#memory.copyGroup(group) : 0;
     this.#rowsTotal += group.rows;
-    if (this.#segments + segments > this.#group.length)
-      this.#growSegments(this.#segments + segments);
+    this.#reserveSegments(segments);
+    appended.count = 0;
     for (let i = 0; i < segments; i++) {
-      const tid = tids[i]!;
-      if (tid === 0) continue;
       const from = rowFrom[i]!;
       const to = rowFrom[i + 1]!;
-      const segment = this.#segments++;
-      this.#group[segment] = id;
-      this.#from[segment] = from;
-      this.#to[segment] = to;
-      this.#chain(tid, segment, ts[from]!, ts[to - 1]!);
-      if (!(ts[from]! >= this.#partitionFrom && ts[to - 1]! < this.#partitionTo)) {
-        this.#recordPartitions(ts, from, to);
+      if (tids[i] === 0) {
+        appended.push(NO_GROUP, 0, 0);
+        continue;
       }
+      const slot = this.#slotOf(tids[i]!);
+      if (chunks === undefined) this.#leaveChunk(slot);
+      const last =
+        chunks === undefined
+          ? this.#addSegment(slot, whole, from, to)
+          : this.#addToChunk(slot, to - from, ts[from]!, chunks);
+      this.#noteRows(slot, to - from, ts[from]!, ts[to - 1]!);
+      const end = this.#to[last]!;
+      appended.push(this.#group[last]!, end - (to - from), end);
+      if (!(ts[from]! >= this.#partitionFrom && ts[to - 1]! < this.#partitionTo))
+        this.#recordPartitions(ts, from, to);
     }
+    if (chunks !== undefined) this.#memory.copySegments(group, chunks, appended);
+    return appended;
+  }
+
+  /** Takes rows of a chunk for a table, and returns its last segment, which ends with them. */
+  #addToChunk(slot: number, rows: number, tsFirst: number, chunks: ChunkSource): number {
+    let last = this.#last[slot]!;
+    let room = this.#room[slot]!;
+    const end = this.#to[last]!;
+    if (room < rows || this.pool.layoutId(this.#group[last]!) !== chunks.layoutId) {
+      this.#leaveChunk(slot);
+      room = this.#chunkRows(slot, rows, chunks);
+      const first = this.#memory.takeChunk(chunks, room);
+      last = this.#addSegment(slot, chunks.group, first, first + rows);
+    } else if (this.#sealed[slot] === 0 && tsFirst > this.#tsMax[slot]!)
+      this.#to[last] = end + rows;
+    else last = this.#addSegment(slot, this.#group[last]!, end, end + rows);
+    this.#room[slot] = room - rows;
+    return last;
+  }
+
+  /** Gives up a table's spare rows, because of a delete or of rows that do not fit them. */
+  #leaveChunk(slot: number): void {
+    if (this.#room[slot]! >= WASTED_ROWS) this.#wasteful[slot] = 1;
+    this.#room[slot] = 0;
+  }
+
+  /** The size of a table's next chunk: a multiple of `rows`, which it has to take now. */
+  #chunkRows(slot: number, rows: number, { rowBytes }: ChunkSource): number {
+    // A new table may get no more rows.
+    if (this.#rows[slot] === 0 || this.#wasteful[slot] === 1) return rows;
+    // Tables that report together fill their chunks together. Those that end with each table's share
+    // of the memtable are full at the flush.
+    const held = this.#rows[slot]!;
+    const usedBytes = held * rowBytes + (this.#count[slot]! + 1) * SEGMENT_BYTES;
+    const left = (this.#fullBytes / this.#tables - usedBytes) / rowBytes;
+    const bounded = Math.max(held * CHUNK_GROWTH.min, Math.min(left, held * CHUNK_GROWTH.max));
+    const wanted = Math.min(bounded, MAX_CHUNK_ROWS);
+    return Math.max(1, Math.floor(wanted / rows)) * rows;
   }
 
   /** Removes a table's rows. Their memory is freed only with the whole memtable. */
@@ -171,6 +237,7 @@ export class MemTable {
     this.#count[slot] = 0;
     this.#rows[slot] = 0;
     this.#unordered[slot] = 0;
+    this.#leaveChunk(slot);
     this.#cachedRuns.delete(tid);
     this.#cachedSpans.delete(tid);
   }
@@ -191,16 +258,11 @@ export class MemTable {
       }
     }
     // The old chain stays in the arrays, for its readers.
-    this.#bytes += kept.length * SEGMENT_BYTES;
     this.drop(tid);
-    if (this.#segments + kept.length > this.#group.length)
-      this.#growSegments(this.#segments + kept.length);
+    this.#reserveSegments(kept.length);
     for (const [group, begin, end] of kept) {
-      const segment = this.#segments++;
-      this.#group[segment] = group;
-      this.#from[segment] = begin;
-      this.#to[segment] = end;
-      this.#chain(tid, segment, this.pool.ts(group, begin), this.pool.ts(group, end - 1));
+      this.#addSegment(slot, group, begin, end);
+      this.#noteRows(slot, end - begin, this.pool.ts(group, begin), this.pool.ts(group, end - 1));
     }
   }
 
@@ -266,14 +328,14 @@ export class MemTable {
     if (kept !== undefined && kept.lastSegment === this.#last[slot]) return kept.list;
     if (kept !== undefined && isOrdered) {
       this.#appendRuns(kept.list, this.#next[kept.lastSegment]!);
-      kept.lastSegment = this.#last[slot]!;
+      kept.lastSegment = this.#seal(slot);
       return kept.list;
     }
     let list = new RunList(this.#count[slot]!);
     this.#appendRuns(list, this.#first[slot]!);
     if (!isOrdered) list = sortRuns(this.pool, list, duplicates);
     if (!isOrdered || this.#count[slot]! >= MIN_CACHED_RUNS) {
-      this.#cachedRuns.set(tid, { list, lastSegment: this.#last[slot]! });
+      this.#cachedRuns.set(tid, { list, lastSegment: this.#seal(slot) });
     }
     return list;
   }
@@ -324,6 +386,7 @@ export class MemTable {
    * them never change.
    */
   view(): MemTableView {
+    this.#sealed.fill(1);
     const slots = this.#slots.copy();
     const first = this.#first.slice(0, slots.end);
     const last = this.#last.slice(0, slots.end);
@@ -335,6 +398,7 @@ export class MemTable {
       return unordered[slot] === 1 ? sortRuns(this.pool, list, duplicates) : list;
     };
     return {
+      holds: this.holds,
       pool: this.pool,
       tombstones: this.tombstones.copy(),
       mayHave: (tid) => first[slots.of(tid)] !== 0,
@@ -351,7 +415,7 @@ export class MemTable {
       if (!this.mayHave(tid, range)) continue;
       const slot = this.#slots.of(tid);
       const isUnordered = this.#unordered[slot] === 1;
-      chains.set(tid, { first: this.#first[slot]!, last: this.#last[slot]!, isUnordered });
+      chains.set(tid, { first: this.#first[slot]!, last: this.#seal(slot), isUnordered });
     }
     const runs = (tid: number, duplicates: DuplicatePolicy): RunList => {
       const { first, last, isUnordered } = chains.get(tid)!;
@@ -359,17 +423,19 @@ export class MemTable {
       this.#appendRuns(list, first, last);
       return isUnordered ? sortRuns(this.pool, list, duplicates) : list;
     };
-    return { pool: this.pool, tombstones, mayHave: (tid) => chains.has(tid), runs };
+    const { holds, pool } = this;
+    return { holds, pool, tombstones, mayHave: (tid) => chains.has(tid), runs };
   }
 
   /** A view of a table's rows with one of the ascending `times`, valid until the next call or write. */
   narrowedTo(tid: number, times: Float64Array): NarrowedView {
-    const { pool, tombstones } = this;
+    const { holds, pool, tombstones } = this;
     const found = this.#found;
     found.count = 0;
     if (this.mayHave(tid, { from: times[0]!, to: times[times.length - 1]! }))
       this.#spansOf(tid).find(pool, times, found);
     return {
+      holds,
       pool,
       tombstones,
       runCount: found.count,
@@ -385,7 +451,7 @@ export class MemTable {
     const spans = this.#cachedSpans.get(tid) ?? shortSpans.clear();
     const { lastSegment, segments } = spans;
     this.#appendRuns(segments, lastSegment === 0 ? this.#first[slot]! : this.#next[lastSegment]!);
-    spans.lastSegment = this.#last[slot]!;
+    if (spans !== shortSpans) spans.lastSegment = this.#seal(slot);
     return spans;
   }
 
@@ -407,27 +473,50 @@ export class MemTable {
     }
   }
 
-  #chain(tid: number, segment: number, tsFirst: number, tsLast: number): void {
+  /** Makes the table's next rows begin a new segment, and returns its last one. */
+  #seal(slot: number): number {
+    this.#sealed[slot] = 1;
+    return this.#last[slot]!;
+  }
+
+  #slotOf(tid: number): number {
+    const known = this.#slots.of(tid);
+    if (known !== NO_SLOT) return known;
     const slot = this.#slots.add(tid);
     if (slot >= this.#first.length) this.#growTables(slot + 1);
     if (tid >= this.#tidEnd) this.#tidEnd = tid + 1;
-    this.#next[segment] = 0;
-    this.#count[slot]!++;
-    this.#rows[slot]! += this.#to[segment]! - this.#from[segment]!;
+    this.#tables++;
+    return slot;
+  }
+
+  #addSegment(slot: number, group: number, from: number, to: number): number {
+    const segment = this.#segments++;
     const last = this.#last[slot]!;
+    this.#group[segment] = group;
+    this.#from[segment] = from;
+    this.#to[segment] = to;
+    if (last === 0) this.#first[slot] = segment;
+    else this.#next[last] = segment;
     this.#last[slot] = segment;
-    if (last === 0 || tsLast > this.#tsMax[slot]!) this.#newestFirst[slot] = segment;
-    if (last === 0 || tsLast >= this.#tsMax[slot]!) this.#newestLast[slot] = segment;
-    if (last === 0) {
-      this.#first[slot] = segment;
-      this.#tsMin[slot] = tsFirst;
-      this.#tsMax[slot] = tsLast;
-      return;
+    this.#count[slot]!++;
+    this.#sealed[slot] = 0;
+    return segment;
+  }
+
+  /** Updates a table's figures for the rows with which its last segment now ends. */
+  #noteRows(slot: number, rows: number, tsFirst: number, tsLast: number): void {
+    const segment = this.#last[slot]!;
+    if (this.#rows[slot] === 0) {
+      this.#tsMin[slot] = Infinity;
+      this.#tsMax[slot] = -Infinity;
     }
-    this.#next[last] = segment;
-    if (tsFirst <= this.#tsMax[slot]!) this.#unordered[slot] = 1;
+    const newest = this.#tsMax[slot]!;
+    this.#rows[slot]! += rows;
+    if (tsLast > newest) this.#newestFirst[slot] = segment;
+    if (tsLast >= newest) this.#newestLast[slot] = segment;
+    if (tsFirst <= newest) this.#unordered[slot] = 1;
     if (tsFirst < this.#tsMin[slot]!) this.#tsMin[slot] = tsFirst;
-    if (tsLast > this.#tsMax[slot]!) this.#tsMax[slot] = tsLast;
+    if (tsLast > newest) this.#tsMax[slot] = tsLast;
   }
 
   /** Records the partitions that a segment touches, with a binary search for each boundary. */
@@ -448,24 +537,35 @@ export class MemTable {
     }
   }
 
-  #growSegments(needed: number): void {
+  /** The tables' figures stay readable. */
+  #free(): void {
+    this.#memory.recycle();
+    freeBuffers([this.#group, this.#from, this.#to, this.#next]);
+  }
+
+  #reserveSegments(count: number): void {
+    const needed = this.#segments + count;
+    if (needed <= this.#group.length) return;
     const length = Math.max(needed, this.#group.length * 2);
-    this.#group = grownInt32(this.#group, length);
-    this.#from = grownInt32(this.#from, length);
-    this.#to = grownInt32(this.#to, length);
-    this.#next = grownInt32(this.#next, length);
+    this.#group = outgrow(this.#group, new Int32Array(length));
+    this.#from = outgrow(this.#from, new Int32Array(length));
+    this.#to = outgrow(this.#to, new Int32Array(length));
+    this.#next = outgrow(this.#next, new Int32Array(length));
   }
 
   #growTables(needed: number): void {
     const length = Math.max(needed, this.#first.length * 2);
-    this.#first = grownInt32(this.#first, length);
-    this.#last = grownInt32(this.#last, length);
-    this.#count = grownInt32(this.#count, length);
-    this.#rows = grownInt32(this.#rows, length);
-    this.#tsMin = grownFloat64(this.#tsMin, length);
-    this.#tsMax = grownFloat64(this.#tsMax, length);
-    this.#unordered = grownUint8(this.#unordered, length);
-    this.#newestFirst = grownInt32(this.#newestFirst, length);
-    this.#newestLast = grownInt32(this.#newestLast, length);
+    this.#first = outgrow(this.#first, new Int32Array(length));
+    this.#last = outgrow(this.#last, new Int32Array(length));
+    this.#count = outgrow(this.#count, new Int32Array(length));
+    this.#rows = outgrow(this.#rows, new Int32Array(length));
+    this.#tsMin = outgrow(this.#tsMin, new Float64Array(length));
+    this.#tsMax = outgrow(this.#tsMax, new Float64Array(length));
+    this.#unordered = outgrow(this.#unordered, new Uint8Array(length));
+    this.#newestFirst = outgrow(this.#newestFirst, new Int32Array(length));
+    this.#newestLast = outgrow(this.#newestLast, new Int32Array(length));
+    this.#room = outgrow(this.#room, new Uint8Array(length));
+    this.#sealed = outgrow(this.#sealed, new Uint8Array(length));
+    this.#wasteful = outgrow(this.#wasteful, new Uint8Array(length));
   }
 }

@@ -15,7 +15,8 @@ import {
 } from '@tdnode/common';
 import { compileFunction } from '../compile-function.ts';
 import type { GatherColumn } from './gather.ts';
-import { arrayType, type BufferViews, type GroupPool } from './group-pool.ts';
+import type { BufferViews } from './buffer-views.ts';
+import { arrayType, type GroupPool } from './group-pool.ts';
 import type { RunRange } from './run-list.ts';
 
 /** Tests `count` values from `source[at]` on against `[low, high]`, and writes the bits of the rows from `row` on. */

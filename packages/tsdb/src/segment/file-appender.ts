@@ -18,9 +18,18 @@ export interface AppendTarget {
   unlink(path: string): void;
 }
 
+/** The buffer of this thread's last finished file. A flush writes one file for each partition. */
+let spare: WeakRef<AlignedBytes> | undefined;
+
+function takeBuffer(): AlignedBytes {
+  const buffer = spare?.deref() ?? new AlignedBytes(FIRST_BYTES);
+  spare = undefined;
+  return buffer;
+}
+
 /** Append to `out`, call `writeIfFull` now and then, and end with `finish` or `abort`. */
 export class FileAppender {
-  readonly out = new AlignedBytes(FIRST_BYTES);
+  readonly out = takeBuffer();
   readonly #fs: AppendTarget;
   readonly #path: string;
   readonly #file: AppendedFile;
@@ -63,6 +72,7 @@ export class FileAppender {
     if (this.#syncFailure !== undefined) throw this.#syncFailure;
     this.#isOpen = false;
     this.#file.close();
+    spare = new WeakRef(this.out);
     return this.#crc;
   }
 

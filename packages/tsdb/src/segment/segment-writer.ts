@@ -73,6 +73,13 @@ export function blockRowsFor(columns: readonly ColumnKind[], blockRows: number):
   return rowBytes > NARROW_ROW_BYTES_MAX ? Math.min(blockRows, WIDE_BLOCK_ROWS) : blockRows;
 }
 
+/** The tids of some tables, the first row of each in a source, and the end of the last one's. */
+export interface AdjacentTables {
+  readonly keys: readonly number[];
+  readonly begins: readonly number[];
+  readonly rows: number;
+}
+
 /** A segment file under construction: add rows, then `finish` or `abort`. */
 export class SegmentWriter {
   readonly #writer: BlockWriter;
@@ -108,6 +115,18 @@ export class SegmentWriter {
    * so that it has statistics.
    */
   addRows(tid: number, source: RowSource, from: number, to: number): void {
+    this.#addRun(tid, source, from, to);
+    this.#lastShared?.copyPending();
+  }
+
+  /** Like `addRows` for each of some tables, whose rows in the source are adjacent. */
+  addTables(source: RowSource, { keys, begins, rows }: AdjacentTables): void {
+    for (let i = 0; i < keys.length; i++)
+      this.#addRun(keys[i]!, source, begins[i]!, i + 1 < keys.length ? begins[i + 1]! : rows);
+    this.#lastShared?.copyPending();
+  }
+
+  #addRun(tid: number, source: RowSource, from: number, to: number): void {
     const { schemaVersion, ts, vectors } = source;
     const isLong = to >= this.#shortRows || (tid === this.#tid && this.#lastShared === undefined);
     if (from === 0 && isLong) {

@@ -16,6 +16,7 @@ import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { exampleBlocks } from '../../testdata/example-blocks.ts';
 import { corruptParts } from '../integrity/check.ts';
+import { FileAppender } from './file-appender.ts';
 import { SegmentReader } from './segment-reader.ts';
 import type { RowSource } from './segment-types.ts';
 import { SegmentWriter, type SegmentWriterOptions } from './segment-writer.ts';
@@ -178,4 +179,22 @@ test('a flipped bit is detected, and exactly the unreadable rows are reported as
     );
     expect([others.length, lines(within).length], `byte ${at}`).toEqual([0, bad!.lost.rows]);
   }
+});
+
+test("a file's bytes do not depend on the file whose buffer it reuses", () => {
+  const bytesOf = (): Uint8Array => {
+    const fs = new MemoryFileSystem();
+    const writer = new SegmentWriter(fs, PATH, { comp: 2 });
+    for (const block of exampleBlocks()) writer.addBlock(block);
+    writer.finish({ maxVersion: 1 });
+    return fs.readFile(PATH);
+  };
+  const afterFileOf = (byte: number): Uint8Array => {
+    const other = new FileAppender(new MemoryFileSystem(), PATH);
+    other.out.reserve(1 << 20);
+    other.out.bytes.fill(byte);
+    other.finish();
+    return bytesOf();
+  };
+  expect(Buffer.compare(afterFileOf(0xff), afterFileOf(0))).toBe(0);
 });

@@ -149,25 +149,33 @@ export class SharedBlock {
   readonly #buffers: (ColumnBuffer | undefined)[];
   #ts = new Float64Array(0);
   #schemaVersion = 0;
+  /** The source of the last rows while they are not copied yet, and their range in it. */
+  #pending: RowSource | undefined;
+  #pendingFrom = 0;
+  #pendingTo = 0;
 
   constructor(kinds: readonly ColumnKind[]) {
     this.#kinds = kinds;
     this.#buffers = kinds.map(() => undefined);
   }
 
-  /** Adds rows `[from, to)` of a source, as a new run unless they continue the last table. */
+  /**
+   * Adds rows `[from, to)` of a source, as a new run unless they continue the last table. The source
+   * must not change before `copyPending`, so that the adjacent rows of many tables are copied at once.
+   */
   append(tid: number, source: RowSource, from: number, to: number): void {
+    if (source !== this.#pending || from !== this.#pendingTo) {
+      this.copyPending();
+      this.#pending = source;
+      this.#pendingFrom = from;
+    }
+    this.#pendingTo = to;
     const at = this.rows;
-    const { ts, vectors } = source;
     this.rows += to - from;
-    if (this.#ts.length < this.rows) this.#ts = grown(this.#ts, new Float64Array(2 * this.rows));
-    copyFloat64(ts, from, to - from, this.#ts, at);
-    for (let i = 0; i < vectors.length; i++) {
-      const vector = vectors[i];
+    for (const vector of source.vectors) {
       if (vector === undefined) continue;
-      (this.#buffers[i] ??= bufferOf(this.#kinds[i]!.type)).append(vector, from, to, at);
-      this.bytes +=
-        8 * (to - from) + (vector.kind === 'str' ? vector.offsets[to]! - vector.offsets[from]! : 0);
+      this.bytes += 8 * (to - from);
+      if (vector.kind === 'str') this.bytes += vector.offsets[to]! - vector.offsets[from]!;
     }
     this.#schemaVersion = Math.max(this.#schemaVersion, source.schemaVersion);
     if (at > 0 && this.tids[this.tids.length - 1] === tid)
@@ -178,8 +186,25 @@ export class SharedBlock {
     }
   }
 
+  copyPending(): void {
+    if (this.#pending === undefined) return;
+    const { ts, vectors } = this.#pending;
+    const from = this.#pendingFrom;
+    const to = this.#pendingTo;
+    const at = this.rows - (to - from);
+    this.#pending = undefined;
+    if (this.#ts.length < this.rows) this.#ts = grown(this.#ts, new Float64Array(2 * this.rows));
+    copyFloat64(ts, from, to - from, this.#ts, at);
+    for (let i = 0; i < vectors.length; i++) {
+      const vector = vectors[i];
+      if (vector === undefined) continue;
+      (this.#buffers[i] ??= bufferOf(this.#kinds[i]!.type)).append(vector, from, to, at);
+    }
+  }
+
   /** Returns the rows, which are valid until the next append, and empties the block. */
   take(): CollectedRows {
+    this.copyPending();
     const { rows } = this;
     const columns = this.#kinds.flatMap(({ colId, type }, i) => {
       const buffer = this.#buffers[i];

@@ -1,4 +1,4 @@
-import type { SubmitGroup } from '@tdnode/common';
+import type { PayloadGroup } from '@tdnode/common';
 import { grownFloat64 } from '../memtable/grow.ts';
 import { NO_SLOT, TidSlots } from '../tid-slots.ts';
 
@@ -36,7 +36,7 @@ export class NewestTimes {
   }
 
   /** Raises the bounds to cover a group. `tids[i]` is the table of its segment i. */
-  cover({ ts, rowFrom }: SubmitGroup, tids: Uint32Array): void {
+  cover({ ts, rowFrom }: PayloadGroup, tids: Uint32Array): void {
     for (let i = 0; i < tids.length; i++) {
       const last = ts[rowFrom[i + 1]! - 1]!;
       const slot = this.#slots.of(tids[i]!);
@@ -47,7 +47,7 @@ export class NewestTimes {
   }
 
   /** Counts the rows of a group's segments that do not begin after their table's bound. */
-  lateRows({ ts, rowFrom }: SubmitGroup, tids: Uint32Array): number {
+  lateRows({ ts, rowFrom }: PayloadGroup, tids: Uint32Array): number {
     let rows = 0;
     for (let i = 0; i < tids.length; i++)
       if (ts[rowFrom[i]!]! <= this.of(tids[i]!)) rows += rowFrom[i + 1]! - rowFrom[i]!;

@@ -5,7 +5,7 @@ import {
   timeArithmetic,
   type DbOptions,
   type DiskAccount,
-  type SubmitGroup,
+  type PayloadGroup,
   type Trash,
 } from '@tdnode/common';
 import { BatchScan, hasShortRuns } from '../cursor/batch-scan.ts';
@@ -171,7 +171,7 @@ export class Store {
     this.#files = FileSet.of(this.#fileEnvironment, manifest, () => true);
     this.time = manifest.time;
     this.#trash = removedFiles(options);
-    this.#active = new MemTable(this.#span);
+    this.#active = new MemTable(this.#span, this.flushBytes);
     this.#version = manifest.flushedVersion;
     this.#deleteVersion = manifest.deleteVersion ?? manifest.flushedVersion;
     this.#nextSeq = manifest.nextSeq;
@@ -283,23 +283,22 @@ export class Store {
   }
 
   /**
-   * Appends one group of a submit payload, in O(segments). Here a segment is one table's rows in
-   * the group, not a file. `tids[i]` is the table of segment i, or 0 to skip that segment. The
-   * store keeps views into the group's buffer, which must not change afterwards. Versions up to
-   * `flushedVersion` are ignored, so replay may start early.
+   * Copies one group of a submit payload. `tids[i]` is the table of its segment i (one table's rows
+   * in the group, not a file), or 0 to skip that segment. Versions up to `flushedVersion` are
+   * ignored, so replay may start early.
    */
-  append(version: number, group: SubmitGroup, tids: Uint32Array): void {
+  append(version: number, group: PayloadGroup, tids: Uint32Array): void {
     if (version <= this.flushedVersion) return;
     this.#recordWrite(version);
     this.newest.cover(group, tids);
     if (group.mode !== 'insert') this.#deleteTimes(version, group, tids);
     if (group.mode === 'erase') return;
-    this.#active.append(group, tids);
-    this.#latest.append(group, tids, this.#active.pool);
+    const copies = this.#active.append(group, tids);
+    this.#latest.append(group, tids, this.#active.pool, copies);
   }
 
   /** Deletes the stored rows that have the timestamps of a group's rows. */
-  #deleteTimes(version: number, { ts, rowFrom }: SubmitGroup, tids: Uint32Array): void {
+  #deleteTimes(version: number, { ts, rowFrom }: PayloadGroup, tids: Uint32Array): void {
     this.#correctedAt = this.#options.clock.monotonic();
     for (const [i, tid] of tids.entries()) {
       if (tid === 0) continue;
@@ -419,6 +418,11 @@ export class Store {
     return this.#active.bytes + (this.#frozen?.memtable.bytes ?? 0);
   }
 
+  /** The bytes of the active memtable at which a flush is due. */
+  get flushBytes(): number {
+    return this.#db.cache * this.#db.blocks * 1024 * 1024 * MEMORY_SHARE;
+  }
+
   /** The memory of the active memtable, overhead included. */
   get activeBytes(): number {
     return this.#active.footprint;
@@ -448,8 +452,7 @@ export class Store {
    */
   wantsFlush(): boolean {
     if (this.#frozen !== undefined) return false;
-    const limit = this.#db.cache * this.#db.blocks * 1024 * 1024 * MEMORY_SHARE;
-    if (this.#active.bytes > limit) return true;
+    if (this.#active.bytes > this.flushBytes) return true;
     if (this.#unflushedSince === undefined) return false;
     const now = this.#options.clock.monotonic();
     const hasPaused = now - this.#correctedAt > CORRECTION_PAUSE_MS;
@@ -470,7 +473,8 @@ export class Store {
     this.#version = Math.max(upTo, this.#version);
     this.#frozen = { memtable: this.#active, upTo: this.#version };
     this.#flushRequiredVersion = this.#version;
-    this.#active = new MemTable(this.#span);
+    // If the dnode's memory or the interval has ended this memtable early, so it may the next.
+    this.#active = new MemTable(this.#span, Math.min(this.flushBytes, this.#active.bytes));
     this.#unflushedSince = undefined;
     this.#correctedAt = Infinity;
     return true;
@@ -598,21 +602,21 @@ export class Store {
   }
 
   *#batches(tids: ArrayLike<number>, spec: CursorSpec): Generator<RunBatch | undefined, void> {
-    const files = this.#files;
+    const held = { files: this.#files, memtables: this.#memtables() };
     const sources = {
-      files: files.files,
-      memtables: this.#memtables(),
+      files: held.files.files,
+      memtables: held.memtables,
       span: this.#span,
       duplicates: this.#duplicates,
       scratches,
       needsCursor: this.#hidesRows ? (tid: number) => this.#needsCursor(tid, spec) : undefined,
       cursor: (tid: number, part: CursorSpec) => this.cursor(tid, part),
     };
-    files.retain();
+    this.#retain(held);
     try {
       yield* new BatchScan(sources, tids, spec).run();
     } finally {
-      this.#releaseFiles(files);
+      this.#release(held);
     }
   }
 
@@ -675,13 +679,13 @@ export class Store {
   }
 
   #pin(sources: CursorSources, holes: readonly Hole[]): StoreView {
-    sources.files.retain();
+    this.#retain(sources);
     return {
       cursor: (tid, spec) => {
         this.healer.requireComplete(tid, spec, holes);
         return this.#merge(sources, fileLanes(sources, tid, spec), tid, spec);
       },
-      close: () => this.#releaseFiles(sources.files),
+      close: () => this.#release(sources),
     };
   }
 
@@ -689,13 +693,12 @@ export class Store {
    * A cursor that merges the files' lanes (see `fileLanes`) with the table's rows in the memtables.
    */
   #merge(sources: CursorSources, lanes: Lane[], tid: number, spec: CursorSpec): BlockCursor {
-    const { files } = sources;
     const options = { duplicates: this.#duplicates, rows: blockSizes(this.#db).blockRows };
     lanes.push(...memtableLanes(sources, tid, spec, options));
     // Only overlapping lanes are gathered into new blocks.
     const columns = lanes.length > 1 ? this.#options.columnsOf(tid) : undefined;
-    files.retain();
-    const onClose = (): void => this.#releaseFiles(files);
+    this.#retain(sources);
+    const onClose = (): void => this.#release(sources);
     try {
       return new MergeCursor(lanes, spec, {
         duplicates: this.#duplicates,
@@ -916,6 +919,7 @@ export class Store {
     this.#planner.compactions.filesChanged();
     if (kind === 'salvage') this.#planner.compactions.onSalvaged();
     if (kind === 'flush') {
+      this.#frozen?.memtable.holds.release();
       this.#frozen = undefined;
       this.#flushRequiredVersion = 0;
     }
@@ -934,6 +938,17 @@ export class Store {
     const isVisible = (entry: SegmentEntry): boolean => !this.#expired.has(entry);
     this.#files = FileSet.of(this.#fileEnvironment, manifest, isVisible, before);
     this.#releaseFiles(before);
+  }
+
+  /** Keeps a reader's files from being removed, and its memtables' memory from being reused. */
+  #retain({ files, memtables }: CursorSources): void {
+    files.retain();
+    for (const { holds } of memtables) holds.retain();
+  }
+
+  #release({ files, memtables }: CursorSources): void {
+    for (const { holds } of memtables) holds.release();
+    this.#releaseFiles(files);
   }
 
   #releaseFiles(files: FileSet): void {
