@@ -37,12 +37,20 @@ const change: fc.Arbitrary<Change> = fc.oneof(
   fc.record({ kind: fc.constant('setTag' as const), uid, colId: fc.nat(65535), value: tag }),
 );
 
+/** Like `decodeChanges`, with new tables decoded too. */
+const decodeWhole = (payload: Uint8Array): Change[] =>
+  decodeChanges(payload).map((one) =>
+    one.kind === 'createTables' ? { ...one, tables: [...one.tables] } : one,
+  );
+
 const some = fc.array(change, { maxLength: 5 });
 
 test('changes round-trip, and joined payloads decode as one', () => {
   fc.assert(
     fc.property(some, some, (changes, more) => {
-      expect(decodeChanges(encodeChanges(changes))).toEqual(changes);
+      const payload = encodeChanges(changes);
+      expect(decodeWhole(payload)).toEqual(changes);
+      expect(encodeChanges(decodeChanges(payload))).toEqual(payload);
       const joined = joinChanges([changes, more].map(encodeChanges));
       expect(joined).toEqual(encodeChanges([...changes, ...more]));
     }),
@@ -84,5 +92,5 @@ test('the example of docs/internals/formats/change.md', () => {
   ];
   const page = pageDump('internals/formats/change.md');
   expect(encodeChanges(changes)).toEqual(page);
-  expect(decodeChanges(page)).toEqual(changes);
+  expect(decodeWhole(page)).toEqual(changes);
 });

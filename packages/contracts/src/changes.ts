@@ -21,17 +21,10 @@ import {
   type Shape,
   type TypeOf,
 } from '@tdnode/codec';
-import { ByteReader, ByteWriter, type TagValue } from '@tdnode/common';
+import { ByteReader, ByteWriter } from '@tdnode/common';
 import { Level } from './levels.ts';
-import { columns, schema, hashedTagValue, tagValue, uids } from './values.ts';
-
-/** A table to create. */
-export interface NewTable {
-  readonly uid: number;
-  readonly name: string;
-  /** One value per tag of the layout. */
-  readonly tags: readonly TagValue[];
-}
+import { newTables } from './new-tables.ts';
+import { columns, schema, tagValue, uids } from './values.ts';
 
 /** Which tags the values of new child tables belong to. */
 const tagLayout = struct({
@@ -40,26 +33,23 @@ const tagLayout = struct({
   tagIds: list(u16),
 });
 
+const createFields = {
+  schemaUid: f64,
+  /** If omitted, the values are in the order of the vnode's schema, as release 0.1.0 wrote them. */
+  layout: transient<TypeOf<typeof tagLayout>>(),
+  tables: newTables,
+};
+
 /** Creates child tables of the supertable `schemaUid`, or the normal table of that schema, which has no tags. */
-function createTables<Name, Tag>(name: Shape<Name>, tag: Shape<Tag>) {
-  const fields = {
-    schemaUid: f64,
-    /**
-     * If omitted, the values are in the order of the vnode's schema, as release 0.1.0 wrote them.
-     */
-    layout: transient<TypeOf<typeof tagLayout>>(),
-    tables: list(struct({ uid: f64, name, tags: list(tag) })),
-  };
-  return variant(2, fields, {
-    alternatives: [
-      {
-        tag: 8,
-        fields: { ...fields, layout: tagLayout },
-        isFor: ({ layout }) => layout !== undefined,
-      },
-    ],
-  });
-}
+const createTables = variant(2, createFields, {
+  alternatives: [
+    {
+      tag: 8,
+      fields: { ...createFields, layout: tagLayout },
+      isFor: ({ layout }) => layout !== undefined,
+    },
+  ],
+});
 
 /** What a vnode records about the expired rows of a supertable or normal table. */
 const schemaExpiry = struct({
@@ -78,7 +68,7 @@ export const change = withOwnLevel(
   union({
     /** Creates or replaces the schema of a supertable or a normal table. */
     putSchema: variant(1, { uid: f64, name: string, isStable: bool, schema }),
-    createTables: createTables(string, tagValue),
+    createTables,
     dropTables: variant(3, { uids }),
     /** Drops a supertable's schema and all its child tables. */
     dropStable: variant(4, { uid: f64 }),
@@ -189,25 +179,22 @@ export function encodeChanges(values: readonly Change[]): Uint8Array<ArrayBuffer
   return writer.copy();
 }
 
-/** Decodes a change payload. Throws CorruptionError without a file name. */
+/** Decodes a change payload, of which new tables stay views. Throws CorruptionError without a file name. */
 export function decodeChanges(payload: Uint8Array): readonly Change[] {
   return decodeStored(changeList, payload, 'change payload');
 }
 
-const namesOnly = list(withOwnLevel(union({ createTables: createTables(bytes, hashedTagValue) })));
+const creations = list(withOwnLevel(union({ createTables })));
 
-/** A change that `decodeTableNames` returns. */
-export type CreatedTables = TypeOf<typeof namesOnly>[number];
+/** The change that creates tables. */
+export type CreateTables = Member<Change, 'createTables'>;
 
 /** A payload that only creates tables, inside a record. Finding its level needs no decoding. */
-export const createPayload = payloadOf(namesOnly);
+export const createPayload = payloadOf(creations);
 
-/**
- * Decodes a payload that only creates tables, with hashes in place of tag values. Names are views of
- * their exact bytes. Throws like `decodeChanges`.
- */
-export function decodeTableNames(payload: Uint8Array): TypeOf<typeof namesOnly> {
-  return decodeStored(namesOnly, payload, 'change payload');
+/** Like `decodeChanges`, for a payload that only creates tables. */
+export function decodeCreations(payload: Uint8Array): readonly CreateTables[] {
+  return decodeStored(creations, payload, 'change payload');
 }
 
 /** Concatenates the changes of several payloads into one. */

@@ -77,7 +77,9 @@ export type { StoredJob } from './records/jobs.ts';
 export type { FeedKeep, ResultColumn } from './values.ts';
 export * from './stored-statement.ts';
 export * from './tag-hash.ts';
-export { ANY_VALUE, tagValueHash, valueHashOf } from './tag-value-hash.ts';
+export * from './encoded-tags.ts';
+export { EncodedTables, type NewTable, type NewTableRows } from './new-tables.ts';
+export { ANY_VALUE, encodedValueHash, tagValueHash, valueHashOf } from './tag-value-hash.ts';
 export * from './services/directory.ts';
 export type { StoredSetting, StoredSettings } from './records/settings.ts';
 export {

@@ -4,6 +4,7 @@
  * (docs/internals/protocols/series.md).
  */
 import { SqlType, type Column, type TagValue } from '@tdnode/common';
+import { endOfValue, isTextAt, startOfText, valueAt } from './encoded-tags.ts';
 
 /** Stands for the tag hash of a table that was found by its name. */
 export const NO_TAG_HASH = 0;
@@ -17,18 +18,50 @@ const numberBytes = new Uint8Array(number.buffer);
 /** Hashes one value per tag to a 31-bit integer other than `NO_TAG_HASH`. */
 export function tagHashOf(tags: readonly Column[], values: readonly TagValue[]): number {
   let hash = FNV_OFFSET | 0;
-  for (let i = 0; i < values.length; i++) {
+  for (let i = 0; i < values.length; i++) hash = withValue(hash, tags[i]!, values[i]!);
+  return finished(hash);
+}
+
+/** Like `tagHashOf`, for encoded values. `offsetOf` locates a tag's value, or returns -1 for NULL. */
+export function encodedTagHash(
+  tags: readonly Column[],
+  bytes: Uint8Array,
+  offsetOf: (colId: number) => number,
+): number {
+  let hash = FNV_OFFSET | 0;
+  for (let i = 0; i < tags.length; i++) {
     const tag = tags[i]!;
-    const value = canonical(values[i]!, tag);
-    if (value === null) continue;
-    const { name } = tag;
-    const bytes = bytesOf(value);
-    for (let at = 0; at < name.length; at++)
-      hash = Math.imul(hash ^ name.charCodeAt(at), FNV_PRIME);
-    hash = Math.imul(hash ^ bytes.length, FNV_PRIME);
-    for (let at = 0; at < bytes.length; at++) hash = Math.imul(hash ^ bytes[at]!, FNV_PRIME);
-    hash ^= hash >>> 15;
+    const at = offsetOf(tag.colId);
+    if (at < 0) continue;
+    if (isTextAt(bytes, at))
+      hash = withBytes(hash, tag.name, bytes, startOfText(bytes, at), endOfValue(bytes, at));
+    else hash = withValue(hash, tag, valueAt(bytes, at));
   }
+  return finished(hash);
+}
+
+function withValue(hash: number, tag: Column, sent: TagValue): number {
+  const value = canonical(sent, tag);
+  if (value === null) return hash;
+  const bytes = bytesOf(value);
+  return withBytes(hash, tag.name, bytes, 0, bytes.length);
+}
+
+function withBytes(
+  before: number,
+  name: string,
+  bytes: Uint8Array,
+  from: number,
+  to: number,
+): number {
+  let hash = before;
+  for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), FNV_PRIME);
+  hash = Math.imul(hash ^ (to - from), FNV_PRIME);
+  for (let at = from; at < to; at++) hash = Math.imul(hash ^ bytes[at]!, FNV_PRIME);
+  return hash ^ (hash >>> 15);
+}
+
+function finished(hash: number): number {
   return Math.max(1, hash & 0x7fffffff);
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { decodeTableNames, encodeChanges } from './changes.ts';
-import { tagValueHash, valueHashOf } from './tag-value-hash.ts';
+import { EncodedTables } from './new-tables.ts';
+import { encodedValueHash, tagValueHash, valueHashOf } from './tag-value-hash.ts';
 
 const VALUES = [7, -1.5, 2n ** 63n, Buffer.from('north')];
 
@@ -14,10 +14,9 @@ test('equal numbers have one hash', () => {
   expect([7n, -0, 2 ** 63].map(valueHashOf)).toEqual([7, 0, 2n ** 63n].map(valueHashOf));
 });
 
-test('a payload gives the hashes of its values', () => {
-  const tables = [{ uid: 6, name: 't', tags: [null, ...VALUES] }];
-  const [created] = decodeTableNames(
-    encodeChanges([{ kind: 'createTables', schemaUid: 5, tables }]),
-  );
-  expect(created.tables[0].tags).toEqual([undefined, ...VALUES.map(valueHashOf)]);
+test('an encoded value has the hash of the decoded one', () => {
+  const table = EncodedTables.of([{ uid: 6, name: 't', tags: VALUES }]).rows();
+  table.next();
+  const hashes = VALUES.map((_, i) => encodedValueHash(table.bytes, table.tagAt[i]));
+  expect(hashes).toEqual(VALUES.map(valueHashOf));
 });

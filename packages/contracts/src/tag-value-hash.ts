@@ -2,7 +2,8 @@
  * Hashes of single tag values, by which the mnode knows the vgroups that may have them. They are
  * stored, so these functions never change (docs/internals/protocols/catalog.md).
  */
-import type { ByteReader, TagValue } from '@tdnode/common';
+import type { TagValue } from '@tdnode/common';
+import { endOfValue, isTextAt, startOfText, valueAt } from './encoded-tags.ts';
 
 const FNV_OFFSET = 0x811c9dc5 | 0;
 const FNV_PRIME = 0x01000193;
@@ -19,16 +20,18 @@ export function valueHashOf(value: NonNullable<TagValue>): number {
     number.setFloat64(0, Number(value) + 0);
     return mixed(number.getInt32(0) ^ FNV_OFFSET) ^ number.getInt32(4);
   }
-  let hash = FNV_OFFSET;
-  for (let at = 0; at < value.length; at++) hash = Math.imul(hash ^ value[at]!, FNV_PRIME);
-  return hash;
+  return textHashOf(value, 0, value.length);
 }
 
-/** `valueHashOf` the next `length` bytes, without a view of them. */
-export function readTextHash(reader: ByteReader, length: number): number {
+/** `valueHashOf` the encoded value at an offset, which must not be NULL. */
+export function encodedValueHash(bytes: Uint8Array, at: number): number {
+  if (!isTextAt(bytes, at)) return valueHashOf(valueAt(bytes, at)!);
+  return textHashOf(bytes, startOfText(bytes, at), endOfValue(bytes, at));
+}
+
+function textHashOf(bytes: Uint8Array, from: number, to: number): number {
   let hash = FNV_OFFSET;
-  if (length > reader.remaining) reader.skip(length);
-  else for (let at = 0; at < length; at++) hash = Math.imul(hash ^ reader.u8(), FNV_PRIME);
+  for (let at = from; at < to; at++) hash = Math.imul(hash ^ bytes[at]!, FNV_PRIME);
   return hash;
 }
 

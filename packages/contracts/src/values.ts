@@ -45,7 +45,6 @@ import {
   type VgId,
 } from '@tdnode/common';
 import { Level } from './levels.ts';
-import { readTextHash, valueHashOf } from './tag-value-hash.ts';
 import { MAX_LARGE_BYTES } from './limits.ts';
 
 const MAX_RESULT_COLUMNS = 4_500;
@@ -123,7 +122,8 @@ export const sessionDialect: Shape<SqlDialect> = {
 /** TDengine's type number. */
 export const sqlType = checkedByte<SqlType>('data type', isSqlType);
 
-const ValueTag = { null: 0, number: 1, negative: 2, bytes: 3, unsigned: 4 } as const;
+/** The first byte of an encoded tag value. */
+export const ValueTag = { null: 0, number: 1, negative: 2, bytes: 3, unsigned: 4 } as const;
 
 /**
  * A tag's value or a constant: a tag byte, then nothing, an f64, 64 bits, or a length and bytes,
@@ -134,18 +134,13 @@ export const tagValue = leaf<TagValue>('tagValue', writeTagValue, readTagValue);
 /** One value per tag of a supertable. */
 export const tagValues = list(tagValue, TAGS_MAX);
 
-/** Only for reading: like `tagValue`, but gives the `valueHashOf` the value, or undefined for NULL. */
-export const hashedTagValue: Shape<number | undefined> = {
-  ...(tagValue as Shape<number | undefined>),
-  read(reader) {
-    if (reader.peek() === ValueTag.bytes) {
-      reader.skip(1);
-      return readTextHash(reader, reader.varint());
-    }
-    const value = readTagValue(reader);
-    return value === null ? undefined : valueHashOf(value);
-  },
-};
+/** Validates a tag value like `tagValue.read`, and moves past it. */
+export function skipTagValue(reader: ByteReader): void {
+  const tag = reader.u8();
+  if (tag === ValueTag.bytes) reader.skip(reader.varint());
+  else if (tag > ValueTag.unsigned) reader.fail(`unknown kind of value ${tag}`);
+  else if (tag !== ValueTag.null) reader.skip(Float64Array.BYTES_PER_ELEMENT);
+}
 
 function writeTagValue(writer: ByteWriter, value: TagValue): void {
   if (value === null) {

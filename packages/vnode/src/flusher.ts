@@ -153,10 +153,20 @@ export class Flusher {
   }
 
   get #isDue(): boolean {
-    const { store, metaStore, replica, healer } = this.#host;
+    const { store, replica, healer } = this.#host;
     const isForRepair = this.holdsOnlyCopy || replica.needsFlushForDamage || healer.needsFlush;
     const isRequested = store.flushedVersion < this.#requestedVersion;
-    return isForRepair || isRequested || store.wantsFlush() || metaStore.wantsSave;
+    return isForRepair || isRequested || store.wantsFlush() || this.#hasManyChanges;
+  }
+
+  /**
+   * While there are rows, table changes share the memtable's budget. An early flush of new series
+   * would write one row of each, which compactions then have to join.
+   */
+  get #hasManyChanges(): boolean {
+    const { store, metaStore } = this.#host;
+    if (!metaStore.wantsSave) return false;
+    return store.memoryBytes === 0 || store.memoryBytes + metaStore.pendingBytes > store.flushBytes;
   }
 
   /**

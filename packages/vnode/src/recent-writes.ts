@@ -1,4 +1,4 @@
-import type { SubmitGroup } from '@tdnode/common';
+import type { PayloadGroup } from '@tdnode/common';
 
 /** As long as the mnode averages a vgroup's recent write rate. */
 const PERIOD_MS = 30_000;
@@ -20,7 +20,7 @@ export class RecentWrites {
   #lastWriteAt = 0;
 
   /** `tids[i]` is the table of the group's segment i, and `now` is monotonic ms. */
-  note({ rowFrom }: Pick<SubmitGroup, 'rowFrom'>, tids: Uint32Array, now: number): void {
+  note({ rowFrom }: Pick<PayloadGroup, 'rowFrom'>, tids: Uint32Array, now: number): void {
     if (now - this.#periodStart >= PERIOD_MS) {
       this.#previous = this.#current;
       this.#current = [];

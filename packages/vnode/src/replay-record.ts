@@ -2,7 +2,7 @@
  * Applies WAL records to a running vnode, or to one that is being built for a restore or a split
  * (`Seed`).
  */
-import { readMark, readSubmit, type SubmitGroup } from '@tdnode/common';
+import { readGroups, readMark, readSubmit, type PayloadGroup } from '@tdnode/common';
 import { decodeChanges, encodeChanges } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
@@ -26,7 +26,7 @@ export interface ReplayTarget {
   /** Omitted in a copy, because the earlier rows stay in the vgroup that changed them. */
   readonly undo?: UndoLog;
   dropTables(version: number, tids: Iterable<number>): void;
-  append(version: number, group: SubmitGroup, tids: Uint32Array): void;
+  append(version: number, group: PayloadGroup, tids: Uint32Array): void;
 }
 
 /**
@@ -42,9 +42,14 @@ export function replayWrite(
   const { sender, number, undoId } = readMark(payload);
   if (sender !== 0 && !target.meta.senders.hasPassed({ sender, number }))
     target.metaStore.apply(version, encodeChanges([{ kind: 'once', sender, number }]));
+  if (undoId === 0) {
+    for (const group of readGroups(payload))
+      target.append(version, group, tidsOfGroup(target.meta, group));
+    return;
+  }
   for (const group of readSubmit(payload)) {
     const tids = tidsOfGroup(target.meta, group);
-    if (undoId !== 0) target.undo?.keepCorrected(undoId, version, group, tids);
+    target.undo?.keepCorrected(undoId, version, group, tids);
     target.append(version, group, tids);
   }
 }

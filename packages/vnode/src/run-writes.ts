@@ -19,13 +19,14 @@ import {
   TaosError,
   isMarkAt,
   readMark,
-  readSubmit,
+  readGroups,
   trailerOf,
   reportIfBug,
 } from '@tdnode/common';
 import { Level, changeList, decodeChanges, encodeChanges, type Change } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
 import { checkCorrection } from './correction.ts';
+import type { EarlierSubmits } from './duplicates/duplicates.ts';
 import type { Meta } from './meta/meta.ts';
 import { RecordType } from './record-type.ts';
 import { applyChanges, replayWrite } from './replay-record.ts';
@@ -93,14 +94,22 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   }
   const bounds = vnode.retention.bounds();
   const checked: CheckedSubmit[] = [];
-  const applyChecked = (): void => applySubmits(vnode, checked.splice(0));
+  let covered = 0;
+  const earlier: EarlierSubmits = {
+    cover() {
+      for (const { groups, tids } of checked.slice(covered))
+        groups.forEach((group, i) => vnode.store.newest.cover(group, tids[i]!));
+      covered = checked.length;
+    },
+    apply() {
+      applySubmits(vnode, checked.splice(0));
+      covered = 0;
+    },
+  };
   for (const write of writes) {
     const sent = checkSubmit(vnode.meta, write, bounds);
     if (sent === undefined) continue;
-    // This submit may repeat timestamps of the previous one, which is not in the store yet.
-    const previous = checked.at(-1);
-    previous?.groups.forEach((group, i) => vnode.store.newest.cover(group, previous.tids[i]!));
-    const resolved = vnode.duplicates.resolve(sent, applyChecked);
+    const resolved = vnode.duplicates.resolve(sent, earlier);
     if (resolved !== undefined) checked.push(resolved);
   }
   applySubmits(vnode, checked);
@@ -130,8 +139,7 @@ function runCorrections(vnode: Vnode, writes: readonly VnodeWrite[]): void {
       write.error = error;
     }
     if (write.error !== undefined || !logAll(vnode, [write], RecordType.submit)) continue;
-    // With a copy, the memtable does not keep the part that was not logged.
-    const payload = payloadOf(write).slice();
+    const payload = payloadOf(write);
     replayWrite(vnode, { version: write.version, type: RecordType.submit, payload });
     vnode.appliedVersion = write.version;
   }
@@ -211,7 +219,7 @@ function checkSubmit(meta: Meta, write: VnodeWrite, bounds: TimeBounds): Checked
     const trailer = trailerOf(payloadOf(write));
     if (trailer !== undefined) write.length = trailer.payloadBytes;
     const payload = payloadOf(write);
-    const groups = readSubmit(payload);
+    const groups = readGroups(payload);
     const tids: Uint32Array[] = [];
     for (const group of groups) {
       tids.push(checkGroup(meta, group));

@@ -1,7 +1,7 @@
 /**
  * Validates a submit (a write of rows) before it is logged, in this order: its tables exist in this
  * vnode, they have its columns, and its timestamps are within the database's range. A submit
- * consists of groups, each with the rows of one schema.
+ * consists of groups, each with the rows of one schema, or of several that have equal columns.
  */
 import {
   ErrorCode,
@@ -19,7 +19,7 @@ import {
   mayWiden,
   type DbOptions,
   type Precision,
-  type SubmitGroup,
+  type PayloadGroup,
 } from '@tdnode/common';
 import { NO_TAG_HASH } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
@@ -29,26 +29,36 @@ import { unknownTable, type Meta, type MetaSchema } from './meta/meta.ts';
  * Returns the tids of a group's tables. Throws if one is unknown or not writable, or the rows do
  * not fit the schema.
  */
-export function checkGroup(meta: Meta, group: SubmitGroup): Uint32Array {
-  const schema = meta.schema(group.schemaUid);
-  if (schema === undefined) throw unknownTable(group.schemaUid);
-  const tids = tidsOfGroup(meta, group);
+export function checkGroup(meta: Meta, group: PayloadGroup): Uint32Array {
+  const schemas = schemasOf(meta, group);
+  const unknown = schemas.indexOf(undefined);
+  if (unknown >= 0) throw unknownTable(group.shared?.uids[unknown] ?? group.schemaUid);
+  const tids = findTids(meta, group, schemas);
   for (let i = 0; i < tids.length; i++) {
     if (tids[i] === 0) throw unknownTable(group.uids[i]!);
   }
   if (!meta.marks.isEmpty) {
-    meta.checkWritable(group.schemaUid);
+    for (const schema of schemas) meta.checkWritable(schema!.uid);
     for (const uid of group.uids) meta.checkWritable(uid);
   }
-  if (group.schemaVersion !== (schema.schema.version & 0xffff)) checkColumns(schema, group);
+  for (const schema of schemas)
+    if (group.schemaVersion !== (schema!.schema.version & 0xffff)) checkColumns(schema!, group);
   return tids;
+}
+
+/** The group's one schema, or those that share it. Undefined stands for an unknown one. */
+function schemasOf(meta: Meta, { schemaUid, shared }: PayloadGroup): (MetaSchema | undefined)[] {
+  if (shared === undefined) return [meta.schema(schemaUid)];
+  const schemas: (MetaSchema | undefined)[] = [];
+  for (let i = 0; i < shared.uids.length; i++) schemas.push(meta.schema(shared.uids[i]!));
+  return schemas;
 }
 
 /**
  * Accepts rows written under an older schema as long as their columns still exist with the same
  * types. The writer must convert its values again for a widened column, since it may have rounded them.
  */
-function checkColumns(schema: MetaSchema, group: SubmitGroup): void {
+function checkColumns(schema: MetaSchema, group: PayloadGroup): void {
   for (const { colId, type } of group.columns) {
     const own = schema.typeOf[colId] ?? 0;
     if (own === type) continue;
@@ -65,16 +75,27 @@ function checkColumns(schema: MetaSchema, group: SubmitGroup): void {
  * Returns the tid for each of the group's `uids`, or 0 if the table is unknown or has another
  * schema.
  */
-export function tidsOfGroup(meta: Meta, group: SubmitGroup): Uint32Array {
-  const { tables } = meta;
-  const { uids } = group;
-  const number = meta.schema(group.schemaUid)?.number ?? 0;
+export function tidsOfGroup(meta: Meta, group: PayloadGroup): Uint32Array {
+  return findTids(meta, group, schemasOf(meta, group));
+}
+
+function findTids(
+  { tables }: Meta,
+  { uids, shared }: PayloadGroup,
+  schemas: readonly (MetaSchema | undefined)[],
+): Uint32Array {
   const tids = new Uint32Array(uids.length);
   let tid = 0;
-  for (let i = 0; i < uids.length; i++) {
-    // Tables usually arrive in creation order, which saves the hash lookup and its cache misses.
-    tid = tables.has(tid + 1) && tables.uid(tid + 1) === uids[i] ? tid + 1 : tables.find(uids[i]!);
-    tids[i] = tid !== 0 && tables.schema(tid) === number ? tid : 0;
+  for (let part = 0, i = 0; part < schemas.length; part++) {
+    const number = schemas[part]?.number ?? 0;
+    for (const end = shared?.segmentFrom[part + 1] ?? uids.length; i < end; i++) {
+      // Tables usually arrive in creation order, which saves the hash lookup and its cache misses.
+      if (number !== 0 && tables.is(tid + 1, uids[i]!, number)) tids[i] = ++tid;
+      else {
+        tid = tables.find(uids[i]!);
+        tids[i] = tables.schema(tid) === number ? tid : 0;
+      }
+    }
   }
   return tids;
 }
@@ -83,10 +104,9 @@ export function tidsOfGroup(meta: Meta, group: SubmitGroup): Uint32Array {
 export function checkTags(meta: Meta, groups: readonly Uint32Array[], expected: Int32Array): void {
   let segment = 0;
   for (const tids of groups) {
-    const { tags } = meta.schemaOf(tids[0]!)!.schema;
     for (let i = 0; i < tids.length; i++) {
       const hash = expected[segment++];
-      if (hash === NO_TAG_HASH || hash === meta.series.hashOf(tids[i]!, tags)) continue;
+      if (hash === NO_TAG_HASH || hash === meta.tagHashOf(tids[i]!)) continue;
       throw new TaosError(ErrorCode.TDB_INVALID_TABLE_ID, undefined, {
         detail: `the tags of table ${meta.name(tids[i]!)} changed during the write; try again`,
       });
@@ -124,10 +144,11 @@ export function lastTimeOf(precision: Precision): number {
 }
 
 /** Throws if a row's timestamp is outside `bounds`. */
-export function checkTimes(meta: Meta, group: SubmitGroup, bounds: TimeBounds): void {
+export function checkTimes(meta: Meta, group: PayloadGroup, bounds: TimeBounds): void {
   if (group.tsMin >= bounds.from && group.tsMax <= bounds.to) return;
   // A rollup has its own `keep`, and its expired states are updated until they are removed.
-  if (group.tsMax <= bounds.to && isStateTableName(meta.schema(group.schemaUid)!.name)) return;
+  const hasStates = isStateTableName(meta.schema(group.schemaUid)?.name ?? '');
+  if (hasStates && group.tsMax <= bounds.to) return;
   const textOf = (time: number): string =>
     formatTimestamp(ticksOfStored(time), bounds.precision, UTC, 'rfc3339');
   const outside = group.tsMin < bounds.from ? group.tsMin : group.tsMax;

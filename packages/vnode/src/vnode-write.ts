@@ -1,4 +1,4 @@
-import type { SubmitGroup, SubmitMark } from '@tdnode/common';
+import type { PayloadGroup, SubmitMark } from '@tdnode/common';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
 import type { WriteKind } from '@tdnode/contracts';
 
@@ -39,7 +39,7 @@ export interface VnodeWrite {
 /** A submit that passed the checks. */
 export interface CheckedSubmit {
   readonly write: VnodeWrite;
-  readonly groups: readonly SubmitGroup[];
+  readonly groups: readonly PayloadGroup[];
   readonly tids: readonly Uint32Array[];
   readonly mark: SubmitMark;
 }

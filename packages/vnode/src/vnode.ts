@@ -8,7 +8,7 @@ import {
   type DiskAccount,
   type FileSystem,
   type Logger,
-  type SubmitGroup,
+  type PayloadGroup,
 } from '@tdnode/common';
 import {
   BUILD_LEVEL,
@@ -260,7 +260,7 @@ export class Vnode {
    * Adds a WAL record's rows to the memtable. `tids[i]` is the tid of `group.uids[i]`, or 0 if that
    * table was dropped.
    */
-  append(version: number, group: SubmitGroup, tids: Uint32Array): void {
+  append(version: number, group: PayloadGroup, tids: Uint32Array): void {
     if (group.mode !== 'insert' && !this.meta.hasCorrections)
       this.metaStore.apply(version, encodeChanges([{ kind: 'corrected' }]));
     this.store.append(version, group, tids);
@@ -284,8 +284,9 @@ export class Vnode {
     return this.store.memoryBytes > 2 * cache * blocks * 1024 * 1024;
   }
 
+  /** The memory that the next flush would free. */
   get activeBytes(): number {
-    return this.store.activeBytes;
+    return this.store.activeBytes + this.metaStore.pendingBytes;
   }
 
   get frozenBytes(): number {

@@ -1,11 +1,10 @@
 import { HashSet, errorMessageOf, type VgId } from '@tdnode/common';
 import {
   CACHE_LEASE_MS,
+  EncodedTables,
   Level,
   MAX_TAG_VALUES,
   decodeChanges,
-  tagValueHash,
-  valueHashOf,
   type Change,
 } from '@tdnode/contracts';
 import { unavailabilityOf, type VgroupPlace } from '../cluster/view.ts';
@@ -13,6 +12,7 @@ import { stateOf, type Context } from '../context.ts';
 import { lastChangeOf } from '../sdb/change-queue.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
 import { levelInForce } from '../sdb/state.ts';
+import { visitCreatedValues } from '../sdb/tag-values.ts';
 
 /** A vgroup whose set stays too large is read again after this time. */
 const REPEAT_MS = 3_600_000;
@@ -101,12 +101,8 @@ export class TagRebuilds {
 /** Returns false for a change that does not say which tags its values belong to. */
 function addValues(values: HashSet, change: Change): boolean {
   if (change.kind !== 'createTables') return true;
-  const { schemaUid, layout, tables } = change;
-  if (layout === undefined) return tables.every(({ tags }) => tags.length === 0);
-  for (const { tags } of tables)
-    for (const [at, value] of tags.entries())
-      if (value !== null)
-        values.add(tagValueHash(schemaUid, layout.tagIds[at]!, valueHashOf(value)));
+  if (change.layout === undefined) return EncodedTables.of(change.tables).maxTags === 0;
+  visitCreatedValues(change, (hash) => values.add(hash));
   return true;
 }
 

@@ -5,7 +5,8 @@
  */
 import { assert } from '@tdnode/common';
 import {
-  decodeTableNames,
+  EncodedTables,
+  decodeCreations,
   type ChildRun,
   type FillMark,
   type RecordOf,
@@ -385,14 +386,16 @@ function putSchema(state: SdbState, db: DbState, record: RecordOf<'putSchema'>):
 
 function addChildren(state: SdbState, db: DbState, run: ChildRun, created: number): void {
   const vgroup = vgroupOf(db, run.vgId);
-  for (const change of decodeTableNames(run.payload)) {
+  for (const change of decodeCreations(run.payload)) {
     const schema = db.schemaByUid.get(change.schemaUid);
     assert(schema !== undefined, 'the supertable of a child table must exist');
-    for (const { uid, name } of change.tables) {
+    const tables = EncodedTables.of(change.tables);
+    for (const table = tables.rows(); table.next();) {
+      const { uid, name } = table;
       db.tables.add(name, { uid, vgId: run.vgId, schema: schema.ordinal, created });
       if (uid >= state.nextUid) state.nextUid = uid + 1;
     }
-    countTables(schema, vgroup, change.tables.length);
+    countTables(schema, vgroup, tables.count);
     addCreatedValues(vgroup.tagValues, change);
   }
 }

@@ -80,7 +80,7 @@ export interface CheckpointImage {
   readonly byteLength: number;
   /**
    * The file after its header, in pieces of a few thousand tables. Each piece is valid only until
-   * the next is requested.
+   * the next is requested. It can be read once.
    */
   readonly pieces: () => Iterable<Uint8Array>;
 }
@@ -111,6 +111,7 @@ export function checkpointImage(state: SdbState, version: number): CheckpointIma
           writeTables(writer, list, { from: position, to: end, uidBySchema });
           yield writer.view();
         }
+        list.free();
       }
     },
   };

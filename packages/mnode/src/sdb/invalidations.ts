@@ -2,7 +2,7 @@
 import { isStateTableName, userOfLogin } from '@tdnode/common';
 import {
   MAX_EVICTED_TABLES,
-  decodeTableNames,
+  decodeCreations,
   type CatalogChange,
   type ReadChange,
   type RecordOf,
@@ -119,7 +119,7 @@ function children({ runs }: RecordOf<'putChildren'>, state: SdbState): Invalidat
 
 function hashesIn(payload: Uint8Array): number[] {
   const hashes: number[] = [];
-  for (const created of decodeTableNames(payload))
+  for (const created of decodeCreations(payload))
     visitCreatedValues(created, (hash) => hashes.push(hash));
   return hashes;
 }

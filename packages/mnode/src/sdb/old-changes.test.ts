@@ -13,7 +13,8 @@ test.each([
   const schema = { version: 2, columns: [], tags: columns };
   const tables = [{ uid: 9, name: 'a', tags: [10, 20] }];
   const payload = encodeChanges([{ kind: 'createTables', schemaUid: 5, tables }]);
-  expect(decodeChanges(withTagIds(payload, () => ({ schema, nextTagId })))).toMatchObject([
+  const changes = decodeChanges(withTagIds(payload, () => ({ schema, nextTagId })));
+  expect(changes.map((change) => ({ ...change, tables: [...change.tables] }))).toMatchObject([
     { layout: { tagIds }, tables: [{ uid: 9, tags }] },
   ]);
 });

@@ -34,7 +34,7 @@ export function withTagIds(
     if (change.kind !== 'createTables' || change.layout !== undefined) return [change];
     const near = schemaOf(change.schemaUid);
     if (near === undefined) return []; // the supertable has been dropped since
-    return change.tables.map((table) => {
+    return Array.from(change.tables, (table) => {
       const tagIds = tagIdsOf(table.tags.length, near);
       const layout = { schemaVersion: near.schema.version, tagIds: tagIds ?? [] };
       return { ...change, layout, tables: [tagIds === undefined ? { ...table, tags: [] } : table] };

@@ -1,4 +1,4 @@
-import { NameMap, assert, type NameList } from '@tdnode/common';
+import { NameMap, assert, freeBuffers, outgrow, type NameList } from '@tdnode/common';
 
 /** The indexed fields of one table. */
 export interface TableRow {
@@ -193,14 +193,10 @@ export class TableIndex {
   }
 
   #grow(capacity: number): void {
-    const wider = <A extends Float64Array | Int32Array>(from: A, into: A): A => {
-      into.set(from);
-      return into;
-    };
-    this.#uids = wider(this.#uids, new Float64Array(capacity));
-    this.#vgIds = wider(this.#vgIds, new Int32Array(capacity));
-    this.#schemas = wider(this.#schemas, new Int32Array(capacity));
-    this.#created = wider(this.#created, new Float64Array(capacity));
+    this.#uids = outgrow(this.#uids, new Float64Array(capacity));
+    this.#vgIds = outgrow(this.#vgIds, new Int32Array(capacity));
+    this.#schemas = outgrow(this.#schemas, new Int32Array(capacity));
+    this.#created = outgrow(this.#created, new Float64Array(capacity));
   }
 }
 
@@ -239,6 +235,13 @@ export class TableList {
     if (values[position]! < 0) return undefined;
     const start = starts[position]!;
     return bytes.subarray(start, start + lengths[position]!);
+  }
+
+  /** Frees the memory at once. Neither the list nor a name from it may be used afterwards. */
+  free(): void {
+    const { starts, lengths, values, bytes } = this.#names;
+    const { uids, vgIds, schemas, created } = this.#columns;
+    freeBuffers([starts, lengths, values, bytes, uids, vgIds, schemas, created]);
   }
 
   row(position: number): TableRow {

@@ -1,9 +1,12 @@
 /** The tag values that each vgroup may have, as part of the state (docs/internals/protocols/catalog.md). */
 import { HashSet } from '@tdnode/common';
 import {
+  EncodedTables,
   MAX_TAG_VALUES,
+  encodedValueHash,
+  isNullAt,
   tagValueHash,
-  type CreatedTables,
+  type CreateTables,
   type RecordOf,
   type SdbRecord,
 } from '@tdnode/contracts';
@@ -25,24 +28,26 @@ export function unknownTagValues(): TagValues {
 
 /** Calls `visit` with the `tagValueHash` of each value of new tables. */
 export function visitCreatedValues(
-  { schemaUid, layout, tables }: CreatedTables,
+  { schemaUid, layout, tables }: CreateTables,
   visit: (hash: number) => void,
 ): void {
   // Only release 0.1.0 wrote no layout, and its records precede every set.
   const tagIds = layout?.tagIds ?? [];
-  for (let at = 0; at < tagIds.length; at++) {
-    let last: number | undefined;
-    for (const { tags } of tables) {
-      const valueHash = tags[at];
-      if (valueHash === undefined || valueHash === last) continue;
-      visit(tagValueHash(schemaUid, tagIds[at]!, valueHash));
-      last = valueHash;
+  // Neighbours mostly have equal values.
+  const lastHashes: (number | undefined)[] = [];
+  for (const table = EncodedTables.of(tables).rows(); table.next();) {
+    const { bytes, tagAt } = table;
+    for (let i = 0; i < Math.min(table.tagCount, tagIds.length); i++) {
+      if (isNullAt(bytes, tagAt[i]!)) continue;
+      const valueHash = encodedValueHash(bytes, tagAt[i]!);
+      if (valueHash !== lastHashes[i]) visit(tagValueHash(schemaUid, tagIds[i]!, valueHash));
+      lastHashes[i] = valueHash;
     }
   }
 }
 
 /** Adds the values of new tables. */
-export function addCreatedValues(values: TagValues, created: CreatedTables): void {
+export function addCreatedValues(values: TagValues, created: CreateTables): void {
   const { stored } = values;
   if (stored === undefined) return;
   visitCreatedValues(created, (hash) => stored.add(hash));

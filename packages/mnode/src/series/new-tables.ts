@@ -17,8 +17,8 @@ export class NewTables {
   readonly #db: DbState;
   readonly #budget: TableBudget;
   readonly #names = new Set<string>();
-  /** By supertable and tag hash, which may collide. */
-  readonly #byHash = new Map<number, NewChild[]>();
+  /** By supertable and tag hash. A child whose key is taken by another has the next free one. */
+  readonly #byHash = new Map<number, NewChild>();
   #suffix: number;
 
   constructor(state: SdbState, db: DbState) {
@@ -29,20 +29,13 @@ export class NewTables {
   }
 
   /** `maxTables` is the limit of the database. */
-  plan(
-    { wanted, supertable }: Sought,
-    maxTables: number,
-    creator: string | undefined,
-  ): PlannedTable {
+  plan(sought: Sought, maxTables: number, creator: string | undefined): PlannedTable {
+    const { wanted, supertable } = sought;
     const { schema } = supertable;
     const isNamed = wanted.tagHash === NO_TAG_HASH;
     if (isNamed && this.#isTaken(wanted.name)) return wanted.name;
-    const key = wanted.tagHash ^ supertable.ordinal;
-    const similar = isNamed ? [] : (this.#byHash.get(key) ?? []);
-    const same = similar.find(
-      (child) =>
-        child.supertable === supertable && areSameTags(schema.tags, child.tags, wanted.tags),
-    );
+    const key = isNamed ? undefined : this.#keyOf(sought);
+    const same = key === undefined ? undefined : this.#byHash.get(key);
     if (same !== undefined) return same.name;
     if (userTableCount(this.#db) + this.children.length >= maxTables) return { kind: 'overLimit' };
     const limit = this.#budget.take(creator);
@@ -51,8 +44,18 @@ export class NewTables {
     const child = { name, supertable, schema, creator, tags: forAllTags(wanted.tags, schema) };
     this.children.push(child);
     this.#names.add(name);
-    if (!isNamed) this.#byHash.set(key, [...similar, child]);
+    if (key !== undefined) this.#byHash.set(key, child);
     return name;
+  }
+
+  /** The key in `#byHash` that the series has, or would get. */
+  #keyOf({ wanted, supertable }: Sought): number {
+    for (let key = wanted.tagHash ^ supertable.ordinal; ; key++) {
+      const child = this.#byHash.get(key);
+      if (child === undefined) return key;
+      const { tags } = supertable.schema;
+      if (child.supertable === supertable && areSameTags(tags, child.tags, wanted.tags)) return key;
+    }
   }
 
   /** A hashed name is taken if its table has got other tags since. */

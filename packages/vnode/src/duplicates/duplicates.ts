@@ -1,7 +1,8 @@
 import {
   CorruptionError,
+  bySchema,
   markSubmit,
-  readSubmit,
+  readGroups,
   updateOf,
   type Clock,
   type DbOptions,
@@ -38,6 +39,14 @@ interface Host {
   readonly store: Store;
 }
 
+/** The submits of a batch that are not in the store yet. The next one may repeat their timestamps. */
+export interface EarlierSubmits {
+  /** Makes the store's `newest` cover them. */
+  cover(): void;
+  /** Logs them and puts them into the store. */
+  apply(): void;
+}
+
 /** Decides which submits a leader compares with its store before it logs them, and counts the discarded rows. */
 export class Duplicates {
   readonly #vnode: Host;
@@ -53,22 +62,22 @@ export class Duplicates {
   }
 
   /**
-   * Returns the submit to log. `applyEarlier` must put all earlier submits into the store, whose
-   * `newest` must cover them already. If the outcome cannot be worked out, it sets the write's error
-   * and returns undefined.
+   * Returns the submit to log. If the outcome cannot be worked out, it sets the write's error and
+   * returns undefined.
    */
-  resolve(submit: CheckedSubmit, applyEarlier: () => void): CheckedSubmit | undefined {
+  resolve(submit: CheckedSubmit, earlier: EarlierSubmits): CheckedSubmit | undefined {
     const { store, options, clock } = this.#vnode;
     const { groups, tids, mark } = submit;
     if (mark.mode !== 'insert') return submit;
     const wanted = this.#wantedOutcome(submit);
     const isStorePolicy = wanted === duplicatePolicyOf(options.update);
     if (isStorePolicy && wanted !== 'first') return submit;
+    earlier.cover();
     let lateRows = 0;
     for (let i = 0; i < groups.length; i++) lateRows += store.newest.lateRows(groups[i]!, tids[i]!);
     if (lateRows === 0) return submit;
     if (!isStorePolicy) {
-      applyEarlier();
+      earlier.apply();
       try {
         return this.#rewrite(submit, this.#compare(submit, wanted));
       } catch (error) {
@@ -82,7 +91,7 @@ export class Duplicates {
       }
     }
     const count = (): void => {
-      applyEarlier();
+      earlier.apply();
       this.#count(submit, lateRows);
     };
     if (mark.rule === 'ignore') count();
@@ -124,8 +133,17 @@ export class Duplicates {
 
   #comparison({ write, groups, tids }: CheckedSubmit, wanted: Outcome): Comparison {
     const { store, meta, options } = this.#vnode;
+    const sent: SentGroup[] = [];
+    for (const [i, whole] of groups.entries()) {
+      let from = 0;
+      for (const group of bySchema(whole)) {
+        const own = tids[i]!.subarray(from, from + group.segments);
+        sent.push(new SentGroup(group, own, meta.schema(group.schemaUid)!));
+        from += group.segments;
+      }
+    }
     return {
-      groups: groups.map((one, i) => new SentGroup(one, tids[i]!, meta.schema(one.schemaUid)!)),
+      groups: sent,
       payloadBytes: write.length,
       store,
       policy: duplicatePolicyOf(options.update),
@@ -161,7 +179,7 @@ export class Duplicates {
   }
 
   #submitOf(write: VnodeWrite, mark: SubmitMark): CheckedSubmit {
-    const groups = readSubmit(payloadOf(write));
+    const groups = readGroups(payloadOf(write));
     return { write, groups, tids: groups.map((one) => tidsOfGroup(this.#vnode.meta, one)), mark };
   }
 }

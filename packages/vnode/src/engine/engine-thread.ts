@@ -15,6 +15,7 @@ import {
   assert,
   collectWhenIdle,
   collectWhenTight,
+  youngCollector,
   nodeFileSystem,
   systemClock,
   threadLogger,
@@ -78,6 +79,9 @@ const links = new EngineLinks({
 });
 const engine = new Engine({ ...services, post: router.post, shortcut: links });
 
+/** A write's buffer is dead once the memtable has copied its rows. */
+const noteDeadBuffers = youngCollector();
+
 /** Passes `first` and the messages queued behind it on the port to the engine. */
 function drain(from: MessagePort, first: PostedToEngine): void {
   const messages: ToEngine[] = [];
@@ -99,7 +103,20 @@ function drain(from: MessagePort, first: PostedToEngine): void {
 function run(messages: readonly ToEngine[]): void {
   const frames = links.take();
   const all = frames.length === 0 ? messages : [...frames, ...messages];
-  if (all.length > 0) watched('(writes and calls)', () => engine.drain(all));
+  if (all.length === 0) return;
+  const bytes = writeBytesOf(all);
+  watched('(writes and calls)', () => engine.drain(all));
+  noteDeadBuffers(bytes);
+}
+
+function writeBytesOf(messages: readonly ToEngine[]): number {
+  let bytes = 0;
+  for (const message of messages) {
+    if (message.kind !== 'work') continue;
+    for (const { byteLength } of message.chunks) bytes += byteLength;
+    for (const { byteLength } of message.frames ?? []) bytes += byteLength;
+  }
+  return bytes;
 }
 
 /** Serves another thread on its own port, until that port closes. */

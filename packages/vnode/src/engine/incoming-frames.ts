@@ -1,13 +1,13 @@
 import type { VgId } from '@tdnode/common';
 import { FrameRun, singleRun } from './frame-run.ts';
 
-/** Frames up to this size carry no records that the memtable would retain, so they share a buffer. */
+/** Frames up to this size carry no records that the replica would cache, so they share a buffer. */
 const SMALL_FRAME_BYTES = 128;
 const SHARED_BYTES = 4 * 1024;
 
 /**
  * Collects the replication frames that other dnodes send to one engine, as runs in their order. A
- * frame with records gets a buffer of its exact size, because the memtable retains that.
+ * frame with records gets a buffer of its exact size, because the replica caches that.
  */
 export class IncomingFrames {
   readonly #sharedBuffer = new ArrayBuffer(SHARED_BYTES);

@@ -88,8 +88,8 @@ class Staging {
  *
  * A batch is sent within the event loop iteration (see `sendSoon`) or, if the engine is busy, when it
  * responds to the previous one. A busy engine thus gets few large messages; waking a thread costs
- * more than a small write. Chunks and frames with records are sized exactly, because the memtable
- * retains their buffers.
+ * more than a small write. Chunks and frames with records are sized exactly, because replicas
+ * cache their buffers.
  */
 export class Outbox {
   #port: EnginePort;

@@ -87,7 +87,7 @@ function eventsOfChange(meta: Meta, change: Change, offset: number): FeedEvent[]
   });
   switch (change.kind) {
     case 'createTables':
-      return change.tables.map(({ uid }) => ({ kind: 'created', ...table(uid) }));
+      return Array.from(change.tables, ({ uid }) => ({ kind: 'created', ...table(uid) }));
     case 'putSchema':
       return [{ kind: 'schemaChanged', ...table(change.uid), version: change.schema.version }];
     case 'setTag':

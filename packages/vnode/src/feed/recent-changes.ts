@@ -1,4 +1,4 @@
-import type { Clock, Precision, SubmitGroup } from '@tdnode/common';
+import { bySchema, type Clock, type PayloadGroup, type Precision } from '@tdnode/common';
 import type { Change, FeedPosition, TimeSpan } from '@tdnode/contracts';
 import type { Meta } from '../meta/meta.ts';
 import { schemaUidOf } from './events.ts';
@@ -69,10 +69,15 @@ export class RecentChanges {
     );
   }
 
-  noteRows(version: number, group: SubmitGroup): void {
-    const watched = this.#watched.get(group.schemaUid);
-    if (watched !== undefined)
-      this.#note(watched, version, spansOf(group, this.#host.options.precision));
+  noteRows(version: number, sent: PayloadGroup): void {
+    if (this.#watched.size === 0) return;
+    // Dividing a shared group takes longer than storing it.
+    if (sent.shared?.uids.some((uid) => this.#watched.has(uid)) === false) return;
+    for (const group of bySchema(sent)) {
+      const watched = this.#watched.get(group.schemaUid);
+      if (watched !== undefined)
+        this.#note(watched, version, spansOf(group, this.#host.options.precision));
+    }
   }
 
   noteChanges(version: number, changes: readonly Change[]): void {

@@ -9,7 +9,7 @@ import {
   type FileHandle,
   type Reservation,
   type ResourcePool,
-  type SubmitGroup,
+  type PayloadGroup,
 } from '@tdnode/common';
 import type {
   FinishedSeed,
@@ -266,10 +266,7 @@ function startDigest(files: OpenSeed, selection: SeedSelection): Digesting {
   return { view, scan, steps: scan.run() };
 }
 
-/**
- * Copies bytes that are only part of their buffer, because payloads must be 8-byte aligned and the
- * memtable retains them.
- */
+/** Copies bytes that are only part of their buffer, because payloads must be 8-byte aligned. */
 function inOwnBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   const { buffer } = bytes;
   const isWhole = buffer instanceof ArrayBuffer && buffer.byteLength === bytes.length;
@@ -325,7 +322,7 @@ class OpenSeed implements ReplayTarget {
     this.store.dropTables(version, tids);
   }
 
-  append(version: number, group: SubmitGroup, tids: Uint32Array): void {
+  append(version: number, group: PayloadGroup, tids: Uint32Array): void {
     const copied = tids.map((tid) => (this.isCopied(tid) ? tid : 0));
     // The memtable would hold on to a group even if it skipped all its rows.
     if (copied.some((tid) => tid !== 0)) this.store.append(version, group, copied);

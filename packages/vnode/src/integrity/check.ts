@@ -110,7 +110,7 @@ export function highestUid(fs: FileSystem, folder: string): number {
 
 function uidsOf(change: Change): number[] {
   if (change.kind === 'putSchema') return [change.uid];
-  return change.kind === 'createTables' ? change.tables.map(({ uid }) => uid) : [];
+  return change.kind === 'createTables' ? Array.from(change.tables, ({ uid }) => uid) : [];
 }
 
 /** Describes a range of rows by table names and times, for reports. */

@@ -1,8 +1,9 @@
 /** Finds the child tables of a supertable, using the indexes of the tags in a filter. */
 import { countWork } from '@tdnode/common';
+import { endOfValue } from '@tdnode/contracts';
 import { TABLE_NAME, type TagTest } from '@tdnode/query';
 import type { Meta } from './meta.ts';
-import { bytesOfTagValue, endOfValue, offsetOf } from './tag-codec.ts';
+import { bytesOfTagValue, offsetOf } from './tag-codec.ts';
 import type { PositionTest, TagIndex } from './tag-index.ts';
 
 interface IndexedTest {

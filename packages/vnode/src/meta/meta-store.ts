@@ -1,13 +1,22 @@
 import {
   ByteWriter,
   CorruptionError,
+  freeBuffers,
   replaceFile,
   errorMessageOf,
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
 import { decodeChanges, encodeChanges, schemaShape, uidList, type Change } from '@tdnode/contracts';
-import { Log, UNFINISHED_SUFFIX, checkLog, type LogOptions, type NewRecord } from '@tdnode/wal';
+import {
+  Log,
+  RECORD_HEADER_BYTES,
+  UNFINISHED_SUFFIX,
+  checkLog,
+  recordBytes,
+  type LogOptions,
+  type NewRecord,
+} from '@tdnode/wal';
 import { MetaLoader, MetaRecord } from './meta-loader.ts';
 import { NO_EXPIRY, type Meta } from './meta.ts';
 
@@ -20,6 +29,9 @@ export interface MetaStoreOptions extends Pick<LogOptions, 'clock' | 'logger'> {
 }
 
 const CHANGES_BYTES_MIN = 4 * 1024 * 1024;
+
+/** The bytes that precede a saved change, at most: its version and its length. */
+const ENTRY_BYTES = 16;
 
 const NO_CHANGE = new Uint8Array(0);
 
@@ -131,12 +143,17 @@ export class MetaStore {
    */
   apply(version: number, payload: Uint8Array, changes = decodeChanges(payload)): number[] {
     if (version <= this.#version) return [];
-    this.#pending.push({ version, payload: payload.slice() });
+    this.#pending.push({ version, payload: new Uint8Array(payload) });
     this.#pendingBytes += payload.length;
     return this.meta.applyAll(changes);
   }
 
-  /** Whether so many changes are pending that a flush should start even without rows. */
+  /** The memory of the changes that are not saved yet. */
+  get pendingBytes(): number {
+    return this.#pendingBytes;
+  }
+
+  /** Whether enough changes are pending to be worth a flush without rows. */
   get wantsSave(): boolean {
     return this.#pendingBytes >= this.#changesBytesMin;
   }
@@ -145,6 +162,8 @@ export class MetaStore {
   save(version: number): void {
     if (version <= this.#version) return; // the meta log may be ahead after a crash or a snapshot
     this.#writeChanges(version);
+    const saved = this.#pending.filter((change) => change.version <= version);
+    freeBuffers(saved.map(({ payload }) => payload));
     this.#pending = this.#pending.filter((change) => change.version > version);
     this.#pendingBytes = this.#pending.reduce((sum, { payload }) => sum + payload.length, 0);
     this.#version = version;
@@ -254,17 +273,26 @@ export class MetaStore {
    */
   #writeChanges(upTo: number): void {
     if (this.#log.failure !== undefined) this.#renewLog();
-    const writer = new ByteWriter(1024);
     const changes = this.#pending.filter(({ version }) => version <= upTo);
-    for (const { version, payload } of [...changes, { version: upTo, payload: NO_CHANGE }]) {
+    changes.push({ version: upTo, payload: NO_CHANGE });
+    const maxBytes = changes.reduce((sum, { payload }) => sum + ENTRY_BYTES + payload.length, 0);
+    // The record is built in place, because it may have tens of MB.
+    const writer = new ByteWriter(recordBytes(maxBytes));
+    writer.advance(RECORD_HEADER_BYTES);
+    for (const { version, payload } of changes) {
       writer.f64(version);
       writer.varint(payload.length);
       writer.bytes(payload);
     }
-    this.#log.append(MetaRecord.changes, writer.view());
+    const record = writer.reserve(0);
+    const length = writer.length - RECORD_HEADER_BYTES;
+    this.#log.beginBatch();
+    this.#log.add(record, 0, length, MetaRecord.changes);
+    this.#log.writeBatch();
+    freeBuffers([record]);
     this.#log.sync();
     this.#lastSyncedRecord = this.#log.lastVersion;
-    this.#changesBytes += writer.length;
+    this.#changesBytes += length;
   }
 
   #writeCheckpoint(version: number): void {
@@ -285,7 +313,7 @@ export function versionBeforeMetaLog(fs: FileSystem, folder: string): number {
 }
 
 /**
- * Encodes `meta` as pieces, each with:
+ * Encodes `meta` as pieces, each valid until the next, with:
  * - the WAL version and `tables.end`;
  * - the schemas (first piece only);
  * - some tables;
@@ -302,9 +330,10 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
   const { tables } = meta;
   const schemas = [...meta.schemas()];
   const body = new ByteWriter(1024);
+  const header = new ByteWriter(1024);
   let tid = 1;
   do {
-    const header = new ByteWriter(1024);
+    header.reset();
     header.f64(version);
     header.u32(tables.end);
     header.varint(tid === 1 ? schemas.length : 0);
@@ -355,9 +384,9 @@ function writeTable(writer: ByteWriter, meta: Meta, tid: number): void {
   writer.u32(tid);
   writer.f64(tables.uid(tid));
   writer.f64(meta.schemaOf(tid)!.uid);
-  const name = tables.name(tid);
-  writer.varint(name.length);
-  writer.bytes(name);
+  const nameStart = tables.nameStart(tid);
+  writer.varint(tables.nameLength(tid));
+  writer.range(tables.nameChunk(tid), nameStart, nameStart + tables.nameLength(tid));
   const tags = tables.tags(tid);
   writer.varint(tags.length);
   writer.bytes(tags);

@@ -8,8 +8,11 @@ import {
   type TagValue,
 } from '@tdnode/common';
 import {
+  EncodedTables,
+  NO_TAG_HASH,
   keepsTags,
   type Change,
+  type CreateTables,
   type MarkChange,
   type SchemaExpiry,
   type VnodeCatalog,
@@ -19,7 +22,7 @@ import { ChangeSenders } from './change-senders.ts';
 import { SeriesIndex } from './series-index.ts';
 import { TableMap } from './table-map.ts';
 import { TableMarks, outdatedPlacement, sealedTable } from './table-marks.ts';
-import { encodeTags, findTag, replaceTag, roundFloats } from './tag-codec.ts';
+import { copyTags, findTag, replaceTag, roundFloats } from './tag-codec.ts';
 import { TagIndex } from './tag-index.ts';
 import { TidList } from './tid-list.ts';
 
@@ -118,6 +121,12 @@ export class Meta {
     return findTag(tables.tagsChunk(tid), colId, tables.tagsStart(tid));
   }
 
+  /** The hash of a live table's current tags. */
+  tagHashOf(tid: number): number {
+    const known = this.series.knownHashOf(tid);
+    return known === NO_TAG_HASH ? this.series.hashOf(tid, this.schemaOf(tid)!.schema.tags) : known;
+  }
+
   /**
    * Returns the index of a supertable's tag, creating it if needed. It may not cover the newest
    * tables yet.
@@ -157,7 +166,7 @@ export class Meta {
    */
   check(changes: readonly Change[]): void {
     const schemas = new Map<number, Schema>();
-    const made = new Set<number>();
+    const creations: CreateTables[] = [];
     const { marks } = this;
     let lastSplit = 0;
     for (const change of changes) {
@@ -175,11 +184,11 @@ export class Meta {
       if (change.kind === 'createTables') {
         const schema = schemas.get(change.schemaUid) ?? this.#schemas.get(change.schemaUid)?.schema;
         if (schema === undefined || !fits(change, schema)) throw unknownTable(change.schemaUid);
-        for (const table of change.tables) made.add(table.uid);
+        creations.push(change);
       }
-      if (change.kind === 'setTag' && !made.has(change.uid) && this.tables.find(change.uid) === 0) {
+      if (change.kind !== 'setTag' || this.tables.find(change.uid) !== 0) continue;
+      if (!creations.some((creation) => creates(creation, change.uid)))
         throw unknownTable(change.uid);
-      }
     }
   }
 
@@ -353,14 +362,11 @@ export class Meta {
     const schema = this.#schemas.get(schemaUid);
     if (schema === undefined) return true;
     const tagIds = layout?.tagIds ?? schema.schema.tags.map(({ colId }) => colId);
-    for (const { uid, name, tags } of tables) {
+    for (const table = EncodedTables.of(tables).rows(); table.next();) {
+      const { uid } = table;
       if (this.tables.find(uid) !== 0) continue;
-      if (tags.length > tagIds.length) return false;
-      this.restoreTable(schema, {
-        uid,
-        name: Buffer.from(name),
-        tags: encodeTags(tagIds, tags),
-      });
+      if (table.tagCount > tagIds.length) return false;
+      this.restoreTable(schema, { uid, name: table.name, tags: copyTags(tagIds, table) });
     }
     return true;
   }
@@ -415,8 +421,6 @@ export class Meta {
   }
 }
 
-type CreateTables = Extract<Change, { kind: 'createTables' }>;
-
 /**
  * Whether this vnode has the schema version that the change was made for, and no table has more tag
  * values than there are tags.
@@ -424,7 +428,13 @@ type CreateTables = Extract<Change, { kind: 'createTables' }>;
 function fits({ layout, tables }: CreateTables, schema: Schema): boolean {
   if (layout !== undefined && layout.schemaVersion > schema.version) return false;
   const count = (layout?.tagIds ?? schema.tags).length;
-  return tables.every(({ tags }) => tags.length <= count);
+  return EncodedTables.of(tables).maxTags <= count;
+}
+
+function creates({ tables }: CreateTables, uid: number): boolean {
+  for (const table = EncodedTables.of(tables).rows(); table.next();)
+    if (table.uid === uid) return true;
+  return false;
 }
 
 /** Flushes ask for each table, and recognize equal columns by their identity. */

@@ -1,8 +1,8 @@
 import type { Column, Schema, TagValue } from '@tdnode/common';
-import { tagHashOf } from '@tdnode/contracts';
+import { NO_TAG_HASH, encodedTagHash } from '@tdnode/contracts';
 import { NO_SLOT, TidSlots } from '@tdnode/tsdb';
 import type { TableMap } from './table-map.ts';
-import { findTag } from './tag-codec.ts';
+import { findTag, offsetOf } from './tag-codec.ts';
 import type { TidList } from './tid-list.ts';
 
 interface Supertable {
@@ -42,11 +42,19 @@ export class SeriesIndex {
     this.#tables = tables;
   }
 
+  /** The hash of a table's current tags if it has been computed, otherwise `NO_TAG_HASH`. */
+  knownHashOf(tid: number): number {
+    const slot = this.#slots.of(tid);
+    return slot === NO_SLOT ? NO_TAG_HASH : this.#hashes[slot]!;
+  }
+
   /** The hash of a live table's current tags. */
   hashOf(tid: number, tags: readonly Column[]): number {
-    const known = this.#slots.of(tid);
-    if (known !== NO_SLOT) return this.#hashes[known]!;
-    const hash = tagHashOf(tags, this.valuesOf(tid, tags));
+    const known = this.knownHashOf(tid);
+    if (known !== NO_TAG_HASH) return known;
+    const bytes = this.#tables.tagsChunk(tid);
+    const start = this.#tables.tagsStart(tid);
+    const hash = encodedTagHash(tags, bytes, (colId) => offsetOf(bytes, colId, start));
     const slot = this.#slots.add(tid);
     if (slot >= this.#hashes.length) this.#grow();
     this.#hashes[slot] = hash;

@@ -1,3 +1,4 @@
+import { freeBuffers, outgrow } from '@tdnode/common';
 import { NO_SLOT, TidSlots } from '@tdnode/tsdb';
 import { ByteArena, startInChunk } from './byte-arena.ts';
 import { RunningScans } from './running-scans.ts';
@@ -70,6 +71,12 @@ export class TableMap {
   /** Whether the tid belongs to a live table. */
   has(tid: number): boolean {
     return this.#schema[this.#slots.of(tid)] !== 0;
+  }
+
+  /** Whether the tid belongs to the table with this uid and schema number. */
+  is(tid: number, uid: number, schema: number): boolean {
+    const slot = this.#slots.of(tid);
+    return this.#uids[slot] === uid && this.#schema[slot] === schema;
   }
 
   uid(tid: number): number {
@@ -232,12 +239,12 @@ export class TableMap {
 
   #grow(end: number): void {
     const capacity = Math.max(end, Math.ceil(this.#uids.length * 1.5));
-    this.#uids = copied(this.#uids, new Float64Array(capacity));
-    this.#schema = copied(this.#schema, new Uint32Array(capacity));
-    this.#nameAt = copied(this.#nameAt, new Uint32Array(capacity));
-    this.#nameLength = copied(this.#nameLength, new Uint16Array(capacity));
-    this.#tagsAt = copied(this.#tagsAt, new Uint32Array(capacity));
-    this.#tagsLength = copied(this.#tagsLength, new Uint16Array(capacity));
+    this.#uids = outgrow(this.#uids, new Float64Array(capacity));
+    this.#schema = outgrow(this.#schema, new Uint32Array(capacity));
+    this.#nameAt = outgrow(this.#nameAt, new Uint32Array(capacity));
+    this.#nameLength = outgrow(this.#nameLength, new Uint16Array(capacity));
+    this.#tagsAt = outgrow(this.#tagsAt, new Uint32Array(capacity));
+    this.#tagsLength = outgrow(this.#tagsLength, new Uint16Array(capacity));
   }
 
   /**
@@ -247,6 +254,7 @@ export class TableMap {
   #rebuild(): void {
     let buckets = 128;
     while (buckets < this.#live * 4) buckets *= 2;
+    freeBuffers([this.#buckets]);
     this.#buckets = new Uint32Array(buckets);
     this.#usedBuckets = 0;
     this.#slots.forEach((tid, slot) => {
@@ -273,11 +281,6 @@ export class TableMap {
       this.#tagsAt[slot] = this.#arena.add(old.view(this.#tagsAt[slot]!, this.#tagsLength[slot]!));
     });
   }
-}
-
-function copied<A extends Float64Array | Uint32Array | Uint16Array>(from: A, into: A): A {
-  into.set(from);
-  return into;
 }
 
 /** Mixes both halves of a uid below 2⁵³. */

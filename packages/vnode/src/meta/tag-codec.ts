@@ -4,17 +4,7 @@
  * as NULL, which also covers tags added to the supertable later.
  */
 import { ByteReader, ByteWriter, SqlType, type Column, type TagValue } from '@tdnode/common';
-import { tagValue } from '@tdnode/contracts';
-
-/**
- * The type bytes that precede a double and a string value (docs/internals/formats/change.md). For
- * every type except string, the value has eight bytes.
- */
-const [NUMBER, TEXT] = [1, 3];
-const NUMBER_BYTES = 8;
-
-const number = new Float64Array(1);
-const numberBytes = new Uint8Array(number.buffer);
+import { endOfValue, isNullAt, tagValue, valueAt, type NewTableRows } from '@tdnode/contracts';
 
 const scratch = new ByteWriter(256);
 
@@ -23,6 +13,23 @@ export function encodeTags(tagIds: readonly number[], values: readonly TagValue[
   scratch.reset();
   scratch.u8(values.reduce<number>((count, value) => count + (value === null ? 0 : 1), 0));
   values.forEach((value, i) => writeTag(scratch, tagIds[i]!, value));
+  return scratch.view();
+}
+
+/** Like `encodeTags`, for the values of a new table, which are copied without decoding. */
+export function copyTags(
+  tagIds: readonly number[],
+  { bytes, tagCount, tagAt }: NewTableRows,
+): Uint8Array {
+  let count = 0;
+  for (let i = 0; i < tagCount; i++) if (!isNullAt(bytes, tagAt[i]!)) count++;
+  scratch.reset();
+  scratch.u8(count);
+  for (let i = 0; i < tagCount; i++) {
+    if (isNullAt(bytes, tagAt[i]!)) continue;
+    scratch.u16(tagIds[i]!);
+    scratch.range(bytes, tagAt[i]!, tagAt[i + 1]!);
+  }
   return scratch.view();
 }
 
@@ -38,13 +45,7 @@ function writeTag(writer: ByteWriter, colId: number, value: TagValue): void {
  */
 export function findTag(tags: Uint8Array, colId: number, start = 0): TagValue {
   const at = offsetOf(tags, colId, start);
-  if (at < 0) return null;
-  if (tags[at] === NUMBER) {
-    for (let i = 0; i < NUMBER_BYTES; i++) numberBytes[i] = tags[at + 1 + i]!;
-    return number[0]!;
-  }
-  if (tags[at] === TEXT) return tags.subarray(startOfText(tags, at), endOfValue(tags, at));
-  return tagValue.read(new ByteReader(tags.subarray(at)), 0);
+  return at < 0 ? null : valueAt(tags, at);
 }
 
 /**
@@ -70,25 +71,6 @@ export function offsetOf(tags: Uint8Array, colId: number, start: number): number
     at = endOfValue(tags, at + 2);
   }
   return -1;
-}
-
-/** Returns the offset after the value at `at`. */
-export function endOfValue(tags: Uint8Array, at: number): number {
-  if (tags[at] !== TEXT) return at + 1 + NUMBER_BYTES;
-  let length = 0;
-  let scale = 1;
-  for (let i = at + 1; ; i++) {
-    length += (tags[i]! & 0x7f) * scale;
-    if (!(tags[i]! >= 0x80)) return i + 1 + length;
-    scale *= 0x80;
-  }
-}
-
-/** Returns the offset of the bytes of the string value at `at`, which follow its type and a varint. */
-export function startOfText(tags: Uint8Array, at: number): number {
-  let end = at + 1;
-  while (tags[end]! >= 0x80) end++;
-  return end + 1;
 }
 
 /** Calls `visit` with each value that is not NULL. */

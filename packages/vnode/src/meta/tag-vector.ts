@@ -1,7 +1,8 @@
 import { isStringType, type SqlType, type Vector } from '@tdnode/common';
+import { endOfValue, startOfText } from '@tdnode/contracts';
 import { ColumnBuilder, TABLE_NAME } from '@tdnode/query';
 import type { TableMap } from './table-map.ts';
-import { endOfValue, findTag, offsetOf, startOfText } from './tag-codec.ts';
+import { findTag, offsetOf } from './tag-codec.ts';
 
 /** One tag of these tables, or with `TABLE_NAME` their names. */
 export function tagVector(
