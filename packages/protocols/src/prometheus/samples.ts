@@ -37,6 +37,8 @@ const PLAIN_BYTES = 1 + 8 + 1 + 6;
 
 type Label = readonly [name: string, value: string];
 const recentLabels = new RecentValues<Label>();
+/** Collects the labels of one series, so that its key gets an array of their exact number. */
+const labels: Label[] = [];
 
 /** Counts of the parts of a request that are not stored, apart from refused samples. */
 export interface Unstored {
@@ -146,7 +148,10 @@ export class SampleReader {
 export function readLabels(bytes: Uint8Array, from: number, to: number): SeriesKey | string {
   const reader = new PbfReader(bytes);
   reader.pos = from;
-  const labels: Label[] = [];
+  let measurement: string | undefined;
+  let repeated: string | undefined;
+  let count = 0;
+  let isAscending = true;
   for (let field = reader.nextField(to); field !== 0; field = reader.nextField(to)) {
     if (field !== 1) {
       reader.skip(reader.type);
@@ -154,18 +159,23 @@ export function readLabels(bytes: Uint8Array, from: number, to: number): SeriesK
     }
     const label = readLabel(reader, endOfField(reader, to));
     if (label === undefined) return 'a label is not valid UTF-8';
-    if (label[1] !== '') labels.push(label);
+    if (label[1] === '') continue;
+    if (label[0] === NAME) {
+      if (measurement !== undefined) repeated = NAME;
+      measurement ??= label[1];
+      continue;
+    }
+    isAscending &&= count === 0 || labels[count - 1]![0] < label[0];
+    labels[count++] = label;
   }
-  const isAscending = labels.every((label, i) => i === 0 || labels[i - 1]![0] < label[0]);
-  if (!isAscending) labels.sort(([a], [b]) => (a < b ? -1 : 1));
-  const measurement = labels.find((label) => label[0] === NAME)?.[1];
   if (measurement === undefined) return `a series without the label ${NAME}`;
-  const repeated = isAscending
-    ? undefined
-    : labels.find(([name], i) => i > 0 && name === labels[i - 1]![0]);
-  if (repeated !== undefined)
-    return `a series of ${measurement} has the label "${repeated[0]}" twice`;
-  return { measurement, tags: labels.filter((label) => label[0] !== NAME) };
+  const tags = labels.slice(0, count);
+  if (!isAscending) {
+    tags.sort(([a], [b]) => (a < b ? -1 : 1));
+    repeated ??= tags.find(([name], i) => i > 0 && name === tags[i - 1]![0])?.[0];
+  }
+  if (repeated !== undefined) return `a series of ${measurement} has the label "${repeated}" twice`;
+  return { measurement, tags };
 }
 
 function readLabel(reader: PbfReader, end: number): Label | undefined {

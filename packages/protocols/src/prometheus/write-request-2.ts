@@ -59,7 +59,7 @@ function symbolsOf(bytes: Uint8Array, batch: PointBatch): Uint8Array[] {
       reader.skip(reader.type);
       continue;
     }
-    batch.memory.take(SYMBOL_BYTES);
+    batch.memory.takeForWrite(SYMBOL_BYTES);
     const end = endOfField(reader, bytes.length);
     symbols.push(bytes.subarray(reader.pos, end));
     reader.pos = end;

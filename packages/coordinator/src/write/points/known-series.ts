@@ -13,6 +13,9 @@ const OUTDATED = -1;
 /** Fewer changed supertables and tables than this are not worth finding all series again. */
 const MIN_STALE = { measurements: 256, tables: 10_000 };
 
+/** The likeness number of a measurement whose rows cannot be shared. */
+export const NO_LIKENESS = -1;
+
 /** Series, and the supertables of their measurements. */
 export class KnownSeries {
   readonly series = new SeriesCache();
@@ -20,6 +23,11 @@ export class KnownSeries {
   readonly names: string[] = [];
   /** By measurement number; undefined until it has been looked up. */
   readonly supertables: (Supertable | undefined)[] = [];
+  /** By measurement number: the number of its supertable's `likeness`. */
+  readonly likenesses: number[] = [];
+  /** By likeness number: the first supertable that had it. */
+  readonly alike: Supertable[] = [];
+  readonly #likenessNumbers = new Map<string, number>();
   /** By measurement number: the uid of the supertable that its series' tables belong to, or 0. */
   readonly #uids: number[] = [];
   readonly #numbers = new Map<string, number>();
@@ -40,7 +48,8 @@ export class KnownSeries {
   }
 
   get byteSize(): number {
-    return this.series.size * CACHED_SERIES_BYTES + this.names.length * MEASUREMENT_BYTES;
+    const supertables = Math.max(this.names.length, this.alike.length);
+    return this.series.size * CACHED_SERIES_BYTES + supertables * MEASUREMENT_BYTES;
   }
 
   /** Returns a smaller copy. Series have other numbers in it, so running requests keep this one. */
@@ -50,7 +59,7 @@ export class KnownSeries {
     this.series.copySurvivors(kept.series, (old) => {
       if (numbers[old]! >= 0) return numbers[old]!;
       const number = kept.numberOf(this.names[old]!);
-      kept.supertables[number] = this.supertables[old];
+      kept.#put(number, this.supertables[old]);
       kept.#uids[number] = this.#uids[old]!;
       if (this.withNamedTables.has(old)) kept.withNamedTables.add(number);
       numbers[old] = number;
@@ -65,6 +74,7 @@ export class KnownSeries {
     if (number === undefined) {
       number = this.names.push(measurement) - 1;
       this.supertables.push(undefined);
+      this.likenesses.push(NO_LIKENESS);
       this.#uids.push(0);
       this.#numbers.set(measurement, number);
     }
@@ -80,21 +90,38 @@ export class KnownSeries {
     const before = this.#uids[number];
     if (before !== 0 && before !== supertable.schemaUid) this.series.invalidateTables(number);
     this.#uids[number] = supertable.schemaUid;
-    this.supertables[number] = supertable;
+    this.#put(number, supertable);
     this.#staleMeasurements.delete(number);
   }
 
   /** Invalidates what depends on one table or supertable, or all supertables. */
   invalidate(measurement?: string): void {
     const number = measurement === undefined ? undefined : this.#numbers.get(measurement);
-    if (measurement === undefined) this.supertables.fill(undefined);
-    else if (number === undefined) {
+    if (measurement === undefined) {
+      this.supertables.fill(undefined);
+      this.likenesses.fill(NO_LIKENESS);
+    } else if (number === undefined) {
       this.#staleTables++;
       this.#invalidateNamedTables();
     } else if (this.supertables[number] !== undefined) {
-      this.supertables[number] = undefined;
+      this.#put(number, undefined);
       this.#staleMeasurements.add(number);
     }
+  }
+
+  #put(measurement: number, supertable: Supertable | undefined): void {
+    this.supertables[measurement] = supertable;
+    this.likenesses[measurement] = this.#likenessNumberOf(supertable);
+  }
+
+  #likenessNumberOf(supertable: Supertable | undefined): number {
+    if (supertable?.likeness === undefined) return NO_LIKENESS;
+    let number = this.#likenessNumbers.get(supertable.likeness);
+    if (number === undefined) {
+      number = this.alike.push(supertable) - 1;
+      this.#likenessNumbers.set(supertable.likeness, number);
+    }
+    return number;
   }
 
   /** A child table may have been renamed, which no vnode would notice in a write. */
@@ -102,7 +129,7 @@ export class KnownSeries {
     // `clear` allocates, and this runs for each dropped table.
     if (this.withNamedTables.size === 0) return;
     for (const number of this.withNamedTables) {
-      this.supertables[number] = undefined;
+      this.#put(number, undefined);
       this.#uids[number] = OUTDATED;
     }
     this.withNamedTables.clear();

@@ -5,13 +5,17 @@
 import { TDENGINE_2 } from '@tdnode/common';
 import { MeasurementRows } from '../rows/measurement-rows.ts';
 import { WriteMemory } from '../rows/write-memory.ts';
-import { KnownSeries } from './known-series.ts';
+import { KnownSeries, NO_LIKENESS } from './known-series.ts';
 import type { SeriesCache } from './series-cache.ts';
 import type { SeriesKey } from './series-key.ts';
 import type { Supertable } from './supertable.ts';
 import { withoutDots, type PointNaming } from './stored-names.ts';
+import { UsedMeasurements } from './used-measurements.ts';
 
-/** The rows of one measurement (the name that points are sent under, stored as a supertable). */
+/**
+ * The rows of one measurement (the name that points are sent under, stored as a supertable), or the
+ * shared rows of several whose supertables are alike.
+ */
 export type PointRows = MeasurementRows<Supertable>;
 
 /** A line or object that was refused, and why. */
@@ -41,18 +45,29 @@ export class PointBatch {
   readonly naming: PointNaming;
   readonly series: SeriesCache;
   readonly memory: WriteMemory;
-  /** Measurements that have rows in this request. */
+  /** The rows of this request. */
   readonly used: PointRows[] = [];
+  /** The measurements that have rows, in the order of their first points. */
+  readonly measurements: UsedMeasurements;
+  /**
+   * Whether measurements whose supertables are alike share their rows, as thousands of metrics with
+   * a few samples each should. Only the columns of shared rows' `stored` mean anything, and their
+   * `name` does not.
+   */
+  sharesRows = false;
   /** The keys of series whose table was not known when they were read. */
   readonly newSeries = new Map<number, SeriesKey>();
   readonly refusals: Refusal[] = [];
   /** By measurement number; undefined if no request has used it. */
-  readonly #measurements: (PointRows | undefined)[] = [];
+  readonly #ownRows: (PointRows | undefined)[] = [];
+  /** By likeness number. */
+  readonly #sharedRows: (PointRows | undefined)[] = [];
 
   constructor(known = new KnownSeries(), naming: PointNaming = TDENGINE_2) {
     this.naming = naming;
     this.known = known;
     this.series = known.series;
+    this.measurements = new UsedMeasurements(known);
     this.memory = new WriteMemory();
   }
 
@@ -60,6 +75,7 @@ export class PointBatch {
   clear(): void {
     // Setting an array's length is slow, and most requests have one measurement and no refusal.
     while (this.used.length > 0) this.used.pop()!.isUsed = false;
+    this.measurements.clear();
     if (this.refusals.length > 0) this.refusals.length = 0;
     if (this.newSeries.size > 0) this.newSeries.clear();
     this.series.digest.release();
@@ -72,22 +88,14 @@ export class PointBatch {
    */
   invalidate(): void {
     const { uids } = this.series;
-    for (const { name, rows, series } of this.used) {
+    for (const { rows, series } of this.used)
       for (let row = 0; row < rows; row++) uids[series[row]!] = 0;
-      this.known.invalidate(name);
-    }
+    for (const name of this.measurements.names()) this.known.invalidate(name);
   }
 
-  /**
-   * Whether the rows were parsed with the schemas that are cached now. If not, the request must be
-   * parsed again.
-   */
-  get isCurrent(): boolean {
-    const { known } = this;
-    return this.used.every(
-      ({ name, stored }) =>
-        stored !== undefined && stored === known.supertables[known.numberOf(name)],
-    );
+  /** Whether these rows of the batch are shared. */
+  isShared({ stored }: PointRows): boolean {
+    return this.sharesRows && stored?.likeness !== undefined;
   }
 
   /**
@@ -106,7 +114,7 @@ export class PointBatch {
     let series = this.series.find(bytes, from, to);
     if (series >= 0 && (this.series.uids[series] !== 0 || this.newSeries.has(series)))
       return series;
-    this.memory.take(SERIES_BYTES + 2 * (to - from));
+    this.memory.takeForWrite(SERIES_BYTES + 2 * (to - from));
     const sent = readKey(bytes, from, to);
     if (typeof sent === 'string') return sent;
     const key = replacesDots ? keyWithoutDots(sent) : sent;
@@ -118,9 +126,13 @@ export class PointBatch {
   /** The rows of a series' measurement. */
   rowsOf(series: number): PointRows {
     const number = this.series.measurements[series]!;
-    const rows = this.#measurements[number] ?? this.#measurement(number);
+    this.measurements.add(number);
+    const like = this.sharesRows ? this.known.likenesses[number]! : NO_LIKENESS;
+    const all = like === NO_LIKENESS ? this.#ownRows : this.#sharedRows;
+    const at = like === NO_LIKENESS ? number : like;
+    const rows = all[at] ?? this.#newRows(all, at, number);
     if (!rows.isUsed) {
-      rows.begin(this.known.supertables[number]);
+      rows.begin(like === NO_LIKENESS ? this.known.supertables[number] : this.known.alike[like]);
       this.used.push(rows);
     }
     return rows;
@@ -128,14 +140,13 @@ export class PointBatch {
 
   /** Records a point that could not be read. */
   refuse(line: number, reason: string): void {
-    this.memory.take(REFUSAL_BYTES);
+    this.memory.takeForWrite(REFUSAL_BYTES);
     this.refusals.push({ line, reason });
   }
 
-  #measurement(number: number): PointRows {
-    const measurements = this.#measurements;
-    while (measurements.length <= number) measurements.push(undefined); // avoids holes in the array
-    return (measurements[number] = new MeasurementRows(this.known.names[number]!, this.memory));
+  #newRows(all: (PointRows | undefined)[], at: number, measurement: number): PointRows {
+    while (all.length <= at) all.push(undefined); // avoids holes in the array
+    return (all[at] = new MeasurementRows(this.known.names[measurement]!, this.memory));
   }
 }
 

@@ -162,6 +162,11 @@ export class PointCatalog {
     return this.#environment.featureLevel() >= Level.completingPoints;
   }
 
+  /** Whether all vnodes can read shared groups. */
+  get canShareRows(): boolean {
+    return this.#environment.featureLevel() >= Level.sharedGroups;
+  }
+
   /**
    * Runs DDL. A statement that the mnode refuses permanently is recorded in `failedStatements`;
    * other errors are thrown.

@@ -2,6 +2,9 @@
  * Prepares the points of one request for the vgroups. A field's value is parsed according to the
  * type of its column, so the request is parsed again after a supertable has been looked up or
  * changed. The parsed rows are kept if only their child tables were missing.
+ *
+ * Measurements with equal columns share their rows. A change of a supertable, and the reason for
+ * refusing a point, concern one measurement, so such a request is parsed again without sharing.
  */
 import {
   ErrorCode,
@@ -21,9 +24,16 @@ import type { VgroupSubmit } from '../submission.ts';
 import { isStale } from '../write-errors.ts';
 import type { KnownSeries } from './known-series.ts';
 import type { PointBatch, PointRows, Refusal } from './point-batch.ts';
-import type { PointCatalog } from './point-catalog.ts';
+import type { PointCatalog, UnresolvedSeries } from './point-catalog.ts';
 import type { PointDatabase } from './point-database.ts';
-import { fieldsFit, planGrowth, type Growth, type GrowthContext } from './schema-growth.ts';
+import {
+  fieldsFit,
+  planGrowth,
+  planSharedTables,
+  type Growth,
+  type GrowthContext,
+} from './schema-growth.ts';
+import type { SeriesKey } from './series-key.ts';
 
 /** Reads a request into the batch. It may be called several times, and must produce the same points each time. */
 export type ReadPoints = (batch: PointBatch) => void;
@@ -43,6 +53,9 @@ const CONCURRENT_CHANGES = 1000;
 /** A request of this many rows takes milliseconds to parse or to encode. */
 const LONG_ROWS = 10_000;
 
+/** What one measurement needs before its rows can be sent. */
+type Growing = UnresolvedSeries & Pick<Growth, 'statements'>;
+
 /** One write of points; `end` must be called when it is over. */
 export class PointSource implements WriteSource<PointsWritten> {
   readonly #database: PointDatabase;
@@ -55,6 +68,7 @@ export class PointSource implements WriteSource<PointsWritten> {
   readonly #nowMs: number;
   readonly #expired: ExpiredRows;
   #batch: PointBatch | undefined;
+  #mayShareRows = true;
   #hasMargin = false;
   #hasLookedUpAll = false;
   #result: PointsWritten = { rows: 0, refusals: [] };
@@ -77,37 +91,47 @@ export class PointSource implements WriteSource<PointsWritten> {
     this.#expired = new ExpiredRows(nowMs);
   }
 
-  next({ storedTables }: Progress): readonly VgroupSubmit[] | Promise<void> {
+  next(progress: Progress): readonly VgroupSubmit[] | Promise<void> {
+    const { storedTables } = progress;
     const { meta } = this.#database;
     if (meta === undefined) return this.#catalog.openDatabase(this.#database);
     const batch = this.#currentBatch();
-    const unknown = batch.used.filter(({ stored }) => stored === undefined);
+    const unknown = batch.used.filter(({ stored }) => stored === undefined).map(({ name }) => name);
     if (unknown.length > 0) return this.#lookUp(unknown, batch);
     // A schema change made through another dnode arrives here with a delay. A refused point reaches
     // no vnode that could detect the stale schema, and its sender will not retry, so look the
     // schema up once more.
-    if (batch.refusals.length > 0 && batch.used.length > 0 && !this.#hasLookedUpAll)
-      return this.#lookUp(batch.used, batch);
+    if (batch.refusals.length > 0 && batch.used.length > 0 && !this.#hasLookedUpAll) {
+      this.#mayShareRows = false;
+      return this.#lookUp(batch.measurements.names(), batch);
+    }
     const withExpired = this.#expired.unknown(batch.used);
     if (withExpired !== undefined)
       return this.#expired.lookUp(withExpired, (uid) => this.#catalog.usefulDays(uid));
-    let growing: Map<PointRows, Growth> | undefined;
+    const growing: Growing[] = [];
     for (const rows of batch.used) {
       this.#check(rows, batch, meta, storedTables);
+      if (batch.isShared(rows)) {
+        if (this.#planShared(rows, batch, growing)) continue;
+        this.#mayShareRows = false;
+        this.end();
+        return this.next(progress);
+      }
       if (batch.newSeries.size === 0 && fieldsFit(rows)) continue;
-      const growth = this.#plan(rows, batch, meta);
+      const { statements, series, hasMetLock } = this.#plan(rows, batch, meta);
       // As above: the owner may just have added the column, or ended the lock.
-      if (growth.hasMetLock && !this.#hasLookedUpAll) return this.#lookUp(batch.used, batch);
-      if (growth.statements.length > 0 || growth.series.length > 0)
-        (growing ??= new Map()).set(rows, growth);
+      if (hasMetLock && !this.#hasLookedUpAll)
+        return this.#lookUp(batch.measurements.names(), batch);
+      if (statements.length > 0 || series.length > 0)
+        growing.push({ name: rows.name, stored: rows.stored!, statements, series });
     }
     if (this.#catalog.isDryRun) {
       this.#result = outcomeOf(batch);
       return [];
     }
-    return growing === undefined
+    return growing.length === 0
       ? this.#encode(batch, meta, storedTables)
-      : this.#grow([...growing], batch).then(() => yieldIfLong(countRows(batch)));
+      : this.#grow(growing, batch).then(() => yieldIfLong(countRows(batch)));
   }
 
   recover(error: TaosError): boolean {
@@ -132,9 +156,8 @@ export class PointSource implements WriteSource<PointsWritten> {
     this.#batch = undefined;
   }
 
-  async #lookUp(measurements: readonly PointRows[], batch: PointBatch): Promise<void> {
-    const names = measurements.map(({ name }) => name);
-    this.#hasLookedUpAll ||= names.length === batch.used.length;
+  async #lookUp(names: readonly string[], batch: PointBatch): Promise<void> {
+    this.#hasLookedUpAll ||= names.length === batch.measurements.count;
     const rows = countRows(batch);
     this.end();
     await this.#catalog.lookUp(names, batch.known);
@@ -142,9 +165,10 @@ export class PointSource implements WriteSource<PointsWritten> {
   }
 
   #currentBatch(): PointBatch {
-    if (this.#batch?.isCurrent === true) return this.#batch;
+    if (this.#batch?.measurements.areCurrent === true) return this.#batch;
     this.end();
     const batch = (this.#batch = this.#database.acquire(this.#known, this.#account));
+    batch.sharesRows = this.#mayShareRows && this.#catalog.canShareRows;
     this.#read(batch);
     for (const rows of batch.used) rows.complete();
     return batch;
@@ -173,15 +197,12 @@ export class PointSource implements WriteSource<PointsWritten> {
    * already failed, that statement would fail again, so the rows that need a schema change are
    * refused instead.
    */
-  #plan(rows: PointRows, { series, newSeries }: PointBatch, meta: DbMeta): Growth {
+  #plan(rows: PointRows, batch: PointBatch, meta: DbMeta): Growth {
     const { failedStatements } = this.#catalog;
     const context: GrowthContext = {
       table: printTableName({ db: meta.name, name: rows.name }),
       rules: this.#catalog.schemaRules,
-      keyOf: (one) => {
-        const key = series.uids[one] === 0 ? newSeries.get(one) : undefined;
-        return key && (this.#catalog.refusalOf(one, key) ?? key);
-      },
+      keyOf: (series) => this.#keyOf(series, batch),
     };
     const growth = planGrowth(rows, context);
     const refused = growth.statements.find((statement) => failedStatements.has(statement));
@@ -190,25 +211,37 @@ export class PointSource implements WriteSource<PointsWritten> {
       : planGrowth(rows, { ...context, frozenReason: failedStatements.get(refused)! });
   }
 
-  async #grow(
-    growing: readonly (readonly [PointRows, Growth])[],
-    { known }: PointBatch,
-  ): Promise<void> {
+  /** Adds the child tables that shared rows need to `growing`. Returns false if they cannot stay shared. */
+  #planShared(rows: PointRows, batch: PointBatch, growing: Growing[]): boolean {
+    if (batch.refusals.length > 0 || !fieldsFit(rows)) return false;
+    if (batch.newSeries.size === 0) return true;
+    const { measurements } = batch;
+    const planned = planSharedTables(rows, measurements, (series) => this.#keyOf(series, batch));
+    for (const [position, series] of planned?.entries() ?? []) {
+      if (series === undefined) continue;
+      const name = measurements.nameAt(position);
+      growing.push({ name, stored: measurements.supertableAt(position), statements: [], series });
+    }
+    return planned !== undefined;
+  }
+
+  /** See `GrowthContext.keyOf`. */
+  #keyOf(series: number, batch: PointBatch): SeriesKey | string | undefined {
+    const key = batch.series.uids[series] === 0 ? batch.newSeries.get(series) : undefined;
+    return key && (this.#catalog.refusalOf(series, key) ?? key);
+  }
+
+  async #grow(growing: readonly Growing[], { known }: PointBatch): Promise<void> {
     const catalog = this.#catalog;
-    const changed = growing.filter(([, { statements }]) => statements.length > 0);
+    const changed = growing.filter(({ statements }) => statements.length > 0);
     for (let from = 0; from < changed.length; from += CONCURRENT_CHANGES) {
       const part = changed.slice(from, from + CONCURRENT_CHANGES);
-      await Promise.all(part.map(([, { statements }]) => catalog.runDdl(statements)));
+      await Promise.all(part.map(({ statements }) => catalog.runDdl(statements)));
     }
-    const unresolved = growing.map(([{ name, stored }, { series }]) => ({
-      name,
-      stored: stored!,
-      series,
-    }));
-    await catalog.findTables(unresolved, known);
+    await catalog.findTables(growing, known);
     if (changed.length > 0)
       await catalog.lookUp(
-        changed.map(([{ name }]) => name),
+        changed.map(({ name }) => name),
         known,
       );
   }
@@ -224,8 +257,13 @@ export class PointSource implements WriteSource<PointsWritten> {
       : options;
     this.#payloads.begin();
     try {
-      for (const rows of batch.used)
-        if (rows.refused.size < rows.rows) this.#payloads.add(rows, tables, times, stored);
+      for (const rows of batch.used) {
+        if (rows.refused.size === rows.rows) continue;
+        const series = batch.isShared(rows)
+          ? { ...tables, sharedSchemas: batch.measurements }
+          : tables;
+        this.#payloads.add(rows, series, times, stored);
+      }
     } catch (error) {
       // Reject instead of throwing, so that outdated tables are found again.
       return Promise.reject(error);

@@ -9,6 +9,7 @@ import type { PointRows } from './point-batch.ts';
 import { SchemaDraft, type Need, type SchemaRules } from './schema-draft.ts';
 import type { SeriesKey } from './series-key.ts';
 import { isPermitted, tagValuesOf, type Supertable } from './supertable.ts';
+import type { UsedMeasurements } from './used-measurements.ts';
 
 /** A series whose child table is to be found or created. */
 export interface NewSeries {
@@ -94,6 +95,34 @@ export function planGrowth(
   const series =
     statements.length > 0 ? [] : [...admitted.values()].filter((one) => one !== undefined);
   return { statements, series, hasMetLock };
+}
+
+/**
+ * Like `planGrowth`, for shared rows whose fields fit. Returns the series that need child tables, by
+ * the position of their measurement, or undefined if a supertable has to change first.
+ */
+export function planSharedTables(
+  rows: PointRows,
+  measurements: UsedMeasurements,
+  keyOf: GrowthContext['keyOf'],
+): (NewSeries[] | undefined)[] | undefined {
+  const byPosition: (NewSeries[] | undefined)[] = [];
+  const admitted = new Set<number>();
+  for (let row = 0; row < rows.rows; row++) {
+    const series = rows.series[row]!;
+    const key = rows.refused.has(row) || admitted.has(series) ? undefined : keyOf(series);
+    if (key === undefined) continue;
+    const position = measurements.positionOf(series);
+    const tags =
+      typeof key === 'string' ? key : tagValuesOf(key, measurements.supertableAt(position));
+    if (tags === undefined) return undefined;
+    if (typeof tags === 'string') rows.refuse(row, tags);
+    else {
+      (byPosition[position] ??= []).push({ series, key: key as SeriesKey, tags });
+      admitted.add(series);
+    }
+  }
+  return byPosition;
 }
 
 /** A point that the mnode will refuse must not change the supertable first. */

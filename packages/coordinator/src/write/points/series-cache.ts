@@ -1,4 +1,4 @@
-import { grown } from '../rows/field-column.ts';
+import { freeBuffers, outgrow } from '@tdnode/common';
 import { DIGEST_WORDS, KeyDigest } from './key-digest.ts';
 
 /** The memory of a series, with its share of the hash table. */
@@ -160,15 +160,16 @@ export class SeriesCache {
   }
 
   #grow(size: number): void {
-    this.uids = grown(this.uids, new Float64Array(size));
-    this.vgIds = grown(this.vgIds, new Int32Array(size));
-    this.tagHashes = grown(this.tagHashes, new Int32Array(size));
-    this.measurements = grown(this.measurements, new Uint32Array(size));
-    this.#digests = grown(this.#digests, new Int32Array(size * DIGEST_WORDS));
-    this.#keyLengths = grown(this.#keyLengths, new Uint16Array(size));
-    this.#lastBytes = grown(this.#lastBytes, new Uint8Array(size));
-    this.#ages = grown(this.#ages, new Uint8Array(size));
-    this.#successors = grown(this.#successors, new Int32Array(size));
+    this.uids = outgrow(this.uids, new Float64Array(size));
+    this.vgIds = outgrow(this.vgIds, new Int32Array(size));
+    this.tagHashes = outgrow(this.tagHashes, new Int32Array(size));
+    this.measurements = outgrow(this.measurements, new Uint32Array(size));
+    this.#digests = outgrow(this.#digests, new Int32Array(size * DIGEST_WORDS));
+    this.#keyLengths = outgrow(this.#keyLengths, new Uint16Array(size));
+    this.#lastBytes = outgrow(this.#lastBytes, new Uint8Array(size));
+    this.#ages = outgrow(this.#ages, new Uint8Array(size));
+    this.#successors = outgrow(this.#successors, new Int32Array(size));
+    freeBuffers([this.#slots]);
     this.#slots = new Int32Array(size * 2);
     for (let series = 0; series < this.#size; series++) this.#place(series);
   }

@@ -1,8 +1,10 @@
 /** The supertable of a measurement, as points are matched against it. */
 import {
+  SHARED_VALUE_BYTES,
   SqlType,
   TABLE_NAME_MAX,
   hasLength,
+  typeWidth,
   type Column,
   type Schema,
   type TagValue,
@@ -23,7 +25,12 @@ export interface Supertable extends StoredFields {
   /** See `TableMeta`. */
   readonly permitted: Condition | undefined;
   readonly isLocked: boolean;
+  /** Equal for the supertables whose rows can be read and sent together; undefined if its rows cannot. */
+  readonly likeness: string | undefined;
 }
+
+/** With more columns, the work per row outweighs that per supertable. */
+const MAX_SHARED_COLUMNS = 32;
 
 const NO_SCHEMA: Schema = { version: 0, columns: [], tags: [] };
 
@@ -46,7 +53,18 @@ export function supertableOf(name: string, table: TableMeta | undefined): Supert
     obstacle: obstacleOf(name, table),
     permitted: table?.permitted,
     isLocked: table?.isLocked === true,
+    likeness: table?.kind === 'stable' ? likenessOf(table) : undefined,
   };
+}
+
+function likenessOf({ schema, keepDays, isLocked }: TableMeta): string | undefined {
+  const { version, columns } = schema;
+  // Its own `keep` is checked for each supertable.
+  if (keepDays !== undefined || columns.length > MAX_SHARED_COLUMNS) return undefined;
+  if (columns.some(({ type }) => hasLength(type) || typeWidth(type) !== SHARED_VALUE_BYTES))
+    return undefined;
+  const named = columns.map(({ colId, type, name }) => [colId, type, name]);
+  return JSON.stringify([version, isLocked === true, named]);
 }
 
 /** Whether a table can have this name. */

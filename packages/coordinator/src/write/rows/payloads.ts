@@ -14,7 +14,8 @@ import {
 import type { VgroupSubmit } from '../submission.ts';
 import type { FieldColumn } from './field-column.ts';
 import type { MeasurementRows } from './measurement-rows.ts';
-import { RowOrder, type SeriesTables, type TimeOptions } from './row-order.ts';
+import { RowOrder, type SeriesSchemas, type SeriesTables, type TimeOptions } from './row-order.ts';
+import type { StoredFields } from './stored-fields.ts';
 
 /** Writers kept for the next request, and the bytes that they may keep together. */
 const KEPT_WRITERS = 256;
@@ -54,7 +55,9 @@ export class Payloads {
       let writer = this.#writers.get(vgId);
       if (writer === undefined) this.#writers.set(vgId, (writer = new SubmitWriter()));
       if (options.rule !== undefined && writer.position === 0) writer.mark(options.rule);
-      if (options.omitted === undefined) writeGroup(writer, rows, order, tableFrom, tableTo);
+      if (series.sharedSchemas !== undefined)
+        writeShared(writer, rows, order, { tableFrom, tableTo }, series.sharedSchemas);
+      else if (options.omitted === undefined) writeGroup(writer, rows, order, tableFrom, tableTo);
       else writeDivided(writer, rows, order, { tableFrom, tableTo }, options.omitted);
       if (series.tagHashes === undefined) continue;
       let hashes = this.#tagHashes.get(vgId);
@@ -78,8 +81,35 @@ export class Payloads {
   }
 }
 
+/** The fields of a group, and the schema that they were read against. */
+interface GroupColumns {
+  readonly fields: readonly FieldColumn[];
+  readonly stored: Pick<StoredFields, 'schema' | 'schemaUid'> | undefined;
+}
+
 /** The rows of a group, in payload order. */
 type GroupRows = OrderedRows & Pick<RowOrder, 'times' | 'earlier'> & Pick<TimeOptions, 'omitted'>;
+
+/** Writes one group for the tables of all supertables. */
+function writeShared(
+  writer: SubmitWriter,
+  { fields, stored }: MeasurementRows,
+  rows: RowOrder,
+  { tableFrom, tableTo }: { readonly tableFrom: number; readonly tableTo: number },
+  schemas: SeriesSchemas,
+): void {
+  const schemaUids: number[] = [];
+  const segmentFrom: number[] = [];
+  for (let table = tableFrom; table < tableTo; table++) {
+    if (table > tableFrom && rows.schemas[table] === rows.schemas[table - 1]) continue;
+    schemaUids.push(schemas.supertableAt(rows.schemas[table]!).schemaUid);
+    segmentFrom.push(table - tableFrom);
+  }
+  segmentFrom.push(tableTo - tableFrom);
+  const first = { schema: stored!.schema, schemaUid: schemaUids[0]! };
+  writeGroup(writer, { fields, stored: first }, rows, tableFrom, tableTo);
+  if (schemaUids.length > 1) writer.share(schemaUids, segmentFrom);
+}
 
 /** Writes one group for each set of columns that rows name. */
 function writeDivided(
@@ -104,7 +134,7 @@ function writeDivided(
 
 function writeGroup(
   writer: SubmitWriter,
-  { fields, stored }: Pick<MeasurementRows, 'fields' | 'stored'>,
+  { fields, stored }: GroupColumns,
   rows: GroupRows,
   first: number,
   end: number,

@@ -20,6 +20,15 @@ export interface SeriesTables {
   readonly vgIds: ArrayLike<number>;
   /** Set if the vnodes are to check that the tables still have these tags. */
   readonly tagHashes?: ArrayLike<number> | undefined;
+  /** Set if the rows are those of several supertables. */
+  readonly sharedSchemas?: SeriesSchemas | undefined;
+}
+
+/** The supertables of a request, by their positions from 0 to `count`. */
+export interface SeriesSchemas {
+  readonly count: number;
+  positionOf(series: number): number;
+  supertableAt(position: number): { readonly schemaUid: number };
 }
 
 /** The options that decide how timestamps are stored and how duplicates are resolved. */
@@ -40,7 +49,7 @@ interface Part {
 }
 
 /**
- * Sorts a measurement's rows as a submit payload needs them: by vgroup, table and time. It takes
+ * Sorts a measurement's rows as a submit payload needs them: by vgroup, supertable, table and time. It takes
  * linear time if each series' rows ascend. The result is valid until the next `arrange`, which
  * reuses the arrays because most measurements have few rows.
  */
@@ -51,11 +60,12 @@ export class RowOrder {
   /** The measurement's row numbers, in output order. */
   order = new Uint32Array(64);
   /**
-   * By output position: the table's uid and tag hash, and where its rows start in `order`.
+   * By output position: the table's uid, tag hash and supertable (its position), and where its rows start in `order`.
    * `rowFrom` has one more entry for the end.
    */
   uids = new Float64Array(16);
   tagHashes = new Int32Array(16);
+  schemas = new Uint32Array(16);
   rowFrom = new Uint32Array(17);
   /** The stored timestamps, by row number. */
   times = new Float64Array(64);
@@ -64,13 +74,16 @@ export class RowOrder {
    * rows must be merged.
    */
   earlier: EarlierRows | undefined;
-  /** By table, in order of first appearance: uid, vgroup, tag hash, row count and output position. */
+  /** By table, in order of first appearance: uid, vgroup, tag hash, supertable, row count and output position. */
   #tables = 0;
   #uidOf = new Float64Array(16);
   #vgIdOf = new Int32Array(16);
   #tagHashOf = new Int32Array(16);
+  #schemaOf = new Uint32Array(16);
   #rowsOf = new Uint32Array(16);
   #placeOf = new Uint32Array(16);
+  /** The tables in the order of their supertables. */
+  #sorted = new Uint32Array(16);
   /** Each table's next index in `order`. */
   #nextOf = new Uint32Array(16);
   /** The table of each row. */
@@ -95,6 +108,7 @@ export class RowOrder {
     if (rows.rows > this.order.length) this.#growRows(rows.series.length);
     this.#readTimes(rows, options.precision);
     this.#readTables(rows, series, skippedTables);
+    this.#sortTables(series.sharedSchemas?.count ?? 1);
     this.#placeTables();
     this.#placeRows(rows.rows);
     const update = updateWithin(options.rule, updateOf(options), options.omitted !== undefined);
@@ -126,7 +140,7 @@ export class RowOrder {
   /** Finds the table of each row. Two series keys may map to the same table. */
   #readTables(
     { rows, series, refused }: MeasurementRows,
-    { uids, vgIds, tagHashes }: SeriesTables,
+    { uids, vgIds, tagHashes, sharedSchemas }: SeriesTables,
     skippedTables: ReadonlySet<number> | undefined,
   ): void {
     const tableOf = this.#tableOf;
@@ -144,7 +158,10 @@ export class RowOrder {
         last = one;
         const uid = uids[one]!;
         table = skippedTables?.has(uid) === true ? NO_TABLE : this.#tableOfUid(uid, vgIds[one]!);
-        if (tagHashes !== undefined && table !== NO_TABLE) this.#expectTags(table, tagHashes[one]!);
+        if (table !== NO_TABLE) {
+          this.#schemaOf[table] = sharedSchemas?.positionOf(one) ?? 0;
+          if (tagHashes !== undefined) this.#expectTags(table, tagHashes[one]!);
+        }
       }
       tableOf[row] = table;
       if (table !== NO_TABLE) this.#rowsOf[table]!++;
@@ -174,6 +191,21 @@ export class RowOrder {
     return table;
   }
 
+  /** A counting sort. It keeps the order within a supertable, which is usually that of creation. */
+  #sortTables(schemas: number): void {
+    const tables = this.#tables;
+    const sorted = this.#sorted;
+    if (schemas === 1) {
+      for (let table = 0; table < tables; table++) sorted[table] = table;
+      return;
+    }
+    const schemaOf = this.#schemaOf;
+    const next = new Uint32Array(schemas + 1);
+    for (let table = 0; table < tables; table++) next[schemaOf[table]! + 1]!++;
+    for (let schema = 1; schema < schemas; schema++) next[schema]! += next[schema - 1]!;
+    for (let table = 0; table < tables; table++) sorted[next[schemaOf[table]!]!++] = table;
+  }
+
   /** Assigns output positions, so that the tables of a vgroup are consecutive. */
   #placeTables(): void {
     const tables = this.#tables;
@@ -181,17 +213,19 @@ export class RowOrder {
     let place = 0;
     let from = 0;
     for (let first = 0; place < tables; first++) {
-      const vgId = this.#vgIdOf[first]!;
+      const vgId = this.#vgIdOf[this.#sorted[first]!]!;
       if (vgId < 0) continue; // already placed
       const part = (this.partList[this.partCount++] ??= { vgId, tableFrom: 0, tableTo: 0 });
       part.vgId = vgId;
       part.tableFrom = place;
-      for (let table = first; table < tables; table++) {
+      for (let at = first; at < tables; at++) {
+        const table = this.#sorted[at]!;
         if (this.#vgIdOf[table] !== vgId) continue;
         this.#vgIdOf[table] = -1;
         this.#placeOf[table] = place;
         this.uids[place] = this.#uidOf[table]!;
         this.tagHashes[place] = this.#tagHashOf[table]!;
+        this.schemas[place] = this.#schemaOf[table]!;
         this.rowFrom[place++] = from;
         from += this.#rowsOf[table]!;
       }
@@ -226,7 +260,10 @@ export class RowOrder {
     const size = this.#uidOf.length * 2;
     this.uids = new Float64Array(size);
     this.tagHashes = new Int32Array(size);
+    this.schemas = new Uint32Array(size);
     this.rowFrom = new Uint32Array(size + 1);
+    this.#schemaOf = grown(this.#schemaOf, new Uint32Array(size));
+    this.#sorted = new Uint32Array(size);
     this.#tagHashOf = grown(this.#tagHashOf, new Int32Array(size));
     this.#uidOf = grown(this.#uidOf, new Float64Array(size));
     this.#vgIdOf = grown(this.#vgIdOf, new Int32Array(size));

@@ -15,7 +15,7 @@ const MAX_BYTES = 256 * MIB;
  */
 export class WriteMemory {
   /**
-   * The total of all bytes ever taken; `release` does not reset it. It is an upper bound of the
+   * The total of all bytes ever passed to `take`; `release` does not reset it. It is an upper bound of the
    * buffers that the owner keeps for reuse.
    */
   allocatedBytes = 0;
@@ -25,6 +25,12 @@ export class WriteMemory {
 
   /** Throws TaosError if the write would be too large, or if its account cannot hold so much now. */
   take(bytes: number): void {
+    this.takeForWrite(bytes);
+    this.allocatedBytes += bytes;
+  }
+
+  /** Like `take`, for memory that is not kept for the next write. */
+  takeForWrite(bytes: number): void {
     const held = this.#bytes + bytes;
     if (held > MAX_BYTES)
       throw new TaosError(ErrorCode.HTTP_REQUSET_TOO_BIG, undefined, {
@@ -36,7 +42,6 @@ export class WriteMemory {
       if (refusal !== undefined) throw refusal;
     }
     this.#bytes = held;
-    this.allocatedBytes += bytes;
   }
 
   /** Releases the memory, after the write has been sent or has failed. */
