@@ -216,5 +216,5 @@ function writeCodeCaches(names, program, words) {
 const tools = Object.keys(manifest.bin).filter((name) => name !== 'taosd');
 const server = Object.keys(entries).filter((name) => !tools.includes(name));
 writeCodeCaches(tools, process.execPath, [compiled('taos/bin/taos.mjs')]);
-// Without a taos.cfg, whose memory limit could add a flag.
+// Without the machine's own taos.cfg.
 writeCodeCaches(server, 'sh', [compiled('taosd/bin/taosd'), '-c', '/dev/null']);

@@ -7,7 +7,9 @@ import path from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { Bundles } from '../packages/common/dist/launch/bundles.js';
 import { sealCodeCache } from '../packages/common/dist/launch/code-cache.js';
+import { confineYoungGenerationFlag } from '../packages/common/dist/launch/launcher.js';
 
+confineYoungGenerationFlag();
 const folder = path.resolve(import.meta.dirname, '../dist');
 const bundles = new Bundles(folder);
 for (const name of process.env.TDNODE_BUNDLES.split(' ')) {
