@@ -17,6 +17,7 @@ const SCRIPTS = {
   postgres: "PostgreSQL's protocol beside REST and PostgreSQL",
   'replicated-ingest': 'three replicas beside one',
   'scale-out': 'short requests on three hosts; one host grows to six under load',
+  series: 'many series by remote write, beside VictoriaMetrics',
   'short-cluster': 'CPU time of short requests in a cluster',
   soak: 'an hour of mixed load, to find leaks',
   split: 'CPU time, disk space and bytes written by splits',

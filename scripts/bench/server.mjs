@@ -64,7 +64,7 @@ export class Server {
 
   /** Sends one request and returns the row count of its response. */
   async send(request) {
-    return this.dialect.rowsOf(await this.#post(request));
+    return this.dialect.rowsOf(await this.post(request));
   }
 
   /** Runs a statement without a database, and returns its row count. */
@@ -92,7 +92,7 @@ export class Server {
 
   async #rows(sql, parameters) {
     const path = `/rest/sqlt/${this.db}${parameters}`;
-    const text = await this.#post({ path, body: sql });
+    const text = await this.post({ path, body: sql });
     const { status, data } = JSON.parse(text);
     if (status !== 'succ') throw new Error(`${this.name}: ${text} for ${sql.slice(0, 1000)}`);
     return data;
@@ -125,7 +125,8 @@ export class Server {
     return answer.statusCode === 200 && JSON.parse(text).data?.[0]?.[0] === 1;
   }
 
-  async #post(request) {
+  /** Sends one request and returns its response's text. Throws unless it succeeds. */
+  async post(request) {
     const answer = await this.#request(request);
     const text = await answer.body.text();
     if (answer.statusCode >= 300) throw new Error(`${this.name}: ${answer.statusCode} ${text}`);

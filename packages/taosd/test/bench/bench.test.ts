@@ -30,3 +30,11 @@ test('every schema is written, and queried with SQL and InfluxQL', async () => {
     await taosd.dispose();
   }
 });
+
+test('many series are written and counted, beside another build', async () => {
+  const root = path.resolve(PROGRAM, '../../..');
+  const words = ['series', '--hosts', '6', '--scrapes', '3', '--baseline', root];
+  const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...words]);
+  expect(stdout).toContain('3000 series');
+  expect(stdout.match(/ [\d.]+ +[\d.]+ \([\d.]+\)$/gmu)).toHaveLength(5);
+});
