@@ -146,6 +146,8 @@ export class Store {
   #nextSeq: number;
   #active: MemTable;
   #frozen: FrozenMemtable | undefined;
+  /** The size at which the last memtable was frozen. */
+  #lastFlushedBytes = Infinity;
   /** The highest version that the store has seen. */
   #version: number;
   /**
@@ -473,8 +475,10 @@ export class Store {
     this.#version = Math.max(upTo, this.#version);
     this.#frozen = { memtable: this.#active, upTo: this.#version };
     this.#flushRequiredVersion = this.#version;
-    // If the dnode's memory or the interval has ended this memtable early, so it may the next.
-    this.#active = new MemTable(this.#span, Math.min(this.flushBytes, this.#active.bytes));
+    // If the dnode's memory or the interval has ended two memtables early, so it may the next.
+    const recentBytes = Math.max(this.#active.bytes, this.#lastFlushedBytes);
+    this.#lastFlushedBytes = this.#active.bytes;
+    this.#active = new MemTable(this.#span, Math.min(this.flushBytes, recentBytes));
     this.#unflushedSince = undefined;
     this.#correctedAt = Infinity;
     return true;
