@@ -47,10 +47,11 @@ test('memtables and caches shrink first, then queries, each down to an eighth', 
   expect(new Account(pool).claim('queries').trySet(30 * MIB)).toBe(true);
 });
 
-test('heaps are trimmed only near the limit', () => {
+test('heaps are trimmed at each step of a new peak, and always near the limit', () => {
   const { limitsAt, trimmedAt } = governed();
-  for (const resident of [600, 890, 900, 1400, 700]) limitsAt(resident);
-  expect(trimmedAt).toEqual([900, 1400]);
+  for (const resident of [200, 600, 610, 400, 600, 620, 890, 890, 900, 900, 1400, 700])
+    limitsAt(resident);
+  expect(trimmedAt).toEqual([600, 620, 890, 900, 900, 1400]);
 });
 
 test('an exceeded limit is logged once, with the parts', () => {

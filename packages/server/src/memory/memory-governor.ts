@@ -21,6 +21,9 @@ const MIB = 1024 ** 2;
 const PERIOD_MS = 50;
 /** The log reports an exceeded limit at most this often, ms. */
 const WARNING_MS = 600_000;
+/** Heaps are trimmed from this resident size on, whenever its peak has grown by a step. */
+const FIRST_TRIM_BYTES = 256 * 1024 ** 2;
+const TRIM_STEP_BYTES = 16 * 1024 ** 2;
 /** The resources that work can wait for. */
 const AWAITED = ['queries', 'buffers', 'input', 'threads'] as const;
 
@@ -33,7 +36,7 @@ export interface GovernorOptions {
   readonly logger: Logger;
   /** The resident memory of the process, in bytes; undefined if the system does not tell. */
   readonly resident: () => number | undefined;
-  /** Asks the allocator to give up freed memory. Called for as long as memtables have to shrink. */
+  /** Asks the allocator to give up freed memory. Called as the peak grows, and for as long as memtables have to shrink. */
   readonly trimHeaps: () => void;
 }
 
@@ -44,6 +47,7 @@ export class MemoryGovernor {
   #limits: MemoryParts;
   #warnedAt = -Infinity;
   #lastResident = 0;
+  #nextTrimBytes = FIRST_TRIM_BYTES;
   #lacksDescriptors = false;
 
   constructor(options: GovernorOptions) {
@@ -84,9 +88,17 @@ export class MemoryGovernor {
     pool.setLimit('buffers', this.#limits.buffers);
     // Much of a computing thread's memory is untracked.
     pool.setLimit('threads', pool.isNearlyFull ? PAGE_BYTES : Infinity);
-    if (this.#limits.memtables < caps.memtables) this.#options.trimHeaps();
+    if (this.#limits.memtables < caps.memtables || this.#hasGrown(resident))
+      this.#options.trimHeaps();
     if (resident > caps.total) this.#warn();
     return resident;
+  }
+
+  /** Whether the peak has grown by a step. The pages that one thread has freed are of no use to another. */
+  #hasGrown(resident: number): boolean {
+    if (resident < this.#nextTrimBytes) return false;
+    this.#nextTrimBytes = resident + TRIM_STEP_BYTES;
+    return true;
   }
 
   /** The figures for `/metrics` and the console. */
