@@ -62,3 +62,13 @@ test.each([0, 1, 2])('replies and rows do not depend on it, with update %i', asy
     await write(first);
   }
 });
+
+test("a request is not too large because of another measurement's fields", async () => {
+  const client = await serverAt(Level.sharedGroups, 0);
+  const fields = Array.from({ length: 31 }, (_, i) => `f${i}=1`).join();
+  const write = (lines: string[]) => client.write('d', lines, '&precision=ms');
+  expect(await write(['full', 'thin'].map((name) => `${name} ${fields} ${NOW_MS}`))).toEqual([]);
+  const thin = Array.from({ length: 520_000 }, () => 'thin f0=1');
+  expect(await write([`full ${fields} ${NOW_MS - 1}`, ...thin])).toEqual([]);
+  expect(await client.sql('select count(*) from d.thin')).toEqual([[2]]);
+});

@@ -9,10 +9,10 @@
 import {
   ErrorCode,
   SHORT_STATEMENT_ITERATIONS,
+  TaosError,
   updateOf,
   yieldToEventLoop,
   type Account,
-  type TaosError,
 } from '@tdnode/common';
 import type { DbMeta } from '@tdnode/contracts';
 import { printTableName } from '@tdnode/sql';
@@ -169,8 +169,16 @@ export class PointSource implements WriteSource<PointsWritten> {
     this.end();
     const batch = (this.#batch = this.#database.acquire(this.#known, this.#account));
     batch.sharesRows = this.#mayShareRows && this.#catalog.canShareRows;
-    this.#read(batch);
-    for (const rows of batch.used) rows.complete();
+    try {
+      this.#read(batch);
+      for (const rows of batch.used) rows.complete();
+    } catch (error) {
+      if (!batch.sharesRows || !(error instanceof TaosError)) throw error;
+      // A shared row has a cell for the fields of all measurements, so their own rows may still fit.
+      this.#mayShareRows = false;
+      this.end();
+      return this.#currentBatch();
+    }
     return batch;
   }
 
