@@ -52,10 +52,14 @@ export class RunList {
     return rows;
   }
 
-  /** Appends one row, extending the last run if it is contiguous. */
-  pushRow(group: number, row: number): void {
+  /**
+   * Appends one row of the segment that begins at `segmentFrom`. It extends the last run if that ends
+   * with the segment's row before. A run never joins two segments, whose times need not ascend.
+   */
+  pushRow(group: number, row: number, segmentFrom: number): void {
     const last = this.count - 1;
-    if (last >= 0 && this.group[last] === group && this.to[last] === row) this.to[last] = row + 1;
+    const follows = last >= 0 && this.group[last] === group && this.to[last] === row;
+    if (follows && row > segmentFrom) this.to[last] = row + 1;
     else this.push(group, row, row + 1);
   }
 }

@@ -41,13 +41,14 @@ export class SegmentSpans {
   #collect(pool: GroupPool, segment: number, times: Float64Array, found: RunList): void {
     const group = this.segments.group[segment]!;
     const end = this.segments.to[segment]!;
-    let row = this.segments.from[segment]!;
+    const from = this.segments.from[segment]!;
+    let row = from;
     let at = lowerBound(times, this.#first[segment]!, 0, times.length);
     while (row < end && at < times.length) {
       const time = pool.ts(group, row);
       if (time < times[at]!) row++;
       else if (time > times[at]!) at = seek(times, time, at, times.length);
-      else found.pushRow(group, row++);
+      else found.pushRow(group, row++, from);
     }
   }
 

@@ -99,6 +99,10 @@ interface Resolving {
 function resolve(order: Int32Array, rows: Resolving): RunList {
   const { ts, segmentOf, rowOf, segments, duplicates } = rows;
   const list = new RunList(Math.min(order.length, segments.count * 2));
+  const keep = (at: number): void => {
+    const segment = segmentOf[at]!;
+    list.pushRow(segments.group[segment]!, rowOf[at]!, segments.from[segment]!);
+  };
   for (let i = 0; i < order.length;) {
     const time = ts[order[i]!]!;
     let kept = order[i]!;
@@ -106,12 +110,12 @@ function resolve(order: Int32Array, rows: Resolving): RunList {
       const next = order[i]!;
       if (time !== ts[next]) break;
       if (duplicates === 'merged') {
-        list.pushRow(segments.group[segmentOf[kept]!]!, rowOf[kept]!);
+        keep(kept);
         list.hasDuplicates = true;
       }
       if (duplicates !== 'first') kept = next;
     }
-    list.pushRow(segments.group[segmentOf[kept]!]!, rowOf[kept]!);
+    keep(kept);
   }
   return list;
 }

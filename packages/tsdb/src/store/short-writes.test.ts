@@ -1,6 +1,7 @@
 /** Writes of a row per table fill chunks, which must not change what a reader has already taken. */
 import { SqlType, readSubmit } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   DAY,
@@ -88,6 +89,32 @@ test.each([
     expect(found[0]).toBeDefined();
   }
 });
+
+test.each([0, 1, 2])(
+  'neighbours in a chunk may repeat or swap their times, with update %i',
+  (update) => {
+    const ticks = fc.array(fc.nat(5), { minLength: 1, maxLength: 14 });
+    fc.assert(
+      fc.property(ticks, fc.integer({ min: 1, max: 2 }), (sent, tables) => {
+        const model = newModel({ update });
+        const expected = new Map<number, number>();
+        for (const [value, tick] of sent.entries()) {
+          const rows = [{ ts: BASE + tick, values: [value] }];
+          model.write({
+            columns: [VALUE],
+            segments: range(tables, 1).map((tid) => ({ tid, rows })),
+          });
+          if (update !== 0 || !expected.has(tick)) expected.set(tick, value);
+        }
+        const stored = [...expected].sort(([a], [b]) => a - b);
+        const times = Float64Array.from(stored, ([tick]) => BASE + tick);
+        const found = model.store.rowsAt(1, times, { columns: [VALUE], charge() {} });
+        expect(found).toEqual(stored.map(([, value]) => [value]));
+        expect(valuesOf(model.store.cursor(1, specOf(model)))).toEqual(found.flat());
+      }),
+    );
+  },
+);
 
 test("a write's buffer may change once it is stored", () => {
   const model = newModel();

@@ -15,6 +15,7 @@ import {
   widensExactly,
   type Column,
   type SubmitMode,
+  isStringType,
 } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
 import fc from 'fast-check';
@@ -81,6 +82,8 @@ interface Append {
   readonly steps: readonly number[];
   readonly mask: number;
   readonly seed: number;
+  /** Unless `whole`, each write has one row per table and no strings, so that it goes into chunks. */
+  readonly order: 'whole' | 'singly' | 'backwards';
 }
 
 const append: fc.Arbitrary<Append> = fc.record({
@@ -95,6 +98,7 @@ const append: fc.Arbitrary<Append> = fc.record({
   }),
   mask: fc.oneof(fc.constant(255), fc.integer({ min: 0, max: 255 })),
   seed: fc.integer({ min: 0, max: 100_000 }),
+  order: fc.constantFrom('whole', 'whole', 'whole', 'singly', 'singly', 'backwards'),
 });
 
 const operation = fc.oneof(
@@ -186,7 +190,7 @@ const tickAt = (n: number): number => BASE + n * (DAY / 8) - 3 * DAY;
 function toWrite(model: StoreModel, op: Append): Write | undefined {
   const tids = op.tids.filter((tid) => !model.dropped.has(tid));
   if (tids.length === 0) return undefined;
-  const columns = model.columns.filter((c, i) => c.colId > 1 && (op.mask >> i) & 1);
+  const columns = pick(model, op.mask).filter((c) => op.order === 'whole' || !isStringType(c.type));
   const segments = tids.map((tid, t) => {
     let at = op.start;
     const rows = op.steps.map((step, i) => {
@@ -200,6 +204,15 @@ function toWrite(model: StoreModel, op: Append): Write | undefined {
     return { tid, rows };
   });
   return { columns, segments };
+}
+
+function partsOf(write: Write, order: Append['order']): Write[] {
+  if (order === 'whole') return [write];
+  const parts = write.segments[0]!.rows.map((_, at) => ({
+    ...write,
+    segments: write.segments.map(({ tid, rows }) => ({ tid, rows: [rows[at]!] })),
+  }));
+  return order === 'singly' ? parts : parts.toReversed();
 }
 
 function pick(model: StoreModel, mask: number): Column[] {
@@ -388,7 +401,8 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
   switch (op.kind) {
     case 'append': {
       const write = toWrite(model, op);
-      if (write !== undefined) model.write({ ...write, mode: op.mode });
+      if (write === undefined) return;
+      for (const part of partsOf(write, op.order)) model.write({ ...part, mode: op.mode });
       return;
     }
     case 'begin':
