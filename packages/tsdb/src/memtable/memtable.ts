@@ -70,7 +70,7 @@ interface CachedRuns {
 export class MemTable {
   readonly #memory = new RowMemory();
   readonly pool = this.#memory.pool;
-  /** Whoever reads rows after other work may have run must hold them. The store does until their flush. */
+  /** A reader that outlasts one call must hold the rows. The store holds them until they are flushed. */
   readonly holds = new Holds(() => this.#free());
   /** What was deleted from older sources while this memtable was active. */
   readonly tombstones = new PendingTombstones();

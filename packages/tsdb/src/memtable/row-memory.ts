@@ -7,6 +7,7 @@
  *   supertables they belong to.
  */
 import { isStringType, typeWidth, type PayloadGroup } from '@tdnode/common';
+import { align8 } from '../codec/aligned-bytes.ts';
 import { BufferViews } from './buffer-views.ts';
 import { GroupPool, arrayType } from './group-pool.ts';
 import type { RunList } from './run-list.ts';
@@ -73,7 +74,7 @@ export class RowMemory {
     const last = columns[columns.length - 1]!;
     const from = columns[0]!.byteOffset;
     const bytes = last.byteOffset + last.byteLength - from;
-    const at = this.#allocate(padded(bytes));
+    const at = this.#allocate(align8(bytes));
     const views = this.#slabs.latest;
     views.u8.set(new Uint8Array(group.buffer, from, bytes), at);
     return this.pool.addCopy(group, views, at - from);
@@ -95,7 +96,7 @@ export class RowMemory {
     return first;
   }
 
-  /** Copies each segment of a group to its run of `targets`, in chunks of the source.  */
+  /** Copies each segment of a group to its run of `targets`, in chunks of the source. */
   copySegments(group: PayloadGroup, { widths }: ChunkSource, targets: RunList): void {
     if (sent.buffer !== group.buffer) sent = new BufferViews(group.buffer);
     for (let first = 0, end = 1; first < targets.count; first = end++) {
@@ -129,7 +130,7 @@ export class RowMemory {
     let bytes = 0;
     for (const width of source.widths) {
       offsets.push(bytes);
-      bytes += padded(rows * width);
+      bytes += align8(rows * width);
     }
     const at = this.#allocate(bytes);
     const columnAt = offsets.map((offset) => at + offset);
@@ -142,10 +143,6 @@ export class RowMemory {
     this.#dataBytes += bytes;
     return this.#slabs.allocate(bytes);
   }
-}
-
-function padded(bytes: number): number {
-  return (bytes + 7) & ~7;
 }
 
 /** The segments `[first, end)` of a group, and the rows of one chunk group that they go to. */

@@ -81,6 +81,12 @@ export class Payloads {
   }
 }
 
+/** The output positions of one vgroup's tables. */
+interface TableRange {
+  readonly tableFrom: number;
+  readonly tableTo: number;
+}
+
 /** The fields of a group, and the schema that they were read against. */
 interface GroupColumns {
   readonly fields: readonly FieldColumn[];
@@ -95,7 +101,7 @@ function writeShared(
   writer: SubmitWriter,
   { fields, stored }: MeasurementRows,
   rows: RowOrder,
-  { tableFrom, tableTo }: { readonly tableFrom: number; readonly tableTo: number },
+  { tableFrom, tableTo }: TableRange,
   schemas: SeriesSchemas,
 ): void {
   const schemaUids: number[] = [];
@@ -116,7 +122,7 @@ function writeDivided(
   writer: SubmitWriter,
   { fields, stored }: MeasurementRows,
   rows: RowOrder,
-  { tableFrom, tableTo }: { readonly tableFrom: number; readonly tableTo: number },
+  { tableFrom, tableTo }: TableRange,
   omitted: OmittedValues,
 ): void {
   const { times, earlier } = rows;
