@@ -1,7 +1,7 @@
 /**
- * Reads the usual timestamp of an 'ns' database, an integer of 19 digits, without a BigInt per
- * value. The first nine digits count units of ten seconds; their ticks are cached, as two 32-bit
- * halves, for the following rows.
+ * Reads the usual timestamp of an 'ns' database, an integer of 19 digits, without a BigInt. The
+ * first nine digits, the prefix, count units of ten seconds. Their ticks are an exact double,
+ * because 10¹⁰ is 2¹⁰ × 5¹⁰, and a prefix times 5¹⁰ is below 2⁵³.
  */
 import { DIGIT_0 } from '../lexer/ascii.ts';
 import type { ColumnBuffer } from './column-buffer.ts';
@@ -9,18 +9,13 @@ import type { ColumnBuffer } from './column-buffer.ts';
 const TWO_32 = 2 ** 32;
 /** The number of digits in the prefix, and the ticks per unit of its value. */
 const PREFIX_DIGITS = 9;
-const PREFIX_UNIT = 10_000_000_000n;
+const PREFIX_UNIT = 10_000_000_000;
 const DIGITS = 19;
 /** From this prefix on a time might exceed NS_TIME_MAX, so the general path decides. */
 const PREFIX_LIMIT = 460_718_241;
 
 const double = new Float64Array(1);
 const halves = new Uint32Array(double.buffer);
-
-/** The prefix read last, and its ticks. */
-let prefix = -1;
-let prefixLow = 0;
-let prefixHigh = 0;
 
 /**
  * Reads 19 digits at `start` as the time of `row`. Returns the position after them, or -1 if there
@@ -41,18 +36,12 @@ export function readNanoseconds(
     else rest = rest * 10 + digit;
   }
   if (first >= PREFIX_LIMIT) return -1;
-  if (first !== prefix) cachePrefix(first);
-  const low = prefixLow + rest;
+  const prefixTicks = first * PREFIX_UNIT;
+  const prefixHigh = Math.floor(prefixTicks / TWO_32);
+  const low = prefixTicks - prefixHigh * TWO_32 + rest;
   const carry = Math.floor(low / TWO_32);
   halves[0] = low - carry * TWO_32;
   halves[1] = prefixHigh + carry;
   column.f64[row] = double[0]!;
   return start + DIGITS;
-}
-
-function cachePrefix(first: number): void {
-  const ticks = BigInt(first) * PREFIX_UNIT;
-  prefix = first;
-  prefixLow = Number(ticks % BigInt(TWO_32));
-  prefixHigh = Number(ticks / BigInt(TWO_32));
 }
