@@ -32,7 +32,7 @@ import { GroupPool, RepeatedTable, type SubmitPart } from './group-pool.ts';
 import { NameToken, decodeName, type InsertName } from './name-token.ts';
 import { NeedList } from './needs.ts';
 import { RowReader } from './row-reader.ts';
-import { operationAt, skipComments, skipParentheses, skipSeparators } from './skip.ts';
+import { operationAt, skipComments, skipParentheses, skipRows, skipSeparators } from './skip.ts';
 import { SupertableRows, withoutTbname, type SupertableClause } from './supertable-rows.ts';
 import { TableOrder } from './table-order.ts';
 import { TagReader } from './tag-reader.ts';
@@ -342,7 +342,7 @@ export class InsertParser {
   /** The rows after `values`. */
   #readRows(table: number, columns: number, values: number): number {
     if (!this.#needs.isEmpty || this.#context.skippedTables?.has(this.#catalog.uid(table)) === true)
-      return this.#skipRows(values);
+      return skipRows(this.#sql, values, this.#end);
     const group = this.#groups.open(table, this.#sql, columns, this.#end);
     this.#rows.begin(this.#context, group.layout.schema.precision);
     const next = this.#rows.readRows(group, this.#sql, values, this.#end);
@@ -407,17 +407,6 @@ export class InsertParser {
     const next = skipParentheses(this.#sql, pos, this.#end);
     if (next < 0) throw syntaxError('a parenthesis or a quotation mark is not closed', pos);
     return next;
-  }
-
-  /** Skips rows without reading their values. Returns -1 if they are malformed. */
-  #skipRows(start: number): number {
-    let pos = start;
-    for (;;) {
-      const at = skipSeparators(this.#sql, pos, this.#end);
-      if (at >= this.#end || this.#sql[at] !== OPEN) return pos;
-      pos = skipParentheses(this.#sql, at, this.#end);
-      if (pos < 0) return -1;
-    }
   }
 
   /**

@@ -52,9 +52,16 @@ export function skipSeparators(sql: Uint8Array, pos: number, end: number): numbe
 
 /** The position after the parenthesis that closes the one at `pos`, or -1 if it is not closed. */
 export function skipParentheses(sql: Uint8Array, pos: number, end: number): number {
-  let depth = 0;
+  return endOfGroup(sql, pos + 1, end);
+}
+
+/** Like `skipParentheses`, from a position inside them. */
+function endOfGroup(sql: Uint8Array, pos: number, end: number): number {
+  let depth = 1;
   for (let at = pos; at < end; at++) {
     const byte = sql[at]!;
+    // Digits, commas and letters make up most of a row.
+    if (byte > CLOSE && byte !== BACKQUOTE) continue;
     if (byte === OPEN) {
       depth++;
     } else if (byte === CLOSE) {
@@ -64,6 +71,32 @@ export function skipParentheses(sql: Uint8Array, pos: number, end: number): numb
     }
   }
   return -1;
+}
+
+/** The position after the rows at `start`, whose values are not read, or -1 if one is not closed. */
+export function skipRows(sql: Uint8Array, start: number, end: number): number {
+  const words = new DataView(sql.buffer, sql.byteOffset, end);
+  let pos = start;
+  for (;;) {
+    const at = skipSeparators(sql, pos, end);
+    if (at >= end || sql[at] !== OPEN) return pos;
+    pos = endOfGroup(sql, skipNumbers(words, at + 1, end), end);
+    if (pos < 0) return -1;
+  }
+}
+
+/**
+ * Skips four bytes at a time while all are from `*` (0x2a) to `?` (0x3f). Those include digits,
+ * signs, points and commas, but no parenthesis or quotation mark.
+ */
+function skipNumbers(words: DataView, pos: number, end: number): number {
+  let at = pos;
+  for (; at + 4 <= end; at += 4) {
+    const word = words.getInt32(at, true);
+    // A higher byte has one of its top two bits set, and a lower one after the subtraction.
+    if (((word | (word - 0x2a2a2a2a)) & 0xc0c0c0c0) !== 0) break;
+  }
+  return at;
 }
 
 /** The position of the quotation mark that closes the one at `pos`; a doubled one counts as two strings. */
