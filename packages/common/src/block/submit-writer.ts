@@ -2,6 +2,7 @@
  * The encoder of submit payloads (docs/internals/formats/submit.md), shared by all write paths.
  * Small columns are copied by loops, which for a few rows is much faster than `set(subarray())`.
  */
+import { copyBytes } from '../bytes/copy-bytes.ts';
 import type { Column } from '../types/schema.ts';
 import { SqlType, sqlTypes, typeWidth } from '../types/sql-type.ts';
 import {
@@ -160,7 +161,7 @@ export class SubmitWriter {
     const width = typeWidth(column.type);
     const at = this.#reserve(rows * width);
     if (order === undefined) {
-      if (width < 4) copyBytes(this.#u8, at, bytes, from * width, rows * width);
+      if (width < 4) copyBytes(bytes, from * width, rows * width, this.#u8, at);
       else copyWords(this.#i32, at >> 2, words, (from * width) >> 2, (rows * width) >> 2);
     } else if (width < 4)
       gatherBytes(this.#u8, at, bytes, order.subarray(from, from + rows), width);
@@ -222,8 +223,8 @@ export class SubmitWriter {
     const textAt = at + headBytes;
     if (order === undefined && from === 0) {
       for (let i = 0; i < rows; i++) words[(at >> 2) + i] = offsets[i]!;
-      copyBytes(bytes, nullsAt, nulls, 0, textAt - nullsAt);
-      copyBytes(bytes, textAt, text, 0, textBytes);
+      copyBytes(nulls, 0, textAt - nullsAt, bytes, nullsAt);
+      copyBytes(text, 0, textBytes, bytes, textAt);
     } else {
       bytes.fill(0, nullsAt, textAt);
       for (let i = 0, end = 0; i < rows; i++) {
@@ -231,7 +232,7 @@ export class SubmitWriter {
         const length = offsets[row + 1]! - offsets[row]!;
         if ((nulls[row >> 3]! >> (row & 7)) & 1) bytes[nullsAt + (i >> 3)]! |= 1 << (i & 7);
         words[(at >> 2) + i] = end;
-        copyBytes(bytes, textAt + end, text, offsets[row]!, length);
+        copyBytes(text, offsets[row]!, length, bytes, textAt + end);
         end += length;
       }
     }
@@ -372,17 +373,6 @@ function copyWords(
   into: Int32Array,
   at: number,
   from: Int32Array,
-  start: number,
-  count: number,
-): void {
-  if (count > SMALL_COPY) into.set(from.subarray(start, start + count), at);
-  else for (let i = 0; i < count; i++) into[at + i] = from[start + i]!;
-}
-
-function copyBytes(
-  into: Uint8Array,
-  at: number,
-  from: Uint8Array,
   start: number,
   count: number,
 ): void {

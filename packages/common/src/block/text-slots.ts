@@ -1,9 +1,8 @@
+import { copyBytes } from '../bytes/copy-bytes.ts';
 import { isNullString, type StrVector } from './vector.ts';
 
 /** The length of a slot that has no string. */
 const NULL_LENGTH = -1;
-/** A longer string is copied in one call, for which it needs a view. */
-const SHORT_BYTES = 32;
 
 /** One replaceable string per slot, all in one buffer. A slot is NULL until it is set. */
 export class TextSlots {
@@ -110,15 +109,4 @@ export class TextSlots {
     this.#bytes = bytes;
     this.#end = end;
   }
-}
-
-function copyBytes(
-  source: Uint8Array,
-  from: number,
-  length: number,
-  target: Uint8Array,
-  at: number,
-): void {
-  if (length > SHORT_BYTES) target.set(source.subarray(from, from + length), at);
-  else for (let i = 0; i < length; i++) target[at + i] = source[from + i]!;
 }

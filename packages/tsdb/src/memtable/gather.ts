@@ -7,6 +7,7 @@ import {
   NULL_BOOL,
   NULL_UTINYINT,
   SqlType,
+  copyBytes,
   f64Vector,
   isFloatType,
   isStringType,
@@ -238,28 +239,53 @@ function gatherStrings(
   const nulls = scratch.nulls(bits).fill(0, 0, bits);
   let nullCount = 0;
   let row = 0;
-  let end = 0;
   offsets[0] = 0;
   for (let run = range.runBegin; run <= range.runLast; run++) {
     const group = range.group[run]!;
     const index = column.indexOf[pool.layoutId(group)]!;
     const to = rowTo(range, run);
-    const views = pool.views(group);
+    const { u8, u32 } = pool.views(group);
     const { offsetsAt, nullsAt, bytesAt } = locateStrings(pool, group, index);
-    for (let i = rowFrom(range, run); i < to; i++, row++) {
-      if (index < 0 || (views.u8[nullsAt + (i >> 3)]! & (1 << (i & 7))) !== 0) {
+    // Each turn takes one NULL, or all strings up to the next.
+    for (let i = rowFrom(range, run); i < to;) {
+      const count = index < 0 ? 0 : nextNull(u8, nullsAt, i, to) - i;
+      const end = offsets[row]!;
+      if (count === 0) {
         nulls[row >> 3]! |= 1 << (row & 7);
         nullCount++;
-      } else if (isRead) {
-        const from = views.u32[offsetsAt + i]!;
-        const length = views.u32[offsetsAt + i + 1]! - from;
-        for (let k = 0; k < length; k++) bytes[end + k] = views.u8[bytesAt + from + k]!;
-        end += length;
+        offsets[++row] = end;
+        i++;
+        continue;
       }
-      offsets[row + 1] = end;
+      if (isRead) {
+        continueOffsets(u32, offsetsAt + i, count, offsets, row);
+        copyBytes(u8, bytesAt + u32[offsetsAt + i]!, offsets[row + count]! - end, bytes, end);
+      }
+      row += count;
+      i += count;
     }
   }
+  if (!isRead) offsets.fill(0, 0, rows + 1);
   return { kind: 'str', offsets, bytes, nulls: nullCount > 0 ? nulls : undefined, nullCount };
+}
+
+/** The first of the rows `[from, to)` that is set in the bitmap at `nullsAt`, or else `to`. */
+function nextNull(bytes: Uint8Array, nullsAt: number, from: number, to: number): number {
+  let row = from;
+  while (row < to && (bytes[nullsAt + (row >> 3)]! & (1 << (row & 7))) === 0) row++;
+  return row;
+}
+
+/** Copies the ends of `count` strings, shifted so that the first string begins at `target[row]`. */
+function continueOffsets(
+  source: Uint32Array,
+  at: number,
+  count: number,
+  target: Uint32Array,
+  row: number,
+): void {
+  const shift = target[row]! - source[at]!;
+  for (let i = 1; i <= count; i++) target[row + i] = source[at + i]! + shift;
 }
 
 function stringBytes(pool: GroupPool, range: RunRange, column: GatherColumn): number {
