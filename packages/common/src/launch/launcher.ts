@@ -34,8 +34,7 @@ function drained(output: Writable): Promise<unknown> {
 
 /**
  * When a thread first detaches a buffer, V8 discards all optimized code that reads typed arrays. A
- * server's main thread does so at its first large request, so it is better done before any exists.
- * Engines are left alone: they can ingest without detaching, and their code is faster until then.
+ * server's threads do so at their first large request or flush, so it is better done before any exists.
  */
 function detachFirstBuffer(): void {
   const buffer = new ArrayBuffer(1);
@@ -65,5 +64,6 @@ export async function runProgram(name: string): Promise<never> {
 export function runThread(name: string): void {
   const launch = sharedLaunch();
   if (launch === undefined) throw new Error(`thread ${name} was not started by the launcher`);
+  detachFirstBuffer();
   new Bundles(launch.folder, launch.sources).load(`threads/${name}`);
 }
