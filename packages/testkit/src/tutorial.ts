@@ -9,7 +9,7 @@
  * - `cfg hadoop1 /etc/taos/taos.cfg`: `name value` lines to set in a file on a host.
  *
  * The comparison ignores times, durations, process ids, blank lines and machine-dependent columns
- * (`VARYING_COLUMNS`). A line `...` matches any lines, and `…` within a line, with the spaces after
+ * (`VARYING_COLUMNS`). A line `...` matches any lines, and `…` within a line, with the spaces around
  * it, matches any characters.
  */
 
@@ -167,6 +167,6 @@ export function matchesOutput(expected: readonly string[], output: readonly stri
 
 const pattern = (line: string): string =>
   `${line
-    .split(/… */u)
+    .split(/(?:(?<! ) +)?… */u)
     .map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/gu, '\\$&'))
     .join('.*')}\n`;
