@@ -108,6 +108,7 @@ export { nativeValues } from './block/native-values.ts';
 export { ByteReader } from './bytes/byte-reader.ts';
 export { ByteWriter } from './bytes/byte-writer.ts';
 export { copyBytes } from './bytes/copy-bytes.ts';
+export { grown } from './bytes/grown.ts';
 export { POWERS_OF_TEN, SAFE_DIGITS, readDecimal } from './bytes/decimal.ts';
 export type { FileHandle, FileSystem, OpenMode } from './fs/file-system.ts';
 export { nodeFileSystem } from './fs/node-file-system.ts';

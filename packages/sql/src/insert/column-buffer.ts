@@ -11,6 +11,7 @@ import {
   storedNanoseconds,
   storedTicks,
   typeWidth,
+  grown,
   type Column,
   type Precision,
   type TagValue,
@@ -310,9 +311,4 @@ function numbersOf(column: ColumnBuffer): Numbers {
   if (i16.length > 0) return i16;
   if (i8.length > 0) return i8;
   return u16.length > 0 ? u16 : u32;
-}
-
-function grown<A extends { set(from: A): void }>(from: A, into: A): A {
-  into.set(from);
-  return into;
 }

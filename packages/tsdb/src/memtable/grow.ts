@@ -1,4 +1,5 @@
 /** Grows typed arrays. The copy is at least twice as long, and zero-filled at the end. */
+import { grown } from '@tdnode/common';
 
 const nextLength = (length: number, needed: number): number => Math.max(needed, length * 2);
 
@@ -7,9 +8,7 @@ export function grownInt32(
   array: Int32Array<ArrayBuffer>,
   needed: number,
 ): Int32Array<ArrayBuffer> {
-  const grown = new Int32Array(nextLength(array.length, needed));
-  grown.set(array);
-  return grown;
+  return grown(array, new Int32Array(nextLength(array.length, needed)));
 }
 
 /** Returns a longer copy with at least `needed` entries. */
@@ -17,19 +16,7 @@ export function grownUint32(
   array: Uint32Array<ArrayBuffer>,
   needed: number,
 ): Uint32Array<ArrayBuffer> {
-  const grown = new Uint32Array(nextLength(array.length, needed));
-  grown.set(array);
-  return grown;
-}
-
-/** Returns a longer copy with at least `needed` entries. */
-export function grownUint8(
-  array: Uint8Array<ArrayBuffer>,
-  needed: number,
-): Uint8Array<ArrayBuffer> {
-  const grown = new Uint8Array(nextLength(array.length, needed));
-  grown.set(array);
-  return grown;
+  return grown(array, new Uint32Array(nextLength(array.length, needed)));
 }
 
 /** Returns a longer copy with at least `needed` entries. */
@@ -37,7 +24,5 @@ export function grownFloat64(
   array: Float64Array<ArrayBuffer>,
   needed: number,
 ): Float64Array<ArrayBuffer> {
-  const grown = new Float64Array(nextLength(array.length, needed));
-  grown.set(array);
-  return grown;
+  return grown(array, new Float64Array(nextLength(array.length, needed)));
 }

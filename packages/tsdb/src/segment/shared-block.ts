@@ -2,7 +2,7 @@
  * Collects the rows of small tables that have the same columns, one run of rows per table, until
  * there are enough for a block.
  */
-import { f64Vector, isNullString, isStringType, SqlType } from '@tdnode/common';
+import { f64Vector, isNullString, isStringType, SqlType, grown } from '@tdnode/common';
 import type { StrVector, Vector } from '@tdnode/common';
 import { nullBits } from '../cursor/vectors.ts';
 import { copyFloat64 } from '../memtable/widen.ts';
@@ -119,11 +119,6 @@ class StringBuffer implements ColumnBuffer {
     if ((row & 7) === 0) this.#nulls[row >> 3] = 0;
     if (isNull) this.#nulls[row >> 3]! |= 1 << (row & 7);
   }
-}
-
-function grown<T extends Float64Array | Uint32Array | Uint8Array>(old: T, larger: T): T {
-  larger.set(old);
-  return larger;
 }
 
 /** The rows of a block that is ready to be encoded. */

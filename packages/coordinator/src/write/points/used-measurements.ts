@@ -1,4 +1,4 @@
-import { grown } from '../rows/field-column.ts';
+import { grown } from '@tdnode/common';
 import type { SeriesSchemas } from '../rows/row-order.ts';
 import type { KnownSeries } from './known-series.ts';
 import type { Supertable } from './supertable.ts';

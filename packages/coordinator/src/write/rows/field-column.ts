@@ -3,7 +3,7 @@
  * row, in arrays that grow, with NULL where a row lacks the field. Numbers are doubles, and
  * integers beyond ±2⁵³ are also kept exactly.
  */
-import { SqlType, lengthAs, widensExactly, type Column } from '@tdnode/common';
+import { SqlType, lengthAs, widensExactly, grown, type Column } from '@tdnode/common';
 import { kindOf, newColumnTypes, type FieldKind } from './field-kind.ts';
 import type { WriteMemory } from './write-memory.ts';
 
@@ -207,9 +207,3 @@ function sentName(name: Uint8Array): SentName {
 
 /** Up to this many bytes, a loop copies faster than a call. */
 const SHORT = 48;
-
-/** Copies `from` to the start of `into`, and returns `into`. */
-export function grown<A extends { set(from: A): void }>(from: A, into: A): A {
-  into.set(from);
-  return into;
-}

@@ -5,8 +5,8 @@
  * A time is whole seconds since 1970 and nanoseconds within the second: exact for every precision,
  * without big integers.
  */
-import { COLUMNS_MAX } from '@tdnode/common';
-import { FieldColumn, grown } from './field-column.ts';
+import { COLUMNS_MAX, grown } from '@tdnode/common';
+import { FieldColumn } from './field-column.ts';
 import type { FieldKind } from './field-kind.ts';
 import type { StoredFields } from './stored-fields.ts';
 import type { WriteMemory } from './write-memory.ts';

@@ -3,6 +3,7 @@ import {
   storedSecond,
   updateOf,
   updateWithin,
+  grown,
   type DbOptions,
   type EarlierRows,
   type OmittedValues,
@@ -11,7 +12,6 @@ import {
 } from '@tdnode/common';
 import { NO_TAG_HASH } from '@tdnode/contracts';
 import { tagsChanged } from '../write-errors.ts';
-import { grown } from './field-column.ts';
 import type { MeasurementRows } from './measurement-rows.ts';
 
 /** The table uid and vgroup of each series, indexed by the numbers in `MeasurementRows.series`. */
