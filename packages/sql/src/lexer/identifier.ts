@@ -24,3 +24,8 @@ export function isWord(name: string): boolean {
   }
   return true;
 }
+
+/** Control characters are invisible in listings, and composite map keys rely on their absence. */
+export function hasControlCharacter(name: string): boolean {
+  return /\p{Cc}/u.test(name);
+}

@@ -24,7 +24,7 @@ import { parseCall } from './call.ts';
 import { parseCase, parseCast, parseType } from './conversion.ts';
 import { parseDuration, parseIntervalLiteral } from './duration.ts';
 import { atSignedSubject, atSubquery } from './lookahead.ts';
-import { databaseOfSchema, parseLabel, takeQuotedName } from './name.ts';
+import { checkedName, databaseOfSchema, parseLabel, takeQuotedName } from './name.ts';
 
 /**
  * The most `and` and `or` operators in one statement, since each condition is evaluated for every
@@ -590,6 +590,7 @@ function takeReferenceName(cursor: Cursor): string {
   if (cursor.postgres) return parseLabel(cursor);
   if (cursor.kind === TokenKind.QUOTED_NAME) return takeQuotedName(cursor);
   const name = cursor.text().toLowerCase();
+  if (cursor.kind === TokenKind.STRING) checkedName(cursor, name);
   cursor.next();
   return name;
 }

@@ -8,7 +8,7 @@ import {
   refuseStateTable,
 } from '@tdnode/common';
 import type { ColumnDefinition, ColumnHints, Literal, TableName, Word } from '../ast/name.ts';
-import { isWord } from '../lexer/identifier.ts';
+import { hasControlCharacter, isWord } from '../lexer/identifier.ts';
 import { isKeyword, keywordAt, type KeywordName } from '../lexer/keyword.ts';
 import { dequote, dequoteName } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
@@ -55,12 +55,9 @@ export function takeQuotedName(cursor: Cursor): string {
   return name;
 }
 
-/** Control characters are invisible in listings, and composite map keys rely on their absence. */
-const CONTROL_CHARACTER = /\p{Cc}/u;
-
 /** Validates a quoted name: it must not be empty or contain control characters. */
-function checkedName(cursor: Cursor, name: string): string {
-  if (name !== '' && !CONTROL_CHARACTER.test(name)) return name;
+export function checkedName(cursor: Cursor, name: string): string {
+  if (name !== '' && !hasControlCharacter(name)) return name;
   const what = name === '' ? 'an empty name' : 'a name with a control character';
   throw invalidOperation('invalid name', `${what} at character ${cursor.start + 1}`);
 }

@@ -6,6 +6,7 @@ import type {
   Binary,
   Call,
   Case,
+  Cast,
   Expression,
   NumberLiteral,
   SelectStatement,
@@ -13,7 +14,7 @@ import type {
 } from '../ast/query.ts';
 import { BOUND_MARK } from '../lexer/bound-mark.ts';
 import { quoteEscaped, quoteName, quotePattern } from '../lexer/quoted.ts';
-import { printName } from './name.ts';
+import { printName, printType } from './name.ts';
 import { printOrderBy, printOver } from './ordering.ts';
 import { printQuery } from './select.ts';
 
@@ -114,10 +115,8 @@ export function printExpression(expression: Expression): string {
       return `(${printSelect(expression.select)})`;
     case 'exists':
       return `exists (${printSelect(expression.select)})`;
-    case 'cast': {
-      const { operand, type, length, isTry } = expression;
-      return `${isTry ? 'try_' : ''}cast(${printExpression(operand)} as ${type}${length === undefined ? '' : `(${length})`})`;
-    }
+    case 'cast':
+      return printCast(expression);
     case 'case':
       return printCase(expression);
     default:
@@ -142,6 +141,13 @@ function printCall(call: Call): string {
   if (within !== undefined) text += ` within group (${printOrderBy(within, printExpression)})`;
   if (filter !== undefined) text += ` filter (where ${printExpression(filter)})`;
   return over === undefined ? text : `${text} over ${printOver(over, printExpression)}`;
+}
+
+function printCast(cast: Cast): string {
+  // Only a cast accepts this keyword as a type.
+  const isInterval = cast.type === 'interval' && cast.length === undefined;
+  const type = isInterval ? cast.type : printType(cast);
+  return `${cast.isTry ? 'try_' : ''}cast(${printExpression(cast.operand)} as ${type})`;
 }
 
 function printCase({ subject, branches, otherwise }: Case): string {

@@ -7,7 +7,7 @@ import type {
   TableName,
   Word,
 } from '../ast/name.ts';
-import { isIdentifier } from '../lexer/identifier.ts';
+import { hasControlCharacter, isIdentifier } from '../lexer/identifier.ts';
 import { fallsBackToName, keywordAt } from '../lexer/keyword.ts';
 import { quote, quoteEscaped, quoteName } from '../lexer/quoted.ts';
 
@@ -17,12 +17,18 @@ import { quote, quoteEscaped, quoteName } from '../lexer/quoted.ts';
  */
 export function printName(name: string): string {
   const isPlain = (isIdentifier(name) && name === name.toLowerCase()) || name === 'tbname';
-  return isPlain ? name : quoteName(name);
+  return isPlain || needsItsBrackets(name) ? name : quoteName(name);
+}
+
+/** `[a]` is a name with its brackets. It may have control characters, which no quotes accept. */
+function needsItsBrackets(name: string): boolean {
+  return /^\[[^\]]*\]$/u.test(name) && hasControlCharacter(name);
 }
 
 /** A type or a fill mode: bare if the grammar accepts the word there, even if it is a keyword. */
 export function printWordName(name: string): string {
-  return fallsBackToName(keywordAt(name, 0, name.length)) ? name : printName(name);
+  const isBare = name === name.toLowerCase() && fallsBackToName(keywordAt(name, 0, name.length));
+  return isBare ? name : printName(name);
 }
 
 /** `db.name` or `name`. */
@@ -57,12 +63,15 @@ export function printHints(hints: ColumnHints = {}): string {
     .join('');
 }
 
-function printColumn({ name, quoted, type, length }: ColumnDefinition): string {
-  const defined = printDefined(name, quoted);
-  if (length !== undefined) return `${defined} ${printWordName(type)}(${length})`;
-  const unsigned = type.endsWith(' unsigned');
-  const base = unsigned ? type.slice(0, -' unsigned'.length) : type;
-  return `${defined} ${printWordName(base)}${unsigned ? ' unsigned' : ''}`;
+function printColumn(column: ColumnDefinition): string {
+  return `${printDefined(column.name, column.quoted)} ${printType(column)}`;
+}
+
+/** The type of a column or cast. The parser takes any name for it, so it may need backquotes. */
+export function printType({ type, length }: Pick<ColumnDefinition, 'type' | 'length'>): string {
+  if (length !== undefined) return `${printWordName(type)}(${length})`;
+  const signed = /^(.+) unsigned$/u.exec(type)?.[1];
+  return signed === undefined ? printWordName(type) : `${printWordName(signed)} unsigned`;
 }
 
 /**
@@ -72,7 +81,7 @@ function printColumn({ name, quoted, type, length }: ColumnDefinition): string {
 export function printDefined(name: string, quoted: boolean): string {
   if (quoted) return quoteName(name);
   const isPlain = isIdentifier(name) || fallsBackToName(keywordAt(name, 0, name.length));
-  return isPlain ? name : quote(name);
+  return isPlain || needsItsBrackets(name) ? name : quote(name);
 }
 
 /** All options, each with a leading space. */

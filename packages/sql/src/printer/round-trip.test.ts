@@ -148,3 +148,25 @@ test.each([
 ])('%s prints as %s', (sql, printed) => {
   expect(printStatement(treeOf(sql, 33))).toBe(printed);
 });
+
+const ODD_NAMES = ['`int) or (1`', "'bigint '", '`select`', '`Key`', '` unsigned`', '[a\0]', '[a]'];
+
+test.each([
+  'delete from t where cast(v as ?) = 1',
+  'delete from t where v::?(8) = try_cast(v as ? unsigned)',
+  'create table t (ts timestamp, ? ?)',
+  'select t.? as ? from t',
+])('any name stays one name in %s', (form) => {
+  for (const name of ODD_NAMES) {
+    const tree = parseStatement(form.replaceAll('?', name), { dialect: 2 });
+    const printed = printStatement(tree);
+    expect(withoutSpelling(treeOf(printed, 2)), printed).toEqual(withoutSpelling(tree));
+  }
+});
+
+test('a string in place of a column has no control character', () => {
+  expect(treeOf("select t.'a\n' from t", 2)).toEqual({
+    kind: 'refused',
+    detail: 'a name with a control character at character 10',
+  });
+});
