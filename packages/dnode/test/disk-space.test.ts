@@ -114,3 +114,26 @@ test('a load whose memtable would not fit beside its WAL is flushed in time', as
   await untilSpace(cluster, { live: 19, wal: 0 });
   expect(cluster.first.log.text).not.toContain('ENOSPC');
 });
+
+test('a follower leaves room for its flushes while it catches up', async () => {
+  const backlogMib = 16;
+  const cluster = await startOnDisks([256, 256, 24]);
+  const small = cluster.dnodes[2]!;
+  await createDatabase(cluster.first, 'd', 3);
+  await run(cluster, 'create topic rows as select * from d.s');
+  await small.stop();
+  await cluster.advance(5000);
+  await load(cluster.first, 'd.a', backlogMib * ROWS_PER_MIB);
+
+  await small.start();
+  await cluster.untilReady(small);
+  await cluster.advanceUntil(500, async () => {
+    const { live = 0, wal = 0 } = await spaceOf(cluster, 3);
+    expect(live + wal).toBeCloseTo(backlogMib, 0);
+  });
+  expect(small.log.text).not.toContain('ENOSPC');
+  await run(cluster, 'flush database d');
+  await cluster.advanceUntil(500, async () =>
+    expect((await spaceOf(cluster, 3))['live']).toBeCloseTo(backlogMib, 0),
+  );
+});

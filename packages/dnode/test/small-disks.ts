@@ -35,8 +35,8 @@ export async function joinOnDisk(cluster: LocalCluster, mebibytes: number): Prom
   return dnode;
 }
 
-export async function createDatabase(dnode: LocalDnode, db: string): Promise<void> {
-  await sql(dnode, `create database ${db} comp 0 keep 36500`);
+export async function createDatabase(dnode: LocalDnode, db: string, replica = 1): Promise<void> {
+  await sql(dnode, `create database ${db} replica ${replica} comp 0 keep 36500`);
   await sql(dnode, `create table ${db}.s (ts timestamp, pad binary(${ROW_BYTES})) tags (g int)`);
 }
 

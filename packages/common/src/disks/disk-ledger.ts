@@ -7,7 +7,7 @@
  * - `kept`: all that a shortage may give up.
  * - `keptInSegments`: the part of `kept` that only a rewrite can free.
  * - `garbage`: rows that nothing can bring back, and that wait for a rewrite.
- * - `delayed`: writes that wait for space.
+ * - `delayed`: writes, and records of leaders, that wait for space.
  */
 const ENTRIES = [
   'promised',

@@ -34,7 +34,8 @@ function open(free: number, sizes: Sizes, state: DiskState = 'ok') {
     space.balance();
     return [...actions.splice(0), ...(space.holdsWrites ? ['wait'] : [])];
   };
-  return { world, actionsAfter };
+  const admit = (mebibytes: number): boolean => space.admit(mebibytes * MIB);
+  return { world, account, actionsAfter, admit };
 }
 
 test.each<[free: number, Sizes, DiskState, string[]]>([
@@ -72,4 +73,48 @@ test('a flush waits no longer than the writes', () => {
   const { actionsAfter } = open(30, { wal: 10, retainedWal: 500 });
   expect(actionsAfter(0)).not.toContain('flush');
   expect(actionsAfter(MAX_SPACE_WAIT_MS)).toEqual(['flush']);
+});
+
+test.each<[free: number, Sizes, DiskState, records: number, boolean]>([
+  [100, { wal: 60 }, 'ok', 20, true],
+  [100, { wal: 60 }, 'ok', 21, false],
+  [30, { undo: 500 }, 'ok', 16, false],
+  [30, { live: 970 }, 'ok', 16, true],
+  [10, { wal: 60 }, 'full', 1, true],
+])('%i MiB free, %j, %s: a follower takes %i MiB: %s', (free, sizes, state, records, takes) => {
+  const { actionsAfter, admit } = open(free, sizes, state);
+  actionsAfter(0);
+  expect(admit(records)).toBe(takes);
+});
+
+test('the records between two reviews count together', () => {
+  const { actionsAfter, admit } = open(100, {});
+  actionsAfter(0);
+  expect([20, 20, 20, 10, 1].map((mebibytes) => admit(mebibytes))).toEqual([
+    true,
+    true,
+    false,
+    true,
+    false,
+  ]);
+});
+
+test('records wait no longer than writes, and again once some have fitted', () => {
+  const { world, actionsAfter, admit } = open(50, { wal: 60 });
+  actionsAfter(0);
+  expect(admit(1)).toBe(false);
+  actionsAfter(MAX_SPACE_WAIT_MS);
+  expect(admit(1)).toBe(true);
+  world.free = 100;
+  actionsAfter(0);
+  expect([admit(20), admit(1)]).toEqual([true, false]);
+});
+
+test('a shortage frees room for the records that wait', () => {
+  const { account, actionsAfter, admit } = open(30, { retainedWal: 500 });
+  actionsAfter(0);
+  const before = account.lastShortfall;
+  admit(16);
+  actionsAfter(0);
+  expect(account.lastShortfall).toBe(before + account.headroomBytes);
 });

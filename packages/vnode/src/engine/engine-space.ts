@@ -47,7 +47,7 @@ export interface EngineSpaceHost<Vnode extends SpaceUser> {
 
 /**
  * One engine's part in the account of one disk. It enters what its vnodes hold, flushes while their
- * rows still fit, and makes writes wait while space is being freed for them.
+ * rows still fit, and makes writes and leaders' records wait while space is being freed for them.
  */
 export class EngineSpace<Vnode extends SpaceUser> {
   readonly #host: EngineSpaceHost<Vnode>;
@@ -56,6 +56,10 @@ export class EngineSpace<Vnode extends SpaceUser> {
   /** Since when writes have had a reason to wait, in monotonic ms. */
   #blockedSince: number | undefined;
   #holdsWrites = false;
+  /** Bytes that followers have taken since the last review, which the account does not have yet. */
+  #admittedBytes = 0;
+  /** The last records of a leader if they did not fit, and since when none have, in monotonic ms. */
+  #overflow: { readonly bytes: number; readonly since: number } | undefined;
 
   constructor(host: EngineSpaceHost<Vnode>) {
     this.#host = host;
@@ -64,6 +68,33 @@ export class EngineSpace<Vnode extends SpaceUser> {
 
   get holdsWrites(): boolean {
     return this.#holdsWrites;
+  }
+
+  /**
+   * Whether a follower may take `bytes` of records now; they are then counted. A pause stops only new
+   * rows, and a backlog could fill the disk with a WAL that has no room for its flush.
+   */
+  admit(bytes: number): boolean {
+    const { account } = this.#host;
+    const free = account.settledBytes - this.#admittedBytes;
+    const unflushed = account.total('unflushed') + this.#admittedBytes;
+    const fits = unflushed + bytes <= free - bytes;
+    const isRoomComing = this.#holdsWrites || unflushed > free * FLUSH_SHARE;
+    if (fits) this.#overflow = undefined;
+    else if (isRoomComing && this.#delayRecords(bytes)) return false;
+    this.#admittedBytes += bytes;
+    return true;
+  }
+
+  /** Notes records that do not fit. Returns whether they can wait. */
+  #delayRecords(bytes: number): boolean {
+    // On a disk in another state, the replica decides what it takes.
+    if (this.#host.diskState() !== 'ok') return false;
+    const now = this.#host.clock.monotonic();
+    this.#overflow = { bytes, since: this.#overflow?.since ?? now };
+    this.#reviewedAt = -Infinity;
+    // Not for ever, since the flush or the purge may itself depend on one of these records.
+    return now - this.#overflow.since < MAX_SPACE_WAIT_MS;
   }
 
   /** Reviews the disk if that is due. Returns whether it has started a flush or sent a frame. */
@@ -105,6 +136,7 @@ export class EngineSpace<Vnode extends SpaceUser> {
     const { account } = host;
     const users = host.vnodes().map((vnode) => ({ vnode, space: vnode.space }));
     this.#enter(users.map(({ space }) => space));
+    this.#admittedBytes = 0;
 
     const walShare = account.total('unflushed') / account.settledBytes;
     const isTight = walShare > FLUSH_SHARE && host.diskState() === 'ok';
@@ -118,7 +150,8 @@ export class EngineSpace<Vnode extends SpaceUser> {
     const isFlushBehind = walShare > WAIT_SHARE && (isFlushing || next !== undefined);
     const isBlocked = isFlushBehind || this.#mayBeRelieved;
     this.#blockedSince = isBlocked ? (this.#blockedSince ?? now) : undefined;
-    this.#share.set('delayed', isBlocked && account.isCritical ? host.waitingBytes() : 0);
+    const waitingBytes = host.waitingBytes() + (this.#overflow?.bytes ?? 0);
+    this.#share.set('delayed', isBlocked && account.isCritical ? waitingBytes : 0);
     this.#holdsWrites = now - (this.#blockedSince ?? -Infinity) < MAX_SPACE_WAIT_MS;
     // A full follower already takes no rows, and its group goes on without it.
     const mustAsk = this.#holdsWrites && host.diskState() === 'ok';

@@ -238,7 +238,8 @@ export class Engine {
           this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_NOT_SYNCED))),
         takeResponses: () => this.#takeResponses(),
         takeDelayed: () => this.#delayed.takeSettled(),
-        isOverloaded: (vnode) => this.#memory.isOverloaded(vnode),
+        admit: (vnode, bytes) =>
+          !this.#memory.isOverloaded(vnode) && this.#spaces.get(vnode.account.number)!.admit(bytes),
         reopen: (vnode) => this.#reopen(vnode),
         touched: (vnode) => {
           this.#slots.markActive(vnode.config.vgId);

@@ -42,7 +42,7 @@ const CHANGE_WAIT_MS = 10_000;
 
 /**
  * Frames are messages between replicas. Votes, heartbeats and acknowledgements never exceed this
- * size, so even a follower that is short of memory accepts frames up to it.
+ * size, so even a follower that is short of memory or disk space accepts frames up to it.
  */
 const CONTROL_FRAME_BYTES = 1024;
 
@@ -71,8 +71,8 @@ export interface ReplicationHost {
    * failed.
    */
   takeDelayed(): readonly VnodeWrite[];
-  /** Whether memory is so short that a follower must not accept more records for now. */
-  isOverloaded(vnode: Vnode): boolean;
+  /** Whether memory and disk space allow a follower to accept `bytes` of records now. */
+  admit(vnode: Vnode, bytes: number): boolean;
   /** Reopens a vnode whose replica has failed. */
   reopen(vnode: Vnode): void;
   /** Called for each vnode that was active in an iteration, so that it can start due work. */
@@ -156,7 +156,7 @@ export class EngineReplication {
 
   /**
    * Delivers frames from other dnodes; each run is a buffer of several frames. Drops frames for
-   * vnodes that are not open here, and large frames for overloaded ones.
+   * vnodes that are not open here, and large frames for those that lack memory or disk space.
    */
   receive(runs: readonly Uint8Array<ArrayBuffer>[]): void {
     for (const run of runs) {
@@ -164,7 +164,8 @@ export class EngineReplication {
         if (this.#ticking.get(vgId)?.receiveIdle(bytes) === true) return;
         const vnode = this.#host.find(vgId);
         if (vnode === undefined) return;
-        if (bytes.length > CONTROL_FRAME_BYTES && this.#host.isOverloaded(vnode)) return; // the leader resends it
+        // The leader resends it.
+        if (bytes.length > CONTROL_FRAME_BYTES && !this.#host.admit(vnode, bytes.length)) return;
         this.#guard(vnode, (replica) => replica.receive(bytes));
       });
     }
