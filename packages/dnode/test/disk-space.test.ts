@@ -137,3 +137,18 @@ test('a follower leaves room for its flushes while it catches up', async () => {
     expect((await spaceOf(cluster, 3))['live']).toBeCloseTo(backlogMib, 0),
   );
 });
+
+test('inserts that have waited for space leave room for their flush', async () => {
+  const tables = Array.from({ length: 20 }, (_, i) => `d.t${i}`);
+  const cluster = await startOnDisks([32], { maxVgroupsPerDb: 1 });
+  const { first } = cluster;
+  await createDatabase(first, 'd');
+  await run(cluster, 'create topic rows as select * from d.s');
+  await load(first, 'd.a', 14 * ROWS_PER_MIB);
+
+  await Promise.all(tables.map((table) => load(first, table, ROWS_PER_MIB / 2)));
+  await cluster.advance(3000);
+  expect(first.log.text).not.toContain('ENOSPC');
+  await run(cluster, 'flush database d');
+  await untilSpace(cluster, { live: 24, wal: 0 });
+});

@@ -17,6 +17,8 @@ export interface DelayedWritesHost {
   readonly memory: EngineMemory<Vnode>;
   /** Whether space is being freed on the disk of a replica, which its writes should wait for. */
   awaitsSpace(vnode: Vnode): boolean;
+  /** Whether the vnode's disk has room for `bytes` and their flush. If so, they are counted. */
+  admit(vnode: Vnode, bytes: number): boolean;
   find(vgId: VgId): Vnode | undefined;
   /** Executes the writes, or sets their errors. */
   run(vgId: VgId, writes: readonly VnodeWrite[]): void;
@@ -61,14 +63,20 @@ export class DelayedWrites {
   submit(vgId: VgId, writes: readonly VnodeWrite[]): void {
     const host = this.#host;
     const vnode = host.find(vgId);
-    if (vnode === undefined || (!this.#queues.has(vgId) && this.#mayRun(vnode)))
-      return host.run(vgId, writes);
-    const others = writes.filter(({ kind }) => kind !== 'submit');
+    if (vnode === undefined) return host.run(vgId, writes);
+    const mayBegin = !this.#queues.has(vgId) && this.#mayRun(vnode);
+    const firstDelayed = mayBegin
+      ? writes.findIndex((write) => write.kind === 'submit' && !this.#takesSpace(vnode, write))
+      : 0;
+    if (firstDelayed === -1) return host.run(vgId, writes);
+
+    const mustWait = ({ kind }: VnodeWrite, i: number): boolean =>
+      kind === 'submit' && i >= firstDelayed;
+    const others = writes.filter((write, i) => !mustWait(write, i));
     if (others.length > 0) host.run(vgId, others);
     const deadline = host.clock.monotonic() + MAX_DELAY_MS;
     const refusal = this.#flushFailure(vnode) ?? this.#queueFullError(vnode);
-    for (const write of writes) {
-      if (write.kind !== 'submit') continue;
+    for (const write of writes.filter(mustWait)) {
       if (refusal === undefined) this.#enqueue(vgId, { write, deadline });
       else write.error = refusal;
       host.ledger.recordEvent(refusal === undefined ? 'delayedWrites' : 'refusedWrites');
@@ -76,16 +84,19 @@ export class DelayedWrites {
   }
 
   /**
-   * Runs the writes for which memory has become available, and rejects those that are overdue or
+   * Runs the writes for which memory and disk space have become available, and rejects those that are overdue or
    * whose vnode's flush has failed. Returns whether any write left its queue.
    */
   resume(): boolean {
     const before = this.#bytes;
     for (const [vgId, queue] of this.#queues) {
       const vnode = this.#host.find(vgId);
-      if (vnode === undefined || this.#mayRun(vnode))
-        this.#release(vgId, queue.length, (writes) => this.#host.run(vgId, writes));
-      else this.#refuseOverdue(vnode, queue);
+      if (vnode !== undefined && !this.#mayRun(vnode)) {
+        this.#refuseOverdue(vnode, queue);
+        continue;
+      }
+      const count = vnode === undefined ? queue.length : this.#countWithSpace(vnode, queue);
+      if (count > 0) this.#release(vgId, count, (writes) => this.#host.run(vgId, writes));
     }
     return this.#bytes < before;
   }
@@ -122,12 +133,30 @@ export class DelayedWrites {
     return vnode.flushError !== undefined && !vnode.isOverfull && !memory.isOverLimit;
   }
 
-  /** A write that can wait no longer tries the space that there is. */
   #awaitsSpace(vnode: Vnode): boolean {
-    const host = this.#host;
-    if (!host.awaitsSpace(vnode) || !host.memory.mayQueue) return false;
-    const deadline = this.#queues.get(vnode.config.vgId)?.[0]?.deadline ?? Infinity;
-    return host.clock.monotonic() < deadline - (MAX_DELAY_MS - MAX_SPACE_WAIT_MS);
+    if (!this.#host.awaitsSpace(vnode)) return false;
+    return this.#canAwaitSpace(this.#queues.get(vnode.config.vgId)?.[0]?.deadline ?? Infinity);
+  }
+
+  /** A write that can wait no longer tries the space that there is. */
+  #canAwaitSpace(deadline: number): boolean {
+    const { memory, clock } = this.#host;
+    return memory.mayQueue && clock.monotonic() < deadline - (MAX_DELAY_MS - MAX_SPACE_WAIT_MS);
+  }
+
+  /** Whether a submit goes to the disk now: it fits, or waiting would not help it. */
+  #takesSpace(vnode: Vnode, write: VnodeWrite, deadline = Infinity): boolean {
+    if (this.#host.admit(vnode, write.length)) return true;
+    const isStuck = vnode.flushError !== undefined || vnode.writeRefusal() !== undefined;
+    return isStuck || !this.#canAwaitSpace(deadline);
+  }
+
+  /** Returns how many writes at the head of a queue go to the disk now. */
+  #countWithSpace(vnode: Vnode, queue: readonly Delayed[]): number {
+    const first = queue.findIndex(
+      ({ write, deadline }) => !this.#takesSpace(vnode, write, deadline),
+    );
+    return first === -1 ? queue.length : first;
   }
 
   #flushFailure(vnode: Vnode): TaosError | undefined {

@@ -76,12 +76,12 @@ test('a flush waits no longer than the writes', () => {
 });
 
 test.each<[free: number, Sizes, DiskState, records: number, boolean]>([
-  [100, { wal: 60 }, 'ok', 20, true],
-  [100, { wal: 60 }, 'ok', 21, false],
+  [100, { wal: 40 }, 'ok', 20, true],
+  [100, { wal: 40 }, 'ok', 21, false],
   [30, { undo: 500 }, 'ok', 16, false],
   [30, { live: 970 }, 'ok', 16, true],
   [10, { wal: 60 }, 'full', 1, true],
-])('%i MiB free, %j, %s: a follower takes %i MiB: %s', (free, sizes, state, records, takes) => {
+])('%i MiB free, %j, %s: the WAL takes %i MiB: %s', (free, sizes, state, records, takes) => {
   const { actionsAfter, admit } = open(free, sizes, state);
   actionsAfter(0);
   expect(admit(records)).toBe(takes);
@@ -90,7 +90,7 @@ test.each<[free: number, Sizes, DiskState, records: number, boolean]>([
 test('the records between two reviews count together', () => {
   const { actionsAfter, admit } = open(100, {});
   actionsAfter(0);
-  expect([20, 20, 20, 10, 1].map((mebibytes) => admit(mebibytes))).toEqual([
+  expect([20, 20, 20, 2, 1].map((mebibytes) => admit(mebibytes))).toEqual([
     true,
     true,
     false,
@@ -107,7 +107,7 @@ test('records wait no longer than writes, and again once some have fitted', () =
   expect(admit(1)).toBe(true);
   world.free = 100;
   actionsAfter(0);
-  expect([admit(20), admit(1)]).toEqual([true, false]);
+  expect([admit(8), admit(1)]).toEqual([true, false]);
 });
 
 test('a shortage frees room for the records that wait', () => {

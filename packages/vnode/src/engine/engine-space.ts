@@ -18,6 +18,8 @@ const WATCHDOG_MS = 2000;
 /** Flushes start, and then writes wait, when the WAL of unflushed rows exceeds these shares of the free space. */
 const FLUSH_SHARE = 1 / 4;
 const WAIT_SHARE = 1 / 2;
+/** Each write must leave the WAL within this share, so that a burst between two reviews can be flushed. */
+const ADMIT_SHARE = 3 / 4;
 /** A smaller WAL is not worth a flush. */
 const MIN_FLUSH_BYTES = 128 * 1024;
 
@@ -56,9 +58,9 @@ export class EngineSpace<Vnode extends SpaceUser> {
   /** Since when writes have had a reason to wait, in monotonic ms. */
   #blockedSince: number | undefined;
   #holdsWrites = false;
-  /** Bytes that followers have taken since the last review, which the account does not have yet. */
+  /** Bytes admitted since the last review, which the account does not have yet. */
   #admittedBytes = 0;
-  /** The last records of a leader if they did not fit, and since when none have, in monotonic ms. */
+  /** The bytes that `admit` has last put off, and since when it does so, in monotonic ms. */
   #overflow: { readonly bytes: number; readonly since: number } | undefined;
 
   constructor(host: EngineSpaceHost<Vnode>) {
@@ -71,29 +73,29 @@ export class EngineSpace<Vnode extends SpaceUser> {
   }
 
   /**
-   * Whether a follower may take `bytes` of records now; they are then counted. A pause stops only new
-   * rows, and a backlog could fill the disk with a WAL that has no room for its flush.
+   * Whether `bytes` may go into a WAL now; they are then counted. Otherwise the writes that have
+   * waited, or a follower's backlog, could fill the disk with a WAL that has no room for its flush.
    */
   admit(bytes: number): boolean {
     const { account } = this.#host;
     const free = account.settledBytes - this.#admittedBytes;
     const unflushed = account.total('unflushed') + this.#admittedBytes;
-    const fits = unflushed + bytes <= free - bytes;
+    const fits = unflushed + bytes <= (free - bytes) * ADMIT_SHARE;
     const isRoomComing = this.#holdsWrites || unflushed > free * FLUSH_SHARE;
-    if (fits) this.#overflow = undefined;
-    else if (isRoomComing && this.#delayRecords(bytes)) return false;
+    if (fits || !isRoomComing) this.#overflow = undefined;
+    else if (this.#putOff(bytes)) return false;
     this.#admittedBytes += bytes;
     return true;
   }
 
-  /** Notes records that do not fit. Returns whether they can wait. */
-  #delayRecords(bytes: number): boolean {
+  /** Notes bytes that do not fit. Returns whether they can wait. */
+  #putOff(bytes: number): boolean {
     // On a disk in another state, the replica decides what it takes.
     if (this.#host.diskState() !== 'ok') return false;
     const now = this.#host.clock.monotonic();
     this.#overflow = { bytes, since: this.#overflow?.since ?? now };
     this.#reviewedAt = -Infinity;
-    // Not for ever, since the flush or the purge may itself depend on one of these records.
+    // Not for ever, since the flush or the purge may itself depend on a record that waits.
     return now - this.#overflow.since < MAX_SPACE_WAIT_MS;
   }
 

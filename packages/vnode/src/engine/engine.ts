@@ -208,8 +208,8 @@ export class Engine {
       clock,
       ledger,
       memory: this.#memory,
-      awaitsSpace: ({ account, replica }) =>
-        this.#spaces.get(account.number)!.holdsWrites || replica.isPauseWanted,
+      awaitsSpace: (vnode) => this.#spaceOf(vnode).holdsWrites || vnode.replica.isPauseWanted,
+      admit: (vnode, bytes) => this.#spaceOf(vnode).admit(bytes),
       find: (vgId) => this.#slots.find(vgId),
       run: (vgId, writes) => this.#runWrites(vgId, writes),
     });
@@ -239,7 +239,7 @@ export class Engine {
         takeResponses: () => this.#takeResponses(),
         takeDelayed: () => this.#delayed.takeSettled(),
         admit: (vnode, bytes) =>
-          !this.#memory.isOverloaded(vnode) && this.#spaces.get(vnode.account.number)!.admit(bytes),
+          !this.#memory.isOverloaded(vnode) && this.#spaceOf(vnode).admit(bytes),
         reopen: (vnode) => this.#reopen(vnode),
         touched: (vnode) => {
           this.#slots.markActive(vnode.config.vgId);
@@ -424,6 +424,10 @@ export class Engine {
     if (!this.#spaces.has(account.number))
       this.#spaces.set(account.number, this.#newSpace(account, folder));
     return vnode;
+  }
+
+  #spaceOf({ account }: Vnode): EngineSpace<Vnode> {
+    return this.#spaces.get(account.number)!;
   }
 
   #newSpace(account: DiskAccount, folder: string): EngineSpace<Vnode> {
