@@ -22,6 +22,7 @@ const MAX_LIVE_ROWS = 0.48 * DISK_MIB * ROWS_PER_MIB;
 const OUTSIDE_BYTES = 4096;
 const STEPS = isFull ? 100 : 45;
 const DATABASES = ['a', 'b'];
+const TABLES = 5;
 const FIRST_SEED = Number(process.env['TDNODE_SEED'] ?? 3);
 const CASES = Number(process.env['TDNODE_CASES'] ?? (isFull ? 6 : 1));
 
@@ -43,6 +44,7 @@ class Life {
     const db = dice.pick(DATABASES)!;
     const events = [
       { weight: 30, run: () => this.#load(db) },
+      { weight: 3, run: () => this.#burst() },
       { weight: 4, run: () => this.#remove() },
       { weight: 2, run: () => this.#cluster.advance(dice.below(3000)) },
       {
@@ -71,8 +73,26 @@ class Life {
 
   async #load(db: string): Promise<void> {
     const rows = 1 + this.#dice.below(3 * ROWS_PER_MIB);
+    await this.#makeRoom(rows);
+    await this.#append(`${db}.t${this.#dice.below(TABLES)}`, rows);
+  }
+
+  /** Loads all tables at once. */
+  async #burst(): Promise<void> {
+    const rows = 1 + this.#dice.below(ROWS_PER_MIB);
+    const tables = DATABASES.flatMap((db) =>
+      Array.from({ length: TABLES }, (_, i) => `${db}.t${i}`),
+    );
+    await this.#makeRoom(rows * tables.length);
+    this.script.push(`the next ${tables.length} loads run at once`);
+    await Promise.all(tables.map((table) => this.#append(table, rows)));
+  }
+
+  async #makeRoom(rows: number): Promise<void> {
     while (this.#liveRows + rows > MAX_LIVE_ROWS) await this.#remove();
-    const table = `${db}.t${this.#dice.below(5)}`;
+  }
+
+  async #append(table: string, rows: number): Promise<void> {
     const { from, to } = this.#tables.get(table) ?? { from: 0, to: 0 };
     this.script.push(`load ${rows} rows into ${table}`);
     await load(this.#cluster.first, table, rows, to);
