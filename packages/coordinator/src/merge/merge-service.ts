@@ -106,6 +106,8 @@ export class MergeService {
     try {
       for await (const batch of runPlan(plan, { open, ...host })) {
         while (this.#credit <= 0) await new Promise<void>((resolve) => (this.#onCredit = resolve));
+        // An operator that only makes rows, such as a fill, never looks at the signal.
+        account.throwIfAborted();
         const bytes = encodeBatch(batch);
         this.#credit -= creditOf(bytes);
         post({ kind: 'answer', batches: [bytes], isLast: false }, [bytes.buffer]);
