@@ -33,7 +33,7 @@ export interface DiskGauge {
 }
 
 /**
- * One thread's access to the account of one disk. Writes and flushes never ask it for space.
+ * One thread's access to the account of one disk. Writes and flushes reserve nothing.
  *
  * Getters use the last reading of any thread, and never wait for the disk. `measure`, and the
  * methods that decide about space, take a new one.

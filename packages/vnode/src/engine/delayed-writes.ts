@@ -84,8 +84,8 @@ export class DelayedWrites {
   }
 
   /**
-   * Runs the writes for which memory and disk space have become available, and rejects those that are overdue or
-   * whose vnode's flush has failed. Returns whether any write left its queue.
+   * Runs the writes for which memory and disk space have become available, and rejects those that
+   * are overdue or whose vnode's flush has failed. Returns whether any write left its queue.
    */
   resume(): boolean {
     const before = this.#bytes;

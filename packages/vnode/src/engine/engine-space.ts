@@ -60,7 +60,7 @@ export class EngineSpace<Vnode extends SpaceUser> {
   #holdsWrites = false;
   /** Bytes admitted since the last review, which the account does not have yet. */
   #admittedBytes = 0;
-  /** The bytes that `admit` has last put off, and since when it does so, in monotonic ms. */
+  /** The last bytes that `admit` has put off, and when it began to do so, in monotonic ms. */
   #overflow: { readonly bytes: number; readonly since: number } | undefined;
 
   constructor(host: EngineSpaceHost<Vnode>) {
@@ -95,7 +95,7 @@ export class EngineSpace<Vnode extends SpaceUser> {
     const now = this.#host.clock.monotonic();
     this.#overflow = { bytes, since: this.#overflow?.since ?? now };
     this.#reviewedAt = -Infinity;
-    // Not for ever, since the flush or the purge may itself depend on a record that waits.
+    // The wait is limited, since the flush or the purge may itself depend on a record that waits.
     return now - this.#overflow.since < MAX_SPACE_WAIT_MS;
   }
 
