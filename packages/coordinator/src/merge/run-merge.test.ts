@@ -10,6 +10,7 @@ import {
   ResourcePool,
   ScratchDisk,
   SqlType,
+  StopController,
   TaosError,
   encodeBatch,
   f64Vector,
@@ -297,4 +298,31 @@ test('when one input of a join fails, the other closes its spill file', async ()
   const failure = failureOf(new TaosError(ErrorCode.VND_IS_DROPPING));
   service.receive({ kind: 'input', target: 0, batches: [], isLast: true, failure });
   await until(() => expect(closes[0]).toHaveBeenCalled());
+});
+
+test('a fill that is cancelled without a thread sends no further batch', async () => {
+  const sql = 'select count(*) from st where ts >= 0 and ts < 1000000 interval(10a) fill(null_f)';
+  const stop = new StopController();
+  const answers = [];
+  const service = new MergeService({
+    signal: stop,
+    post(message) {
+      if (message.kind === 'open') {
+        const end = { kind: 'input', target: message.target, batches: [], isLast: true };
+        queueMicrotask(() => service.receive(end));
+      }
+      if (message.kind !== 'answer') return;
+      answers.push(message);
+      stop.abort(new TaosError(ErrorCode.TSC_QUERY_CANCELLED));
+      service.receive({ kind: 'credit', count: Infinity });
+    },
+  });
+  service.receive({
+    kind: 'run',
+    plan: planSelect(parseStatement(sql, { dialect: 3 }), environment),
+    owner: new Account().owner,
+  });
+  await until(() => expect(answers.at(-1)?.isLast).toBe(true));
+  expect(answers.map(({ batches }) => batches.length)).toEqual([1, 0]);
+  expect(answers[1].failure).toMatchObject({ code: ErrorCode.TSC_QUERY_CANCELLED });
 });
