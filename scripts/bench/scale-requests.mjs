@@ -59,6 +59,9 @@ async function costOf(request, servers, seconds) {
 
 /** Measures each kind of request during the last third of its time, and stops the servers. */
 async function costsOn(title, servers, seconds) {
+  // Otherwise the first kind would pay for compiling the code that all kinds share.
+  console.log(`${title}: warming up`);
+  await costOf(REQUESTS['device by name'], servers, seconds);
   const costs = {};
   for (const [name, request] of Object.entries(REQUESTS)) {
     console.log(`${title}: ${name}`);
