@@ -11,7 +11,8 @@ const FINGERPRINTS: Record<(typeof Level)[keyof typeof Level], string> = {
   36: '4bb417e69e8e6eda', // released in 0.3.0
   37: 'cb8efaea3cbd20db', // released in 0.4.0
   38: 'bf7ff5b27774f290', // released in 0.5.0
-  39: 'e8a2af0e46cbc258',
+  39: 'e8a2af0e46cbc258', // released in 0.6.0
+  40: 'e8a2af0e46cbc258',
 };
 
 test.each([...new Set(Object.values(Level))])('level %i is unchanged', (level) => {

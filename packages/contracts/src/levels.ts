@@ -247,6 +247,10 @@ export const Level = {
   invokerViews: 39,
   /** A restore can copy the grants of the original. */
   restoredGrants: 39,
+
+  // Release 0.7.0
+  /** A vgroup's tag set is used only if it covers every tag change of the vnode. */
+  tagHistories: 40,
 } as const;
 
 /** The highest level that this build supports. */
