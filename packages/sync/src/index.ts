@@ -38,7 +38,7 @@ export { Bandwidth } from './snapshot/bandwidth.ts';
 export { Transport } from './transport/transport.ts';
 export type { PeerAddress } from './transport/peer.ts';
 export type { SendLane } from './transport/send-queue.ts';
-export { transportTiming } from './transport/limits.ts';
+export { MAX_FRAME_BYTES, transportTiming } from './transport/limits.ts';
 export type { IdleCore } from './core/idle.ts';
 export { isSilence } from './transport/liveness.ts';
 export { TICKET_BYTES, threadName, type LinkThread, type Preamble } from './transport/preamble.ts';

@@ -32,7 +32,7 @@ export const SEGMENT_HEADER_BYTES = 32;
 export const RECORD_HEADER_BYTES = 32;
 
 /** A larger length is treated as corruption. This is far above the size of any real write. */
-const MAX_PAYLOAD_BYTES = 256 * 1024 * 1024;
+export const MAX_PAYLOAD_BYTES = 256 * 1024 * 1024;
 
 /** The offsets of a record header's fields. */
 export const RecordField = {

@@ -1,7 +1,13 @@
 export { Log } from './log.ts';
 export { UNFINISHED_SUFFIX, type NewRecord } from './whole-segment.ts';
 export type { LogOptions, LogPiece } from './log.ts';
-export { RECORD_HEADER_BYTES, RecordField, readRecordHeader, recordBytes } from './format.ts';
+export {
+  MAX_PAYLOAD_BYTES,
+  RECORD_HEADER_BYTES,
+  RecordField,
+  readRecordHeader,
+  recordBytes,
+} from './format.ts';
 export type { LogRecord, RecordHeader } from './format.ts';
 export { DamagedRecordError } from './record-run.ts';
 export { FIRST_INTERNAL_TYPE } from './segment-index.ts';

@@ -13,6 +13,7 @@ import { DiskPolicy } from './disk-policy.ts';
 import { DurabilityTracker } from './durability-tracker.ts';
 import { IdleDriver } from './idle-driver.ts';
 import { LaneChooser } from './lane-chooser.ts';
+import { OversizedAppends } from './oversized-appends.ts';
 import { openLog } from './open-log.ts';
 import { InternalEntryWriter } from './internal-entry-writer.ts';
 import { AckTracker } from './ack-tracker.ts';
@@ -65,6 +66,7 @@ export class Replica {
   readonly #pause: WritePause;
   #isFull = false;
   readonly #lanes = new LaneChooser();
+  readonly #oversized: OversizedAppends;
   /** Set from a tick that finds the core idle until its next step. */
   #idle: IdleDriver | undefined;
   #idleTicks = 0;
@@ -93,6 +95,7 @@ export class Replica {
     const { state, log } = openLog({ ...services, ...wanted });
     const options = { ...wanted, id: state.owner };
     this.#services = services;
+    this.#oversized = new OversizedAppends(services.clock);
     this.#options = options;
     this.id = options.id;
     this.#stateFile = new StateFile(services.fs, options.folder, state);
@@ -745,9 +748,11 @@ export class Replica {
 
   #send(message: Message): void {
     const { vgId } = this.#options;
+    if (this.#oversized.isUnderWay(message)) return;
     const parts = frameParts(vgId, message, this.#log);
-    if (parts !== undefined)
-      this.#services.send(dnodeOf(message.to), parts, this.#lanes.laneOf(message, this.#options));
+    if (parts === undefined) return;
+    this.#oversized.noteSent(message, parts);
+    this.#services.send(dnodeOf(message.to), parts, this.#lanes.laneOf(message, this.#options));
   }
 
   #retryInternalEntries(): void {

@@ -1,4 +1,4 @@
-import { MAX_FRAME_BYTES } from './limits.ts';
+import { MAX_BULK_FRAME_BYTES } from './limits.ts';
 import { WireError, type BulkChunk } from './wire-message.ts';
 
 /**
@@ -26,7 +26,7 @@ export class BulkAssembly {
 
   #begin(vgId: number, total: number): void {
     if (this.#frame !== undefined) throw new WireError('nested bulk frame');
-    if (!Number.isInteger(total) || total < 0 || total > MAX_FRAME_BYTES)
+    if (!Number.isInteger(total) || total < 0 || total > MAX_BULK_FRAME_BYTES)
       throw new WireError(`a bulk frame of ${total} bytes`);
     this.#vgId = vgId;
     this.#frame = new Uint8Array(total);

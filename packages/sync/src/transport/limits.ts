@@ -5,12 +5,18 @@
  * frames are live ones that may wait briefly to be batched. *Bulk* frames carry files.
  */
 import { scaledTimeoutMs } from '@tdnode/common';
+import { MAX_PAYLOAD_BYTES } from '@tdnode/wal';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** The maximum frame size: the largest write (a 40 MiB WAL record) plus overhead. */
+/** The maximum size of a live frame: the largest write (a 40 MiB WAL record) plus overhead. */
 export const MAX_FRAME_BYTES = 48 * MIB;
+/**
+ * The maximum size of a bulk frame. It fits any record that a WAL can hold, because releases up to
+ * 0.6.0 could log an mnode record above `MAX_FRAME_BYTES`, and that must still be replicated.
+ */
+export const MAX_BULK_FRAME_BYTES = MAX_PAYLOAD_BYTES + MIB;
 /**
  * Frames are batched into messages of about this size: large enough to save system calls, small
  * enough to send in one event loop iteration.

@@ -6,6 +6,7 @@ import {
   BULK_CHUNK_BYTES,
   BULK_QUEUE_BYTES,
   LIVE_QUEUE_BYTES,
+  MAX_BULK_FRAME_BYTES,
   MAX_FRAME_BYTES,
   SMALL_FRAME_BYTES,
   SMALL_RESERVE_BYTES,
@@ -92,7 +93,7 @@ test('splits bulk frames into chunks and reassembles them', () => {
 test('rejects misplaced chunks and excessive lengths', () => {
   const bytes = new Uint8Array(4);
   expect(() => new BulkAssembly().add({ vgId: 2, total: undefined, bytes })).toThrow(WireError);
-  expect(() => new BulkAssembly().add({ vgId: 2, total: MAX_FRAME_BYTES + 1, bytes })).toThrow(
+  expect(() => new BulkAssembly().add({ vgId: 2, total: MAX_BULK_FRAME_BYTES + 1, bytes })).toThrow(
     WireError,
   );
   expect(() => new BulkAssembly().add({ vgId: 2, total: 3, bytes })).toThrow(WireError);
@@ -134,4 +135,10 @@ test('the token bucket enforces its rate over time', () => {
   expect(taken).toBeGreaterThanOrEqual(9_900_000);
   expect(taken).toBeLessThanOrEqual(10_110_000);
   expect(new TokenBucket(1000, 0).take(64_000, 0)).toBe(0); // a request above the capacity
+});
+
+test('a live frame that no message can hold takes the bulk lane', () => {
+  const queue = new SendQueue();
+  expect(queue.offer(1, [new Uint8Array(MAX_FRAME_BYTES + 1)], 'live')).toBe(true);
+  expect([queue.liveBytes, queue.bulkBytes]).toEqual([0, MAX_FRAME_BYTES + 1]);
 });

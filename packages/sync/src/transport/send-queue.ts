@@ -4,6 +4,7 @@ import {
   BULK_CHUNK_BYTES,
   BULK_QUEUE_BYTES,
   LIVE_QUEUE_BYTES,
+  MAX_BULK_FRAME_BYTES,
   MAX_FRAME_BYTES,
   SMALL_FRAME_BYTES,
   SMALL_RESERVE_BYTES,
@@ -68,12 +69,17 @@ export class SendQueue {
     return this.#bulk.length > 0;
   }
 
-  /** Copies the frame into the queue. Returns false if the queue is full. */
+  /**
+   * Copies the frame into the queue. Returns false if the queue is full. A frame that is too large
+   * for a live message takes the bulk lane, so later frames may overtake it.
+   */
   offer(vgId: number, parts: readonly Uint8Array[], lane: Lane): boolean {
     const size = sizeOf(parts);
-    assert(size <= MAX_FRAME_BYTES, `a frame of ${size} bytes exceeds MAX_FRAME_BYTES`);
-    const isTaken =
-      lane === 'live' ? this.#offerLive(vgId, parts, size) : this.#offerBulk(vgId, parts, size);
+    assert(size <= MAX_BULK_FRAME_BYTES, `a frame of ${size} bytes exceeds MAX_BULK_FRAME_BYTES`);
+    const isLive = lane === 'live' && size <= MAX_FRAME_BYTES;
+    const isTaken = isLive
+      ? this.#offerLive(vgId, parts, size)
+      : this.#offerBulk(vgId, parts, size);
     if (!isTaken) this.#hasRefused = true;
     return isTaken;
   }
