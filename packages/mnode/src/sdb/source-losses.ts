@@ -1,35 +1,69 @@
 /** The list of what a continuous query's source has lost. It may overstate losses, but never omits one. Pure. */
 import { isSameValue, nextTime } from '@tdnode/common';
 import { NOT_DROPPED, WHOLE_SOURCE, type SourceLoss, type TimeRange } from '@tdnode/contracts';
+import { LossIndex } from './loss-index.ts';
 
 /** A query reads its whole list every few seconds. */
 const LOSSES_MAX = 1000;
 /** So many of the last deletes leave the losses that they include in the list, for the case that they are undone. */
 const SEPARATE_DELETES = 10;
 
-/** Appends losses, and leaves out the earlier ones that they include, as a daily delete of old rows does. */
+/**
+ * Appends losses, and leaves out the earlier ones that they include, as a daily delete of old rows does.
+ * The work is about linear in the length of the list, since every mnode does this for every delete.
+ */
 export function withLosses(
   earlier: readonly SourceLoss[],
   added: readonly SourceLoss[],
 ): SourceLoss[] {
-  const final = added.filter(({ undoId }) => undoId === undefined);
-  const all = [...earlier.filter((loss) => !final.some((one) => includes(one, loss))), ...added];
-  const undoIds = [...new Set(all.flatMap(({ undoId }) => undoId ?? []))];
-  const absorbing = all.length > LOSSES_MAX ? undoIds : undoIds.slice(0, -SEPARATE_DELETES);
-  return boundedLosses(absorbed(all, new Set(absorbing)));
+  const all = [...withoutIncluded(earlier, added), ...added];
+  const undoIds = undoIdsOf(all);
+  const oldIds = new Set(all.length > LOSSES_MAX ? undoIds : undoIds.slice(0, -SEPARATE_DELETES));
+  // The losses of these changes have already replaced all that they include.
+  const settledIds = new Set(undoIdsOf(earlier).slice(0, -SEPARATE_DELETES));
+  const firstAdded = all.length - added.length;
+  const isAbsorbing = ({ undoId }: SourceLoss, at: number): boolean =>
+    undoId !== undefined && oldIds.has(undoId) && (at >= firstAdded || !settledIds.has(undoId));
+  return boundedLosses(absorbed(all, isAbsorbing));
 }
 
-/** Lets the losses of these changes replace the earlier ones that they include. An undo then no longer ends them. */
-function absorbed(losses: readonly SourceLoss[], undoIds: ReadonlySet<number>): SourceLoss[] {
-  let kept: SourceLoss[] = [];
-  for (const loss of losses) {
+/** The changes that have caused these losses and can be undone, the oldest first. */
+function undoIdsOf(losses: readonly SourceLoss[]): number[] {
+  const ids = new Set<number>();
+  for (const { undoId } of losses) if (undoId !== undefined) ids.add(undoId);
+  return [...ids];
+}
+
+/** Leaves out the earlier losses that an added one includes, unless an undo could end that. */
+function withoutIncluded(
+  earlier: readonly SourceLoss[],
+  added: readonly SourceLoss[],
+): SourceLoss[] {
+  const index = new LossIndex(earlier);
+  const included = new Set<number>();
+  for (const loss of added.filter(({ undoId }) => undoId === undefined))
+    for (const at of index.candidatesFor(loss)) if (includes(loss, earlier[at]!)) included.add(at);
+  return earlier.filter((_, at) => !included.has(at));
+}
+
+/** Lets the chosen losses replace the earlier ones that they include. An undo then no longer ends them. */
+function absorbed(
+  losses: readonly SourceLoss[],
+  isAbsorbing: (loss: SourceLoss, at: number) => boolean,
+): SourceLoss[] {
+  const index = new LossIndex(losses);
+  const kept: (SourceLoss | undefined)[] = [...losses];
+  losses.forEach((loss, own) => {
+    if (!isAbsorbing(loss, own)) return;
     const { undoId, ...final } = loss;
-    const isIncluded = (one: SourceLoss): boolean => one.undoId !== undoId && includes(loss, one);
-    if (undoId !== undefined && undoIds.has(undoId) && kept.some(isIncluded))
-      kept = [...kept.filter((one) => !isIncluded(one)), final];
-    else kept.push(loss);
-  }
-  return kept;
+    for (const at of index.candidatesFor(loss)) {
+      const other = at < own ? kept[at] : undefined;
+      if (other === undefined || other.undoId === undoId || !includes(loss, other)) continue;
+      kept[at] = undefined;
+      kept[own] = final;
+    }
+  });
+  return kept.filter((loss) => loss !== undefined);
 }
 
 /** Cuts a range out of the losses. */
