@@ -3,22 +3,13 @@ import { errorMessageOf, type VgId } from '@tdnode/common';
 import { holdersOf } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { isHidden, type DbState } from '../sdb/db-state.ts';
+import { unneededVgroups } from './vgroup-needs.ts';
 
-/**
- * A hidden vgroup stays while a table in it can be undropped, while the change feed serves the rows
- * of tables that a split has moved out of it, and until the WAL archive has reached its end.
- */
+/** Removes those hidden vgroups of a database that are not on the list in vgroup-needs.ts. */
 export async function removeHiddenVgroups(context: Context, db: DbState): Promise<void> {
-  if (stateOf(context).dbs.get(db.name) !== db || !db.vgroups.some(isHidden)) return;
-  const undroppable = new Set<number>();
-  for (const { vgIds } of db.dropped.values()) for (const vgId of vgIds) undroppable.add(vgId);
-  const unneeded = db.vgroups.filter(
-    (vgroup) =>
-      isHidden(vgroup) &&
-      !undroppable.has(vgroup.vgId) &&
-      !vgroup.marks.hasMovedTables &&
-      !context.jobsNeed({ db, vgroup }),
-  );
+  const hidden = db.vgroups.filter(isHidden);
+  if (stateOf(context).dbs.get(db.name) !== db || hidden.length === 0) return;
+  const unneeded = unneededVgroups(context, db, hidden);
   if (unneeded.length === 0) return;
   await commit(
     context,
