@@ -376,3 +376,4 @@ export { gzipUpTo, type Compression } from './input/compression.ts';
 export { Input, type Intake } from './input/input.ts';
 export { InputClaim } from './input/input-claim.ts';
 export { isSameValue } from './block/same-value.ts';
+export { inPieces } from './in-pieces.ts';

@@ -115,3 +115,30 @@ test('memory stays bounded under insertions and deletions', () => {
   expect(map.size).toBe(100);
   expect(map.byteSize).toBeLessThan(20_000);
 });
+
+test('addAll and findCommon agree with single operations, also after deletions', () => {
+  const names = fc.uniqueArray(fc.stringMatching(/^[a-f]{1,4}$/), { maxLength: 150, size: 'max' });
+  const mapOf = (all: readonly string[], deleted: number): NameMap => {
+    const map = new NameMap();
+    all.forEach((name, value) => set(map, name, value));
+    for (const name of all.slice(0, deleted)) map.delete(bytes(name), 0, name.length);
+    return map;
+  };
+  fc.assert(
+    fc.property(names, names, fc.nat(40), (own, others, deleted) => {
+      const map = mapOf(own, deleted);
+      const live = own.slice(deleted);
+      const common = map.findCommon(mapOf(others, deleted));
+      const shared = others.slice(deleted).filter((name) => live.includes(name));
+      expect(shared.length > 0 ? shared : [undefined]).toContain(
+        common && Buffer.from(common).toString(),
+      );
+      const added = others.filter((name) => !live.includes(name));
+      map.addAll(mapOf(added, deleted), 1000);
+      const valuesOf = (all: readonly string[]): number[] => all.map((name) => find(map, name));
+      expect(valuesOf(live)).toEqual(live.map((_, at) => deleted + at));
+      expect(valuesOf(added)).toEqual(added.map((_, at) => (at < deleted ? -1 : 1000 + at)));
+      expect(map.size).toBe(live.length + added.slice(deleted).length);
+    }),
+  );
+});

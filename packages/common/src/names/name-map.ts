@@ -97,6 +97,43 @@ export class NameMap {
     return -1;
   }
 
+  /** Returns a name that both maps have, as a view, or undefined. It hashes no name again. */
+  findCommon(other: NameMap): Uint8Array | undefined {
+    if (other.size > this.size) return other.findCommon(this);
+    for (let entry = 0; entry < other.#entries; entry++) {
+      if (other.#values[entry]! < 0) continue;
+      const from = other.#starts[entry]!;
+      const to = from + other.#lengths[entry]!;
+      if (this.#slotOf(other.#arena, from, to, other.#hashes[entry]!) >= 0)
+        return other.#arena.subarray(from, to);
+    }
+    return undefined;
+  }
+
+  /**
+   * Adds all names of `other`, with their values plus `valueShift`. None of them may be in this map.
+   * It copies in bulk and hashes no name again, so it is several times as fast as `set`.
+   */
+  addAll(other: NameMap, valueShift: number): void {
+    this.reserve(other.#entries);
+    if (this.#usedSlots + other.#live > this.#slots.length / 2)
+      this.#rebuild(this.#live + other.#live);
+    const arenaShift = this.#arenaEnd;
+    this.#reserveArena(other.#arenaEnd);
+    this.#arena.set(other.#arena.subarray(0, other.#arenaEnd), arenaShift);
+    this.#arenaEnd += other.#arenaEnd;
+    for (let theirs = 0; theirs < other.#entries; theirs++) {
+      if (other.#values[theirs]! < 0) continue;
+      const entry = this.#entries++;
+      this.#hashes[entry] = other.#hashes[theirs]!;
+      this.#starts[entry] = other.#starts[theirs]! + arenaShift;
+      this.#lengths[entry] = other.#lengths[theirs]!;
+      this.#values[entry] = other.#values[theirs]! + valueShift;
+      this.#place(entry, other.#hashes[theirs]!);
+    }
+    this.#live += other.#live;
+  }
+
   /** Removes a name and returns its value, or -1. */
   delete(bytes: Uint8Array, from: number, to: number): number {
     const slot = this.#slotOf(bytes, from, to, hashName(bytes, from, to));
@@ -210,10 +247,7 @@ export class NameMap {
     if ((this.#usedSlots + 1) * 2 > this.#slots.length) this.#rebuild();
     if (this.#entries === this.#hashes.length) this.#growEntries(this.#entries * 2);
     const length = to - from;
-    if (this.#arenaEnd + length > this.#arena.length) {
-      const size = Math.max(this.#arena.length * 2, this.#arenaEnd + length);
-      this.#arena = outgrow(this.#arena, new Uint8Array(size));
-    }
+    this.#reserveArena(length);
     const entry = this.#entries++;
     for (let i = 0; i < length; i++) this.#arena[this.#arenaEnd + i] = bytes[from + i]!;
     this.#hashes[entry] = hash;
@@ -223,6 +257,12 @@ export class NameMap {
     this.#arenaEnd += length;
     this.#live++;
     this.#place(entry, hash);
+  }
+
+  #reserveArena(length: number): void {
+    if (this.#arenaEnd + length <= this.#arena.length) return;
+    const size = Math.max(this.#arena.length * 2, this.#arenaEnd + length);
+    this.#arena = outgrow(this.#arena, new Uint8Array(size));
   }
 
   #place(entry: number, hash: number): void {
@@ -251,7 +291,7 @@ export class NameMap {
       if (this.#values[entry]! < 0) continue;
       const start = this.#starts[entry]!;
       const length = this.#lengths[entry]!;
-      this.#arena.copyWithin(end, start, start + length);
+      if (end < start) this.#arena.copyWithin(end, start, start + length);
       this.#hashes[kept] = this.#hashes[entry]!;
       this.#starts[kept] = end;
       this.#lengths[kept] = length;
