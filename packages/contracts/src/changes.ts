@@ -179,6 +179,31 @@ export function encodeChanges(values: readonly Change[]): Uint8Array<ArrayBuffer
   return writer.copy();
 }
 
+/** The size at which `encodeInPayloads` begins another payload. It is far below the limit of a message. */
+const PAYLOAD_BYTES = 8 * 1024 * 1024;
+
+/** Encodes a list of changes that grows with the number of tables, as one or more payloads. */
+export function encodeInPayloads(values: readonly Change[]): Uint8Array<ArrayBuffer>[] {
+  const payloads: Uint8Array<ArrayBuffer>[] = [];
+  const body = new ByteWriter(256);
+  let count = 0;
+  const endPayload = (): void => {
+    const writer = new ByteWriter(body.length + 8);
+    writer.varint(count);
+    writer.bytes(body.view());
+    payloads.push(writer.copy());
+    body.reset();
+    count = 0;
+  };
+  for (const value of values) {
+    if (body.length >= PAYLOAD_BYTES) endPayload();
+    change.write(body, value, 0);
+    count++;
+  }
+  endPayload();
+  return payloads;
+}
+
 /** Decodes a change payload, of which new tables stay views. Throws CorruptionError without a file name. */
 export function decodeChanges(payload: Uint8Array): readonly Change[] {
   return decodeStored(changeList, payload, 'change payload');

@@ -251,6 +251,14 @@ export const Level = {
   // Release 0.7.0
   /** A vgroup's tag set is used only if it covers every tag change of the vnode. */
   tagHistories: 40,
+  /** A large batch of mnode records spans several WAL records. */
+  batchParts: 40,
+  /** The records that open and close a carrier name its dropped database, instead of listing its tables. */
+  carrierRecords: 40,
+  /** A restore logs its tables ahead, and adds them to their database with one small record. */
+  stagedTables: 40,
+  /** A seed gets the list of its tables in pieces. */
+  seedPieces: 40,
 } as const;
 
 /** The highest level that this build supports. */

@@ -54,7 +54,7 @@ export { missingReplicas, type ClusterHealth } from './cluster/health.ts';
 export { type BackupAge, type JobService } from './job-service.ts';
 export { feedRecords } from './sdb/apply-feed.ts';
 export { applyRecord } from './sdb/apply.ts';
-export { decodeBatch, encodeBatch } from './sdb/batch.ts';
+export { BatchReader, decodeBatch, encodeBatch } from './sdb/batch.ts';
 export { checkKeep, newOptions } from './catalog/db-options.ts';
 export { lastChangeOf, schemaChange, type SchemaDefinition } from './sdb/change-queue.ts';
 export {
@@ -83,11 +83,17 @@ export { inflowResetRecords, restoredCopyRecords } from './pipes/restored-copies
 export { renumberedCopies } from './sdb/copies.ts';
 export { emptyFeed, type FeedState } from './sdb/feed-state.ts';
 export { notReady } from './sdb/refusals.ts';
-export { scratchState } from './sdb/scratch.ts';
+export { scratchStateInSlices } from './sdb/scratch.ts';
+export { takenNameOf } from './sdb/staged-tables.ts';
 export { levelInForce } from './sdb/state.ts';
 export { rollupAgainstSplit, rollupsOf, userTableCount } from './sdb/rollups.ts';
 export { storedIn, storedStatements, type StoredEntry } from './sdb/stored-statements.ts';
-export { encodeTableRows } from './sdb/table-rows.ts';
+export {
+  TABLES_PER_RECORD,
+  moveTablesRecords,
+  putTablesRecords,
+  setChangesRecords,
+} from './sdb/bounded-records.ts';
 export { type VgroupPlace } from './sdb/vgroup-index.ts';
 export { bigint, float, int, rowsResult, text, time, type Cell } from './show/rows.ts';
 export { shownDatabases } from './sdb/stranded.ts';

@@ -51,6 +51,7 @@ const SEED_OPERATIONS = new Set([
   'beginSeed',
   'writeSeed',
   'replaySeed',
+  'extendSeed',
   'finishSeed',
   'discardSeed',
   'attach',

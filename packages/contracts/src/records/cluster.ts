@@ -120,6 +120,11 @@ export const clusterRecords = {
   dropMnode: variant(16, { dnodeId: u32 }),
   /** Makes every mnode write a checkpoint at this version. It is the last record of its batch. */
   told: variant(19, {}),
+  /**
+   * First in each WAL record of a batch that spans several. `firstVersion` is that of the first
+   * part. The last part has no other record.
+   */
+  batchPart: variant(160, { firstVersion: f64, isLast: bool }, { since: Level.batchParts }),
   skipIds: variant(24, { ids: skippedIds }),
   /** Lower ids are never assigned again. `db` is empty. */
   reserveIds: variant(44, { db: string, nextVgId: u32, nextUid: f64 }),

@@ -158,4 +158,8 @@ export const databaseRecords = {
   setSealed: variant(100, { db: string, vgId: u32, uids }, { since: Level.tableExpiry }),
   /** Registers tables that their vnodes already have. */
   putTables: variant(40, { db: string, rows: bytes }),
+  /** Like `putTables`, but the tables stay invisible in `stage` until `publishTables`. `db` may not exist yet. */
+  stageTables: variant(163, { db: string, stage: f64, rows: bytes }, { since: Level.stagedTables }),
+  /** Adds the tables of a stage to a database. */
+  publishTables: variant(164, { db: string, stage: f64 }, { since: Level.stagedTables }),
 };

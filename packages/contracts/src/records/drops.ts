@@ -52,8 +52,12 @@ export const dropRecords = {
   undrop: variant(37, { db: string, id: f64, name: string }),
   /** Makes drops permanent. */
   purge: variant(38, { db: string, ids: uids }),
-  /** In checkpoints, and when a dropped database has been moved. */
+  /** In checkpoints and, below `Level.carrierRecords`, when a dropped database has been moved. */
   putDropped: variant(39, { db: string, dropped }),
+  /** Opens the dropped database `id` under a hidden name, so that its vnodes can be moved. */
+  openCarrier: variant(161, { id: f64 }, { since: Level.carrierRecords }),
+  /** Closes it again. The dropped database keeps the new placement. */
+  closeCarrier: variant(162, { id: f64 }, { since: Level.carrierRecords }),
   /** From now on the vgroup is hidden while it has no table, and a drop does not close it. */
   hideVgroup: variant(58, { db: string, vgId: u32 }, { since: Level.hiddenVgroups }),
 };

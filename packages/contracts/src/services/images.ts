@@ -114,7 +114,7 @@ const logRange = struct({
 });
 export type LogRange = TypeOf<typeof logRange>;
 
-/** The tables that a seed keeps. */
+/** The tables that a seed keeps, besides those of `extendSeed`. */
 const seedSelection = {
   /** A change payload that creates the schemas, with their kept columns, and the tables, without tag values. */
   catalog: bytes,
@@ -123,6 +123,10 @@ const seedSelection = {
   /** Replaces `uidShift`: f64 pairs of a table's uid in `catalog` and in the image. */
   uidPairs: since(Level.restoredIds, bytes),
 };
+
+/** A piece of `seedSelection`. A table's schema is in the same piece or in an earlier one. */
+const seedPiece = { catalog: bytes, uidPairs: bytes };
+export type SeedPiece = ObjectOf<typeof seedPiece>;
 
 const seedDigestRequest = {
   ...seedSelection,
@@ -226,6 +230,8 @@ export const imageCalls = service('image', {
    * afterwards.
    */
   replaySeed: imageCall({ bytes, flushes: bool }, nothing),
+  /** Adds to the schemas and tables that `digestSeed` reads and that `finishSeed` keeps. */
+  extendSeed: imageCall(seedPiece, nothing, Level.seedPieces),
   /**
    * Reads all rows of the given tables. It responds after about a second, and is repeated until the
    * result is complete.

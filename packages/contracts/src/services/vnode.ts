@@ -350,6 +350,8 @@ export const vnodeCalls = service('vnode', {
     request: struct({ vgId, withTables: bool }),
     response: catalog,
     isIdempotent: true,
+    // A table takes 12 bytes.
+    maxBytes: MAX_LARGE_BYTES * 4,
     deadlineMs: 60_000,
   }),
 });

@@ -28,7 +28,7 @@ import {
 } from '@tdnode/mnode';
 import { FIRST_INTERNAL_TYPE, recordBytes, recordsIn } from '@tdnode/wal';
 import { forEachLimited } from '../jobs.ts';
-import { endsDatabase, isAbout } from './catalog-log.ts';
+import { endsBatch, endsDatabase, isAbout } from './catalog-log.ts';
 
 /** Maximum bytes per vgroup and step. An archive that is behind takes more steps. */
 const STEP_BYTES = 256 * 1024 * 1024;
@@ -280,7 +280,7 @@ export class ArchiveStep {
           if (record.kind === 'beginVgroup' && record.db === name) this.#begun.add(record.vgId);
           if (record.kind === 'undrop' && record.db === name) this.#hasUndrop = true;
         }
-        if (records.some((record) => isAbout(record, name)))
+        if (records.some((record) => isAbout(record, name) || endsBatch(record)))
           own.push(copy.bytes.subarray(offset, offset + recordBytes(payload.length)));
       }
       this.#proofs.set(MNODE_VGID, catalogProofOf(this.#context));

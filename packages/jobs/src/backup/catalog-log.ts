@@ -11,3 +11,8 @@ export function endsDatabase(record: SdbRecord, db: string): boolean {
   if (record.kind === 'dropDb' || record.kind === 'renameDb') return record.name === db;
   return record.kind === 'softDrop' && record.db === db && record.name === '';
 }
+
+/** Whether a record is the last part of a batch. It names no database, but the earlier parts apply only with it. */
+export function endsBatch(record: SdbRecord): boolean {
+  return record.kind === 'batchPart' && record.isLast;
+}

@@ -6,6 +6,7 @@ import { databaseId } from '@tdnode/backup-store';
 import {
   Account,
   MS_PER_DAY,
+  inPieces,
   invalidOperation,
   timeArithmetic,
   isStateTableName,
@@ -24,9 +25,9 @@ import {
   type VgroupMarks,
 } from '@tdnode/contracts';
 import {
+  TABLES_PER_RECORD,
   emptyFeed,
   renumberedCopies,
-  encodeTableRows,
   expiryRecords,
   feedRecords,
   fillRecord,
@@ -37,7 +38,6 @@ import {
   restoredCopyRecords,
   restoredTransfer,
   commentRecords,
-  creatorRecords,
   schemaRecords,
   stateOf,
   storedIn,
@@ -45,7 +45,7 @@ import {
   movedViewRecord,
   streamRecords,
   ownKeepOf,
-  ttlRecords,
+  takenNameOf,
   vnodeConfig,
   rollupsOf,
   type Context,
@@ -56,17 +56,20 @@ import {
 } from '@tdnode/mnode';
 import { describePaused, describeStored, isTransferKind, parseView } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
+import { forEachInSlices } from '../table-slices.ts';
 import { restoredLoad, type NewVgroup, type NewVgroups } from '../vgroups/new-vgroups.ts';
-import { seedCatalog, seedSchemas } from '../vgroups/seed-catalog.ts';
+import { seedSchemas } from '../vgroups/seed-catalog.ts';
 import { sendImage, type RestorePart } from './restore-part.ts';
 import {
   requireFreeNames,
-  uidPositions,
+  nameInUse,
+  oldUids,
   type RestoredTable,
   type Selection,
 } from './restore-plan.ts';
 import { timeText, type RestorePoint } from './restore-point.ts';
 import { storableOptions } from './storable-options.ts';
+import { tableRecords, type TableCopy, type TableRecords } from './table-records.ts';
 import { forEachWithinMemory } from './within-memory.ts';
 import { renumberedStream } from './renumbered-stream.ts';
 
@@ -75,8 +78,6 @@ import { renumberedStream } from './renumbered-stream.ts';
  * is read, assembled, sent and applied. Seeds charge their memtables on their own dnodes.
  */
 const SEEDING = { maxAtOnce: 4, bytesEach: 16 * 1024 * 1024 } as const;
-
-const encoder = new TextEncoder();
 
 /** What to restore, and into which database. */
 export interface RestoreRequest {
@@ -106,7 +107,10 @@ export class DatabaseRestore implements RestorePart {
   readonly #versions = new Map<number, number>();
   /** New uids of child tables that were created too late for their vgroup's image. */
   readonly #missing = new Set<number>();
-  readonly #counts = { rows: 0, expired: 0 };
+  readonly #counts = { tables: 0, rows: 0, expired: 0 };
+  readonly #tableRecords: TableRecords[] = [];
+  /** Undefined while no table is staged. */
+  #stageId: number | undefined;
   /** The new uids, by old uid. */
   readonly #uids = new Map<number, number>();
   /** The feature level at the start. It applies to the whole restore, even if the cluster's rises. */
@@ -118,6 +122,7 @@ export class DatabaseRestore implements RestorePart {
     this.#job = job;
     this.#order = order;
     this.#check();
+    requireFreeNames(order.selection, order.target);
     this.#level = levelInForce(stateOf(context));
     this.#checkRollups();
     const backedUp = (order.target ?? order.point.db).options;
@@ -169,13 +174,10 @@ export class DatabaseRestore implements RestorePart {
 
   /** Says what was restored, after `build`. */
   summary(): string {
-    const { selection, name, point } = this.#order;
-    const tables = selection.tables.filter(
-      (table) => !isStateTableName(table.name) && !this.#missing.has(this.#uids.get(table.uid)!),
-    ).length;
+    const { name, point } = this.#order;
+    const { tables, rows, expired } = this.#counts;
     const source = `${tables} tables of ${name} as of ${timeText(point.time)}, from backup ${point.backup.id}`;
     if (this.#level < Level.restoreDigests) return source;
-    const { rows, expired } = this.#counts;
     const expiry = `, of which ${expired} are older than keep and expire; to keep them, restore with: keep <days>`;
     return `${source}, with ${rows} rows${expired > 0 ? expiry : ''}`;
   }
@@ -189,14 +191,13 @@ export class DatabaseRestore implements RestorePart {
       target?.schemaByUid.get(liveSupertable.uid) !== liveSupertable;
     if (stateOf(this.#context).dbs.get(name) !== target || isSupertableGone)
       throw invalidOperation('restore failed', `${name} or the supertable was dropped meanwhile`);
-    requireFreeNames(selection, target);
   }
 
   /** Seeds and opens the vnodes. */
   async build(building: NewVgroups): Promise<void> {
     const { point, selection, name } = this.#order;
     const byVgroup = new Map(point.db.vgroups.map(({ vgId }) => [vgId, [] as RestoredTable[]]));
-    for (const table of selection.tables) byVgroup.get(table.vgId)!.push(table);
+    await forEachInSlices(selection.tables, (table) => byVgroup.get(table.vgId)!.push(table));
     const used = [...byVgroup].filter(([, tables]) => tables.length > 0);
     for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
     const { replica, quorum } = this.#options;
@@ -211,11 +212,7 @@ export class DatabaseRestore implements RestorePart {
       this.remarks.push(
         `${name} has ${copies} of its ${replica} replicas until more dnodes are online`,
       );
-    const positions = uidPositions(selection, this.#level >= Level.restoredIds);
-    let uids = ([...positions.values()].at(-1) ?? -1) + 1;
-    for (const uid of point.db.transfers.keys()) positions.set(uid, uids++);
-    const { vgroups, firstUid } = await building.reserve(places, uids);
-    for (const [uid, position] of positions) this.#uids.set(uid, firstUid + position);
+    const vgroups = await this.#reserveIds(building, places);
     for (const schema of selection.schemas)
       this.#schemas.set(schema, { ...schema, uid: this.#uids.get(schema.uid)! });
     used.forEach(([vgId], i) => this.#vgroups.set(vgId, vgroups[i]!));
@@ -230,27 +227,79 @@ export class DatabaseRestore implements RestorePart {
     }
   }
 
+  /** Reserves the ids of the new vgroups, which it returns, and gives out the new uids. */
+  async #reserveIds(
+    building: NewVgroups,
+    places: readonly (readonly number[])[],
+  ): Promise<readonly NewVgroup[]> {
+    const { point, selection } = this.#order;
+    const old = oldUids(selection);
+    // Dnodes below this level need uids that keep their distances. That can double the next uid.
+    const isDense = this.#level >= Level.restoredIds;
+    const offsetAt = (at: number): number => (isDense ? at : old[at]! - old[0]!);
+    const span = old.length === 0 ? 0 : offsetAt(old.length - 1) + 1;
+    const transfers = [...point.db.transfers.keys()];
+    const { vgroups, firstUid } = await building.reserve(places, span + transfers.length);
+    await forEachInSlices(old.keys(), (at) => this.#uids.set(old[at]!, firstUid + offsetAt(at)));
+    transfers.forEach((uid, at) => this.#uids.set(uid, firstUid + span + at));
+    return vgroups;
+  }
+
+  /** Encodes the tables and, if the cluster has the level for that, logs them. `records` cannot pause. */
+  async stage(): Promise<void> {
+    const { sdb } = this.#context;
+    const { point, selection, name: db } = this.#order;
+    this.#job.message = `adding the tables of ${db}`;
+    for (const piece of inPieces(selection.tables, TABLES_PER_RECORD)) {
+      this.#job.signal.throwIfAborted();
+      const copies = piece
+        .map((old) => this.#copyOf(old))
+        .filter(({ uid }) => !this.#missing.has(uid));
+      this.#counts.tables += copies.filter(({ name }) => !isStateTableName(name)).length;
+      const records = tableRecords(point.db, db, copies);
+      if (this.#level < Level.stagedTables) {
+        this.#tableRecords.push(records);
+        continue;
+      }
+      this.#tableRecords.push({ ...records, tables: [] });
+      for (const { rows } of records.tables) {
+        // No other stage begins at this version.
+        this.#stageId ??= sdb.version + 1;
+        await sdb.propose([{ kind: 'stageTables', db, stage: this.#stageId, rows }]);
+      }
+    }
+  }
+
+  /** Throws if the name of a table has been taken since the restore began. */
+  #publishRecords(): SdbRecord[] {
+    const { name: db, target, selection } = this.#order;
+    if (this.#stageId === undefined) {
+      requireFreeNames(selection, target);
+      return this.#tableRecords.flatMap(({ tables }) => tables);
+    }
+    // Another leader may have discarded the stage.
+    this.#job.signal.throwIfAborted();
+    const stage = stateOf(this.#context).stages.get(this.#stageId)!;
+    requireFreeNames({ ...selection, tables: [] }, target);
+    const taken = target && takenNameOf(stage, target);
+    if (taken !== undefined) throw nameInUse(taken);
+    return [{ kind: 'publishTables', db, stage: this.#stageId }];
+  }
+
   async #seed(oldId: number, tables: readonly RestoredTable[]): Promise<void> {
     const { point, name, target } = this.#order;
     const vgroup = this.#vgroups.get(oldId)!;
     const options = this.#options;
     await sendImage(this.#job, { point, oldId }, vgroup, options);
-    const renumbered = tables.map((table) => this.#renumbered(table));
-    const pairs = Float64Array.from(tables.flatMap(({ uid }, i) => [renumbered[i]!.uid, uid]));
-    const kept = {
-      catalog: seedCatalog(this.#context, {
-        db: target,
-        supertables: this.#supertables(),
-        tables: renumbered,
-      }),
-      uidShift: pairs[0]! - pairs[1]!,
-      ...(this.#level >= Level.restoredIds && { uidPairs: new Uint8Array(pairs.buffer) }),
-    };
+    const renumbered: TableCopy[] = [];
+    await forEachInSlices(tables, (table) => renumbered.push(this.#copyOf(table)));
+    const content = { db: target, supertables: this.#supertables(), tables: renumbered };
+    await vgroup.select(seedSchemas(this.#context, content), renumbered);
     const counts = this.#counts;
     if (this.#level >= Level.restoreDigests) {
       this.#job.message = `checking ${name}`;
       const { digest, expiredRows } = await vgroup.digest(
-        { ...kept, keptFrom: this.#keptFrom(renumbered) },
+        this.#keptFrom(renumbered),
         (rows) => (this.#job.message = `checking ${name}: ${counts.rows + rows} rows read`),
       );
       this.#job.message = `reading ${name}`;
@@ -266,7 +315,6 @@ export class DatabaseRestore implements RestorePart {
     };
     const { missing, version } = await vgroup.finish({
       config: vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas, this.#supertableKeeps()),
-      ...kept,
       isReleased: false,
     });
     this.#versions.set(vgroup.vgId, version);
@@ -325,26 +373,22 @@ export class DatabaseRestore implements RestorePart {
   }
 
   /** A copy under another name counts for root, or else it would use up the `max_tables` of its creators. */
-  #creatorRecords(): SdbRecord[] {
-    const { point, selection, name } = this.#order;
-    if (this.#level < Level.userUsage || name !== point.db.name) return [];
-    const { tables } = point.db;
-    return creatorRecords(name, (add) => {
-      for (const old of selection.tables) {
-        const uid = this.#uids.get(old.uid)!;
-        const named = tables.findText(old.name);
-        const keepsName = named >= 0 && tables.uid(named) === old.uid;
-        if (keepsName && !this.#missing.has(uid)) add(uid, point.db.creators.get(old.uid));
-      }
-    });
+  #creatorOf(old: RestoredTable): string | undefined {
+    const { point, name } = this.#order;
+    if (this.#level < Level.userUsage || name !== point.db.name) return undefined;
+    const { tables, creators } = point.db;
+    const creator = creators.get(old.uid);
+    if (creator === undefined) return undefined;
+    const named = tables.findText(old.name);
+    return named >= 0 && tables.uid(named) === old.uid ? creator : undefined;
   }
 
   #commentRecords(): SdbRecord[] {
     const { point, selection, name } = this.#order;
-    const uids = new Set([...selection.schemas, ...selection.tables].map(({ uid }) => uid));
+    const uids = selection.schemas.filter(({ isStable }) => isStable).map(({ uid }) => uid);
     const records = commentRecords(name, point.db, uids)
       .map((record) => ({ ...record, uid: this.#uids.get(record.uid)! }))
-      .filter(({ uid }) => !this.#missing.has(uid));
+      .concat(this.#tableRecords.flatMap(({ comments }) => comments));
     if (this.#level >= Level.tableComments || records.length === 0) return records;
     this.remarks.push(
       `table comments are left out, because they need feature level ${Level.tableComments}`,
@@ -361,11 +405,8 @@ export class DatabaseRestore implements RestorePart {
 
   /** The options count from now, or else the tables of an old backup would be dropped at once. */
   #expiryRecords(setAt: number): SdbRecord[] {
-    const { point, selection, name, target } = this.#order;
-    const uids = selection.tables.map(({ uid }) => uid);
-    const ttls = ttlRecords(name, point.db, uids)
-      .map((record) => ({ ...record, uid: this.#uids.get(record.uid)! }))
-      .filter(({ uid }) => !this.#missing.has(uid));
+    const { point, name, target } = this.#order;
+    const ttls = this.#tableRecords.flatMap((piece) => piece.ttls);
     const records = [...ttls, ...expiryRecords(name, target ?? point.db)];
     if (this.#level >= Level.tableExpiry || records.length === 0)
       return records.map((record) => ({ ...record, setAt }));
@@ -375,13 +416,16 @@ export class DatabaseRestore implements RestorePart {
     return [];
   }
 
-  #renumbered(table: RestoredTable): RestoredTable {
+  /** A table under its new uid, schema and vgroup. */
+  #copyOf(table: RestoredTable): TableCopy {
     const schema = this.#schemas.get(table.schema) ?? table.schema;
     const { vgId } = this.#vgroups.get(table.vgId)!;
     const name = isStateTableName(table.name)
       ? stateTableName(schema.uid, this.#uids.get(sourceUidOf(table.name))!)
       : table.name;
-    return { ...table, uid: this.#uids.get(table.uid)!, name, vgId, schema };
+    const { uid: oldUid, created } = table;
+    const creator = this.#creatorOf(table);
+    return { oldUid, uid: this.#uids.get(oldUid)!, name, vgId, schema, created, creator };
   }
 
   /** All supertables that the database will have. */
@@ -461,12 +505,14 @@ export class DatabaseRestore implements RestorePart {
   }
 
   #copyRecords(target: DbState): SdbRecord[] {
+    // No pipe writes to the database, so the pass over all tables can be spared.
+    if (target.feed.inflows.size === 0) return [];
     const { point, selection } = this.#order;
     const supertables = [...this.#schemas]
       .filter(([, { isStable }]) => isStable)
       .map(([old, { uid, name }]) => ({ oldUid: old.uid, uid, schemaUid: uid, name }));
     const tables = selection.tables.map((old) => {
-      const { uid, name, schema } = this.#renumbered(old);
+      const { uid, name, schema } = this.#copyOf(old);
       return { oldUid: old.uid, uid, schemaUid: schema.uid, name };
     });
     return restoredCopyRecords(target, point.db, [...supertables, ...tables]);
@@ -509,14 +555,7 @@ export class DatabaseRestore implements RestorePart {
    */
   records(): SdbRecord[] {
     this.#check();
-    const { point, selection, name: db, target, isWhole } = this.#order;
-    const rows = encodeTableRows((add) => {
-      for (const old of selection.tables) {
-        const { uid, vgId, name, created, schema } = this.#renumbered(old);
-        if (!this.#missing.has(uid))
-          add({ name: encoder.encode(name), uid, vgId, schemaUid: schema.uid, created });
-      }
-    });
+    const { point, name: db, target, isWhole } = this.#order;
     const marksOf = (vgId: number): Partial<VgroupMarks> => ({
       needsCompaction: !isWhole || point.hasSplitRemains,
       parentVersion: this.#versions.get(vgId)! - 1,
@@ -539,9 +578,9 @@ export class DatabaseRestore implements RestorePart {
       ...[...this.#vgroups.values()].flatMap((vgroup) =>
         vgroup.records(db, marksOf(vgroup.vgId), supertables),
       ),
-      { kind: 'putTables', db, rows },
+      ...this.#publishRecords(),
+      ...this.#tableRecords.flatMap(({ creators }) => creators),
       ...this.#commentRecords(),
-      ...this.#creatorRecords(),
       ...this.#expiryRecords(created),
       ...this.#spreadRecords(),
       ...(target === undefined ? feedRecords(db, this.#feed) : this.#copyRecords(target)),

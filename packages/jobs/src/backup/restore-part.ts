@@ -16,6 +16,8 @@ export interface RestorePart {
   readonly remarks: readonly string[];
   /** Seeds and opens the vnodes. */
   build(building: NewVgroups): Promise<void>;
+  /** Logs ahead what would make `records` slow to apply. No checkpoint may come between the two. */
+  stage?(): Promise<void>;
   /** Must be proposed in the same event loop iteration. Throws if the catalog no longer fits. */
   records(): SdbRecord[];
   /** Says what was restored. */

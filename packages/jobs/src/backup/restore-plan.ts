@@ -1,5 +1,5 @@
 /**
- * Pure planning of what a restore adds to the catalog: which tables of a restore point, under which
+ * Plans what a restore adds to the catalog: which tables of a restore point, under which
  * names and uids.
  */
 import {
@@ -20,6 +20,7 @@ import {
   type DbState,
   type SchemaState,
 } from '@tdnode/mnode';
+import { forEachInSlices } from '../table-slices.ts';
 
 /** A table to restore, with its original uid and vgroup. */
 export interface RestoredTable {
@@ -43,38 +44,48 @@ export interface Selection {
   readonly tables: readonly RestoredTable[];
 }
 
-/** The tables for which `choose` returns a schema. */
-export function tablesOf(
+/** Yields the tables that a database has now and that `isWanted` accepts, in order of creation. */
+export function* tablesOf(
   source: DbState,
-  choose: (schema: SchemaState) => SchemaState | undefined,
-): RestoredTable[] {
-  const tables: RestoredTable[] = [];
-  const { tables: index } = source;
-  index.forEach((name, at) => {
-    const schema = choose(schemaOfTable(source, at));
-    if (schema === undefined) return;
-    const [uid, vgId, created] = [index.uid(at), index.vgId(at), index.created(at)];
-    tables.push({ uid, vgId, name: exactText(name), created, schema });
-  });
-  return tables;
+  isWanted: (table: { readonly vgId: number; readonly schema: number }) => boolean,
+): Generator<RestoredTable> {
+  const list = source.tables.list();
+  const schemas = [...source.schemas];
+  for (let position = 0; position < list.length; position++) {
+    if (list.nameLength(position) < 0) continue;
+    const row = list.row(position);
+    if (!isWanted(row)) continue;
+    const { uid, vgId, created } = row;
+    const name = exactText(list.name(position)!);
+    yield { uid, vgId, name, created, schema: schemas[row.schema]! };
+  }
+  list.free();
 }
 
 /** Selects all schemas and tables of a database. */
-export function selectAll(source: DbState): Selection {
-  const tables = tablesOf(source, (schema) => schema);
-  const uids = new Set(tables.map(({ uid }) => uid));
-  return {
-    schemas: [...source.schemaByUid.values()],
+export async function selectAll(source: DbState): Promise<Selection> {
+  const all: RestoredTable[] = [];
+  const uids = new Set<number>();
+  await forEachInSlices(
+    tablesOf(source, () => true),
+    (table) => {
+      all.push(table);
+      uids.add(table.uid);
+    },
+  );
+  const tables: RestoredTable[] = [];
+  await forEachInSlices(all, (table) => {
     // Dropped tables are not restored, and so neither are their states.
-    tables: tables.filter(({ name }) => !isStateTableName(name) || uids.has(sourceUidOf(name))),
-  };
+    if (!isStateTableName(table.name) || uids.has(sourceUidOf(table.name))) tables.push(table);
+  });
+  return { schemas: [...source.schemaByUid.values()], tables };
 }
 
 /**
  * Selects one table or supertable, to be restored as `newName` in `target`, or in a new database if
  * that is undefined. Throws if it does not fit there.
  */
-export function selectOne(
+export async function selectOne(
   source: DbState,
   {
     name,
@@ -82,7 +93,7 @@ export function selectOne(
     isSupertable,
   }: { readonly name: string; readonly newName: string; readonly isSupertable: boolean },
   target: DbState | undefined,
-): Selection {
+): Promise<Selection> {
   checkTableName(newName);
   for (const option of ['precision', 'days', 'update'] as const)
     if (target !== undefined && target.options[option] !== source.options[option])
@@ -93,12 +104,13 @@ export function selectOne(
   const supertable = source.supertables.get(name);
   if (supertable !== undefined) {
     const schema = { ...supertable, name: newName };
-    const children = tablesOf(source, (one) => (one === supertable ? schema : undefined));
-    const tables = children.map((child) => ({
-      ...child,
-      name: childName(child.name, name, newName),
-    }));
-    for (const child of tables) checkTableName(child.name);
+    const children = tablesOf(source, (table) => table.schema === supertable.ordinal);
+    const tables: RestoredTable[] = [];
+    await forEachInSlices(children, ({ uid, vgId, name: oldName, created }) => {
+      const ownName = childName(oldName, name, newName);
+      checkTableName(ownName);
+      tables.push({ uid, vgId, name: ownName, created, schema });
+    });
     return { schemas: [schema], oldSchemaUid: supertable.uid, tables };
   }
   const at = isSupertable ? -1 : source.tables.findText(name);
@@ -172,29 +184,27 @@ export function requireFreeNames(
   { schemas, tables }: Selection,
   target: DbState | undefined,
 ): void {
-  const supertables = schemas
-    .filter(({ isStable: isSupertable }) => isSupertable)
-    .map(({ name }) => name);
-  const names = [...supertables, ...tables.map(({ name }) => name)];
-  const used = names.find(
-    (name, i) =>
-      (target !== undefined && nameTaken(target, name)) ||
-      (i >= supertables.length && supertables.includes(name)),
-  );
-  if (used !== undefined)
-    throw new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, {
-      detail: `${used} exists, and a restore overwrites nothing; choose another name or database with: as <database>.<name>`,
-    });
+  const supertables = new Set(schemas.filter(({ isStable }) => isStable).map(({ name }) => name));
+  const isInTarget = (name: string): boolean => target !== undefined && nameTaken(target, name);
+  const used =
+    [...supertables].find(isInTarget) ??
+    tables.find(({ name }) => supertables.has(name) || isInTarget(name))?.name;
+  if (used !== undefined) throw nameInUse(used);
 }
 
-/**
- * Returns the position of each old uid in the range of new ones. Without `isDense` the uids keep their
- * distances, as dnodes below feature level 36 need. That can double the next uid with each restore.
- */
-export function uidPositions(
-  { schemas, tables }: Selection,
-  isDense: boolean,
-): Map<number, number> {
-  const uids = Float64Array.from(new Set([...schemas, ...tables].map(({ uid }) => uid))).sort();
-  return new Map(Array.from(uids, (uid, i) => [uid, isDense ? i : uid - uids[0]!]));
+/** The error for a table or supertable that cannot be restored under its name. */
+export function nameInUse(name: string): TaosError {
+  return new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, {
+    detail: `${name} exists, and a restore overwrites nothing; choose another name or database with: as <database>.<name>`,
+  });
+}
+
+/** The uids that the selected schemas and tables have in the backup, in ascending order. */
+export function oldUids({ schemas, tables }: Selection): Float64Array {
+  // A normal table shares its uid with its schema.
+  const supertables = schemas.filter(({ isStable }) => isStable);
+  const uids = new Float64Array(supertables.length + tables.length);
+  supertables.forEach(({ uid }, at) => (uids[at] = uid));
+  tables.forEach(({ uid }, at) => (uids[supertables.length + at] = uid));
+  return uids.sort();
 }

@@ -10,7 +10,15 @@ import {
 } from '@tdnode/backup-store';
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { VgroupMarks } from '@tdnode/contracts';
-import { MNODE_VGID, applyRecord, decodeBatch, scratchState, type DbState } from '@tdnode/mnode';
+import {
+  BatchReader,
+  MNODE_VGID,
+  applyRecord,
+  decodeBatch,
+  scratchStateInSlices,
+  type DbState,
+  type SdbState,
+} from '@tdnode/mnode';
 import { recordsIn } from '@tdnode/wal';
 import { isAbout } from './catalog-log.ts';
 
@@ -108,7 +116,7 @@ export class RestorePoint {
       chunks.push(...index.chunks);
       if (index.through > time) break;
     }
-    const state = scratchState(decodeBatch(await repository.readAll(backup.catalog)));
+    const state = await scratchStateInSlices(decodeBatch(await repository.readAll(backup.catalog)));
     const point = new RestorePoint(
       repository,
       backup,
@@ -148,7 +156,8 @@ export class RestorePoint {
     this.#known = new Set(db.vgroups.map(({ vgId }) => vgId));
   }
 
-  async #replayCatalog(state: ReturnType<typeof scratchState>): Promise<void> {
+  async #replayCatalog(state: SdbState): Promise<void> {
+    const batches = new BatchReader();
     let applied = this.backup.catalogVersion;
     for (const chunk of this.#chunks) {
       if (chunk.vgId !== MNODE_VGID || chunk.to <= applied) continue;
@@ -158,7 +167,7 @@ export class RestorePoint {
       )) {
         if (version <= applied) continue;
         applied = version;
-        for (const record of decodeBatch(payload).filter((one) => isAbout(one, this.db.name))) {
+        for (const record of batches.read(payload).filter((one) => isAbout(one, this.db.name))) {
           if (record.kind === 'addVgroup') this.#known.add(record.vgId);
           if (record.kind === 'setMarks') this.#marks.set(record.vgId, record.marks);
           if (time <= this.time && record.kind !== 'trimChanges') applyRecord(state, record);

@@ -1,25 +1,24 @@
 import {
   ErrorCode,
   TaosError,
+  inPieces,
   invalidOperation,
   isStateTableName,
   sourceUidOf,
 } from '@tdnode/common';
 import type { SdbRecord } from '@tdnode/contracts';
 import {
-  commentRecords,
-  creatorRecords,
-  encodeTableRows,
+  TABLES_PER_RECORD,
   findVgroup,
   isSpread,
   inflowResetRecords,
+  moveTablesRecords,
   nameTaken,
   requireNoCopy,
   restoredTableRecords,
   schemaRecords,
   stateOf,
   storedIn,
-  ttlRecords,
   unavailabilityOf,
   vnodeConfig,
   type Context,
@@ -28,15 +27,14 @@ import {
 import { describeStored } from '@tdnode/sql';
 import type { Job } from '../jobs.ts';
 import { restoredLoad, type NewVgroup, type NewVgroups } from '../vgroups/new-vgroups.ts';
-import { seedCatalog, seedSchemas } from '../vgroups/seed-catalog.ts';
+import { seedSchemas } from '../vgroups/seed-catalog.ts';
 import { sendImage, type RestorePart } from './restore-part.ts';
 import { tablesOf, type RestoredTable } from './restore-plan.ts';
 import { outOfReach, timeText, type RestorePoint } from './restore-point.ts';
+import { tableRecords } from './table-records.ts';
 
 /** The most names that a message lists. */
 const LISTED = 5;
-
-const encoder = new TextEncoder();
 
 /** A vgroup and those that it was split from, which had its tables before it. */
 export function lineageOf(context: Context, vgId: number): number[] {
@@ -134,7 +132,7 @@ export class VgroupRestore implements RestorePart {
   }
 
   #tablesIn(db: DbState): RestoredTable[] {
-    return tablesOf(db, (schema) => schema).filter(({ vgId }) => vgId === this.#lostId);
+    return [...tablesOf(db, ({ vgId }) => vgId === this.#lostId)];
   }
 
   async build(building: NewVgroups): Promise<void> {
@@ -158,13 +156,13 @@ export class VgroupRestore implements RestorePart {
       this.remarks.push(`it has ${copies} of its ${replica} replicas until more dnodes are online`);
     await sendImage(this.#job, { point, oldId }, vgroup, db.options);
     const content = { db, supertables: db.supertables.values(), tables: this.#requireSamePlan() };
-    const kept = { catalog: seedCatalog(context, content), uidShift: 0 };
+    await vgroup.select(seedSchemas(context, content), content.tables);
     const { digest } = await vgroup.digest(
-      { ...kept, keptFrom: [] },
+      [],
       (rows) => (this.#job.message = `checking vgroup ${vgroup.vgId}: ${rows} rows read`),
     );
     const config = vnodeConfig(context, db, vgroup.vgId, vgroup.replicas);
-    const { version, missing } = await vgroup.finish({ ...kept, config, isReleased: false });
+    const { version, missing } = await vgroup.finish({ config, isReleased: false });
     const missingUids = new Set(new Float64Array(missing.slice().buffer));
     this.#built = { vgroup, version, rows: digest.rows, missing: missingUids };
   }
@@ -199,7 +197,7 @@ export class VgroupRestore implements RestorePart {
     const { name: db } = this.#db;
     const uids = tables.map(({ uid }) => uid);
     return [
-      { kind: 'moveTables', db, from: this.#lostId, to: this.#built!.vgroup.vgId, uids },
+      ...moveTablesRecords({ db, from: this.#lostId, to: this.#built!.vgroup.vgId, uids }),
       // This drops the missing tables. No online dnode has a vnode to remove.
       { kind: 'dropVgroup', db, vgId: this.#lostId },
     ];
@@ -208,19 +206,18 @@ export class VgroupRestore implements RestorePart {
   #creationRecords(tables: readonly RestoredTable[]): SdbRecord[] {
     const { name: db } = this.#db;
     const { vgId } = this.#built!.vgroup;
-    const uids = tables.map(({ uid }) => uid);
-    const rows = encodeTableRows((add) => {
-      for (const { name, uid, schema, created } of tables)
-        add({ name: encoder.encode(name), uid, vgId, schemaUid: schema.uid, created });
-    });
-    const { creators } = this.point.db;
+    const saved = this.point.db;
     const setAt = this.#context.clock.now();
+    const pieces = inPieces(tables, TABLES_PER_RECORD).map((piece) => {
+      const copies = piece.map(({ uid, name, schema, created }) => {
+        return { oldUid: uid, uid, name, vgId, schema, created, creator: saved.creators.get(uid) };
+      });
+      return tableRecords(saved, db, copies);
+    });
     return [
       ...tables.flatMap(({ schema }) => (schema.isStable ? [] : schemaRecords(db, schema))),
-      { kind: 'putTables', db, rows },
-      ...commentRecords(db, this.point.db, uids),
-      ...creatorRecords(db, (add) => uids.forEach((uid) => add(uid, creators.get(uid)))),
-      ...ttlRecords(db, this.point.db, uids).map((record) => ({ ...record, setAt })),
+      ...pieces.flatMap((piece) => [...piece.tables, ...piece.creators, ...piece.comments]),
+      ...pieces.flatMap(({ ttls }) => ttls.map((record) => ({ ...record, setAt }))),
     ];
   }
 

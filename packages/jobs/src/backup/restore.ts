@@ -22,7 +22,6 @@ import {
   MONITOR_DATABASE,
   checkKeep,
   decodeBatch,
-  encodeBatch,
   findVgroup,
   levelInForce,
   nameTaken,
@@ -55,8 +54,6 @@ import { restoredSettings } from './restore-settings.ts';
 import { VgroupRestore, lineageOf } from './restore-vgroup.ts';
 import { unencryptedWarning } from './unencrypted.ts';
 
-/** The batch must fit into one replication frame. */
-const BATCH_BYTES_MAX = 40 * 1024 * 1024;
 /** How many earlier catalogs are read to say where a table is. */
 const SEARCHED_BACKUPS = 4;
 
@@ -159,7 +156,7 @@ export function restoreJob(
       );
     if (!nameTaken(point.db, table.name))
       await refuseWithEarlierBackup(restoring, point, table.name);
-    const selection = selectOne(point.db, table, target);
+    const selection = await selectOne(point.db, table, target);
     return singleWork(restoring, { point, name, target, isWhole: false, selection });
   });
 }
@@ -265,7 +262,7 @@ async function findDatabase(
   name: string,
 ): Promise<RestoreRequest> {
   const point = await readPoint(restoring, db);
-  return { point, name, target: undefined, isWhole: true, selection: selectAll(point.db) };
+  return { point, name, target: undefined, isWhole: true, selection: await selectAll(point.db) };
 }
 
 async function findCluster(restoring: Restoring): Promise<RestoreWork> {
@@ -405,45 +402,51 @@ async function databasesOf(
   return { databases: names, nameThen: (db) => laterName(timeline, db, backup.takenAt, time) };
 }
 
-async function restore(
-  { context, job, repository, remarks, manifests, beganAt, withGrants }: Restoring,
-  work: RestoreWork,
-): Promise<string> {
-  const { parts, single } = work;
+async function restore(restoring: Restoring, work: RestoreWork): Promise<string> {
+  const { context, job, repository, beganAt } = restoring;
+  const { parts } = work;
   const newer: string[] = [];
   for (const part of parts) newer.push(...(await newerData(context, repository, part, beganAt)));
   const building = new NewVgroups(context, job);
   try {
-    for (const one of parts) await one.build(building);
-    const users = newUsers(context, work.users ?? []);
-    const grants = single ? restoredGrants(stateOf(context), single, withGrants, remarks) : [];
-    const records = [...parts.flatMap((one) => one.records()), ...users, ...grants];
-    const settings = restoredSettings(
-      work.settings ?? [],
-      context.cluster.settings.current(),
-      remarks,
-    );
-    if (settings.length > 0) records.push(context.cluster.settings.recordOf(settings));
-    if (encodeBatch(records).length > BATCH_BYTES_MAX)
-      throw invalidOperation(
-        'restore failed',
-        'too many tables for one statement; restore the databases or supertables one by one',
-      );
-    const message = resultOf(parts, [
-      ...unencryptedWarning(repository, [...manifests, ...parts.map(({ point }) => point.backup)]),
-      ...newer,
-      ...remarks,
-      ...parts.flatMap((one) => one.remarks),
-    ]);
-    if (records.length > 0)
-      await building.commit([...records, ...doneRecords(context, job, message)]);
-    if (settings.length > 0) await context.cluster.settings.publish();
-    work.onRestored?.();
-    job.doneBytes = job.totalBytes;
-    return message;
+    for (const part of parts) await part.build(building);
+    return await context.sdb.withoutCheckpoints(async () => {
+      for (const part of parts) await part.stage?.();
+      return publish(restoring, work, { building, newer });
+    });
   } finally {
     await building.close();
   }
+}
+
+/** Makes all that was built visible, and returns the job's result. */
+async function publish(
+  { context, job, repository, remarks, manifests, withGrants }: Restoring,
+  work: RestoreWork,
+  { building, newer }: { readonly building: NewVgroups; readonly newer: readonly string[] },
+): Promise<string> {
+  const { parts, single } = work;
+  const users = newUsers(context, work.users ?? []);
+  const grants = single ? restoredGrants(stateOf(context), single, withGrants, remarks) : [];
+  const records = [...parts.flatMap((one) => one.records()), ...users, ...grants];
+  const settings = restoredSettings(
+    work.settings ?? [],
+    context.cluster.settings.current(),
+    remarks,
+  );
+  if (settings.length > 0) records.push(context.cluster.settings.recordOf(settings));
+  const message = resultOf(parts, [
+    ...unencryptedWarning(repository, [...manifests, ...parts.map(({ point }) => point.backup)]),
+    ...newer,
+    ...remarks,
+    ...parts.flatMap((one) => one.remarks),
+  ]);
+  if (records.length > 0)
+    await building.commit([...records, ...doneRecords(context, job, message)]);
+  if (settings.length > 0) await context.cluster.settings.publish();
+  work.onRestored?.();
+  job.doneBytes = job.totalBytes;
+  return message;
 }
 
 /** A long result is cut, so its remarks then come before the summaries. */

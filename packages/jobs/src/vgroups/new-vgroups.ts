@@ -6,7 +6,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode, TaosError, errorMessageOf, type VgId } from '@tdnode/common';
 import {
+  Level,
   encodeChanges,
+  encodeInPayloads,
+  joinChanges,
   type Change,
   type FilePiece,
   type FinishedSeed,
@@ -23,13 +26,16 @@ import {
   NO_MARKS,
   commit,
   dnodesWithDiskSpace,
+  levelInForce,
   planNewVgroups,
+  setChangesRecords,
   splitRoomText,
   stateOf,
   type Context,
   type VgroupsRequest,
 } from '@tdnode/mnode';
 import { forEachReadingAhead, type Job } from '../jobs.ts';
+import { seedPieces, type SeedTable } from './seed-catalog.ts';
 
 /** New vgroups that begin as copies. */
 export type CopiesRequest = VgroupsRequest & Required<Pick<VgroupsRequest, 'purpose'>>;
@@ -69,12 +75,16 @@ export async function* piecesOfFiles<File extends ImageFile>(
   }
 }
 
+type UnsentSelection = Omit<SeedSelection, 'keptFrom'>;
+
 /** One new vgroup. Each call goes to all its replicas. */
 export class NewVgroup {
   readonly vgId: VgId;
   readonly replicas: readonly number[];
   readonly #context: Context;
   readonly #job: Job;
+  /** What `select` could not send ahead, and so goes with `digest` and `finish`. */
+  #unsent: UnsentSelection = { catalog: encodeChanges([]), uidShift: 0 };
 
   constructor(context: Context, job: Job, vgId: number, replicas: readonly number[]) {
     this.#context = context;
@@ -103,12 +113,34 @@ export class NewVgroup {
     await this.#all((images, vgId) => images.replaySeed({ vgId, bytes, flushes }));
   }
 
+  /** Tells the seeds which schemas and tables they keep. Call it once, before `digest` and `finish`. */
+  async select(schemas: readonly Change[], tables: readonly SeedTable[]): Promise<void> {
+    const level = levelInForce(stateOf(this.#context));
+    if (level >= Level.seedPieces) {
+      for (const piece of seedPieces(schemas, tables))
+        await this.#all((images, vgId) => images.extendSeed({ vgId, ...piece }));
+      return;
+    }
+    // Older dnodes take the whole list in one message, and the oldest only a common shift of uids.
+    const pieces = [...seedPieces(schemas, tables)];
+    const uidPairs = Buffer.concat(pieces.map((piece) => piece.uidPairs));
+    const { uid = 0, oldUid = uid } = tables[0] ?? {};
+    this.#unsent = {
+      catalog: joinChanges(pieces.map(({ catalog }) => catalog)),
+      uidShift: uid - oldUid,
+      ...(level >= Level.restoredIds && uidPairs.length > 0 && { uidPairs }),
+    };
+  }
+
   /** Reads all rows that the replicas will keep, and throws unless their digests are equal. */
-  async digest(selection: SeedSelection, onProgress: (rows: number) => void): Promise<SeedDigest> {
+  async digest(
+    keptFrom: SeedSelection['keptFrom'],
+    onProgress: (rows: number) => void,
+  ): Promise<SeedDigest> {
     const digests = await this.#all(async (images, vgId) => {
       for (;;) {
         this.#job.signal.throwIfAborted();
-        const result = await images.digestSeed({ vgId, ...selection });
+        const result = await images.digestSeed({ vgId, ...this.#unsent, keptFrom });
         if (result.isComplete) return result;
         onProgress(result.digest.rows);
       }
@@ -121,7 +153,8 @@ export class NewVgroup {
   }
 
   /** Opens the vnodes. */
-  async finish(end: SeedEnd): Promise<FinishedSeed> {
+  async finish(options: Pick<SeedEnd, 'config' | 'isReleased'>): Promise<FinishedSeed> {
+    const end = { ...this.#unsent, ...options };
     return (await this.#all((images, vgId) => images.finishSeed({ vgId, ...end })))[0]!;
   }
 
@@ -134,7 +167,7 @@ export class NewVgroup {
     return [
       { kind: 'addVgroup', db, vgId, replicas },
       { kind: 'beginVgroup', db, vgId },
-      { kind: 'setChanges', db, vgId, trimmed: 0, payloads: [encodeChanges(changes)] },
+      ...setChangesRecords({ db, vgId, trimmed: 0, payloads: encodeInPayloads(changes) }),
       { kind: 'setMarks', db, vgId, marks: { ...NO_MARKS, ...marks } },
     ];
   }

@@ -1,5 +1,12 @@
 /** The schemas and tables with which a new vgroup begins. */
-import { Level, encodeChanges, type Change } from '@tdnode/contracts';
+import { inPieces } from '@tdnode/common';
+import {
+  Level,
+  encodeChanges,
+  encodeInPayloads,
+  type Change,
+  type SeedPiece,
+} from '@tdnode/contracts';
 import {
   keptColumnChanges,
   levelInForce,
@@ -9,10 +16,13 @@ import {
   type DbState,
   type SchemaDefinition,
 } from '@tdnode/mnode';
+import { SLICE_TABLES } from '../table-slices.ts';
 
 /** A table that a seed keeps. */
 export interface SeedTable {
   readonly uid: number;
+  /** Its uid in the image, if a restore gives it another. */
+  readonly oldUid?: number;
   readonly name: string;
   readonly schema: SchemaDefinition;
 }
@@ -42,15 +52,30 @@ export function seedSchemas(context: Context, { db, supertables, tables }: SeedC
   return [...definitions, ...resets, ...keptColumnChanges(db)];
 }
 
-/** Returns `SeedEnd.catalog`. */
-export function seedCatalog(context: Context, content: SeedContent): Uint8Array {
-  const changes = seedSchemas(context, content);
+/** Yields the schemas, and then the tables, in pieces that each fit into a message. */
+export function* seedPieces(
+  schemas: readonly Change[],
+  tables: readonly SeedTable[],
+): Generator<SeedPiece> {
+  for (const catalog of encodeInPayloads(schemas)) yield { catalog, uidPairs: new Uint8Array(0) };
+  for (const piece of inPieces(tables, SLICE_TABLES)) yield tablePiece(piece);
+}
+
+function tablePiece(kept: readonly SeedTable[]): SeedPiece {
   const bySchema = new Map<number, { uid: number; name: string; tags: [] }[]>();
-  for (const { uid, name, schema } of content.tables) {
+  const pairs: number[] = [];
+  for (const { uid, oldUid, name, schema } of kept) {
     if (!bySchema.has(schema.uid)) bySchema.set(schema.uid, []);
     bySchema.get(schema.uid)!.push({ uid, name, tags: [] });
+    if (oldUid !== undefined) pairs.push(uid, oldUid);
   }
-  for (const [schemaUid, tables] of bySchema)
-    changes.push({ kind: 'createTables', schemaUid, tables });
-  return encodeChanges(changes);
+  const changes = Array.from(bySchema, ([schemaUid, tables]): Change => ({
+    kind: 'createTables',
+    schemaUid,
+    tables,
+  }));
+  return {
+    catalog: encodeChanges(changes),
+    uidPairs: new Uint8Array(Float64Array.from(pairs).buffer),
+  };
 }

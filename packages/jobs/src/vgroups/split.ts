@@ -28,6 +28,7 @@ import {
   leastReplicas,
   levelInForce,
   marksRecord,
+  moveTablesRecords,
   rewritesOf,
   rollupAgainstSplit,
   schemaOfTable,
@@ -41,7 +42,7 @@ import { forEachReadingAhead, type Job } from '../jobs.ts';
 import { chooseTables, type ChosenTables } from './choose-tables.ts';
 import { NewVgroups, piecesOfFiles, type CopiesRequest, type NewVgroup } from './new-vgroups.ts';
 import type { PinnedSnapshot } from './pinned-snapshot.ts';
-import { seedCatalog, seedSchemas, type SeedContent, type SeedTable } from './seed-catalog.ts';
+import { seedSchemas, type SeedContent, type SeedTable } from './seed-catalog.ts';
 import { withSnapshots, type TakeSnapshot } from './with-snapshots.ts';
 
 /** Writes stop when one round of the WAL has at most this many bytes, or is no smaller than the one before. */
@@ -236,25 +237,19 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
   // Any other supertable could be dropped before the new vgroup is there to learn of it.
   const schemas = new Set(content.tables.map(({ schema }) => schema));
   const supertables = [...schemas].filter(({ isStable }) => isStable);
+  await target.select(seedSchemas(context, { ...content, supertables }), content.tables);
   const { version } = await target.finish({
     config: vnodeConfig(context, requireVgroup(context, order.vgId).db, vgId, replicas),
-    catalog: seedCatalog(context, { ...content, supertables }),
-    uidShift: 0,
     isReleased: true,
   });
   const place = requireVgroup(context, order.vgId);
   const { db } = place;
   // After an extract, this rewrites only files with a table or column that was dropped during the copy.
   const marks = { parent: order.vgId, parentVersion: version - 1, needsCompaction: true };
+  const uids = tables.map(({ uid }) => uid);
   await building.commit([
     ...target.records(db.name, marks, seedSchemas(context, currentContent(work, tables))),
-    {
-      kind: 'moveTables',
-      db: db.name,
-      from: order.vgId,
-      to: vgId,
-      uids: tables.map(({ uid }) => uid),
-    },
+    ...moveTablesRecords({ db: db.name, from: order.vgId, to: vgId, uids }),
     marksRecord(place, { openSplit: 0, lastSplit: vgId, hasMovedTables: true }),
   ]);
 }

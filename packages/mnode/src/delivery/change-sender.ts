@@ -1,11 +1,13 @@
 import { ErrorCode, TaosError, errorMessageOf, type Logger, type VgId } from '@tdnode/common';
 import {
   encodeChanges,
+  encodeInPayloads,
   joinChanges,
   type SdbRecord,
   type VnodeConfig,
   type VnodeService,
 } from '@tdnode/contracts';
+import { setChangesRecords } from '../sdb/bounded-records.ts';
 import { lastChangeOf } from '../sdb/change-queue.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
 import { undeliveredChildTables } from '../sdb/old-changes.ts';
@@ -360,7 +362,7 @@ export class ChangeSender {
       ...vgroup.changes.payloads,
       encodeChanges([]),
     ];
-    await sdb.propose([{ kind: 'setChanges', db: db.name, vgId, trimmed, payloads }]);
+    await sdb.propose(setChangesRecords({ db: db.name, vgId, trimmed, payloads }));
     delivery.confirmed = -1;
     delivery.isInDoubt = true;
     delivery.target = Math.max(delivery.target, trimmed + payloads.length);
@@ -373,7 +375,14 @@ export class ChangeSender {
     const { changes, dropped, untagged } = planResync(sdb.state, place, found);
     const last = lastChangeOf(place.vgroup);
     await sdb.settled();
-    await this.#send(vgId, delivery, { after: found.lastChange, last }, [encodeChanges(changes)]);
+    const after = found.lastChange;
+    const payloads = encodeInPayloads(changes);
+    // The vnode's position stays until the last message, so an interrupted resync starts again.
+    for (const payload of payloads.slice(0, -1)) {
+      const head = encodeChanges([{ kind: 'sequence', after, last: after }]);
+      await vnodes.write(vgId as VgId, 'change', joinChanges([head, payload]));
+    }
+    await this.#send(vgId, delivery, { after, last }, payloads.slice(-1));
     delivery.isDiverged = false;
     logger.info(
       'MND',

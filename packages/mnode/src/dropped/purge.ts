@@ -15,13 +15,13 @@ import { schemaNameOf } from '../pipes/dropped-tables.ts';
 import { purgeNoteRecords } from '../pipes/pipe-notes.ts';
 import { stateDropRecords } from '../rollups/state-tables.ts';
 import type { DbState } from '../sdb/db-state.ts';
-import { droppedIn } from '../sdb/dropped.ts';
+import { droppedIn, vgIdsWithRows } from '../sdb/dropped.ts';
 import { levelInForce } from '../sdb/state.ts';
 import { strandedOn } from '../sdb/stranded.ts';
 import { purgeChanges, type PurgeReason } from '../undo/purge-changes.ts';
 import { surplusOf } from '../undo/surplus.ts';
 import { findOwnUndoable, removalRecords } from '../undo/undoables.ts';
-import { closeCarrier, hasArrived, openCarrier } from './carriers.ts';
+import { carrierOf, closeCarrier, closingCommands, hasArrived, openCarrier } from './carriers.ts';
 import { removeHiddenVgroups, removeVnodes } from './hidden-vgroups.ts';
 import { findDropped } from './undrop.ts';
 
@@ -77,10 +77,13 @@ export async function purgeDue(context: Context, cutoff: number): Promise<void> 
  */
 export async function drainDropped(context: Context): Promise<void> {
   const state = stateOf(context);
-  for (const entry of state.dropped.values())
-    if (hasArrived(context, entry)) await closeCarrier(context, entry);
   if (levelInForce(state) < Level.movingDropped) return;
   const problems: string[] = [];
+  for (const entry of state.dropped.values())
+    if (hasArrived(context, entry))
+      await closeCarrier(context, entry).catch((error: unknown) => {
+        problems.push(`the dropped database ${entry.name} stays open: ${errorMessageOf(error)}`);
+      });
   for (const { id, isDropping } of state.dnodes.values())
     for (const entry of isDropping ? strandedOn(state, id) : [])
       await openCarrier(context, entry).catch((error: unknown) => {
@@ -127,8 +130,11 @@ async function purge(
   reason: PurgeReason,
 ): Promise<void> {
   const entries = db === undefined ? chosen : withTheirRollups(db, chosen);
-  if (db === undefined) for (const entry of entries) await closeCarrier(context, entry);
-  const vgIds = new Set(entries.flatMap((entry) => entry.vgIds));
+  const carriers = db === undefined ? entries.flatMap((one) => carrierOf(context, one) ?? []) : [];
+  const vgIds = new Set([
+    ...entries.flatMap((entry) => entry.vgIds),
+    ...carriers.flatMap(vgIdsWithRows),
+  ]);
   const tables = entries.reduce((sum, entry) => sum + entry.tables, 0);
   const mustAsk =
     levelInForce(stateOf(context)) < Level.targetedPurges && tables * 4 >= (db?.tables.size ?? 0);
@@ -141,14 +147,20 @@ async function purge(
   const ids = entries.map(({ id }) => id);
   const states = db === undefined ? [] : stateDropRecords(db, ids);
   const notes = db === undefined ? [] : noteRecords(context, db, entries);
-  await commit(context, [
+  const records: SdbRecord[] = [
+    ...carriers.map((one): SdbRecord => ({
+      kind: 'dropDb',
+      name: one.name,
+      vgIds: vgIdsWithRows(one),
+    })),
     { kind: 'purge', db: db?.name ?? '', ids },
     ...states,
     ...notes,
     ...(db === undefined ? [] : purgeCounts(db, entries)),
     ...(db === undefined ? [] : changeRemovals(context, db, ids)),
     ...marks,
-  ]);
+  ];
+  await commit(context, records, carriers.flatMap(closingCommands));
   const names = entries.slice(0, NAMED).map(({ name }) => (db ? `${db.name}.${name}` : name));
   const more = entries.length > NAMED ? ` and ${entries.length - NAMED} more` : '';
   context.logger[reason === 'a disk is full' ? 'warn' : 'info'](

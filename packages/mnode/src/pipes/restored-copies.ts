@@ -34,7 +34,6 @@ export function restoredCopyRecords(
   saved: DbState,
   all: readonly Restored[],
 ): SdbRecord[] {
-  if (db.feed.inflows.size === 0) return [];
   const tables = all.filter(({ oldUid, name }) => uidOfName(saved, name) === oldUid);
   const existing = currentNames(
     db,

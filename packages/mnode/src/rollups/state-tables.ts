@@ -5,6 +5,7 @@
 import { sourceUidOf, stateTableName } from '@tdnode/common';
 import type { DroppedTable, SdbRecord } from '@tdnode/contracts';
 import { noSuchTable } from '../context.ts';
+import { dropTablesRecords } from '../sdb/bounded-records.ts';
 import { vgroupOf, type DbState } from '../sdb/db-state.ts';
 import { notReady } from '../sdb/refusals.ts';
 import { rollupsOf, type Rollup } from '../sdb/rollups.ts';
@@ -61,5 +62,5 @@ export function stateTablesOf(
 export function stateDropRecords(db: DbState, sourceUids: readonly number[]): SdbRecord[] {
   const rollups = rollupsOf(db);
   const tables = sourceUids.flatMap((uid) => stateTablesOf(db, rollups, uid));
-  return tables.length === 0 ? [] : [{ kind: 'dropTables', db: db.name, tables }];
+  return dropTablesRecords(db.name, tables);
 }

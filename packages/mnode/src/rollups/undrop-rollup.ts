@@ -6,6 +6,7 @@ import {
   type SdbRecord,
   type StoredRollup,
 } from '@tdnode/contracts';
+import { dropTablesRecords } from '../sdb/bounded-records.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { recordsOf } from '../sdb/dropped.ts';
 import { argumentOf } from '../sdb/rollups.ts';
@@ -26,8 +27,7 @@ export function undropRollupRecords(db: DbState, entry: Dropped, name: string): 
   return recordsOf(entry, db.name).flatMap((record): SdbRecord[] => {
     if (record.kind === 'putSchema')
       return widenStates(db.name, { ...record, name }, definition, source.schema.columns);
-    if (record.kind === 'putTables')
-      return [{ kind: 'dropTables', db: db.name, tables: orphansIn(db, record.rows) }];
+    if (record.kind === 'putTables') return dropTablesRecords(db.name, orphansIn(db, record.rows));
     if (record.kind === 'putStream')
       return [
         {

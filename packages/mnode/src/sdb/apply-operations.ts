@@ -68,9 +68,8 @@ function moveTables(db: DbState, { from, to, uids }: RecordOf<'moveTables'>): vo
 
 /** Skips tables whose vgroup was removed by `drop vgroup`, and undoes their earlier `setCreator`. */
 function putTables(db: DbState, rows: Uint8Array): void {
-  const vgroups = new Map(db.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
   visitTableRows(rows, ({ name, uid, vgId, schemaUid, created }) => {
-    const vgroup = vgroups.get(vgId);
+    const vgroup = db.vgroupById.get(vgId);
     if (vgroup === undefined) {
       db.creators.delete(uid);
       return;

@@ -3,7 +3,7 @@
  * record that does not fit the state indicates a bug or a corrupt log; it throws and must not be
  * acknowledged.
  */
-import { assert } from '@tdnode/common';
+import { assert, isStateTableName } from '@tdnode/common';
 import {
   EncodedTables,
   decodeCreations,
@@ -16,6 +16,8 @@ import { applyAlertRecord } from './apply-alerts.ts';
 import { applyFeedRecord } from './apply-feed.ts';
 import { applyOperation } from './apply-operations.ts';
 import { applyRenameDb, applyRenameTable } from './apply-renames.ts';
+import { expandCarrierRecord, type CarrierRecord } from './carrier-records.ts';
+import { publishTables, stageTables } from './staged-tables.ts';
 import { revokeDropped } from './dropped-grants.ts';
 import { applyToUsers, removeGrants } from './apply-users.ts';
 import {
@@ -88,7 +90,11 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
     if (mnode.life > 0) state.lastMnodeIncarnation = mnode.life;
   },
   dropMnode: (state, { dnodeId }) => void state.mnodes.delete(dnodeId),
-  told: (state) => state.dbs.forEach(beginWithTables),
+  told(state) {
+    state.dbs.forEach(beginWithTables);
+    state.stages.clear();
+  },
+  batchPart: () => assert(false, 'a BatchReader must have removed the marker of a part'),
   skipIds,
   reserveIds: operation,
 
@@ -148,6 +154,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   setTableExpiry: inDb((db, { isOn, setAt }) => void (db.expirySetAt = isOn ? setAt : undefined)),
   setSealed: inDb((db, { vgId, uids }) => void (vgroupOf(db, vgId).sealed = uids)),
   putTables: operation,
+  stageTables: ({ stages }, record) => stageTables(stages, record),
+  publishTables: inDb((db, { stage }, { stages }) => publishTables(stages, db, stage)),
 
   addVgroup: inDb((db, record, state) => addVgroup(state, db, record)),
   dropVgroup: inDb((db, { vgId }, state) => dropVgroup(state, db, vgId)),
@@ -169,6 +177,8 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   undrop: operation,
   purge: operation,
   putDropped: operation,
+  openCarrier: applyCarrierRecord,
+  closeCarrier: applyCarrierRecord,
   hideVgroup: inDb((db, { vgId }) => void (vgroupOf(db, vgId).hidesWhenEmpty = true)),
   revokeDropped,
   putUndoable: inDb((db, { undoable }, state) => {
@@ -227,6 +237,10 @@ const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> 
   putView: inDb((db, { view }) => void db.views.set(view.name, view)),
   dropView: inDb((db, { name }) => void db.views.delete(name)),
 };
+
+function applyCarrierRecord(state: SdbState, record: CarrierRecord): void {
+  for (const one of expandCarrierRecord(state, record)) applyRecord(state, one);
+}
 
 function setTagValues(state: SdbState, record: RecordOf<'setTagValues' | 'assignTagValues'>): void {
   const place = state.vgroups.find(record.vgId);
@@ -303,6 +317,7 @@ function addVgroup(state: SdbState, db: DbState, { vgId, replicas }: RecordOf<'a
     tagValues: unknownTagValues(),
   };
   db.vgroups.push(vgroup);
+  db.vgroupById.set(vgId, vgroup);
   state.vgroups.add(db, vgroup);
   state.nextVgId = Math.max(state.nextVgId, vgId + 1);
 }
@@ -414,11 +429,19 @@ function dropTable(db: DbState, name: string): void {
 function dropVgroup(state: SdbState, db: DbState, vgId: number): void {
   const index = db.vgroups.findIndex((vgroup) => vgroup.vgId === vgId);
   if (index < 0) return;
-  dropTablesOf(db, vgId);
+  // One batch may drop many empty vgroups, and a pass over all tables for each would add up.
+  const mayHaveTables = db.vgroups[index]!.tables > 0 || hasStateTables(db);
+  if (mayHaveTables) dropTablesOf(db, vgId);
   state.vgroups.drop(db.vgroups[index]!);
   db.vgroups.splice(index, 1);
+  db.vgroupById.delete(vgId);
   if (db.current > index) db.current--;
   if (db.current >= db.vgroups.length) db.current = 0;
+}
+
+/** A vgroup's count of tables leaves out those of rollups. */
+function hasStateTables({ supertables }: DbState): boolean {
+  return [...supertables.keys()].some(isStateTableName);
 }
 
 function dropTablesOf(db: DbState, vgId: number): void {
@@ -436,10 +459,9 @@ function dropSupertable(db: DbState, uid: number): void {
   const supertable = db.schemaByUid.get(uid);
   if (supertable === undefined) return;
   if (supertable.tables > 0) {
-    const vgroups = new Map(db.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
     db.tables.removeWhere((ordinal) => {
       if (db.tables.schema(ordinal) !== supertable.ordinal) return false;
-      countTables(supertable, vgroups.get(db.tables.vgId(ordinal))!, -1);
+      countTables(supertable, vgroupOf(db, db.tables.vgId(ordinal)), -1);
       forgetOptions(db, db.tables.uid(ordinal));
       return true;
     });

@@ -274,7 +274,6 @@ function readTables(reader: ByteReader, state: SdbState, path: string): void {
     throw new CorruptionError(path, HEADER_BYTES + reader.offset, 'tables of an unknown database');
   db.room = reader.u32();
   db.current = reader.u16();
-  const vgroups = new Map(db.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
   const count = reader.varint();
   db.tables.reserve(count);
   for (let left = count; left > 0; left--) {
@@ -287,7 +286,7 @@ function readTables(reader: ByteReader, state: SdbState, path: string): void {
     if (schema === undefined)
       throw new CorruptionError(path, HEADER_BYTES + reader.offset, 'a table without a schema');
     db.tables.add(name, { uid, vgId, schema: schema.ordinal, created });
-    const vgroup = vgroups.get(vgId);
+    const vgroup = db.vgroupById.get(vgId);
     if (vgroup === undefined)
       throw new CorruptionError(path, HEADER_BYTES + reader.offset, 'a table without a vgroup');
     countTables(schema, vgroup, 1);

@@ -111,6 +111,8 @@ export interface DbState {
   isMarkedSpread: boolean;
   /** In order of creation. */
   readonly vgroups: VgroupState[];
+  /** An index of `vgroups`. */
+  readonly vgroupById: Map<number, VgroupState>;
   /** The current table capacity of each vgroup; 0 before the first vgroup. */
   room: number;
   /** Index of the vgroup that takes the next table. */
@@ -170,6 +172,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     automaticReplica: 1,
     isMarkedSpread: false,
     vgroups: [],
+    vgroupById: new Map(),
     room: 0,
     current: 0,
     supertables: new Map(),
@@ -206,7 +209,7 @@ export function shownVgroups({ vgroups }: Pick<DbState, 'vgroups'>): VgroupState
 }
 
 export function vgroupOf(db: DbState, vgId: number): VgroupState {
-  const vgroup = db.vgroups.find((v) => v.vgId === vgId);
+  const vgroup = db.vgroupById.get(vgId);
   assert(vgroup !== undefined, `vgroup ${vgId} must belong to ${db.name}`);
   return vgroup;
 }

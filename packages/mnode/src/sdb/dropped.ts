@@ -82,6 +82,12 @@ export function closedVgroups(db: DbState, vgIds: readonly number[]): Dropped[] 
   return vgIds.flatMap((vgId) => db.dropped.get(-vgId) ?? []);
 }
 
+/** The open and the closed vgroups of a database. */
+export function vgIdsWithRows({ vgroups, dropped }: DbState): number[] {
+  const closed = [...dropped.values()].filter(({ what }) => what === 'vgroup');
+  return [...vgroups.map(({ vgId }) => vgId), ...closed.flatMap((one) => one.vgIds)];
+}
+
 /** Moves a database, supertable or table from the catalog to the dropped objects. */
 export function softDrop(state: SdbState, db: DbState, record: SoftDrop, apply: Apply): void {
   const supertable = db.supertables.get(record.name);
@@ -98,8 +104,7 @@ function dropDatabase(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply
     return own.length === 0 ? [] : [{ kind: 'setGrants', user: user.name, grants: own }];
   });
   const records = encodeBatch([...databaseRecords(db), ...grants]);
-  const closed = [...db.dropped.values()].filter(({ what }) => what === 'vgroup');
-  const vgIds = [...db.vgroups.map(({ vgId }) => vgId), ...closed.flatMap((one) => one.vgIds)];
+  const vgIds = vgIdsWithRows(db);
   const what = { id, what: 'database', name, droppedAt, stableUid: 0 } as const;
   state.dropped.set(id, { ...what, tables: userTableCount(db), vgIds, records });
   apply(state, { kind: 'dropDb', name, vgIds });
@@ -185,10 +190,19 @@ function hideTables(
   apply: Apply,
 ): void {
   apply(state, { kind: 'dropTables', db: db.name, tables });
-  for (const vgId of new Set(tables.map((table) => table.vgId))) {
-    const uids = tables.filter((table) => table.vgId === vgId).map(({ uid }) => uid);
+  for (const [vgId, uids] of uidsByVgroup(tables))
     append([vgroupOf(db, vgId)], [{ kind: 'hide', uids, isComplete: false }]);
+}
+
+function uidsByVgroup(
+  tables: readonly Pick<DroppedTable, 'uid' | 'vgId'>[],
+): Map<number, number[]> {
+  const groups = new Map<number, number[]>();
+  for (const { uid, vgId } of tables) {
+    if (!groups.has(vgId)) groups.set(vgId, []);
+    groups.get(vgId)!.push(uid);
   }
+  return groups;
 }
 
 function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): void {
@@ -334,10 +348,20 @@ export function purge(state: SdbState, db: DbState | undefined, ids: readonly nu
   const supertables = new Set(entries.filter(({ what }) => what === 'stable').map(({ id }) => id));
   for (const uid of supertables) db.droppedRollups.delete(uid);
   for (const uid of supertables) append(db.vgroups, [{ kind: 'dropStable', uid }]);
-  for (const vgroup of db.vgroups) {
-    const own = entries.filter(({ what, vgIds }) => what === 'table' && vgIds[0] === vgroup.vgId);
-    if (own.length > 0) append([vgroup], [{ kind: 'dropTables', uids: own.map(({ id }) => id) }]);
+  const tables = entries
+    .filter(({ what }) => what === 'table')
+    .map(({ id, vgIds }) => ({ uid: id, vgId: vgIds[0]! }));
+  for (const [vgId, uids] of uidsByVgroup(tables)) {
+    const vgroup = db.vgroupById.get(vgId);
+    if (vgroup !== undefined) append([vgroup], [{ kind: 'dropTables', uids }]);
   }
+  // Usually no other dropped object depends on these, so the pass over all of them can be spared.
+  const isInClosedVgroup = entries.some(({ vgIds }) => closedVgroups(db, vgIds).length > 0);
+  if (supertables.size > 0 || isInClosedVgroup) purgeDependents(db, supertables);
+}
+
+/** Removes the dropped children of purged supertables, and the closed vgroups without a dropped table. */
+function purgeDependents(db: DbState, supertables: ReadonlySet<number>): void {
   const needed = new Set<number>();
   for (const { id, what, stableUid: supertableUid, vgIds } of db.dropped.values()) {
     if (supertables.has(supertableUid)) db.dropped.delete(id);

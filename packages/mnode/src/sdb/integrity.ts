@@ -27,7 +27,7 @@ import {
   visitIntactRecords,
 } from '@tdnode/wal';
 import { applyRecord } from './apply.ts';
-import { decodeBatch } from './batch.ts';
+import { BatchReader } from './batch.ts';
 import { CheckpointFile } from './checkpoint-file.ts';
 import { checkpointImage, readCheckpoint, type Checkpoint } from './checkpoint.ts';
 import { loneCluster, type LoneCluster } from './lone-cluster.ts';
@@ -168,10 +168,11 @@ function requireReadable(fs: FileSystem, dir: string): void {
   const { state, version } = readCheckpoint(fs, dir);
   const options = { clock: systemClock, logger: silentLogger, flushedVersion: version };
   const log = Log.open(fs, `${dir}/wal`, options);
+  const batches = new BatchReader();
   try {
     log.read(version + 1, ({ type, payload }) => {
       if (type < FIRST_INTERNAL_TYPE)
-        for (const record of decodeBatch(payload)) applyRecord(state, record);
+        for (const record of batches.read(payload)) applyRecord(state, record);
     });
   } finally {
     log.close();
@@ -208,13 +209,14 @@ function readState(
   dir: string,
 ): { readonly state: SdbState; readonly version: number } {
   const { state, version: from } = readCheckpoint(fs, dir);
+  const batches = new BatchReader();
   let version = from;
   if (fs.exists(`${dir}/wal`)) {
     visitIntactRecords(fs, `${dir}/wal`, (record) => {
       if (record.version !== version + 1) return;
       version = record.version;
       if (record.type >= FIRST_INTERNAL_TYPE) return;
-      for (const one of decodeBatch(record.payload)) applyRecord(state, one);
+      for (const one of batches.read(record.payload)) applyRecord(state, one);
     });
   }
   return { state, version };

@@ -128,6 +128,8 @@ function hashesIn(payload: Uint8Array): number[] {
 const RULES: { readonly [Kind in SdbRecord['kind']]: Rule<RecordOf<Kind>> } = {
   setFeatureLevel: everything,
   skipIds: everything,
+  openCarrier: everything,
+  closeCarrier: everything,
 
   putUser: ({ user }) => login({ user: user.name }),
   dropUser: ({ name }) => login({ user: name }),
@@ -157,6 +159,7 @@ const RULES: { readonly [Kind in SdbRecord['kind']]: Rule<RecordOf<Kind>> } = {
   putNormal: filledVgroup,
   putChildren: children,
   putTables: wholeDatabase,
+  publishTables: wholeDatabase,
   dropTables: ({ db, tables }) => tables.flatMap(({ name }) => table({ db, name })),
   putView: lookups,
   dropView: lookups,
@@ -192,6 +195,8 @@ const RULES: { readonly [Kind in SdbRecord['kind']]: Rule<RecordOf<Kind>> } = {
   putMnode: nothing,
   dropMnode: nothing,
   told: nothing,
+  batchPart: nothing,
+  stageTables: nothing,
   reserveIds: nothing,
   markSpread: nothing,
   setAutomaticReplica: nothing,

@@ -2,9 +2,10 @@
  * Client-facing errors for metadata that cannot be read or changed on this mnode. Callers that can
  * wait retry after MND_NOT_READY.
  */
-import { ErrorCode, TaosError } from '@tdnode/common';
-import { RedirectError } from '@tdnode/contracts';
+import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
+import { Level, RedirectError } from '@tdnode/contracts';
 import type { Refusal, RefusalReason } from '@tdnode/sync';
+import { MAX_LOGGED_BYTES } from './batch.ts';
 
 const MESSAGES: Readonly<Record<RefusalReason, string>> = {
   notMaster: 'the mnodes have no master at the moment',
@@ -40,6 +41,19 @@ export function notLeader(where: string | undefined): TaosError {
 /** Returns the error for a refused proposal. Nothing was written. */
 export function refused({ reason }: Refusal, where: string | undefined): TaosError {
   return reason === 'notMaster' ? notLeader(where) : notReady(MESSAGES[reason]);
+}
+
+/** Returns the error for a change that needs a WAL record of `bytes`, which is above the limit. */
+export function tooLarge(bytes: number, level: number): TaosError {
+  const inMiB = (size: number): number => Math.ceil(size / 2 ** 20);
+  const remedy =
+    level < Level.batchParts
+      ? `upgrade all dnodes and check maxFeatureLevel, since feature level ${Level.batchParts} divides such a change`
+      : 'make it in smaller steps';
+  return invalidOperation(
+    'the change is too large',
+    `it needs ${inMiB(bytes)} MiB of metadata in one record, and the mnodes replicate at most ${inMiB(MAX_LOGGED_BYTES)} MiB; nothing changed: ${remedy}`,
+  );
 }
 
 /** Returns the error for requests that were waiting when this mnode lost leadership. */

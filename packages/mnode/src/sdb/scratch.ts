@@ -1,13 +1,33 @@
 /** Catalogs outside the replicated state: of a dropped database, or of a backup. */
+import { yieldToEventLoop } from '@tdnode/common';
 import type { SdbRecord } from '@tdnode/contracts';
 import { applyRecord } from './apply.ts';
+import { TABLES_PER_RECORD } from './bounded-records.ts';
 import type { DbState } from './db-state.ts';
 import { emptyState, type SdbState } from './state.ts';
+import { dividedTableRows } from './table-rows.ts';
 
 /** The state that these records create. */
-export function scratchState(records: readonly SdbRecord[]): SdbState {
+function scratchState(records: readonly SdbRecord[]): SdbState {
   const state = emptyState();
   for (const record of records) applyRecord(state, record);
+  return state;
+}
+
+/** Like `scratchState`, with pauses, for a catalog that may have millions of tables. */
+export async function scratchStateInSlices(records: readonly SdbRecord[]): Promise<SdbState> {
+  const state = emptyState();
+  for (const [at, record] of records.entries()) {
+    if (at % TABLES_PER_RECORD === 0) await yieldToEventLoop();
+    if (record.kind !== 'putTables') {
+      applyRecord(state, record);
+      continue;
+    }
+    for (const rows of dividedTableRows(record.rows, TABLES_PER_RECORD)) {
+      applyRecord(state, { ...record, rows });
+      await yieldToEventLoop();
+    }
+  }
   return state;
 }
 

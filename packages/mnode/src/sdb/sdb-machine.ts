@@ -10,7 +10,7 @@ import type { SdbRecord } from '@tdnode/contracts';
 import type { Replica, Role, SnapshotSource, StagedFile, StateMachine } from '@tdnode/sync';
 import type { LogRecord } from '@tdnode/wal';
 import { applyRecord } from './apply.ts';
-import { decodeBatch } from './batch.ts';
+import { BatchReader } from './batch.ts';
 import { queueChanges } from './change-queue.ts';
 import { CheckpointFile } from './checkpoint-file.ts';
 import { CheckpointHealth } from './checkpoint-health.ts';
@@ -77,6 +77,7 @@ export class SdbMachine implements StateMachine {
   readonly #checkpointAfterWalBytes: number;
   readonly #health: CheckpointHealth;
   #state!: SdbState;
+  #batches = new BatchReader();
   #filesVersion = 0;
   readonly #soon: (task: () => void) => void;
   #due: CheckpointImage | undefined;
@@ -156,7 +157,7 @@ export class SdbMachine implements StateMachine {
   apply(records: readonly LogRecord[]): void {
     if (this.openError !== undefined) return;
     for (const { version, payload } of records)
-      this.applyBatch(version, payload.length, decodeBatch(payload));
+      this.applyBatch(version, payload.length, this.#batches.read(payload));
   }
 
   rollback(toVersion: number, records: Iterable<LogRecord>): void {
@@ -291,6 +292,7 @@ export class SdbMachine implements StateMachine {
     this.#abandon();
     this.openError = openError;
     this.#state = state;
+    this.#batches = new BatchReader();
     this.#filesVersion = version;
     this.#checkpointFileBytes = bytes;
     this.#health.replaced();

@@ -10,7 +10,13 @@ import {
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import { sdbRecord, type MemberChange, type SdbRecord, type VnodeReport } from '@tdnode/contracts';
+import {
+  Level,
+  sdbRecord,
+  type MemberChange,
+  type SdbRecord,
+  type VnodeReport,
+} from '@tdnode/contracts';
 import {
   NO_REPLICA,
   Replica,
@@ -21,9 +27,9 @@ import {
   replicas,
   type Role,
 } from '@tdnode/sync';
-import { BATCH, BatchEncoder } from './batch.ts';
+import { BATCH, BatchEncoder, MAX_LOGGED_BYTES, type EncodedBatch } from './batch.ts';
 import { MemberChanges } from './member-changes.ts';
-import { UndecidedError, deposed, notLeader, refused } from './refusals.ts';
+import { UndecidedError, deposed, notLeader, refused, tooLarge } from './refusals.ts';
 import {
   HEARTBEAT_TICKS,
   MNODE_TICK_MS,
@@ -68,8 +74,8 @@ const HANDOVER_TICKS = 15_000 / MNODE_TICK_MS;
 const NEW_TABLES: ReadonlySet<SdbRecord['kind']> = new Set(['putChildren', 'putNormal']);
 
 /**
- * The metadata store of one mnode: a replica of vgroup 1. A change is a batch of records, written
- * atomically as one WAL record.
+ * The metadata store of one mnode: a replica of vgroup 1. A change is a batch of records, which
+ * is applied atomically.
  *
  * The leader applies a change as soon as it is in its own WAL, so a caller that validates and
  * proposes in one event loop iteration sees all earlier proposals. The caller gets its response
@@ -103,6 +109,7 @@ export class Sdb {
   readonly #outcomeTicksMax: number;
   #handover: { ticks: number; readonly end: () => void } | undefined;
   #isCheckpointRequested = false;
+  #checkpointHolds = 0;
   #ticks = 0;
   /** In the order of their arrival. */
   readonly #leaseWaiters: { readonly arrivedAt: number; readonly resolve: () => void }[] = [];
@@ -244,15 +251,31 @@ export class Sdb {
     if (refusal !== undefined) throw refused(refusal, this.leaderEndPoint);
     const noSpace = replica.spaceRefusal();
     if (noSpace !== undefined && records.some(({ kind }) => NEW_TABLES.has(kind))) throw noSpace;
-    const { bytes, length } = this.#encoder.encode(records);
+    const parts = this.#encode(records, level);
     const invalidations = invalidationsOf(this.state, records);
     replica.beginBatch();
-    const version = replica.add(bytes, 0, length, BATCH);
+    let version = 0;
+    let loggedBytes = 0;
+    for (const { bytes, length } of parts) {
+      version = replica.add(bytes, 0, length, BATCH);
+      loggedBytes += length;
+    }
     replica.writeBatch();
-    this.#machine.applyBatch(version, length, records);
+    this.#machine.applyBatch(version, loggedBytes, records);
     this.#persistSoon();
     if (invalidations.length > 0) this.onOutdated(invalidations);
     return version;
+  }
+
+  /** Returns a change's WAL records. Throws if one of them could not be sent to the other mnodes. */
+  #encode(records: readonly SdbRecord[], level: number): EncodedBatch[] {
+    const parts =
+      level >= Level.batchParts
+        ? this.#encoder.encodeInParts(records, this.version + 1)
+        : [this.#encoder.encode(records)];
+    const oversized = parts.find(({ length }) => length > MAX_LOGGED_BYTES);
+    if (oversized !== undefined) throw tooLarge(oversized.length, level);
+    return parts;
   }
 
   /**
@@ -303,10 +326,22 @@ export class Sdb {
     if (isNeeded) await this.propose([...records, { kind: 'told' }]);
   }
 
-  /** Whether a checkpoint is due, because of WAL growth or damage. */
+  /** Runs `work`, during which no checkpoint becomes due. One would discard the tables that it stages. */
+  async withoutCheckpoints<T>(work: () => Promise<T>): Promise<T> {
+    this.#checkpointHolds++;
+    try {
+      return await work();
+    } finally {
+      this.#checkpointHolds--;
+    }
+  }
+
+  /** Whether a checkpoint is due, because of WAL growth, damage, or staged tables that nobody will publish. */
   get checkpointDue(): boolean {
+    if (this.#checkpointHolds > 0) return false;
     const { wantsCheckpoint, isCheckpointing } = this.#machine;
-    return wantsCheckpoint || (this.#needsNewCheckpoint && !isCheckpointing);
+    const isNeeded = this.#needsNewCheckpoint || this.state.stages.size > 0;
+    return wantsCheckpoint || (isNeeded && !isCheckpointing);
   }
 
   get #needsNewCheckpoint(): boolean {

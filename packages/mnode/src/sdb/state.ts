@@ -21,6 +21,7 @@ import {
 import type { AlertState } from './alert-state.ts';
 import type { DbState } from './db-state.ts';
 import type { TopicState } from './feed-state.ts';
+import type { Stages } from './staged-tables.ts';
 import { VgroupIndex } from './vgroup-index.ts';
 
 export interface SdbState {
@@ -51,6 +52,8 @@ export interface SdbState {
   readonly dropped: Map<number, Dropped>;
   /** Dropped sources whose brokers still have their sessions, by uid, oldest first. */
   readonly droppedSources: Map<number, TransferState>;
+  /** The tables that restores are about to publish. */
+  readonly stages: Stages;
   /** The vgroups of all databases. */
   readonly vgroups: VgroupIndex;
   /** Id ranges skipped because of takeovers, oldest first. */
@@ -84,6 +87,7 @@ export function emptyState(): SdbState {
     dbs: new Map(),
     dropped: new Map(),
     droppedSources: new Map(),
+    stages: new Map(),
     vgroups: new VgroupIndex(),
     skipped: [],
     alerts: { groups: new Map(), queues: new Map() },

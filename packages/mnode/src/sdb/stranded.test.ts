@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { carrierName, shownNameOf } from './stranded.ts';
+import { carrierName } from './carrier-records.ts';
+import { shownNameOf } from './stranded.ts';
 
 test('a dropped database that is being moved is shown under the name to purge', () => {
   const entry = { id: 105, name: 'power' };

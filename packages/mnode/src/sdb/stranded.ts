@@ -1,19 +1,10 @@
 /** Which dropped databases would lose their data with a dnode that leaves. Pure. */
 import type { Dropped } from '@tdnode/contracts';
+import { CARRIER, carrierName } from './carrier-records.ts';
 import type { DbState, VgroupState } from './db-state.ts';
 import { recordsOf } from './dropped.ts';
 import { scratchDatabase } from './scratch.ts';
 import type { SdbState } from './state.ts';
-
-const CARRIER = 'a dropped database that is open while its vnodes move to other dnodes, ';
-
-/**
- * The name under which a dropped database is opened to be moved. It is too long for any statement to
- * use.
- */
-export function carrierName({ id }: Dropped): string {
-  return CARRIER + id;
-}
 
 /** A database's name for operators, who know a carrier by the name that it was dropped under. */
 export function shownNameOf({ dropped }: SdbState, { name }: DbState): string {

@@ -97,6 +97,29 @@ export class TableIndex {
     assert(before < 0, 'a table name must not be added twice');
   }
 
+  /** Returns a name that both indexes have, as a view, or undefined. */
+  findCommon(other: TableIndex): Uint8Array | undefined {
+    return this.#names.findCommon(other.#names);
+  }
+
+  /**
+   * Adds all tables of `other`, whose names must be new. `schemas` has the ordinal here of each schema
+   * ordinal there. No table may ever have been removed from `other`.
+   */
+  addAll(other: TableIndex, schemas: readonly number[]): void {
+    assert(other.#free.length === 0, 'the added index must have no free rows');
+    const count = other.#rows;
+    const first = this.#rows;
+    this.reserve(count);
+    this.#names.addAll(other.#names, first);
+    this.#uids.set(other.#uids.subarray(0, count), first);
+    this.#vgIds.set(other.#vgIds.subarray(0, count), first);
+    this.#created.set(other.#created.subarray(0, count), first);
+    for (let row = 0; row < count; row++)
+      this.#schemas[first + row] = schemas[other.#schemas[row]!]!;
+    this.#rows += count;
+  }
+
   /** Removes a table. Returns false if there is none with that name. */
   remove(name: Uint8Array): boolean {
     const ordinal = this.#names.delete(name, 0, name.length);

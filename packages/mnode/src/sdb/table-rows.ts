@@ -59,3 +59,19 @@ export function visitTableRows(rows: Uint8Array, visit: (table: TableEntry) => v
     visit({ name, uid, vgId, schemaUid, created });
   }
 }
+
+/** The numbers that follow a table's name. */
+const ROW_NUMBERS = 4;
+
+/** Yields views of `rows` with at most `count` tables each. Damage is left for `visitTableRows` to report. */
+export function* dividedTableRows(rows: Uint8Array, count: number): Generator<Uint8Array> {
+  const reader = new ByteReader(rows);
+  while (reader.remaining > 0 && reader.error === undefined) {
+    const from = reader.offset;
+    for (let left = count; left > 0 && reader.remaining > 0; left--) {
+      reader.skip(reader.varint());
+      for (let number = 0; number < ROW_NUMBERS; number++) reader.varint();
+    }
+    yield rows.subarray(from, reader.error === undefined ? reader.offset : rows.length);
+  }
+}

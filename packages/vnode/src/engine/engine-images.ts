@@ -91,6 +91,7 @@ export class EngineImages {
         this.#withinRoom(vgId, () => this.#use(vgId).seed.write(file, offset, bytes)),
       replaySeed: ({ vgId, bytes, flushes }) =>
         this.#withinRoom(vgId, () => this.#use(vgId).seed.replay(bytes, flushes)),
+      extendSeed: ({ vgId, ...piece }) => this.#use(vgId).seed.extend(piece),
       digestSeed: ({ vgId, ...selection }) => this.#use(vgId).seed.digest(selection),
       finishSeed: ({ vgId, ...end }) => this.#withinRoom(vgId, () => this.#finish(vgId, end)),
       discardSeed: ({ vgId }) => this.#discard(vgId),

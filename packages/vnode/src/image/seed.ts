@@ -16,6 +16,7 @@ import type {
   ImageFile,
   SeedDigest,
   SeedEnd,
+  SeedPiece,
   SeedSelection,
   SeedStart,
 } from '@tdnode/contracts';
@@ -83,6 +84,7 @@ export class Seed {
   #syncError: Error | undefined;
   #files: OpenSeed | undefined;
   #digesting: Digesting | undefined;
+  readonly #pieces: SeedPiece[] = [];
 
   /** Clears `folder`. */
   constructor(services: SeedServices, folder: string, start: SeedStart) {
@@ -158,11 +160,16 @@ export class Seed {
     if (flushes || memoryBytes > limit) await this.#flush(files);
   }
 
+  /** Adds to the schemas and tables that the seed keeps. */
+  extend({ catalog, uidPairs }: SeedPiece): void {
+    this.#pieces.push({ catalog: new Uint8Array(catalog), uidPairs: new Uint8Array(uidPairs) });
+  }
+
   /** Starts or continues the digest of the tables that `finish` will keep. */
   async digest(selection: SeedSelection): Promise<SeedDigest> {
     const { clock, pause } = this.#services;
     const files = await this.#open();
-    const { scan, steps } = (this.#digesting ??= startDigest(files, selection));
+    const { scan, steps } = (this.#digesting ??= startDigest(files, selection, this.#pieces));
     let isComplete = false;
     for (const end = clock.monotonic() + DIGEST_CALL_MS; !isComplete && clock.monotonic() < end;) {
       await pause();
@@ -184,13 +191,14 @@ export class Seed {
   }
 
   /**
-   * Drops all tables that are not in `catalog`, the encoded changes that define the tables to keep.
+   * Drops all tables that are neither in `catalog` nor in a piece of `extend`.
    * Then flushes, syncs and closes the files, and creates an empty WAL.
    */
   async finish(end: SeedEnd): Promise<FinishedSeed> {
     const { fs } = this.#services;
     const files = await this.#open();
-    const chosen = selectTables(files.meta, end, end.isReleased ? end.config.vgId : undefined);
+    const split = end.isReleased ? end.config.vgId : undefined;
+    const chosen = selectTables(files.meta, { ...end, pieces: this.#pieces }, split);
     const version = (files.version = Math.max(files.version, files.metaStore.version) + 1);
     const { tables } = chosen.meta;
     for (let tid = 1; tid < files.meta.tables.end; tid++)
@@ -259,8 +267,12 @@ export class Seed {
   }
 }
 
-function startDigest(files: OpenSeed, selection: SeedSelection): Digesting {
-  const { meta } = selectTables(files.meta, selection, undefined);
+function startDigest(
+  files: OpenSeed,
+  selection: SeedSelection,
+  pieces: readonly SeedPiece[],
+): Digesting {
+  const { meta } = selectTables(files.meta, { ...selection, pieces }, undefined);
   const view = viewOf(meta, files.store);
   const scan = new DigestScan(view, new Map(selection.keptFrom));
   return { view, scan, steps: scan.run() };

@@ -10,7 +10,7 @@ import {
   isStateTableName,
   sourceUidOf,
 } from '@tdnode/common';
-import { decodeChanges, type SeedEnd } from '@tdnode/contracts';
+import { decodeChanges, type SeedEnd, type SeedPiece } from '@tdnode/contracts';
 import { Meta, NO_EXPIRY, type MetaSchema } from '../meta/meta.ts';
 import { encodeTags } from '../meta/tag-codec.ts';
 import { findWidenedColumn } from '../meta/widened-column.ts';
@@ -29,6 +29,11 @@ export interface Selection {
   readonly missing: readonly number[];
 }
 
+/** The tables that the mnode has listed: first in `pieces`, and then in `catalog`. */
+interface WantedTables extends Pick<SeedEnd, 'catalog' | 'uidShift' | 'uidPairs'> {
+  readonly pieces?: readonly SeedPiece[];
+}
+
 interface KeptTable {
   readonly schema: MetaSchema;
   readonly uid: number;
@@ -42,16 +47,19 @@ interface KeptTable {
  */
 export function selectTables(
   image: Meta,
-  { catalog, uidShift, uidPairs }: Pick<SeedEnd, 'catalog' | 'uidShift' | 'uidPairs'>,
+  wanted: WantedTables,
   split: number | undefined,
 ): Selection {
   const meta = new Meta();
   const kept = new Map<number, KeptTable>();
   const absent: KeptTable[] = [];
-  const pairs = new Float64Array(new Uint8Array(uidPairs ?? []).buffer);
+  const { uidShift, pieces = [] } = wanted;
   const imageUids = new Map<number, number>();
-  for (let at = 0; at < pairs.length; at += 2) imageUids.set(pairs[at]!, pairs[at + 1]!);
-  const changes = decodeChanges(catalog);
+  for (const { uidPairs } of [...pieces, wanted]) {
+    const pairs = new Float64Array(new Uint8Array(uidPairs ?? []).buffer);
+    for (let at = 0; at < pairs.length; at += 2) imageUids.set(pairs[at]!, pairs[at + 1]!);
+  }
+  const changes = [...pieces, wanted].flatMap(({ catalog }) => decodeChanges(catalog));
   for (const change of changes) {
     if (change.kind === 'putSchema' || change.kind === 'keepColumns') meta.apply(change);
     if (change.kind !== 'createTables') continue;
